@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { testDirectory } from '@quorate/base/testing';
 
 test('why a start failed stands in the log, wherever that is, and on stderr', (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-main-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = testDirectory(t);
   const log = join(directory, 'etcd.log');
   // A member of Go etcd's, whose store has not been taken over.
   const snapDir = join(directory, 'data', 'member', 'snap');

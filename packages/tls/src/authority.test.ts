@@ -1,19 +1,17 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { needsUnix } from '@quorate/base/testing';
+import { needsUnix, testDirectory } from '@quorate/base/testing';
 import { Authority, selfSignedFiles, serverTls } from './index.ts';
 import { issueCertificate, writePem } from './issue.ts';
 
 const DAY_MS = 86_400_000;
 
 function open(t: TestContext) {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-authority-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = testDirectory(t);
   const authority = new Authority(directory);
   const certificate = (name: string) => new X509Certificate(readFileSync(authority.path(name, 'crt')));
   const files = () =>

@@ -1,10 +1,10 @@
 // Files and settings that stop a start, generated certificates, and the system's roots.
 import assert from 'node:assert/strict';
 import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { after, test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import {
   earliestExpiry,
   matchesHost,
@@ -16,8 +16,7 @@ import {
 import { issue } from './testing/pki.ts';
 
 const [one, other] = [await issue(), await issue({ notAfterMs: 1_000_000_000_000, notBeforeMs: 0 })];
-const directory = mkdtempSync(join(tmpdir(), 'quorate-tls-'));
-after(() => rmSync(directory, { recursive: true }));
+const directory = testDirectory({ after });
 
 function file(name: string, contents: string | Buffer): string {
   writeFileSync(join(directory, name), contents);

@@ -1,18 +1,15 @@
 // What an embedded member must not do to the process that it runs in. Each application is a process that uses the bundles.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readdirSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
-import { until } from '@quorate/base/testing';
+import { testDirectory, until } from '@quorate/base/testing';
 
 const bundle = (name: string): string => JSON.stringify(new URL(`../../../dist/${name}.js`, import.meta.url));
 
 /** Runs in an empty directory, which is also its temporary directory. */
 function runApplication(t: TestContext, source: string) {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-guest-'));
-  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = testDirectory(t);
   const { status, signal, stdout, stderr } = spawnSync(
     process.execPath,
     ['--input-type=module', '-e', source],

@@ -3,4 +3,5 @@ export { FakeClock } from './fake-clock.ts';
 export { freePort } from './free-port.ts';
 export { needsUnix } from './needs-unix.ts';
 export { Relay } from './relay.ts';
+export { testDirectory } from './test-directory.ts';
 export { eventually, until } from './until.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import fs, { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, type TestContext, test } from 'node:test';
 import { type Disk, DiskError, seededRandom } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { AlarmAction, AlarmRequest, AlarmType, AuthUserAddRequest } from '@quorate/proto';
 import { writeSnapshotFile } from '@quorate/recovery';
@@ -27,7 +27,7 @@ import {
 } from './testing/single-member.ts';
 
 const ACCEPT = ['--accept-data-loss'];
-const directory = mkdtempSync(join(tmpdir(), 'quorate-repair-'));
+const directory = testDirectory();
 const original = join(directory, 'original');
 const historyOf = (dataDir: string) => readHistory(nodeDisk, join(dataDir, 'member'))?.history;
 let truth: Contents;

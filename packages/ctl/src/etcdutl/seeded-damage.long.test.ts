@@ -1,10 +1,10 @@
 // Damages a member's files at random, and compares the repaired member and the report with the undamaged one.
 import assert from 'node:assert/strict';
-import { cpSync, mkdtempSync, readFileSync, rmSync, truncateSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { type Random, seededRandom } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { rewriteStore, scanStoreFile } from '@quorate/storage';
 import {
   type Contents,
@@ -99,8 +99,7 @@ function checkIncomplete(report: string, found: Contents, truth: Contents): void
 
 for (const kind of ['young store', 'old store', 'store and WAL']) {
   test(`the repair of a damaged ${kind} is exact, except for what it reports (TEST_SEED=${SEED})`, async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), 'quorate-repair-'));
-    t.after(() => rmSync(directory, { recursive: true, force: true }));
+    const directory = testDirectory(t);
     const [original, dataDir] = [join(directory, 'original'), join(directory, 'data')];
     const random = seededRandom(SEED);
     const index = await withMember(original, async (member) => {

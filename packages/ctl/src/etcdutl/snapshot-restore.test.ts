@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, truncateSync, wr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { AlarmMember, AlarmType } from '@quorate/proto';
 import { openRestoreSource } from '@quorate/recovery';
 import {
@@ -20,7 +21,7 @@ import { restoreFlags } from './restore-flags.ts';
 import { snapshotRestore, sourceOptionsOf } from './snapshot-restore.ts';
 
 test('a restored cluster has the keys of the old one, not its members nor their alarms', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-restore-'));
+  const directory = testDirectory();
   try {
     const alarm = AlarmMember.encode(AlarmMember.create({ memberID: 7n, alarm: AlarmType.NOSPACE }));
     const value = encodeKeyValue(Buffer.from('k'), 2, 2, 1, Buffer.from('v'), 0n);
@@ -49,8 +50,7 @@ test('a restored cluster has the keys of the old one, not its members nor their 
 });
 
 test('a restore fills the empty mount points inside the data directory, and a failed one keeps them', async (t) => {
-  const root = mkdtempSync(join(tmpdir(), 'quorate-restore-'));
-  t.after(() => rmSync(root, { recursive: true }));
+  const root = testDirectory(t);
   const restore = (...words: string[]): Promise<void> => {
     const flags = new Flags(restoreFlags);
     const { positional } = flags.parse([...words, '--skip-hash-check']);

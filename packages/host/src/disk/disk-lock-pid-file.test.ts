@@ -1,17 +1,16 @@
 import assert from 'node:assert/strict';
 import childProcess, { spawn } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { lockPidFile } from './disk-lock-pid-file.ts';
 
 test('a pid file blocks a start only if its process may be Quorate', {
   skip: process.platform === 'win32' && 'needs sleep',
 }, (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-pid-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = testDirectory(t);
   const path = join(directory, '.lock');
   const unrelated = spawn('sleep', ['600']);
   t.after(() => unrelated.kill());
@@ -31,8 +30,7 @@ test('a pid file blocks a start only if its process may be Quorate', {
 });
 
 test('a process whose name cannot be found out keeps its lock, as does this one until it releases it', (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-pid-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = testDirectory(t);
   const lock = () => lockPidFile(directory, { hasKernelLock: false });
   let code = 'EPERM';
   t.mock.method(process, 'kill', () => assert.fail(Object.assign(new Error(code), { code })));

@@ -1,15 +1,13 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import type { DiskCallback } from '@quorate/base';
-import { needsUnix } from '@quorate/base/testing';
+import { needsUnix, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from './disk-node.ts';
 
-const directory = fs.mkdtempSync(join(tmpdir(), 'quorate-disk-'));
-after(() => fs.rmSync(directory, { recursive: true }));
+const directory = testDirectory({ after });
 const missing = join(directory, 'missing');
 const codeOf = (operation: (done: DiskCallback) => void) =>
   new Promise((resolve) => operation((error) => resolve(error?.code)));

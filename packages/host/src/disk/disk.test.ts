@@ -4,16 +4,15 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { createServer } from 'node:net';
-import * as os from 'node:os';
 import * as path from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { type DiskCallback, DiskError, makeDirectoryDurable, parentPath, readWholeFile } from '@quorate/base';
-import { needsUnix } from '@quorate/base/testing';
+import { needsUnix, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from './disk-node.ts';
 
 let root = '';
 beforeEach(() => {
-  root = fs.mkdtempSync(path.join(os.tmpdir(), 'quorate-disk-'));
+  root = testDirectory();
 });
 afterEach(() => fs.rmSync(root, { recursive: true, force: true }));
 

@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type DiskCallback, DiskError } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from './disk-node.ts';
 import { writeFileDurably, writeFileDurablyAsync } from './durable-file.ts';
 
 /** A directory with one file, which contains `old`. */
 function setUp(t: TestContext): { directory: string; path: string } {
-  const directory = mkdtempSync(join(tmpdir(), 'durable-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = testDirectory(t);
   const path = join(directory, 'file');
   writeFileSync(path, 'old');
   return { directory, path };

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { closeSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { testDirectory } from '@quorate/base/testing';
 import { writeInPool } from './bounded-write.ts';
 import { type FileCallback, SyncThread } from './sync-thread.ts';
 
 test('a write has exactly one outcome, whether it is in time, overdue or failed', async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-sync-'));
+  const directory = testDirectory();
   const file = openSync(join(directory, 'file'), 'w');
   t.after(() => {
     closeSync(file);

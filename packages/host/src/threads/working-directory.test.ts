@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 
 const skip = process.platform === 'win32' && 'Windows does not delete a working directory';
 const moduleUrl = (name: string) => JSON.stringify(new URL(`./${name}.js`, import.meta.url));
@@ -20,7 +18,7 @@ function runAfterDeletion(settings: string, source: string) {
     tolerateDeletedDirectory(${JSON.stringify(settings)});
     rmdirSync(process.cwd());
     ${source}`;
-  const cwd = mkdtempSync(join(tmpdir(), 'quorate-deleted-'));
+  const cwd = testDirectory();
   return spawnSync(process.execPath, ['--input-type=module', '-e', script], { cwd, encoding: 'utf8' });
 }
 

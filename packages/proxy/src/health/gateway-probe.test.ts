@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import fs, { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import fs, { readFileSync, rmSync } from 'node:fs';
 import { createServer as createHttpServer, type RequestListener } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
 import { syncBuiltinESMExports } from 'node:module';
 import { type AddressInfo, createServer, type Server } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { parseEndpoint } from '@quorate/client';
 import { selfSignedFiles } from '@quorate/tls';
 import { GatewayProbe } from './gateway-probe.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-probe-'));
+const directory = testDirectory();
 const { certFile, keyFile } = await selfSignedFiles(directory, ['127.0.0.1'], 1);
 const tls = { cert: readFileSync(certFile), key: readFileSync(keyFile) };
 rmSync(directory, { recursive: true });

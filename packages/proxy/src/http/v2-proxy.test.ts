@@ -1,14 +1,13 @@
 // The v2 proxy in front of scripted members.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { createServer as createHttpServer, get, type IncomingMessage, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { testDirectory } from '@quorate/base/testing';
 import { createServer } from '@quorate/wire';
 import { MAX_HTTP_BODY_BYTES } from '../limits.ts';
 import { V2Proxy } from './v2-proxy.ts';
@@ -30,7 +29,7 @@ async function startProxy(t: TestContext, handler: RequestListener, readTimeoutM
     await once(member.listen(0, '127.0.0.1'), 'listening');
     urls.push(`http://127.0.0.1:${(member.address() as AddressInfo).port}`);
   }
-  const dataDir = mkdtempSync(join(tmpdir(), 'quorate-proxy-'));
+  const dataDir = testDirectory();
   const times = {
     refreshIntervalMs: 60_000,
     failureWaitMs: 0,

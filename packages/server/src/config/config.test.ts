@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { defaultHost, interfaceOfDefaultRoute } from './default-host.ts';
 import { flagTable } from './flag-table.ts';
 import { formatGoDuration, parseGoBool, parseGoDuration, parseGoInt } from './go-values.ts';
@@ -159,7 +159,7 @@ test('variables stand for flags, and a flag set both ways is refused', () => {
 });
 
 test('a config file replaces flags and variables', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-config-'));
+  const directory = testDirectory();
   try {
     const file = join(directory, 'etcd.yml');
     writeFileSync(
@@ -186,7 +186,7 @@ test('a config file replaces flags and variables', () => {
 });
 
 test('a config file may hold what Go etcd starts with', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-config-'));
+  const directory = testDirectory();
   try {
     const file = join(directory, 'etcd.yml');
     const read = (...lines: string[]): ReturnType<typeof serve> => {

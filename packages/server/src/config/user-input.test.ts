@@ -1,9 +1,9 @@
 // Settings as people write and save them.
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { FILE_KEYS, type KeyGroup } from './file-keys.ts';
 import { flagByName, flagTable } from './flag-table.ts';
 import { helpText } from './help.ts';
@@ -11,7 +11,7 @@ import { loadCommand } from './load.ts';
 import type { ServerConfig } from './server-config.ts';
 import { CAN_REUSE_PORT } from './url-settings.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-config-'));
+const directory = testDirectory();
 process.chdir(directory);
 after(() => {
   process.chdir(tmpdir());

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { freePort, until } from '@quorate/base/testing';
+import { freePort, testDirectory, until } from '@quorate/base/testing';
 import type { StartOptions } from './member-settings.ts';
 import { startMember } from './start-member.ts';
 
@@ -15,7 +14,7 @@ const descriptors = (): number => readdirSync('/proc/self/fd').length;
 
 for (const thread of [false, true]) {
   test(`starts and stops leave no file descriptor open, with thread: ${thread}`, { skip }, async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), 'quorate-descriptors-'));
+    const directory = testDirectory();
     const occupant = createServer().listen(0, '127.0.0.1');
     t.after(() => {
       occupant.close();

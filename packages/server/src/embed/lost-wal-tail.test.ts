@@ -1,24 +1,13 @@
 import assert from 'node:assert/strict';
-import {
-  cpSync,
-  existsSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  truncateSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, existsSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { until } from '@quorate/base/testing';
+import { testDirectory, until } from '@quorate/base/testing';
 import { silentLogger } from '../contracts/logger.ts';
 import { startMember } from './start-member.ts';
 
 test('a sole member whose WAL has lost its tail starts from its store, and again afterwards', async (t) => {
-  const dataDir = mkdtempSync(join(tmpdir(), 'quorate-tail-'));
-  t.after(() => rmSync(dataDir, { recursive: true }));
+  const dataDir = testDirectory(t);
   const [wal, earlier] = [join(dataDir, 'member', 'wal'), join(dataDir, 'earlier')];
   const isInDoubt = (): boolean => existsSync(join(dataDir, 'member', 'catch-up'));
   /** For each start from the store, whether the truncation had been recorded. */
@@ -58,8 +47,7 @@ test('a sole member whose WAL has lost its tail starts from its store, and again
 
 /** A stopped member with the keys 0 to 9 in both APIs. Its store has 0 to 5, and its WAL has zeros at the v3 put of key 2. */
 async function withHole(t: TestContext, place: string) {
-  const dataDir = mkdtempSync(join(tmpdir(), 'quorate-hole-'));
-  t.after(() => rmSync(dataDir, { recursive: true }));
+  const dataDir = testDirectory(t);
   const [store, earlier] = [join(dataDir, 'member/snap/db.lmdb/data.mdb'), join(dataDir, 'earlier')];
   const start = () => startMember({ dataDir, clientPort: 0, logger: silentLogger });
   for (const keys of ['012345', '6789']) {

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { type RunningMember, startMember } from './start-member.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-heal-'));
-after(() => rmSync(directory, { recursive: true, force: true }));
+const directory = testDirectory({ after });
 
 test('selfHeal founds, grows, and replaces a member that has lost its WAL', async (t) => {
   const options = { selfHeal: true, clientPort: 0, flags: { 'strict-reconfig-check': false } };

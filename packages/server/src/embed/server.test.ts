@@ -1,12 +1,12 @@
 // What a whole server serves, where, and from when on.
 import assert from 'node:assert/strict';
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { API_LEVEL, hex64 } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { RaftMessage } from '@quorate/proto';
 import { MessageType } from '@quorate/raft';
 import { V2Store } from '@quorate/v2store';
@@ -103,7 +103,7 @@ test('a snapshot that raft has no use for leaves no second store behind', async 
 });
 
 test('a server whose member has ended to begin anew says so until the next one is there', async (t) => {
-  const certificates = mkdtempSync(join(tmpdir(), 'quorate-server-'));
+  const certificates = testDirectory();
   await testKeyPair(certificates, ['localhost']);
   const files = ['--cert-file', join(certificates, 'cert.pem'), '--key-file', join(certificates, 'key.pem')];
   const { config } = await testConfig(t, () => files);

@@ -1,16 +1,14 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { FatalError } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { hasReason } from '@quorate/client';
 import { startMember } from './start-member.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-start-'));
-after(() => rmSync(directory, { recursive: true, force: true }));
+const directory = testDirectory({ after });
 
 test('a full member names the compaction option, and recovers with it', async () => {
   const options = { dataDir: join(directory, 'full'), clientPort: 0, quotaBackendBytes: 2 ** 21 };

@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { selfSignedFiles } from '@quorate/tls';
 import { resolveSettings } from './member-settings.ts';
 import { withOptionNames } from './option-names.ts';
 import { startMember } from './start-member.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-start-'));
-after(() => rmSync(directory, { recursive: true, force: true }));
+const directory = testDirectory({ after });
 
 test('a member on port 0 advertises its real endpoint, and keeps its data across a restart', async () => {
   const options = { dataDir: join(directory, 'restart'), clientPort: 0 };

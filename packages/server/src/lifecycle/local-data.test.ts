@@ -1,17 +1,15 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { Disk } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { storeFilePath } from '@quorate/storage';
 import { dataPaths } from '../datadir/data-dir.ts';
 import { checkRoomBeside } from './local-data.ts';
 
 test('data is set aside only if a new copy fits beside it, and the error names what takes the room', (t) => {
-  const paths = dataPaths(mkdtempSync(join(tmpdir(), 'quorate-room-')), undefined);
-  t.after(() => rmSync(paths.dataDir, { recursive: true }));
+  const paths = dataPaths(testDirectory(t), undefined);
   for (const path of [paths.backendDir, `${paths.memberDir}.set-aside-1`])
     mkdirSync(path, { recursive: true });
   writeFileSync(storeFilePath(paths.backendDir), '');

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { needsUnix } from '@quorate/base/testing';
+import { needsUnix, testDirectory } from '@quorate/base/testing';
 import { RotatingFile, type RotationSettings } from './log-rotation.ts';
 
 const settings: RotationSettings = {
@@ -21,7 +20,7 @@ let now = start;
 const wallMs = (): number => now;
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'quorate-log-'));
+  directory = testDirectory();
   now = start;
 });
 afterEach(() => rmSync(directory, { recursive: true }));

@@ -1,13 +1,12 @@
 // One suite for every backend: what Backend promises.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { crc32c, latin1Key, systemClock } from '@quorate/base';
-import { needsUnix, until } from '@quorate/base/testing';
+import { needsUnix, testDirectory, until } from '@quorate/base/testing';
 import { encodeKeyValue } from '../mvcc/key-value.ts';
 import { ManualClock } from '../mvcc/testing/fixtures.ts';
 import { pageBytes } from '../testing/page-size.ts';
@@ -33,7 +32,7 @@ function fail(error: Error): never {
 }
 
 function lmdbSubject(): Subject {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-backend-'));
+  const directory = testDirectory();
   return {
     name: 'LMDB',
     open: (options = {}) =>
@@ -419,7 +418,7 @@ test(
   'LMDB: a commit that finds no room is reported, nothing of it is stored, later ones are refused',
   needsUnix('a POSIX shell'),
   async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'quorate-backend-'));
+    const directory = testDirectory();
     const path = join(directory, 'db.lmdb');
     const shell = `trap '' XFSZ; ulimit -f 4096; exec "$0" --input-type=module -e "$1" "$2"`;
     const { stdout, stderr } = await promisify(execFile)('/bin/sh', [
@@ -442,7 +441,7 @@ test(
 );
 
 test('LMDB: a defragmentation that would leave too little of the disk is not begun', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-backend-'));
+  const directory = testDirectory();
   const backend = new LmdbBackend({
     clock: systemClock,
     onError: fail,
@@ -457,8 +456,7 @@ test('LMDB: a defragmentation that would leave too little of the disk is not beg
 });
 
 test('LMDB: a defragmentation fills half-empty pages, and keeps what is committed meanwhile', async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-backend-'));
-  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = testDirectory(t);
   const options = { clock: systemClock, onError: fail, directory: join(directory, 'db.lmdb') };
   const [backend, model] = [new LmdbBackend(options), new MemoryBackend(options)];
   const change = (work: (one: Backend) => void) =>

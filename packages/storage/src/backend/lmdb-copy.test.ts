@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { closeSync, mkdtempSync, openSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { readNewestMeta } from '../pages/packer.ts';
 import { checkPinnedPages } from '../pages/scan.ts';
@@ -15,8 +15,7 @@ const SIZES = [1, 300, 2000, 5000, 70_000, 1_500_000, 9];
 
 for (const format of [1, 2] as const) {
   test(`a copy by records keeps values of every size across its slices, in format ${format}`, async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), 'quorate-copy-'));
-    t.after(() => rmSync(directory, { recursive: true }));
+    const directory = testDirectory(t);
     const from = new LmdbEnvironment(join(directory, 'from'), MAP_BYTES, { format });
     from.write(0, () => {
       for (let main = 1; main <= 60; main++) {
@@ -42,8 +41,7 @@ for (const [sizes, removesEvery] of [
   [[1500], 14],
 ] as const) {
   test(`a copy fits the room that was computed for its merged pages, with values of ${sizes} bytes`, async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), 'quorate-copy-'));
-    t.after(() => rmSync(directory, { recursive: true }));
+    const directory = testDirectory(t);
     const from = new LmdbEnvironment(join(directory, 'from'), MAP_BYTES);
     from.write(0, () => {
       for (let main = 1; main <= 2000; main++)

@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { systemClock } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { LmdbBackend } from './lmdb-backend.ts';
 
 test('a data file whose beginning is damaged is refused with words', async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-damaged-'));
-  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = testDirectory(t);
   const open = (): LmdbBackend => new LmdbBackend({ clock: systemClock, directory, onError: () => {} });
   await open().close();
   const path = join(directory, 'data.mdb');

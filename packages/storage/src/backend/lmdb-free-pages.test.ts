@@ -1,13 +1,12 @@
 // Runs in a process of its own: what goes wrong here ends it.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { systemClock } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { LmdbBackend } from './lmdb-backend.ts';
 
 const REVISIONS = 20_000;
@@ -47,8 +46,7 @@ if (directory !== undefined && moment !== undefined) {
 } else {
   for (const when of ['meanwhile', 'afterwards', 'after a restart']) {
     test(`a commit may free many pages of a store that is defragmented: ${when}`, async (t) => {
-      const root = mkdtempSync(join(tmpdir(), 'quorate-free-pages-'));
-      t.after(() => rmSync(root, { recursive: true, force: true }));
+      const root = testDirectory(t);
       const args = [fileURLToPath(import.meta.url), join(root, 'db.lmdb'), when];
       await promisify(execFile)(process.execPath, args);
     });

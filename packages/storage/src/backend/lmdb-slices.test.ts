@@ -1,10 +1,10 @@
 // The writer's long work, done in this thread: how much of it lies between two looks at its messages.
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { testDirectory } from '@quorate/base/testing';
 import { PageFile } from '../pages/page-file.ts';
 import { defaultMapSizeBytes, defragmentSliceBytes, hashSliceBytes } from './limits.ts';
 import { LmdbEnvironment } from './lmdb-environment.ts';
@@ -21,7 +21,7 @@ function commitOf(id: number, mains: readonly number[], size: number): CommitReq
 }
 
 test('large records are hashed and carried over a few at a time', async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-writer-'));
+  const directory = testDirectory();
   const waiting = new Map<number, (reply: WriterReply) => void>();
   const writer = new LmdbWriter({ directory, mapSizeBytes: defaultMapSizeBytes }, (reply) =>
     waiting.get(reply.id)?.(reply),

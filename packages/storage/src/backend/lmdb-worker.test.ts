@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { rmSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { CommitMemory } from './commit-memory.ts';
 import { defaultMapSizeBytes, maxReusedCommitBytes } from './limits.ts';
 import { WriterThread } from './writer-thread.ts';
 
 function startWriter(t: TestContext): WriterThread {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-worker-'));
+  const directory = testDirectory();
   const thread = new WriterThread({ directory, mapSizeBytes: defaultMapSizeBytes }, assert.ifError, Error);
   t.after(() => thread.close().then(() => rmSync(directory, { recursive: true })));
   return thread;

@@ -2,11 +2,9 @@
 // full disk that corrupted the heap, and the process aborted instead of reporting the error.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 
 const ATTEMPTS = 40;
 
@@ -23,8 +21,7 @@ const SCRIPT = `
 test('a failed page write is an error, however often it happens', {
   skip: process.platform === 'win32' && 'needs ulimit',
 }, (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-lmdb-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = testDirectory(t);
   const node = [process.execPath, '-e', SCRIPT, createRequire(import.meta.url).resolve('lmdb'), directory];
   const run = (limit: string, step: string) =>
     spawnSync('sh', ['-c', `ulimit -c 0; ${limit} exec "$@"`, 'sh', ...node, step], { encoding: 'utf8' });

@@ -1,10 +1,10 @@
 // The writer without its thread, so that requests come exactly when they are to.
 import assert from 'node:assert/strict';
-import { mkdtempSync, renameSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { systemClock } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { defaultMapSizeBytes, hashSliceBytes } from './limits.ts';
 import { LmdbBackend } from './lmdb-backend.ts';
 import type { WriterReply } from './lmdb-protocol.ts';
@@ -21,8 +21,7 @@ interface Subject {
 
 /** A writer on a store that takes several slices to hash. */
 async function createWriter(t: TestContext): Promise<Subject> {
-  const root = mkdtempSync(join(tmpdir(), 'quorate-writer-'));
-  t.after(() => rmSync(root, { recursive: true, force: true }));
+  const root = testDirectory(t);
   const directory = join(root, 'db.lmdb');
   const onError = (error: Error): never => {
     throw error;

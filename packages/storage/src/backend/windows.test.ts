@@ -1,9 +1,8 @@
 // The choices that the store makes for Windows. They follow from LMDB's source, and are checked here on any system.
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { isDiskFull } from './disk-full.ts';
 import { LmdbEnvironment } from './lmdb-environment.ts';
 
@@ -23,8 +22,7 @@ test("Win32's codes mean a full disk only on Windows", () => {
 });
 
 test('on Windows every commit persists its meta page', async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-windows-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = testDirectory(t);
   // The first round loads this system's addon.
   for (const platform of [process.platform, 'win32'] as const) {
     const { root } = on(platform, () => new LmdbEnvironment(directory, 2 ** 20));

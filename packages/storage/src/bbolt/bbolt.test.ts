@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
-import * as os from 'node:os';
 import * as path from 'node:path';
 import { after, test } from 'node:test';
 import { compareBytes, seededRandom } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import fc from 'fast-check';
 import { type GoFiles, goFiles, needsGo } from '../testing/go-files.ts';
@@ -17,8 +17,7 @@ import { type BboltBucketSource, planBbolt } from './writer.ts';
 
 const tool = goFiles();
 const go = tool as GoFiles;
-const root = fs.mkdtempSync(path.join(os.tmpdir(), 'quorate-bbolt-'));
-after(() => fs.rmSync(root, { recursive: true, force: true }));
+const root = testDirectory({ after });
 const ROUNDS = 800;
 
 /** A bucket held in memory; keys are latin-1 strings. */

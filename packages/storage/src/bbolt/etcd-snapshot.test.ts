@@ -2,11 +2,10 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import * as fs from 'node:fs';
-import * as os from 'node:os';
 import * as path from 'node:path';
 import { after, test } from 'node:test';
 import { promisify } from 'node:util';
-import { eventually, freePort } from '@quorate/base/testing';
+import { eventually, freePort, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import {
   type EtcdBucketReader,
@@ -24,8 +23,7 @@ const needsEtcd = {
     fs.existsSync(ETCD) && fs.existsSync(ETCDCTL) ? false : `needs ${fs.existsSync(ETCD) ? ETCDCTL : ETCD}`,
 };
 const START_TIMEOUT_MS = 20_000;
-const root = fs.mkdtempSync(path.join(os.tmpdir(), 'quorate-snapshot-'));
-after(() => fs.rmSync(root, { recursive: true, force: true }));
+const root = testDirectory({ after });
 const run = promisify(execFile);
 const environment = { ...process.env, ETCDCTL_API: '3' };
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { systemClock, systemRandom } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { encodeRevisionKey, LmdbBackend } from '../backend/index.ts';
 import {
@@ -24,8 +24,7 @@ import {
   StoreView,
 } from './index.ts';
 
-const root = mkdtempSync(join(tmpdir(), 'quorate-interchange-'));
-after(() => rmSync(root, { recursive: true, force: true }));
+const root = testDirectory({ after });
 let names = 0;
 const fresh = (): string => join(root, `s${names++}`);
 

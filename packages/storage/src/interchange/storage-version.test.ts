@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { readEtcdSnapshot, writeEtcdSnapshot } from '../bbolt/index.ts';
 import { loadStoreFile } from './load-file.ts';
@@ -17,7 +17,7 @@ test('the storage version of a file follows the cluster version from 3.6 on', ()
 });
 
 test('a file with a newer or unreadable storage version is refused by name', async (t) => {
-  const root = mkdtempSync(join(tmpdir(), 'quorate-version-'));
+  const root = testDirectory();
   const builder = new StoreBuilder(join(root, 'store'));
   t.after(() => builder.abandon().then(() => rmSync(root, { recursive: true })));
   const load = (version: string): number => {

@@ -2,13 +2,13 @@
 // must always be exactly the state after the entry that the consistent index names.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { seededRandom, systemClock } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { LmdbBackend } from '../backend/index.ts';
 import { decodeKeyValue } from './key-value.ts';
 import { openMvccStore } from './store.ts';
@@ -94,7 +94,7 @@ if (child !== undefined) {
   await writeForever(child);
 } else {
   test('a killed process leaves exactly what its consistent index says', async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), 'quorate-crash-'));
+    const directory = testDirectory();
     const path = join(directory, 'db.lmdb');
     const seed = Number(process.env['TEST_SEED'] ?? Date.now());
     t.diagnostic(`TEST_SEED=${seed}`);

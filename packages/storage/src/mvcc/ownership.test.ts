@@ -1,10 +1,9 @@
 // Whoever holds bytes of the store keeps them intact, while a tiny record cache reuses its segments all the time.
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { rmSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { seededRandom } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { Event } from '@quorate/proto';
 import { type Backend, LmdbBackend } from '../backend/index.ts';
 import { decodeKeyValue } from './key-value.ts';
@@ -49,7 +48,7 @@ class Subject {
   #puts = 0;
 
   async open(t: TestContext, kind: string): Promise<this> {
-    const directory = mkdtempSync(join(tmpdir(), 'quorate-ownership-'));
+    const directory = testDirectory();
     const options = { clock: this.clock, onError: throwError };
     const backend = kind === 'LMDB' ? new LmdbBackend({ ...options, directory }) : memoryBackend(this.clock);
     this.backend = backend;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { seededRandom, systemClock } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { type BucketName, bucketNames, encodeRevisionKey, LmdbBackend } from '../backend/index.ts';
 import { dataFileName } from '../backend/lmdb-environment.ts';
@@ -14,7 +14,7 @@ import { PageChecker } from './checker.ts';
 import { pieceBytes } from './limits.ts';
 import { PagedStore } from './paged-store.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-pages-'));
+const directory = testDirectory();
 // The system clock's timers do not keep a process alive.
 const alive = setInterval(() => {}, 1000);
 after(() => {

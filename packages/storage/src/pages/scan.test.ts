@@ -1,20 +1,9 @@
 import assert from 'node:assert/strict';
-import {
-  closeSync,
-  mkdtempSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-  writeSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { closeSync, openSync, readdirSync, readFileSync, statSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { seededRandom, systemClock } from '@quorate/base';
-import { needsUnix } from '@quorate/base/testing';
+import { needsUnix, testDirectory } from '@quorate/base/testing';
 import {
   LmdbBackend,
   type LmdbBackendOptions,
@@ -39,8 +28,7 @@ function open(directory: string, options: Partial<LmdbBackendOptions> = {}): Lmd
 
 /** A store with short and long values, branch pages and free pages. */
 async function createStore(t: TestContext, format: StoreFormat = 2) {
-  const root = mkdtempSync(join(tmpdir(), 'quorate-scan-'));
-  t.after(() => rmSync(root, { recursive: true, force: true }));
+  const root = testDirectory(t);
   const directory = join(root, 'db.lmdb');
   await new StoreBuilder(directory, undefined, format).finish();
   const backend = open(directory);

@@ -1,11 +1,11 @@
 // Snapshot files on a real disk, and to and from Go etcd's snap package.
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
-import * as os from 'node:os';
 import * as path from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FatalError } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { RaftSnapshot, type SnapshotMetadata } from '@quorate/proto';
 import { type GoFiles, goFiles, needsGo } from '../testing/go-files.ts';
@@ -19,7 +19,7 @@ let directory = '';
 let warnings: string[] = [];
 
 beforeEach(() => {
-  directory = path.join(fs.mkdtempSync(path.join(os.tmpdir(), 'quorate-snap-')), 'member', 'snap');
+  directory = path.join(testDirectory(), 'member', 'snap');
   warnings = [];
 });
 afterEach(() => fs.rmSync(path.dirname(path.dirname(directory)), { recursive: true, force: true }));

@@ -1,11 +1,12 @@
 // LMDB takes the system's page size, which is 16 KiB on Apple Silicon.
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { testDirectory } from '@quorate/base/testing';
 import { dataFileName, LmdbEnvironment } from '../backend/lmdb-environment.ts';
 import { type Meta, readMeta } from '../pages/format.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-page-size-'));
+const directory = testDirectory();
 await new LmdbEnvironment(directory, 2 ** 20).close();
 
 /** The page size of a new store. */

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
-import * as os from 'node:os';
 import * as path from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { systemClock } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { type GoFiles, goFiles, needsGo } from '../testing/go-files.ts';
 import { Wal } from './wal.ts';
@@ -17,7 +17,7 @@ const options = { clock: systemClock, segmentBytes: 20_000 };
 let root = '';
 
 beforeEach(() => {
-  root = fs.mkdtempSync(path.join(os.tmpdir(), 'quorate-wal-go-'));
+  root = testDirectory();
 });
 afterEach(() => fs.rmSync(root, { recursive: true, force: true }));
 

@@ -1,19 +1,17 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { seededRandom, systemClock } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { type Entry, EntryType } from '@quorate/proto';
 import { WalRemains } from './remains.ts';
 import { Wal } from './wal.ts';
 
 function create(t: TestContext, segmentBytes: number): Wal {
-  const root = mkdtempSync(join(tmpdir(), 'quorate-remains-'));
-  t.after(() => rmSync(root, { recursive: true }));
+  const root = testDirectory(t);
   return Wal.create(nodeDisk, join(root, 'wal'), Buffer.from('metadata'), {
     clock: systemClock,
     segmentBytes,

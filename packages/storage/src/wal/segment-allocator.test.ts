@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { type Disk, DiskError } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { SegmentAllocator } from './segment-allocator.ts';
 
@@ -13,8 +13,7 @@ function promptDisk(): Disk {
 }
 
 test('a segment still being prepared when its log is closed does not take that of the next log along', (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-segments-'));
-  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = testDirectory(t);
   // Writes are reported when the test says so.
   const reports: (() => void)[] = [];
   const disk = promptDisk();
@@ -43,8 +42,7 @@ test('a segment still being prepared when its log is closed does not take that o
 });
 
 test('a segment is only prepared where it leaves room, and not again and again where there is none', (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-segments-'));
-  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = testDirectory(t);
   let freeBytes = 100_000;
   let opened = 0;
   const disk = promptDisk();
@@ -67,7 +65,7 @@ test('a segment is only prepared where it leaves room, and not again and again w
 });
 
 test('no segment is filled with zeros while saves are large', (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-segments-'));
+  const directory = testDirectory();
   const allocator = new SegmentAllocator(promptDisk(), directory, 64_000, () => {});
   t.after(() => {
     allocator.close();

@@ -1,12 +1,11 @@
 // An embedded member shares libuv's thread pool with its application.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { closeSync, mkdtempSync, openSync, read, rmSync, writeSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { closeSync, openSync, read, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { FakeClock, needsUnix, until } from '@quorate/base/testing';
+import { FakeClock, needsUnix, testDirectory, until } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { Entry } from '@quorate/proto';
 import { listSegments } from './names.ts';
@@ -20,7 +19,7 @@ test(
   'the log continues in new segments while the thread pool is full',
   needsUnix('a named pipe'),
   async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), 'quorate-pool-'));
+    const directory = testDirectory();
     const options = { clock: new FakeClock(), segmentBytes: SEGMENT_BYTES };
     const wal = Wal.create(nodeDisk, join(directory, 'wal'), Buffer.from('metadata'), options);
     // Only the sync thread finishes a sync within the call, and it takes a moment to start.

@@ -1,11 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { rmSync } from 'node:fs';
 import type { TestContext } from 'node:test';
 import { test } from 'node:test';
 import { type Disk, DiskError, type DiskFile } from '@quorate/base';
-import { FakeClock } from '@quorate/base/testing';
+import { FakeClock, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { Entry } from '@quorate/proto';
 import { SLOW_SYNC_MS } from './limits.ts';
@@ -19,7 +17,7 @@ type Kind = 'plain' | 'bounded sync' | 'bounded write';
 
 /** Real files, whose writes take 1 ms and whose syncs take `syncMs` on a fake clock. */
 function setUp(t: TestContext, kind: Kind, more: Partial<WalOptions> = {}) {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-syncs-'));
+  const directory = testDirectory();
   const clock = new FakeClock({ defersAsTimers: true });
   const state = { syncMs: 5, failsWrites: false, unsyncedBytes: 0, openFiles: new Set<DiskFile>() };
   const disk: Disk = Object.assign(Object.create(nodeDisk), {

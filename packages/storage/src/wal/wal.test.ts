@@ -2,12 +2,11 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
-import * as os from 'node:os';
 import * as path from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Disk, DiskError, FatalError, seededRandom, systemClock } from '@quorate/base';
-import { needsUnix } from '@quorate/base/testing';
+import { needsUnix, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { type Entry, EntryType } from '@quorate/proto';
 import { WalError, type WalErrorCode } from './errors.ts';
@@ -29,7 +28,7 @@ const options = (segmentBytes = 64_000): WalOptions => ({
 });
 
 beforeEach(() => {
-  root = fs.mkdtempSync(path.join(os.tmpdir(), 'quorate-wal-'));
+  root = testDirectory();
   directory = path.join(root, 'member', 'wal');
   warnings = [];
 });

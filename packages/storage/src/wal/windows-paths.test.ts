@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { type Disk, DiskError, systemClock } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { Wal } from './wal.ts';
 
@@ -27,8 +27,7 @@ function windowsDisk(root: string, synced: string[]): Disk {
 }
 
 test('a WAL is created under a path with a drive and backslashes', (t) => {
-  const root = mkdtempSync(join(tmpdir(), 'quorate-windows-'));
-  t.after(() => rmSync(root, { recursive: true }));
+  const root = testDirectory(t);
   const { platform } = process;
   Object.defineProperty(process, 'platform', { value: 'win32' });
   t.after(() => Object.defineProperty(process, 'platform', { value: platform }));

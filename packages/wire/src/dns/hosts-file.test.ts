@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { namesInHostsFile } from './hosts-file.ts';
 
 test('an address has every name of every line that lists it', (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-hosts-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = testDirectory(t);
   const path = join(directory, 'hosts');
   const lines = [
     '10.0.0.1\ta.peers.test a # b.peers.test',

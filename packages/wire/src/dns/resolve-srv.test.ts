@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { resolveSrv, searchNames } from './resolve-srv.ts';
 
 test('the search list comes first for a name with fewer dots than ndots', () => {
@@ -12,8 +12,7 @@ test('the search list comes first for a name with fewer dots than ndots', () => 
 });
 
 test('the first name with records wins, and a failure is that of the name itself', async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-srv-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = testDirectory(t);
   const path = join(directory, 'resolv.conf');
   writeFileSync(path, 'search x y\n');
   const records = [{ name: 'member', port: 1, priority: 0, weight: 0 }];

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { EtcdError, GrpcCode } from '@quorate/base';
-import { eventually, needsUnix } from '@quorate/base/testing';
+import { eventually, needsUnix, testDirectory } from '@quorate/base/testing';
 import type { AuditSettings } from '../../config/observer-settings.ts';
 import { silentLogger } from '../../contracts/logger.ts';
 import { basic, startHttpMember } from '../../embed/testing/http-member.ts';
@@ -15,8 +14,7 @@ import { MAX_RECORDS_PER_METHOD } from './audit-refusals.ts';
 import { anonymousCaller } from './caller.ts';
 import type { Category, ObservedRequest, TxnOperation } from './completion.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-audit-'));
-after(() => rmSync(directory, { recursive: true, force: true }));
+const directory = testDirectory({ after });
 
 const parseLines = (text: string): Record<string, unknown>[] =>
   text

@@ -1,12 +1,11 @@
 // Which requests the host whitelist lets through, over every protocol that carries them.
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { request as requestHttp } from 'node:http';
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
 import { request as requestHttps } from 'node:https';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { createServer, type HttpRequest, type HttpResponse, type WireServer } from '@quorate/wire';
 import { testKeyPair } from '../../lifecycle/tls/testing/key-pair.ts';
 import { createGuard, createUpgradeGuard, type GuardOptions } from './http-guard.ts';
@@ -22,7 +21,7 @@ before(async () => {
       if (!guard(request, response)) response.end('in');
     },
   });
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-guard-'));
+  const directory = testDirectory();
   const tls = await testKeyPair(directory, ['localhost']);
   rmSync(directory, { recursive: true });
   plainPort = (await server.listen({ host: '127.0.0.1', port: 0 })).port;

@@ -1,11 +1,10 @@
 // A whole server: its page against what etcd's documentation lists, and its numbers against what was done.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { eventually, freePort } from '@quorate/base/testing';
+import { eventually, freePort, testDirectory } from '@quorate/base/testing';
 import {
   AlarmAction,
   AlarmRequest,
@@ -55,7 +54,7 @@ let channel: GrpcChannel;
 let clientPort = 0;
 
 before(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'quorate-metrics-'));
+  directory = testDirectory();
   clientPort = await freePort();
   const [client, peer] = [`http://127.0.0.1:${clientPort}`, `http://127.0.0.1:${await freePort()}`];
   const command = loadCommand(

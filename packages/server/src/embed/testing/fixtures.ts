@@ -1,10 +1,8 @@
 // Whole servers for tests: in this process, on loopback ports of their own.
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { freePort } from '@quorate/base/testing';
+import { freePort, testDirectory } from '@quorate/base/testing';
 import { loadCommand, type ServerConfig } from '../../config/index.ts';
 
 export { freePort };
@@ -19,8 +17,7 @@ export async function testConfig(
   t: TestContext,
   flags: (ports: TestPorts) => readonly string[] = () => [],
 ): Promise<{ readonly config: ServerConfig; readonly ports: TestPorts }> {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-embed-'));
-  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = testDirectory(t);
   const ports = { client: await freePort(), peer: await freePort() };
   const [client, peer] = [`http://127.0.0.1:${ports.client}`, `http://127.0.0.1:${ports.peer}`];
   const command = loadCommand(

@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { silentLogger } from '../../contracts/logger.ts';
 import type { DataPaths } from '../../datadir/data-dir.ts';
@@ -16,8 +14,7 @@ for (const [voters, selfHeal, acts] of [
   [3, false, true],
 ] as const) {
   test(`a left-in --force-new-cluster ${acts ? 'acts' : 'does not act'} while the rest of ${voters} voters is silent (--self-heal=${selfHeal})`, async (t) => {
-    const paths = { memberDir: mkdtempSync(join(tmpdir(), 'quorate-force-')) } as DataPaths;
-    t.after(() => rmSync(paths.memberDir, { recursive: true }));
+    const paths = { memberDir: testDirectory(t) } as DataPaths;
     recordForce(nodeDisk, paths, silentLogger);
     const settings = { forceNewCluster: true, selfHeal };
     const options = {

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { needsUnix } from '@quorate/base/testing';
+import { needsUnix, testDirectory } from '@quorate/base/testing';
 import { createServer } from '@quorate/wire';
 import type { ListenUrl } from '../../config/index.ts';
 import { listenAll } from './listeners.ts';
@@ -14,8 +13,7 @@ test(
   'the socket that a killed process has left is taken over, one of a process that runs is not',
   needsUnix('Unix sockets'),
   async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), 'quorate-listeners-'));
-    t.after(() => rmSync(directory, { recursive: true }));
+    const directory = testDirectory(t);
     const path = join(directory, 'socket');
     const program = `require('net').createServer().listen(${JSON.stringify(path)}, () => console.log('listening'))`;
     const other = spawn(process.execPath, ['-e', program]);

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { FatalError } from '@quorate/base';
-import { needsUnix } from '@quorate/base/testing';
+import { needsUnix, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { silentLogger } from '../../contracts/logger.ts';
 import { dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
@@ -12,8 +11,7 @@ import { homeUrls, identifyDirectory, isCopy, recordHome } from './home.ts';
 import { knownPeers, rememberPeers } from './known-peers.ts';
 
 function setUp(t: TestContext) {
-  const paths = dataPaths(mkdtempSync(join(tmpdir(), 'quorate-home-')), undefined);
-  t.after(() => rmSync(paths.dataDir, { recursive: true }));
+  const paths = dataPaths(testDirectory(t), undefined);
   makeDataDirs(nodeDisk, paths);
   /** The directory with inode 7, as a file system reports it. */
   const seen = (birthtimeNs: bigint, ctimeNs: bigint, snapInode = 8n) => ({

@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { systemClock } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { type History, writeHistory } from '@quorate/storage';
 import type { MemberStanding, Standing, SurvivorPosition } from '../../contracts/healing.ts';
@@ -32,8 +30,7 @@ const running = (id: string, fields: Partial<MemberStanding>): Standing =>
 
 /** Starts a survivor that was recovered at index 10. @returns the reason that it remembers for not starting */
 async function firstStart(t: TestContext, peer: Standing): Promise<string | undefined> {
-  const paths = dataPaths(mkdtempSync(join(tmpdir(), 'quorate-first-')), undefined);
-  t.after(() => rmSync(paths.dataDir, { recursive: true }));
+  const paths = dataPaths(testDirectory(t), undefined);
   const members = ['a', 'b'].map((name, n) => ({
     id: BigInt(n + 1),
     name,

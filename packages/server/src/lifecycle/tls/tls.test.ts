@@ -1,10 +1,10 @@
 // From a member's flags to its TLS. Verification itself is tested in test/src/tls.
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { createServer } from '@quorate/wire';
 import { loadCommand } from '../../config/index.ts';
 import { silentLogger } from '../../logging/logger.ts';
@@ -13,7 +13,7 @@ import { sourceMismatch } from './peer-source.ts';
 import { testKeyPair } from './testing/key-pair.ts';
 import { type MemberTls, memberTls } from './tls.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-tls-'));
+const directory = testDirectory();
 const path = (name: string): string => join(directory, name);
 const pair = await testKeyPair(directory, ['cluster.example']);
 const other = await testKeyPair(path('other'), ['fe80::1', '10.0.0.1']);

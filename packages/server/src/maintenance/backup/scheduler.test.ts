@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { systemClock } from '@quorate/base';
-import { needsUnix } from '@quorate/base/testing';
+import { needsUnix, testDirectory } from '@quorate/base/testing';
 import { MemoryBackend } from '@quorate/storage';
 import { type StoreFile, storeSource } from '../../peer/snapshot-files/store-source.ts';
 import { BackupDirectory } from './backup-directory.ts';
@@ -17,8 +16,7 @@ test(
   'backups are taken when due and rotated; a failed one leaves and removes nothing',
   needsUnix('file modes'),
   async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), 'quorate-backups-'));
-    t.after(() => rmSync(directory, { recursive: true, force: true }));
+    const directory = testDirectory(t);
     const named = (hour: number): string => `a-2030-01-01T0${hour}0000.000Z.db`;
     const foreign = ['a-notes.db', 'b-2020-01-01T000000.000Z.db'];
     for (const name of [...foreign, `${named(0)}.part`]) writeFileSync(join(directory, name), '');

@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { sideFile } from '../../datadir/side-files.ts';
 import { GoDisputes } from './go-disputes.ts';
 
 test('a dispute that cannot be written is a warning, still counts, and is written later', async (t) => {
-  const root = mkdtempSync(join(tmpdir(), 'quorate-disputes-'));
-  t.after(() => rmSync(root, { recursive: true }));
+  const root = testDirectory(t);
   const memberDir = join(root, 'member');
   const warn = t.mock.fn();
   const open = () => new GoDisputes(sideFile(nodeDisk, { memberDir }, 'go-disputes'), { warn });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { EntryType } from '@quorate/raft';
 import { silentLogger } from '../../contracts/logger.ts';
@@ -46,8 +46,7 @@ function seesFork(own: string, peer: string): boolean {
 }
 
 function scratch(t: TestContext): string {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-terms-'));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = testDirectory(t);
   return directory;
 }
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { systemClock } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { ConfChange, ConfChangeType, ConfState, EntryType } from '@quorate/proto';
 import { type Entry, type Message, MessageType, newMessage, type Snapshot } from '@quorate/raft';
@@ -149,7 +149,7 @@ test('a received snapshot is saved, recorded and committed in that order, with n
 });
 
 test('the WAL is readable after any torn write of a snapshot and the entries after it', async () => {
-  const root = mkdtempSync(join(tmpdir(), 'quorate-log-driver-'));
+  const root = testDirectory();
   const [directory, snapDirectory] = [join(root, 'wal'), join(root, 'snap')];
   const snapshot: Snapshot = { data: Buffer.from('{}'), metadata: { index: 200, term: 2, confState } };
   mkdirSync(snapDirectory);

@@ -1,6 +1,6 @@
 // Members for tests: real files in a temporary directory, or an injected disk, and a backend in memory.
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -13,6 +13,7 @@ import {
   seededRandom,
   systemClock,
 } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from '@quorate/proto';
 import { type Backend, type BackendOptions, MemoryBackend } from '@quorate/storage';
@@ -47,7 +48,7 @@ export class TestPlace {
   backend: MemoryBackend | undefined;
 
   constructor(options: { clock?: Clock; disk?: Disk; directory?: string } = {}) {
-    this.directory = options.directory ?? mkdtempSync(join(tmpdir(), 'quorate-member-'));
+    this.directory = options.directory ?? testDirectory();
     this.clock = options.clock ?? systemClock;
     this.disk = options.disk ?? nodeDisk;
   }

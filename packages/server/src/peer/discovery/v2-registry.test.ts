@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type RequestListener, request, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import { type AddressInfo, connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FakeClock } from '@quorate/base/testing';
+import { FakeClock, testDirectory } from '@quorate/base/testing';
 import { permanent } from '@quorate/v2store';
 import { DirectMember, listenDirect } from '../../api/v2/testing/direct-member.ts';
 import { silentLogger } from '../../contracts/logger.ts';
@@ -175,7 +174,7 @@ test('redirects are followed with method and body; the proxy is used, and creden
 });
 
 test('TLS services are checked against the system’s authorities, through a proxy as well', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-discovery-'));
+  const directory = testDirectory();
   const before = process.env['SSL_CERT_FILE'];
   try {
     const pair = await testKeyPair(directory, ['localhost']);

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { rmSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errors, GrpcCode, utf8Bytes } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import {
   AuthenticateRequest,
   AuthenticateResponse,
@@ -242,7 +241,7 @@ test('users log in, tokens that ran out are renewed, and refusals end it', async
 });
 
 test('endpoints that say https, and the others unless told otherwise, are spoken to in TLS', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-discovery-'));
+  const directory = testDirectory();
   const pair = await testKeyPair(directory, ['127.0.0.1']);
   const router = new GrpcRouter();
   router.unary(services.KV.Range.path, (call) => {

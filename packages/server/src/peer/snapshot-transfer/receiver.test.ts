@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
 import { RaftMessage } from '@quorate/proto';
 import { MessageType } from '@quorate/raft';
 import type { HttpRequest } from '@quorate/wire';
@@ -12,8 +12,7 @@ import { PAGES_FORM, type StoreSink } from './body.ts';
 import { SnapshotReceiveCounters } from './receive-counters.ts';
 import { SnapshotReceiver, type StagedPages } from './receiver.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-receiver-'));
-after(() => rmSync(directory, { recursive: true, force: true }));
+const directory = testDirectory({ after });
 
 const noPages = (): never => assert.fail('no pages come');
 const unstage = (): never => assert.fail('nothing is given up');

@@ -1,17 +1,16 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { errors } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import type { Identity } from './authenticator.ts';
 import { MAX_ELECTION_ATTEMPTS, MAX_PENDING_NAME_LENGTH, USUAL_NAME_LENGTH } from './limits.ts';
 import { tooManyPasswordChecks } from './passwords.ts';
 import { fakeHash, TestAuth } from './testing/test-auth.ts';
 
 const { authFailed, invalidAuthToken, leaderChanged, timeout } = errors;
-const directory = mkdtempSync(join(tmpdir(), 'quorate-login-'));
-after(() => rmSync(directory, { recursive: true }));
+const directory = testDirectory({ after });
 const privateKeyFile = join(directory, 'key');
 writeFileSync(privateKeyFile, 'a shared secret');
 const JWT = { jwt: { signMethod: 'HS256', privateKeyFile, publicKeyFile: undefined, ttlMs: 60_000 } };

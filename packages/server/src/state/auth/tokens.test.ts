@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, type KeyObject } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { type Clock, errors, systemClock } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { silentLogger } from '../../contracts/logger.ts';
 import { JwtTokens } from './jwt-tokens.ts';
 import { JWT_KEY_RELOAD_MS, MAX_SIMPLE_TOKENS } from './limits.ts';
@@ -12,8 +12,7 @@ import { SimpleTokens } from './simple-tokens.ts';
 
 const TTL_MS = 60_000;
 const ANN = { username: 'ann', authRevision: 7 };
-const directory = mkdtempSync(join(tmpdir(), 'quorate-jwt-'));
-after(() => rmSync(directory, { recursive: true }));
+const directory = testDirectory({ after });
 let nowMs = 1_000_000;
 const clock: Clock = { ...systemClock, nowMs: () => nowMs, wallMs: () => nowMs };
 

@@ -1,9 +1,10 @@
 // What the tests in this folder share.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before } from 'node:test';
 import { systemClock } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import {
   consistentIndexKey,
@@ -20,7 +21,7 @@ import type { StoreFile } from '../store-source.ts';
 
 /** A directory of its own for one test file. */
 export function scratch(): { readonly path: (name: string) => string; dispose(): void } {
-  const root = mkdtempSync(join(tmpdir(), 'quorate-snapshot-'));
+  const root = testDirectory();
   return { path: (name) => join(root, name), dispose: () => rmSync(root, { recursive: true, force: true }) };
 }
 
