@@ -117,7 +117,7 @@ release_files() {
 
 amd64_files() { release_files amd64; }
 
-copied_commands() { offline node --test test/package/copied.test.mjs; }
+copied_commands() { offline node --test test/package/{copied,shipped-paths}.test.mjs; }
 
 release_tests() { npm run --silent test:release; }
 

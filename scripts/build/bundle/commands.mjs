@@ -101,5 +101,8 @@ export async function buildCommands(bundle, allWorkers) {
   );
   for (const name of Object.keys(workers))
     files.set(join(COMMANDS_FOLDER, `${name}.js`), `require('./run.js')('${name}');\n`);
+  // Process managers and scripts run these with `node`.
+  for (const name of Object.keys(PROGRAMS))
+    files.set(join(root, 'dist', `${name}.js`), `import run from './commands/run.js';\nrun('${name}');\n`);
   return { results, files: [...files, startupFile(files)] };
 }

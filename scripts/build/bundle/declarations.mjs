@@ -7,6 +7,9 @@ import { root } from '../../setup.mjs';
 
 const SPECIFIER = /(?<=(?:\bfrom |\bimport\(|^import )['"])(?:\.\.?\/|@quorate\/)[^'"]+/gm;
 
+/** A shipped path stays. This maps each that the entry points no longer reach to the module that now does its job. */
+const MOVED = JSON.parse(readFileSync(new URL('moved-declarations.json', import.meta.url), 'utf8'));
+
 /** @returns [path under `directory`, text] for each declaration file that the workspaces' indexes reach */
 export function declarations(workspaces, directory) {
   const modules = new Set(workspaces.map((name) => `${name}/index`));
@@ -14,6 +17,12 @@ export function declarations(workspaces, directory) {
     join(directory, name, 'index.d.mts'),
     "export * from './index.js';\n",
   ]);
+  for (const [former, current] of Object.entries(MOVED)) {
+    modules.add(current);
+    const path = posix.relative(posix.dirname(former), current);
+    if (former !== current)
+      files.push([join(directory, `${former}.d.ts`), `export * from './${path}.js';\n`]);
+  }
   // The set grows during the loop.
   for (const module of modules) {
     const folder = posix.dirname(module);

@@ -43,3 +43,11 @@ test("the etcd command does not load Node.js's WebSocket client", () => {
   assert.match(stderr, /_http_server/);
   assert.doesNotMatch(stderr, /undici/);
 });
+
+test('the commands also run as files in dist/', () => {
+  for (const [name, word] of Object.entries({ etcd: '--version', etcdctl: 'version', etcdutl: 'version' })) {
+    const { status, stdout } = spawnSync(process.execPath, [join(projectRoot, 'dist', `${name}.js`), word]);
+    assert.match(String(stdout), new RegExp(`^${name} version: 3`, 'i'));
+    assert.equal(status, 0);
+  }
+});
