@@ -82,8 +82,16 @@ export interface UnaryCall extends CallContext {
   fail(code: number, message: string): void;
 }
 
+/** Receives a stream's output in place of the transport, and passes it to the stream's `…Now` methods, at once or later. */
+export interface OutputGate extends Pick<ServerStream, 'send' | 'sendPacked' | 'end'> {
+  /** The transport has ended the stream, for whatever reason. Called before `onCancel`. */
+  closed(): void;
+}
+
 /** A call with streaming in at least one direction. */
 export interface ServerStream extends CallContext {
+  /** If it is set, `send`, `sendPacked` and `end` go to it. The transport's own errors, such as a deadline, do not. */
+  gate: OutputGate | undefined;
   /** A received message; a view into the receive buffer. */
   onMessage: ((message: Uint8Array) => void) | undefined;
   /** The client sent its last message. */
@@ -106,6 +114,10 @@ export interface ServerStream extends CallContext {
   resume(): void;
   /** Ends the stream with a status, after everything queued. */
   end(code?: number, message?: string): void;
+  /** These bypass the gate, and only the gate calls them. */
+  sendNow(message: MessageBytes): boolean;
+  sendPackedNow(messages: Uint8Array, count: number): boolean;
+  endNow(code?: number, message?: string): void;
 }
 
 export type UnaryHandler = (call: UnaryCall, request: Uint8Array) => void;

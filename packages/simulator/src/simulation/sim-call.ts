@@ -3,6 +3,7 @@ import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import { tryElsewhere } from '@quorate/server/internal';
 import {
   type MessageBytes,
+  type OutputGate,
   type PeerInfo,
   packedMessages,
   type ServerStream,
@@ -39,6 +40,7 @@ export class SimCall implements UnaryCall, ServerStream {
   isStalled = false;
   state: unknown;
   onCancel: (() => void) | undefined;
+  gate: OutputGate | undefined;
   onMessage: ((message: Uint8Array) => void) | undefined;
   onHalfClose: (() => void) | undefined;
   onDrain: (() => void) | undefined;
@@ -62,6 +64,7 @@ export class SimCall implements UnaryCall, ServerStream {
   cancel(): void {
     if (this.cancelled || this.isEnded) return;
     this.cancelled = true;
+    this.gate?.closed();
     this.onCancel?.();
   }
 
@@ -79,12 +82,25 @@ export class SimCall implements UnaryCall, ServerStream {
   }
 
   send(message: MessageBytes): boolean {
+    return this.gate === undefined ? this.sendNow(message) : this.gate.send(message);
+  }
+
+  sendPacked(messages: Uint8Array, count: number): boolean {
+    return this.gate === undefined ? this.sendPackedNow(messages) : this.gate.sendPacked(messages, count);
+  }
+
+  end(code?: number, message?: string): void {
+    if (this.gate === undefined) this.endNow(code, message);
+    else this.gate.end(code, message);
+  }
+
+  sendNow(message: MessageBytes): boolean {
     if (!this.cancelled && !this.isEnded) this.#options.respond(joined(message));
     return !this.isStalled;
   }
 
-  sendPacked(messages: Uint8Array): boolean {
-    for (const message of packedMessages(messages)) this.send(message);
+  sendPackedNow(messages: Uint8Array): boolean {
+    for (const message of packedMessages(messages)) this.sendNow(message);
     return !this.isStalled;
   }
 
@@ -92,7 +108,7 @@ export class SimCall implements UnaryCall, ServerStream {
     this.#finish(ERRORS.get(message) ?? new EtcdError(code as GrpcCode, message));
   }
 
-  end(code: number = streamEnded.code, message: string = streamEnded.message): void {
+  endNow(code: number = streamEnded.code, message: string = streamEnded.message): void {
     this.fail(code, message);
   }
 
@@ -124,6 +140,7 @@ export class SimCall implements UnaryCall, ServerStream {
   #finish(outcome: Uint8Array | EtcdError): void {
     if (this.isEnded || this.cancelled) return;
     this.isEnded = true;
+    this.gate?.closed();
     this.#options.respond(outcome);
   }
 }

@@ -11,7 +11,15 @@ import { ErrorCode } from '../h2/frame.ts';
 import type { RequestHead } from '../h2/heads.ts';
 import { messageLength, Prefix } from '../h2/message-queue.ts';
 import { Http2Stream } from '../h2/stream.ts';
-import type { CallMeter, MessageBytes, PeerInfo, Postponed, ServerStream, UnaryCall } from '../types.ts';
+import type {
+  CallMeter,
+  MessageBytes,
+  OutputGate,
+  PeerInfo,
+  Postponed,
+  ServerStream,
+  UnaryCall,
+} from '../types.ts';
 import { compressResponse } from './compress-response.ts';
 import { pacedWork } from './paced-work.ts';
 import type { ServerConnection } from './server-connection.ts';
@@ -26,6 +34,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
   state: unknown = undefined;
   onCancel: (() => void) | undefined = undefined;
   meter: CallMeter | undefined = undefined;
+  gate: OutputGate | undefined = undefined;
   onMessage: ((message: Uint8Array) => void) | undefined = undefined;
   onHalfClose: (() => void) | undefined = undefined;
   onDrain: (() => void) | undefined = undefined;
@@ -110,7 +119,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     const sent = this.#sendMessage(message);
     if (this.queuedBytes === 0) released?.();
     else this.onQueueReleased = released;
-    if (sent) this.end(0, '');
+    if (sent) this.endNow(0, '');
   }
 
   /** Only the backlog defers the response, not other deferred requests: this call was already admitted. */
@@ -122,16 +131,31 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
   }
 
   fail(code: number, message: string): void {
-    this.end(code === 0 ? GrpcCode.Unknown : code, message);
+    this.endNow(code === 0 ? GrpcCode.Unknown : code, message);
   }
 
   send(message: MessageBytes): boolean {
+    return this.gate === undefined ? this.sendNow(message) : this.gate.send(message);
+  }
+
+  sendPacked(messages: Uint8Array, count: number): boolean {
+    return this.gate === undefined
+      ? this.sendPackedNow(messages, count)
+      : this.gate.sendPacked(messages, count);
+  }
+
+  end(code?: number, message?: string): void {
+    if (this.gate === undefined) this.endNow(code, message);
+    else this.gate.end(code, message);
+  }
+
+  sendNow(message: MessageBytes): boolean {
     if (this.#ended) return true;
     this.#sendMessage(message);
     return !this.drainWanted;
   }
 
-  sendPacked(messages: Uint8Array, count: number): boolean {
+  sendPackedNow(messages: Uint8Array, count: number): boolean {
     if (this.#ended) return true;
     if (this.#gzip) {
       for (const message of packedMessages(messages)) this.#sendMessage(message);
@@ -152,7 +176,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     this.connection.responses.headers(this.id, this.#extraHeaders, this.#gzip);
   }
 
-  end(code = 0, message = ''): void {
+  endNow(code = 0, message = ''): void {
     if (this.#ended) return;
     this.#ended = true;
     this.#statusCode = code;
@@ -193,7 +217,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     const { context, sender } = this.connection;
     const size = messageLength(message);
     if (size > context.limits.maxSendMessageBytes) {
-      this.end(
+      this.endNow(
         GrpcCode.ResourceExhausted,
         `grpc: trying to send message larger than max (${size} vs. ${context.limits.maxSendMessageBytes})`,
       );
@@ -272,7 +296,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     if (this.#route.unary === undefined) {
       this.onMessage?.(message);
     } else if (this.#request !== undefined) {
-      this.end(GrpcCode.Internal, 'grpc: more than one request message in a unary call');
+      this.endNow(GrpcCode.Internal, 'grpc: more than one request message in a unary call');
     } else {
       this.#keepRequest(message);
     }
@@ -316,7 +340,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     }
     connection.receiveWindow.hold(change);
     if (connection.receiveWindow.holdsTooMuch && !this.#ended) {
-      this.end(GrpcCode.ResourceExhausted, 'grpc: connection holds too many incomplete messages');
+      this.endNow(GrpcCode.ResourceExhausted, 'grpc: connection holds too many incomplete messages');
     }
   }
 
@@ -358,7 +382,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     }
     this.cancelled = true;
     const { onCancel } = this;
-    this.end(GrpcCode.DeadlineExceeded, 'context deadline exceeded');
+    this.endNow(GrpcCode.DeadlineExceeded, 'context deadline exceeded');
     onCancel?.();
   }
 
@@ -381,6 +405,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     this.meter?.ended(code);
     // The meter holds the request, and a queued response may keep this call for long.
     this.meter = undefined;
+    this.gate?.closed();
   }
 
   #useReader(): MessageReader {
@@ -417,7 +442,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     if (this.#ended) return;
     const { onCancel } = this;
     this.cancelled = true;
-    this.end(error.code, error.message);
+    this.endNow(error.code, error.message);
     onCancel?.();
   }
 }

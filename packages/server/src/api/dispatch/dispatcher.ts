@@ -15,7 +15,7 @@ import { CallerScreen, type Verdict } from './caller-screen.ts';
 import { maxUnscreenedBytes } from './limits.ts';
 import { decodeRequest, isOrdered, type Method, type ValidationContext } from './method.ts';
 import { ObservedCall } from './observed-call.ts';
-import { observedStream } from './observed-stream.ts';
+import { observeStream, stopObserving } from './observed-stream.ts';
 import { type Endpoint, type Handler, PendingCall } from './pending-call.ts';
 import { outcomeOf, Policy, type PolicyOptions } from './policy.ts';
 import { tryElsewhere } from './shedding.ts';
@@ -227,6 +227,7 @@ export class Dispatcher {
 
   #admitStreams<Request>(method: Method<Request>, open: (stream: ServerStream) => void): void {
     this.#router.stream(method.codec.path, (stream) => {
+      stopObserving(stream);
       const { shedding } = this.admission;
       const diversion = shedding.divertStream(stream);
       const refusal = diversion?.error ?? this.admission.refuse(method, stream);
@@ -294,10 +295,7 @@ export class Dispatcher {
       );
       return;
     }
-    const observe = () => this.#policy.observe(method, stream, meter.caller, pending);
-    const complete = observe();
-    const observed = complete && observedStream(stream, complete, observe);
-    if (observed !== undefined) pending.call = observed.stream;
+    const observed = observeStream(stream, () => this.#policy.observe(method, stream, meter.caller, pending));
     pending.begin();
   }
 }

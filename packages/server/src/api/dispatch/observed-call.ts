@@ -1,8 +1,9 @@
 // A unary call that reports its outcome, before the client learns it.
 import { GrpcCode } from '@quorate/base';
 import { ResponseHeader, services } from '@quorate/proto';
-import type { MessageBytes, PeerInfo, Postponed, UnaryCall } from '@quorate/wire';
+import type { MessageBytes, UnaryCall } from '@quorate/wire';
 import type { Complete, Outcome } from './completion.ts';
+import { ForwardedCall } from './forwarded-call.ts';
 import { copyOf } from './held-output.ts';
 import { cancelledOutcome } from './policy.ts';
 
@@ -24,23 +25,15 @@ function outcomeOfReply(path: string, message: MessageBytes): Outcome {
   };
 }
 
-export class ObservedCall implements UnaryCall {
-  readonly path: string;
-  readonly peer: PeerInfo;
-  readonly deadlineMs: number;
-  state: unknown;
+export class ObservedCall extends ForwardedCall implements UnaryCall {
   onCancel: (() => void) | undefined;
-  readonly #call: UnaryCall;
   #complete: Complete | undefined;
   #recorded: unknown;
   /** Sends the response that waits for its audit record. */
   #held: (() => void) | undefined;
 
   constructor(call: UnaryCall, complete: Complete) {
-    this.path = call.path;
-    this.peer = call.peer;
-    this.deadlineMs = call.deadlineMs;
-    this.#call = call;
+    super(call);
     this.#complete = complete;
     call.onCancel = () => {
       this.#report(cancelledOutcome);
@@ -51,17 +44,17 @@ export class ObservedCall implements UnaryCall {
   reply(message: MessageBytes, released?: () => void): void {
     const recorded = this.#report(outcomeOfReply(this.path, message));
     if (!(recorded instanceof Promise)) {
-      this.#call.reply(message, released);
+      this.call.reply(message, released);
       return;
     }
     const kept = released === undefined ? copyOf(message) : message;
-    this.#respondAfter(recorded, () => this.#call.reply(kept, released), released);
+    this.#respondAfter(recorded, () => this.call.reply(kept, released), released);
   }
 
   fail(code: number, message: string): void {
     const recorded = this.#report({ code, error: message });
-    if (recorded instanceof Promise) this.#respondAfter(recorded, () => this.#call.fail(code, message));
-    else this.#call.fail(code, message);
+    if (recorded instanceof Promise) this.#respondAfter(recorded, () => this.call.fail(code, message));
+    else this.call.fail(code, message);
   }
 
   /** The first response counts, and a cancellation frees it. */
@@ -71,12 +64,12 @@ export class ObservedCall implements UnaryCall {
       return;
     }
     this.#held = respond;
-    this.#call.onCancel = () => {
+    this.call.onCancel = () => {
       this.#held = undefined;
       released?.();
     };
     void recorded.then(() => {
-      this.#call.onCancel = undefined;
+      this.call.onCancel = undefined;
       this.#held?.();
     });
   }
@@ -85,30 +78,5 @@ export class ObservedCall implements UnaryCall {
     this.#recorded ??= this.#complete?.(outcome);
     this.#complete = undefined;
     return this.#recorded;
-  }
-
-  get cancelled(): boolean {
-    return this.#call.cancelled;
-  }
-  set isOpenEnded(value: boolean) {
-    this.#call.isOpenEnded = value;
-  }
-  postpone(answer: Postponed): boolean {
-    return this.#call.postpone?.(answer) === true;
-  }
-  header(name: string): string | undefined {
-    return this.#call.header(name);
-  }
-  headerBytes(name: string): Uint8Array | undefined {
-    return this.#call.headerBytes(name);
-  }
-  headers(): readonly (readonly [string, string])[] {
-    return this.#call.headers();
-  }
-  setHeader(name: string, value: string | Uint8Array): void {
-    this.#call.setHeader(name, value);
-  }
-  setTrailer(name: string, value: string | Uint8Array): void {
-    this.#call.setTrailer(name, value);
   }
 }

@@ -1,59 +1,102 @@
-// A server stream that reports what its handler decides, before the client learns it.
+// Reports what a stream's handler decides, and holds the stream's output until that is recorded. A stream gets at most one gate,
+// when it first needs one, and keeps it when it is carried over a snapshot.
 import { GrpcCode } from '@quorate/base';
-import type { ServerStream } from '@quorate/wire';
+import type { MessageBytes, OutputGate, ServerStream } from '@quorate/wire';
 import type { Complete } from './completion.ts';
-import { holdStream } from './held-output.ts';
+import { copyOf, HeldOutput } from './held-output.ts';
 import { cancelledOutcome } from './policy.ts';
 
+/** Delays whatever is sent on the stream from now on, until `completion` resolves. Its handler sees that as back pressure. */
+export function holdStream(stream: ServerStream, completion: unknown): void {
+  if (completion instanceof Promise) gateOf(stream).output.waitFor(completion);
+}
+
 /**
- * Reports OK at the first response, because the stream may then stay open for long. An error after that is reported
- * as a second outcome.
+ * Reports OK at the first response or at `accept`, because the stream may then stay open for long. An error after that is
+ * reported as a second outcome.
  */
-export function observedStream(
+export function observeStream(
   stream: ServerStream,
-  complete: Complete,
-  observeAgain: () => Complete | undefined,
-): { readonly stream: ServerStream; accept(): void } {
-  let state: 'undecided' | 'accepted' | 'ended' = 'undecided';
-  let onCancel: (() => void) | undefined;
-  const accept = (): void => {
-    if (state !== 'undecided') return;
-    state = 'accepted';
-    holdStream(stream, complete({ code: GrpcCode.OK }));
+  observe: () => Complete | undefined,
+): { accept(): void } | undefined {
+  const complete = observe();
+  if (complete === undefined) return undefined;
+  const gate = gateOf(stream);
+  gate.undecided = complete;
+  gate.observeAgain = observe;
+  return gate;
+}
+
+/** For a carried stream, whose outcome the next member reports. Its held output keeps waiting. */
+export function stopObserving({ gate }: ServerStream): void {
+  if (gate instanceof StreamGate) gate.undecided = gate.observeAgain = undefined;
+}
+
+function gateOf(stream: ServerStream): StreamGate {
+  const gate = stream.gate instanceof StreamGate ? stream.gate : new StreamGate(stream);
+  stream.gate = gate;
+  return gate;
+}
+
+class StreamGate implements OutputGate {
+  readonly output = new HeldOutput();
+  /** Takes the first outcome. */
+  undecided: Complete | undefined;
+  observeAgain: (() => Complete | undefined) | undefined;
+  readonly #stream: ServerStream;
+  /** The waiting messages. They are not in `output`, so that a cancellation frees them while the audit log is blocked. */
+  readonly #held: (() => boolean)[] = [];
+  #isEnded = false;
+
+  constructor(stream: ServerStream) {
+    this.#stream = stream;
+  }
+
+  accept(): void {
+    this.output.waitFor(this.undecided?.({ code: GrpcCode.OK }));
+    this.undecided = undefined;
+  }
+
+  send(message: MessageBytes): boolean {
+    this.accept();
+    if (!this.output.isHeld) return this.#stream.sendNow(message);
+    const copy = copyOf(message);
+    return this.#hold(() => this.#stream.sendNow(copy));
+  }
+
+  sendPacked(messages: Uint8Array, count: number): boolean {
+    this.accept();
+    if (!this.output.isHeld) return this.#stream.sendPackedNow(messages, count);
+    const copy = copyOf(messages);
+    return this.#hold(() => this.#stream.sendPackedNow(copy, count));
+  }
+
+  end(code?: number, error?: string): void {
+    if (this.#isEnded) return;
+    this.#isEnded = true;
+    if (code === undefined || code === GrpcCode.OK) this.accept();
+    else this.output.waitFor((this.undecided ?? this.observeAgain?.())?.({ code, error: error ?? '' }));
+    this.undecided = undefined;
+    this.output.run(() => this.#stream.endNow(code, error));
+  }
+
+  closed(): void {
+    this.#isEnded = true;
+    this.#held.length = 0;
+    this.undecided?.(cancelledOutcome);
+    this.undecided = undefined;
+  }
+
+  #hold(send: () => boolean): boolean {
+    if (this.#isEnded) return true;
+    this.#held.push(send);
+    this.output.run(this.#sendNext);
+    return false;
+  }
+
+  /** The drain does not wait for later records, of which a busy stream may always have one. A full transport sends its own. */
+  readonly #sendNext = (): void => {
+    const hasRoom = this.#held.shift()?.();
+    if (hasRoom && this.#held.length === 0 && !this.#isEnded) this.#stream.onDrain?.();
   };
-  stream.onCancel = () => {
-    if (state === 'undecided') complete(cancelledOutcome);
-    state = 'ended';
-    onCancel?.();
-  };
-  const overrides: Partial<ServerStream> = {
-    send(message) {
-      accept();
-      return stream.send(message);
-    },
-    sendPacked(messages, count) {
-      accept();
-      return stream.sendPacked(messages, count);
-    },
-    end(code = GrpcCode.OK, error = '') {
-      if (code === GrpcCode.OK) accept();
-      else if (state !== 'ended')
-        holdStream(stream, (state === 'undecided' ? complete : observeAgain())?.({ code, error }));
-      state = 'ended';
-      stream.end(code, error);
-    },
-  };
-  const observed = new Proxy(stream, {
-    get(_stream, name) {
-      if (name === 'onCancel') return onCancel;
-      const value = Reflect.get(Object.hasOwn(overrides, name) ? overrides : stream, name);
-      return typeof value === 'function' ? value.bind(stream) : value;
-    },
-    set(_stream, name, value) {
-      if (name !== 'onCancel') return Reflect.set(stream, name, value);
-      onCancel = value;
-      return true;
-    },
-  });
-  return { stream: observed, accept };
 }

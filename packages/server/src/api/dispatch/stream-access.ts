@@ -4,8 +4,8 @@ import { type EtcdError, GrpcCode } from '@quorate/base';
 import type { ServerStream } from '@quorate/wire';
 import { type MeteredMethod, V3Meter } from './activity/call-meter.ts';
 import { anonymousCaller, type Caller } from './caller.ts';
-import { holdStream } from './held-output.ts';
 import type { Method } from './method.ts';
+import { holdStream } from './observed-stream.ts';
 import { outcomeOf, type Policy } from './policy.ts';
 
 export class StreamAccess<Request> {

@@ -8,6 +8,7 @@ import {
   type HttpResponse,
   type MessageBytes,
   messageLength,
+  type OutputGate,
   type PeerInfo,
   packedMessages,
   type RouteCounters,
@@ -205,6 +206,7 @@ export class HttpUnaryCall extends HttpCall implements UnaryCall {
 
 /** A streaming call over HTTP: one JSON object per line, wrapped as `result`. */
 export class HttpServerStream extends HttpCall implements ServerStream {
+  gate: OutputGate | undefined = undefined;
   onMessage: ((message: Uint8Array) => void) | undefined = undefined;
   onHalfClose: (() => void) | undefined = undefined;
   onDrain: (() => void) | undefined = undefined;
@@ -252,6 +254,19 @@ export class HttpServerStream extends HttpCall implements ServerStream {
   }
 
   send(message: MessageBytes): boolean {
+    return this.gate === undefined ? this.sendNow(message) : this.gate.send(message);
+  }
+
+  sendPacked(messages: Uint8Array, count: number): boolean {
+    return this.gate === undefined ? this.sendPackedNow(messages) : this.gate.sendPacked(messages, count);
+  }
+
+  end(code?: number, message?: string): void {
+    if (this.gate === undefined) this.endNow(code, message);
+    else this.gate.end(code, message);
+  }
+
+  sendNow(message: MessageBytes): boolean {
     if (this.ended || this.cancelled) return true;
     const length = messageLength(message);
     const isSliced = length > JSON_AT_ONCE_BYTES || !this.#writer.isIdle;
@@ -284,9 +299,9 @@ export class HttpServerStream extends HttpCall implements ServerStream {
     this.onDrain?.();
   }
 
-  sendPacked(messages: Uint8Array): boolean {
+  sendPackedNow(messages: Uint8Array): boolean {
     let open = true;
-    for (const message of packedMessages(messages)) open = this.send(message);
+    for (const message of packedMessages(messages)) open = this.sendNow(message);
     return open;
   }
 
@@ -308,12 +323,17 @@ export class HttpServerStream extends HttpCall implements ServerStream {
     this.onResume?.();
   }
 
-  end(code = 0, message = ''): void {
+  endNow(code = 0, message = ''): void {
     if (this.ended || this.cancelled) return;
     this.ended = true;
     this.count(code);
     if (this.#writer.isIdle) this.#endResponse(code, message);
     else this.#finish = () => this.#endResponse(code, message);
+  }
+
+  protected override count(code: number): void {
+    super.count(code);
+    this.gate?.closed();
   }
 
   #endResponse(code: number, message: string): void {
@@ -325,7 +345,7 @@ export class HttpServerStream extends HttpCall implements ServerStream {
 
   reject(code: number, message: string): void {
     if (this.ended || this.cancelled) return;
-    this.end(code, message);
+    this.endNow(code, message);
     this.cancelled = true;
     this.onCancel?.();
   }

@@ -6,9 +6,11 @@ import {
   GrpcRouter,
   type HttpHandler,
   type Listener,
+  type MessageBytes,
   type ServerStream,
   type UnaryCall,
 } from '@quorate/wire';
+import { ForwardedCall } from '../../api/dispatch/forwarded-call.ts';
 import { tryElsewhere } from '../../api/dispatch/shedding.ts';
 import { holdRequest } from '../../api/gateway/deadline.ts';
 import { respond } from '../../api/ops/ops-http.ts';
@@ -160,7 +162,7 @@ export class ClientGate {
       if (isSafe && member.isReplaced && !this.isClosed) resume();
       else call.fail(code, message);
     };
-    handle?.(withFail(call, fail), request);
+    handle?.(new Attempt(call, fail), request);
   }
 
   #holdStream(room: WaitingRoom, stream: ServerStream, request?: Uint8Array): void {
@@ -186,12 +188,24 @@ export class ClientGate {
   }
 }
 
-function withFail(call: UnaryCall, fail: UnaryCall['fail']): UnaryCall {
-  return new Proxy(call, {
-    get(_call, name) {
-      const value = name === 'fail' ? fail : Reflect.get(call, name);
-      return typeof value === 'function' ? value.bind(call) : value;
-    },
-    set: (_call, name, value) => Reflect.set(call, name, value),
-  });
+/** One member's attempt at a call, whose failure goes to the gate instead of the client. */
+class Attempt extends ForwardedCall implements UnaryCall {
+  readonly fail: UnaryCall['fail'];
+
+  constructor(call: UnaryCall, fail: UnaryCall['fail']) {
+    super(call);
+    this.fail = fail;
+  }
+
+  get onCancel(): (() => void) | undefined {
+    return this.call.onCancel;
+  }
+
+  set onCancel(listener: (() => void) | undefined) {
+    this.call.onCancel = listener;
+  }
+
+  reply(message: MessageBytes, released?: () => void): void {
+    this.call.reply(message, released);
+  }
 }

@@ -3,6 +3,7 @@ import type { MethodInfo } from '@quorate/proto';
 import {
   type GrpcRouter,
   type MessageBytes,
+  type OutputGate,
   type PeerInfo,
   packedMessages,
   type ServerStream,
@@ -162,6 +163,7 @@ export async function failure<Req, Res>(
 
 /** The client's end of a stream, and its server end's limits. */
 export class FakeStream<Req, Res> extends FakeContext implements ServerStream {
+  gate: OutputGate | undefined;
   onMessage: ((message: Uint8Array) => void) | undefined;
   onHalfClose: (() => void) | undefined;
   onDrain: (() => void) | undefined;
@@ -190,15 +192,28 @@ export class FakeStream<Req, Res> extends FakeContext implements ServerStream {
 
   // ------------------------------------------------------------------------------------------------- server's side
   send(message: MessageBytes): boolean {
+    return this.gate === undefined ? this.sendNow(message) : this.gate.send(message);
+  }
+
+  sendPacked(messages: Uint8Array, count: number): boolean {
+    return this.gate === undefined ? this.sendPackedNow(messages) : this.gate.sendPacked(messages, count);
+  }
+
+  end(code?: number, message?: string): void {
+    if (this.gate === undefined) this.endNow(code, message);
+    else this.gate.end(code, message);
+  }
+
+  sendNow(message: MessageBytes): boolean {
     const bytes = join(message);
     this.received.push(this.#method.response.decode(bytes));
     this.bufferedBytes += bytes.length;
     this.#wake?.();
     return this.bufferedBytes < this.highWaterBytes;
   }
-  sendPacked(messages: Uint8Array): boolean {
+  sendPackedNow(messages: Uint8Array): boolean {
     let open = true;
-    for (const message of packedMessages(messages)) open = this.send(message);
+    for (const message of packedMessages(messages)) open = this.sendNow(message);
     return open;
   }
   sendHeaders(): void {}
@@ -210,12 +225,17 @@ export class FakeStream<Req, Res> extends FakeContext implements ServerStream {
     // At once, as the wire layer does.
     while (!this.paused && this.#held.length > 0) this.onMessage?.(this.#held.shift() as Uint8Array);
   }
-  end(code = 0, message = ''): void {
+  endNow(code = 0, message = ''): void {
     this.status ??= { code, message };
+    this.gate?.closed();
     this.#wake?.();
   }
 
   // ------------------------------------------------------------------------------------------------- client's side
+  override cancel(): void {
+    this.gate?.closed();
+    super.cancel();
+  }
   write(init: Partial<Req>): void {
     this.writeRaw(this.#method.request.encode(this.#method.request.create(init)));
   }
