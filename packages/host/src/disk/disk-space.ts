@@ -3,7 +3,7 @@ import { readlinkSync, type StatsFs, statfs, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { promisify } from 'node:util';
 import type { DiskSpace } from '@quorate/base';
-import { cFunction } from '../native/c-library.ts';
+import { cCall } from '../native/c-library.ts';
 import { type ReadKernelFile, readKernelFile } from '../system/kernel-files.ts';
 
 const EXT4 = 0xef53;
@@ -53,7 +53,7 @@ function traitsOf(path: string, { type, bsize }: StatsFs): Traits {
 /** The unit of the block counts, which Node.js does not report. With FUSE, `f_bsize` may be any transfer size. 0 if unknown. */
 function fragmentBytes(path: string): number {
   const result = new BigUint64Array(STATVFS_WORDS);
-  cFunction('int statvfs(const char *, void *)')(path, result);
+  cCall('int statvfs(const char *, void *)', path, result);
   return Number(result[1]);
 }
 

@@ -45,9 +45,12 @@ function disarmExitHandler(): void {
     findDevNull() ?? cFunction('int open(const char *, int)')('/dev/null', DEV_NULL_FLAGS | O_CLOEXEC);
   if (devNull < 0) return;
   const atExit = cFunction('int __cxa_atexit(void *, intptr_t, void *)');
+  const register = (name: string, descriptor: number): void => {
+    if (atExit(cAddress(name), descriptor, null) !== 0) throw new Error('no memory for an exit handler');
+  };
   // `dup` takes the lowest free descriptor, and the two lower ones may be closed too.
-  for (let stream = 0; stream <= STANDARD_ERROR; stream++) atExit(cAddress('dup'), devNull, null);
-  atExit(cAddress('close'), STANDARD_ERROR, null);
+  for (let stream = 0; stream <= STANDARD_ERROR; stream++) register('dup', devNull);
+  register('close', STANDARD_ERROR);
 }
 
 /** The descriptor stays open until the process exits, so a new one for each worker thread would be a leak. */
@@ -86,4 +89,11 @@ export function cAddress(name: string): unknown {
 /** The name of `errno` after a call has failed, such as `EAGAIN`. */
 export function cErrorCode(): string {
   return getSystemErrorName(-(koffi as Koffi).errno());
+}
+
+/** Calls a function that returns a negative number if it fails. @throws Error that names the function and `errno` */
+export function cCall(prototype: string, ...parameters: unknown[]): number {
+  const result = cFunction(prototype)(...parameters);
+  if (result < 0) throw new Error(`${/\w+(?=\()/.exec(prototype)}: ${cErrorCode()}`);
+  return result;
 }

@@ -2,7 +2,7 @@
 import { fstatSync, readdirSync, statSync } from 'node:fs';
 import { threadOwner } from '../threads/thread-parking.ts';
 import { withApplicationPaused } from '../threads/thread-pause.ts';
-import { cFunction } from './c-library.ts';
+import { cErrorCode, cFunction } from './c-library.ts';
 
 const F_SETFD = 2;
 const FD_CLOEXEC = 1;
@@ -48,8 +48,12 @@ export function openCloseOnExec<T>(path: string, open: () => T): T {
   if (fcntl === undefined) return open();
   const openAndMark = (): T => {
     const opened = open();
-    for (const descriptor of allDescriptors().filter(refersTo(path)))
-      fcntl(descriptor, F_SETFD, 'int', FD_CLOEXEC);
+    for (const descriptor of allDescriptors().filter(refersTo(path))) {
+      const code = fcntl(descriptor, F_SETFD, 'int', FD_CLOEXEC) < 0 ? cErrorCode() : undefined;
+      // With EBADF, another thread has closed the descriptor meanwhile.
+      if (code !== undefined && code !== 'EBADF')
+        process.emitWarning(`child processes will inherit ${path}: fcntl: ${code}`);
+    }
     return opened;
   };
   return owner === 'guest' ? withApplicationPaused(openAndMark) : openAndMark();

@@ -1,7 +1,7 @@
 // Collects what native libraries print to C's `stderr`, by giving that stream a large buffer and emptying it from JavaScript.
 // Unlike a pipe in place of the descriptor, this lets the last words of a crash through: Node.js and V8 flush the stream.
 import { constants } from 'node:os';
-import { cAddress, cFunction, isCLibraryLoaded } from './c-library.ts';
+import { cAddress, cCall, cFunction, isCLibraryLoaded } from './c-library.ts';
 
 /** The C library writes out what exceeds this. Pages that stay unused take no memory. */
 const BUFFER_BYTES = 1024 * 1024;
@@ -23,9 +23,9 @@ function flushOnAbort(): boolean {
   try {
     // They run in reverse order, with a null argument.
     for (const name of ['abort', 'fflush'])
-      cFunction('int __cxa_at_quick_exit(void *, void *)')(cAddress(name), null);
+      cCall('int __cxa_at_quick_exit(void *, void *)', cAddress(name), null);
     // Unlike `signal`, this restores the default action when the handler starts.
-    cFunction('void *sysv_signal(int, void *)')(constants.signals.SIGABRT, cAddress('quick_exit'));
+    cCall('intptr_t sysv_signal(int, void *)', constants.signals.SIGABRT, cAddress('quick_exit'));
     return true;
   } catch {
     return false;
@@ -42,8 +42,8 @@ export function collectNativeOutput(): (() => string) | undefined {
   const stream = readMemory(cAddress('stderr'), 8).readBigUInt64LE();
   const buffer = cFunction('void *malloc(size_t)')(BUFFER_BYTES);
   const mode = buffer && flushOnAbort() ? FULLY_BUFFERED : LINE_BUFFERED;
-  cFunction('int setvbuf(uintptr_t, void *, int, size_t)')(stream, buffer, mode, BUFFER_BYTES);
-  if (mode === LINE_BUFFERED) return undefined;
+  const status = cFunction('int setvbuf(uintptr_t, void *, int, size_t)')(stream, buffer, mode, BUFFER_BYTES);
+  if (status !== 0 || mode === LINE_BUFFERED) return undefined;
   const pendingBytes = (): number => cFunction('size_t __fpending(uintptr_t)')(stream);
   return () => {
     if (pendingBytes() === 0 || cFunction('int ftrylockfile(uintptr_t)')(stream) !== 0) return '';

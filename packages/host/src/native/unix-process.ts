@@ -4,7 +4,7 @@ import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { singleFile } from '../runtime/single-file.ts';
 import { limitParkingWait, markAsCommand } from '../threads/thread-parking.ts';
-import { cAddress, cErrorCode, cFunction, isCLibraryLoaded } from './c-library.ts';
+import { cAddress, cCall, cErrorCode, cFunction, isCLibraryLoaded } from './c-library.ts';
 
 /** Makes `ps`, `pgrep` and `pidof` show the command's name instead of `node`. This overwrites /proc/self/cmdline. */
 export function nameProcess(name: string): void {
@@ -41,7 +41,7 @@ export function exitOnSignalsAsPid1(): void {
   const install = (event: string | symbol): void => {
     const signal = TERMINATING_SIGNALS.find((name) => name === event);
     if (signal === undefined || process.listenerCount(signal) > 0) return;
-    cFunction('void *signal(int, void *)')(constants.signals[signal], cAddress('_exit'));
+    cCall('intptr_t signal(int, void *)', constants.signals[signal], cAddress('_exit'));
   };
   TERMINATING_SIGNALS.forEach(install);
   // Node.js restores the default action when the last listener is removed.
@@ -74,8 +74,8 @@ export function exitProcess(code: number): never {
 export function restartProcess(nodeFlags: readonly string[]): never {
   // Node.js has marked the standard streams close-on-exec, and a duplicate does not have that mark.
   for (const stream of [0, 1, 2]) {
-    const copy = cFunction('int dup(int)')(stream);
-    cFunction('int dup2(int, int)')(copy, stream);
+    const copy = cCall('int dup(int)', stream);
+    cCall('int dup2(int, int)', copy, stream);
     closeSync(copy);
   }
   const isSingleFile = singleFile() !== undefined;
@@ -88,13 +88,15 @@ export function restartProcess(nodeFlags: readonly string[]): never {
   throw new Error(`execv ${process.execPath}: ${cErrorCode()}`);
 }
 
-function callGlibc(prototype: string, ...parameters: number[]): void {
+/** @returns whether the call returned 1, with which the allocator's functions report an effect */
+function callGlibc(prototype: string, ...parameters: number[]): boolean {
   // Loading the addon now could block on a hung disk, or fail after an upgrade has replaced it.
-  if (process.platform !== 'linux' || !isCLibraryLoaded()) return;
+  if (process.platform !== 'linux' || !isCLibraryLoaded()) return false;
   try {
-    cFunction(prototype)(...parameters);
+    return cFunction(prototype)(...parameters) === 1;
   } catch {
     // musl lacks these functions, and returns memory by itself.
+    return false;
   }
 }
 
@@ -115,8 +117,9 @@ export interface AllocatorThresholds {
 
 /** By itself, glibc only ever raises these thresholds. Does nothing with another C library. */
 export function setAllocatorThresholds({ trimBytes, mmapBytes }: AllocatorThresholds): void {
-  callGlibc('int mallopt(int, int)', M_TRIM_THRESHOLD, trimBytes);
-  callGlibc('int mallopt(int, int)', M_MMAP_THRESHOLD, mmapBytes);
+  // Setting either ends the automatic adjustment of both, and glibc can refuse only the first.
+  if (callGlibc('int mallopt(int, int)', M_MMAP_THRESHOLD, mmapBytes))
+    callGlibc('int mallopt(int, int)', M_TRIM_THRESHOLD, trimBytes);
 }
 
 const AF_UNIX = 1;
@@ -129,8 +132,7 @@ export function sendUnixDatagram(path: string, text: string): void {
   if (name.length > MAX_SOCKET_PATH_BYTES) throw new Error(`send to ${path}: ENAMETOOLONG`);
   const address = Buffer.concat([new Uint8Array(Uint16Array.of(AF_UNIX).buffer), name]);
   const message = Buffer.from(text);
-  const socket = cFunction('int socket(int, int, int)')(AF_UNIX, SOCK_DGRAM, 0);
-  if (socket < 0) throw new Error(`socket: ${cErrorCode()}`);
+  const socket = cCall('int socket(int, int, int)', AF_UNIX, SOCK_DGRAM, 0);
   try {
     const sendTo = cFunction('long sendto(int, void *, size_t, int, void *, unsigned int)');
     if (sendTo(socket, message, message.length, 0, address, address.length) < 0)
