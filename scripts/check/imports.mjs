@@ -1,9 +1,11 @@
 // Enforces the architecture's import table: which package may import which, no deep imports into another
-// package, relative imports that stay inside, no cycles between packages, the layers of server and client,
+// package, relative imports that stay inside, no cycles of packages or of value imports, the layers of server and client,
 // no deprecated exports, and the purity of the Raft core (no I/O, no clock, no async, no randomness of its own).
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { filesUnder, root } from '../setup.mjs';
+import { cyclesOf } from './cycles.mjs';
+import { internalsIn, unlistedIn } from './internals.mjs';
 
 const below = ['base', 'host', 'proto', 'raft', 'tls', 'wire', 'storage', 'v2store'];
 const mayImport = {
@@ -12,7 +14,7 @@ const mayImport = {
   proto: ['base'],
   raft: ['base', 'proto'],
   tls: ['base', 'host'],
-  wire: ['base', 'tls'],
+  wire: ['base', 'host', 'tls'],
   storage: ['base', 'host', 'proto'],
   v2store: ['base'],
   server: [...below, 'admin', 'console', 'client'],
@@ -63,7 +65,7 @@ const libraries = {
 };
 /**
  * The folders of `packages/server/src`, top to bottom. A folder imports only from rows below its own, types included.
- * A file belongs to the innermost folder that is listed.
+ * A file belongs to the innermost folder that is listed. The outer folders are ordered too, by their first rows.
  */
 const serverLayers = [
   ['embed'],
@@ -103,6 +105,9 @@ const impure = [
 ];
 
 const problems = [];
+/** The files that each file loads before it runs. Imports of types and dynamic imports are left out. */
+const valueImports = new Map();
+const hostDesign = readFileSync(join(root, 'packages', 'host', 'DESIGN.md'), 'utf8');
 const importPattern =
   /(?:^|[\s;])(?:import|export)\s(?:[^'"();]*?\sfrom\s)?['"]([^'"]+)['"]|\bimport\(\s*['"]([^'"]+)['"]/gm;
 
@@ -121,7 +126,8 @@ function layerOf(name, file) {
   const inner = `${outer}/${rest[0]}`;
   const folder = layers[name].flat().includes(inner) ? inner : outer;
   const row = layers[name].findIndex((folders) => folders.includes(folder));
-  return { folder, row: row === -1 ? undefined : row };
+  const outerRow = layers[name].findIndex((folders) => folders.some((one) => one.split('/')[0] === outer));
+  return { folder, outerRow, row: row === -1 ? undefined : row };
 }
 
 function checkLayers(name, where, file, imported) {
@@ -129,7 +135,7 @@ function checkLayers(name, where, file, imported) {
   const to = layerOf(name, imported);
   const unlisted = [from, to].find((layer) => layer.row === undefined);
   if (unlisted !== undefined) problems.push(`${where}: add the folder '${unlisted.folder}' to ${name}Layers`);
-  else if (from.folder !== to.folder && to.row <= from.row) {
+  else if (from.folder !== to.folder && (to.row <= from.row || to.outerRow < from.outerRow)) {
     problems.push(`${where}: ${from.folder} may not import ${to.folder}, which is not in a lower layer`);
   }
 }
@@ -173,15 +179,26 @@ function checkSeeded(where, text) {
     problems.push(`${where}: a test uses seededRandom or harness/random.ts, not Math.random`);
 }
 
+function checkInternals(name, where, text) {
+  if (name === 'host')
+    for (const what of unlistedIn(text, hostDesign))
+      problems.push(`${where}: list ${what} in packages/host/DESIGN.md`);
+  else for (const what of internalsIn(text)) problems.push(`${where}: only packages/host may use ${what}`);
+}
+
 function checkFile(name, file) {
   const where = relative(root, file);
   const text = withoutComments(readFileSync(file, 'utf8'));
   checkDeprecated(where, text);
   const isTest = file.endsWith('.test.ts') || /\/src\/(.*\/)?testing\//.test(where);
   if (isTest) checkSeeded(where, text);
+  else if (name !== 'simulator') checkInternals(name, where, text);
+  valueImports.set(where, []);
   for (const match of text.matchAll(importPattern)) {
     const target = match[1] ?? match[2];
     if (target.startsWith('.')) {
+      if (match[1] !== undefined && !/(im|ex)port type /.test(match[0]))
+        valueImports.get(where).push(join(dirname(where), target));
       if (!resolve(dirname(file), target).startsWith(join(root, 'packages', name))) {
         problems.push(`${where}: '${target}' leaves the package`);
       } else if (!isTest && target.includes('/testing/')) {
@@ -240,17 +257,8 @@ for (const file of otherFolders.flatMap((folder) => filesUnder(join(root, folder
   if (where.startsWith('test')) checkSeeded(where, text);
 }
 
-// The table itself has no cycle: a package may be removed once all that it may import are gone.
-const left = new Map(Object.entries(mayImport));
-for (let shrank = true; shrank; ) {
-  shrank = false;
-  for (const [name, targets] of left) {
-    if (targets.some((target) => left.has(target))) continue;
-    left.delete(name);
-    shrank = true;
-  }
-}
-if (left.size > 0) problems.push(`import cycle between ${[...left.keys()].join(', ')}`);
+for (const graph of [new Map(Object.entries(mayImport)), valueImports])
+  for (const cycle of cyclesOf(graph)) problems.push(`import cycle: ${cycle.join(' -> ')}`);
 
 for (const problem of problems) console.error(problem);
 console.log(`imports: ${files} files, ${problems.length} problems`);

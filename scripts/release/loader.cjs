@@ -3,10 +3,10 @@
 const { readFileSync, writeFileSync } = require('node:fs');
 const { basename, join } = require('node:path');
 const { getAssetKeys, getRawAsset } = require('node:sea');
+const { createMemoryFile } = require('../../packages/host/dist/native/memory-file.js');
 const { createLoader } = require('../build/bundle/runtime/loader.cjs');
 
 const DESCRIPTORS = 'quorate.addonDescriptors';
-const MFD_CLOEXEC = 1;
 
 /** A view of the mapped executable, so an upgrade that replaces the file does not change it. */
 const asset = (path) => Buffer.from(getRawAsset(path));
@@ -21,20 +21,6 @@ function sharedDescriptors() {
   return getEnvironmentData(DESCRIPTORS);
 }
 
-function cFunctions() {
-  // The runtime is pinned, so the warning that node:ffi may change does not concern the user.
-  const { emitWarning } = process;
-  process.emitWarning = () => {};
-  try {
-    return require('node:ffi').dlopen('libc.so.6', {
-      memfd_create: { arguments: ['string', 'uint32'], return: 'int32' },
-      close: { arguments: ['int32'], return: 'int32' },
-    }).functions;
-  } finally {
-    process.emitWarning = emitWarning;
-  }
-}
-
 /**
  * All threads must load the same file: LMDB keeps its open environments in static variables, and with two copies its
  * readers fail with MDB_BAD_RSLOT. The descriptor stays open, because the dynamic linker identifies a library by its path.
@@ -43,14 +29,12 @@ function memoryFile(path) {
   const descriptors = sharedDescriptors();
   const slot = addonPaths.indexOf(path);
   if (Atomics.load(descriptors, slot) === 0) {
-    const c = cFunctions();
-    const descriptor = c.memfd_create(path, MFD_CLOEXEC);
-    if (descriptor < 0) throw new Error('memfd_create failed');
+    const { descriptor, close } = createMemoryFile(path);
     try {
       writeFileSync(descriptor, asset(path));
       Atomics.compareExchange(descriptors, slot, 0, descriptor);
     } finally {
-      if (Atomics.load(descriptors, slot) !== descriptor) c.close(descriptor);
+      if (Atomics.load(descriptors, slot) !== descriptor) close();
     }
   }
   return `/proc/self/fd/${Atomics.load(descriptors, slot)}`;

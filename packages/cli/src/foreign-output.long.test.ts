@@ -8,7 +8,7 @@ const urlOf = (name: string): string => JSON.stringify(import.meta.resolve(name)
 /** Runs a service whose start executes `body`. There, `print` writes to the C library's `stderr`. */
 function serve(body: string) {
   const program = `
-    import { cFunction } from ${urlOf('@quorate/host')};
+    import { cFunction } from ${urlOf('../../host/dist/native/c-library.js')};
     import koffi from ${urlOf('koffi')};
     import { createLogger } from ${urlOf('@quorate/server')};
     import { runService } from ${urlOf('./service.js')};

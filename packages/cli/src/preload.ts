@@ -1,5 +1,5 @@
 // Once `setV8Flags` has run, Node.js compiles its own modules from source, which takes four times as long.
-import { cFunction } from '@quorate/host';
+import { loadCLibrary } from '@quorate/host';
 import type { ServerConfig } from '@quorate/server';
 
 /** Every member needs these. Node.js itself loads the last two to listen on a port. */
@@ -9,7 +9,7 @@ export function preloadMemberModules({ clientTls, peerTls }: ServerConfig): void
   if ([clientTls, peerTls].some(({ auto, certFile }) => auto || certFile)) process.getBuiltinModule?.('tls');
   for (const name of BUILT_IN) process.getBuiltinModule?.(name);
   try {
-    if (process.platform === 'linux') cFunction('int close(int)');
+    if (process.platform === 'linux') loadCLibrary();
   } catch {
     // Locking the data directory reports a missing addon.
   }

@@ -9,7 +9,7 @@ export { resolveSrv } from './dns/resolve-srv.ts';
 export { PREFIX_BYTES, packedMessages, writeMessagePrefix } from './grpc/packed-messages.ts';
 export { GrpcRouter, type Route, RouteCounters } from './grpc/router.ts';
 export { messageLength } from './h2/message-queue.ts';
-export { nativeHandle, setStallTimeout, writeProgress } from './h2/stall-timer.ts';
+export { setStallTimeout } from './h2/stall-timer.ts';
 export {
   type BufferedResponse,
   callHttp1,

@@ -70,6 +70,11 @@ function findDevNull(): number | undefined {
   }
 }
 
+/** Loads the addon before its first use. @throws FatalError */
+export function loadCLibrary(): void {
+  cLibrary();
+}
+
 export function isCLibraryLoaded(): boolean {
   return library !== undefined;
 }

@@ -2,8 +2,9 @@
 // apply a write twice.
 import { systemClock, type Timer } from '@quorate/base';
 import type { Endpoint } from '@quorate/client';
+import { writeProgress } from '@quorate/host';
 import type { Http1Call, HttpResponse } from '@quorate/wire';
-import { setStallTimeout, writeProgress } from '@quorate/wire';
+import { setStallTimeout } from '@quorate/wire';
 import { copyResponseHead } from './headers.ts';
 import { respondJson, splitTarget } from './respond.ts';
 import type { Route } from './route.ts';

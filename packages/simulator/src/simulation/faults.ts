@@ -1,13 +1,14 @@
 // Trouble, drawn one by one: each fault has a number, from which everything about it follows.
 
 import { DeleteRangeRequest } from '@quorate/proto';
+import { addressOf, machineAt } from './addresses.ts';
 import { Draw } from './draw.ts';
 import { Floods } from './floods.ts';
 import type { Moment } from './moments.ts';
 import { afterActivity } from './phases.ts';
 import { op } from './requests.ts';
 import type { FaultKind } from './settings.ts';
-import { addressOf, machineAt, type SimNode } from './sim-node.ts';
+import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
 
 /** How often, and how long, a chain of leader changes looks for the next leader. */

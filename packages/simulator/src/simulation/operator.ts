@@ -3,11 +3,12 @@
 import { coverageMark, type EtcdError, errors } from '@quorate/base';
 import { AlarmType } from '@quorate/proto';
 import type { ClusterMember, RaftOp } from '@quorate/server';
+import { addressOf, machineAt } from './addresses.ts';
 import { hasAlarm } from './checkers/quota.ts';
 import type { Draw } from './draw.ts';
 import { deletion, op } from './requests.ts';
 import { rotSomewhere, sendAstray, zeroSector } from './rot.ts';
-import { addressOf, machineAt, type SimNode } from './sim-node.ts';
+import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
 
 const RETRY_MS = 400;

@@ -1,8 +1,9 @@
 // A member's request for a peer's hash, over the simulated network.
 import type { HashAnswer } from '@quorate/server/internal';
 import { MvccError, MvccErrorKind } from '@quorate/storage';
+import { machineAt } from './addresses.ts';
 import type { InquirerWorld } from './sim-inquirer.ts';
-import { machineAt, type SimNode } from './sim-node.ts';
+import type { SimNode } from './sim-node.ts';
 
 /** Type number for what is not a raft message. */
 const QUESTION = -1;

@@ -1,7 +1,8 @@
 // What a machine that is to join learns from the members of the running cluster, over the simulated network.
 import type { ClusterInquirer, PeerReport, RemoteCluster, RemoteVersions } from '@quorate/server';
+import { machineAt } from './addresses.ts';
 import type { SimNetwork } from './sim-network.ts';
-import { machineAt, type SimNode } from './sim-node.ts';
+import type { SimNode } from './sim-node.ts';
 
 export interface InquirerWorld {
   readonly network: SimNetwork;

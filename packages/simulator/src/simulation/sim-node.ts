@@ -30,6 +30,7 @@ import {
 import type { GrpcRouter, HttpHandler } from '@quorate/wire';
 import { SimDisk, type SimOperation } from '../sim-disk.ts';
 import type { SimLoss } from '../sim-disk-content.ts';
+import { addressOf } from './addresses.ts';
 import { Draw } from './draw.ts';
 import { processSettings } from './restart-settings.ts';
 import type { RevisionLog } from './revision-log.ts';
@@ -429,18 +430,6 @@ function slowDownSlicedWrites({ kv }: Member, clock: SimClock): void {
 
 /** A slow disk answers at last. */
 const MAX_SYNC_MS = 10_000;
-const ADDRESS = /^http:\/\/10\.0\.\d+\.(\d+):2380$/;
-
-/** A machine has many addresses, one in each network. */
-export function addressOf(index: number, network = 0): string {
-  return `http://10.0.${network}.${index + 1}:2380`;
-}
-
-/** The machine of an address; undefined for what is none. */
-export function machineAt(url: string): number | undefined {
-  const match = ADDRESS.exec(url);
-  return match === null ? undefined : Number(match[1]) - 1;
-}
 
 function appliedIndexOf(backend: MemoryBackend): number {
   const value = backend.get('meta', Buffer.from('consistent_index', 'latin1'));

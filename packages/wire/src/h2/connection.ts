@@ -3,6 +3,7 @@
 
 import type { Socket } from 'node:net';
 import type { Clock } from '@quorate/base';
+import { writeProgress } from '@quorate/host';
 import { HpackDecoder, HpackError } from '../hpack/decoder.ts';
 import { HpackEncoder } from '../hpack/encoder.ts';
 import { ENCODER_TABLE_BYTES, LINGER_TIMEOUT_MS, type WireLimits } from '../limits.ts';
@@ -16,7 +17,7 @@ import { ReceiveWindow } from './receive-window.ts';
 import { Sender } from './sender.ts';
 import { Settings } from './settings.ts';
 import type { SharedBudget } from './shared-budget.ts';
-import { StallTimer, setStallTimeout, writeProgress } from './stall-timer.ts';
+import { StallTimer, setStallTimeout } from './stall-timer.ts';
 import { Streams, type StreamsOwner } from './streams.ts';
 
 const KEEPALIVE_PING = Buffer.from('qr-alive', 'latin1');

@@ -2,6 +2,7 @@
 
 import type { Socket } from 'node:net';
 import type { Clock, Timer } from '@quorate/base';
+import { hasQueuedWrites, writeProgress } from '@quorate/host';
 
 const POLLS_PER_TIMEOUT = 4;
 
@@ -47,27 +48,6 @@ export function setStallTimeout(
   return { cancel: () => timer.cancel() };
 }
 
-interface Handle {
-  readonly fd?: number;
-  /** The bytes of pending writes that the kernel has not accepted. */
-  readonly writeQueueSize: number;
-  readonly bytesWritten: number;
-  /** With TLS, the underlying handle. */
-  readonly _parent?: Handle;
-}
-
-/** `net.Socket` counts a large write only on completion, and does not count writes through a TLS socket that wraps it. */
-export function nativeHandle(socket: object | null): Handle | undefined {
-  const own = (socket as { readonly _handle?: Handle | null } | null)?._handle;
-  return own?._parent ?? own ?? undefined;
-}
-
-/** The bytes that the kernel has accepted. */
-export function writeProgress(socket: object | null): number {
-  const { bytesWritten = 0, writeQueueSize = 0 } = nativeHandle(socket) ?? {};
-  return bytesWritten - writeQueueSize;
-}
-
 /** Detects write stalls on a socket, for any protocol. */
 export class SocketStallTimer {
   readonly #socket: Socket;
@@ -79,7 +59,7 @@ export class SocketStallTimer {
 
   /** The milliseconds for which the kernel has accepted none of the pending output. */
   stalledMs(nowMs: number): number {
-    const isWaiting = (nativeHandle(this.#socket)?.writeQueueSize ?? 0) > 0;
+    const isWaiting = hasQueuedWrites(this.#socket);
     return this.#watch.stalledMs(isWaiting, isWaiting ? writeProgress(this.#socket) : 0, nowMs);
   }
 }

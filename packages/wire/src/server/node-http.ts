@@ -3,6 +3,7 @@
 import type { EventEmitter } from 'node:events';
 import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { allowHalfOpen } from '@quorate/host';
 import {
   HEAD_WEIGHT,
   HEADER_FIELD_BYTES,
@@ -90,7 +91,7 @@ export class NodeHttp {
     // No limit, so that no header is lost when a request is parsed again after a declined upgrade.
     server.maxHeadersCount = 0;
     // A half-closed client may still be waiting for responses (`nc -N`). By default, node:http would close the socket.
-    Object.assign(server, { httpAllowHalfOpen: true });
+    allowHalfOpen(server);
     // This server never listens, but node:http starts its timeout checks only on this event.
     server.emit('listening');
     server.on('request', (request, response) => {

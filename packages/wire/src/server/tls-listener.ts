@@ -1,6 +1,7 @@
 // TLS for a listener, with certificate reloading and custom verification of client certificates.
 
 import { createServer, type SecureContextOptions, type TLSSocket, type Server as TlsServer } from 'node:tls';
+import { deferChainVerdict } from '@quorate/host';
 import { describeTlsError, RejectedHandshake } from '@quorate/tls';
 import type { WireLimits } from '../limits.ts';
 import type { ServerTlsOptions } from '../types.ts';
@@ -39,8 +40,7 @@ export function createTlsListener(options: TlsListenerOptions): TlsServer {
   server.on('keylog', (_line, socket: TLSSocket) => {
     addresses.set(socket, socket.remoteAddress);
     // OpenSSL still demands a certificate, with the proper alert, but Node.js leaves the verdict on it to `check`.
-    // If Node.js stops reading this field, it refuses more chains, never fewer.
-    if (verifyChain !== undefined) Object.assign(socket, { _rejectUnauthorized: false });
+    if (verifyChain !== undefined) deferChainVerdict(socket);
   });
   if (refresh !== undefined) {
     let used: SecureContextOptions | undefined;

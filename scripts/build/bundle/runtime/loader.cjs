@@ -1,7 +1,6 @@
 // Runs the scripts that the commands consist of. Node.js's own loaders take no code cache, and cost more than the scripts do.
 'use strict';
-const { Script } = require('node:vm');
-const { getEnvironmentData, setEnvironmentData } = require('node:worker_threads');
+const { runScript } = require('../../../../packages/host/dist/runtime/code-cache.js');
 
 /** Most runs use few of these. They are part of the executable, so loading one later needs no file and cannot fail. */
 const LAZY_BUILT_IN =
@@ -15,32 +14,6 @@ function lazily(load) {
   };
   const lazy = Object.create(new Proxy({}, { get }));
   return lazy;
-}
-
-/** Where a cache's header has the hash of V8's flags. */
-const FLAGS_HASH_OFFSET = 12;
-/** The hash that V8 has accepted in this process. Threads inherit it. */
-const INITIAL_FLAGS = 'quorate.initialV8Flags';
-
-const flagsOf = (cache) =>
-  cache?.length >= FLAGS_HASH_OFFSET + 4 ? cache.readUInt32LE(FLAGS_HASH_OFFSET) : Number.NaN;
-
-/**
- * `etcd` sets flags of the collector and the optimizers before it starts threads, and V8 would then reject their caches. Bytecode
- * for the initial flags is still valid, as is that of the code which is already running.
- */
-function forCurrentFlags(cache) {
-  if (flagsOf(cache) !== getEnvironmentData(INITIAL_FLAGS)) return cache;
-  const copy = Buffer.from(cache);
-  copy.writeUInt32LE(flagsOf(new Script('').createCachedData()), FLAGS_HASH_OFFSET);
-  return copy;
-}
-
-/** If V8 rejects the cache, it compiles the source. */
-function compile({ filename, source, cachedData }) {
-  const script = new Script(source, { filename, cachedData: forCurrentFlags(cachedData) });
-  if (script.cachedDataRejected === false) setEnvironmentData(INITIAL_FLAGS, flagsOf(cachedData));
-  return script.runInThisContext();
 }
 
 /**
@@ -61,7 +34,7 @@ exports.createLoader = (find, requireOther) => {
     const found = find(name);
     if (found === undefined) return requireOther(name);
     const module = { exports: {} };
-    compile(found)(module, module.exports, load, found.filename);
+    runScript(found)(module, module.exports, load, found.filename);
     return module.exports;
   }
 

@@ -2,12 +2,12 @@
 // URL must not crash the members that apply it.
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import { EtcdError, GrpcCode } from '@quorate/base';
+import { deliveredBytes } from '@quorate/host';
 import type { ClientTlsOptions } from '@quorate/tls';
 import { type BufferedResponse, callHttp1, type Http1Callback, Http1Pool, openRequest } from '@quorate/wire';
 import { IDLE_CONNECTION_MS, MAX_ANSWER_BYTES, MAX_IDLE_CONNECTIONS } from '../limits.ts';
 import { StreamCall, type StreamCallEvents, type StreamRequest } from '../raft/stream-call.ts';
 import { addressOf, dial, tcpTarget } from './address.ts';
-import { deliveredBytes } from './progress.ts';
 
 export interface PeerRequest {
   readonly method: 'GET' | 'POST' | 'OPTIONS';

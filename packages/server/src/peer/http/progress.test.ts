@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { FakeClock, until } from '@quorate/base/testing';
-import { dialHttp1, fetchHttp1, Http1Pool, setStallTimeout, writeProgress } from '@quorate/wire';
-import { deliveredBytes } from './progress.ts';
+import { deliveredBytes, writeProgress } from '@quorate/host';
+import { dialHttp1, fetchHttp1, Http1Pool, setStallTimeout } from '@quorate/wire';
 
 /** A server that reads nothing by itself. */
 async function listen(t: TestContext) {

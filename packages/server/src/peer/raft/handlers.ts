@@ -1,10 +1,10 @@
 // Serves `POST /raft` and `GET /raft/stream/{kind}/{id}`.
 import { hex64, parseHex64 } from '@quorate/base';
+import { deliveredBytes } from '@quorate/host';
 import { DecodeError, RaftMessage } from '@quorate/proto';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import { extensionHeaders, headerText } from '../http/headers.ts';
 import { STREAM_PATHS, type StreamKind } from '../http/paths.ts';
-import { deliveredBytes } from '../http/progress.ts';
 import { disconnect, fail, noContent, requireMethod } from '../http/respond.ts';
 import { admit, recordSender, rejectRemoved } from '../http/sender-check.ts';
 import { MAX_MESSAGE_BYTES } from '../limits.ts';

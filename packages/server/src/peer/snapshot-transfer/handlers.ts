@@ -1,9 +1,9 @@
 // Serves `/raft/snapshot`: POST receives a snapshot, GET downloads one, and OPTIONS lists the accepted formats.
 import { errors, parseHex64 } from '@quorate/base';
+import { deliveredBytes } from '@quorate/host';
 import { DecodeError } from '@quorate/proto';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
 import { headerText } from '../http/headers.ts';
-import { deliveredBytes } from '../http/progress.ts';
 import { disconnect, fail, noContent, requireMethod, respond, TEXT } from '../http/respond.ts';
 import { admit, recordSender, rejectRemoved } from '../http/sender-check.ts';
 import type { PeerPortParts } from '../port-parts.ts';

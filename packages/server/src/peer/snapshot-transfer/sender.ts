@@ -2,15 +2,14 @@
 // as pages if the follower accepts them. Both are the current state, not the older snapshot that Raft chose.
 import type { ClientRequest } from 'node:http';
 import { backoffMs, type Clock, hex64, systemClock, type Timer } from '@quorate/base';
+import { deliveredBytes, writeProgress } from '@quorate/host';
 import type { Message, Snapshot } from '@quorate/raft';
-import { writeProgress } from '@quorate/wire';
 import type { Logger } from '../../contracts/logger.ts';
 import type { PeerReceiver } from '../../contracts/transport.ts';
 import { hasNoV2, hasV2Data } from '../../member/features/v2-support.ts';
 import type { PeerHttpClient } from '../http/client.ts';
 import { type Headers, headerText, type Identity, requestHeaders } from '../http/headers.ts';
 import { SNAPSHOT_PATH } from '../http/paths.ts';
-import { deliveredBytes } from '../http/progress.ts';
 import {
   DIAL_TIMEOUT_MS,
   MAX_SNAPSHOTS_SENDING,

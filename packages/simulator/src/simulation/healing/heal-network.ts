@@ -14,7 +14,7 @@ import {
   survivorPosition,
 } from '@quorate/server/internal';
 import { foundCluster } from '@quorate/storage';
-import { machineAt } from '../sim-node.ts';
+import { machineAt } from '../addresses.ts';
 import type { HealWorld } from './heal-world.ts';
 import type { Machine } from './machine.ts';
 

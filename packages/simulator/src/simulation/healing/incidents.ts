@@ -2,9 +2,10 @@
 // with a healthy cluster, and must end with one that holds every acknowledged write.
 import { hex64 } from '@quorate/base';
 import type { MemberOrigin, RosterChange } from '@quorate/server/internal';
+import { addressOf } from '../addresses.ts';
 import { op } from '../requests.ts';
 import type { Incident } from '../settings.ts';
-import { addressOf, type DiskImage } from '../sim-node.ts';
+import type { DiskImage } from '../sim-node.ts';
 import type { HealWorld } from './heal-world.ts';
 import { Lineage } from './lineage.ts';
 import type { Machine } from './machine.ts';

@@ -2,8 +2,8 @@
 import { FatalError } from '@quorate/base';
 import type { Member, RaftOp } from '@quorate/server';
 import { WalError } from '@quorate/storage';
+import { addressOf } from '../../addresses.ts';
 import { keyOfRecord, op, put, range } from '../../requests.ts';
-import { addressOf } from '../../sim-node.ts';
 import { copyImage } from '../copy-image.ts';
 import type { HealWorld } from '../heal-world.ts';
 import type { Machine } from '../machine.ts';

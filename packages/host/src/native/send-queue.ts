@@ -1,6 +1,7 @@
 // Tells a slow connection to a peer from a stalled one.
-import { cFunction } from '@quorate/host';
-import { nativeHandle, writeProgress } from '@quorate/wire';
+
+import { descriptorOf, writeProgress } from '../runtime/socket-internals.ts';
+import { cFunction } from './c-library.ts';
 
 /** Linux's request for the bytes in a socket's send buffer that are not yet acknowledged. */
 const SIOCOUTQ = 0x5411;
@@ -11,8 +12,10 @@ const SIOCOUTQ = 0x5411;
  */
 export function deliveredBytes(socket: object | null): number {
   const unacknowledged = new Int32Array(1);
-  const descriptor = nativeHandle(socket)?.fd;
-  if (process.platform === 'linux' && descriptor !== undefined)
-    cFunction('int ioctl(int, unsigned long, void *)')(descriptor, SIOCOUTQ, unacknowledged);
-  return writeProgress(socket) - (unacknowledged[0] as number);
+  const descriptor = descriptorOf(socket);
+  const isKnown =
+    process.platform === 'linux' &&
+    descriptor !== undefined &&
+    cFunction('int ioctl(int, unsigned long, void *)')(descriptor, SIOCOUTQ, unacknowledged) === 0;
+  return writeProgress(socket) - (isKnown ? (unacknowledged[0] as number) : 0);
 }

@@ -1,0 +1,37 @@
+// Runs a command's script with its V8 code cache. The commands' loader bundles this file.
+import { Script } from 'node:vm';
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+
+interface CachedScript {
+  readonly filename: string;
+  readonly source: string;
+  readonly cachedData?: Buffer | undefined;
+}
+
+/** Where a cache's header has the hash of V8's flags. */
+const FLAGS_HASH_OFFSET = 12;
+/** The hash that V8 has accepted in this process. Threads inherit it. */
+const INITIAL_FLAGS = 'quorate.initialV8Flags';
+
+const flagsOf = (cache: Buffer | undefined): number =>
+  cache !== undefined && cache.length >= FLAGS_HASH_OFFSET + 4
+    ? cache.readUInt32LE(FLAGS_HASH_OFFSET)
+    : Number.NaN;
+
+/**
+ * `etcd` sets flags of the collector and the optimizers before it starts threads, and V8 would then reject their caches. Bytecode
+ * for the initial flags is still valid, as is that of the code which is already running.
+ */
+function forCurrentFlags(cache: Buffer | undefined): Buffer | undefined {
+  if (cache === undefined || flagsOf(cache) !== getEnvironmentData(INITIAL_FLAGS)) return cache;
+  const copy = Buffer.from(cache);
+  copy.writeUInt32LE(flagsOf(new Script('').createCachedData()), FLAGS_HASH_OFFSET);
+  return copy;
+}
+
+/** If V8 rejects the cache, it compiles the source. */
+export function runScript({ filename, source, cachedData }: CachedScript): unknown {
+  const script = new Script(source, { filename, cachedData: forCurrentFlags(cachedData) });
+  if (script.cachedDataRejected === false) setEnvironmentData(INITIAL_FLAGS, flagsOf(cachedData));
+  return script.runInThisContext();
+}

@@ -1,0 +1,14 @@
+// The peer URLs of the simulated machines.
+
+const ADDRESS = /^http:\/\/10\.0\.\d+\.(\d+):2380$/;
+
+/** A machine has many addresses, one in each network. */
+export function addressOf(index: number, network = 0): string {
+  return `http://10.0.${network}.${index + 1}:2380`;
+}
+
+/** The machine of an address; undefined for what is none. */
+export function machineAt(url: string): number | undefined {
+  const match = ADDRESS.exec(url);
+  return match === null ? undefined : Number(match[1]) - 1;
+}
