@@ -4,6 +4,7 @@
 //   node scripts/test/released-tests.mjs RELEASE [PATTERN …]    RELEASE is a built checkout; the patterns are those of `npm test`
 import { spawnSync } from 'node:child_process';
 import {
+  appendFileSync,
   cpSync,
   existsSync,
   mkdirSync,
@@ -13,7 +14,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { join, relative } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { filesUnder, root, setUp } from '../setup.mjs';
 
 /** Unit tests of internal modules are left out. */
@@ -45,6 +46,12 @@ const EDITS = [
   ['packages/testing/dist/test-cluster.long.test.js', './test-member.js', './temporary-directory.js'],
 ];
 
+/** Internal modules that the releases' tests import: the former file, and what now has some or all of its exports. */
+const FORWARDED = [
+  ['packages/base/dist/index.js', '@quorate/host'],
+  ['packages/server/dist/log/logger.js', '../logging/logger.js'],
+];
+
 const [release = '', ...patterns] = process.argv.slice(2);
 if (release === '' || !existsSync(join(release, 'test', 'dist'))) {
   console.error(`"${release}" is not a built release; run .ci/run previous_release`);
@@ -68,6 +75,10 @@ function assembleTree() {
     copy(release, relative(release, file));
   for (const [path, before, after] of EDITS)
     writeFileSync(join(tree, path), readFileSync(join(tree, path), 'utf8').replace(before, after));
+  for (const [path, successor] of FORWARDED) {
+    mkdirSync(dirname(join(tree, path)), { recursive: true });
+    appendFileSync(join(tree, path), `\nexport * from '${successor}';\n`);
+  }
   for (const name of readdirSync(join(root, 'node_modules')))
     if (name !== '@quorate') link(root, join('node_modules', name));
   for (const name of readdirSync(join(root, 'packages')))
