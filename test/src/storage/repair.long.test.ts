@@ -90,7 +90,8 @@ test(
 
     rmSync(storeOf(member));
     assert.match(await recover(member, [], 1), /INCOMPLETE/);
-    assert.match(await recover(member, [`--backup=${first}`], 1), /another cluster or history/);
+    assert.match(await recover(member, [`--backup=${first}`]), /was restored.*is complete.*revision 4\./s);
+    rmSync(storeOf(member));
     assert.match(
       await recover(member, [`--archive-url=${url}`, '--span=1'], 1),
       /another cluster or history/,

@@ -7,12 +7,11 @@ import { type Disk, DiskError, seededRandom } from '@quorate/base';
 import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { AlarmAction, AlarmRequest, AlarmType, AuthUserAddRequest } from '@quorate/proto';
-import { writeSnapshotFile } from '@quorate/recovery';
-import { lineageMeta, lineageOf, planStoreFile, readHistory, StoreView } from '@quorate/storage';
-import { terminal } from './terminal.ts';
 import {
+  backUp,
   type Contents,
   contentsOf,
+  historyOf,
   overwrite,
   purge,
   put,
@@ -29,7 +28,6 @@ import {
 const ACCEPT = ['--accept-data-loss'];
 const directory = testDirectory();
 const original = join(directory, 'original');
-const historyOf = (dataDir: string) => readHistory(nodeDisk, join(dataDir, 'member'))?.history;
 let truth: Contents;
 let early: { revision: number; backup: string; segments: number };
 
@@ -62,16 +60,6 @@ function copy(purged = early.segments, from = original): string {
   cpSync(from, dataDir, { recursive: true, filter: (path) => !path.endsWith('reserve') });
   purge(dataDir, purged);
   return dataDir;
-}
-
-/** @returns the flag that names the file */
-async function backUp(dataDir: string, lineage = lineageOf(historyOf(dataDir))): Promise<string> {
-  const path = join(mkdtempSync(join(directory, 'backup-')), 'backup.db');
-  const view = new StoreView(dirname(storeOf(dataDir)));
-  view.pin();
-  writeSnapshotFile(path, planStoreFile(view, lineageMeta(lineage)), terminal);
-  await view.close();
-  return `--backup=${path}`;
 }
 
 function filesOf(dataDir: string): [string, Buffer][] {

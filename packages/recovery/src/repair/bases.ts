@@ -1,12 +1,7 @@
 /** The stores onto which a repair can replay the WAL, with the least loss first. */
-import { hex64 } from '@quorate/base';
+import { latin1Key } from '@quorate/base';
 import { planRestore } from '@quorate/server/internal';
 import {
-  type EtcdSnapshot,
-  lineageKey,
-  parseLineage,
-  readPosition,
-  readV2Backup,
   type Salvage,
   type SalvageOptions,
   StoreBuilder,
@@ -14,8 +9,8 @@ import {
   salvageStore,
 } from '@quorate/storage';
 import type { OpenArchive, Workspace } from '../archive/workspace.ts';
-import { loadStore } from '../store/load.ts';
-import { expectAlone, fitsLog, type MemberRemains, Refusal, surveyCommit } from './member-remains.ts';
+import { type Copy, findAuthCopy, findSpares } from './copies.ts';
+import { expectAlone, type MemberRemains, Refusal, surveyCommit } from './member-remains.ts';
 import { rewriteLostRevisions } from './rewind.ts';
 
 /** Weights, in lost records, of what cannot be counted. They only order the bases. */
@@ -34,20 +29,16 @@ export interface Base {
   load(workspace: Workspace): Promise<Uint8Array | undefined>;
 }
 
-export interface Sources {
-  readonly archive?: OpenArchive | undefined;
-  readonly backup?: EtcdSnapshot | undefined;
-}
-
-/** @throws Refusal for a source of another cluster or history, ArchiveError */
-export function basesOf(remains: MemberRemains, { archive, backup }: Sources): Base[] {
-  const fromBackup = backup && backupBase(remains, backup);
-  const spares = backup && fromBackup?.unproven === undefined ? () => backup.entries('key') : undefined;
+/** @param given the archive and the backup */
+export function basesOf(remains: MemberRemains, given: readonly Base[], copies: readonly Copy[]): Base[] {
+  const trusted = copies.filter(({ unproven }) => unproven === undefined);
+  const choices = trusted.length < copies.length ? [trusted, copies] : [copies];
   const bases: Base[] = [
     { kind: 'log', name: 'the start of the log', index: 0, load: async () => undefined },
-    ...(archive ? [archiveBase(remains, archive)] : []),
-    ...(fromBackup ? [fromBackup] : []),
-    ...[...remains.store.commits, undefined].flatMap((commit) => pageBases(remains, commit, spares)),
+    ...given,
+    ...[...remains.store.commits, undefined].flatMap((commit) =>
+      choices.flatMap((chosen) => pageBases(remains, commit, chosen)),
+    ),
   ];
   return bases.sort((a, b) => lossOf(remains, a) - lossOf(remains, b));
 }
@@ -63,31 +54,16 @@ function lossOf({ log, lastIndex }: MemberRemains, { index, salvage, unproven }:
   return loss + revisions + damagedBuckets.length * LOSS.bucket + (index === undefined ? LOSS.position : 0);
 }
 
-function backupBase({ history, memberId, wal }: MemberRemains, backup: EtcdSnapshot): Base {
-  const [id] = parseLineage(backup.get('meta', lineageKey));
-  const position = readPosition((key) => backup.get('meta', key));
-  const hasIds = id !== undefined && history?.id !== undefined;
-  const isOwn = hasIds
-    ? id === history.id
-    : backup.get('members', Buffer.from(hex64(memberId))) !== undefined;
-  if (!isOwn || !fitsLog(wal, position)) throw foreign('backup');
-  return {
-    kind: 'backup',
-    name: `the backup at index ${position.index}`,
-    index: position.index,
-    unproven: hasIds ? undefined : unprovenHistory('backup'),
-    async load({ storeDirectory, observer }) {
-      await loadStore(backup, storeDirectory, observer);
-      const v2 = readV2Backup(backup);
-      return typeof v2 === 'string' ? undefined : v2;
-    },
-  };
-}
-
-function archiveBase({ history, clusterId, log }: MemberRemains, { reader, spans }: OpenArchive): Base {
-  const own = spans.filter(
-    (span) => span.clusterId === clusterId && span.history === (history?.id ?? span.history),
-  );
+/** @throws Refusal for an archive of another cluster or history, ArchiveError */
+export function archiveBase(
+  { history, clusterId, log }: MemberRemains,
+  { reader, spans }: OpenArchive,
+): Base {
+  const ofCluster = spans.filter((span) => span.clusterId === clusterId);
+  const proven = ofCluster.filter((span) => span.history === history?.id);
+  // A member that has lost its history file adopts a new ID.
+  const own =
+    proven.length === 0 && (history?.id === undefined || history.kind === 'adopted') ? ofCluster : proven;
   if (own.length === 0) throw foreign('archive');
   const plan = planRestore(own, { kind: 'newest' }, Date.now());
   const { id, end } = plan.span;
@@ -97,7 +73,7 @@ function archiveBase({ history, clusterId, log }: MemberRemains, { reader, spans
     kind: 'archive',
     name: `span ${id} of the archive`,
     index: end.index,
-    unproven: history?.id === undefined ? unprovenHistory('archive') : undefined,
+    unproven: proven.length === 0 ? unprovenHistory('archive') : undefined,
     async load(workspace) {
       const playback = await workspace.open(reader, plan);
       await workspace.replay(playback, { ...plan, isReached: ({ index }) => index >= needed });
@@ -109,30 +85,81 @@ function archiveBase({ history, clusterId, log }: MemberRemains, { reader, spans
   };
 }
 
-function pageBases(
-  remains: MemberRemains,
-  commit: StoreCommit | undefined,
-  spares: SalvageOptions['spares'],
-): Base[] {
+/** The commit with what the copies can add, and the same with its remaining lost revisions written again. */
+function pageBases(remains: MemberRemains, commit: StoreCommit | undefined, copies: readonly Copy[]): Base[] {
   const { store, memberId, walIndex } = remains;
-  const { salvage, members } = surveyCommit(store, commit, spares);
-  const index = salvage.position?.index;
-  if (index === undefined && salvage.foundRevisions === 0) return [];
+  const survey = surveyCommit(store, commit);
+  const { position, foundRevisions, doubtful, compaction } = survey.salvage;
+  if (position === undefined && foundRevisions === 0) return [];
   // The WAL may have lost the entries that added them.
-  if (index !== undefined && index >= walIndex && commit === store.commits[0]) expectAlone(memberId, members);
-  const base: Base = {
+  if (position !== undefined && position.index >= walIndex && commit === store.commits[0])
+    expectAlone(memberId, survey.members);
+  const { proven, possible } = findSpares(store, survey.salvage, doubtful.length === 0 ? [] : copies);
+  const base = filledBase(remains, survey, copies, proven);
+  if (base.salvage.doubtful.length === 0 || base.salvage.damagedBuckets.length > 0 || store.format === 1)
+    return [base];
+  const start = possible ? filledBase(remains, survey, copies, new Set([...proven, ...possible])) : base;
+  const lost = possible
+    ? start.salvage.holes.filter(({ first }) => first > compaction.revision)
+    : start.salvage.doubtful;
+  const rewound: Base = {
+    ...start,
+    salvage: { ...start.salvage, doubtful: [], damagedKeys: [] },
+    async load(workspace) {
+      await start.load(workspace);
+      await rewriteLostRevisions(remains, { ...start.salvage, doubtful: lost }, workspace);
+      return undefined;
+    },
+  };
+  return [base, rewound];
+}
+
+/** @param revisions those to take from the copies */
+function filledBase(
+  { store }: MemberRemains,
+  { commit, salvage: own, authRevision }: ReturnType<typeof surveyCommit>,
+  copies: readonly Copy[],
+  revisions: ReadonlySet<string>,
+): Base & { readonly salvage: Salvage } {
+  const spares: SalvageOptions['spares'] = (offer) => {
+    for (const copy of revisions.size === 0 ? [] : copies)
+      copy.read((bucket, key, value) => {
+        if (bucket === 'key' && revisions.has(latin1Key(key))) offer(key, value);
+      });
+  };
+  const replaced = new Map<string, Copy>();
+  for (const bucket of ['authRoles', 'authUsers'] as const) {
+    const copy = own.damagedBuckets.includes(bucket) && findAuthCopy(authRevision, bucket, copies);
+    if (copy) replaced.set(bucket, copy);
+  }
+  const index = own.position?.index;
+  const others = revisions.size + replaced.size === 0 ? [] : copies.map(({ name }) => name);
+  return {
     kind: 'pages',
-    name: `the store's readable pages${index === undefined ? '' : ` at index ${index}`}`,
+    name: [`the store's readable pages${index === undefined ? '' : ` at index ${index}`}`, ...others].join(
+      ', ',
+    ),
     index,
-    salvage,
+    salvage: {
+      ...(revisions.size === 0 ? own : salvageStore(store, commit, { spares })),
+      damagedBuckets: own.damagedBuckets.filter((bucket) => !replaced.has(bucket)),
+    },
     unproven:
       store.format === 1
         ? 'The store has format 1, without checksums, so any value may be damaged.'
-        : undefined,
+        : copies.find(({ unproven }) => unproven)?.unproven,
     async load({ storeDirectory }) {
       const builder = new StoreBuilder(storeDirectory);
       try {
-        salvageStore(store, commit, { spares, builder });
+        salvageStore(store, commit, {
+          spares,
+          builder: {
+            append: (bucket, key, value) => replaced.has(bucket) || builder.append(bucket, key, value),
+            put: (bucket, key, value) => builder.put(bucket, key, value),
+          },
+        });
+        for (const [lost, copy] of replaced)
+          copy.read((bucket, key, value) => bucket === lost && builder.put(bucket, key, value));
         await builder.finish();
       } catch (error) {
         await builder.abandon();
@@ -141,21 +168,10 @@ function pageBases(
       return undefined;
     },
   };
-  if (salvage.doubtful.length === 0 || salvage.damagedBuckets.length > 0 || store.format === 1) return [base];
-  const rewound: Base = {
-    ...base,
-    salvage: { ...salvage, doubtful: [], damagedKeys: [] },
-    async load(workspace) {
-      await base.load(workspace);
-      await rewriteLostRevisions(remains, salvage, workspace);
-      return undefined;
-    },
-  };
-  return [base, rewound];
 }
 
-const unprovenHistory = (source: string): string =>
-  `The ${source} or the member records no history ID, so nothing proves that the ${source} is this member's.`;
+export const unprovenHistory = (source: string): string =>
+  `The ${source} and the member have no history ID in common, so nothing proves that the ${source} is this member's.`;
 
 export function foreign(source: string): Refusal {
   return new Refusal(

@@ -1,4 +1,5 @@
 /** What an incomplete repair cannot vouch for, and how the report says it. */
+import { isUtf8 } from 'node:buffer';
 import type { BucketName, RevisionRange, Salvage } from '@quorate/storage';
 
 const MAX_LISTED_KEYS = 100;
@@ -23,10 +24,13 @@ export function rangesText(ranges: readonly RevisionRange[]): string {
   return ranges.map(text).join(', ');
 }
 
-export function keysText(keys: readonly Uint8Array[]): string {
-  const names = [...new Set(keys.map((key) => JSON.stringify(Buffer.from(key).toString())))];
-  const more = names.length > MAX_LISTED_KEYS ? ` and ${names.length - MAX_LISTED_KEYS} more` : '';
-  return names.slice(0, MAX_LISTED_KEYS).join(', ') + more;
+/** A key that is not UTF-8 is shown in hexadecimal. */
+export function keysText(keys: readonly Buffer[], limit = MAX_LISTED_KEYS): string {
+  const text = (key: Buffer): string =>
+    isUtf8(key) ? JSON.stringify(String(key)) : `0x${key.toString('hex')}`;
+  const names = [...new Set(keys.map(text))];
+  const more = names.length > limit ? ` and ${names.length - limit} more` : '';
+  return names.slice(0, limit).join(', ') + more;
 }
 
 /** The members are not among them, because the v2 store has them too. */

@@ -1,15 +1,21 @@
 /** What is left of a stopped member, read without changing its files. See DESIGN.md. */
-import { FatalError, hex64, isBadSector } from '@quorate/base';
+import { FatalError, hex64, isBadSector, systemClock, utf8Text } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
-import { type Entry, type RaftSnapshot, WalMetadata } from '@quorate/proto';
-import { type DataPaths, rolesOf } from '@quorate/server/internal';
+import { ConfChange, ConfChangeType, type Entry, type RaftSnapshot, WalMetadata } from '@quorate/proto';
+import {
+  Cluster,
+  type ClusterMember,
+  type DataPaths,
+  parseMemberContext,
+  rolesOf,
+} from '@quorate/server/internal';
 import {
   findNewestSnapshot,
   type History,
+  MemoryBackend,
   readHistory,
   readMemberLog,
   type Salvage,
-  type SalvageOptions,
   type StoreCommit,
   StoreDamageError,
   StoreRecords,
@@ -22,6 +28,7 @@ import {
   WalError,
   WalRemains,
 } from '@quorate/storage';
+import { V2Store } from '@quorate/v2store';
 import { pastBadSectors } from './bad-sectors.ts';
 
 export interface Damage {
@@ -36,6 +43,11 @@ export interface MemberRemains {
   readonly memberId: bigint;
   readonly clusterId: bigint;
   readonly history: History | undefined;
+  /** The members of the snapshot, and those that later entries ask to add. */
+  readonly members: readonly ClusterMember[];
+  /** The last entry that a restore wrote, and the last that a restore or a recovery wrote; 0 if the WAL shows none. */
+  readonly restoredAt: number;
+  readonly offlineChangeAt: number;
   readonly wal: WalRemains;
   /** The part of the WAL that a replay may use. */
   readonly log: UsableLog;
@@ -116,8 +128,43 @@ export function readRemains({ memberDir, walDir, snapDir, backendDir }: DataPath
     (most, index) => (index > most ? index : most),
     Math.max(walIndex, wal.hardState.commit),
   );
-  const log = logAfter(wal, lastOfflineChange(wal, history));
-  return { memberId, clusterId, history, wal, log, snapshot, store, walIndex, lastIndex };
+  const offlineChangeAt = lastOfflineChange(wal, history);
+  const founding = wal.confChanges.findLast(({ term }) => term === 1)?.index ?? 0;
+  const isRestored = history?.kind === 'restored' || wal.snapshots.some(({ index }) => index === founding);
+  return {
+    memberId,
+    clusterId,
+    history,
+    members: loggedMembers(snapshot, wal),
+    restoredAt: isRestored ? founding : 0,
+    offlineChangeAt,
+    wal,
+    log: logAfter(wal, offlineChangeAt),
+    snapshot,
+    store,
+    walIndex,
+    lastIndex,
+  };
+}
+
+function loggedMembers(snapshot: RaftSnapshot | undefined, { confChanges }: WalRemains): ClusterMember[] {
+  const v2 = new V2Store();
+  if (snapshot !== undefined) v2.recover(snapshot.data);
+  const backend = new MemoryBackend({ clock: systemClock, onError: () => {} });
+  const cluster = new Cluster({ localId: 0n, clusterId: 0n, v2, backend });
+  cluster.recover();
+  const records = [...cluster.members(), ...addedMembers(confChanges)];
+  return membersOf(snapshot, confChanges).flatMap((id) => records.find((member) => member.id === id) ?? []);
+}
+
+export function addedMembers(confChanges: readonly Entry[]): ClusterMember[] {
+  return confChanges.flatMap(({ data }) => {
+    const { type, context } = ConfChange.decode(data);
+    if (type !== ConfChangeType.ConfChangeAddNode && type !== ConfChangeType.ConfChangeAddLearnerNode)
+      return [];
+    const { member, isPromote } = parseMemberContext(utf8Text(context));
+    return isPromote ? [] : [member];
+  });
 }
 
 /** @throws FatalError */
@@ -156,7 +203,7 @@ function logAfter(wal: WalRemains, since: number): UsableLog {
 function withoutRefused(logged: bigint[], wal: WalRemains, store: StoreRemains): bigint[] {
   const [commit] = store.commits;
   if (logged.length <= 1 || commit === undefined || store.format === 1) return logged;
-  const { salvage, members } = surveyCommit(store, commit, undefined);
+  const { salvage, members } = surveyCommit(store, commit);
   const changedAt = Math.max(wal.confChanges.at(-1)?.index ?? 0, wal.snapshots.at(-1)?.index ?? 0);
   const isProof =
     members.length > 0 &&
@@ -169,14 +216,21 @@ function withoutRefused(logged: bigint[], wal: WalRemains, store: StoreRemains):
 export function surveyCommit(
   store: StoreRemains,
   commit: StoreCommit | undefined,
-  spares: SalvageOptions['spares'],
-): { salvage: Salvage; members: bigint[] } {
+): {
+  commit: StoreCommit | undefined;
+  salvage: Salvage;
+  members: bigint[];
+  authRevision: Buffer | undefined;
+} {
   const members: bigint[] = [];
-  const append = (bucket: string, key: Uint8Array): void => {
+  let authRevision: Buffer | undefined;
+  const append = (bucket: string, key: Buffer, value: Buffer): void => {
+    if (bucket === 'auth' && String(key) === 'authRevision') authRevision = value;
     if (bucket === 'members' && /^[0-9a-f]+$/.test(String(key))) members.push(BigInt(`0x${key}`));
   };
-  const salvage = salvageStore(store, commit, { spares, builder: { append, put: () => {} } });
-  return { salvage, members };
+  const salvage = salvageStore(store, commit, { builder: { append, put: () => {} } });
+  if (salvage.damagedBuckets.includes('auth')) authRevision = undefined;
+  return { commit, salvage, members, authRevision };
 }
 
 function membersOf(snapshot: RaftSnapshot | undefined, entries: readonly Entry[]): bigint[] {

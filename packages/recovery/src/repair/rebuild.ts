@@ -1,5 +1,5 @@
 /** Builds a damaged member's state in a workspace, from the best base that works, and finds what is in doubt. */
-import { rmSync } from 'node:fs';
+import { mkdirSync, rmSync } from 'node:fs';
 import { emptyBytes, hex64 } from '@quorate/base';
 import {
   AlarmAction,
@@ -10,32 +10,35 @@ import {
   EntryType,
   InternalRaftRequest,
 } from '@quorate/proto';
-import { type ReplayState, storedMembers } from '@quorate/server/internal';
+import { ArchiveError, type ReplayState, storedMembers } from '@quorate/server/internal';
 import {
   type Backend,
   bumpRevision,
-  decodeKeyValue,
   mainOf,
+  type RevisionRange,
   readMeta,
   type StorePosition,
+  StoreRemains,
+  storeFilePath,
   writeConsistentIndex,
 } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
-import type { Workspace } from '../archive/workspace.ts';
+import { type OpenArchive, Workspace } from '../archive/workspace.ts';
 import type { Observer } from '../observer.ts';
-import { type Base, basesOf, foreign, type Sources } from './bases.ts';
-import { keysText, laterRevisionsDoubt, rangesText, salvageDoubts } from './doubts.ts';
+import { type Backup, placeBackup } from './backup.ts';
+import { archiveBase, type Base, basesOf, foreign } from './bases.ts';
+import { type Copy, storeCopy } from './copies.ts';
+import { keysInDoubt, restoreLeases } from './doubtful-keys.ts';
+import { laterRevisionsDoubt, rangesText, salvageDoubts } from './doubts.ts';
 import { expectAlone, fitsLog, type MemberRemains, Refusal } from './member-remains.ts';
-import {
-  applyEntries,
-  findConflict,
-  revisionsFrom,
-  UnusableBase,
-  withBackend,
-  withState,
-} from './scratch-store.ts';
+import { applyEntries, findConflict, UnusableBase, withBackend, withState } from './scratch-store.ts';
 
 const AUTH_ENABLED_KEY = Buffer.from('authEnabled');
+
+interface Sources {
+  readonly archive: OpenArchive | undefined;
+  readonly backup: Backup | undefined;
+}
 
 export interface Rebuilt {
   readonly base: Base;
@@ -55,7 +58,10 @@ interface Attempt {
   readonly remains: MemberRemains;
   readonly base: Base;
   readonly backend: Backend;
+  readonly copies: readonly Copy[];
   readonly doubts: string[];
+  /** The revisions of which the result may lack records. */
+  readonly doubtful: RevisionRange[];
   /** The highest revision in the damaged store; 0 if none is readable. */
   readonly storedRevision: number;
 }
@@ -70,10 +76,44 @@ export async function rebuild(
   workspace: Workspace,
   bump: number,
 ): Promise<Rebuilt> {
+  const backup = sources.backup && placeBackup(remains, sources.backup, bump);
+  const archive = sources.archive && archiveBase(remains, sources.archive);
+  const given = [archive, backup?.base].flatMap((base) => base ?? []);
+  const copies = backup ? [backup.copy] : [];
+  const rebuilt = await tryBases(remains, given, copies, workspace, bump);
+  if (rebuilt.doubts.length === 0 || archive === undefined) return rebuilt;
+  if (remains.log.gaps(archive.index ?? 0, remains.lastIndex).length === 0) return rebuilt;
+
+  // An archive that ends before the WAL begins may still have the lost records. That costs a download, so it comes last.
+  mkdirSync(workspace.path('archive'));
+  const download = new Workspace(workspace.path('archive'), workspace.observer);
+  let store: StoreRemains | undefined;
+  try {
+    const v2 = await archive.load(download);
+    store = new StoreRemains(storeFilePath(download.storeDirectory));
+    const copy = storeCopy('the archive', store, archive.unproven);
+    return copy ? await tryBases(remains, given, [...copies, { ...copy, v2 }], workspace, bump) : rebuilt;
+  } catch (error) {
+    if (store !== undefined || !(error instanceof ArchiveError)) throw error;
+    workspace.observer.report(`The archive was not used: ${error.message}.`);
+    return rebuilt;
+  } finally {
+    store?.close();
+    await download.remove();
+  }
+}
+
+async function tryBases(
+  remains: MemberRemains,
+  given: readonly Base[],
+  copies: readonly Copy[],
+  workspace: Workspace,
+  bump: number,
+): Promise<Rebuilt> {
   let storedRevision = 0;
   for (const { key } of remains.store.revisions()) storedRevision = Math.max(storedRevision, mainOf(key));
   const failures: UnusableBase[] = [];
-  for (const base of basesOf(remains, sources)) {
+  for (const base of basesOf(remains, given, copies)) {
     rmSync(workspace.storeDirectory, { recursive: true, force: true });
     const contradiction = failures.find((failure) => failure instanceof Contradiction);
     const doubts = [
@@ -83,11 +123,12 @@ export async function rebuild(
         ? [`The WAL may belong to another store: ${contradiction.message}. Check --wal-dir.`]
         : []),
     ];
+    const doubtful = [...(base.salvage?.doubtful ?? [])];
     try {
       const v2 = await base.load(workspace);
       return await withBackend(workspace.storeDirectory, (backend) =>
         replayOnto(
-          { remains, base, backend, doubts, storedRevision, observer: workspace.observer },
+          { remains, base, backend, copies, doubts, doubtful, storedRevision, observer: workspace.observer },
           v2,
           bump,
         ),
@@ -104,7 +145,7 @@ export async function rebuild(
 }
 
 async function replayOnto(attempt: Attempt, baseV2: Uint8Array | undefined, bump: number): Promise<Rebuilt> {
-  const { remains, base, backend, doubts, storedRevision } = attempt;
+  const { remains, base, backend, copies, doubts, storedRevision } = attempt;
   const { clusterId, wal, history } = remains;
   const lastIndex = Math.max(remains.lastIndex, base.index ?? 0);
   if (base.index === undefined) writeConsistentIndex(backend, lastIndex, 0);
@@ -113,7 +154,7 @@ async function replayOnto(attempt: Attempt, baseV2: Uint8Array | undefined, bump
     throw contradiction(base, `they differ in the term of entry ${baseIndex}`);
   const term = Math.max(baseTerm, wal.termAt(wal.lastIndex) ?? 1, remains.snapshot?.metadata?.term ?? 0);
   const restoreAuth = suspendDamagedAuth(attempt);
-  const start = v2Start(remains, baseIndex, baseV2);
+  const start = v2Start(attempt, baseIndex, baseV2);
   const rebuilt = await withState(backend, { clusterId, v2: start.v2 }, async (state) => {
     await replayLog(attempt, state, start, lastIndex);
     settleMembers(attempt, state);
@@ -133,13 +174,15 @@ async function replayOnto(attempt: Attempt, baseV2: Uint8Array | undefined, bump
   });
   writeConsistentIndex(backend, rebuilt.position.index, term);
   restoreAuth?.();
-  if (base.salvage?.damagedBuckets.includes('lease')) doubts.push(...keysWithoutLease(backend));
+  if (base.salvage?.damagedBuckets.includes('lease')) doubts.push(...restoreLeases(backend, copies));
+  for (const copy of copies) doubts.push(...keysInDoubt(copy, backend, remains.store, attempt.doubtful));
   if (doubts.length === 0 || bump === 0) return rebuilt;
   // Without any store, each earlier history may have added a bump, and each entry a revision.
-  const seen =
-    storedRevision === 0 && baseIndex === 0
-      ? (history?.ancestors.length ?? 0) * bump + lastIndex
-      : storedRevision;
+  const isUnknown =
+    storedRevision === 0 &&
+    (baseIndex === 0 || baseIndex < remains.offlineChangeAt || base.unproven !== undefined);
+  const bumps = Math.max(history?.ancestors.length ?? 0, Number(remains.offlineChangeAt > 0));
+  const seen = isUnknown ? bumps * bump + Math.max(lastIndex, rebuilt.revision) : storedRevision;
   const revision = Math.max(rebuilt.revision, seen) + bump;
   bumpRevision(backend, revision);
   return { ...rebuilt, revision };
@@ -154,12 +197,17 @@ interface V2Start {
 
 /** The store holds no v2 data, so that may need earlier entries than the base does. */
 function v2Start(
-  { snapshot, log }: MemberRemains,
+  { remains: { snapshot, log }, copies, doubts }: Attempt,
   baseIndex: number,
   baseV2: Uint8Array | undefined,
 ): V2Start {
   const index = snapshot?.metadata?.index ?? 0;
   if (baseV2 !== undefined || index > baseIndex) return { v2: baseV2, index: baseIndex };
+  const copy = copies.find(
+    (one) => one.v2 && one.index <= baseIndex && log.gaps(index, one.index).length > 0,
+  );
+  if (copy?.unproven !== undefined && !doubts.includes(copy.unproven)) doubts.push(copy.unproven);
+  if (copy !== undefined) return { v2: copy.v2, index: copy.index };
   return { v2: snapshot?.data ?? (log.gaps(0, 1).length === 0 ? new V2Store().save() : undefined), index };
 }
 
@@ -199,6 +247,7 @@ async function replayLog(
   const conflict = isBaseExact ? findConflict(store, backend, state) : undefined;
   if (conflict !== undefined)
     throw contradiction(base, `a replay and the store differ in revision ${conflict}`);
+  if (gaps.length > 0) attempt.doubtful.push({ first: state.revision + 1, last: Number.POSITIVE_INFINITY });
   if (gaps.length > 0)
     doubts.push(
       laterRevisionsDoubt(
@@ -273,22 +322,4 @@ function suspendDamagedAuth({ base, backend, doubts }: Attempt): (() => void) | 
         : 'AUTHENTICATION WILL BE DISABLED, because there is no root user. If it was enabled, keep clients away until you have set it up again.',
     );
   };
-}
-
-function keysWithoutLease(backend: Backend): string[] {
-  const leases = new Set(
-    backend.range('lease', emptyBytes, undefined, 0).map(({ key }) => Buffer.from(key).readBigInt64BE()),
-  );
-  const keys = new Set<string>();
-  for (const { value } of revisionsFrom(backend, 1)) {
-    const { key, lease } = decodeKeyValue(value);
-    const name = Buffer.from(key).toString('latin1');
-    if (lease === 0n || leases.has(lease)) keys.delete(name);
-    else keys.add(name);
-  }
-  return keys.size === 0
-    ? []
-    : [
-        `These keys have lost their lease: ${keysText([...keys].map((name) => Buffer.from(name, 'latin1')))}.`,
-      ];
 }

@@ -1,16 +1,22 @@
 /** Rebuilds the state of a member with damaged files, and installs it once the caller approves. */
 
-import { existsSync, mkdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, realpathSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Disk } from '@quorate/base';
-import { ArchiveError, dataPaths, readRecoveryRecord } from '@quorate/server/internal';
-import type { EtcdSnapshot } from '@quorate/storage';
+import {
+  ArchiveError,
+  BACKUP_SUFFIX,
+  type DataPaths,
+  dataPaths,
+  readRecoveryRecord,
+} from '@quorate/server/internal';
 import type { OpenArchive } from '../archive/workspace.ts';
 import { Workspace } from '../archive/workspace.ts';
 import type { Observer } from '../observer.ts';
 import { RecoveryError } from '../recovery-error.ts';
 import { openSnapshot } from '../restore/restore-source.ts';
 import type { StoppedMember } from '../stopped-member.ts';
+import type { Backup } from './backup.ts';
 import { install } from './install.ts';
 import { findDamage, type MemberRemains, Refusal, readRemains } from './member-remains.ts';
 import { type Rebuilt, rebuild } from './rebuild.ts';
@@ -65,14 +71,14 @@ export async function repairMember(
   // A start removes this directory, should the process be killed.
   const scratch = `${paths.backendDir}.building`;
   const workspace = new Workspace(scratch, observer);
-  let backup: EtcdSnapshot | undefined;
+  let backup: Backup | undefined;
   try {
     rmSync(scratch, { recursive: true, force: true });
     const { freeBytes } = disk.space(paths.snapDir);
     const room = `The repair needs room for a second store in ${paths.snapDir}, where ${freeBytes} bytes are free`;
     if (freeBytes < MIN_FREE_BYTES) throw new RecoveryError(`the disk is full; nothing was changed. ${room}`);
     mkdirSync(scratch, { mode: 0o700 });
-    if (options.backup !== undefined) backup = openSnapshot(options.backup, false);
+    if (options.backup !== undefined) backup = openBackup(options.backup, paths);
     const sources = { backup, archive: await options.openArchive?.() };
     const rebuilt = await rebuild(remains, sources, workspace, options.bumpRevision).catch((error: Error) => {
       if (error instanceof ArchiveError || error instanceof Refusal) throw error;
@@ -85,10 +91,17 @@ export async function repairMember(
     const copy = install({ disk, paths, damage, remains, rebuilt, storeDirectory: workspace.storeDirectory });
     return { revision: rebuilt.revision, copy };
   } finally {
-    backup?.close();
+    backup?.file.close();
     remains.store.close();
     await workspace.remove();
   }
+}
+
+/** Go etcd's own database has no hash, so a hash is checked but not required. */
+function openBackup(path: string, { boltPath }: DataPaths): Backup {
+  const file = openSnapshot(path);
+  const imported = boltPath + BACKUP_SUFFIX;
+  return { file, isImported: existsSync(imported) && realpathSync(imported) === realpathSync(path) };
 }
 
 function reportOf({ wal, walIndex }: MemberRemains, { base, doubts }: Rebuilt): string[] {

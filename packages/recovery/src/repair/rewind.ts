@@ -120,8 +120,7 @@ function findAnchor(
     if (!tombstone) puts.set(historyHash(key, value), { revision: main, index: 0, count: 0 });
   }
   for (const entry of puts.size === 0 ? [] : entries) {
-    const { put, txn } = requestOf(entry) ?? {};
-    for (const { key, value } of put ? [put] : putsOf(txn)) {
+    for (const { key, value } of putsOf(entry)) {
       const found = puts.get(historyHash(key, value));
       if (found === undefined) continue;
       found.index = entry.index;
@@ -167,8 +166,14 @@ function requestOf({ type, data, index }: Entry): InternalRaftRequest | undefine
   return type === EntryType.EntryNormal && data.length > 0 ? decodeEntry(data, index).v3 : undefined;
 }
 
-function putsOf(txn: TxnRequest | undefined): PutRequest[] {
-  return txn ? [...txn.success, ...txn.failure].flatMap((op) => op.requestPut ?? putsOf(op.requestTxn)) : [];
+/** Those of both branches of a transaction. */
+export function putsOf(entry: Entry): PutRequest[] {
+  const { put, txn } = requestOf(entry) ?? {};
+  return put ? [put] : putsIn(txn);
+}
+
+function putsIn(txn: TxnRequest | undefined): PutRequest[] {
+  return txn ? [...txn.success, ...txn.failure].flatMap((op) => op.requestPut ?? putsIn(op.requestTxn)) : [];
 }
 
 function grantOf(id: bigint): Uint8Array {

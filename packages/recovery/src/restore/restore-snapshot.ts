@@ -5,12 +5,15 @@ import { dirname, join } from 'node:path';
 import { hex64, systemClock } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import {
+  type BucketName,
   bumpRevision,
+  type ClusterMember,
   encodeMember,
   type FoundedCluster,
   historyHash,
   type LoadedFile,
   restoredPosition,
+  type StoreBuilder,
   writeRestoredLog,
 } from '@quorate/storage';
 import type { SourceOptions } from './restore-source.ts';
@@ -19,7 +22,7 @@ import { fillRestoreTarget, type RestoreTarget } from './restore-target.ts';
 import { encodeV2Store } from './v2-tree.ts';
 
 /** What belongs to the members of the old cluster. Nobody would lower their alarms. */
-const foreignBuckets = ['members', 'members_removed', 'alarm'] as const;
+export const foreignBuckets: readonly BucketName[] = ['members', 'members_removed', 'alarm'];
 
 export interface RestoreOptions extends SourceOptions {
   readonly cluster: FoundedCluster;
@@ -38,9 +41,8 @@ export async function restoreSnapshot(path: string, options: RestoreOptions): Pr
   try {
     const v2 = encodeV2Store(cluster.members, source.v2());
     await fillRestoreTarget(target, observer, async () => {
-      const { records, revision } = await makeStore(source, join(snapDir, 'db.lmdb'), options);
-      // From the contents, not the file's bytes: each host may replay an archive, or copy a store file, by itself.
-      const origin = historyHash('restored', source.lineage[0] ?? '', records, revision, bump, v2);
+      const loaded = await makeStore(source, join(snapDir, 'db.lmdb'), options);
+      const origin = restoredOrigin(source.lineage, loaded, bump, v2);
       logMembers(options);
       writeRestoredLog(
         nodeDisk,
@@ -60,6 +62,28 @@ export async function restoreSnapshot(path: string, options: RestoreOptions): Pr
   observer.info('restored snapshot', fields);
 }
 
+/** From the contents, not the file's bytes: each host may replay an archive, or copy a store file, by itself. */
+export function restoredOrigin(
+  lineage: readonly string[],
+  { records, revision }: Pick<LoadedFile, 'records' | 'revision'>,
+  bump: number,
+  v2: Uint8Array,
+): string {
+  return historyHash('restored', lineage[0] ?? '', records, revision, bump, v2);
+}
+
+/** Adds the new members and the bump to a snapshot's records. */
+export function settleRestoredStore(
+  builder: StoreBuilder,
+  members: readonly ClusterMember[],
+  revision: number,
+  bump: number,
+): void {
+  for (const member of members)
+    builder.put('members', Buffer.from(hex64(member.id)), Buffer.from(encodeMember(member)));
+  if (bump > 0) bumpRevision(builder, revision + bump);
+}
+
 /** The store, under its name only when it is complete. */
 async function makeStore(
   source: RestoreSource,
@@ -69,12 +93,9 @@ async function makeStore(
   const building = `${directory}.building`;
   const position = restoredPosition(cluster);
   const loaded = await source.load(building, { position, without: foreignBuckets }, (builder, found) => {
-    for (const member of cluster.members) {
-      builder.put('members', Buffer.from(hex64(member.id)), Buffer.from(encodeMember(member)));
-    }
+    settleRestoredStore(builder, cluster.members, found.revision, bump);
     if (bump === 0) return;
     const revision = found.revision + bump;
-    bumpRevision(builder, revision);
     observer.info('raising the revision of the restored store', {
       'latest-revision': found.revision,
       'bump-amount': bump,

@@ -54,7 +54,7 @@ export function openRestoreSource(given: string, options: SourceOptions): Restor
   const { observer } = options;
   const path = nodeDisk.stat(given)?.isDirectory === true ? storeFileIn(given) : given;
   if (isStoreFile(path)) return storeFileSource(path, options);
-  const snapshot = openSnapshot(path, options.skipHashCheck);
+  const snapshot = openSnapshot(path, options.skipHashCheck ? { skipHash: true } : { requireHash: true });
   return {
     lineage: parseLineage(snapshot.get('meta', lineageKey)),
     v2() {
@@ -76,9 +76,9 @@ function storeFileIn(directory: string): string {
 }
 
 /** @throws RecoveryError */
-export function openSnapshot(path: string, skipHash: boolean): EtcdSnapshot {
+export function openSnapshot(path: string, options?: Parameters<typeof readEtcdSnapshot>[2]): EtcdSnapshot {
   try {
-    return readEtcdSnapshot(nodeDisk, path, skipHash ? { skipHash } : { requireHash: true });
+    return readEtcdSnapshot(nodeDisk, path, options);
   } catch (error) {
     if (!(error instanceof BboltError)) throw error;
     if (error.code !== 'HASH_MISMATCH') {

@@ -4,7 +4,6 @@ import { mainOf, subOf } from '../backend/revision-key.ts';
 import { databaseName } from '../backend/store-format.ts';
 import { type BucketName, bucketNames } from '../backend/types.ts';
 import { readPosition, type StorePosition } from '../interchange/position.ts';
-import type { StoreBuilder } from '../interchange/store-builder.ts';
 import { branchPage, headBytes, leafPage, nodeHeadBytes, readChild, readCount } from './format.ts';
 import { maxDepth } from './limits.ts';
 import {
@@ -32,6 +31,14 @@ export interface Salvage {
   /** How many records the bucket `key` had, if that is known, and how many were read. */
   readonly expectedRevisions: number | undefined;
   readonly foundRevisions: number;
+  /** Their difference. Undefined unless all that were read certainly belong to this commit. */
+  readonly lostRevisions: number | undefined;
+  /** The last compaction. Its revision is 1 if there was none, and Infinity if it is unknown. */
+  readonly compaction: { readonly revision: number; readonly isFinished: boolean };
+  /** Where the tree of the bucket `key` was unreadable, in ascending order. Other pages may have filled them. */
+  readonly holes: readonly RevisionRange[];
+  /** Whether that key of the bucket `key` would be in a hole, and was not found elsewhere. */
+  lacks(key: Buffer): boolean;
   /** Ascending. Outside of these, the bucket `key` is exact. */
   readonly doubtful: readonly RevisionRange[];
   /** The keys that damaged records appear to have. */
@@ -40,9 +47,9 @@ export interface Salvage {
 
 export interface SalvageOptions {
   /** Takes the records. Without it they are only counted. */
-  readonly builder?: Pick<StoreBuilder, 'append' | 'put'>;
-  /** Revisions of the same history from another source, such as a backup. */
-  readonly spares?: (() => Iterable<readonly [Buffer, Buffer]>) | undefined;
+  readonly builder?: Record<'append' | 'put', (bucket: BucketName, key: Buffer, value: Buffer) => void>;
+  /** Offers revisions from another source, such as a backup. The caller vouches that the commit had them. */
+  readonly spares?: ((offer: (key: Buffer, value: Buffer) => void) => void) | undefined;
 }
 
 /** Unreadable records between two readable ones, or at an end of the bucket. */
@@ -93,11 +100,17 @@ export function salvageStore(
   const isExact = isWhole(revisions) && !mayHaveExtra;
   const isFilled = (key: Buffer): boolean =>
     revisions.holes.some(({ filled }) => filled.has(key.toString('latin1')));
+  const { expected, found, holes, mayBeOutdated } = revisions;
+  const finished = meta.get('finishedCompactRev');
   return {
     position: hasMeta ? position : undefined,
     damagedBuckets: bucketNames.filter((bucket) => bucket !== 'key' && !isWhole(readOf(bucket))),
-    expectedRevisions: revisions.expected,
-    foundRevisions: revisions.found,
+    expectedRevisions: expected,
+    foundRevisions: found,
+    lostRevisions: expected === undefined || mayBeOutdated || mayHaveExtra ? undefined : expected - found,
+    compaction: { revision: compacted, isFinished: compacted === (finished ? mainOf(finished) : 1) },
+    holes: holes.map(rangeOf),
+    lacks: (key) => holeOf(revisions, key)?.filled.has(key.toString('latin1')) === false,
     doubtful: isExact ? [] : doubtfulRanges(revisions, compacted),
     damagedKeys: revisions.damaged
       .flatMap(({ key, value }) => (isFilled(key) ? [] : (keyIn(value) ?? [])))
@@ -107,6 +120,16 @@ export function salvageStore(
 
 const isWhole = ({ found, expected, mayBeOutdated }: BucketRead): boolean =>
   found === expected && !mayBeOutdated;
+
+const holeOf = ({ holes }: BucketRead, key: Buffer): Hole | undefined =>
+  holes.find(
+    ({ after, before }) => (!after || key.compare(after) > 0) && (!before || key.compare(before) < 0),
+  );
+
+const rangeOf = ({ after, before }: Hole): RevisionRange => ({
+  first: after === undefined ? 1 : mainOf(after),
+  last: before === undefined ? Number.POSITIVE_INFINITY : mainOf(before) - Number(subOf(before) === 0),
+});
 
 interface Walk {
   readonly remains: StoreRemains;
@@ -206,12 +229,8 @@ function fillHoles(
   compacted: number,
   { builder, spares }: SalvageOptions,
 ): boolean {
-  const holeOf = (key: Buffer): Hole | undefined =>
-    read.holes.find(
-      ({ after, before }) => (!after || key.compare(after) > 0) && (!before || key.compare(before) < 0),
-    );
   const fill = (key: Buffer, value: Buffer): boolean => {
-    const filled = holeOf(key)?.filled;
+    const filled = holeOf(read, key)?.filled;
     if (filled === undefined || filled.has(key.toString('latin1'))) return false;
     filled.add(key.toString('latin1'));
     read.found++;
@@ -222,12 +241,11 @@ function fillHoles(
   for (const { key, value, page } of remains.revisions()) {
     if (!(page.transaction <= transaction)) {
       // Only a hole's upper bound shows that a later page's revision is part of this commit.
-      if (mainOf(key) > compacted && holeOf(key)?.before !== undefined) fill(key, value);
+      if (mainOf(key) > compacted && holeOf(read, key)?.before !== undefined) fill(key, value);
     } else if (mainOf(key) > compacted || free?.[page.number] === 0) fill(key, value);
     else if (free === undefined && fill(key, value)) mayHaveExtra = true;
   }
-  for (const [key, value] of spares?.() ?? [])
-    if (mainOf(key) > compacted && holeOf(key)?.before !== undefined) fill(key, value);
+  spares?.(fill);
   return mayHaveExtra;
 }
 
@@ -236,10 +254,7 @@ function doubtfulRanges(
   compacted: number,
 ): RevisionRange[] {
   if (holes.length === 0 || mayBeOutdated) return [{ first: 1, last: Number.POSITIVE_INFINITY }];
-  const whole = holes.map(({ after, before }) => ({
-    first: after === undefined ? 1 : mainOf(after),
-    last: before === undefined ? Number.POSITIVE_INFINITY : mainOf(before) - Number(subOf(before) === 0),
-  }));
+  const whole = holes.map(rangeOf);
   if (whole.some(({ first }) => first < compacted)) return whole;
   // Uncompacted revisions are consecutive. If their gaps add up to the lost records, nothing else is missing.
   const gaps: RevisionRange[] = [];

@@ -1,7 +1,7 @@
 // A single member in this process, with WAL segments so small that a test can outlive the first ones.
 import assert from 'node:assert/strict';
-import { closeSync, openSync, readdirSync, readFileSync, rmSync, writeSync } from 'node:fs';
-import { join } from 'node:path';
+import { closeSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, writeSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { type Disk, emptyBytes, type Random, systemClock, systemRandom } from '@quorate/base';
 import { until } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
@@ -18,12 +18,26 @@ import {
   TxnRequest,
   V2Request,
 } from '@quorate/proto';
+import { writeSnapshotFile } from '@quorate/recovery';
 import { createMember, silentLogger } from '@quorate/server';
 import { dataPaths, type Member } from '@quorate/server/internal';
-import { decodeKeyValue, isTombstoneKey, mainOf, storeFilePath } from '@quorate/storage';
+import {
+  decodeKeyValue,
+  type History,
+  isTombstoneKey,
+  lineageMeta,
+  lineageOf,
+  mainOf,
+  planStoreFile,
+  readHistory,
+  StoreView,
+  snapFileIndex,
+  storeFilePath,
+} from '@quorate/storage';
 import { Flags } from '../../cli/flag-set.ts';
 import { etcdutl } from '../command-tree.ts';
 import { repairIfDamaged } from '../repair.ts';
+import { terminal } from '../terminal.ts';
 
 type Op = Parameters<Member['propose']>[0];
 
@@ -61,11 +75,18 @@ export async function withMember<T>(
   }
 }
 
-/** Saves the member's first `.snap` file, at the end of its log. */
+/** Saves a `.snap` file at the end of the member's log. */
 export function takeSnapshot(dataDir: string, appliedIndex: number): Promise<void> {
   const { snapDir } = dataPaths(dataDir, undefined);
-  const isSaved = (): boolean => readdirSync(snapDir).some((name) => name.endsWith('.snap'));
-  return withMember(dataDir, () => until(isSaved, 60_000), appliedIndex);
+  const newest = (): number =>
+    Math.max(
+      0,
+      ...readdirSync(snapDir)
+        .filter((name) => name.endsWith('.snap'))
+        .map(snapFileIndex),
+    );
+  const previous = newest();
+  return withMember(dataDir, () => until(() => newest() > previous, 60_000), appliedIndex - previous);
 }
 
 export function submit(member: Member, kind: Op['kind'], request: Op['request']): Promise<unknown> {
@@ -167,6 +188,22 @@ export async function contentsOf(member: Member): Promise<Contents> {
 }
 
 export const storeOf = (dataDir: string): string => storeFilePath(dataPaths(dataDir, undefined).backendDir);
+
+export const historyOf = (dataDir: string): History | undefined =>
+  readHistory(nodeDisk, join(dataDir, 'member'))?.history;
+
+/** Saves a stopped member's store beside its data directory. @returns the flag that names the file */
+export async function backUp(
+  dataDir: string,
+  lineage: string[] = lineageOf(historyOf(dataDir)),
+): Promise<string> {
+  const path = join(mkdtempSync(`${dataDir}-backup-`), 'backup.db');
+  const view = new StoreView(dirname(storeOf(dataDir)));
+  view.pin();
+  writeSnapshotFile(path, planStoreFile(view, lineageMeta(lineage)), terminal);
+  await view.close();
+  return `--backup=${path}`;
+}
 
 export function segmentsOf(dataDir: string): string[] {
   const { walDir } = dataPaths(dataDir, undefined);

@@ -1,0 +1,132 @@
+/** Takes a damaged store's lost records from other copies, where that is provably right. See "Other copies" in DESIGN.md. */
+import { latin1Key } from '@quorate/base';
+import {
+  type BucketName,
+  decodeKeyValue,
+  isTombstoneKey,
+  mainOf,
+  type Salvage,
+  type StoreRemains,
+  salvageStore,
+} from '@quorate/storage';
+
+export type RecordVisitor = (bucket: BucketName, key: Buffer, value: Buffer) => void;
+
+/** The member's store as it was at another time, or as another member has it. */
+export interface Copy {
+  /** For example "the backup". */
+  readonly name: string;
+  /** The last entry that it has applied. */
+  readonly index: number;
+  /** The v2 store at that entry. */
+  readonly v2?: Uint8Array | undefined;
+  /** Up to this revision, it lacks only what a compaction has removed. */
+  readonly wholeUpTo: number;
+  /** The revision of its last finished compaction, or 0. */
+  readonly compacted: number;
+  /** Why it may be wrong. */
+  readonly unproven: string | undefined;
+  /** Visits its revisions in any order, and the other buckets if they are whole. */
+  read(visit: RecordVisitor): void;
+}
+
+export const bytesOf = (id: string): Buffer => Buffer.from(id, 'latin1');
+export const keyIdOf = (keyValue: Uint8Array): string => latin1Key(decodeKeyValue(keyValue).key);
+
+/** The last commit of a store, which may be damaged. Undefined if its records may be outdated or have no checksums. */
+export function storeCopy(name: string, store: StoreRemains, unproven?: string): Copy | undefined {
+  const [commit] = store.commits;
+  if (commit === undefined || store.format === 1) return undefined;
+  const salvage = salvageStore(store, commit);
+  const { position, compaction, doubtful, damagedBuckets } = salvage;
+  if (position === undefined || salvage.lostRevisions === undefined) return undefined;
+  const read = (visit: RecordVisitor): void => {
+    const take: RecordVisitor = (bucket, key, value) => {
+      if (!damagedBuckets.includes(bucket)) visit(bucket, key, value);
+    };
+    salvageStore(store, commit, { builder: { append: take, put: take } });
+  };
+  let revision = 0;
+  read((bucket, key) => {
+    if (bucket === 'key') revision = Math.max(revision, mainOf(key));
+  });
+  const wholeUpTo = doubtful[0] === undefined ? revision : doubtful[0].first - 1;
+  const compacted = compaction.isFinished ? compaction.revision : 0;
+  return { name, index: position.index, wholeUpTo, compacted, unproven, read };
+}
+
+export interface Spares {
+  /** The lost revisions that the store certainly had. */
+  readonly proven: ReadonlySet<string>;
+  /** They include all other lost revisions up to the compaction, so they are right if the store's count comes out. */
+  readonly possible: ReadonlySet<string> | undefined;
+}
+
+/** @param salvage without any spares */
+export function findSpares(store: StoreRemains, salvage: Salvage, copies: readonly Copy[]): Spares {
+  const { position, compaction, holes, lostRevisions } = salvage;
+  const proven = new Set<string>();
+  let possible: Set<string> | undefined;
+  if (position === undefined) return { proven, possible };
+  for (const copy of copies) {
+    // Only a hole's upper bound shows that a later copy's revision is part of this commit.
+    const end =
+      copy.index > position.index && holes.at(-1)?.last === Number.POSITIVE_INFINITY
+        ? (holes.at(-1)?.first ?? 0)
+        : Number.POSITIVE_INFINITY;
+    copy.read((bucket, key) => {
+      if (bucket === 'key' && mainOf(key) > compaction.revision && mainOf(key) <= end && salvage.lacks(key))
+        proven.add(latin1Key(key));
+    });
+    const candidates = mayHaveSurvived(store, salvage, copy);
+    if (Math.max(copy.wholeUpTo, copy.compacted) >= compaction.revision) {
+      for (const id of candidates) proven.add(id);
+    } else if (compaction.isFinished && lostRevisions !== undefined) {
+      const later = holes.filter(({ last }) => last > copy.wholeUpTo);
+      if (later.length === 0 && candidates.length === lostRevisions)
+        for (const id of candidates) proven.add(id);
+      else if (later.length > 0 && later.every(({ first }) => first > compaction.revision))
+        possible = new Set(candidates);
+    }
+  }
+  return { proven, possible };
+}
+
+/** The copy's revisions in the holes that the store's compaction has kept, unless it has also removed all trace of a later change. */
+function mayHaveSurvived(store: StoreRemains, salvage: Salvage, copy: Copy): string[] {
+  const { revision } = salvage.compaction;
+  const newest = new Map<string, string>();
+  copy.read((bucket, key, value) => {
+    if (bucket !== 'key' || mainOf(key) > revision || !salvage.lacks(key)) return;
+    const name = keyIdOf(value);
+    if (latin1Key(key) > (newest.get(name) ?? '')) newest.set(name, latin1Key(key));
+  });
+  if (newest.size === 0) return [];
+  const dropReplaced: RecordVisitor = (bucket, key, value) => {
+    if (bucket !== 'key' || mainOf(key) > revision) return;
+    const name = keyIdOf(value);
+    if (latin1Key(key) > (newest.get(name) ?? '')) newest.delete(name);
+  };
+  copy.read(dropReplaced);
+  for (const { key, value } of store.revisions()) dropReplaced('key', key, value);
+  // A compaction keeps a tombstone only at its own revision.
+  return [...newest.values()].filter(
+    (id) => !isTombstoneKey(bytesOf(id)) || mainOf(bytesOf(id)) === revision,
+  );
+}
+
+/** Every change to a user or a role raises the auth revision, so a copy with the same one has the same users and roles. */
+export function findAuthCopy(
+  authRevision: Buffer | undefined,
+  lost: BucketName,
+  copies: readonly Copy[],
+): Copy | undefined {
+  return copies.find((copy) => {
+    let [isSame, hasBucket] = [false, false];
+    copy.read((bucket, key, value) => {
+      hasBucket ||= bucket === lost;
+      isSame ||= bucket === 'auth' && String(key) === 'authRevision' && authRevision?.equals(value) === true;
+    });
+    return isSame && hasBucket;
+  });
+}
