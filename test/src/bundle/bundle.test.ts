@@ -13,7 +13,7 @@ test('the bundle reads non-ASCII flag values', async (t) => {
     dataDir: directory.path,
     args: ['--warning-apply-duration=500µs'],
   });
-  t.after(() => member.end('SIGKILL').then(directory.dispose));
+  t.after(() => member.dispose().then(directory.dispose));
   assert.ok(await member.isHealthy());
 });
 

@@ -47,7 +47,7 @@ export class ProcessSite implements Site {
   }
 
   async dispose(): Promise<void> {
-    await Promise.all(this.#hosts.map((_, host) => this.stop(host)));
+    await Promise.all(this.#hosts.map((_, host) => this.#member(host).dispose()));
     this.#directory.dispose();
   }
 

@@ -136,7 +136,7 @@ test("Go's data directory opens without .snap files, as etcd 3.8 leaves it", { s
       args: ['--name', go.name],
       readyTimeoutMs: 60_000,
     });
-    t.after(() => ours.end('SIGKILL'));
+    t.after(() => ours.dispose());
     assert.equal(await go.get('log/99'), '3');
     assert.deepEqual(await go.members(), members);
     assert.doesNotMatch(ours.log, /"snapshot-index":0/, 'the WAL is not replayed from its start');

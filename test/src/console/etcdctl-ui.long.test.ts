@@ -50,7 +50,7 @@ test('a member with client certificates and no console of its own', async (t) =>
       ...CHEAP_BCRYPT,
     ],
   });
-  t.after(() => member.end('SIGKILL').then(directory.dispose));
+  t.after(() => member.dispose().then(directory.dispose));
   const session = Session.connect(member);
   await session.enableAuth().finally(() => session.close());
   assert.equal((await fetch(`${plain}/ui/`)).status, 404);

@@ -19,7 +19,7 @@ const newDataDir = (): string => mkdtempSync(`${dataDirs.path}/`);
 
 async function withRegistry(kind: 'ours' | 'go', run: (member: TestMember) => Promise<void>): Promise<void> {
   const member = await startMember({ kind, dataDir: newDataDir() });
-  await run(member).finally(() => member.end('SIGKILL'));
+  await run(member).finally(() => member.dispose());
 }
 
 interface DiscoveredMemberOptions {
@@ -44,7 +44,7 @@ async function withMembers(
   run: (members: readonly TestMember[]) => Promise<void>,
 ): Promise<void> {
   const members = await Promise.all(options.map(startDiscovered));
-  await run(members).finally(() => Promise.all(members.map((member) => member.end('SIGKILL'))));
+  await run(members).finally(() => Promise.all(members.map((member) => member.dispose())));
 }
 
 /** All are one cluster: the same id and members everywhere, and what one writes the others read. */
@@ -174,7 +174,7 @@ test('Debian’s etcd-discovery, on Go etcd and on ours, brings Go and our membe
           const read = await fetch(`http://127.0.0.1:${members[0]?.clientPort}/v2/members`);
           assert.equal(((await read.json()) as { members: unknown[] }).members.length, 3);
         } finally {
-          await late.end('SIGKILL');
+          await late.dispose();
         }
       });
       const unknown = `${address}/${randomBytes(16).toString('hex')}`;

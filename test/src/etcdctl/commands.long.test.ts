@@ -18,7 +18,7 @@ before(async () => {
   member = await startMember({ dataDir: directory.path, clientPort, peerPort });
 });
 after(async () => {
-  await member.end('SIGKILL');
+  await member.dispose();
   directory.dispose();
 });
 
@@ -170,6 +170,6 @@ test('a mirror waits for a destination that is started again', async () => {
     assert.equal((await etcdctl(destination, ['get', 'meanwhile'])).stdout, 'meanwhile\nv\n');
   } finally {
     await mirror.kill();
-    await copy.end('SIGKILL');
+    await copy.dispose();
   }
 });

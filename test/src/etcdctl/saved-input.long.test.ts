@@ -11,7 +11,7 @@ import { needs, released } from '../harness/tools.ts';
 async function start(t: TestContext, ...args: string[]) {
   const { path, dispose } = temporaryDirectory();
   const member = await startMember({ dataDir: join(path, 'data'), args: ['--bcrypt-cost=4', ...args] });
-  t.after(() => member.end('SIGKILL').then(dispose));
+  t.after(() => member.dispose().then(dispose));
   const run = (line: string, input = '', api = '3') =>
     runCommand(command('etcdctl'), [`--endpoints=${member.clientURL}`, ...line.split(' ')], {
       input,

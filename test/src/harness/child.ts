@@ -5,7 +5,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { isHung, reportedBug } from './member-checks.ts';
+import { command, tool } from './tools.ts';
 
+const RESPONSE_TIMEOUT_MS = 30_000;
 const OUTPUT_TIMEOUT_MS = 60_000;
 const POLL_INTERVAL_MS = 10;
 const LOGS = fileURLToPath(new URL('../../../.cache/test-logs', import.meta.url));
@@ -21,8 +24,12 @@ export interface ChildOptions {
 
 const children: Child[] = [];
 
+// A member's fault fails the file here, because an error in an `after` hook would skip the rest of the cleanup.
 process.on('exit', (code) => {
-  if (code === 0 || children.length === 0) return;
+  const faulty = children.filter(({ fault }) => fault !== undefined);
+  for (const { commandLine, fault } of faulty) console.error(`${commandLine}\n${fault}`);
+  if (faulty.length > 0) process.exitCode = code || 1;
+  else if (code === 0 || children.length === 0) return;
   const directory = join(LOGS, `${basename(process.argv[1] ?? '', '.js')}-${process.pid}`);
   mkdirSync(directory, { recursive: true });
   for (const [at, { commandLine, output }] of children.entries()) {
@@ -46,8 +53,12 @@ export class Child {
   readonly ended: Promise<number | NodeJS.Signals>;
   /** Resolves with the whole output. */
   readonly exited: Promise<string>;
+  /** Matches the log lines of a bug that the test provokes. */
+  expectedBug: RegExp | undefined;
   readonly #process: ChildProcess;
   #isClosed = false;
+  #isFrozen = false;
+  #hasHung = false;
 
   constructor(
     [file, ...args]: readonly string[],
@@ -92,12 +103,22 @@ export class Child {
     return this.#process.killed;
   }
 
+  /** Why this program fails its test file, if so. The bugs of earlier releases do not. */
+  get fault(): string | undefined {
+    if (this.#hasHung) return 'did not respond at the end of its test';
+    const bug = this.commandLine.includes(tool('quorate-'))
+      ? undefined
+      : reportedBug(this.output, this.expectedBug);
+    return bug && `logged a bug: ${bug}`;
+  }
+
   type(text: string): void {
     assert.ok(this.#process.stdin, `not interactive: ${this.commandLine}`);
     this.#process.stdin.write(text);
   }
 
   signal(signal: NodeJS.Signals): void {
+    if (signal === 'SIGSTOP' || signal === 'SIGCONT') this.#isFrozen = signal === 'SIGSTOP';
     this.#process.kill(signal);
   }
 
@@ -111,6 +132,13 @@ export class Child {
     this.signal('SIGKILL');
     return this.exited;
   };
+
+  /** Kills it at the end of its test. A member of this build must still respond, unless `signal` has frozen it. */
+  async dispose(timeoutMs: number = RESPONSE_TIMEOUT_MS): Promise<void> {
+    if (this.running && !this.#isFrozen && this.commandLine.includes(command('etcd')))
+      this.#hasHung ||= await isHung(this.pid, this.commandLine, timeoutMs);
+    await this.end('SIGKILL');
+  }
 
   /** Waits for a condition. @throws Error with the output if the program exits first, or takes too long and is killed */
   async waitFor(

@@ -157,7 +157,7 @@ export class TestCluster {
   }
 
   async dispose(): Promise<void> {
-    await Promise.all(this.members.map((member) => member.end('SIGKILL')));
+    await Promise.all(this.members.map((member) => member.dispose()));
     this.#directory.dispose();
   }
 

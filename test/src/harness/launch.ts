@@ -9,6 +9,6 @@ export function launch(
   env: Readonly<Record<string, string>> = {},
 ): Child {
   const child = new Child([file, ...args], { env });
-  t.after(() => child.kill());
+  t.after(() => child.dispose().then(() => child.exited));
   return child;
 }

@@ -127,6 +127,11 @@ export class TestMember {
     await this.#child?.end(signal);
   }
 
+  /** See `Child.dispose`. */
+  async dispose(): Promise<void> {
+    await this.#child?.dispose();
+  }
+
   /** Waits until the process ends by itself. */
   async ended(): Promise<void> {
     await this.#child?.ended;

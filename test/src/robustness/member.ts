@@ -72,8 +72,8 @@ export class RobustMember extends TestMember {
     return this.log.split(`"msg":"${message}"`).length - 1;
   }
 
-  async dispose(): Promise<void> {
-    await this.end('SIGKILL');
+  override async dispose(): Promise<void> {
+    await super.dispose();
     this.#log.end();
     await finished(this.#log);
   }

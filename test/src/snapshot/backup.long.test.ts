@@ -11,7 +11,7 @@ import { command, startMember, temporaryDirectory } from '../harness/process.ts'
 const directory = temporaryDirectory();
 const members: TestMember[] = [];
 after(async () => {
-  await Promise.all(members.map((member) => member.end('SIGKILL')));
+  await Promise.all(members.map((member) => member.dispose()));
   directory.dispose();
 });
 const at = (name: string): string => join(directory.path, name);

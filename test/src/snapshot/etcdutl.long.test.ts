@@ -103,7 +103,7 @@ test('after a crash nothing is exported, copied or founded anew without what the
       dataDir,
       args,
     });
-    t.after(() => member.end('SIGKILL'));
+    t.after(() => member.dispose());
     return member;
   };
   const keys = async ({ clientPort }: TestMember): Promise<unknown> => {

@@ -46,7 +46,7 @@ async function start(t: TestContext): Promise<{ member: TestMember; client: Etcd
   const client = new EtcdClient({ endpoints: [member.clientURL] });
   t.after(async () => {
     client.close();
-    await member.end('SIGKILL');
+    await member.dispose();
     dispose();
   });
   return { member, client };

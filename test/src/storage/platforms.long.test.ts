@@ -17,7 +17,7 @@ async function exercise(t: TestContext, node: Launcher): Promise<void> {
   const start = async (name: string) => {
     const dataDir = join(directory.path, name);
     const member = await startMember({ ...ports, dataDir, launcher: node, readyTimeoutMs: 240_000 });
-    t.after(() => member.end('SIGKILL'));
+    t.after(() => member.dispose());
     return member;
   };
   const run = async (name: 'etcdctl' | 'etcdutl', line: string): Promise<string> => {

@@ -63,7 +63,7 @@ test('a snapshot holds both APIs at one index, and respects v2 auth', async (t) 
     async () => {
       await goCtl('snapshot', 'restore', at('busy'), '--data-dir', at('go'));
       const go = await startGo(at('go'));
-      t.after(() => go.end('SIGKILL'));
+      t.after(() => go.dispose());
       assert.equal(await go.ctl('get', 'key'), 'key\nv3\n');
       await go.ctl('snapshot', 'save', at('from-go'));
       assert.equal((await status('from-go'))['v2Keys'], undefined);

@@ -25,7 +25,16 @@ export async function startHttpMember(t: TestContext, flags: readonly string[] =
   t.after(() => stop());
   const { config, ports } = await testConfig(t, () => ['--bcrypt-cost=4', ...flags]);
   const warnings: string[] = [];
-  const logger: Logger = { ...silentLogger, warn: (message) => warnings.push(message), named: () => logger };
+  const logger: Logger = {
+    ...silentLogger,
+    warn: (message) => warnings.push(message),
+    error: (message, fields) => {
+      // Thrown outside the request, which would otherwise only fail.
+      if (message.includes('report this bug'))
+        queueMicrotask(() => assert.fail(`${message}: ${fields?.['error']}`));
+    },
+    named: () => logger,
+  };
   stop = (await startServer(config, logger, assert.ifError)).stop;
   const url = `http://127.0.0.1:${ports.client}`;
   const send: HttpMember['send'] = (line, body, authorization) => {
