@@ -13,6 +13,7 @@ export * from './duration.ts';
 export * from './edit-distance.ts';
 export * from './errors.ts';
 export * from './go-bool.ts';
+export * from './heap.ts';
 export * from './host-port.ts';
 export * from './json-string.ts';
 export * from './probes.ts';

@@ -3,7 +3,7 @@
 // index, so "newer than the walk" can be read off a node; what is taken out of a directory before the walk got
 // there is handed to the walk by the store. Nothing is copied up front.
 
-import { assert } from '@quorate/base';
+import { assert, Heap, type HeapItem } from '@quorate/base';
 import type { ExpireTime } from './expire-time.ts';
 import { sortRunLength } from './limits.ts';
 import { costOf, type TreeNode } from './node.ts';
@@ -135,10 +135,19 @@ export class TreeCapture {
   }
 }
 
+interface SortedRun extends HeapItem {
+  readonly nodes: TreeNode[];
+  at: number;
+}
+
+function hasEarlierHead(a: SortedRun, b: SortedRun): boolean {
+  return byName(a.nodes[a.at] as TreeNode, b.nodes[b.at] as TreeNode) < 0;
+}
+
 /** Nodes in byte order of their names; long lists are sorted in runs, one per prepare(), and merged. */
 class SortedNodes {
   readonly #nodes: TreeNode[];
-  readonly #runs: { nodes: TreeNode[]; at: number }[] = [];
+  readonly #runs = new Heap(hasEarlierHead);
   #sortedUpTo = 0;
   #at = 0;
 
@@ -157,45 +166,17 @@ class SortedNodes {
   /** Sorts one more run. */
   prepare(): void {
     const end = Math.min(this.#sortedUpTo + sortRunLength, this.#nodes.length);
-    this.#runs.push({ nodes: this.#nodes.slice(this.#sortedUpTo, end).sort(byName), at: 0 });
+    this.#runs.push({ nodes: this.#nodes.slice(this.#sortedUpTo, end).sort(byName), at: 0, heapIndex: -1 });
     this.#sortedUpTo = end;
-    if (this.ready) for (let at = (this.#runs.length >> 1) - 1; at >= 0; at--) this.#down(at);
   }
 
   next(): TreeNode | undefined {
-    if (this.#runs.length === 0) return this.#runless();
-    const run = this.#runs[0] as { nodes: TreeNode[]; at: number };
+    if (this.#nodes.length <= sortRunLength) return this.#nodes[this.#at++];
+    const run = this.#runs.peek();
+    if (run === undefined) return undefined;
     const node = run.nodes[run.at++];
-    if (run.at === run.nodes.length) {
-      const last = this.#runs.pop() as { nodes: TreeNode[]; at: number };
-      if (this.#runs.length === 0) this.#at = this.#nodes.length;
-      else this.#runs[0] = last;
-    }
-    if (this.#runs.length > 0) this.#down(0);
+    if (run.at === run.nodes.length) this.#runs.remove(run);
+    else this.#runs.update(run);
     return node;
-  }
-
-  #runless(): TreeNode | undefined {
-    return this.#nodes[this.#at++];
-  }
-
-  #head(at: number): TreeNode {
-    const run = this.#runs[at] as { nodes: TreeNode[]; at: number };
-    return run.nodes[run.at] as TreeNode;
-  }
-
-  /** Restores the heap of runs, smallest head first, below `start`. */
-  #down(start: number): void {
-    let at = start;
-    for (;;) {
-      let child = 2 * at + 1;
-      if (child >= this.#runs.length) return;
-      if (child + 1 < this.#runs.length && byName(this.#head(child + 1), this.#head(child)) < 0) child++;
-      if (byName(this.#head(at), this.#head(child)) <= 0) return;
-      const swap = this.#runs[at] as { nodes: TreeNode[]; at: number };
-      this.#runs[at] = this.#runs[child] as { nodes: TreeNode[]; at: number };
-      this.#runs[child] = swap;
-      at = child;
-    }
   }
 }

@@ -1,17 +1,28 @@
 // Tracks the total size and digest of the tree's nodes and which of them expire. A deleted directory leaves the tree at once; the
 // nodes below it are released from here in bounded steps.
+
+import { Heap } from '@quorate/base';
 import { compareExpireTimes, type ExpireTime } from './expire-time.ts';
-import { ExpiryHeap } from './expiry-heap.ts';
 import { expiryBatchNodes, sweepStepNodes } from './limits.ts';
 import type { TreeNode } from './node.ts';
 import { nodeDigest } from './node-digest.ts';
+import { compareUtf8 } from './path.ts';
+
+/**
+ * Ties are broken by creation and path, so that every member, also one that recovered from a snapshot, expires nodes in the same
+ * order and gives the expirations the same indexes.
+ */
+function expiresBefore(a: TreeNode, b: TreeNode): boolean {
+  const order = compareExpireTimes(a.expiration as ExpireTime, b.expiration as ExpireTime);
+  return (order || a.createdIndex - b.createdIndex || compareUtf8(a.path, b.path)) < 0;
+}
 
 export class Inventory {
   /** Includes deleted nodes that are not released yet. */
   sizeBytes = 0;
   releasedBytes = 0;
   #digest = 0;
-  readonly #expiry = new ExpiryHeap();
+  readonly #expiry = new Heap(expiresBefore);
   readonly #unreleased: Iterator<TreeNode>[] = [];
 
   /** Takes stock of a whole tree. */

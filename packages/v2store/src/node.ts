@@ -24,7 +24,7 @@ export class TreeNode {
   readonly modifiedIndex: number;
   /** `undefined`: permanent. Changes on directories only (a TTL update). */
   expiration: ExpireTime | undefined;
-  /** Place in the expiry heap, -1 when it is not in it. Owned by expiry-heap.ts. */
+  /** Place in the expiry heap, -1 when it is not in it. */
   heapIndex = -1;
   /** Its share of the store's digest, kept so that removing it need not read its value. Owned by inventory.ts. */
   digest = 0;

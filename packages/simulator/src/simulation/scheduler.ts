@@ -1,6 +1,5 @@
 // Virtual time: events in order of their time, equal times in the order in which they were scheduled.
-import { assert } from '@quorate/base';
-import { EventHeap } from './event-heap.ts';
+import { assert, Heap } from '@quorate/base';
 import { EventLane } from './event-lane.ts';
 
 /** What a turn of the event loop takes. */
@@ -13,6 +12,10 @@ export class SimEvent {
   readonly owner: EventOwner | undefined;
   readonly life: number;
   cancelled = false;
+  /** Its sort key and position while it is in the scheduler's heap. */
+  atMs = 0;
+  order = 0;
+  heapIndex = -1;
 
   constructor(owner: EventOwner | undefined, run: () => void) {
     this.owner = owner;
@@ -33,7 +36,7 @@ export class Scheduler {
   nowMs = 0;
   /** Events run so far. */
   executed = 0;
-  readonly #heap = new EventHeap();
+  readonly #heap = new Heap<SimEvent>((a, b) => a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order));
   /** Events of this very moment: time goes on only when all of them have run. */
   readonly #due = new EventLane();
   /** Events of the next turn, as far as they come in order. */
@@ -61,21 +64,22 @@ export class Scheduler {
     const turns = this.#turns;
     const heap = this.#heap;
     for (;;) {
-      let first: EventLane | EventHeap = due;
+      let first = due;
       let atMs = due.firstMs;
       if (turns.firstMs <= atMs && turns.size > 0) {
         if (turns.firstMs < atMs || turns.firstOrder < first.firstOrder) first = turns;
         atMs = turns.firstMs;
       }
-      if (heap.firstMs <= atMs && heap.size > 0) {
-        if (heap.firstMs < atMs || heap.firstOrder < first.firstOrder) first = heap;
-        atMs = heap.firstMs;
-      }
+      const top = heap.peek();
+      const isTopFirst =
+        top !== undefined && (top.atMs < atMs || (top.atMs === atMs && top.order < first.firstOrder));
+      if (isTopFirst) atMs = top.atMs;
       if (atMs > untilMs || atMs === Number.POSITIVE_INFINITY) {
         this.nowMs = Math.max(this.nowMs, untilMs);
         return undefined;
       }
-      const event = first.shift();
+      if (isTopFirst) heap.remove(top);
+      const event = isTopFirst ? top : first.shift();
       const { owner } = event;
       if (event.cancelled) continue;
       if (owner !== undefined) {
@@ -99,6 +103,10 @@ export class Scheduler {
     const order = this.#order++;
     if (atMs <= nowMs) this.#due.push(nowMs, order, event);
     else if (atMs <= nowMs + TURN_MS && atMs >= this.#turns.lastMs) this.#turns.push(atMs, order, event);
-    else this.#heap.push(atMs, order, event);
+    else {
+      event.atMs = atMs;
+      event.order = order;
+      this.#heap.push(event);
+    }
   }
 }
