@@ -87,6 +87,7 @@ const serverLayers = [
   ['datadir/evidence'],
   ['state/apply', 'datadir'],
   ['state/auth', 'state/lease', 'state/membership'],
+  ['state/tables'],
   ['config'],
   ['logging'],
   ['contracts'],

@@ -278,6 +278,9 @@ export interface LeaseApi {
   timeToLive(id: bigint, withKeys: boolean, sink: TimeToLiveSink): void;
   /** Ids of all leases, soonest expiry first. */
   leases(): readonly bigint[];
+  /** The same in batches, between which the event loop may turn. */
+  leasesInSteps?(): Iterable<readonly bigint[]>;
+  count?(): number;
   /** Notes who was granted a lease. Only this member knows it, until it restarts. */
   setOwner(id: bigint, owner: string): void;
   /** All leases. The iteration may take several turns. */

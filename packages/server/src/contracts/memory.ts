@@ -11,8 +11,11 @@ function heapBytes(): number {
   return Math.min(getHeapStatistics().heap_size_limit, mebibytes * 2 ** 20 || Number.POSITIVE_INFINITY);
 }
 
+/** The machine's memory or the container's limit. */
+export const RAM_BYTES = memoryLimitBytes();
+
 /** The machine's memory, the container's limit or twice the heap limit, whichever is least. */
-const MEMORY_BYTES = Math.min(memoryLimitBytes(), 2 * heapBytes());
+const MEMORY_BYTES = Math.min(RAM_BYTES, 2 * heapBytes());
 
 /** A share of the memory in bytes, up to `maxBytes`. */
 export function memoryShare(share: number, maxBytes = Number.POSITIVE_INFINITY): number {

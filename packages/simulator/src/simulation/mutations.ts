@@ -57,7 +57,7 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   {
     name: 'a renewal does not stop the countdown of a lease',
     file: 'server/dist/state/lease/lessor.js',
-    find: 'else\n            this.#countdown.cancel(id);',
+    find: 'else\n            this.#countdown.cancel(lease.row);',
     replace: '',
     profile: 'checkpoints',
   },

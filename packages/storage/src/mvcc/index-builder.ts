@@ -1,5 +1,5 @@
 // Rebuilds the key index from batches of stored revisions, before the store opens.
-import type { Random } from '@quorate/base';
+import { asBuffer, emptyBytes, type Random } from '@quorate/base';
 import { type IndexPortion, portionMarks, portionNumbers } from '../backend/index.ts';
 import { KeyIndex } from './key-index.ts';
 import type { LeaseAttacher } from './types.ts';
@@ -66,8 +66,20 @@ export class IndexBuilder {
     const { index } = this;
     const { slots } = index;
     while (this.orderStep());
+    let slab: Uint8Array = emptyBytes;
+    let view = asBuffer(slab);
+    leases.setKeySource?.((slot) => {
+      const position = slots.keyPosition(slot);
+      const start = index.keys.offsetOf(position);
+      // A permission check reads all keys of a lease, and most are in the same slab as the one before.
+      if (slab !== index.keys.slabOf(position)) {
+        slab = index.keys.slabOf(position);
+        view = asBuffer(slab);
+      }
+      return view.toString('latin1', start, start + slots.keyLength(slot));
+    });
     for (let slot = 0; slot < slots.capacity; slot++) {
-      if (slots.hasLease(slot)) leases.attach(slots.lease(slot), index.keyOf(slot));
+      if (slots.hasLease(slot)) leases.attach(slots.lease(slot), index.keyOf(slot), slot);
     }
   }
 }

@@ -174,10 +174,12 @@ export interface SlicedWriteTxn extends WriteTxn {
 
 /** What the store needs of the lessor. */
 export interface LeaseAttacher {
+  /** Called while the store opens. An attached key keeps its slot, a small number for which `keyOf` gives it as a latin-1 string. */
+  setKeySource?(keyOf: (slot: number) => string): void;
   /** The key now belongs to the lease. Also called for every key with a lease while the store opens. */
-  attach(lease: bigint, key: Uint8Array): void;
+  attach(lease: bigint, key: Uint8Array, slot: number): void;
   /** The key no longer belongs to the lease. */
-  detach(lease: bigint, key: Uint8Array): void;
+  detach(lease: bigint, key: Uint8Array, slot: number): void;
 }
 
 /** The result of `hashByRevision`. */

@@ -161,12 +161,14 @@ export class StoreWriteTxn implements SlicedWriteTxn {
     assert(this.open && this.sliced, 'a sliced txn is open');
     const { index } = this.parts;
     // A live key keeps its slot, whatever a compaction does between the steps.
-    const found: number[] = [];
+    const found = new IntList();
     for (const key of keys) {
       const slot = index.find(keyFromLatin1(key));
-      if (slot !== none && !index.slots.isDead(slot) && found.push(slot) % stepKeys === 0) yield;
+      if (slot === none || index.slots.isDead(slot)) continue;
+      found.push(slot);
+      if (found.length % stepKeys === 0) yield;
     }
-    const slots = Int32Array.from(found);
+    const slots = found.values.subarray(0, found.length);
     yield* sortSlotsInSteps(slots, index.slots, index.keys);
     for (let at = 0; at < slots.length; at++) {
       const slot = slots[at] as number;
@@ -310,8 +312,8 @@ export class StoreWriteTxn implements SlicedWriteTxn {
   private changeLease(slot: number, key: Uint8Array, lease: bigint): void {
     const { leases, index } = this.parts;
     const before = index.slots.lease(slot);
-    if (before !== 0n) leases.detach(before, key);
+    if (before !== 0n) leases.detach(before, key, slot);
     index.slots.setLease(slot, lease);
-    if (lease !== 0n) leases.attach(lease, key);
+    if (lease !== 0n) leases.attach(lease, key, slot);
   }
 }

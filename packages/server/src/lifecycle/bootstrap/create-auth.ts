@@ -31,7 +31,7 @@ export interface AuthOptions {
   readonly logger: Logger;
   readonly backend: AuthBackend;
   readonly kv: { readonly revision: number };
-  readonly lessor: Pick<Lessor, 'get' | 'leases'>;
+  readonly lessor: Pick<Lessor, 'get' | 'values'>;
   readonly cluster: Pick<Cluster, 'clusterId' | 'version'>;
   readonly log: AuthLog;
   readonly applyRules: () => ApplyRules;
@@ -69,7 +69,9 @@ export function createAuth(options: AuthOptions): MemberAuth {
     authenticator: new Authenticator({ store, passwords, tokens, random, log, needsClearPasswords }),
     passwords,
     leaseKeys,
-    leaseIds: () => lessor.leases().map(({ id }) => id),
+    *leaseIds() {
+      for (const lease of lessor.values()) if (lease.keyCount > 0) yield lease.id;
+    },
   });
   const entryPasswords = new EntryPasswords(passwords, cluster.clusterId, ruleSet);
   const applier = new AuthApply({

@@ -13,6 +13,7 @@ import { type LeaseBucket, Lessor } from '../../state/lease/lessor.ts';
 import { LEASE_TICK_MS, MAX_COUNTDOWN_STEP_MS } from '../../state/lease/limits.ts';
 import { Cluster } from '../../state/membership/cluster.ts';
 import { GoRelease } from '../../state/membership/go-release.ts';
+import { bucketEntries } from '../../state/tables/bucket-entries.ts';
 import { BackendUsage } from './backend-usage.ts';
 import { createAuth } from './create-auth.ts';
 import type { OpenedLog } from './open-log.ts';
@@ -155,7 +156,7 @@ function leaseBucket(backend: Backend): LeaseBucket {
     put: (key, value) => backend.put('lease', key, value),
     delete: (key) => backend.delete('lease', key),
     *entries() {
-      for (const { key, value } of backend.range('lease', Buffer.alloc(1), undefined, 0)) yield [key, value];
+      for (const { key, value } of bucketEntries(backend, 'lease')) yield [key, value];
     },
   };
 }

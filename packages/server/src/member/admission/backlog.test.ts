@@ -6,6 +6,7 @@ import { PermissionType, PutRequest, TxnRequest } from '@quorate/proto';
 import type { Sickness } from '../../contracts/fitness.ts';
 import type { ApplyResult, RaftOp, ReadSink, ResultSink } from '../../contracts/member-api.ts';
 import { TestAuth } from '../../state/auth/testing/test-auth.ts';
+import { MAX_LEASES } from '../../state/lease/limits.ts';
 import { Backlog, type BacklogOptions } from './backlog.ts';
 import type { Verdict } from './checks.ts';
 import type { QueuedCaller } from './held-back.ts';
@@ -50,7 +51,7 @@ function setUp() {
     lifecycle: { isRunning: true },
     counters: { proposalsFailed: 0 },
     node: { isLeader: true },
-    lessor: { isExpired: yes, isCheckpointDue: yes },
+    lessor: { size: 0, isExpired: yes, isCheckpointDue: yes },
     quota: { fits: (_cost: number) => true },
     v2Bytes: 0,
     v2Memory: {
@@ -337,6 +338,19 @@ test("the member's lease entries need disk space, leadership and a reason that s
     member.node.isLeader = false;
     assert.equal(refusal(), errors.notLeader);
   }
+});
+
+test('at the limit of leases, only grants are refused', () => {
+  const { member, outcomes, write, flush } = setUp();
+  const grant = { kind: 'leaseGrant', request: {} };
+  member.lessor.size = MAX_LEASES - 1;
+  write('a', connect(), grant);
+  assert.equal(flush(), 'a');
+  member.lessor.size++;
+  write('b', connect(), grant);
+  write('c', connect(), REVOKE);
+  assert.equal(flush(), 'c');
+  assert.match(String(outcomes['b']), /too many leases/);
 });
 
 test('waiting writes are bounded, can be shed, and fail when the member stops', () => {

@@ -1,9 +1,10 @@
 // The reasons for which a write waits in the backlog or is refused. It has not been proposed, so a retry is safe.
-import { coverageMark, type EtcdError, errors } from '@quorate/base';
+import { coverageMark, EtcdError, errors, GrpcCode } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import type { ResultSink } from '../../contracts/member-api.ts';
 import { isCapped, type Quota } from '../../state/apply/quota.ts';
 import type { Lessor } from '../../state/lease/lessor.ts';
+import { MAX_LEASES } from '../../state/lease/limits.ts';
 import { earlyRefusal, mayNarrow, type RefusalState } from './early-refusal.ts';
 import type { Ticket } from './ticket.ts';
 import { diskCostOf, storeCostOf } from './write-cost.ts';
@@ -60,6 +61,7 @@ export const CHECKS: readonly Check[] = [
   { judge: membership, isCounted: false },
   { judge: leaseDecision, isCounted: false },
   { judge: (ticket, member) => member.checkPrefixQuota(ticket), isCounted: false },
+  { judge: leaseMemory, isCounted: false },
   { judge: v2Quota, isCounted: false },
   {
     judge: ({ op }, member) => (op.kind === 'v2' ? member.checkV2Support(op.request) : undefined),
@@ -106,6 +108,16 @@ function leaseDecision({ op, isInternal }: Ticket, { node, lessor }: Conditions)
   if (isDue) return undefined;
   coverageMark('a queued revocation finds its lease renewed');
   return errors.leaderChanged;
+}
+
+const tooManyLeases = new EtcdError(
+  GrpcCode.ResourceExhausted,
+  `etcdserver: too many leases: this member's memory holds ${MAX_LEASES}; revoke leases, use shorter TTLs, or add memory`,
+);
+
+/** Grants in flight may exceed the limit, by at most the write window. */
+function leaseMemory({ op }: Ticket, { lessor }: Conditions): Verdict {
+  return op.kind === 'leaseGrant' && lessor.size >= MAX_LEASES ? tooManyLeases : undefined;
 }
 
 function v2Quota(ticket: Ticket, { v2Memory }: Conditions): Verdict {

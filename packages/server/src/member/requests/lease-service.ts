@@ -188,7 +188,15 @@ export class LeaseService implements LeaseApi {
   }
 
   leases(): readonly bigint[] {
-    return this.#options.lessor.leases().map((lease) => lease.id);
+    return [...this.leasesInSteps()].flat();
+  }
+
+  leasesInSteps(): Iterable<readonly bigint[]> {
+    return this.#options.lessor.idsByExpiry();
+  }
+
+  count(): number {
+    return this.#options.lessor.size;
   }
 
   setOwner(id: bigint, owner: string): void {

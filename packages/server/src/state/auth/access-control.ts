@@ -15,6 +15,7 @@ export interface AccessControlOptions {
   readonly authenticator: Authenticator;
   readonly passwords: Passwords;
   readonly leaseKeys: LeaseKeys;
+  /** Of the leases that have keys. */
   readonly leaseIds: () => Iterable<bigint>;
 }
 

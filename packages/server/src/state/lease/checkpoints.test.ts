@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { CheckpointRule } from './lessor.ts';
-import { renew, setUp } from './testing/fixtures.ts';
+import { listed, renew, setUp } from './testing/fixtures.ts';
 
 test('long leases are checkpointed, and a renewal waits until the checkpoint is gone', () => {
   const { lessor, clock, checkpoints, applyCheckpoint } = setUp({ checkpoints: 'made' });
@@ -95,7 +95,7 @@ test('checkpoints are taken back where the next leader may not reset them', () =
   assert.equal(checkpoints.length, 3);
   assert.equal(lessor.get(1n)?.mayBeShortened, false);
   assert.deepEqual(
-    lessor.leases().map((lease) => lessor.remainingSeconds(lease)),
+    listed(lessor).map((lease) => lessor.remainingSeconds(lease)),
     [700, 700],
     'its own time goes on',
   );

@@ -1,13 +1,13 @@
 // Counts down checkpointed leases on every member, so that a new leader continues where the old one was. This is safe
 // because a checkpointed lease cannot be renewed without a log entry that clears the checkpoint.
 import type { Clock } from '@quorate/base';
-import { LargeMap } from './large-map.ts';
+import { Column } from '../tables/column.ts';
 import { MAX_COUNTDOWN_STEP_MS } from './limits.ts';
 
 export class Countdown {
   readonly #clock: Clock;
-  /** By lease ID, on the scale of `elapsedMs`. */
-  #deadlines = new LargeMap<bigint, number>();
+  /** By the lease's row, on the scale of `elapsedMs`. */
+  readonly #deadlines = new Column(Float64Array, Number.POSITIVE_INFINITY);
   #isRunning = false;
   #elapsedMs = 0;
   #readAtMs = 0;
@@ -30,22 +30,20 @@ export class Countdown {
   }
 
   /** Infinity for a lease that is not counted down. */
-  deadlineMs(id: bigint): number {
-    return this.#deadlines.get(id) ?? Number.POSITIVE_INFINITY;
+  deadlineMs(row: number): number {
+    return this.#deadlines.get(row);
   }
 
   /** Checkpoints are rounded up to seconds, so an earlier one may be the more exact. */
-  start(id: bigint, remainingSeconds: number): void {
-    const deadlineMs = Math.min(this.deadlineMs(id), this.elapsedMs() + remainingSeconds * 1000);
-    this.#deadlines.delete(id);
-    this.#deadlines.add(id, deadlineMs);
+  start(row: number, remainingSeconds: number): void {
+    this.#deadlines.set(row, Math.min(this.deadlineMs(row), this.elapsedMs() + remainingSeconds * 1000));
   }
 
-  cancel(id: bigint): void {
-    this.#deadlines.delete(id);
+  cancel(row: number): void {
+    this.#deadlines.set(row, Number.POSITIVE_INFINITY);
   }
 
   cancelAll(): void {
-    this.#deadlines = new LargeMap();
+    this.#deadlines.clear();
   }
 }

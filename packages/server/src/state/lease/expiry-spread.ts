@@ -1,4 +1,5 @@
 // Spreads lease expiry over time, so that at most `perSecond` leases expire in any second.
+import { MAX_COUNTED_SECONDS } from './limits.ts';
 
 export class ExpirySpread {
   readonly #perSecond: number;
@@ -6,6 +7,8 @@ export class ExpirySpread {
   readonly #counts = new Map<number, number>();
   /** Maps a full second to a later one. All seconds between them are full too. */
   readonly #next = new Map<number, number>();
+  /** The most by which any count is too low. */
+  #uncounted = 0;
 
   constructor(perSecond: number) {
     this.#perSecond = perSecond;
@@ -22,11 +25,21 @@ export class ExpirySpread {
       at = next;
     }
     const count = (this.#counts.get(found) ?? 0) + 1;
-    if (count < this.#perSecond) this.#counts.set(found, count);
+    if (count + this.#uncounted < this.#perSecond) this.#counts.set(found, count);
     else {
       this.#counts.delete(found);
       this.#next.set(found, found + 1);
     }
+    if (this.#counts.size > MAX_COUNTED_SECONDS) this.#forgetSparseSeconds();
     return found;
+  }
+
+  /** Long leases may each have a second of their own. The Misra-Gries algorithm keeps only the crowded ones. */
+  #forgetSparseSeconds(): void {
+    this.#uncounted++;
+    for (const [second, count] of this.#counts) {
+      if (count === 1) this.#counts.delete(second);
+      else this.#counts.set(second, count - 1);
+    }
   }
 }

@@ -1,6 +1,5 @@
 // One lease: its replicated state (TTL, checkpoint and keys) and, on the primary lessor, its deadline.
-
-import { LargeMap } from './large-map.ts';
+import type { LeaseTable } from './lease-table.ts';
 
 /** Receives the outcome of a renewal. Exactly one method is called, once. */
 export interface RenewSink {
@@ -13,41 +12,85 @@ export interface RenewSink {
   overloaded(): void;
 }
 
-/** State of one lease. Only the lessor changes it. */
-export class Lease {
-  readonly id: bigint;
-  /** Granted time to live in seconds, at least the minimum. */
-  readonly ttlSeconds: number;
-  /** The remaining TTL at the last checkpoint. 0 means that there is none, and the full TTL applies. */
-  remainingTtlSeconds = 0;
-  /** The lessor epoch in which the fields from here to `reset` are valid. The lessor updates them lazily. */
-  epoch = 0;
-  /** Monotonic deadline on the primary, Infinity elsewhere. */
-  expiryMs = Number.POSITIVE_INFINITY;
-  /**
-   * The time of the lease's entry in the expiry heap, or Infinity if it has none. Entries with other times are stale.
-   */
-  queuedMs = Number.POSITIVE_INFINITY;
-  /** Whether the lease has its entry in the checkpoint heap (it has at most one). */
-  inCheckpointHeap = false;
-  /** Whether a lease from an earlier epoch was renewed in this one. Undefined once it is treated like any other. */
-  inherited: 'idle' | 'renewed' | undefined = undefined;
-  /** This primary has proposed a checkpoint, which may or may not be applied yet. Cleared when a reset is applied. */
-  shortening = false;
-  /** Identifies the latest proposal to reset the checkpoint, while its outcome is unknown. */
-  reset: object | undefined = undefined;
-  /** False once revoked. The heap entries of revoked leases are removed lazily. */
-  alive = true;
-  /** The client that requested the lease, if it did so through this member. Not replicated. */
-  owner: string | undefined = undefined;
-  /** Attached keys as latin-1 strings. Most leases have one, which needs no map. */
-  #keys: string | LargeMap<string, true> | undefined = undefined;
-  /** Renewals that wait for the revocation or the checkpoint of this lease. */
-  waiters: RenewSink[] | undefined = undefined;
+const INHERITED_STATES = [undefined, 'idle', 'renewed'] as const;
+type Inherited = (typeof INHERITED_STATES)[number];
 
-  constructor(id: bigint, ttlSeconds: number) {
-    this.id = id;
-    this.ttlSeconds = ttlSeconds;
+const Flag = { inherited: 0b11, shortening: 0b100, overdue: 0b1000 } as const;
+
+/** A view of a row of the table, valid until the lease is revoked. Only the lessor changes its times. */
+export class Lease {
+  readonly #table: LeaseTable;
+  readonly row: number;
+
+  constructor(table: LeaseTable, row: number) {
+    this.#table = table;
+    this.row = row;
+  }
+
+  get id(): bigint {
+    return this.#table.idOf(this.row);
+  }
+
+  /** Granted time to live in seconds, at least the minimum. */
+  get ttlSeconds(): number {
+    return this.#table.ttlSeconds.get(this.row);
+  }
+
+  /** The remaining TTL at the last checkpoint. 0 means that there is none, and the full TTL applies. */
+  get remainingTtlSeconds(): number {
+    return this.#table.remainingTtlSeconds.get(this.row);
+  }
+  set remainingTtlSeconds(seconds: number) {
+    this.#table.remainingTtlSeconds.set(this.row, seconds);
+  }
+
+  /** Monotonic deadline on the primary, Infinity elsewhere, and -Infinity once it is overdue. */
+  get expiryMs(): number {
+    return this.#flag(Flag.overdue) === 0
+      ? this.#table.epoch.expiries.get(this.row)
+      : Number.NEGATIVE_INFINITY;
+  }
+  set expiryMs(timeMs: number) {
+    this.#table.epoch.expiries.set(this.row, timeMs);
+  }
+
+  /** Its expiry has been reported, so it cannot be renewed in this epoch. It falls due again at `retryMs`. */
+  markOverdue(retryMs: number): void {
+    this.#setFlag(Flag.overdue, Flag.overdue);
+    this.#table.epoch.expiries.set(this.row, retryMs);
+  }
+
+  /** Whether a lease from an earlier epoch was renewed in this one. Undefined once it is treated like any other. */
+  get inherited(): Inherited {
+    return INHERITED_STATES[this.#flag(Flag.inherited)];
+  }
+  set inherited(state: Inherited) {
+    this.#setFlag(Flag.inherited, INHERITED_STATES.indexOf(state));
+  }
+
+  /** This primary has proposed a checkpoint, which may or may not be applied yet. Cleared when a reset is applied. */
+  get shortening(): boolean {
+    return this.#flag(Flag.shortening) !== 0;
+  }
+  set shortening(isSet: boolean) {
+    this.#setFlag(Flag.shortening, isSet ? Flag.shortening : 0);
+  }
+
+  /** Identifies the latest proposal to reset the checkpoint, while its outcome is unknown. */
+  get reset(): object | undefined {
+    return this.#table.epoch.resets.get(this.row);
+  }
+  set reset(proposal: object | undefined) {
+    if (proposal === undefined) this.#table.epoch.resets.delete(this.row);
+    else this.#table.epoch.resets.set(this.row, proposal);
+  }
+
+  /** The client that requested the lease, if it did so through this member. Not replicated. */
+  get owner(): string | undefined {
+    return this.#table.owners.get(this.row);
+  }
+  set owner(owner: string | undefined) {
+    this.#table.owners.set(this.row, owner);
   }
 
   /** The TTL that applies after a leader change. */
@@ -60,45 +103,29 @@ export class Lease {
     return this.remainingTtlSeconds > 0 || this.shortening;
   }
 
-  /** Attaches a key that is not attached. */
-  attach(key: string): void {
-    if (this.#keys === undefined) {
-      this.#keys = key;
-      return;
-    }
-    if (typeof this.#keys === 'string') {
-      const first = this.#keys;
-      this.#keys = new LargeMap();
-      this.#keys.add(first, true);
-    }
-    this.#keys.add(key, true);
-  }
-
-  detach(key: string): void {
-    if (this.#keys === key) this.#keys = undefined;
-    else if (this.#keys instanceof LargeMap) this.#keys.delete(key);
-  }
-
   detachAll(): void {
-    this.#keys = undefined;
+    this.#table.attached.detachAll(this.row);
   }
 
   get keyCount(): number {
-    return typeof this.#keys === 'string' ? 1 : (this.#keys?.size ?? 0);
+    return this.#table.attached.count(this.row);
   }
 
-  /** Attached keys in no particular order. */
+  /** Attached keys as latin-1 strings, in no particular order. */
   keys(): Iterable<string> {
-    return typeof this.#keys === 'string' ? [this.#keys] : (this.#keys?.keys() ?? []);
+    return this.#table.attached.keys(this.row);
   }
 
   /** Attached keys in byte order. */
   sortedKeys(): string[] {
-    return [...this.keys()].sort(compareCodeUnits);
+    return [...this.keys()].sort();
   }
-}
 
-// The default sort compares UTF-16 code units too, but converts to strings first; keys are strings already.
-function compareCodeUnits(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
+  #flag(mask: number): number {
+    return this.#table.epoch.flags.get(this.row) & mask;
+  }
+
+  #setFlag(mask: number, bits: number): void {
+    this.#table.epoch.flags.set(this.row, this.#flag(~mask) | bits);
+  }
 }

@@ -6,38 +6,9 @@ import { ExpirySpread } from './expiry-spread.ts';
 import {
   LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION,
   LEASES_QUEUED_PER_TURN,
-  REVOKED_LEASES_KEPT,
+  MAX_COUNTED_SECONDS,
 } from './limits.ts';
-import { renew, setUp } from './testing/fixtures.ts';
-import { TimeHeap } from './time-heap.ts';
-
-const key = (text: string): Uint8Array => Buffer.from(text, 'latin1');
-
-test('a heap gives items in order of time', () => {
-  const heap = new TimeHeap<number>();
-  const times = [5, 3, 9, 1, 7, 3, 8, 0, 2];
-  for (const time of times) heap.push(time, time);
-  const popped: number[] = [];
-  while (heap.length > 0) popped.push(heap.pop() as number);
-  assert.deepEqual(
-    popped,
-    [...times].sort((a, b) => a - b),
-  );
-  assert.equal(heap.soonestMs, Number.POSITIVE_INFINITY);
-});
-
-test('a heap keeps what is to be kept, in order', () => {
-  const heap = new TimeHeap<number>();
-  for (let n = 0; n < 100; n++) heap.push((n * 37) % 101, (n * 37) % 101);
-  heap.retain((time) => time % 3 === 0);
-  let last = -1;
-  for (let left = heap.length; left > 0; left--) {
-    const next = heap.pop() as number;
-    assert.ok(next > last && next % 3 === 0);
-    last = next;
-  }
-  assert.equal(last, 99);
-});
+import { listed, renew, setUp } from './testing/fixtures.ts';
 
 test('leases that were revoked long before their time do not hide those that expire', () => {
   const { lessor, clock, expired } = setUp();
@@ -52,26 +23,61 @@ test('leases that were revoked long before their time do not hide those that exp
   assert.deepEqual(expired, [[1n]]);
 });
 
-test('revoked leases do not pile up where their time is waited for, with checkpoints or without', (t) => {
-  const heaps = new Set<TimeHeap<unknown>>();
-  const { push } = TimeHeap.prototype;
-  TimeHeap.prototype.push = function (timeMs, item) {
-    heaps.add(this);
-    push.call(this, timeMs, item);
-  };
-  t.after(() => {
-    TimeHeap.prototype.push = push;
-  });
-  for (const checkpoints of ['made', 'left'] as const) {
-    const { lessor } = setUp({ checkpoints });
-    lessor.promote(0);
-    for (let id = 1n; id < 2 * REVOKED_LEASES_KEPT; id++) {
-      lessor.grant(id, 86_400);
-      lessor.revoke(id, () => {});
-    }
+test('a new lease takes the row of a revoked one, and inherits nothing from it', () => {
+  const { lessor, clock, expired, checkpoints, attach } = setUp({ checkpoints: 'made' });
+  const old = lessor.grant(1n, 10);
+  old.owner = 'ann';
+  attach(1n, 'a');
+  lessor.promote(0);
+  lessor.tick();
+  lessor.checkpoint(1n, 5, true);
+  const renewal = renew(lessor, 1n);
+  clock.skip(10_000);
+  lessor.expireDue();
+  lessor.revoke(1n, () => {});
+  const lease = lessor.grant(2n, 100);
+  assert.deepEqual(
+    [lease.row, lease.owner, lease.sortedKeys(), lease.mayBeShortened, lease.reset, lease.inherited],
+    [old.row, undefined, [], false, undefined, undefined],
+  );
+  clock.skip(50_000);
+  lessor.tick();
+  assert.deepEqual([renewal.text, expired, checkpoints.length], ['notFound', [[1n]], 2]);
+  lessor.promote(0);
+  assert.equal(lessor.remainingSeconds(lease), 100);
+});
+
+test('a key whose lease was missing does not belong to a later lease with that ID', () => {
+  const { lessor, attach, detach } = setUp();
+  attach(1n, 'orphan');
+  const lease = lessor.grant(1n, 5);
+  for (const key of 'abcde') attach(1n, key);
+  for (const key of ['orphan', ...'eca']) detach(1n, key);
+  assert.deepEqual([lease.keyCount, lease.sortedKeys()], [2, ['b', 'd']]);
+});
+
+test('a list shows the leases of one moment, with the expired ones first', () => {
+  const { lessor, clock } = setUp();
+  lessor.promote(0);
+  const ids = Array.from({ length: 2500 }, (_, at) => BigInt(at + 2));
+  for (const id of ids.toReversed()) lessor.grant(id, Number(id));
+  clock.skip(2000);
+  lessor.tick();
+  const batches: bigint[][] = [];
+  for (const batch of lessor.idsByExpiry()) {
+    lessor.revoke(ids.at(-batches.push(batch))!, () => {});
+    lessor.grant(BigInt(-batches.length), 2000);
   }
-  assert.equal(heaps.size, 4);
-  for (const { length } of heaps) assert.ok(length <= REVOKED_LEASES_KEPT + 1, `${length} leases`);
+  assert.deepEqual([batches.length, batches.flat()], [3, ids]);
+});
+
+test('a second is not overfilled after sparse ones have been forgotten', () => {
+  const spread = new ExpirySpread(10);
+  const taken = [spread.take(0)];
+  for (let second = 100; second < 3 * MAX_COUNTED_SECONDS; second++)
+    assert.equal(spread.take(second), second);
+  while (taken.length < 11) taken.push(spread.take(0));
+  assert.equal(taken.at(-1), 1);
 });
 
 test('a grant has at least the minimum TTL and is written down', () => {
@@ -181,10 +187,10 @@ test('a promotion gives every lease its full time and the extension', () => {
 });
 
 test('keys are revoked in byte order', () => {
-  const { lessor } = setUp();
+  const { lessor, attach, detach } = setUp();
   lessor.grant(1n, 5);
-  for (const text of ['b', '\xff', 'a', 'a\x00']) lessor.attach(1n, key(text));
-  lessor.detach(1n, key('b'));
+  for (const text of ['b', '\xff', 'a', 'a\x00']) attach(1n, text);
+  detach(1n, 'b');
   let keys: readonly string[] = [];
   lessor.revoke(1n, (given) => {
     keys = given;
@@ -206,7 +212,7 @@ test('leases come back from their records, without a deadline until promotion', 
   assert.equal(second.lessor.remainingSeconds(second.lessor.get(1n) as never), 20);
   assert.equal(second.lessor.remainingSeconds(second.lessor.get(-5n) as never), 30);
   assert.deepEqual(
-    second.lessor.leases().map((lease) => lease.id),
+    listed(second.lessor).map((lease) => lease.id),
     [1n, -5n],
   );
 });
@@ -217,7 +223,7 @@ test('leases piled up by a promotion expire below the revoke pace', () => {
   lessor.promote(0);
   const startMs = clock.nowMs() + 10_000;
   const perSecond = new Map<number, number>();
-  for (const lease of lessor.leases()) {
+  for (const lease of listed(lessor)) {
     const second = Math.floor((lease.expiryMs - startMs) / 1000);
     perSecond.set(second, (perSecond.get(second) ?? 0) + 1);
     assert.ok(lease.expiryMs >= startMs, 'no lease is shortened');
@@ -231,7 +237,7 @@ test('a lease that a promotion gave more time than its own expires a full TTL af
   const count = BigInt(2 * LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION);
   for (let id = 1n; id <= count; id++) lessor.grant(id, 5);
   lessor.promote(2000);
-  const last = lessor.leases().at(-1)?.id ?? 0n;
+  const last = listed(lessor).at(-1)?.id ?? 0n;
   clock.skip(2000);
   assert.equal(renew(lessor, last).text, 'renewed 5');
   clock.skip(4999);

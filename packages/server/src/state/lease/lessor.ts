@@ -1,13 +1,15 @@
 // The lessor. Grants, revocations and attached keys are replicated; expiry and renewal happen only on the primary,
 // which is the leader. The lessor only reports expired leases, and the member revokes them through the log.
 
-import { assert, type Clock, coverageMark, errors, latin1Key } from '@quorate/base';
+import { assert, type Clock, coverageMark, errors } from '@quorate/base';
 import { Lease as LeaseRecord } from '@quorate/proto';
+import { NO_ROW } from '../tables/column.ts';
+import { NEVER } from '../tables/deadlines.ts';
 import { inheritedDelayMs, secondsToCheckpoint } from './checkpoint-timing.ts';
 import { Countdown } from './countdown.ts';
 import { ExpirySpread } from './expiry-spread.ts';
-import { LargeMap } from './large-map.ts';
 import { Lease, type RenewSink } from './lease.ts';
+import { Epoch, LeaseTable } from './lease-table.ts';
 import type {
   CheckpointRule,
   LeaseBucket,
@@ -25,10 +27,8 @@ import {
   LEASE_WAITERS_PER_LEASE,
   LEASES_QUEUED_PER_TURN,
   MAX_LEASE_TTL_SECONDS,
-  REVOKED_LEASES_KEPT,
 } from './limits.ts';
 import { PauseGrace } from './pause-grace.ts';
-import { TimeHeap } from './time-heap.ts';
 
 export type { CheckpointRule, LeaseBucket, LeaseCheckpointRecord };
 
@@ -57,20 +57,12 @@ export class Lessor {
   #search: Iterator<Lease> | undefined;
   readonly #checkpointIntervalMs: number;
   readonly #revokeRetryMs: number;
-  #leases = new LargeMap<bigint, Lease>();
-  readonly #expiryHeap = new TimeHeap<Lease>();
-  readonly #checkpointHeap = new TimeHeap<Lease>();
-  /** The number of revoked leases that are still in each heap. */
-  #revokedInExpiryHeap = 0;
-  #revokedInCheckpointHeap = 0;
-  /** Leases with pending renewals. */
-  readonly #awaited = new Set<Lease>();
+  #table = new LeaseTable();
+  /** Renewals that wait for the revocation or the checkpoint of a lease, by its row. */
+  readonly #waiters = new Map<number, RenewSink[]>();
   #primary = false;
-  /**
-   * Counts promotions and demotions. Each invalidates the deadlines of all leases, which are too many to update at
-   * once.
-   */
-  #epoch = 0;
+  /** After a promotion, the scan that gives all leases their deadlines. They are too many to update at once. */
+  #entering: Iterator<Lease> | undefined;
   /** The time of the last promotion, plus the extension. */
   #epochStartMs = 0;
   #extendMs = 0;
@@ -102,20 +94,19 @@ export class Lessor {
   }
 
   get size(): number {
-    return this.#leases.size;
+    return this.#table.index.size;
   }
 
   /** Reloads all leases from the backend. The MVCC store attaches their keys afterwards, when it is restored. */
   restore(): void {
     assert(!this.#primary, 'leases are restored before promotion');
     this.#search = undefined;
-    this.#leases = new LargeMap();
+    this.#table = new LeaseTable();
+    this.#countdown.cancelAll();
     for (const [key, value] of this.#bucket.entries()) {
       assert(key.length === 8, 'a lease key has 8 bytes');
       const record = LeaseRecord.decode(value);
-      const lease = new Lease(record.ID, Math.max(record.TTL, this.minTtlSeconds));
-      lease.remainingTtlSeconds = record.remainingTTL;
-      this.#leases.add(lease.id, lease);
+      this.#table.add(record.ID, Math.max(record.TTL, this.minTtlSeconds), record.remainingTTL);
     }
   }
 
@@ -124,15 +115,12 @@ export class Lessor {
     if (id === 0n) throw errors.leaseNotFound;
     if (ttlSeconds > MAX_LEASE_TTL_SECONDS) throw errors.leaseTtlTooLarge;
     if (this.has(id)) throw errors.leaseExists;
-    const lease = new Lease(id, Math.max(ttlSeconds, this.minTtlSeconds));
-    lease.epoch = this.#epoch;
-    this.#leases.add(id, lease);
+    const lease = new Lease(this.#table, this.#table.add(id, Math.max(ttlSeconds, this.minTtlSeconds), 0));
     this.#save(lease);
     this.counters.granted++;
     this.#effects.granted?.(lease.ttlSeconds);
     if (this.#primary) {
-      lease.expiryMs = this.#clock.nowMs();
-      this.#refresh(lease);
+      lease.expiryMs = this.#clock.nowMs() + lease.ttlSeconds * 1000;
       this.#scheduleCheckpoint(lease);
     }
     return lease;
@@ -147,10 +135,8 @@ export class Lessor {
     const lease = this.get(id);
     if (lease === undefined) throw errors.leaseNotFound;
     deleteKeys(lease.sortedKeys());
-    this.#leases.delete(id);
-    lease.alive = false;
-    this.#countdown.cancel(id);
-    this.#dropRevoked(lease);
+    this.#table.delete(lease.row);
+    this.#countdown.cancel(lease.row);
     this.#bucket.delete(leaseKey(id));
     this.counters.revoked++;
     this.#settle(lease, (waiter) => waiter.notFound());
@@ -163,8 +149,8 @@ export class Lessor {
     // A reset is persisted even without `persist`. Otherwise a restart could restore an older, persisted checkpoint.
     const isReset = remainingTtlSeconds === 0 && lease.remainingTtlSeconds > 0;
     lease.remainingTtlSeconds = remainingTtlSeconds;
-    if (remainingTtlSeconds > 0) this.#countdown.start(id, remainingTtlSeconds);
-    else this.#countdown.cancel(id);
+    if (remainingTtlSeconds > 0) this.#countdown.start(lease.row, remainingTtlSeconds);
+    else this.#countdown.cancel(lease.row);
     if (persist || isReset) this.#save(lease);
     if (this.#primary) this.#scheduleCheckpoint(lease);
   }
@@ -186,9 +172,10 @@ export class Lessor {
         // Every checkpoint that was proposed before this reset has been applied or dropped.
         lease.shortening = false;
         // Renewals of an expired lease keep waiting for its revocation.
-        if (lease.waiters === undefined || lease.expiryMs <= cutoffMs) continue;
+        const waiters = this.#waiters.get(lease.row);
+        if (waiters === undefined || lease.expiryMs <= cutoffMs) continue;
         this.#refresh(lease);
-        this.counters.renewed += lease.waiters.length;
+        this.counters.renewed += waiters.length;
         this.#settle(lease, (waiter) => waiter.renewed(lease.ttlSeconds));
       }
     }
@@ -206,13 +193,12 @@ export class Lessor {
   }
 
   has(id: bigint): boolean {
-    return this.#leases.get(id) !== undefined;
+    return this.#table.find(id) !== NO_ROW;
   }
 
   get(id: bigint): Lease | undefined {
-    const lease = this.#leases.get(id);
-    if (lease !== undefined && lease.epoch !== this.#epoch) this.#enter(lease);
-    return lease;
+    const row = this.#table.find(id);
+    return row === NO_ROW ? undefined : this.#leaseAt(row);
   }
 
   /** Whether the lease exists and is past its deadline; never where this member is not the primary. */
@@ -221,28 +207,35 @@ export class Lessor {
     return this.#primary && lease !== undefined && lease.expiryMs <= this.#grace.cutoffMs();
   }
 
-  /** All leases, soonest expiry first. */
-  leases(): Lease[] {
-    const all = [...this.#leases.values()];
-    if (!this.#primary) return all;
-    for (const lease of all) if (lease.epoch !== this.#epoch) this.#enter(lease);
-    all.sort((a, b) => a.expiryMs - b.expiryMs);
-    return all;
+  /** The IDs of the leases at one moment, soonest expiry first. Each batch is a short step, and may be empty. */
+  *idsByExpiry(): Generator<bigint[], void> {
+    while (this.#enterBatch()) yield [];
+    const { index, epoch } = this.#table;
+    const order = epoch.expiries.copy();
+    for (let row = 0; row < index.end; row++) {
+      if (index.isUsed(row) && !Number.isFinite(this.#leaseAt(row).expiryMs))
+        order.set(row, Number.NEGATIVE_INFINITY);
+    }
+    yield* this.#table.idsInOrder(order);
   }
 
-  /** All leases in no particular order, without a copy. */
-  values(): Iterable<Lease> {
-    return this.#leases.values();
+  /** All leases in no particular order. Those that are granted during the iteration may be skipped. */
+  *values(): Generator<Lease, void> {
+    for (let row = 0; row < this.#table.index.end; row++)
+      if (this.#table.index.isUsed(row)) yield this.#leaseAt(row);
+  }
+
+  setKeySource(keyOf: (slot: number) => string): void {
+    this.#table.attached.keyOf = keyOf;
   }
 
   /** Ties a key to a lease. The store detaches it from its former lease first. */
-  attach(id: bigint, key: Uint8Array): void {
-    // After a crash, a key may refer to a lease that was already revoked. This is not an error.
-    this.#leases.get(id)?.attach(latin1Key(key));
+  attach(id: bigint, _key: Uint8Array, slot: number): void {
+    this.#table.attached.attach(this.#table.find(id), slot);
   }
 
-  detach(id: bigint, key: Uint8Array): void {
-    this.#leases.get(id)?.detach(latin1Key(key));
+  detach(id: bigint, _key: Uint8Array, slot: number): void {
+    this.#table.attached.detach(this.#table.find(id), slot);
   }
 
   /** Seconds left, whole and not negative; Infinity where this member is not the primary. */
@@ -289,24 +282,21 @@ export class Lessor {
   promote(extendMs: number): void {
     this.demote();
     this.#primary = true;
-    this.#epoch++;
     this.#epochStartMs = this.#clock.nowMs() + extendMs;
     this.#extendMs = extendMs;
     this.#countedMs = this.#countdown.elapsedMs();
     this.#spread = new ExpirySpread(LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION);
-    this.#enterAll(this.#epoch, this.#leases.values());
+    this.#entering = this.values();
+    this.#enterAll(this.#table.epoch);
   }
 
   /** Steps down as the primary. No lease expires here until the next promotion. */
   demote(): void {
     if (!this.#primary) return;
     this.#primary = false;
-    this.#epoch++;
-    this.#expiryHeap.clear();
-    this.#revokedInExpiryHeap = 0;
-    this.#checkpointHeap.clear();
-    this.#revokedInCheckpointHeap = 0;
-    for (const lease of this.#awaited) this.#settle(lease, (waiter) => waiter.notPrimary());
+    this.#entering = undefined;
+    this.#table.epoch = new Epoch();
+    for (const row of this.#waiters.keys()) this.#settle({ row }, (waiter) => waiter.notPrimary());
   }
 
   /** The cluster has another leader, or none (0n). Time without a leader does not count against leases. */
@@ -352,7 +342,7 @@ export class Lessor {
 
   /** Resets checkpoints. Each tick scans one batch of leases, and the scan restarts when it reaches the end. */
   #takeBackCheckpoints(): void {
-    this.#search ??= this.#leases.values();
+    this.#search ??= this.values();
     const records: LeaseCheckpointRecord[] = [];
     for (let seen = 0; seen < LEASE_CHECKPOINTS_PER_ENTRY; seen++) {
       const { value: lease, done } = this.#search.next();
@@ -360,7 +350,6 @@ export class Lessor {
         this.#search = undefined;
         break;
       }
-      if (lease.epoch !== this.#epoch) this.#enter(lease);
       if (!lease.mayBeShortened || lease.reset !== undefined) continue;
       lease.reset = records;
       records.push({ id: lease.id, remainingTtlSeconds: 0 });
@@ -371,22 +360,12 @@ export class Lessor {
   #takeExpired(limit: number): bigint[] {
     const nowMs = this.#grace.cutoffMs();
     const expired: bigint[] = [];
-    while (expired.length < limit && this.#expiryHeap.soonestMs <= nowMs) {
-      const queuedMs = this.#expiryHeap.soonestMs;
-      const lease = this.#expiryHeap.pop() as Lease;
-      if (queuedMs !== lease.queuedMs) continue; // queued again for an earlier time
-      lease.queuedMs = Number.POSITIVE_INFINITY;
-      if (!lease.alive) {
-        this.#revokedInExpiryHeap--;
-        continue;
-      }
-      if (lease.expiryMs > nowMs) {
-        this.#queueExpiry(lease); // renewed since it was queued
-        continue;
-      }
+    while (expired.length < limit) {
+      const row = this.#table.epoch.expiries.earliest(nowMs);
+      if (row === NO_ROW) break;
+      const lease = this.#leaseAt(row);
       expired.push(lease.id);
-      lease.queuedMs = nowMs + this.#revokeRetryMs;
-      this.#expiryHeap.push(lease.queuedMs, lease);
+      lease.markOverdue(nowMs + this.#revokeRetryMs);
     }
     return expired;
   }
@@ -394,11 +373,13 @@ export class Lessor {
   #takeDueCheckpoints(limit: number): LeaseCheckpointRecord[] {
     const nowMs = this.#clock.nowMs();
     const due: LeaseCheckpointRecord[] = [];
-    while (due.length < limit && this.#checkpointHeap.soonestMs <= nowMs) {
-      const lease = this.#checkpointHeap.pop() as Lease;
-      lease.inCheckpointHeap = false;
-      if (!lease.alive) this.#revokedInCheckpointHeap--;
-      if (!lease.alive || lease.expiryMs <= nowMs) continue;
+    const { checkpoints } = this.#table.epoch;
+    while (due.length < limit) {
+      const row = checkpoints.earliest(nowMs);
+      if (row === NO_ROW) break;
+      checkpoints.set(row, NEVER);
+      const lease = this.#leaseAt(row);
+      if (lease.expiryMs <= nowMs) continue;
       const remainingTtlSeconds = secondsToCheckpoint(lease, nowMs, this.#extendMs);
       if (remainingTtlSeconds === undefined) {
         if (lease.inherited === 'renewed') lease.inherited = undefined;
@@ -415,51 +396,34 @@ export class Lessor {
    * Queues all leases for expiry, one batch per event loop turn. Until then a lease may expire late, but renews
    * normally.
    */
-  #enterAll(epoch: number, leases: Iterator<Lease>): void {
-    if (epoch !== this.#epoch) return;
-    for (let entered = 0; entered < LEASES_QUEUED_PER_TURN; entered++) {
-      const { value: lease, done } = leases.next();
-      if (done === true) return;
-      if (lease.epoch !== epoch) this.#enter(lease);
-    }
-    this.#clock.defer(() => this.#enterAll(epoch, leases));
+  #enterAll(epoch: Epoch): void {
+    if (epoch === this.#table.epoch && this.#enterBatch()) this.#clock.defer(() => this.#enterAll(epoch));
   }
 
-  /** Reinitializes a lease for the current epoch. */
-  #enter(lease: Lease): void {
-    lease.epoch = this.#epoch;
-    lease.queuedMs = Number.POSITIVE_INFINITY;
-    lease.inCheckpointHeap = false;
-    lease.shortening = false;
-    lease.reset = undefined;
-    if (!this.#primary) {
-      lease.expiryMs = Number.POSITIVE_INFINITY;
-      return;
+  /** @returns whether leases may be left */
+  #enterBatch(): boolean {
+    for (let entered = 0; entered < LEASES_QUEUED_PER_TURN; entered++) {
+      if (this.#entering?.next().done !== false) return false;
     }
+    return true;
+  }
+
+  #leaseAt(row: number): Lease {
+    const lease = new Lease(this.#table, row);
+    if (this.#primary && lease.expiryMs === NEVER) this.#enter(lease);
+    return lease;
+  }
+
+  /** Gives an inherited lease its deadline in the current epoch. */
+  #enter(lease: Lease): void {
     const remainingMs = Math.min(
       lease.effectiveTtlSeconds() * 1000,
-      this.#countdown.deadlineMs(lease.id) - this.#countedMs,
+      this.#countdown.deadlineMs(lease.row) - this.#countedMs,
     );
     const second = Math.ceil(remainingMs / 1000);
     lease.expiryMs = this.#epochStartMs + remainingMs + (this.#spread.take(second) - second) * 1000;
     lease.inherited = 'idle';
-    this.#queueExpiry(lease);
     this.#scheduleCheckpoint(lease);
-  }
-
-  /**
-   * Revoked leases stay in the heaps until they are due. Rebuilds a heap once they clearly outnumber the live leases.
-   */
-  #dropRevoked({ queuedMs, inCheckpointHeap }: Lease): void {
-    const kept = this.#leases.size + REVOKED_LEASES_KEPT;
-    if (Number.isFinite(queuedMs) && ++this.#revokedInExpiryHeap > kept) {
-      this.#expiryHeap.retain((lease) => lease.alive);
-      this.#revokedInExpiryHeap = 0;
-    }
-    if (inCheckpointHeap && ++this.#revokedInCheckpointHeap > kept) {
-      this.#checkpointHeap.retain((lease) => lease.alive);
-      this.#revokedInCheckpointHeap = 0;
-    }
   }
 
   /** Restarts the TTL. An inherited lease keeps its extension, during which the previous leader may have renewed it. */
@@ -468,25 +432,16 @@ export class Lessor {
     if (lease.inherited === 'idle') lease.inherited = 'renewed';
     const keptMs = Math.min(lease.expiryMs, this.#epochStartMs + ttlMs);
     lease.expiryMs = Math.max(this.#clock.nowMs() + ttlMs, keptMs);
-    this.#queueExpiry(lease);
-  }
-
-  // If the deadline moves later, the heap entry stays, and the lease is requeued when that entry is due. An earlier
-  // deadline needs a new entry. That happens on the first renewal of a lease whose expiry a promotion has spread out.
-  #queueExpiry(lease: Lease): void {
-    if (lease.queuedMs <= lease.expiryMs) return;
-    lease.queuedMs = lease.expiryMs;
-    this.#expiryHeap.push(lease.expiryMs, lease);
   }
 
   #scheduleCheckpoint(lease: Lease): void {
-    if (lease.inCheckpointHeap) return;
+    const { checkpoints } = this.#table.epoch;
+    if (checkpoints.get(lease.row) !== NEVER) return;
     let delayMs = this.#checkpointIntervalMs;
     if (lease.inherited === 'idle')
       delayMs = Math.min(delayMs, inheritedDelayMs(lease, this.size, this.#previousTermMs));
     else if (lease.effectiveTtlSeconds() * 1000 <= delayMs) return;
-    lease.inCheckpointHeap = true;
-    this.#checkpointHeap.push(this.#clock.nowMs() + delayMs, lease);
+    checkpoints.set(lease.row, this.#clock.nowMs() + delayMs);
   }
 
   #save(lease: Lease): void {
@@ -498,21 +453,17 @@ export class Lessor {
     this.#bucket.put(leaseKey(lease.id), LeaseRecord.encode(record));
   }
 
-  #wait(lease: Lease, sink: RenewSink): void {
-    lease.waiters ??= [];
-    if (lease.waiters.length >= LEASE_WAITERS_PER_LEASE) {
-      sink.overloaded();
-      return;
-    }
-    lease.waiters.push(sink);
-    this.#awaited.add(lease);
+  #wait({ row }: Lease, sink: RenewSink): void {
+    const waiters = this.#waiters.get(row) ?? [];
+    this.#waiters.set(row, waiters);
+    if (waiters.length >= LEASE_WAITERS_PER_LEASE) sink.overloaded();
+    else waiters.push(sink);
   }
 
-  #settle(lease: Lease, tell: (waiter: RenewSink) => void): void {
-    const { waiters } = lease;
+  #settle({ row }: Pick<Lease, 'row'>, tell: (waiter: RenewSink) => void): void {
+    const waiters = this.#waiters.get(row);
     if (waiters === undefined) return;
-    lease.waiters = undefined;
-    this.#awaited.delete(lease);
+    this.#waiters.delete(row);
     for (const waiter of waiters) tell(waiter);
   }
 }

@@ -1,5 +1,11 @@
 // The limits and intervals of the lessor.
 import { assert } from '@quorate/base';
+import { RAM_BYTES } from '../../contracts/memory.ts';
+
+/** The most memory that a lease without keys takes. */
+export const LEASE_BYTES = 64;
+/** Leases may take a quarter of the memory. Installing a snapshot doubles that for a while, and responses may take the other half. */
+export const MAX_LEASES = Math.floor(RAM_BYTES / 4 / LEASE_BYTES);
 
 /** Longest TTL that can be granted, seconds. */
 export const MAX_LEASE_TTL_SECONDS = 9_000_000_000;
@@ -12,6 +18,12 @@ export const LEASE_REVOKES_PER_BATCH = 500;
 
 /** After a promotion at most this many leases fall due in one second. */
 export const LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION = 10_000;
+
+/** Seconds for which that number is tracked. */
+export const MAX_COUNTED_SECONDS = 30_000;
+
+/** Leases in one step of a list. */
+export const LEASES_LISTED_PER_STEP = 1000;
 
 /** Leases that are queued in one turn after a promotion: there may be millions. */
 export const LEASES_QUEUED_PER_TURN = 2000;
@@ -37,10 +49,4 @@ export const LEASE_CHECKPOINT_ENTRIES_PER_TICK = 10;
 /** Renewals that may wait for one lease to be revoked or reset. */
 export const LEASE_WAITERS_PER_LEASE = 1024;
 
-/** The maximum size of each Map in a `LargeMap`, small enough to resize without blocking the event loop. */
-export const MAP_PART_ENTRIES = 2 ** 18;
-
 assert(MAX_COUNTDOWN_STEP_MS > LEASE_TICK_MS, 'a regular tick is no pause');
-
-/** A heap is rebuilt when its revoked leases outnumber the live leases by more than this. */
-export const REVOKED_LEASES_KEPT = 10_000;

@@ -2,6 +2,7 @@
 import { API_LEVEL, hex64 } from '@quorate/base';
 import type { MemberApi, MemberObserver } from '../../../contracts/member-api.ts';
 import { DISK_BOUNDS, exponentialBounds, Histogram } from '../../../logging/histogram.ts';
+import { MAX_LEASES } from '../../../state/lease/limits.ts';
 import type { Exposition, Sample } from './exposition.ts';
 import { RecentSyncs } from './recent-syncs.ts';
 
@@ -156,6 +157,8 @@ export function addMemberMetrics(
     'Total expired leases.',
     () => counters.leasesExpired,
   );
+  page.gauge('quorate_leases', 'Number of leases.', () => member.lease.count?.() ?? 0);
+  page.gauge('quorate_leases_limit', 'Number of leases at which grants are refused.', () => MAX_LEASES);
   page.counter('etcd_debugging_lease_granted_total', 'Leases granted.', () => counters.leasesGranted);
   page.counter('etcd_debugging_lease_revoked_total', 'Leases revoked.', () => counters.leasesRevoked);
   page.counter(

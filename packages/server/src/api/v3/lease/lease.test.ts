@@ -100,3 +100,23 @@ test('a grant records its owner', async (t) => {
   await call(router, services.Lease.LeaseGrant, { ID: 7n });
   assert.deepEqual(mock.calls[0]?.arguments, [7n, '127.0.0.1 ']);
 });
+
+test('a call that arrives during a list of leases gets a later list', async (t) => {
+  const { member, router } = await startApi(t);
+  const list = () => call(router, services.Lease.LeaseLeases, {});
+  const later: ReturnType<typeof list>[] = [];
+  let lists = 0n;
+  member.lease.leasesInSteps = function* () {
+    yield [++lists];
+    if (lists === 1n) later.push(list(), list());
+    yield [];
+    yield [9n];
+  };
+  const responses = [await list(), ...(await Promise.all(later))];
+  const [first, ...others] = responses.map(({ leases }) => leases.map(({ ID }) => ID));
+  assert.deepEqual(first, [1n, 9n]);
+  assert.deepEqual(
+    others.map(([number = 0n, last]) => number > 1n && last),
+    [9n, 9n],
+  );
+});

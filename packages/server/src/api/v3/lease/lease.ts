@@ -6,7 +6,6 @@ import {
   LeaseGrantResponse,
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponse,
-  LeaseLeasesResponse,
   LeaseTimeToLiveResponse,
 } from '@quorate/proto';
 import type { ServerStream, UnaryCall } from '@quorate/wire';
@@ -28,6 +27,7 @@ import { replyWith, type V3Context } from '../context.ts';
 import { firstRenewalMs, maxConcurrentKeepAlives, maxPendingKeepAlives } from '../limits.ts';
 import type { CarryStream } from '../long-running-calls.ts';
 import { CallSink } from '../result-sinks.ts';
+import { LeaseList } from './lease-list.ts';
 
 type LeaseContext = V3Context<'lease' | 'propose' | 'revision' | 'isStopping'>;
 
@@ -78,12 +78,8 @@ export function registerLease(dispatcher: Dispatcher, context: LeaseContext): vo
     );
   });
 
-  const respondWithLeases = (call: UnaryCall): void => {
-    const leases = member.lease.leases().map((ID) => ({ ID }));
-    const body = LeaseLeasesResponse.encode(LeaseLeasesResponse.create({ leases }));
-    replyWith(context, call, member.revision(), body);
-  };
-  dispatcher.unary(methods.Lease.LeaseLeases, respondWithLeases);
+  const list = new LeaseList(context);
+  dispatcher.unary(methods.Lease.LeaseLeases, (call) => list.respond(call));
 
   dispatcher.duplex(methods.Lease.LeaseKeepAlive, (stream, access) => {
     new KeepAliveStream(context, stream, access, lastGrant);

@@ -176,7 +176,7 @@ export async function createMemoryMember(): Promise<MemoryMember> {
     logger: silentLogger,
     backend,
     kv,
-    lessor: { get: () => undefined, leases: () => [] },
+    lessor: { get: () => undefined, *values() {} },
     cluster: { clusterId: 1n, version: undefined },
     log: {
       propose: (op, sink) => api.propose(op, sink),

@@ -8,7 +8,7 @@ import { silentLogger } from '../../../contracts/logger.ts';
 import type { AuthResult } from '../../../contracts/member-api.ts';
 import { createAuth, type MemberAuth } from '../../../lifecycle/bootstrap/create-auth.ts';
 import type { LogOp } from '../../apply/internal-op.ts';
-import { Lease } from '../../lease/lease.ts';
+import { setUp as setUpLessor } from '../../lease/testing/fixtures.ts';
 import { rulesOf } from '../../membership/go-release.ts';
 import type { AccessControl, Identity } from '../access-control.ts';
 
@@ -26,7 +26,7 @@ export class TestAuth {
   readonly duringRead: (() => void)[] = [];
   readonly duringCheck: (() => void)[] = [];
   readonly memberVersions: string[] = [];
-  readonly #leases = new Map<bigint, Lease>();
+  readonly #leases = setUpLessor();
   appliedIndex = 0;
   passwordChecks = 0;
 
@@ -48,7 +48,7 @@ export class TestAuth {
           return hash === fakeHash(password);
         },
       },
-      lessor: { get: (id) => this.#leases.get(id), leases: () => [...this.#leases.values()] },
+      lessor: this.#leases.lessor,
       cluster: { clusterId: 1n, version: undefined },
       applyRules: () => rulesOf('3.7.0'),
       memberVersions: () => this.memberVersions,
@@ -93,9 +93,8 @@ export class TestAuth {
   }
 
   addLease(id: bigint, key: string): void {
-    const lease = new Lease(id, 10);
-    lease.attach(key);
-    this.#leases.set(id, lease);
+    this.#leases.lessor.grant(id, 10);
+    this.#leases.attach(id, key);
   }
 
   identity(username: string, more: Partial<Identity> = {}): Identity {

@@ -1,6 +1,8 @@
 // A lessor for tests, without a log: what it asks for is kept, and applied when the test says so.
+
+import { keyFromLatin1 } from '@quorate/base';
 import { TestClock } from '../../../member/testing/test-clock.ts';
-import type { RenewSink } from '../lease.ts';
+import type { Lease, RenewSink } from '../lease.ts';
 import { type CheckpointRule, type LeaseBucket, type LeaseCheckpointRecord, Lessor } from '../lessor.ts';
 
 /** Records of leases in memory. */
@@ -42,7 +44,16 @@ export function setUp(
     for (const { id, remainingTtlSeconds } of records) lessor.checkpoint(id, remainingTtlSeconds, true);
     lessor.checkpointEnded(records, true);
   };
-  return { clock, bucket, lessor, expired, checkpoints, applyCheckpoint };
+  const keys: string[] = [];
+  lessor.setKeySource((slot) => keys[slot] as string);
+  const slotOf = (key: string): number => (keys.includes(key) ? keys.indexOf(key) : keys.push(key) - 1);
+  const attach = (id: bigint, key: string): void => lessor.attach(id, keyFromLatin1(key), slotOf(key));
+  const detach = (id: bigint, key: string): void => lessor.detach(id, keyFromLatin1(key), slotOf(key));
+  return { clock, bucket, lessor, expired, checkpoints, applyCheckpoint, attach, detach };
+}
+
+export function listed(lessor: Lessor): Lease[] {
+  return [...lessor.idsByExpiry()].flat().map((id) => lessor.get(id) as Lease);
 }
 
 /** What a renewal was told. */
