@@ -23,7 +23,7 @@ const mayImport = {
   ctl: [
     'recovery',
     'server',
-    'v2store',
+
     'client',
     'admin',
     'console',

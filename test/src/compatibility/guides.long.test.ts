@@ -37,6 +37,7 @@ const LEFT_OUT = {
   '// ecosystem.config.cjs': 'It configures PM2, and uses nothing of Quorate.',
   '// next.config.mjs':
     'It needs Next.js from the registry. test/package/next.test.mjs builds such a project.',
+  'jest.useFakeTimers': 'It configures test runners. test/package/platforms.test.mjs runs them with it.',
   'npm init -y': 'It needs the registry. The build is linked into the project instead.',
   'npx tsc --strict': 'All programs are compiled with these flags at once.',
   'wrote the report of': 'It is the output of the scheduled job.',

@@ -1,5 +1,5 @@
 // Generates a program that reads and constructs every export of a release, and compiles it against another build.
-import { appendFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, realpathSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
@@ -28,7 +28,7 @@ interface Declaration {
   readonly statements: readonly { readonly kind: string; readonly code: string }[];
 }
 
-/** The release's own scripts/build/declaration-files.mjs. */
+/** The release's own declaration-files.mjs. */
 interface DeclarationReader {
   publicDeclarations(entryPoint: string): (Declaration & { readonly alias: string })[];
   resolve(file: string, name: string): Declaration | undefined;
@@ -114,7 +114,9 @@ class Program {
 
 async function generate(baseline: string, known: string): Promise<Map<string, string>> {
   const load = (path: string): Promise<object> => import(pathToFileURL(join(baseline, path)).href);
-  const reader = (await load('scripts/build/declaration-files.mjs')) as DeclarationReader;
+  // Releases up to 0.6 have no groups of scripts.
+  const scripts = existsSync(join(baseline, 'scripts/build')) ? 'scripts/build' : 'scripts';
+  const reader = (await load(`${scripts}/declaration-files.mjs`)) as DeclarationReader;
   const program = new Program(baseline, known);
   for (const entryPoint of ENTRY_POINTS) {
     const values = await load(`dist/${entryPoint}.js`);
