@@ -35,6 +35,8 @@ type job struct {
 	LeaderPid int
 	// The size of the Kubernetes cluster, for the operation kube.
 	Nodes int
+	// For the operation mix: the share of Rate that is gets. Its Clients put without a pause, in addition.
+	ReadShare float64
 }
 
 // The generator shares its cores with the servers, so it trades memory for less garbage collection.
@@ -83,6 +85,10 @@ func main() {
 		measureKube(j, connect(j))
 		return
 	}
+	if j.Operation == "mix" {
+		measureMix(j, connect(j))
+		return
+	}
 	prepare, ok := operations[j.Operation]
 	if !ok {
 		log.Fatalf("unknown operation %q", j.Operation)
@@ -100,6 +106,6 @@ func main() {
 	}
 }
 
-func report(r result) {
+func report(r any) {
 	must(os.Stdout.Write(append(must(json.Marshal(r)), '\n')))
 }

@@ -7,7 +7,7 @@ import { buildGo } from './programs.ts';
 import { findLeader, type RunningCluster, type RunningServer } from './servers.ts';
 
 export interface Job {
-  readonly operation: 'put' | 'txn' | 'get' | 'list' | 'keepalive' | 'watch' | 'kube';
+  readonly operation: 'put' | 'txn' | 'get' | 'list' | 'keepalive' | 'watch' | 'kube' | 'mix';
   readonly connections: number;
   /** Requests in flight over all connections. */
   readonly clients: number;
@@ -53,6 +53,25 @@ export async function goLoad(
 ): Promise<JobResult> {
   const { stdout } = await promisify(execFile)(...(await command(cluster, { ...job, ...length }, members)));
   return JSON.parse(stdout) as JobResult;
+}
+
+export interface Mix {
+  /** Gets and puts per second. */
+  readonly rate: number;
+  readonly readShare: number;
+  /** Additional clients that put without a pause. */
+  readonly clients: number;
+}
+
+/** Runs a mix through all members, beside a watch and keepalives. */
+export async function mixedLoad(
+  members: readonly RunningServer[],
+  mix: Mix,
+  seconds: number,
+): Promise<Record<'get' | 'put' | 'watch' | 'keepalive', Latencies>> {
+  const job = { ...mix, operation: 'mix', connections: 3, keys: 100, valueBytes: 256, seconds } as const;
+  const { stdout } = await promisify(execFile)(...(await command({ members }, job, members)));
+  return JSON.parse(stdout);
 }
 
 export interface BackgroundLoad {

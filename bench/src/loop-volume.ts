@@ -1,8 +1,18 @@
 // A file system on a loop image of the benchmark's own. Nothing else is ever frozen.
 import { execFileSync, spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import { until } from '@quorate/base/testing';
+import { buildGo } from './programs.ts';
 
 const SECTOR_BYTES = 512;
 /** In /sys/block/DEVICE/stat. */
@@ -15,6 +25,8 @@ export class LoopVolume {
   readonly #image: string;
   readonly #mountPoint: string;
   #thaw: (() => void) | undefined;
+  /** The image as nbdfuse presents it. */
+  #slowImage: string | undefined;
 
   /** Mounts a new image, which lies beside `mountPoint`. @throws where that is not permitted */
   constructor(mountPoint: string) {
@@ -33,6 +45,30 @@ export class LoopVolume {
       .trim()
       .split(/\s+/);
     return Number(fields[WRITTEN_SECTORS_FIELD]) * SECTOR_BYTES;
+  }
+
+  /** Mounts the image again with an empty cache, on a device that delays each read. */
+  async remountSlow(readDelayMs: number): Promise<void> {
+    const [slowImage, pidFile] = [`${this.#mountPoint}.slow`, `${this.#mountPoint}.pid`];
+    const nbdkit = ['nbdkit', '-s', '--filter=delay', 'file', this.#image, `delay-read=${readDelayMs}ms`];
+    writeFileSync(slowImage, '');
+    // Both programs exit when the file is unmounted, and must outlive an interrupt until then.
+    spawn('nbdfuse', ['--pidfile', pidFile, slowImage, '--command', ...nbdkit], {
+      detached: true,
+      stdio: ['ignore', 'ignore', 'inherit'],
+    }).unref();
+    await until(() => existsSync(pidFile));
+    this.#slowImage = slowImage;
+    run('umount', this.#mountPoint);
+    run('mount', '-o', 'loop', slowImage, this.#mountPoint);
+    // Otherwise a second page cache would hide the delay.
+    run('losetup', '--direct-io=on', this.#device());
+  }
+
+  /** Removes the volume's files from the page cache, including what the process has mapped. */
+  evict(pid: number): void {
+    run('sync', '--file-system', this.#mountPoint);
+    run(buildGo('bench/loadgen/evict', 'evict') as string, String(pid), this.#mountPoint);
   }
 
   #device(): string {
@@ -67,6 +103,7 @@ export class LoopVolume {
   unmount(): void {
     this.thaw();
     run('umount', '--lazy', this.#mountPoint);
+    if (this.#slowImage !== undefined) run('umount', '--lazy', this.#slowImage);
   }
 }
 

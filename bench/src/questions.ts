@@ -28,6 +28,20 @@ connections × clients, and "first" means new members. A slow disk delays every 
     ],
   },
   {
+    title: 'Reads beside writes',
+    text: `Does a read wait for the disk? Go clients send 1000 linearizable gets and puts a second to all members, at random times and without TLS,
+beside a watch and 50 keepalives a second. Busy writers put without a pause, beside 200 gets a second.`,
+    render: workloadTable,
+    figures: [['mixes', /: (get p50|\w+ p99)$/]],
+  },
+  {
+    title: 'A cold page cache',
+    text: `What happens when the store must come from the disk? Disk reads take 1 ms more, and the store has been rewritten and compacted six times.
+The measurement needs root, \`nbdkit\` and \`nbdfuse\`.`,
+    render: figureTable,
+    figures: [['cold-store', /./]],
+  },
+  {
     title: 'Incidents',
     text: `What do clients notice when a member is sick? Nine Go clients with all three endpoints and default settings send 100 requests a second,
 half puts and half linearizable gets, with a 5 s deadline. Each has a watch that requires a leader, and a 5 s lease. A fault lasts 20 s, and the run is

@@ -1,9 +1,11 @@
 // The groups of workloads that are measured and stored together.
+
 import type { Contender } from './programs.ts';
 import type { AnyWorkload } from './workload.ts';
 import { archive } from './workloads/archive.ts';
 import { authV2, authV3 } from './workloads/auth.ts';
 import { clusterIdle, failover } from './workloads/cluster.ts';
+import { coldStore } from './workloads/cold-store.ts';
 import { hugeStores } from './workloads/huge-store.ts';
 import { incidentWorkloads } from './workloads/incidents.ts';
 import { get, put, putLarge, putOneClient, range, txn } from './workloads/key-value.ts';
@@ -11,6 +13,7 @@ import { kubeNodes, kubeNodes5k } from './workloads/kube-nodes.ts';
 import { kubernetes } from './workloads/kubernetes.ts';
 import { largeStores } from './workloads/large-store.ts';
 import { memory } from './workloads/memory.ts';
+import { mixes } from './workloads/mixes.ts';
 import { noisyNeighbours } from './workloads/noisy-neighbour.ts';
 import { coldStart, mainThread, production, watchers } from './workloads/production.ts';
 import { proxyWorkloads, v2ProxyGet } from './workloads/proxies.ts';
@@ -43,6 +46,8 @@ export const sections: readonly Section[] = [
   { id: 'incidents', baseline, needs: 'go', onDemand: true, workloads: incidentWorkloads },
   { id: 'noisy-neighbour', baseline, needs: 'go', onDemand: true, workloads: noisyNeighbours },
   { id: 'slow-disk', baseline, needs: 'go', workloads: [slowDisk] },
+  { id: 'mixes', baseline, needs: 'go', onDemand: true, workloads: mixes },
+  { id: 'cold-store', baseline, needs: 'nbdfuse', onDemand: true, workloads: [coldStore] },
   { id: 'cold-start', baseline, needs: 'go', workloads: [coldStart] },
   { id: 'ceiling', needs: 'go', workloads: [mainThread] },
   { id: 'watchers', baseline, needs: 'go', workloads: [watchers] },

@@ -49,7 +49,7 @@ export interface RunningServer {
   kill(): Promise<void>;
   signal(name: NodeJS.Signals): void;
   /** Stops with SIGTERM and starts on the same data. Returns the seconds from the start until it is healthy. */
-  restart(): Promise<number>;
+  restart(whileStopped?: () => Promise<void>): Promise<number>;
   /** Stops the process and removes the data. */
   dispose(): Promise<void>;
 }
@@ -190,7 +190,7 @@ export async function startServer(
     cpuSeconds: () => cpuSecondsOf(member.pid),
     kill: () => member.end('SIGKILL'),
     signal: (name) => member.signal(name),
-    restart: () => member.end('SIGTERM').then(launch),
+    restart: (whileStopped) => member.end('SIGTERM').then(whileStopped).then(launch),
     // Node.js writes a profile only on a graceful exit.
     dispose: () => member.end(BENCH_NODE_FLAGS === undefined ? 'SIGKILL' : 'SIGTERM').then(cleanUp),
   };
