@@ -63,6 +63,8 @@ export interface DiskWrite {
   readonly sync: boolean;
   /** Set by a disk that measures it: the duration without the sync. */
   writeMs?: number;
+  /** Likewise, the duration of the sync alone. */
+  syncMs?: number;
 }
 
 /** Writes wait for an `urgent` operation, so it avoids the thread pool, which an application may have filled. */
@@ -86,7 +88,7 @@ export interface DiskFile {
    * otherwise `late` gets the outcome. A disk that cannot hang needs neither this nor the other optional methods.
    */
   writeWithin?(write: DiskWrite, waitMs: number, late: DiskCallback): boolean;
-  /** The same for a sync alone. Used only without `writeWithin`. */
+  /** @deprecated Never called. Without `writeWithin`, a member uses `write` and `dataSyncAsync`. */
   dataSyncWithin?(waitMs: number, late: DiskCallback): boolean;
   /** Cuts or extends the file; an extension reads as zeros and reserves no space. */
   truncate(size: number): void;
@@ -152,6 +154,8 @@ export interface Disk {
    */
   lockDirectory(path: string): DiskLock;
   space(path: string): DiskSpace;
+  /** `space` off the event loop. The result is undefined if the file system does not report it. */
+  spaceAsync?(path: string, done: (space: DiskSpace | undefined) => void): void;
 }
 
 /** Reads a whole file. @throws DiskError */

@@ -464,7 +464,7 @@ test('a closed log stays locked while its last write may still arrive', async ()
   run.create();
   run.save(1);
   const wal = run.wal as Wal;
-  assert.equal(wal.syncWithin(1, assert.ifError), false);
+  wal.syncAsync(assert.ifError);
   wal.close();
   assert.throws(() => run.check(), /ELOCKED/);
   const unlocked = wal.unlocked();

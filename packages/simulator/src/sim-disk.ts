@@ -6,7 +6,6 @@
 // directory it changed has been synced; until then each may survive or not, a rename whole or not at all.
 import {
   type Clock,
-  coverageMark,
   type Disk,
   type DiskCallback,
   DiskError,
@@ -60,8 +59,6 @@ export interface SimDiskOptions {
   readonly latencyMs?: number | (() => number);
   /** The same for operations that change only the page cache. Default 0. */
   readonly cacheLatencyMs?: () => number;
-  /** Blocks the caller of a bounded write. Without it, every such write ends late. */
-  readonly block?: (durationMs: number) => void;
 }
 
 interface SimFileNode {
@@ -352,6 +349,15 @@ export class SimDisk implements Disk {
     return { totalBytes, freeBytes: Math.max(0, this.#roomBytes - usedBytes(this.#root)) };
   }
 
+  spaceAsync(path: string, done: (space: DiskSpace) => void): void {
+    const space = this.space(path);
+    this.#later(
+      () => done(space),
+      () => {},
+      0,
+    );
+  }
+
   /**
    * One mutating operation: counted, perhaps failing, perhaps the last one before power is lost. `failed` runs
    * in place of `apply` if a fault is injected.
@@ -419,10 +425,9 @@ export class SimDisk implements Disk {
         () => content.sync(mark),
         () => content.failSync(mark),
       );
-    const { block } = this.#options;
     const writeWithin = (
       { bytes, position, sync }: DiskWrite,
-      waitMs: number,
+      _waitMs: number,
       late: DiskCallback,
     ): boolean => {
       usable('write');
@@ -431,23 +436,10 @@ export class SimDisk implements Disk {
       // The bytes are not copied, so that a caller who changes them too early is caught.
       const writeBytes = (): void => write(bytes, position);
       const syncBytes = (): void => (sync ? dataSync(content.mark) : undefined);
-      if (waitMs > 0) block?.(Math.min(durationMs, waitMs));
-      if (block === undefined || durationMs >= waitMs) {
-        if (waitMs > 0) coverageMark('an inline sync continues in the background');
-        const restMs = Math.max(0, durationMs - Math.max(writeMs, waitMs));
-        const written: DiskCallback = (error) =>
-          error === undefined ? this.#later(late, syncBytes, restMs) : late(error);
-        this.#later(written, writeBytes, Math.max(0, writeMs - waitMs));
-        return false;
-      }
-      const failure = this.#runInBackground(writeBytes) ?? this.#runInBackground(syncBytes);
-      if (failure !== undefined)
-        this.#later(
-          () => late(failure),
-          () => {},
-          0,
-        );
-      return failure === undefined;
+      const written: DiskCallback = (error) =>
+        error === undefined ? this.#later(late, syncBytes, durationMs - writeMs) : late(error);
+      this.#later(written, writeBytes, writeMs);
+      return false;
     };
     return {
       path,

@@ -9,7 +9,7 @@ import { Volume } from '../robustness/volume.ts';
 /** ext4 then writes nothing by itself for a while, which would hide a missing sync. */
 const MOUNT_OPTIONS = 'remount,commit=600,noauto_da_alloc,noinit_itable';
 
-/** Longer than the member waits for the WAL's thread, so that a delayed call is overdue. */
+/** Long enough for a cut to fall within a delayed call. */
 export const DELAY_MS = 30;
 
 /** Renames are delayed at every speed. They end most activities, which would otherwise be too short to hit. */

@@ -59,10 +59,9 @@ function buildThatSyncsIf(condition: string, directory: string): string {
 const CONTROLS = [
   { fault: 'never syncs', speed: 'fast syncs', condition: 'false' },
   {
-    fault: 'skips the sync of an overdue write',
+    fault: 'skips the sync of a slow write',
     speed: 'slow writes and syncs',
-    // `STATE` and `State.overdue`, whose names the bundler may change.
-    condition: 'Atomics.load(shared, 0) !== 3',
+    condition: 'process.uptime() - began < 0.005',
   },
 ] as const;
 

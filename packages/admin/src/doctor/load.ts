@@ -18,7 +18,7 @@ function rate({ metrics, earlierMetrics, intervalSeconds }: MemberFacts, ...name
   return increase([[earlierMetrics, metrics]], total) / intervalSeconds;
 }
 
-/** The share of time in which a Quorate member's main thread worked. It also counts as busy during an inline sync. */
+/** The share of time in which a Quorate member's main thread worked. */
 function threadShare(member: MemberFacts): number {
   return (
     rate(member, 'quorate_event_loop_busy_seconds_total') -

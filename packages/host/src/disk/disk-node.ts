@@ -18,7 +18,7 @@ import { callOnSyncThread, MAX_CALL_BYTES, writeInPool, writeWithin } from './bo
 import { lockNodeDirectory } from './disk-lock.ts';
 import { unreportedSpace, usableSpace } from './disk-space.ts';
 import { withPoolThread } from './pool-share.ts';
-import type { FileCall } from './sync-thread.ts';
+import type { FileCall, FileCallback } from './sync-thread.ts';
 
 const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;
@@ -79,9 +79,19 @@ function attemptAsync(
   );
 }
 
-/** `attempt` on the sync thread. @returns false if that is not free */
-function attemptUrgently(operation: string, path: string, done: DiskCallback, call: FileCall): boolean {
-  return callOnSyncThread(call, (error) => done(error && diskError(error, operation, path)));
+/** Makes an urgent call on a sync thread, and any other through `inPool`. */
+function byPriority(
+  priority: DiskPriority | undefined,
+  call: FileCall,
+  done: FileCallback,
+  inPool: () => void,
+): void {
+  if (priority === 'urgent') callOnSyncThread(call, done, inPool);
+  else inPool();
+}
+
+function withDiskError(operation: string, path: string, done: DiskCallback): (error: unknown) => void {
+  return (error) => done(error ? diskError(error, operation, path) : undefined);
 }
 
 class NodeFile implements DiskFile {
@@ -149,9 +159,9 @@ class NodeFile implements DiskFile {
   }
 
   truncateAsync(size: number, done: DiskCallback, priority?: DiskPriority): void {
-    if (priority === 'urgent' && attemptUrgently('truncate', this.path, done, ['truncate', this.#fd, size]))
-      return;
-    attemptAsync('truncate', this.path, done, (ended) => fs.ftruncate(this.#fd, size, ended));
+    byPriority(priority, ['truncate', this.#fd, size], withDiskError('truncate', this.path, done), () =>
+      attemptAsync('truncate', this.path, done, (ended) => fs.ftruncate(this.#fd, size, ended)),
+    );
   }
 
   size(): number {
@@ -176,15 +186,15 @@ class NodeDisk implements Disk {
     done: (error: DiskError | undefined, file?: DiskFile) => void,
     priority?: DiskPriority,
   ): void {
-    const opened = (error: unknown, fd?: number): void =>
+    const opened = (error: unknown, fd?: unknown): void =>
       error ? done(diskError(error, 'open', path)) : done(undefined, new NodeFile(path, fd as number));
-    if (priority === 'urgent' && callOnSyncThread(['open', path, OPEN_FLAGS[mode], FILE_MODE], opened))
-      return;
-    withPoolThread((release) =>
-      fs.open(path, OPEN_FLAGS[mode], FILE_MODE, (error, fd) => {
-        release();
-        opened(error, fd);
-      }),
+    byPriority(priority, ['open', path, OPEN_FLAGS[mode], FILE_MODE], opened, () =>
+      withPoolThread((release) =>
+        fs.open(path, OPEN_FLAGS[mode], FILE_MODE, (error, fd) => {
+          release();
+          opened(error, fd);
+        }),
+      ),
     );
   }
 
@@ -206,8 +216,9 @@ class NodeDisk implements Disk {
   }
 
   renameAsync(from: string, to: string, done: DiskCallback, priority?: DiskPriority): void {
-    if (priority === 'urgent' && attemptUrgently('rename', from, done, ['rename', from, to])) return;
-    attemptAsync('rename', from, done, (ended) => fs.rename(from, to, ended));
+    byPriority(priority, ['rename', from, to], withDiskError('rename', from, done), () =>
+      attemptAsync('rename', from, done, (ended) => fs.rename(from, to, ended)),
+    );
   }
 
   remove(path: string): void {
@@ -240,18 +251,18 @@ class NodeDisk implements Disk {
       setImmediate(done, undefined);
       return;
     }
-    if (priority === 'urgent' && attemptUrgently('fsync', path, done, ['syncDirectory', path])) return;
-    const finish = (error: unknown): void =>
-      done(error === null ? undefined : diskError(error, 'fsync', path));
-    fs.open(path, O_RDONLY, (openError, fd) => {
-      if (openError !== null) {
-        finish(openError);
-        return;
-      }
-      fs.fsync(fd, (syncError) => {
-        fs.close(fd, (closeError) => finish(syncError ?? closeError));
-      });
-    });
+    const finish = withDiskError('fsync', path, done);
+    byPriority(priority, ['syncDirectory', path], finish, () =>
+      fs.open(path, O_RDONLY, (openError, fd) => {
+        if (openError !== null) {
+          finish(openError);
+          return;
+        }
+        fs.fsync(fd, (syncError) => {
+          fs.close(fd, (closeError) => finish(syncError ?? closeError));
+        });
+      }),
+    );
   }
 
   lockDirectory(path: string): DiskLock {
@@ -269,6 +280,12 @@ class NodeDisk implements Disk {
     } catch (error) {
       return attempt('statfs', path, () => unreportedSpace(error));
     }
+  }
+
+  spaceAsync(path: string, done: (space: DiskSpace | undefined) => void): void {
+    const measured = (error: unknown, stats: unknown): void =>
+      done(error ? undefined : usableSpace(path, stats as fs.StatsFs));
+    callOnSyncThread(['statfs', path], measured, () => fs.statfs(path, measured));
   }
 }
 

@@ -40,6 +40,19 @@ export class SpaceReserve {
     return this.#disk.space(this.directory);
   }
 
+  /** `done` runs at once if the disk cannot measure in the background. Not every file system reports its space. */
+  measureAsync(done: (space: DiskSpace | undefined) => void): void {
+    if (this.#disk.spaceAsync !== undefined) {
+      this.#disk.spaceAsync(this.directory, done);
+      return;
+    }
+    let space: DiskSpace | undefined;
+    ignoreDiskError(() => {
+      space = this.measure();
+    });
+    done(space);
+  }
+
   sizeFor({ totalBytes }: DiskSpace): number {
     return Math.min(tunable('reserveBytes', MAX_RESERVE_BYTES), Math.floor(MAX_SHARE_OF_DISK * totalBytes));
   }
@@ -117,8 +130,8 @@ export function openReserves(disk: Disk, { memberDir, walDir }: DataPaths): Spac
   return reserves;
 }
 
-/** A member works without a reserve. */
-function ignoreDiskError(work: () => void): void {
+/** A member works without a reserve. A disk that has failed is reported by the next write. */
+export function ignoreDiskError(work: () => void): void {
   try {
     work();
   } catch (error) {

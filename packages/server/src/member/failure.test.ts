@@ -205,7 +205,7 @@ test('a member that joins may be stopped before it has applied that it was added
   place.remove();
 });
 
-test('on a slow disk syncs are asynchronous, requests accumulate meanwhile, and reads do not wait', async () => {
+test('syncs are asynchronous, requests accumulate meanwhile, and reads do not wait', async () => {
   const clock = new TestClock();
   const interference: Interference = {
     sync: () => clock.skip(50),
@@ -259,7 +259,7 @@ test('on a slow disk syncs are asynchronous, requests accumulate meanwhile, and 
   place.remove();
 });
 
-/** A disk whose syncs all take so long, off the loop from the second one on. */
+/** A disk whose syncs all take so long. */
 function slowSyncs(clock: TestClock, durationMs: number): Interference {
   return {
     sync: () => clock.skip(durationMs),
@@ -289,14 +289,14 @@ test('when the leader is gone, one of the others leads soon, on slow disks as we
   await trio.start();
   const [gone] = trio.leaders() as [Member];
   const others = trio.members.filter((member) => member !== gone);
+  const puts: Promise<unknown>[] = [];
   for (const member of others) {
     Object.assign(trio.at(member), slowSyncs(trio.clock, 150));
-    // The first slow sync is on the loop.
-    const put = request(gone, putOp('a', '1'));
+    puts.push(request(gone, putOp('a', '1')));
     await trio.clock.turns(20);
-    await put;
   }
   await trio.clock.advance(500);
+  await Promise.all(puts);
   trio.cutOff.add(gone.memberId);
   for (const { memberId } of others) trio.receivers.get(memberId)?.peerGone(gone.memberId);
   await trio.clock.advance(0.9 * ELECTION_MS);

@@ -19,12 +19,6 @@ export const REQUEST_TIMEOUT_BASE_MS = 5000;
 /** An unconfirmed read index request is retried after this time. */
 export const READ_INDEX_RETRY_MS = 500;
 
-/** Syncs run inline while one of the recent ones took less than this … */
-export const INLINE_SYNC_BELOW_MS = 2;
-/** … and none took this long. Waiting for a CPU on a busy machine delays a sync by less. An inline sync continues asynchronously after it. */
-export const SLOW_DISK_SYNC_MS = 10;
-/** How many syncs count as recent. */
-export const SYNCS_REMEMBERED = 8;
 /** Weight of the newest sync in the average. */
 export const SYNC_AVERAGE_WEIGHT = 0.2;
 
@@ -73,6 +67,10 @@ export const SICK_AFTER = {
 
 /** Free disk space is measured before a batch is proposed, but at most this often. */
 export const SPACE_CHECK_MS = 5;
+/** After the WAL was idle for this long, the next batch waits for that measurement, */
+export const SPACE_STALE_MS = 20;
+/** but only until the first tick after this time. */
+export const SPACE_WAIT_MS = 50;
 /** A byte of a write takes about this much disk space, in the WAL and the store together. */
 export const DISK_BYTES_PER_BYTE = 3;
 /** A disk is full with less free space than the size of the reserve. It is exhausted, or has recovered, at these multiples. */

@@ -70,7 +70,7 @@ export interface MemberOptions extends Partial<MemberFields>, RenamedOptions {
   readonly compactsForSpace?: boolean;
   /** Watch the free disk space and keep a reserve, so that a full disk is not fatal. Default false. */
   readonly reservesSpace?: boolean;
-  /** Limit how long a WAL sync blocks the thread, so that a hung disk does not freeze the member. Default false. */
+  /** Do not wait for the WAL even at the start. By default, a sole voter has synced its vote and leads when it is returned. */
   readonly boundsSyncs?: boolean;
   /**
    * Allow for a disk that loses synced records. After truncating a torn tail, a member waits for the other voters before it

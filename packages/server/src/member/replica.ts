@@ -95,11 +95,13 @@ export class Replica {
   /** Replays the committed entries, campaigns if this is the only voter, and publishes the member. */
   start(): void {
     this.leading.leadership.confState(this.log.snapshots.confState);
-    this.context.room.check(this.context.clock.nowMs());
+    this.context.room.start();
     this.#roster.start();
     this.queues.start();
-    this.log.driver.pump();
-    this.leading.elections.campaignIfAlone();
+    for (const step of [() => this.log.driver.pump(), () => this.leading.elections.campaignIfAlone()]) {
+      if (this.context.settings.boundsSyncs) step();
+      else this.log.driver.startBlocking(step);
+    }
     this.#scheduleTick();
     this.upkeep.housekeeping.start();
     this.historyWatch.tick(this.context.clock.nowMs());
@@ -117,7 +119,11 @@ export class Replica {
       },
       synced: () => this.leading.succession.synced(),
       readsConfirmed: (reads) => this.queues.reads.confirm(reads),
-      resumed: () => this.queues.requests.flush(),
+      resumed: () => {
+        this.context.room.written(this.context.clock.nowMs());
+        this.queues.requests.flush();
+        this.shutdown.written();
+      },
       takeProposal: ({ index, term }) => this.queues.proposals.take(index, term),
       takeForwarded: (id) => this.queues.proposals.takeForwarded(id),
       requestSpace: () => this.upkeep.space.requestSpace(0),

@@ -45,6 +45,7 @@ export interface ShutdownOptions extends Pick<MemberParts, 'cluster' | 'settings
 export class Shutdown {
   readonly #options: ShutdownOptions;
   #stopPromise: Promise<void> | undefined;
+  #endPoll: (() => void) | undefined;
 
   constructor(options: ShutdownOptions) {
     this.#options = options;
@@ -54,6 +55,11 @@ export class Shutdown {
   stop(): Promise<void> {
     this.#stopPromise ??= this.#stop();
     return this.#stopPromise;
+  }
+
+  /** A write to the WAL has ended, which a stop may be waiting for. */
+  written(): void {
+    this.#endPoll?.();
   }
 
   /** Halts on a fatal error. Nothing is acknowledged afterwards. */
@@ -97,7 +103,10 @@ export class Shutdown {
       requests.flush();
       const deadlineMs = clock.nowMs() + STOP_DRAIN_MS;
       while (this.#hasWorkInFlight() && clock.nowMs() < deadlineMs) {
-        await sleep(clock, STOP_POLL_MS);
+        await new Promise<void>((resolve) => {
+          this.#endPoll = resolve;
+          clock.setTimer(STOP_POLL_MS, resolve);
+        });
       }
       await snapshots.finish();
       if (this.#options.isDowngrading()) await this.#snapshotForDowngrade();

@@ -63,9 +63,9 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'acknowledge before fsync',
-    file: 'server/dist/member/log/log-driver.js',
-    find: 'this.#wal.syncWithin(this.#inlineLimitMs, late)',
-    replace: 'true',
+    file: 'storage/dist/wal/wal.js',
+    find: 'file.writeWithin?.(write, 0, ended)',
+    replace: 'file.writeWithin?.({ ...write, sync: false }, 0, ended)',
     profile: 'alone',
   },
   {

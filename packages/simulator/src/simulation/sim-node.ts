@@ -162,7 +162,6 @@ export class SimNode {
       clock: this.clock,
       latencyMs: () => this.#syncMs(),
       cacheLatencyMs: () => this.#cacheMs(),
-      block: (durationMs) => this.clock.consume(durationMs),
     });
     disk.fault = (operation) => this.#onOperation(operation);
     disk.onFull = () => this.diskErrors++;

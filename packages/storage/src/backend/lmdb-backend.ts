@@ -8,7 +8,7 @@ import { makeMappingPrivate, nodeDisk } from '@quorate/host';
 import { checkStoreFile } from '../pages/scan.ts';
 import { CommitMemory } from './commit-memory.ts';
 import { CommitScheduler } from './commit-scheduler.ts';
-import { freeDiskBytes, removalsThatFit } from './disk-full.ts';
+import { removalsThatFit } from './disk-full.ts';
 import type { IndexPortion } from './index-portion.ts';
 import {
   defaultCommitIntervalMs,
@@ -72,6 +72,8 @@ export class LmdbBackend implements Backend {
   private lastSize: BackendSize;
   /** Each ends a thread that opens the store by its path. `close` waits for them, so that the directory can then be replaced. */
   readonly readerThreads: Set<() => Promise<void>> = new Set();
+  /** As of the last `prepareRemovals`. */
+  private freeDiskBytes = 0;
   private runningHashes = 0;
   private readonly pageBytes: number;
   private observer: BackendObserver | undefined;
@@ -252,11 +254,18 @@ export class LmdbBackend implements Backend {
     return bytes;
   }
 
+  prepareRemovals(done: () => void): void {
+    nodeDisk.spaceAsync?.(this.directory, (space) => {
+      this.freeDiskBytes = space?.totalBytes ? space.freeBytes : Number.POSITIVE_INFINITY;
+      done();
+    });
+  }
+
   removalAllowance(): number {
     const { current, inFlight } = this.layers;
     const longReaders =
       this.exchange.openSnapshots + this.runningHashes + (this.exchange.defragmenting === undefined ? 0 : 1);
-    const diskBytes = freeDiskBytes(this.directory) - this.pendingBytes;
+    const diskBytes = this.freeDiskBytes - this.pendingBytes;
     const storeBytes = this.lastSize.bytes - this.lastSize.bytesInUse;
     let allowance = removalsThatFit({ diskBytes, storeBytes }, this.pageBytes, longReaders);
     for (const batch of [current, ...inFlight]) allowance -= batch.removed.size;

@@ -157,6 +157,8 @@ export interface Backend {
 
   /** How many revisions may be removed now. A removal needs disk space until it is committed. Absent: any number. */
   removalAllowance?(): number;
+  /** Measures the disk in the background for `removalAllowance`. `done` runs in a later turn. */
+  prepareRemovals?(done: () => void): void;
   /** Whether a commit that finds the disk full waits for space, with all later ones, instead of failing. Default false. */
   setWaitsForSpace?(waits: boolean): void;
   /** A commit is waiting for disk space. */

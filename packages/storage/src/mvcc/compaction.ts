@@ -103,13 +103,19 @@ export class Compaction {
 
   private schedule(): void {
     if (this.closed) return;
-    this.timer = this.options.clock.setTimer(this.options.sleepIntervalMs, () => {
+    const { backend, clock, sleepIntervalMs, onError } = this.options;
+    // The backend prepares during the pause.
+    let awaited = backend.prepareRemovals === undefined ? 1 : 2;
+    const ended = (): void => {
+      if (--awaited > 0 || this.closed) return;
       try {
         this.slice();
       } catch (error) {
-        this.options.onError(error as Error);
+        onError(error as Error);
       }
-    });
+    };
+    this.timer = clock.setTimer(sleepIntervalMs, ended);
+    backend.prepareRemovals?.(ended);
   }
 
   private slice(): void {

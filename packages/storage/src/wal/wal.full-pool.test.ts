@@ -16,14 +16,21 @@ const SEGMENT_BYTES = 4096;
 const CUTS = 3;
 
 test(
-  'the log continues in new segments while the thread pool is full',
+  'the logs of several members continue in new segments, and their disk is measured, while the thread pool is full',
   needsUnix('a named pipe'),
   async (t) => {
     const directory = testDirectory();
     const options = { clock: new FakeClock(), segmentBytes: SEGMENT_BYTES };
-    const wal = Wal.create(nodeDisk, join(directory, 'wal'), Buffer.from('metadata'), options);
-    // Only the sync thread finishes a sync within the call, and it takes a moment to start.
-    while (await new Promise((resolve) => wal.syncWithin(1000, () => resolve(true)) && resolve(false)));
+    const wals = ['a', 'b', 'c'].map((name) =>
+      Wal.create(nodeDisk, join(directory, name), Buffer.from('metadata'), options),
+    );
+    // Only the sync thread finishes a write within the call, and it takes a moment to start.
+    const file = nodeDisk.open(join(directory, 'probe'), 'replace');
+    const write = { bytes: Buffer.alloc(1), position: 0, sync: false };
+    while (
+      await new Promise((resolve) => file.writeWithin?.(write, 1000, () => resolve(true)) && resolve(false))
+    );
+    file.close();
 
     execFileSync('mkfifo', [join(directory, 'pipe')]);
     const pipe = openSync(join(directory, 'pipe'), 'r+');
@@ -31,7 +38,7 @@ test(
       promisify(read)(pipe, Buffer.alloc(1), 0, 1, null),
     );
     t.after(async () => {
-      wal.close();
+      for (const wal of wals) wal.close();
       rmSync(directory, { recursive: true });
       writeSync(pipe, Buffer.alloc(POOL_THREADS));
       await Promise.all(reads);
@@ -40,12 +47,17 @@ test(
 
     for (let index = 1; index <= CUTS; index++) {
       const outcomes: unknown[] = [];
-      wal.save(undefined, [Entry.create({ index, term: 1, data: Buffer.alloc(SEGMENT_BYTES, index) })]);
-      wal.syncAsync((error) => outcomes.push(error));
-      await until(() => outcomes.length > 0);
-      assert.deepEqual(outcomes, [undefined]);
+      for (const wal of wals) {
+        nodeDisk.spaceAsync?.(directory, (space) => outcomes.push(space !== undefined));
+        wal.save(undefined, [Entry.create({ index, term: 1, data: Buffer.alloc(SEGMENT_BYTES, index) })]);
+        wal.syncAsync((error) => outcomes.push(error ?? true));
+      }
+      await until(() => outcomes.length === 2 * wals.length);
+      assert.deepEqual(new Set(outcomes), new Set([true]));
     }
-    assert.equal(listSegments(nodeDisk, wal.directory).length, CUTS + 1);
-    assert.equal(Wal.read(nodeDisk, wal.directory, { index: 0, term: 0 }).entries.length, CUTS);
+    for (const wal of wals) {
+      assert.equal(listSegments(nodeDisk, wal.directory).length, CUTS + 1);
+      assert.equal(Wal.read(nodeDisk, wal.directory, { index: 0, term: 0 }).entries.length, CUTS);
+    }
   },
 );

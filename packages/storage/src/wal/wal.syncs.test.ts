@@ -13,7 +13,7 @@ import { Wal, type WalCallback } from './wal.ts';
 
 const START = { index: 0, term: 0 };
 const SEGMENT_BYTES = 4096;
-type Kind = 'plain' | 'bounded sync' | 'bounded write';
+type Kind = 'plain' | 'bounded write';
 
 /** Real files, whose writes take 1 ms and whose syncs take `syncMs` on a fake clock. */
 function setUp(t: TestContext, kind: Kind, more: Partial<WalOptions> = {}) {
@@ -29,11 +29,6 @@ function setUp(t: TestContext, kind: Kind, more: Partial<WalOptions> = {}) {
   disk.removeAsync = (path, done) => clock.defer(() => done(void rmSync(path)));
   disk.open = (path, mode) => {
     const real = nodeDisk.open(path, mode);
-    const within: NonNullable<DiskFile['dataSyncWithin']> = (waitMs, late) => {
-      if (state.syncMs > waitMs) file.dataSyncAsync(late);
-      else file.dataSync();
-      return state.syncMs <= waitMs;
-    };
     const file: DiskFile = {
       path,
       read: real.read.bind(real),
@@ -53,12 +48,13 @@ function setUp(t: TestContext, kind: Kind, more: Partial<WalOptions> = {}) {
       },
       dataSyncAsync: (done) => clock.defer(() => done(void file.dataSync())),
     };
-    if (kind === 'bounded sync') file.dataSyncWithin = within;
     if (kind === 'bounded write') {
       file.writeWithin = (write, waitMs, late) => {
+        assert.equal(waitMs, 0, 'the log never waits for the disk');
         file.write(write.bytes, 0, write.bytes.length, write.position);
         write.writeMs = 1;
-        return !write.sync || within(waitMs, late);
+        if (write.sync) file.dataSyncAsync(late);
+        return !write.sync;
       };
     }
     state.openFiles.add(file);
@@ -87,10 +83,9 @@ function setUp(t: TestContext, kind: Kind, more: Partial<WalOptions> = {}) {
   /** @returns when and how the operation ends */
   const run = (operation: (done: WalCallback) => unknown): string => {
     const ends: string[] = [];
-    const isDone = operation((error) => ends.push(error?.code ?? 'later')) === true;
+    operation((error) => ends.push(error?.code ?? 'later'));
     assert.equal(ends.length, 0, 'a callback never runs inside its call');
-    if (isDone) ends.push('at once');
-    else assert.throws(save, /under way/);
+    assert.throws(save, /under way/);
     settle();
     return ends.join();
   };
@@ -108,21 +103,15 @@ function setUp(t: TestContext, kind: Kind, more: Partial<WalOptions> = {}) {
   };
 }
 
-for (const kind of ['plain', 'bounded sync', 'bounded write'] as const) {
-  test(`${kind}: a sync blocks no longer than it may, and a flush does not sync`, (t) => {
+for (const kind of ['plain', 'bounded write'] as const) {
+  test(`${kind}: a sync never blocks, and a flush does not sync`, (t) => {
     const { wal, state, save, run, read } = setUp(t, kind);
-    const overdue = kind === 'plain' ? 'at once' : 'later';
-    for (const [waitMs, bytes, end] of [
-      [Number.POSITIVE_INFINITY, SEGMENT_BYTES, 'at once'],
-      [5, 1, 'at once'],
-      [4, 1, overdue],
-      [5, SEGMENT_BYTES, overdue],
-    ] as const) {
+    for (const bytes of [1, SEGMENT_BYTES, 1]) {
       const before = wal.bytesWritten;
       save();
       assert.equal(
-        run((done) => wal.flushWithin(waitMs, done)),
-        'at once',
+        run((done) => wal.flushAsync(done)),
+        'later',
       );
       assert.deepEqual(
         [read().entries.length, state.unsyncedBytes, wal.hasUnsyncedEntries],
@@ -130,8 +119,8 @@ for (const kind of ['plain', 'bounded sync', 'bounded write'] as const) {
       );
       save(bytes);
       assert.equal(
-        run((done) => wal.syncWithin(waitMs, done)),
-        end,
+        run((done) => wal.syncAsync(done)),
+        'later',
       );
       assert.deepEqual(
         [read().entries.length, state.unsyncedBytes, wal.hasUnsyncedEntries],

@@ -58,7 +58,7 @@ interface Tail {
 type IoMode = 'blocking' | 'background';
 
 export class Wal {
-  /** How long the last sync took, in milliseconds: what decides whether the next one is done inline. */
+  /** How long the last sync took, in milliseconds. */
   lastSyncMs = 0;
   /** Bytes written since the log was opened. */
   bytesWritten = 0;
@@ -331,42 +331,25 @@ export class Wal {
    */
   syncAsync(done: WalCallback): void {
     const tail = this.#writable();
+    const ended: DiskCallback = (error) => this.#asyncSyncEnded(error, done);
     this.#syncing = true;
+    if (!this.#isFull(tail)) {
+      this.#handOver(tail, 'sync', ended);
+      return;
+    }
     let isLater = false;
-    runDiskSteps(
-      this.#isFull(tail) ? this.#cut(tail, 'background') : this.#syncSteps(tail, 'background'),
-      (error) => {
-        if (isLater) this.#asyncSyncEnded(error, done);
-        else this.#clock.defer(() => this.#asyncSyncEnded(error, done));
-      },
-    );
+    runDiskSteps(this.#cut(tail, 'background'), (error) => {
+      if (isLater) ended(error);
+      else this.#clock.defer(() => ended(error));
+    });
     isLater = true;
   }
 
-  /**
-   * `sync` that blocks for at most `waitMs`. Returns true if everything saved is durable. Otherwise it continues as `syncAsync`,
-   * and `late` follows. @throws WalError
-   */
-  syncWithin(waitMs: number, late: WalCallback): boolean {
+  /** `syncAsync` without the sync: other processes can read what was saved, but a power failure may lose it. @throws WalError POISONED */
+  flushAsync(done: WalCallback): void {
     const tail = this.#writable();
-    if (
-      waitMs === Number.POSITIVE_INFINITY ||
-      (tail.file.writeWithin ?? tail.file.dataSyncWithin) === undefined
-    ) {
-      this.sync();
-      return true;
-    }
-    if (this.#isFull(tail)) this.syncAsync(late);
-    else this.#syncing = !this.#handOver(tail, 'sync', waitMs, (error) => this.#asyncSyncEnded(error, late));
-    return !this.#syncing;
-  }
-
-  /** `syncWithin` without the sync: other processes can read what was saved, but a power failure may lose it. @throws WalError */
-  flushWithin(waitMs: number, late: WalCallback): boolean {
-    const tail = this.#writable();
-    if (waitMs === Number.POSITIVE_INFINITY) this.#write(tail);
-    else this.#syncing = !this.#handOver(tail, 'flush', waitMs, (error) => this.#asyncSyncEnded(error, late));
-    return !this.#syncing;
+    this.#syncing = true;
+    this.#handOver(tail, 'flush', (error) => this.#asyncSyncEnded(error, done));
   }
 
   /**
@@ -495,11 +478,11 @@ export class Wal {
     if (this.#unsafeNoSync) return;
     const began = this.#clock.nowMs();
     tail.file.dataSync();
-    this.#synced(began);
+    this.#synced(this.#clock.nowMs() - began);
   }
 
-  /** Has another thread write what is encoded. @returns true if that succeeded within `waitMs`; otherwise `late` follows */
-  #handOver(tail: Tail, mode: 'sync' | 'flush', waitMs: number, late: DiskCallback): boolean {
+  /** Has another thread write what is encoded. `done` runs in a later turn. */
+  #handOver(tail: Tail, mode: 'sync' | 'flush', done: DiskCallback): void {
     const { file, offset } = tail;
     const { buffer, length } = this.#writer;
     const write: DiskWrite = {
@@ -508,32 +491,25 @@ export class Wal {
       sync: mode === 'sync' && !this.#unsafeNoSync,
     };
     const began = this.#clock.nowMs();
-    const succeeded = (): void => {
-      assert(tail.offset === offset && this.#writer.length === length, 'nothing is saved during a write');
-      this.#written(tail, write.writeMs ?? 0);
-      if (write.sync) this.#synced(began + (write.writeMs ?? 0));
-    };
     const ended: DiskCallback = (error) => {
-      if (error === undefined) succeeded();
-      late(error);
+      if (error !== undefined) return done(error);
+      assert(tail.offset === offset && this.#writer.length === length, 'nothing is saved during a write');
+      // The disk's own figure leaves out the wait for the event loop.
+      const { writeMs = 0, syncMs = this.#clock.nowMs() - began - writeMs } = write;
+      this.#written(tail, writeMs);
+      if (write.sync) this.#synced(syncMs);
+      done(undefined);
     };
-    const isDone = file.writeWithin?.(write, waitMs, ended) ?? this.#writeHere(file, write, waitMs, ended);
-    if (isDone) succeeded();
-    else this.#isWriting ||= file.writeWithin !== undefined;
-    return isDone;
+    this.#isWriting ||= file.writeWithin !== undefined;
+    const isDone = file.writeWithin?.(write, 0, ended) ?? this.#writeHere(file, write, ended);
+    if (isDone) this.#clock.defer(() => ended(undefined));
   }
 
   /** `writeWithin` for a disk that lacks it. */
-  #writeHere(
-    file: DiskFile,
-    { bytes, position, sync }: DiskWrite,
-    waitMs: number,
-    late: DiskCallback,
-  ): boolean {
+  #writeHere(file: DiskFile, { bytes, position, sync }: DiskWrite, late: DiskCallback): boolean {
     try {
       file.write(bytes, 0, bytes.length, position);
       if (!sync) return true;
-      if (waitMs > 0 && file.dataSyncWithin !== undefined) return file.dataSyncWithin(waitMs, late);
       file.dataSyncAsync(late);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
@@ -544,9 +520,7 @@ export class Wal {
 
   *#syncSteps(tail: Tail, mode: IoMode): DiskSteps {
     if (mode === 'blocking') return this.#writeAndSync(tail);
-    yield (done) => {
-      if (this.#handOver(tail, 'sync', 0, done)) done(undefined);
-    };
+    yield (done) => this.#handOver(tail, 'sync', done);
   }
 
   #asyncSyncEnded(error: DiskError | undefined, done: WalCallback): void {
@@ -560,10 +534,10 @@ export class Wal {
     done(error === undefined ? undefined : this.#poison(error));
   }
 
-  #synced(began: number): void {
+  #synced(durationMs: number): void {
     assert(this.#writer.length === 0, 'a sync covers everything that was saved');
     this.#hasUnsyncedEntries = false;
-    this.lastSyncMs = Math.max(0, this.#clock.nowMs() - began);
+    this.lastSyncMs = Math.max(0, durationMs);
     this.#onSync?.(this.lastSyncMs);
     if (this.lastSyncMs > SLOW_SYNC_MS) {
       this.#warn('slow fdatasync', {

@@ -1,9 +1,9 @@
 // Watches the free space of the data directory, and of the WAL's if that is another. A WAL write that fails with ENOSPC is fatal, so
 // the member stops taking data before that, and then lives on its reserve.
-import { type Clock, coverageMark, DiskError, type DiskSpace } from '@quorate/base';
+import { type Clock, coverageMark, type DiskSpace } from '@quorate/base';
 import type { Backend } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
-import type { SpaceReserve } from '../../datadir/space-reserve.ts';
+import { ignoreDiskError, type SpaceReserve } from '../../datadir/space-reserve.ts';
 import {
   DISK_BYTES_PER_BYTE,
   EXHAUSTED_BELOW_RESERVES,
@@ -12,6 +12,8 @@ import {
   RESERVE_AT_ONCE_BELOW_BYTES,
   RESERVE_DELAY_MS,
   SPACE_CHECK_MS,
+  SPACE_STALE_MS,
+  SPACE_WAIT_MS,
   WAL_ROOM_RESERVES,
 } from '../limits.ts';
 import { Listeners } from '../listeners.ts';
@@ -25,6 +27,16 @@ export interface DiskRoomOptions {
   readonly backend: Pick<Backend, 'pendingBytes' | 'size' | 'isOutOfSpace' | 'setWaitsForSpace'>;
   readonly clock: Clock;
   readonly logger: Logger;
+}
+
+/** The disk may have been measured at any time since `startedMs`, so what was under way then still counts. */
+interface Measurement {
+  readonly startedMs: number;
+  readonly pendingBytes: number;
+  readonly wasReleasing: boolean;
+  /** One for each reserve. */
+  readonly spaces: (DiskSpace | undefined)[];
+  claimedBytes: number;
 }
 
 export class DiskRoom {
@@ -41,12 +53,18 @@ export class DiskRoom {
   needsWalSpace = false;
   /** Notified when `isFull` has become true. */
   readonly filled = new Listeners<[]>();
+  /** Notified when proposals that `holdsProposals` has held may go on. */
+  readonly resumed = new Listeners<[]>();
   readonly #options: DiskRoomOptions;
   readonly #startedMs: number;
   #hasLoggedExhaustion = false;
   #wasStoreWaiting = false;
   readonly #shortages = new Map<SpaceReserve, { readonly bytes: number; readonly reportedMs: number }>();
   #nextCheckMs = Number.NEGATIVE_INFINITY;
+  #measurement: Measurement | undefined;
+  #lastWriteMs = Number.NEGATIVE_INFINITY;
+  #isHolding = false;
+  #mayHold = true;
   /** Free space at the last check, less what has been admitted since. */
   #unclaimedBytes = Number.POSITIVE_INFINITY;
 
@@ -61,27 +79,86 @@ export class DiskRoom {
     const neededBytes = DISK_BYTES_PER_BYTE * costBytes;
     if (this.isFull || neededBytes > this.#unclaimedBytes) return false;
     this.#unclaimedBytes -= neededBytes;
+    if (this.#measurement !== undefined) this.#measurement.claimedBytes += neededBytes;
     return true;
   }
 
-  /** Measures, unless it just has. Not to be called during a sync: on a hung disk it might block. */
+  /** Measures on this thread, before the member serves. */
+  start(): void {
+    const { reserves, clock } = this.#options;
+    ignoreDiskError(() => {
+      const spaces = reserves.map((reserve) => reserve.measure());
+      this.#judge({ ...this.#begin(clock.nowMs()), spaces }, clock.nowMs());
+    });
+  }
+
+  /** Measures in the background, unless it just has. */
   check(nowMs: number): void {
-    if (nowMs < this.#nextCheckMs) return;
-    this.#nextCheckMs = nowMs + SPACE_CHECK_MS;
-    try {
-      this.#measure(nowMs);
-    } catch (error) {
-      // Not every file system reports its space. A disk that has failed is reported by the next write.
-      if (!(error instanceof DiskError)) throw error;
+    if (this.#measurement !== undefined) {
+      if (nowMs - this.#measurement.startedMs >= SPACE_WAIT_MS) this.#resume();
+    } else if (nowMs >= this.#nextCheckMs) {
+      this.#measurement = this.#begin(nowMs);
+      this.#measureNext(this.#measurement);
     }
   }
 
+  /** A write to the WAL has ended. */
+  written(nowMs: number): void {
+    this.#lastWriteMs = nowMs;
+    this.check(nowMs);
+  }
+
+  /**
+   * Checks, and tells whether proposals must wait for the result. They do after a pause, in which another program may have filled
+   * the disk. A busy member goes by the measurement of an earlier batch.
+   */
+  holdsProposals(nowMs: number): boolean {
+    this.check(nowMs);
+    const startedMs = this.#measurement?.startedMs ?? Number.NEGATIVE_INFINITY;
+    this.#isHolding =
+      this.#mayHold && nowMs - this.#lastWriteMs >= SPACE_STALE_MS && nowMs - startedMs < SPACE_WAIT_MS;
+    this.#mayHold = true;
+    return this.#isHolding;
+  }
+
   stop(): void {
+    this.#measurement = undefined;
     this.#nextCheckMs = Number.POSITIVE_INFINITY;
     for (const reserve of this.#options.reserves) reserve.stop();
   }
 
-  #measure(nowMs: number): void {
+  #begin(startedMs: number): Measurement {
+    const { reserves, backend } = this.#options;
+    const wasReleasing = reserves.some(({ isReleasing }) => isReleasing);
+    return { startedMs, pendingBytes: backend.pendingBytes, wasReleasing, spaces: [], claimedBytes: 0 };
+  }
+
+  #measureNext(measurement: Measurement): void {
+    const { reserves, clock } = this.#options;
+    const reserve = reserves[measurement.spaces.length];
+    if (reserve !== undefined) {
+      reserve.measureAsync((space) => {
+        measurement.spaces.push(space);
+        if (this.#measurement === measurement) this.#measureNext(measurement);
+      });
+      return;
+    }
+    const nowMs = clock.nowMs();
+    this.#measurement = undefined;
+    this.#nextCheckMs = nowMs + SPACE_CHECK_MS;
+    ignoreDiskError(() => this.#judge(measurement, nowMs));
+    this.#resume();
+  }
+
+  #resume(): void {
+    if (!this.#isHolding) return;
+    this.#isHolding = false;
+    // A slow turn must not find this measurement stale, and hold the proposals again.
+    this.#mayHold = false;
+    this.resumed.notify();
+  }
+
+  #judge({ spaces, pendingBytes, claimedBytes, wasReleasing }: Measurement, nowMs: number): void {
     const { reserves, backend, logger } = this.#options;
     const { bytes, bytesInUse } = backend.size();
     const isStoreWaiting = backend.isOutOfSpace === true;
@@ -92,13 +169,13 @@ export class DiskRoom {
     let isExhausted = isStoreWaiting;
     this.needsWalSpace = isStoreWaiting;
     this.#unclaimedBytes = Number.POSITIVE_INFINITY;
-    for (const reserve of reserves) {
-      const space = reserve.measure();
-      if (space.totalBytes === 0) continue;
+    for (const [at, reserve] of reserves.entries()) {
+      const space = spaces[at];
+      if (space === undefined || space.totalBytes === 0) continue;
       if (reserve === reserves[0]) this.space = space;
       // A separate WAL directory may be on the same file system.
       const holdsStore = space.totalBytes === this.space?.totalBytes;
-      const freeBytes = space.freeBytes - (holdsStore ? backend.pendingBytes : 0);
+      const freeBytes = space.freeBytes - (holdsStore ? Math.max(pendingBytes, backend.pendingBytes) : 0);
       const freePageBytes = holdsStore ? bytes - bytesInUse : 0;
       const sizeBytes = reserve.sizeFor(space);
       const reservesNeeded = this.isFull ? RECOVERED_ABOVE_RESERVES : 1;
@@ -115,7 +192,8 @@ export class DiskRoom {
           RECOVERED_ABOVE_RESERVES * sizeBytes - freePageBytes,
           WAL_ROOM_RESERVES * sizeBytes,
         );
-        if (!reserve.isReleasing) this.#reportShortage(reserve, neededBytes - freeBytes, nowMs);
+        if (!wasReleasing && !reserve.isReleasing)
+          this.#reportShortage(reserve, neededBytes - freeBytes, nowMs);
       } else if (
         !this.isFull &&
         space.freeBytes >= RECOVERED_ABOVE_RESERVES * sizeBytes &&
@@ -125,10 +203,15 @@ export class DiskRoom {
       }
       this.needsWalSpace ||= freeBytes < RECOVERED_ABOVE_RESERVES * sizeBytes && freePageBytes >= sizeBytes;
       isExhausted ||= freeBytes < EXHAUSTED_BELOW_RESERVES * sizeBytes;
-      this.#unclaimedBytes = Math.min(this.#unclaimedBytes, freeBytes);
+      this.#unclaimedBytes = Math.min(this.#unclaimedBytes, freeBytes - claimedBytes);
     }
     this.#hasLoggedExhaustion &&= isExhausted;
-    if (isExhausted && !this.#hasLoggedExhaustion && !reserves.some(({ isReleasing }) => isReleasing)) {
+    if (
+      isExhausted &&
+      !this.#hasLoggedExhaustion &&
+      !wasReleasing &&
+      !reserves.some(({ isReleasing }) => isReleasing)
+    ) {
       this.#hasLoggedExhaustion = true;
       logger.error('the reserved disk space is used up; appending no entries until space is freed');
     }

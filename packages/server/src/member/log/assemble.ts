@@ -2,7 +2,7 @@
 import { FatalError } from '@quorate/base';
 import type { ConfState, Entry } from '@quorate/raft';
 import type { Ticket } from '../admission/ticket.ts';
-import { MAX_UNCOMMITTED_BYTES, SLOW_DISK_SYNC_MS } from '../limits.ts';
+import { MAX_UNCOMMITTED_BYTES } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { ApplyLoop, changesMembership } from './apply-loop.ts';
 import { LogDriver, type LogDriverHooks } from './log-driver.ts';
@@ -45,7 +45,6 @@ export function assembleLog(context: MemberContext, hooks: LogHooks): Log {
   const loop = createApplyLoop(context, hooks, snapshots);
   const driver = new LogDriver({
     ...context,
-    inlineLimitMs: context.settings.boundsSyncs ? SLOW_DISK_SYNC_MS : undefined,
     hooks: {
       ...hooks,
       committed: (entries) => {

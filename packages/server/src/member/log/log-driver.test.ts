@@ -64,8 +64,8 @@ function slowWal() {
     save: ({ commit }: { commit: number }, saved: Entry[]) =>
       records.push(`[${saved.map(({ index }) => index)}] commit ${commit}`),
     appendSnapshot: ({ index }: { index: number }) => records.push(`snapshot ${index}`),
-    flushWithin: (_limitMs: number, done: (error: unknown) => void) => syncs.push(done) < 0,
-    syncWithin: (_limitMs: number, done: (error: unknown) => void) => syncs.push(done) < 0,
+    flushAsync: (done: (error: unknown) => void) => syncs.push(done),
+    syncAsync: (done: (error: unknown) => void) => syncs.push(done),
   };
   return { wal, records, endSync: (error?: unknown) => syncs.shift()!(error) };
 }
@@ -188,7 +188,7 @@ test('the WAL is readable after any torn write of a snapshot and the entries aft
 
 test('the commit of a removal is sent at once, because applying it closes the connection', () => {
   const modes: string[] = [];
-  const wal = { lastSyncMs: 0, save() {}, syncWithin: () => true };
+  const { wal, endSync } = slowWal();
   const { node, driver, receive } = follower(
     wal,
     {},
@@ -196,12 +196,15 @@ test('the commit of a removal is sent at once, because applying it closes the co
   );
   node.campaign();
   driver.pump();
+  endSync();
   receive(MessageType.MsgVoteResp, {});
+  endSync();
   receive(MessageType.MsgAppResp, { index: 2 });
   assert.equal(modes.at(-1), 'after-answers');
   const removal = ConfChange.create({ type: ConfChangeType.ConfChangeRemoveNode, nodeID: 2n });
   node.propose([{ type: EntryType.EntryConfChange, data: ConfChange.encode(removal) }]);
   driver.pump();
+  endSync();
   modes.length = 0;
   receive(MessageType.MsgAppResp, { index: 3 });
   assert.deepEqual(modes, ['now']);
@@ -244,25 +247,21 @@ test('a sync and a write of the commit index are timed while they last', () => {
 });
 
 test('after any WAL call has failed, nothing is written or sent', () => {
-  for (const method of ['save', 'flushWithin', 'appendSnapshot', 'syncWithin']) {
+  for (const method of ['save', 'flushAsync', 'appendSnapshot', 'syncAsync']) {
     const events: unknown[] = [];
-    const wal = {
-      lastSyncMs: 0,
-      save() {},
-      appendSnapshot() {},
-      flushWithin: () => true,
-      syncWithin: () => true,
-    };
+    const { wal, endSync } = slowWal();
     const { driver, receive, append } = follower(
       wal,
       { failed: () => events.push('failed') },
       { send: () => events.push('sent') },
     );
     append();
+    endSync();
     receive(MessageType.MsgHeartbeat, { commit: 2 });
     events.length = 0;
     Object.assign(wal, { [method]: () => assert.fail('EIO') });
     driver.flushCommit();
+    if (driver.isSyncing) endSync();
     driver.recordSnapshot({ index: 2, term: 2, confState }, (isDurable) => events.push(isDurable));
     append();
     assert.deepEqual(events, ['failed', false], method);

@@ -13,8 +13,7 @@ import {
 } from '@quorate/raft';
 import type { Wal, WalSnapshotRecord } from '@quorate/storage';
 import type { PeerTransport } from '../../contracts/transport.ts';
-import { COMMIT_SAVE_DELAY_MS } from '../limits.ts';
-import { SyncPolicy } from './sync-policy.ts';
+import { COMMIT_SAVE_DELAY_MS, SYNC_AVERAGE_WEIGHT } from '../limits.ts';
 import { assertSafeToWrite } from './write-rules.ts';
 
 export interface LogDriverHooks {
@@ -27,9 +26,9 @@ export interface LogDriverHooks {
   snapshot(snapshot: Snapshot, done: (error: unknown) => void): void;
   /** The snapshot is recorded in the WAL and the driver has stopped: the member must restart from it. */
   replaced(): void;
-  /** A sync has ended, or a write that had blocked. */
+  /** A sync or a write has ended. */
   synced(): void;
-  /** An asynchronous sync has finished, so the queued requests can be proposed. */
+  /** The WAL is free again, so the queued requests can be proposed. */
   resumed(): void;
   /** The log cannot be written: nothing may be acknowledged any more. */
   failed(error: unknown): void;
@@ -41,8 +40,6 @@ export interface LogDriverOptions {
   readonly clock: Clock;
   readonly transport: PeerTransport | undefined;
   readonly hooks: LogDriverHooks;
-  /** An inline sync continues asynchronously after this time. Default: never. */
-  readonly inlineLimitMs?: number | undefined;
 }
 
 export class LogDriver {
@@ -51,8 +48,6 @@ export class LogDriver {
   readonly #clock: Clock;
   readonly #transport: PeerTransport | undefined;
   readonly #hooks: LogDriverHooks;
-  readonly #inlineLimitMs: number;
-  readonly #policy = new SyncPolicy();
   /** WAL writes that wait for the current sync: at most one of the core, and one snapshot record. */
   readonly #waiting: (() => void)[] = [];
   /** The commit index in the WAL, synced or not. */
@@ -61,6 +56,7 @@ export class LogDriver {
   #reportedRole: RoleName = 'follower';
   #wake: { readonly atMs: number; readonly timer: Timer } | undefined;
   #syncingSinceMs = 0;
+  #averageSyncMs = 0;
   #pumping = false;
   /** The core may have had input since its last turn. */
   #needsTurn = false;
@@ -70,6 +66,8 @@ export class LogDriver {
   #syncing = false;
   #isRecordingSnapshot = false;
   #stopped = false;
+  /** Set during `startBlocking`: the ends of its syncs. */
+  #blockingSyncs: (() => void)[] | undefined;
 
   constructor(options: LogDriverOptions) {
     this.#node = options.node;
@@ -77,7 +75,6 @@ export class LogDriver {
     this.#clock = options.clock;
     this.#transport = options.transport;
     this.#hooks = options.hooks;
-    this.#inlineLimitMs = options.inlineLimitMs ?? Number.POSITIVE_INFINITY;
     this.#savedCommit = options.node.synced.commit;
   }
 
@@ -93,7 +90,18 @@ export class LogDriver {
 
   /** The average duration of recent syncs, or that of the last if the disk has become faster. */
   get usualSyncMs(): number {
-    return Math.min(this.#policy.averageMs, this.#wal.lastSyncMs);
+    return Math.min(this.#averageSyncMs, this.#wal.lastSyncMs);
+  }
+
+  /** For a member that does not serve yet: runs `start`, and completes the syncs that follow from it on this thread. */
+  startBlocking(start: () => void): void {
+    this.#blockingSyncs = [];
+    try {
+      start();
+      for (const end of this.#blockingSyncs) end();
+    } finally {
+      this.#blockingSyncs = undefined;
+    }
   }
 
   /** Runs turns until the core has no new input. A nested call only asks for another turn. */
@@ -104,9 +112,7 @@ export class LogDriver {
     try {
       this.#node.beginTurn(this.#clock.nowMs());
       while (this.#needsTurn && !this.#stopped) {
-        let committed = this.#turn();
-        // After an inline sync, a follower acknowledges before it spends time on applying.
-        if (this.#needsTurn && !this.#stopped) committed = committed.concat(this.#turn());
+        const committed = this.#turn();
         if (committed.length === 0 || this.#stopped) continue;
         this.#needsTurn ||= committed.at(-1)!.index < this.#node.log.committed;
         assert(committed.at(-1)!.index <= this.#node.log.durable, 'an entry is durable before it is applied');
@@ -121,7 +127,7 @@ export class LogDriver {
   }
 
   /**
-   * Records a local snapshot in the WAL, with a sync that is bounded and watched like that of a batch. One at a time.
+   * Records a local snapshot in the WAL, with a sync that is watched like that of a batch. One at a time.
    * `done` learns whether the record is durable. It is not if the driver has stopped or failed.
    */
   recordSnapshot(mark: WalSnapshotRecord, done: (isDurable: boolean) => void): void {
@@ -215,7 +221,6 @@ export class LogDriver {
     if (!isDurable) return;
     assert(!this.#wal.hasUnsyncedEntries, 'entries are synced before the core counts them as durable');
     this.#node.written();
-    this.#needsTurn = true;
   };
 
   /**
@@ -238,13 +243,13 @@ export class LogDriver {
     }
   };
 
-  /** `saveCommit` with a write of its own. If that blocks, it is watched like a sync, and delays the next batch like one. */
+  /** `saveCommit` with a write of its own, which is watched like a sync, and delays the next batch like one. */
   flushCommit(): void {
     const before = this.#savedCommit;
     this.saveCommit();
     if (this.#savedCommit === before || this.#stopped) return;
     try {
-      if (this.#wal.flushWithin(this.#inlineLimitMs, (error) => this.#synced(error, 'other'))) return;
+      this.#wal.flushAsync((error) => this.#synced(error, 'other'));
       this.#syncing = true;
       this.#syncingSinceMs = this.#clock.nowMs();
     } catch (error) {
@@ -274,17 +279,16 @@ export class LogDriver {
     }
   }
 
-  /** Writes to the WAL and syncs it. `done` runs at once after an inline sync, and otherwise later. */
+  /** Writes to the WAL and syncs it. `done` runs in a later turn, unless the write is refused. */
   #persist(write: () => void, done: (isDurable: boolean) => void): void {
     assert(!this.#syncing, 'one write is in progress at a time');
     try {
       write();
-      const late = (error: unknown): void => this.#synced(error, 'wal-sync', done);
-      if (!this.#policy.inline) this.#wal.syncAsync(late);
-      else if (this.#wal.syncWithin(this.#inlineLimitMs, late)) {
-        this.#observe();
-        done(true);
-        return;
+      const end = (error?: unknown): void => this.#synced(error, 'wal-sync', done);
+      if (this.#blockingSyncs === undefined) this.#wal.syncAsync(end);
+      else {
+        this.#wal.sync();
+        this.#blockingSyncs.push(end);
       }
       this.#syncing = true;
       this.#syncingSinceMs = this.#clock.nowMs();
@@ -294,20 +298,16 @@ export class LogDriver {
     }
   }
 
-  #observe(): void {
-    this.#policy.observe(this.#wal.lastSyncMs);
-    this.#hooks.synced();
-  }
-
   /** Only a sync of the WAL is measured. */
   #synced(error: unknown, kind: 'wal-sync' | 'other', done?: (isDurable: boolean) => void): void {
     assert(this.#syncing, 'a write ends once, and in a later turn');
     this.#syncing = false;
     this.#isRecordingSnapshot = false;
     this.#node.beginTurn(this.#clock.nowMs());
+    if (kind === 'wal-sync')
+      this.#averageSyncMs += (this.#wal.lastSyncMs - this.#averageSyncMs) * SYNC_AVERAGE_WEIGHT;
     if (error !== undefined) this.#fail(error);
-    else if (kind === 'other') this.#hooks.synced();
-    else this.#observe();
+    else this.#hooks.synced();
     done?.(error === undefined);
     // Also after a failure, so that their callers do not hang.
     for (const write of this.#waiting.splice(0)) write();

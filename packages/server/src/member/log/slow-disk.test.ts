@@ -14,7 +14,6 @@ async function slowTrio(t: TestContext) {
   const trio = new Trio();
   await trio.start();
   t.after(() => trio.stop());
-  for (const disk of trio.disks) disk.sync = () => trio.clock.skip(20);
   const [leader] = trio.leaders() as [Member];
   const first = request(leader, putOp('first', ''));
   await trio.clock.advance(200);
@@ -58,6 +57,15 @@ test('a write that a quorum has synced does not wait for the sync of the next', 
     followers.map((follower) => leader.revision() - follower.revision()),
     [0, 1],
   );
+  await release();
+});
+
+test('a linearizable read does not wait for the sync of a write, even on a disk that has always been fast', async (t) => {
+  const { trio, leader, acknowledged, put, release } = await slowTrio(t);
+  await put('a');
+  leader.readBarrier({ cancelled: false, ready: () => acknowledged.push('read'), failed: assert.ifError });
+  await trio.clock.turns(10);
+  assert.deepEqual(acknowledged, ['read']);
   await release();
 });
 

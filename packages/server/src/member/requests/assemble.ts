@@ -110,6 +110,7 @@ export function assembleRequests(
   });
   // Writes that arrived before the disk filled were never offered another member, and would fail here.
   room.filled.add(() => fitness.sickness && backlog.shed({ ...fitness.sickness, isLasting: true }));
+  room.resumed.add(() => requests.scheduleFlush());
   let nextLeaseTickMs = 0;
   return {
     requests,

@@ -21,7 +21,7 @@ function setUp(node: object, unappliedBytes: () => number, transport?: object) {
     lifecycle: { isRunning: true },
     counters: {},
     transport,
-    room: { claim: () => true, filled: new Set() },
+    room: { claim: () => true, filled: new Set(), resumed: new Set(), holdsProposals: () => false },
     quota: { fits: () => true },
     alarms: { noSpace: false },
     settings: { maxRequestBytes: 1000, requestTimeoutMs: 7000, prefixQuota: [] },

@@ -109,12 +109,13 @@ export class Requests {
     this.#flushScheduled = false;
     this.#backlog.deliverRejections();
     if (this.#lifecycle.isOver) return;
-    this.#options.node.beginTurn(this.#clock.nowMs());
-    // Reads first: they need not wait for this turn's sync.
+    const nowMs = this.#clock.nowMs();
+    this.#options.node.beginTurn(nowMs);
     this.#reads.flush();
-    if (!this.#driver.isSyncing) this.#options.room.check(this.#turnMs);
     // During a sync, proposals accumulate for the next batch.
-    const hasMore = !this.#driver.isSyncing && this.#proposals.flush();
+    const mustWait =
+      this.#driver.isSyncing || (this.#backlog.length > 0 && this.#options.room.holdsProposals(nowMs));
+    const hasMore = !mustWait && this.#proposals.flush();
     this.#driver.pump();
     if (hasMore) this.scheduleFlush();
   }

@@ -23,6 +23,7 @@ import type { PeerTransport } from '../../contracts/transport.ts';
 import { createMember } from '../../lifecycle/bootstrap/create-member.ts';
 import type { Member } from '../member.ts';
 import type { MemberOptions } from '../options.ts';
+import { interferingDisk } from './interfering-disk.ts';
 
 /** A transport to others that are not there. */
 export const noPeers: PeerTransport = {
@@ -50,7 +51,7 @@ export class TestPlace {
   constructor(options: { clock?: Clock; disk?: Disk; directory?: string } = {}) {
     this.directory = options.directory ?? testDirectory();
     this.clock = options.clock ?? systemClock;
-    this.disk = options.disk ?? nodeDisk;
+    this.disk = options.disk ?? (this.clock === systemClock ? nodeDisk : interferingDisk({}));
   }
 
   /** Starts a member; the backend keeps what it had committed. */

@@ -6,7 +6,7 @@ import { nodeDisk } from '@quorate/host';
 export interface Interference {
   write?: () => void;
   sync?: () => void;
-  /** Takes an asynchronous or bounded sync over; the test ends it. */
+  /** Takes an asynchronous sync over; the test ends it. */
   syncAsync?: ((done: DiskCallback) => void) | undefined;
   /** What the file system reports. */
   space?: DiskSpace;
@@ -27,13 +27,10 @@ export function interferingDisk(interference: Interference): Disk {
       file.dataSync();
     },
     dataSyncAsync(done) {
-      if (interference.syncAsync === undefined) file.dataSyncAsync(done);
-      else interference.syncAsync(done);
-    },
-    dataSyncWithin(_waitMs, late) {
-      if (interference.syncAsync === undefined) this.dataSync();
-      else interference.syncAsync(late);
-      return interference.syncAsync === undefined;
+      if (interference.syncAsync !== undefined) return interference.syncAsync(done);
+      interference.sync?.();
+      // A real sync would race with a clock that the test moves.
+      process.nextTick(done, undefined);
     },
     truncate: (size) => file.truncate(size),
     size: () => file.size(),
@@ -48,7 +45,7 @@ export function interferingDisk(interference: Interference): Disk {
           return path.endsWith('.wal') || path.endsWith('/0.tmp') ? wrap(file) : file;
         };
       }
-      if (name === 'openAsync') return undefined;
+      if (name === 'openAsync' || name === 'spaceAsync') return undefined;
       if (name === 'space') return (path: string) => interference.space ?? target.space(path);
       const value: unknown = Reflect.get(target, name);
       return typeof value === 'function' ? value.bind(target) : value;

@@ -1,0 +1,58 @@
+// Measurements that end when the test says so. fitness.test.ts covers what a member does about a full disk.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Disk, DiskSpace } from '@quorate/base';
+import { FakeClock } from '@quorate/base/testing';
+import { MemoryBackend } from '@quorate/storage';
+import { silentLogger } from '../../contracts/logger.ts';
+import { SpaceReserve } from '../../datadir/space-reserve.ts';
+import { DISK_BYTES_PER_BYTE, SPACE_STALE_MS, SPACE_WAIT_MS } from '../limits.ts';
+import { DiskRoom } from './disk-room.ts';
+
+const FREE_BYTES = 48 * 2 ** 20;
+
+function setUp() {
+  const clock = new FakeClock();
+  const pending: ((space: DiskSpace) => void)[] = [];
+  // It has no `space`, which would block.
+  const disk: Partial<Disk> = { spaceAsync: (_, done) => pending.push(done), removeAsync() {} };
+  const backend = new MemoryBackend({ clock, onError: assert.ifError });
+  const room = new DiskRoom({
+    reserves: [new SpaceReserve(disk as Disk, 'member')],
+    backend,
+    clock,
+    logger: silentLogger,
+  });
+  const resumed: string[] = [];
+  room.resumed.add(() => resumed.push(room.isFull ? 'full' : 'free'));
+  const report = (freeBytes: number): void => pending.shift()!({ freeBytes, totalBytes: 2 ** 30 });
+  return { clock, room, pending, resumed, report, holds: () => room.holdsProposals(clock.nowMs()) };
+}
+
+test('after a pause, proposals wait for one measurement, and so learn of a disk that has filled', () => {
+  const { clock, resumed, report, holds } = setUp();
+  assert.deepEqual([holds(), holds()], [true, true]);
+  report(0);
+  clock.skip(SPACE_STALE_MS);
+  assert.deepEqual([resumed, holds()], [['full'], false]);
+});
+
+test('a busy member proposes during a measurement, and what it admits counts against the result', () => {
+  const { clock, room, report, holds } = setUp();
+  const claimMost = (): boolean => room.claim((0.6 * FREE_BYTES) / DISK_BYTES_PER_BYTE);
+  room.written(clock.nowMs());
+  assert.deepEqual([holds(), claimMost()], [false, true]);
+  report(FREE_BYTES);
+  assert.deepEqual([claimMost(), room.claim(1)], [false, true]);
+});
+
+test('a measurement that hangs holds proposals only briefly, is not repeated, and is ignored after a stop', () => {
+  const { clock, room, pending, resumed, report, holds } = setUp();
+  holds();
+  clock.skip(SPACE_WAIT_MS);
+  room.check(clock.nowMs());
+  assert.deepEqual([resumed, holds(), holds(), pending.length], [['free'], false, false, 1]);
+  room.stop();
+  report(0);
+  assert.equal(room.isFull, false);
+});
