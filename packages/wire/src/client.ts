@@ -10,6 +10,7 @@ import { DeadlineWheel } from './grpc/deadline-wheel.ts';
 import { encodeMetadata } from './grpc/metadata.ts';
 import { SocketStallTimer } from './h2/stall-timer.ts';
 import { DEFAULT_CLIENT_LIMITS, resolveLimits, SWEEP_INTERVAL_MS, type WireLimits } from './limits.ts';
+import { setPausableTimeout } from './pausable-timeout.ts';
 import { setTcpKeepalive } from './tcp-keepalive.ts';
 import {
   type CallOptions,
@@ -67,8 +68,8 @@ class Channel implements GrpcChannel {
   #closeReason: GrpcError | undefined;
   #readyWaiters: { resolve: () => void; reject: (error: GrpcError) => void }[] = [];
   #sweepTimer: Timer | undefined;
-  /** Runs until the server's SETTINGS arrived: a listener that says nothing is no server. */
-  #connectTimer: Timer | undefined;
+  /** They run until the server's SETTINGS arrive: a listener that says nothing is no server. */
+  readonly #connectTimers: Timer[] = [];
 
   constructor(target: Target, options: ConnectOptions) {
     this.#clock = options.clock ?? systemClock;
@@ -188,13 +189,17 @@ class Channel implements GrpcChannel {
     const socket = this.#socket;
     const connection = this.#connection;
     let failure: Error | undefined;
-    const timer = this.#clock.setTimer(options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS, () => {
+    const expire = (): void => {
       failure = this.#connected
         ? new Error('connection error: desc = "error reading server preface: i/o timeout"')
         : new Error('i/o timeout');
       socket.destroy();
-    });
-    this.#connectTimer = timer;
+    };
+    const clock = this.#clock;
+    const { connectTimeoutMs = CONNECT_TIMEOUT_MS, connectDeadlineMs = Number.POSITIVE_INFINITY } = options;
+    this.#connectTimers.push(setPausableTimeout(clock, connectTimeoutMs, expire));
+    if (Number.isFinite(connectDeadlineMs))
+      this.#connectTimers.push(clock.setTimer(Math.max(1, connectDeadlineMs - clock.nowMs()), expire));
     socket.on(options.tls === undefined ? 'connect' : 'secureConnect', () => {
       this.#connected = true;
     });
@@ -202,15 +207,12 @@ class Channel implements GrpcChannel {
     socket.on('error', (error) => {
       failure ??= error;
     });
-    socket.on('close', () => {
-      timer.cancel();
-      connection.socketClosed(this.#describe(failure));
-    });
+    socket.on('close', () => connection.socketClosed(this.#describe(failure)));
     socket.on('end', () => connection.socketClosed(this.#describe(failure)));
   }
 
   #onReady(): void {
-    this.#connectTimer?.cancel();
+    for (const timer of this.#connectTimers.splice(0)) timer.cancel();
     if (this.state === 'connecting') this.state = 'ready';
     for (const { resolve } of this.#readyWaiters) resolve();
     this.#readyWaiters = [];
@@ -218,7 +220,7 @@ class Channel implements GrpcChannel {
 
   #onClosed(error: Error): void {
     this.state = 'closed';
-    this.#connectTimer?.cancel();
+    for (const timer of this.#connectTimers.splice(0)) timer.cancel();
     this.#sweepTimer?.cancel();
     this.#closeReason = new GrpcError(GrpcCode.Unavailable, error.message);
     for (const { reject } of this.#readyWaiters) reject(this.#closeReason);
@@ -249,14 +251,17 @@ class Channel implements GrpcChannel {
   #armSweep({ keepaliveIntervalMs, keepaliveTimeoutMs, writeStallTimeoutMs }: WireLimits): void {
     const every = Math.max(10, Math.min(SWEEP_INTERVAL_MS, keepaliveIntervalMs / 4, keepaliveTimeoutMs / 4));
     const stall = new SocketStallTimer(this.#socket);
+    const sweep = (nowMs: number): void => {
+      if (stall.stalledMs(nowMs) > writeStallTimeoutMs)
+        this.#socket.destroy(new Error('peer stopped reading'));
+      this.#connection.sweep(nowMs);
+    };
     const next = (): void => {
       this.#sweepTimer = this.#clock.setTimer(every, () => {
         const nowMs = this.#clock.nowMs();
-        if (stall.stalledMs(nowMs) > writeStallTimeoutMs) {
-          this.#socket.destroy(new Error('peer stopped reading'));
-        }
-        this.#connection.sweep(nowMs);
-        if (this.state !== 'closed') next();
+        // The socket is read first, because this process may be the one that was paused.
+        this.#clock.defer(() => sweep(nowMs));
+        next();
       });
     };
     next();

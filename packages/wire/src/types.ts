@@ -268,8 +268,10 @@ export interface ConnectOptions {
   readonly maxReceiveBytes?: number | undefined;
   /** Compress requests with gzip. */
   readonly gzip?: boolean | undefined;
-  /** Time for TCP and TLS to come up. */
+  /** Time for TCP and TLS to come up. Pauses of this process do not count. */
   readonly connectTimeoutMs?: number | undefined;
+  /** The clock time by which they must be up, pauses or not. */
+  readonly connectDeadlineMs?: number | undefined;
   readonly limits?: Partial<WireLimits> | undefined;
   /** The IP address to dial. The target's host name still serves for `:authority` and TLS. */
   readonly address?: string | undefined;

@@ -95,6 +95,8 @@ export const MAX_RECEIVE_BYTES = 2 ** 31 - 1;
 
 /** v2: time one endpoint has to begin its answer. */
 export const DEFAULT_V2_HEADER_TIMEOUT_MS = 5_000;
+/** v2: how often a request starts a new connection because this process was paused while it connected. */
+export const MAX_V2_REDIALS = 3;
 /** v2: a redirect chain longer than this is a loop. */
 export const MAX_REDIRECTS = 10;
 /** v2: largest answer that is read; a listing of everything may be big. */

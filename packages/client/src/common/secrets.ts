@@ -1,5 +1,7 @@
 /** Passwords and TLS material that are given as functions, so that they can be rotated. */
-import type { ClientTlsOptions } from '@quorate/wire';
+
+import { systemClock } from '@quorate/base';
+import { type ClientTlsOptions, setPausableTimeout } from '@quorate/wire';
 import { abortable } from './abort.ts';
 import { SECRET_TIMEOUT_MS } from './limits.ts';
 
@@ -16,16 +18,21 @@ export type TlsSource =
 
 async function read<T>(option: string, secret: Secret<T>, type?: 'string' | 'object'): Promise<T> {
   if (typeof secret !== 'function') return secret;
-  const timeout = AbortSignal.timeout(SECRET_TIMEOUT_MS);
+  const timeout = new AbortController();
+  const timer = setPausableTimeout(systemClock, SECRET_TIMEOUT_MS, () =>
+    timeout.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')),
+  );
   try {
-    const value = await abortable(timeout, Promise.resolve((secret as () => T | Promise<T>)()));
+    const value = await abortable(timeout.signal, Promise.resolve((secret as () => T | Promise<T>)()));
     // A forgotten `return` must not turn off TLS, or fall back to the system's CAs.
     if (value === undefined || value === null) throw new TypeError('it returned nothing');
     if (type !== undefined && typeof value !== type) throw new TypeError(`it returned no ${type}`);
     return value;
   } catch (cause) {
-    const reason = timeout.aborted ? `no result within ${SECRET_TIMEOUT_MS} ms` : String(cause);
+    const reason = timeout.signal.aborted ? `no result within ${SECRET_TIMEOUT_MS} ms` : String(cause);
     throw new Error(`the function of the option "${option}" failed: ${reason}`, { cause });
+  } finally {
+    timer.cancel();
   }
 }
 

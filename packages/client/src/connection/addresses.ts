@@ -1,7 +1,7 @@
 /** Expands endpoints into addresses, because each address of a host name can be a different member. */
 import { isIP } from 'node:net';
 import { systemClock } from '@quorate/base';
-import { addressesOf } from '@quorate/wire';
+import { addressesOf, setPausableTimeout } from '@quorate/wire';
 import { LOOKUP_WAIT_MS } from '../common/limits.ts';
 import type { Endpoint } from './endpoint.ts';
 
@@ -40,7 +40,7 @@ export class AddressBook {
   async refresh(): Promise<void> {
     if (this.#names.size === 0) return;
     await new Promise<void>((resolve) => {
-      const timer = systemClock.setTimer(LOOKUP_WAIT_MS, resolve);
+      const timer = setPausableTimeout(systemClock, LOOKUP_WAIT_MS, resolve);
       void Promise.all([...this.#names].map((name) => this.#lookUp(name))).then(() => {
         timer.cancel();
         resolve();

@@ -1,7 +1,13 @@
 /** Makes unary calls and opens streams on a Connection: credentials, deadlines, retries. */
 import { GrpcCode, inCallerContext, keepAliveTimers, sleep, systemClock } from '@quorate/base';
 import { type AnyMethodInfo, type MethodInfo, services } from '@quorate/proto';
-import { type CallStatus, type ClientStream, type GrpcChannel, GrpcError } from '@quorate/wire';
+import {
+  type CallStatus,
+  type ClientStream,
+  type GrpcChannel,
+  GrpcError,
+  setPausableTimeout,
+} from '@quorate/wire';
 import {
   MAX_ATTEMPTS,
   MAX_LOGINS,
@@ -333,7 +339,9 @@ export class Caller {
       };
       const stopListening = this.connection.onAbandon(channel, giveUp);
       const timer =
-        resendAfterMs === undefined ? undefined : systemClock.setTimer(resendAfterMs, () => giveUp());
+        resendAfterMs === undefined
+          ? undefined
+          : setPausableTimeout(systemClock, resendAfterMs, () => giveUp());
       for (const earlier of overdue) earlier.then(succeed, () => {});
       sent.then(succeed, fail);
     });

@@ -8,7 +8,6 @@ import {
   CallerContext,
   GrpcCode,
   inCallerContext,
-  keepAliveTimers,
   removeAbortListener,
   sleep,
   systemClock,
@@ -20,6 +19,7 @@ import {
   connectGrpc,
   type GrpcChannel,
   GrpcError,
+  setPausableTimeout,
   type Target,
 } from '@quorate/wire';
 import {
@@ -36,6 +36,7 @@ import { sharedController } from '../common/shared-controller.ts';
 import { type Address, AddressBook, isSameAddress } from './addresses.ts';
 import { openChannel } from './channel.ts';
 import { type Dialed, dialAny, type Search } from './dial-any.ts';
+import { dialOne } from './dial-one.ts';
 import { parseEndpoint } from './endpoint.ts';
 import { describeError } from './errors.ts';
 import type { ConnectionEvent } from './events.ts';
@@ -186,6 +187,10 @@ export class Connection {
       const leftMs = unbounded ? connectWaitMs : Math.max(0, deadlineMs - performance.now());
       // While there is a channel half of the time is for what is to be done with it.
       const firstMs = channel === undefined ? leftMs : leftMs / 2;
+      const setTimer = (delayMs: number, fn: () => void): Timer =>
+        unbounded && delayMs > 0
+          ? setPausableTimeout(systemClock, delayMs, fn)
+          : systemClock.setTimer(delayMs, fn);
       const giveUp = (): void => {
         this.#waiters.delete(waiter);
         waiter.reject(this.#waitingFailed(unbounded));
@@ -197,13 +202,13 @@ export class Connection {
       };
       const useCurrent = (): void => {
         const current = this.current;
-        if (current === undefined) waiter.timer = systemClock.setTimer(leftMs - firstMs, giveUp);
+        if (current === undefined) waiter.timer = setTimer(leftMs - firstMs, giveUp);
         else {
           this.#waiters.delete(waiter);
           waiter.resolve(current);
         }
       };
-      const timer = systemClock.setTimer(firstMs, useCurrent);
+      const timer = setTimer(firstMs, useCurrent);
       const waiter: Waiter = {
         resolve: (ready) => {
           removeAbortListener(signal, onAbort);
@@ -298,25 +303,15 @@ export class Connection {
           .catch((error: unknown) => {
             throw new GrpcError(GrpcCode.Unavailable, describeError(error));
           });
-    const backoff = new Backoff(RECONNECT_MIN_MS, RECONNECT_MAX_MS);
-    const connectWaitMs = deadlineMs === Number.POSITIVE_INFINITY ? NO_DEADLINE_CONNECT_MS : 0;
-    const giveUpMs = connectWaitMs > 0 ? performance.now() + connectWaitMs : deadlineMs;
-    for (let attempt = 0; ; attempt++) {
-      if (this.#closed) throw closedError();
-      const channel = this.#openTo({ endpoint: parsed, ip: undefined }, giveUpMs - performance.now());
-      try {
-        await channel.ready();
-        return channel;
-      } catch (error) {
-        const left = giveUpMs - performance.now();
-        // An attempt that the deadline cut short would hide why the earlier ones failed.
-        if (attempt === 0 || left > RECONNECT_MIN_MS)
-          this.#lastError = `${parsed.text}: ${describeError(error)}`;
-        if (this.#closed) continue;
-        if (left <= 0) throw this.#waitingFailed(connectWaitMs > 0);
-        await sleep(keepAliveTimers, Math.min(backoff.nextMs(), left));
-      }
-    }
+    const channel = await dialOne(deadlineMs, {
+      open: (leftMs) => this.#openTo({ endpoint: parsed, ip: undefined }, leftMs, deadlineMs),
+      onFailure: (error) => {
+        this.#lastError = `${parsed.text}: ${describeError(error)}`;
+      },
+      signal: this.#end.signal,
+    });
+    if (channel !== undefined) return channel;
+    throw this.#closed ? closedError() : this.#waitingFailed(deadlineMs === Number.POSITIVE_INFINITY);
   }
 
   /** Ends the channel and everything that waits for one. */
@@ -450,7 +445,7 @@ export class Connection {
     }
   }
 
-  #openTo({ endpoint, ip }: Address, timeLeftMs: number): GrpcChannel {
+  #openTo({ endpoint, ip }: Address, timeLeftMs: number, connectDeadlineMs?: number): GrpcChannel {
     const { dialTimeoutMs, userAgent } = this.#options;
     const limit = dialTimeoutMs > 0 ? dialTimeoutMs : Number.POSITIVE_INFINITY;
     const timeout = Math.min(limit, Math.max(1, timeLeftMs));
@@ -461,6 +456,7 @@ export class Connection {
       userAgent,
       maxReceiveBytes: MAX_RECEIVE_BYTES,
       connectTimeoutMs: Number.isFinite(timeout) ? timeout : undefined,
+      connectDeadlineMs,
     });
     this.#open.add(channel);
     channel.onClose = (reason) => {

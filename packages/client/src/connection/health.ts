@@ -4,7 +4,7 @@
  */
 import { GrpcCode, systemClock } from '@quorate/base';
 import { services } from '@quorate/proto';
-import { type GrpcChannel, GrpcError } from '@quorate/wire';
+import { type GrpcChannel, GrpcError, setPausableTimeout } from '@quorate/wire';
 import { HEALTH_CHECK_PROGRESS_BYTES, HEALTH_CHECK_TIMEOUT_MS } from '../common/limits.ts';
 import { describeError } from './errors.ts';
 import { type Evict, HealthMonitor } from './health-monitor.ts';
@@ -18,15 +18,12 @@ const FAILURES: ReadonlySet<string> = new Set(['noLeader', 'stopped', 'unavailab
 export async function checkHealth(channel: GrpcChannel): Promise<void> {
   const timeout = new AbortController();
   const startTimer = (bytesBefore: number): ReturnType<typeof systemClock.setTimer> =>
-    systemClock.setTimer(HEALTH_CHECK_TIMEOUT_MS, () =>
-      // Read the socket first: this process may be the one that was paused.
-      setImmediate(() => {
-        const bytes = channel.bytesReceived ?? 0;
-        // On a slow link, the response queues behind other data.
-        if (bytes - bytesBefore >= HEALTH_CHECK_PROGRESS_BYTES) timer = startTimer(bytes);
-        else timeout.abort();
-      }),
-    );
+    setPausableTimeout(systemClock, HEALTH_CHECK_TIMEOUT_MS, () => {
+      const bytes = channel.bytesReceived ?? 0;
+      // On a slow link, the response queues behind other data.
+      if (bytes - bytesBefore >= HEALTH_CHECK_PROGRESS_BYTES) timer = startTimer(bytes);
+      else timeout.abort();
+    });
   let timer = startTimer(channel.bytesReceived ?? 0);
   try {
     await channel.unary(services.Health.Check.path, new Uint8Array(), {

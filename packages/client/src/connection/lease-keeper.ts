@@ -1,7 +1,7 @@
 /** Renews one lease, and reports when it is lost. */
-import { Backoff, CallerContext } from '@quorate/base';
+import { Backoff, CallerContext, systemClock, type Timer } from '@quorate/base';
 import type { LeaseKeepAliveResponse } from '@quorate/proto';
-import { callBack } from '@quorate/wire';
+import { callBack, setPausableTimeout } from '@quorate/wire';
 import {
   FAILOVER_WAIT_MS,
   FIRST_RENEWAL_MS,
@@ -40,6 +40,8 @@ export class LeaseKeeper {
   #timer: NodeJS.Timeout | undefined;
   /** Runs all the time: a member that fell silent neither answers nor breaks the stream. */
   #expiryTimer: NodeJS.Timeout | undefined;
+  /** Limits the wait for the first renewal if the TTL is unknown, in which case a pause does not prove that the lease is over. */
+  readonly #firstRenewal: Timer | undefined;
   #stopped = false;
   /** When the lease is over unless renewed (performance.now milliseconds). */
   #expiresMs: number;
@@ -55,7 +57,11 @@ export class LeaseKeeper {
     this.#options = options;
     this.#expiresMs = options.expiresMs ?? performance.now() + FIRST_RENEWAL_MS;
     this.#intervalMs = intervalOf(this.#expiresMs - performance.now());
-    this.#watchExpiry();
+    if (options.expiresMs === undefined) {
+      this.#firstRenewal = setPausableTimeout(systemClock, FIRST_RENEWAL_MS, () => this.#lost());
+      // This keeps the process alive meanwhile.
+      this.#expiryTimer = setTimeout(() => {}, MAX_TIMER_MS);
+    } else this.#watchExpiry();
     void this.#open();
   }
 
@@ -69,6 +75,7 @@ export class LeaseKeeper {
     this.#stopped = true;
     clearTimeout(this.#timer);
     clearTimeout(this.#expiryTimer);
+    this.#firstRenewal?.cancel();
     this.#line?.stream.leave(this.#line);
     this.#line = undefined;
     this.#endFormer();
@@ -104,7 +111,12 @@ export class LeaseKeeper {
   #renew(): void {
     if (this.#line === undefined || this.#follow()) return;
     this.#line.stream.renew(this.#line, this.#id);
-    this.#timer = setTimeout(() => this.#unanswered(), this.#intervalMs);
+    // The lease's time runs during a pause too, so this timeout is not extended. The socket is read first, however.
+    const timer: NodeJS.Timeout = setTimeout(
+      () => setImmediate(() => this.#timer === timer && this.#unanswered()),
+      this.#intervalMs,
+    );
+    this.#timer = timer;
   }
 
   /** Looks for another member; if there is none the answer may come after all. */
@@ -140,6 +152,7 @@ export class LeaseKeeper {
       this.#lost();
       return;
     }
+    this.#firstRenewal?.cancel();
     const ttlMs = response.TTL * 1000;
     this.#expiresMs = sentMs + ttlMs;
     this.#watchExpiry();

@@ -1,9 +1,10 @@
 /** A lease kept alive for as long as its holder lives; locks and elections hang on it. */
 
-import { DEFAULT_SESSION_TTL_SECONDS, RELEASE_TIMEOUT_MS } from '../common/limits.ts';
+import { DEFAULT_SESSION_TTL_SECONDS } from '../common/limits.ts';
 import { sharedController } from '../common/shared-controller.ts';
 import type { CallSettings } from '../connection/caller.ts';
 import type { LeaseKeeper } from '../connection/lease-keeper.ts';
+import { sendRelease } from '../connection/release.ts';
 import type { Services } from '../connection/services.ts';
 
 export class Session<Client extends Services = Services> {
@@ -79,8 +80,6 @@ export class Session<Client extends Services = Services> {
   /** Like `close()`, but never rejects: a lease that cannot be revoked is gone already, or expires by itself. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.orphan();
-    await this.client.lease
-      .revoke(this.leaseId, { timeoutMs: RELEASE_TIMEOUT_MS, idempotent: true })
-      .catch(() => {});
+    await sendRelease((settings) => this.client.lease.revoke(this.leaseId, settings)).catch(() => {});
   }
 }

@@ -3,10 +3,16 @@
 import { type Agent, globalAgent } from 'node:http';
 import { clearTimer, HIDDEN, systemClock, type Timer, typedPassword } from '@quorate/base';
 import { createTlsAgent, describeTlsError } from '@quorate/tls';
-import { ADDRESS_ATTEMPT_MS, type ClientTlsOptions, exchange, openRequest } from '@quorate/wire';
+import {
+  ADDRESS_ATTEMPT_MS,
+  type ClientTlsOptions,
+  exchange,
+  openRequest,
+  setPausableTimeout,
+} from '@quorate/wire';
 import { abortable, linkedController } from '../common/abort.ts';
 import { LastUse } from '../common/last-use.ts';
-import { MAX_REDIRECTS, MAX_V2_BODY_BYTES } from '../common/limits.ts';
+import { MAX_REDIRECTS, MAX_V2_BODY_BYTES, MAX_V2_REDIALS } from '../common/limits.ts';
 import { readPassword, readTls, type Secret, type TlsSource } from '../common/secrets.ts';
 import { V2ClusterError, V2UncertainError } from './errors.ts';
 
@@ -174,10 +180,10 @@ export class V2Http {
     throw new Error('client: too many redirects');
   }
 
-  #once(url: URL, request: PreparedRequest): Promise<V2Response> {
+  #once(url: URL, request: PreparedRequest, redials = 0): Promise<V2Response> {
     const { tls, password } = request;
     const { username, headerTimeoutMs, onRequest } = this.#options;
-    onRequest?.(curlCommand(url, request));
+    if (redials === 0) onRequest?.(curlCommand(url, request));
     const headers: Record<string, string> = {};
     if (request.body !== undefined) {
       headers['content-type'] = request.contentType ?? 'application/x-www-form-urlencoded';
@@ -201,7 +207,15 @@ export class V2Http {
           ? openRequest({ ...settings, tls: tls ?? {}, agent: this.#tlsAgent })
           : openRequest({ ...settings, agent: 'global' });
       const total = timer(remaining, () => sent.destroy(new V2DeadlineError()));
-      const toHeaders = timer(headerTimeoutMs, () => sent.destroy(new Error('request timed out')));
+      // Node.js counts a pause against the address that it is dialing, and the server against the handshake. Nothing was sent yet.
+      const redial = (pauseMs: number): void => {
+        if (connected || sent.destroyed || pauseMs < ADDRESS_ATTEMPT_MS / 2 || redials === MAX_V2_REDIALS)
+          return;
+        sent.destroy();
+        resolve(this.#once(url, request, redials + 1));
+      };
+      const expire = (): void => void sent.destroy(new Error('request timed out'));
+      const toHeaders = setPausableTimeout(systemClock, Math.max(0, headerTimeoutMs), expire, redial);
       const settle = (): void => {
         clearTimer(total);
         clearTimer(toHeaders);

@@ -2,7 +2,9 @@
 // calls of the system resolver at once, for the whole process, and cannot cancel them. See DESIGN.md.
 import dns, { type LookupAddress, type LookupOptions } from 'node:dns';
 import type { LookupFunction } from 'node:net';
+import { systemClock, type Timer } from '@quorate/base';
 import { LOOKUP_QUEUE_TIMEOUT_MS, LOOKUP_RETRY_MS, LOOKUP_TURN_MS, SLOW_LOOKUP_MS } from '../limits.ts';
+import { setPausableTimeout } from '../pausable-timeout.ts';
 import { lookupDirectly } from './direct-lookup.ts';
 
 /** Both are keyed by name and options. A call of the system resolver may outlast the lookup that began it. */
@@ -48,14 +50,14 @@ function callSystem(key: string, host: string, options: LookupOptions): Promise<
 
 function lookUp(key: string, host: string, options: LookupOptions): Promise<LookupAddress[]> {
   let timer: NodeJS.Timeout | undefined;
-  let expiry: NodeJS.Timeout | undefined;
+  let expiry: Timer | undefined;
   let resolver: dns.promises.Resolver | undefined;
   let isOver = false;
   let takeTurn: () => void;
   return new Promise<LookupAddress[]>((resolve, reject) => {
     takeTurn = (): void => {
       queue.delete(takeTurn);
-      clearTimeout(expiry);
+      expiry?.cancel();
       callSystem(key, host, options).then(resolve, reject);
     };
     const bypass = async (): Promise<void> => {
@@ -75,14 +77,14 @@ function lookUp(key: string, host: string, options: LookupOptions): Promise<Look
     if (systemCalls.size === 0 || systemCalls.has(key)) takeTurn();
     else {
       queue.add(takeTurn);
-      expiry = setTimeout(() => reject(timedOut(host)), LOOKUP_QUEUE_TIMEOUT_MS);
+      expiry = setPausableTimeout(systemClock, LOOKUP_QUEUE_TIMEOUT_MS, () => reject(timedOut(host)));
     }
     bypassAfter(queue.has(takeTurn) ? LOOKUP_TURN_MS : SLOW_LOOKUP_MS);
   }).finally(() => {
     isOver = true;
     queue.delete(takeTurn);
     clearTimeout(timer);
-    clearTimeout(expiry);
+    expiry?.cancel();
     resolver?.cancel();
   });
 }

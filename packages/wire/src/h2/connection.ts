@@ -145,7 +145,7 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
     } else if (this.#pingSentMs >= 0) {
       if (nowMs - this.#pingSentMs > this.limits.keepaliveTimeoutMs) return 'timedOut';
     } else if (mayPing && nowMs - this.#lastHeardMs > this.limits.keepaliveIntervalMs) {
-      this.#pingSentMs = nowMs;
+      this.#pingSentMs = Math.max(nowMs, this.clock.nowMs());
       writePing(this.sender, KEEPALIVE_PING);
     }
     return 'ok';

@@ -1,6 +1,6 @@
 /** The transactions that claim a job, and that move a claimed job elsewhere. */
 import type { MessageInit, RequestOp } from '@quorate/proto';
-import { RELEASE_TIMEOUT_MS } from '../../common/limits.ts';
+import { sendRelease } from '../../connection/release.ts';
 import { bytesCodec } from '../../keyspace/codec.ts';
 import { stillHeld } from '../../keyspace/transaction.ts';
 import { Claim } from '../claim.ts';
@@ -77,12 +77,13 @@ export async function moveJob(
 /** Makes a delayed job ready at once, if it is still there. */
 export async function expedite(scope: QueueScope, id: string, key: Uint8Array): Promise<void> {
   const { kv } = scope.client;
-  const settings = { timeoutMs: RELEASE_TIMEOUT_MS, idempotent: true };
-  const delayed = await kv.get(key, settings);
+  const delayed = await sendRelease((settings) => kv.get(key, settings));
   if (delayed === undefined) return;
   const success = [
     { requestDeleteRange: { key } },
     { requestPut: { key: keyIn(scope, 'jobs', id), value: delayed.value } },
   ];
-  await kv.txn({ compare: [createdAt(key, delayed.createRevision)], success }, settings);
+  await sendRelease((settings) =>
+    kv.txn({ compare: [createdAt(key, delayed.createRevision)], success }, settings),
+  );
 }

@@ -1,0 +1,37 @@
+// A timeout for another process, which does not count the pauses of this one. While the event loop is blocked, no request leaves
+// and no response is read, and afterwards Node.js runs the overdue timers before it reads its sockets.
+import type { Clock, Timer } from '@quorate/base';
+
+/** The time passes in steps, and a pause uses up only one. A TLS connection and a request need about six turns of the event loop. */
+const MIN_STEPS = 16;
+const MAX_STEP_MS = 250;
+/** A step that ends later than this was delayed by a pause. */
+const MIN_PAUSE_MS = 25;
+
+/** @param onPause is told by how much each pause has extended the timeout */
+export function setPausableTimeout(
+  clock: Clock,
+  timeoutMs: number,
+  onTimeout: () => void,
+  onPause?: (pauseMs: number) => void,
+): Timer {
+  let stepsLeft = Math.max(MIN_STEPS, Math.ceil(timeoutMs / MAX_STEP_MS));
+  const stepMs = Number.isFinite(timeoutMs) ? timeoutMs / stepsLeft : MAX_STEP_MS;
+  let dueMs = clock.nowMs() + stepMs;
+  const step = (): void => {
+    const nowMs = clock.nowMs();
+    const lateMs = nowMs - dueMs;
+    const wasPaused = lateMs > MIN_PAUSE_MS;
+    // A pause in the last step adds another, in which the sockets are read.
+    if (--stepsLeft < (wasPaused ? 0 : 1)) {
+      onTimeout();
+      return;
+    }
+    dueMs = (wasPaused ? nowMs : dueMs) + stepMs;
+    // The application's fake timers may run ahead of the clock.
+    timer = clock.setTimer(Math.ceil(Math.max(0, Math.min(dueMs - nowMs, stepMs))), step);
+    if (wasPaused) onPause?.(lateMs);
+  };
+  let timer = clock.setTimer(Math.ceil(stepMs), step);
+  return { cancel: () => timer.cancel() };
+}
