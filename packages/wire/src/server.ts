@@ -213,6 +213,9 @@ function describe(server: NetServer, secure: TlsServer | undefined, address: Lis
     host: onSocket ? bound.address : '',
     port: onSocket ? bound.port : 0,
     path: address.path,
+    acceptsPlaintext: secure === undefined || address.plainToo === true,
+    acceptsTls: secure !== undefined,
+    serves: address.serve ?? 'all',
     updateTls: (context: SecureContextOptions) => secure?.setSecureContext(context),
     close: () =>
       new Promise((resolve) => {

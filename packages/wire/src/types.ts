@@ -16,6 +16,8 @@ export type MessageBytes = Uint8Array | readonly Uint8Array[];
 export interface PeerInfo {
   readonly remoteAddress: string;
   readonly remotePort: number;
+  readonly localAddress?: string | undefined;
+  readonly localPort?: number | undefined;
   /** Whether the connection uses TLS. */
   readonly encrypted: boolean;
   /** Common name of the verified client certificate, if there is one. */
@@ -146,6 +148,8 @@ export interface HttpRequest {
   readonly socket: {
     readonly remoteAddress?: string | undefined;
     readonly remotePort?: number | undefined;
+    readonly localAddress?: string | undefined;
+    readonly localPort?: number | undefined;
     /** True with TLS. */
     readonly encrypted?: boolean | undefined;
   };
@@ -224,6 +228,10 @@ export interface Listener {
   readonly host: string;
   readonly port: number;
   readonly path: string | undefined;
+  /** `http` and `https` can share a port. */
+  readonly acceptsPlaintext: boolean;
+  readonly acceptsTls: boolean;
+  readonly serves: 'all' | 'grpc' | 'http';
   /** New certificates for the handshakes to come. Without effect on a plain listener. @throws Error they are unusable */
   updateTls(context: SecureContextOptions): void;
   close(): Promise<void>;

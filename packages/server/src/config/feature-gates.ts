@@ -10,6 +10,7 @@ export const FEATURE_GATES = {
   InitialCorruptCheck: 'ALPHA',
   LeaseCheckpoint: 'ALPHA',
   LeaseCheckpointPersist: 'ALPHA',
+  NonBlockingDefrag: 'ALPHA',
   PriorityRequest: 'ALPHA',
   SetMemberLocalAddr: 'ALPHA',
   StopGRPCServiceOnDefrag: 'ALPHA',

@@ -166,6 +166,7 @@ test('a setting without an effect says so', () => {
   for (const flag of [
     'log-package-levels=a=DEBUG',
     'memory-mlock',
+    'feature-gates=NonBlockingDefrag=true',
     'feature-gates=PriorityRequest=true',
     'feature-gates=SetMemberLocalAddr=true',
     'client-crl-file=x',

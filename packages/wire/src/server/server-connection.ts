@@ -429,6 +429,8 @@ function peerInfo(socket: Socket): PeerInfo {
   return {
     remoteAddress: socket.remoteAddress ?? '',
     remotePort: socket.remotePort ?? 0,
+    localAddress: socket.localAddress,
+    localPort: socket.localPort,
     encrypted: isTlsSocket(socket),
     tlsCommonName: verifiedCommonName(socket),
   };

@@ -9,8 +9,21 @@ export function peerLookup(
   return (request) => {
     let peer = peers.get(request.socket);
     if (peer === undefined) {
-      const { remoteAddress = '', remotePort = 0, encrypted = false } = request.socket;
-      peer = { remoteAddress, remotePort, encrypted, tlsCommonName: commonNameOf(request) };
+      const {
+        remoteAddress = '',
+        remotePort = 0,
+        localAddress,
+        localPort,
+        encrypted = false,
+      } = request.socket;
+      peer = {
+        remoteAddress,
+        remotePort,
+        localAddress,
+        localPort,
+        encrypted,
+        tlsCommonName: commonNameOf(request),
+      };
       peers.set(request.socket, peer);
     }
     return peer;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { GrpcCode, systemClock } from '@quorate/base';
+import { EtcdClient } from '@quorate/client';
 import { createServer, GrpcRouter, type UnaryHandler } from '@quorate/wire';
 import { type HttpMember, startHttpMember } from '../../embed/testing/http-member.ts';
 import { EXPORT_PATH } from './tracing.ts';
@@ -38,6 +39,29 @@ test("at rate 0, only requests of a client's sampled trace are exported, without
   for (const text of ['config-store', 'etcdserverpb.KV/Put', 'PUT /v2/keys'])
     assert.ok(exported.includes(text), text);
   for (const text of ['KV/Range', 'secret']) assert.ok(!exported.includes(text), text);
+});
+
+test('spans have the attributes of etcd 3.7 and of earlier releases, over gRPC and the gateway', async (t) => {
+  let exported = '';
+  const member = await tracedMember(t, 1_000_000, (call, bytes) => {
+    exported += Buffer.from(bytes).toString('latin1');
+    call.reply([]);
+  });
+  const client = new EtcdClient({ endpoints: [member.url], healthCheckIntervalMs: 0 });
+  await assert.rejects(client.kv.compact({ revision: 99 }).finally(() => client.close()));
+  await member.expect(400, 'POST /v3/kv/compaction', { revision: 99 });
+  await member.stop();
+  const attributes = {
+    'rpc.system': 'grpc',
+    'rpc.system.name': 'grpc',
+    'rpc.method': 'Compact',
+    'rpc.response.status_code': 'OUT_OF_RANGE',
+    'server.address': '127.0.0.1',
+    'server.port': '',
+  };
+  // Two tags and two lengths are between a name and its text.
+  for (const [name, value] of Object.entries(attributes))
+    assert.equal(exported.match(new RegExp(`${name}.{4}${value}`, 'gs'))?.length, 2, name);
 });
 
 test('a failing collector causes one warning and fails no request', async (t) => {

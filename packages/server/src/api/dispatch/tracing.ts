@@ -19,7 +19,7 @@ import {
   TraceIdRatioBasedSampler,
   TracerProvider,
 } from '@opentelemetry/sdk-trace';
-import { GrpcCode } from '@quorate/base';
+import { GRPC_CODE_NAMES, GrpcCode } from '@quorate/base';
 import { connectGrpc } from '@quorate/wire';
 import type { TracingSettings } from '../../config/observer-settings.ts';
 import type { Logger } from '../../contracts/logger.ts';
@@ -42,6 +42,14 @@ const serverFaults: ReadonlySet<number> = new Set([
   GrpcCode.Unavailable,
   GrpcCode.DataLoss,
 ]);
+
+/** As the gRPC specification spells them. */
+const STATUS_NAMES = GRPC_CODE_NAMES.map((name) =>
+  name
+    .replace('Canceled', 'Cancelled')
+    .replace(/(?<=[a-z])(?=[A-Z])/g, '_')
+    .toUpperCase(),
+);
 
 const propagator = new W3CTraceContextPropagator();
 const headers: TextMapGetter<ObservedRequest> = {
@@ -82,6 +90,8 @@ export class Tracing implements RequestObserver {
       span.setAttributes({
         ...protocolAttributes(request, code),
         'client.address': request.caller.peer.remoteAddress,
+        'server.address': request.caller.peer.localAddress,
+        'server.port': request.caller.peer.localPort,
         'etcd.revision': revision,
       });
       const isFault = request.api === 'v3' ? serverFaults.has(code) : code >= 500;
@@ -102,7 +112,15 @@ function protocolAttributes({ api, method }: ObservedRequest, code: number): Att
     return { 'http.request.method': verb, 'http.route': route, 'http.response.status_code': code };
   }
   const [service, name] = method.split('/');
-  return { 'rpc.system': 'grpc', 'rpc.service': service, 'rpc.method': name, 'rpc.grpc.status_code': code };
+  return {
+    'rpc.system': 'grpc',
+    'rpc.service': service,
+    'rpc.method': name,
+    'rpc.grpc.status_code': code,
+    // The newer conventions, which etcd 3.7 follows. Their `rpc.method` includes the service, which would break existing queries.
+    'rpc.system.name': 'grpc',
+    'rpc.response.status_code': STATUS_NAMES[code],
+  };
 }
 
 /** Connects once per batch, so there is no connection to restore or to close. */

@@ -8,6 +8,7 @@ export function enabledFeatures(config: ServerConfig): readonly Feature[] {
     InitialCorruptCheck: config.initialCorruptCheck,
     SetMemberLocalAddr: config.memberLocalAddress !== undefined,
     FastLeaseKeepAlive: true,
+    NonBlockingDefrag: true,
     TxnModeWriteWithSharedBuffer: true,
     LeaseCheckpoint: config.leaseCheckpoints !== false,
     LeaseCheckpointPersist: true,

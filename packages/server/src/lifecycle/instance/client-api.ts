@@ -7,6 +7,7 @@ import type { Member } from '../../member/member.ts';
 import { banner } from './banner.ts';
 import type { ClientGate } from './client-gate.ts';
 import { clientPages } from './client-pages.ts';
+import { logServing } from './listeners.ts';
 import { warnAboutOpenApi } from './open-api-warning.ts';
 import type { InstanceParts } from './shared.ts';
 
@@ -61,9 +62,7 @@ export class ClientApi {
       'cluster-version': member.membership.clusterVersion()?.split('.').slice(0, 2).join('.'),
     });
     logger.info('ready to serve client requests');
-    for (const { host, port, path } of listeners) {
-      logger.named('embed/serve').info('serving client traffic', { address: path ?? `${host}:${port}` });
-    }
+    for (const listener of listeners) logServing(logger, listener);
     if (config.showBanner !== false && config.logFormat !== 'json' && process.stderr.isTTY === true)
       process.stderr.write(banner(config));
   }

@@ -21,6 +21,17 @@ export function connectionErrorLog(
   };
 }
 
+/** Scripts wait for these lines: the first is that of earlier releases, and the others are etcd's. */
+export function logServing(root: Logger, listener: Listener): void {
+  const logger = root.named('embed/serve');
+  const address = listener.path ?? `${listener.host}:${listener.port}`;
+  const fields = { traffic: listener.serves === 'all' ? 'grpc+http' : listener.serves, address };
+  logger.info('serving client traffic', { address });
+  if (listener.acceptsPlaintext)
+    logger.info('serving client traffic insecurely; this is strongly discouraged!', fields);
+  if (listener.acceptsTls) logger.info('serving client traffic securely', fields);
+}
+
 /** The address to bind for a URL. `localhost` is 127.0.0.1, as Go chooses it. */
 function bindAddress(url: ListenUrl): ListenAddress {
   if (url.path !== '') return { path: url.path };
