@@ -232,3 +232,6 @@ export const LOOKUP_QUEUE_TIMEOUT_MS = 20_000;
 
 /** The upload of a request body up to this size does not extend a timeout. */
 export const HTTP1_SMALL_BODY_BYTES = 16 * KIB;
+
+/** How long the client of a unary call has to end its request after the response, before the stream is reset. */
+export const HALF_CLOSE_GRACE_MS = 50;

@@ -72,8 +72,9 @@ async function withPeer(run: (peer: RawPeer) => Promise<void>): Promise<void> {
 const open = (id: number, path = '/t.T/Hold'): Buffer => frame(HEADERS, END_HEADERS, id, grpcHeaders(path));
 const ping = (n: number): Buffer => frame(PING, 0, 0, Buffer.alloc(8, n));
 
-function decodeBlock(block: Buffer): Map<string, string> {
-  const decoder = new HpackDecoder({ allowedBytes: 4096, maxListBytes: 65_536 });
+const newDecoder = (): HpackDecoder => new HpackDecoder({ allowedBytes: 4096, maxListBytes: 65_536 });
+
+function decodeBlock(block: Buffer, decoder = newDecoder()): Map<string, string> {
   const fields: HeaderField[] = [];
   decoder.decode(block, 0, block.length, fields);
   return new Map(fields.map((field) => [field.name, field.value]));
@@ -126,7 +127,7 @@ test('answers obey the windows of the peer, and go on as they open', async () =>
   });
 });
 
-test('wrong content type, method and path', async () => {
+test('wrong content type, method, path and timeout', async () => {
   await withPeer(async (peer) => {
     const head = (method: string, path: string, type: string): Buffer =>
       headerBlock([
@@ -135,10 +136,11 @@ test('wrong content type, method and path', async () => {
         [':path', path],
         ['content-type', type],
       ]);
+    const decoder = newDecoder();
     const ask = async (id: number, block: Buffer): Promise<Map<string, string>> => {
       peer.send(frame(HEADERS, END_HEADERS | END_STREAM, id, block));
       const reply = await peer.find((f) => f.type === HEADERS && f.id === id);
-      return decodeBlock(reply?.payload as Buffer);
+      return decodeBlock(reply?.payload as Buffer, decoder);
     };
     assert.equal((await ask(1, head('POST', '/t.T/Echo', 'application/json'))).get(':status'), '415');
     assert.equal((await ask(3, head('POST', '/t.T/Echo', 'application/grpc-web'))).get(':status'), '415');
@@ -147,6 +149,8 @@ test('wrong content type, method and path', async () => {
     assert.equal(unknown.get('grpc-status'), '12');
     assert.equal(unknown.get('grpc-message'), 'unknown method Nope for service t.T');
     assert.equal((await ask(9, head('GET', '/other', 'text/plain'))).get(':status'), '404');
+    const timeout = await ask(11, grpcHeaders('/t.T/Echo', [['grpc-timeout', '5 seconds']]));
+    assert.deepEqual([timeout.get(':status'), timeout.get('grpc-status')], ['400', '13']);
   });
 });
 
@@ -219,7 +223,6 @@ test('malformed requests reset their stream only', async () => {
       [...base, ['content-length', '-1']],
       base.slice(0, 2),
       [[':method', 'CONNECT'], ...base.slice(1)],
-      [...base, ['content-type', 'application/grpc'], ['grpc-timeout', '5 seconds']],
     ];
     for (const [i, fields] of bad.entries()) {
       peer.send(frame(HEADERS, END_HEADERS | END_STREAM, 1 + 2 * i, headerBlock(fields)));

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { projectRoot } from '../harness/process.ts';
+import { missing, tool } from '../harness/tools.ts';
 import type { SuiteResult } from './report.ts';
 import { isInstalled, runCommand } from './run-command.ts';
 
@@ -10,6 +11,7 @@ interface ClientScript {
   readonly suite: string;
   readonly program: string;
   readonly script: string;
+  readonly env?: Readonly<Record<string, string>>;
   /** Why it cannot run here, or undefined. */
   missing(): Promise<string | undefined>;
 }
@@ -21,7 +23,7 @@ async function pythonLacks(module: string): Promise<string | undefined> {
 }
 
 const peers = join(projectRoot, 'test', 'peers');
-const scripts: readonly ClientScript[] = [
+const COMMON_CLIENTS: readonly ClientScript[] = [
   {
     suite: 'python3-etcd (v2)',
     program: '/usr/bin/python3',
@@ -51,16 +53,25 @@ const scripts: readonly ClientScript[] = [
   },
 ];
 
-/** Runs all scripts against the server at a port. */
-export async function foreignClients(port: number): Promise<SuiteResult[]> {
+export const ERLANG_CLIENT: ClientScript = {
+  suite: 'eetcd (v3)',
+  program: 'escript',
+  script: join(peers, 'erlang', 'v3_client.escript'),
+  env: { ERL_LIBS: tool('eetcd') },
+  missing: async () => missing('escript', tool('eetcd')) || undefined,
+};
+
+/** Runs the scripts against the server at a port. */
+export async function foreignClients(port: number, scripts = COMMON_CLIENTS): Promise<SuiteResult[]> {
   const results: SuiteResult[] = [];
-  for (const { suite, program, script, missing } of scripts) {
+  for (const { suite, program, script, env = {}, missing } of scripts) {
     const skipped = await missing();
     if (skipped !== undefined) {
       results.push({ suite, checks: [], skipped });
       continue;
     }
     const { code, stdout, stderr } = await runCommand(program, [script, String(port)], {
+      env,
       timeoutMs: 120_000,
     });
     const checks = stdout

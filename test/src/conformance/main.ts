@@ -5,7 +5,7 @@ import { GO_ETCD, GO_ETCDCTL, missing } from '../harness/tools.ts';
 import { etcdE2e } from './etcd-e2e.ts';
 import { etcdRobustness } from './etcd-robustness.ts';
 import { etcdSuites } from './etcd-suites.ts';
-import { foreignClients } from './foreign-clients.ts';
+import { ERLANG_CLIENT, foreignClients } from './foreign-clients.ts';
 import { h2spec } from './h2spec.ts';
 import { httpTools } from './http-tools.ts';
 import { randomRequests } from './random/random-requests.ts';
@@ -29,6 +29,7 @@ const SUITES = [
   'etcdctl',
   'random',
   'clients',
+  'eetcd',
   'http',
   'h2spec',
   'e2e',
@@ -94,6 +95,10 @@ if (wants('random')) {
   }
 }
 if (wants('clients')) record(...(await withMember(({ clientPort }) => foreignClients(clientPort))));
+if (wanted.includes('eetcd')) {
+  const kind = options.server === 'go' ? 'go' : 'ours';
+  record(...(await withMember(({ clientPort }) => foreignClients(clientPort, [ERLANG_CLIENT]), [], kind)));
+}
 if (wants('http')) record(...(await withMember(({ clientPort }) => httpTools(clientPort))));
 if (wants('h2spec')) {
   // One of its cases opens one stream more than the limit allows: without a limit it would never end.

@@ -24,6 +24,8 @@ export class RequestHead {
   route: Route | undefined = undefined;
   /** How the server treats it: see server-connection.ts. */
   disposition = 0;
+  /** Set by the server: the client's library is known to read all messages of a DATA frame. */
+  readsSharedFrames = false;
   /** The memory charged to each open request with this head. It is 0 up to USUAL_HEAD_BYTES. */
   readonly heldBytes: number;
 

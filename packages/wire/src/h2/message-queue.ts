@@ -47,6 +47,13 @@ export function enqueue(
   stream.queue.push(copy);
 }
 
+/** The unsent bytes of the first gRPC message in the queue. Its prefix is always at the start of a part. */
+export function firstMessageBytes({ queue, partialMessageBytes }: Http2Stream): number {
+  return partialMessageBytes > 0
+    ? partialMessageBytes
+    : PREFIX_BYTES + ((queue as Buffer[])[0] as Buffer).readUInt32BE(1);
+}
+
 /** Queues large parts by reference, because copying many megabytes at once would block the event loop. */
 function enqueueParts(queue: Uint8Array[], prefix: number, parts: readonly Uint8Array[], size: number): void {
   let small: Uint8Array[] = [];

@@ -1,12 +1,12 @@
 // The sending half of flow control (RFC 9113 §5.2): DATA goes straight into the output buffer while windows and
-// socket allow it, and waits in its stream's queue otherwise. Blocked streams take turns, a frame each.
+// socket allow it, and waits in its stream's queue otherwise. Blocked streams take turns.
 
 import type { Socket } from 'node:net';
 import { PREFIX_BYTES } from '../grpc/packed-messages.ts';
 import { KEPT_PART_BYTES, OUTPUT_BUFFER_BYTES } from '../limits.ts';
 import type { MessageBytes } from '../types.ts';
 import { DEFAULT_WINDOW_BYTES, Flag, FRAME_HEADER_BYTES, FrameType, MIN_MAX_FRAME_BYTES } from './frame.ts';
-import { enqueue, messageLength, Prefix } from './message-queue.ts';
+import { enqueue, firstMessageBytes, messageLength, Prefix } from './message-queue.ts';
 import { Output } from './output.ts';
 import type { Http2Stream } from './stream.ts';
 
@@ -31,7 +31,7 @@ export class Sender {
     this.#continueScheduled = false;
     this.pumpWaiting();
   };
-  // The DATA frame the output buffer ends with: later messages of the same stream join it.
+  // The DATA frame the output buffer ends with: later messages of the same stream may join it.
   #tailStreamId = 0;
   #tailAt = 0;
   #tailEnd = 0;
@@ -109,7 +109,7 @@ export class Sender {
   }
 
   /**
-   * Sends a message (or raw bytes) on a stream, or queues it. With `endStream` nothing may follow.
+   * Sends a message (or raw bytes, unless the stream frames each message) on a stream, or queues it. With `endStream` nothing may follow.
    * Returns false when the stream's queue is past its high-water mark.
    */
   send(stream: Http2Stream, prefix: number, message: MessageBytes, endStream: boolean): boolean {
@@ -126,11 +126,13 @@ export class Sender {
       stream.sendWindow -= total;
       this.windowBytes -= total;
       this.contentSent = true;
-      if (total <= this.maxFrameBytes) {
+      const frameBytes = stream.framesEachMessage ? MIN_MAX_FRAME_BYTES : this.maxFrameBytes;
+      if (total <= frameBytes) {
+        if (stream.framesEachMessage) this.#tailStreamId = 0;
         this.#writeOne(stream.id, prefix, message, size, total, endStream ? Flag.endStream : 0);
         if (endStream) stream.closeLocal();
       } else {
-        this.#writeMany(stream.id, prefix, message, size, total);
+        this.#writeMany(stream.id, prefix, message, size, total, frameBytes);
         if (endStream) this.endStream(stream);
       }
       this.scheduleFlush();
@@ -222,13 +224,13 @@ export class Sender {
     }
   }
 
-  /** Serves the waiting streams round-robin, one frame each, while the connection window and the buffer allow it. */
+  /** Serves the waiting streams round-robin, a full frame's bytes each, while the connection window and the buffer allow it. */
   pumpWaiting(): void {
     for (const stream of this.#waiting) {
-      if (this.windowBytes <= 0 || this.#queueRoom <= 0) return;
+      if (!this.#canWriteQueued(stream)) return;
       // A stream that still has bytes puts itself at the end of the set, and is visited again.
       this.#waiting.delete(stream);
-      this.#pump(stream, 1);
+      this.#pump(stream, MIN_MAX_FRAME_BYTES);
     }
   }
 
@@ -293,9 +295,15 @@ export class Sender {
     this.#tailEnd = out.length;
   }
 
-  #writeMany(id: number, prefix: number, message: MessageBytes, size: number, total: number): void {
+  #writeMany(
+    id: number,
+    prefix: number,
+    message: MessageBytes,
+    size: number,
+    total: number,
+    max: number,
+  ): void {
     const out = this.out;
-    const max = this.maxFrameBytes;
     let left = total;
     let room = 0;
     if (prefix !== Prefix.none) {
@@ -324,19 +332,31 @@ export class Sender {
     }
   }
 
-  /** Writes up to `frames` DATA frames of a stream's queue, as windows and socket allow. */
-  #pump(stream: Http2Stream, frames: number): void {
-    let budget = frames;
+  /** The size of the next frame of a stream's queue, unless a window or the buffer limits it. */
+  #nextFrameBytes(stream: Http2Stream): number {
+    return stream.framesEachMessage
+      ? Math.min(firstMessageBytes(stream), MIN_MAX_FRAME_BYTES)
+      : Math.min(stream.queuedBytes, this.maxFrameBytes);
+  }
+
+  #canWriteQueued(stream: Http2Stream): boolean {
+    return (
+      this.windowBytes > 0 && this.#queueRoom >= (stream.framesEachMessage ? this.#nextFrameBytes(stream) : 1)
+    );
+  }
+
+  /** Writes DATA frames of a stream's queue until they reach `budgetBytes`, as windows and socket allow. */
+  #pump(stream: Http2Stream, budgetBytes: number): void {
+    let budget = budgetBytes;
     while (stream.queuedBytes > 0) {
-      const count = Math.min(stream.queuedBytes, stream.sendWindow, this.maxFrameBytes);
+      const count = Math.min(this.#nextFrameBytes(stream), stream.sendWindow);
       if (count <= 0) break; // a WINDOW_UPDATE for the stream brings us back
-      const room = this.#queueRoom;
-      if (budget === 0 || this.windowBytes <= 0 || room <= 0) {
+      if (budget <= 0 || !this.#canWriteQueued(stream)) {
         this.#waiting.add(stream);
         break;
       }
-      this.#writeQueued(stream, Math.min(count, this.windowBytes, room));
-      budget--;
+      this.#writeQueued(stream, Math.min(count, this.windowBytes, this.#queueRoom));
+      budget -= count;
     }
     if (stream.queuedBytes === 0) {
       this.#waiting.delete(stream);
@@ -356,6 +376,7 @@ export class Sender {
   #writeQueued(stream: Http2Stream, count: number): void {
     const out = this.out;
     const queue = stream.queue as Uint8Array[];
+    if (stream.framesEachMessage) stream.partialMessageBytes = firstMessageBytes(stream) - count;
     stream.sendWindow -= count;
     this.windowBytes -= count;
     stream.queuedBytes -= count;

@@ -32,6 +32,10 @@ export abstract class Http2Stream {
   queue: Uint8Array[] | undefined = undefined;
   queueOffset = 0;
   queuedBytes = 0;
+  /** Each gRPC message starts a new DATA frame, and is split only at 16 KiB or by flow control, as in grpc-go. */
+  framesEachMessage = false;
+  /** With `framesEachMessage`, what remains of a queued message that is partly sent. */
+  partialMessageBytes = 0;
   /** Called once when nothing of the queue is needed any more. */
   onQueueReleased: (() => void) | undefined = undefined;
   /** `finishOutput` is to be called once the queue is empty. */

@@ -11,6 +11,8 @@ export class ResponseHeads {
   readonly #encoder: HpackEncoder;
   readonly #sender: Sender;
   readonly #headers = new Template();
+  /** The content type in `#headers`. */
+  #contentType = '';
   readonly #okTrailers = new Template();
 
   constructor(encoder: HpackEncoder, sender: Sender) {
@@ -18,23 +20,26 @@ export class ResponseHeads {
     this.#sender = sender;
   }
 
-  headers(id: number, extra: readonly MetadataPair[] | undefined, gzip: boolean): void {
-    if (extra === undefined && !gzip && this.#fromTemplate(this.#headers, id)) return;
+  /** @param contentType the request's, which grpc-go repeats */
+  headers(id: number, contentType: string, extra: readonly MetadataPair[] | undefined, gzip: boolean): void {
+    const plain = extra === undefined && !gzip;
+    if (plain && contentType === this.#contentType && this.#fromTemplate(this.#headers, id)) return;
     const encoder = this.#encoder;
     const before = encoder.generation;
     encoder.begin();
     encoder.field(':status', '200');
-    encoder.field('content-type', 'application/grpc');
+    encoder.field('content-type', contentType);
     if (gzip) encoder.field('grpc-encoding', 'gzip');
     writePairs(encoder, extra);
     this.#sender.headers(id, encoder.block(), false);
-    if (extra === undefined && !gzip && encoder.generation === before) {
+    if (plain && encoder.generation === before) {
+      this.#contentType = contentType;
       this.#headers.set(encoder.block(), Flag.endHeaders, before);
     }
   }
 
   trailers(id: number, code: number, message: string, extra: readonly MetadataPair[] | undefined): void {
-    const plain = code === 0 && extra === undefined;
+    const plain = code === 0 && message === '' && extra === undefined;
     if (plain && this.#fromTemplate(this.#okTrailers, id)) return;
     const encoder = this.#encoder;
     const before = encoder.generation;
@@ -50,6 +55,7 @@ export class ResponseHeads {
   /** A response without messages, in one HEADERS frame. */
   trailersOnly(
     id: number,
+    contentType: string,
     code: number,
     message: string,
     headers: readonly MetadataPair[] | undefined,
@@ -58,7 +64,7 @@ export class ResponseHeads {
     const encoder = this.#encoder;
     encoder.begin();
     encoder.field(':status', '200');
-    encoder.field('content-type', 'application/grpc');
+    encoder.field('content-type', contentType);
     this.#status(code, message);
     writePairs(encoder, headers);
     writePairs(encoder, trailers);
@@ -67,13 +73,27 @@ export class ResponseHeads {
 
   #status(code: number, message: string): void {
     this.#encoder.field('grpc-status', String(code));
-    if (message !== '') this.#encoder.field('grpc-message', encodeGrpcMessage(message), Indexing.none);
+    this.#encoder.field(
+      'grpc-message',
+      encodeGrpcMessage(message),
+      message === '' ? Indexing.add : Indexing.none,
+    );
   }
 
   #fromTemplate(template: Template, id: number): boolean {
     if (template.generation !== this.#encoder.generation || this.#encoder.updateDue) return false;
     this.#sender.frame(template.frame, id);
     return true;
+  }
+
+  /** The response to a request that is not valid gRPC. */
+  refusal(id: number, status: number, code: number, message: string): void {
+    const encoder = this.#encoder;
+    encoder.begin();
+    encoder.field(':status', String(status), Indexing.none);
+    encoder.field('content-type', 'application/grpc');
+    this.#status(code, message);
+    this.#sender.headers(id, encoder.block(), true);
   }
 
   /** An HTTP status and nothing else. */

@@ -11,6 +11,7 @@ import { ErrorCode } from '../h2/frame.ts';
 import type { RequestHead } from '../h2/heads.ts';
 import { messageLength, Prefix } from '../h2/message-queue.ts';
 import { Http2Stream } from '../h2/stream.ts';
+import { HALF_CLOSE_GRACE_MS } from '../limits.ts';
 import type {
   CallMeter,
   MessageBytes,
@@ -41,8 +42,10 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
   readonly #head: RequestHead;
   readonly #route: Route;
   #reader: MessageReader | undefined = undefined;
-  /** Unary: the message, while its END_STREAM is outstanding. */
+  /** Unary: the message, until its handler receives it. */
   #request: Uint8Array | undefined = undefined;
+  /** Unary: the message was accepted, and whatever follows it is ignored. */
+  #isServed = false;
   /** The response is complete (queued or sent), or the call is cancelled. */
   #ended = false;
   #headersSent = false;
@@ -62,6 +65,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     this.deadlineMs = deadlineMs;
     this.expectedBytes = head.contentLength;
     this.headBytes = head.heldBytes;
+    this.framesEachMessage = !head.readsSharedFrames;
   }
 
   get path(): string {
@@ -157,7 +161,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
 
   sendPackedNow(messages: Uint8Array, count: number): boolean {
     if (this.#ended) return true;
-    if (this.#gzip) {
+    if (this.#gzip || this.framesEachMessage) {
       for (const message of packedMessages(messages)) this.#sendMessage(message);
       return !this.drainWanted;
     }
@@ -173,7 +177,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
   sendHeaders(): void {
     if (this.#ended || this.#headersSent) return;
     this.#headersSent = true;
-    this.connection.responses.headers(this.id, this.#extraHeaders, this.#gzip);
+    this.connection.responses.headers(this.id, this.#head.contentType, this.#extraHeaders, this.#gzip);
   }
 
   endNow(code = 0, message = ''): void {
@@ -198,6 +202,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
       this.#headersSent = true;
       connection.responses.trailersOnly(
         this.id,
+        this.#head.contentType,
         this.#statusCode,
         this.#statusMessage,
         this.#extraHeaders,
@@ -205,8 +210,15 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
       );
     }
     this.closeLocal();
-    // The response is complete before the request is, so ask the client to stop sending (RFC 9113 §8.1).
-    if (!this.remoteClosed) connection.streams.reset(this, ErrorCode.noError);
+    if (!this.remoteClosed) this.#stopRequest();
+  }
+
+  /** The response is complete before the request is, so ask the client to stop sending (RFC 9113 §8.1). */
+  #stopRequest(): void {
+    const reset = (): void => this.connection.streams.reset(this, ErrorCode.noError);
+    // Some libraries end a unary request in a frame of its own, which a prompt response overtakes.
+    if (this.#isServed) this.connection.clock.setTimer(HALF_CLOSE_GRACE_MS, reset);
+    else reset();
   }
 
   get #gzip(): boolean {
@@ -250,12 +262,11 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
   }
 
   onData(bytes: Buffer, start: number, end: number, endStream: boolean): void {
-    if (this.#ended) return;
+    if (this.#ended || this.#isServed) return;
     const size = end - start;
     if (this.#route.unary !== undefined) {
-      // The common case: the whole message and the end of the stream in one frame.
+      // The common case: the whole message in one frame.
       if (
-        endStream &&
         size >= 5 &&
         this.#reader === undefined &&
         bytes[start] === 0 &&
@@ -287,6 +298,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
       }
     }
     if (endStream) this.#onEndStream();
+    else this.#serveIfComplete();
   }
 
   onReaderMessage(message: Uint8Array): void {
@@ -302,8 +314,13 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     }
   }
 
-  /** The request is complete. */
+  /** Like grpc-go, a unary call does not wait for END_STREAM, which some clients never send. */
+  #serveIfComplete(): void {
+    if (this.#request !== undefined && this.#reader?.idle === true) this.#serve(this.#takeRequest());
+  }
+
   #serve(request: Uint8Array): void {
+    this.#isServed = true;
     const { held } = this.connection;
     if (!held.behind) {
       this.#route.unary?.(this, request);
@@ -357,10 +374,11 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
   onInflated(error: MessageError | undefined): void {
     if (error !== undefined) this.#reject(error);
     else if (this.#halfCloseDue) this.#onEndStream();
+    else this.#serveIfComplete();
   }
 
   onTrailers(): void {
-    if (!this.#ended) this.#onEndStream();
+    if (!this.#ended && !this.#isServed) this.#onEndStream();
   }
 
   onReset(): void {

@@ -169,21 +169,29 @@ test('a client that is slow to read is not taken for silent while the server doe
   assert.equal(socket.destroyed, true, 'silence counts again');
 });
 
-test('requests that are whole but for their end count as held, too', async (t) => {
-  const { connection, peer, calls } = await connect(t, { maxBufferedBytes: 100_000 });
+test('requests that are whole but deferred count as held, too', async (t) => {
+  const { connection, peer, calls } = await connect(t, {
+    maxBufferedBytes: 100_000,
+    maxUntakenAnswerBytes: 1000,
+  });
+  peer.send(ask(1, '/t.T/Get'), ask(3, '/t.T/Get'));
   const request = message(Buffer.alloc(10_000));
   const open = (id: number): void => {
     peer.send(frame(HEADERS, END_HEADERS, id, grpcHeaders('/t.T/Ask')), frame(DATA, 0, id, request));
   };
-  for (const id of [1, 3, 5, 7, 9, 11]) open(id);
-  const refused = await peer.find((f) => f.type === HEADERS);
-  assert.equal(refused?.id, 11);
+  for (const id of [5, 7, 9, 11, 13, 15]) open(id);
+  const refused = await peer.find((f) => f.type === HEADERS && f.id > 3);
+  assert.equal(refused?.id, 15);
   assert.equal(connection.bufferedBytes, 50_000);
-  for (const id of [1, 3]) peer.send(frame(DATA, END_STREAM, id));
-  await until(() => calls.length === 2);
-  assert.equal(connection.bufferedBytes, 30_000);
   for (const id of [5, 7]) peer.send(frame(RST_STREAM, 0, id, uint32(8)));
-  await until(() => connection.bufferedBytes === 10_000);
+  await until(() => connection.bufferedBytes === 30_000);
+  // What follows a whole request neither fails nor repeats it.
+  peer.send(frame(DATA, END_STREAM, 9), frame(DATA, END_STREAM, 11, request), windows(1_000_000));
+  await until(() => connection.bufferedBytes === 0);
+  assert.deepEqual(
+    calls.map(({ cancelled }) => cancelled),
+    [false, false, false],
+  );
 });
 
 test('long heads of open requests count as held, too', async (t) => {

@@ -2,7 +2,7 @@
 // policy, drains.
 
 import type { Socket } from 'node:net';
-import { isTlsSocket } from '@quorate/base';
+import { GrpcCode, isTlsSocket } from '@quorate/base';
 import { verifiedCommonName } from '@quorate/tls';
 import { Http2Connection } from '../h2/connection.ts';
 import { writeGoAway, writePing, writeReset } from '../h2/control-frames.ts';
@@ -38,6 +38,9 @@ const Disposition = {
   connect: 6,
 };
 
+/** The user agents of gRPC's own libraries and of Quorate's. A hand-written client may read only one message of each frame. */
+const READS_SHARED_FRAMES = /(?:^| )grpc-(?:go|c|java-\w+|node-js|dotnet|quorate)\//;
+
 const DRAIN_PING = Buffer.from('qr-drain', 'latin1');
 const QUIET_PING = Buffer.from('qr-quiet', 'latin1');
 
@@ -71,6 +74,7 @@ export class ServerConnection extends Http2Connection {
   #peerLeaving = false;
   /** True for gRPC's C core, on which Python, Ruby and PHP build. Undefined until the first request. */
   #readsOnlyDuringCalls: boolean | undefined;
+  #knownUserAgent: string | undefined;
   #readingPaused = false;
   readonly #answerStall = new StallTimer();
 
@@ -206,7 +210,13 @@ export class ServerConnection extends Http2Connection {
         let deadlineMs = Number.POSITIVE_INFINITY;
         if (head.timeoutMs !== Number.POSITIVE_INFINITY) {
           if (Number.isNaN(head.timeoutMs)) {
-            this.streams.fail(id, ErrorCode.protocolError, 'malformed grpc-timeout');
+            this.responses.refusal(
+              id,
+              400,
+              GrpcCode.Internal,
+              'malformed grpc-timeout: expected up to eight digits and a unit',
+            );
+            this.#closeAnswered(id, endStream);
             return;
           }
           deadlineMs = this.clock.nowMs() + head.timeoutMs;
@@ -234,19 +244,27 @@ export class ServerConnection extends Http2Connection {
       case Disposition.unknownMethod:
         this.responses.trailersOnly(
           id,
-          12,
+          head.contentType,
+          GrpcCode.Unimplemented,
           this.context.router.describeUnknown(head.path),
           undefined,
           undefined,
         );
-        this.#closeAnswered(id, endStream);
-        return;
-      case Disposition.wrongContentType:
-        this.#answerBare(id, 415, endStream);
-        return;
+        break;
+      case Disposition.wrongContentType: {
+        const message = `invalid gRPC request content-type ${quoted(head.contentType)}`;
+        this.responses.refusal(id, 415, GrpcCode.InvalidArgument, message);
+        break;
+      }
+      case Disposition.notPost: {
+        const message = `Received a HEADERS frame with :method ${quoted(head.method)} which should be POST`;
+        this.responses.refusal(id, 405, GrpcCode.Internal, message);
+        break;
+      }
       default:
-        this.#answerBare(id, 405, endStream);
+        this.responses.bare(id, 405);
     }
+    this.#closeAnswered(id, endStream);
   }
 
   #decide(head: RequestHead): void {
@@ -262,8 +280,20 @@ export class ServerConnection extends Http2Connection {
       head.disposition = Disposition.notPost;
     } else {
       head.route = router.find(head.path);
+      head.readsSharedFrames = this.#isKnownLibrary(head);
       head.disposition = head.route === undefined ? Disposition.unknownMethod : Disposition.grpc;
     }
+  }
+
+  /** Heads with a deadline are rarely cached, but the user agent of a connection rarely changes. */
+  #isKnownLibrary({ fields }: RequestHead): boolean {
+    for (const { name, value } of fields) {
+      if (name !== 'user-agent') continue;
+      if (value !== this.#knownUserAgent && !READS_SHARED_FRAMES.test(value)) return false;
+      this.#knownUserAgent = value;
+      return true;
+    }
+    return false;
   }
 
   /** Sends a status-only HTTP response. */
@@ -417,6 +447,9 @@ export class ServerConnection extends Http2Connection {
 }
 
 const TOO_LARGE = 'header list too large';
+
+/** Shortened, because one byte of a request can stand for a long header. */
+const quoted = (value: string): string => JSON.stringify(value.slice(0, 100));
 
 /** `application/grpc`, alone or followed by a sub-type or parameters. */
 function isGrpcContentType(value: string): boolean {

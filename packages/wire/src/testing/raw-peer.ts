@@ -81,8 +81,9 @@ export class RawPeer {
   #buffer: Buffer = Buffer.alloc(0);
   #waiters: (() => void)[] = [];
 
-  constructor(port: number) {
-    this.socket = connect({ host: '127.0.0.1', port });
+  /** @param target a port of 127.0.0.1, or a socket */
+  constructor(target: number | Socket) {
+    this.socket = typeof target === 'number' ? connect({ host: '127.0.0.1', port: target }) : target;
     this.socket.on('data', (chunk: Buffer) => {
       this.#buffer = Buffer.concat([this.#buffer, chunk]);
       while (this.#buffer.length >= 9) {
