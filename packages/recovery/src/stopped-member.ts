@@ -2,7 +2,7 @@
 
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { DiskError, type DiskLock } from '@quorate/base';
+import { DiskError, type DiskLock, makeDirectoryDurable } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import type { Observer } from './observer.ts';
 import { keepOwnership } from './ownership.ts';
@@ -27,7 +27,7 @@ export interface HoldOptions {
   readonly lockTimeoutMs: number;
   /** Also hold a directory that has Go etcd's database in place of a store. */
   readonly acceptsGoEtcd?: boolean;
-  /** Also hold a member that has lost its store. */
+  /** Also hold a member that has lost its store, or all of `member/snap`. */
   readonly acceptsNoStore?: boolean;
 }
 
@@ -49,7 +49,7 @@ export function holdDirectory(
         `a defragmentation or replacement of ${storeDirectory} is unfinished: start the member once to finish it`,
       );
     }
-    if (!acceptsNoStore || hasGoDatabase || !existsSync(snapDir))
+    if (!acceptsNoStore || hasGoDatabase || !existsSync(join(dataDir, 'member')))
       throw new RecoveryError(
         hasGoDatabase
           ? `${join(snapDir, 'db')} is a Go etcd database: use its own tools, or start a member on it to import it`
@@ -68,6 +68,7 @@ export function holdDirectory(
     handOver();
   };
   try {
+    if (!existsSync(snapDir)) makeDirectoryDurable(nodeDisk, snapDir);
     held.push(lock(snapDir, lockTimeoutMs));
   } catch (error) {
     release();

@@ -12,15 +12,15 @@ export { parseListenUrl } from './config/url-settings.ts';
 export type { ClusterMember } from './contracts/cluster-member.ts';
 export type { MemberOrigin, RosterChange, Standing } from './contracts/healing.ts';
 export type { LogPosition } from './contracts/peer-report.ts';
-export { checkStoreCoversSnapshot } from './datadir/check-store-position.ts';
 export { copyMember } from './datadir/copy-member.ts';
 export { type DataPaths, dataPaths, lockDataDir } from './datadir/data-dir.ts';
+export { expectNoLoss, takeInventory } from './datadir/inventory.ts';
 export { LogDoubt } from './datadir/log-doubt.ts';
 export { readLog } from './datadir/read-log.ts';
 export { expectNoRecovery, readRecoveryRecord, writeRecoveryRecord } from './datadir/recovery-record.ts';
 export { sideFile } from './datadir/side-files.ts';
+export { type StoreFacts, scanFacts } from './datadir/store-facts.ts';
 export { expectNotSuperseded } from './datadir/superseded.ts';
-export { rolesOf } from './lifecycle/bootstrap/force-new-cluster.ts';
 export { forcesNewCluster, recordForce } from './lifecycle/bootstrap/forgotten-force.ts';
 export { openHistory } from './lifecycle/bootstrap/open-history.ts';
 export { openReplayState, type ReplayState } from './lifecycle/bootstrap/replay-state.ts';
@@ -88,6 +88,7 @@ export { concernsBackendOnly, decodeEntry } from './state/apply/entry-decode.ts'
 export { CLUSTER_VERSION_PATH, Cluster, storedMembers } from './state/membership/cluster.ts';
 export { parseMemberContext } from './state/membership/cluster-member.ts';
 export { REMOVED_TEXT, removedFromCluster } from './state/membership/removed.ts';
+export { rolesOf } from './state/membership/roles.ts';
 export { parseInitialCluster } from './state/membership/urls.ts';
 export type { Version } from './state/membership/version.ts';
 export {

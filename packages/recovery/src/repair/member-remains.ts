@@ -8,6 +8,8 @@ import {
   type DataPaths,
   parseMemberContext,
   rolesOf,
+  scanFacts,
+  takeInventory,
 } from '@quorate/server/internal';
 import {
   findNewestSnapshot,
@@ -18,14 +20,11 @@ import {
   type Salvage,
   type StoreCommit,
   StoreDamageError,
-  StoreRecords,
   StoreRemains,
   salvageStore,
-  scanStoreFile,
   snapFileIndex,
   storeFilePath,
   Wal,
-  WalError,
   WalRemains,
 } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
@@ -61,34 +60,31 @@ export interface MemberRemains {
 }
 
 /** Undefined if a start can use the files. @throws StoreFormatError, DiskError (rejects) */
-export async function findDamage({ backendDir, walDir, snapDir }: DataPaths): Promise<Damage | undefined> {
-  let store: string | undefined;
-  let log: string | undefined;
-  const records: StoreRecords = new StoreRecords((portion) => records.reuse(portion));
-  try {
-    await scanStoreFile(storeFilePath(backendDir), records.visit);
-    if (nodeDisk.stat(backendDir) === undefined) store = 'it is missing';
-  } catch (error) {
-    if (!(error instanceof StoreDamageError)) throw error;
-    store = error.detail;
-  }
-  try {
-    const { snapshot, contents } = readMemberLog(nodeDisk, walDir, snapDir, { ignoresTornTail: true });
-    const applied = records.finish();
-    const first = snapshot?.metadata ?? { index: 0, term: 0 };
-    const last = contents.entries.at(-1) ?? first;
-    if (applied.index < first.index)
-      store ??= `it has applied index ${applied.index}, but the newest snapshot is at ${first.index}`;
-    // A start continues from a store that is merely ahead of the WAL.
-    if (applied.index > last.index && (last.index === 0 || applied.term < last.term))
-      log = `it ends at index ${last.index}, but the store has applied ${applied.index}`;
+export async function findDamage(paths: DataPaths): Promise<Damage | undefined> {
+  const { backendDir, walDir, snapDir } = paths;
+  const facts = await scanFacts(storeFilePath(backendDir)).catch((error: unknown) => {
+    if (error instanceof StoreDamageError) return error;
+    throw error;
+  });
+  // Unlike a start, this also reads the segments before the newest snapshot.
+  const found = takeInventory(nodeDisk, paths, facts, () =>
+    readMemberLog(nodeDisk, walDir, snapDir, { ignoresTornTail: true }),
+  );
+  // A start may rebuild a missing store from the log, but a recovery needs it now.
+  const store = nodeDisk.stat(backendDir) === undefined ? 'it is missing' : found.lostStore?.detail;
+  let log = found.continuesFromStore === true ? undefined : found.lostLog?.detail;
+  if (found.log !== undefined) {
+    const { snapshot, contents } = found.log;
+    const last = contents.entries.at(-1)?.index ?? snapshot?.metadata.index ?? 0;
     // A start takes a zeroed sector for the end of the log. In a cluster, the other members have the rest.
     const isAlone = membersOf(snapshot, contents.entries).length <= 1;
-    if (isAlone && new WalRemains(nodeDisk, walDir).lastIndex > last.index)
-      log = `it has unreadable records after index ${last.index}`;
-  } catch (error) {
-    if (!isBadSector(error) && (!(error instanceof WalError) || error.code === 'DISK')) throw error;
-    log = error.message;
+    try {
+      if (isAlone && new WalRemains(nodeDisk, walDir).lastIndex > last)
+        log = `it has unreadable records after index ${last}`;
+    } catch (error) {
+      if (!isBadSector(error)) throw error;
+      log = error.message;
+    }
   }
   return (store ?? log) === undefined ? undefined : { store, log };
 }

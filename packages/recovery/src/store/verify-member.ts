@@ -3,12 +3,12 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { nodeDisk } from '@quorate/host';
+import { dataPaths, type StoreFacts, scanFacts, takeInventory } from '@quorate/server/internal';
 import {
   decodeSnapFile,
   readMemberLog,
   StoreDamageError,
   StoreRecords,
-  scanStoreFile,
   storeFilePath,
 } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
@@ -17,7 +17,7 @@ import type { StoppedMember } from '../stopped-member.ts';
 /** Damaged revisions that are listed one by one. */
 const MAX_LISTED = 20;
 
-interface StoreSummary {
+interface StoreSummary extends StoreFacts {
   readonly format: number;
   readonly revisions: number;
   readonly appliedIndex: number;
@@ -44,12 +44,12 @@ async function verifyStore(file: string, problems: string[]): Promise<StoreSumma
     if (++mismatches <= MAX_LISTED) problems.push(text);
   };
   try {
-    const { format, bytesInUse, freeListDamage } = await scanStoreFile(file, records.visit, { onMismatch });
+    const { bytesInUse, freeListDamage, ...facts } = await scanFacts(file, records, { onMismatch });
     if (bytesInUse === 0) problems.push(`${file} is missing or empty`);
     if (freeListDamage !== undefined) problems.push(`${file}: ${freeListDamage}`);
     if (mismatches > 0)
       throw new StoreDamageError(file, `verification fails for ${mismatches} of its revisions or pages`);
-    return { format, revisions: records.revisions, appliedIndex: records.finish().index };
+    return { ...facts, revisions: records.revisions, appliedIndex: facts.position.index };
   } catch (error) {
     problems.push((error as Error).message);
     return undefined;
@@ -75,13 +75,12 @@ function verifyLog(
   problems: string[],
 ): void {
   try {
-    const { snapshot, contents } = readMemberLog(nodeDisk, walDirectory, dirname(storeDirectory));
-    const first = snapshot?.metadata.index ?? 0;
-    const last = contents.entries.at(-1)?.index ?? first;
-    if (store === undefined || (store.appliedIndex >= first && store.appliedIndex <= last)) return;
-    problems.push(
-      `${storeDirectory} has applied index ${store.appliedIndex}, but the WAL in ${walDirectory} covers ${first} to ${last}`,
-    );
+    const paths = dataPaths(join(storeDirectory, '../../..'), walDirectory);
+    const log = readMemberLog(nodeDisk, paths.walDir, paths.snapDir);
+    if (store === undefined) return;
+    const { lostStore, lostLog } = takeInventory(nodeDisk, paths, store, () => log);
+    if (lostStore !== undefined) problems.push(`${storeDirectory}: ${lostStore.detail}`);
+    if (lostLog !== undefined) problems.push(lostLog.detail);
   } catch (error) {
     problems.push((error as Error).message);
   }

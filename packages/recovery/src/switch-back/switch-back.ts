@@ -10,18 +10,20 @@ import { type Entry, EntryType } from '@quorate/raft';
 import {
   Cluster,
   canonicalEntry,
-  checkStoreCoversSnapshot,
   clusterVersionText,
   copyMember,
   type DataPaths,
   databaseIndex,
   EXPORT_MARKER_SUFFIX,
+  expectNoLoss,
   expectNoRecovery,
   expectNotSuperseded,
   exportDatabase,
   hasUnfinishedInstall,
   LogDoubt,
   readLog,
+  scanFacts,
+  takeInventory,
   type Version,
   votersOf,
 } from '@quorate/server/internal';
@@ -31,7 +33,6 @@ import {
   readEtcdSnapshot,
   Snapshotter,
   StoreView,
-  scanStoreFile,
   storeFilePath,
   WAL_SEGMENT_BYTES,
 } from '@quorate/storage';
@@ -83,7 +84,8 @@ function refuse(reason: string): never {
 
 /** Undefined if Go etcd has run here since the store was last written. */
 async function inspectStore(paths: DataPaths): Promise<{ plan: Plan; bytesInUse: number } | undefined> {
-  const { bytesInUse, freeListDamage } = await scanStoreFile(storeFilePath(paths.backendDir), () => {});
+  const facts = await scanFacts(storeFilePath(paths.backendDir));
+  const { bytesInUse, freeListDamage } = facts;
   if (bytesInUse === 0 || freeListDamage !== undefined)
     refuse('the store needs a repair. Start the member once');
   const view = new StoreView(paths.backendDir);
@@ -92,8 +94,11 @@ async function inspectStore(paths: DataPaths): Promise<{ plan: Plan; bytesInUse:
     if (existsSync(paths.boltPath) && databaseIndex(paths.boltPath, nodeDisk) > applied) return undefined;
     if (hasUnfinishedInstall(paths.backendDir))
       refuse('the member was replacing its store. Start it once to finish that');
-    checkStoreCoversSnapshot(nodeDisk, paths, applied);
-    return { plan: await planSwitch(paths, view), bytesInUse };
+    const inventory = takeInventory(nodeDisk, paths, facts);
+    if (inventory.lostStore !== undefined) throw inventory.lostStore.error;
+    const plan = await planSwitch(paths, view);
+    expectNoLoss(inventory);
+    return { plan, bytesInUse };
   } finally {
     await view.close();
   }

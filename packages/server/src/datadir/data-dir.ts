@@ -77,3 +77,13 @@ export function lockDataDir(disk: Disk, paths: DataPaths): DiskLock {
     throw new FatalError(`${what}: ${cause.message}`, { cause });
   }
 }
+
+/** @throws FatalError in place of a DiskError */
+export function reportingDiskErrors<T>(work: () => T): T {
+  try {
+    return work();
+  } catch (cause) {
+    if (!(cause instanceof DiskError)) throw cause;
+    throw new FatalError(`cannot access data directory: ${cause.message}`, { cause });
+  }
+}

@@ -1,13 +1,25 @@
 // Finds the snapshot to begin with and reads the log behind it, in one pass where that can be.
 import type { Disk } from '@quorate/base';
 import type { Snapshot } from '@quorate/raft';
-import { type Snapshotter, Wal, type WalContents, WalError, type WalOptions } from '@quorate/storage';
+import {
+  findNewestSnapshot,
+  readMemberLog,
+  type Snapshotter,
+  Wal,
+  type WalContents,
+  WalError,
+  type WalOptions,
+} from '@quorate/storage';
+import type { DataPaths } from './data-dir.ts';
 
 /** A log and the newest snapshot that it knows. */
-export interface ReadLog {
-  readonly wal: Wal;
+export interface HeldLog {
   readonly contents: WalContents;
   readonly snapshot: Snapshot | undefined;
+}
+
+export interface ReadLog extends HeldLog {
+  readonly wal: Wal;
 }
 
 /**
@@ -40,6 +52,21 @@ export function readLog(
   // A log that ends before the store is truncated or another member's. The start fails, and the right log needs these files.
   if (knownIndex + read.contents.entries.length >= appliedIndex) snapshotter.setAsideAfter(knownIndex);
   return read;
+}
+
+/** Reads what `readLog` would, and changes nothing. Opening the WAL would erase the entries after a zeroed sector, which a repair needs. */
+export function peekLog(disk: Disk, { walDir, snapDir }: DataPaths): HeldLog {
+  const options = { ignoresTornTail: true };
+  // As at a start, damage in the segments before the newest snapshot does not matter.
+  const snapshot = findNewestSnapshot(disk, snapDir);
+  const from = snapshot?.metadata ?? { index: 0, term: 0 };
+  try {
+    const contents = Wal.read(disk, walDir, from, options);
+    if (contents.hardState.commit >= from.index) return { snapshot, contents };
+  } catch (error) {
+    if (!(error instanceof WalError) || !isAboutPosition(error)) throw error;
+  }
+  return readMemberLog(disk, walDir, snapDir, options);
 }
 
 function readFrom(

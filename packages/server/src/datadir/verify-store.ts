@@ -1,6 +1,6 @@
 // The pass over the store at every start. It verifies each page and record before LMDB maps the file, and builds the key
 // index from the same read.
-import { readdirSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { systemRandom } from '@quorate/base';
 import {
   clearDefragmentation,
@@ -8,17 +8,15 @@ import {
   IndexBuilder,
   rewriteStore,
   StoreDamageError,
-  type StorePosition,
   StoreRecords,
   type StoreScan,
-  scanStoreFile,
   storeFilePath,
 } from '@quorate/storage';
 import type { Logger } from '../contracts/logger.ts';
 import type { DataPaths } from './data-dir.ts';
+import { type StoreFacts, scanFacts } from './store-facts.ts';
 
-export interface VerifiedStore extends StoreScan {
-  readonly position: StorePosition;
+export interface VerifiedStore extends StoreScan, StoreFacts {
   readonly index: IndexBuilder;
   readonly fileBytes: number;
 }
@@ -31,18 +29,13 @@ export async function verifyStore(
   clearDefragmentation(paths.backendDir);
   const file = storeFilePath(paths.backendDir);
   const fileBytes = statSync(file, { throwIfNoEntry: false })?.size;
-  // Before the first snapshot the WAL holds everything, and rebuilds an empty store.
-  if (fileBytes === 0 && readdirSync(paths.snapDir).some((name) => name.endsWith('.snap'))) {
-    throw new StoreDamageError(file, 'the file is empty');
-  }
   const index = new IndexBuilder(systemRandom);
   const records: StoreRecords = new StoreRecords((portion) => {
     index.add(portion);
     records.reuse(portion);
     onProgress(index.revisions);
   });
-  const scan = await scanStoreFile(file, records.visit);
-  return { ...scan, position: records.finish(), index, fileBytes: fileBytes ?? 0 };
+  return { ...(await scanFacts(file, records)), index, fileBytes: fileBytes ?? 0 };
 }
 
 /**

@@ -70,17 +70,18 @@ export function withChecksum(key: Uint8Array, value: Uint8Array): Uint8Array {
 /** The data was written by a newer version. */
 export class StoreFormatError extends FatalError {}
 
+const DAMAGE_ADVICE =
+  'If other members have a quorum, replace this one: "etcdctl member remove", ' +
+  'move its data directory away, "etcdctl member add". If it is the only member, stop it and run "etcdutl recover --data-dir DIR". ' +
+  'Otherwise restore a backup with "etcdutl snapshot restore"';
+
 /** The store file does not hold what was written to it. */
 export class StoreDamageError extends FatalError {
   readonly file: string;
   readonly detail: string;
 
-  constructor(file: string, detail: string) {
-    super(
-      `${file} is damaged: ${detail}. If other members have a quorum, replace this one: "etcdctl member remove", ` +
-        'move its data directory away, "etcdctl member add". If it is the only member, stop it and run "etcdutl recover --data-dir DIR". ' +
-        'Otherwise restore a backup with "etcdutl snapshot restore"',
-    );
+  constructor(file: string, detail: string, advice: string = DAMAGE_ADVICE) {
+    super(`${file} is damaged: ${detail}. ${advice}`);
     this.file = file;
     this.detail = detail;
   }

@@ -179,8 +179,9 @@ export function readContents(
       { file: reader.path, offset: reader.endOffset },
     );
   }
+  const laterSnapshots = later.filter(({ index }) => index <= hardState.commit);
   return {
-    contents: { metadata: metadata.value, hardState, entries, confState },
+    contents: { metadata: metadata.value, hardState, entries, confState, laterSnapshots },
     end: { crc: reader.crc, offset: reader.endOffset, lastIndex },
   };
 }

@@ -23,6 +23,8 @@ export interface WalContents {
   readonly entries: Entry[];
   /** Of the record of the snapshot at the position, if it has one. */
   readonly confState: ConfState | undefined;
+  /** The committed snapshots that are recorded after the position, oldest first. */
+  readonly laterSnapshots?: readonly WalSnapshotRecord[];
 }
 
 /** A message for the operator with its fields, as etcd logs it. */

@@ -3,8 +3,10 @@
 import { FatalError, hex64 } from '@quorate/base';
 import { type Backend, Snapshotter } from '@quorate/storage';
 import type { TransportCluster } from '../../contracts/transport.ts';
-import { dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
+import { dataPaths, makeDataDirs, reportingDiskErrors } from '../../datadir/data-dir.ts';
+import { expectNoLoss, takeInventory } from '../../datadir/inventory.ts';
 import { openReserves } from '../../datadir/space-reserve.ts';
+import { factsOf } from '../../datadir/store-facts.ts';
 import { DEFAULT_V2_QUOTA_BYTES } from '../../member/limits.ts';
 import { Member } from '../../member/member.ts';
 import type { MemberParts } from '../../member/member-parts.ts';
@@ -16,6 +18,7 @@ import { checkIdentity } from './check-identity.ts';
 import { checkForceIsNew } from './forgotten-force.ts';
 import { checkHistoryFiles, openHistory } from './open-history.ts';
 import { type OpenedLog, openLog } from './open-log.ts';
+import { rebuildSnapshot } from './rebuild-snapshot.ts';
 import { createApplier, restoreState } from './restore-state.ts';
 import { startFromStore } from './start-from-store.ts';
 import { startRaft } from './start-raft.ts';
@@ -110,8 +113,19 @@ async function assemble(startup: Startup): Promise<Member> {
 }
 
 function repairOf(startup: Startup, log: OpenedLog, snapshotter: Snapshotter) {
-  return (backend: Backend): Promise<OpenedLog> | undefined =>
-    startup.options.distrustsWal === true ? startFromStore(startup, log, backend, snapshotter) : undefined;
+  return (backend: Backend): Promise<OpenedLog> | undefined => {
+    const { options, paths } = startup;
+    const inventory = reportingDiskErrors(() =>
+      takeInventory(options.disk, paths, factsOf(backend), () => log),
+    );
+    const { continuesFromStore, lostLog, rebuildableSnapshot } = inventory;
+    if (continuesFromStore === true && options.distrustsWal === true)
+      return startFromStore(startup, log, backend, snapshotter).then(
+        (found) => found ?? Promise.reject(lostLog?.error),
+      );
+    expectNoLoss(inventory);
+    return rebuildableSnapshot && rebuildSnapshot(startup, log, backend, snapshotter, rebuildableSnapshot);
+  };
 }
 
 function transportFactory(startup: Startup, cluster: TransportCluster): MemberParts['createTransport'] {

@@ -3,30 +3,12 @@
 
 import { FatalError, hex64, utf8Bytes } from '@quorate/base';
 import { ConfChange } from '@quorate/proto';
-import { ConfChangeType, type ConfState, type Entry, EntryType } from '@quorate/raft';
+import { ConfChangeType, type Entry, EntryType } from '@quorate/raft';
 import { committedIndex } from '@quorate/storage';
 import type { MemberOptions } from '../../member/options.ts';
 import { encodeMember, encodePromotion, sortedIds } from '../../state/membership/cluster-member.ts';
+import { rolesOf } from '../../state/membership/roles.ts';
 import type { OpenedLog } from './open-log.ts';
-
-type Role = 'voter' | 'learner' | 'removed';
-
-/** The status of every member that the committed log has ever added. */
-export function rolesOf(confState: ConfState | undefined, entries: readonly Entry[]): Map<bigint, Role> {
-  const { voters, learners } = confState ?? { voters: [], learners: [] };
-  const roles = new Map<bigint, Role>();
-  for (const id of voters) roles.set(id, 'voter');
-  for (const id of learners) roles.set(id, 'learner');
-  for (const entry of entries) {
-    if (entry.type !== EntryType.EntryConfChange) continue;
-    const { type, nodeID } = ConfChange.decode(entry.data);
-    if (type === ConfChangeType.ConfChangeRemoveNode) roles.set(nodeID, 'removed');
-    else if (type === ConfChangeType.ConfChangeAddLearnerNode) roles.set(nodeID, 'learner');
-    else if (type === ConfChangeType.ConfChangeAddNode) roles.set(nodeID, 'voter');
-  }
-  roles.delete(0n);
-  return roles;
-}
 
 /**
  * Appends the removals and returns the new log.

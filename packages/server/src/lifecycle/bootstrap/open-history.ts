@@ -1,24 +1,23 @@
 // Reads a member's history, or begins one for a founder.
 
-import { DiskError, FatalError } from '@quorate/base';
 import { historyPath, readHistory, Wal } from '@quorate/storage';
+import { reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { expectNoRecovery } from '../../datadir/recovery-record.ts';
-import { sideFile, sideFilesOf } from '../../datadir/side-files.ts';
+import { sideFile } from '../../datadir/side-files.ts';
 import { expectNotSuperseded } from '../../datadir/superseded.ts';
 import { OwnHistory } from '../../member/history/own-history.ts';
 import type { MemberOptions } from '../../member/options.ts';
 import type { OpenedLog } from './open-log.ts';
 import type { Startup } from './startup.ts';
 
-/** Before the WAL is opened: discards what describes an earlier WAL. @throws FatalError if the member must not start */
+/** Before the WAL is opened. @throws FatalError if the member must not start */
 export function checkHistoryFiles({ options: { disk }, settings, paths }: Startup): void {
   const { memberDir, walDir } = paths;
   reportingDiskErrors(() => {
     expectNoRecovery(disk, paths);
     const hasLog = Wal.exists(disk, walDir);
     if (hasLog && !settings.forceNewCluster) expectNotSuperseded(disk, memberDir);
-    for (const name of hasLog ? (['superseded'] as const) : sideFilesOf('log'))
-      sideFile(disk, paths, name).remove();
+    sideFile(disk, paths, 'superseded').remove();
   });
 }
 
@@ -44,13 +43,4 @@ export function openHistory(
   const history = new OwnHistory({ disk, paths, clock, random, logger, memberId, clusterId, stored });
   if (founding !== undefined && stored === undefined) history.found(founding.members.length);
   return history;
-}
-
-function reportingDiskErrors<T>(work: () => T): T {
-  try {
-    return work();
-  } catch (cause) {
-    if (!(cause instanceof DiskError)) throw cause;
-    throw new FatalError(`cannot access data directory: ${cause.message}`, { cause });
-  }
 }

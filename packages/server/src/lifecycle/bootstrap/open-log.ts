@@ -1,6 +1,6 @@
 // Opens a member's WAL, or creates one when the member founds or joins a cluster.
 
-import { coverageMark, type Disk, FatalError, hex64, isBadSector, joinPath } from '@quorate/base';
+import { coverageMark, type Disk, FatalError, hex64 } from '@quorate/base';
 import { WalMetadata } from '@quorate/proto';
 import type { Snapshot } from '@quorate/raft';
 import {
@@ -9,15 +9,16 @@ import {
   type Snapshotter,
   Wal,
   type WalContents,
-  WalError,
   type WalOptions,
 } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { type MemberOrigin, type NewIdentity, UnusableData } from '../../contracts/healing.ts';
-import { LOST_WAL_ADVICE } from '../../datadir/check-store-position.ts';
-import type { DataPaths } from '../../datadir/data-dir.ts';
+import { type DataPaths, reportingDiskErrors } from '../../datadir/data-dir.ts';
+import { expectNoEarlierMember } from '../../datadir/inventory.ts';
 import { LogDoubt } from '../../datadir/log-doubt.ts';
-import { isAboutPosition, readLog } from '../../datadir/read-log.ts';
+import { explainUnreadableLog, LOST_WAL_ADVICE } from '../../datadir/loss-advice.ts';
+import { readLog } from '../../datadir/read-log.ts';
+import { sideFile, sideFilesOf } from '../../datadir/side-files.ts';
 import type { MemberOptions } from '../../member/options.ts';
 import { parseInitialCluster, parseMemberUrls, verifyInitialCluster } from '../../state/membership/urls.ts';
 import { checkNotBootstrapped, joinCluster, joinedMembers } from './join-cluster.ts';
@@ -118,25 +119,7 @@ function readOrAdvise<T>(disk: Disk, paths: DataPaths, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    if (error instanceof FatalError && isBadSector(error.cause)) {
-      throw new FatalError(
-        `${error.message}. Check the disk. If the file stays unreadable, this member cannot start. ${LOST_WAL_ADVICE}`,
-        { cause: error },
-      );
-    }
-    if (!(error instanceof WalError) || error.code === 'DISK' || error.code === 'POISONED') throw error;
-    if (isAboutPosition(error)) {
-      const broken = disk.list(paths.snapDir).findLast((name) => name.endsWith('.snap.broken'));
-      const reason =
-        broken === undefined
-          ? `A WAL segment, or the snapshot file in ${paths.snapDir} that the WAL continues from, is missing`
-          : `The WAL cannot be replayed without the damaged snapshot file ${joinPath(paths.snapDir, broken)}`;
-      throw new FatalError(`${error.message}. ${reason}. ${LOST_WAL_ADVICE}`, { cause: error });
-    }
-    throw new FatalError(
-      `${error.message}. The WAL is damaged, so this member cannot start safely. ${LOST_WAL_ADVICE}`,
-      { cause: error },
-    );
+    throw explainUnreadableLog(disk, paths, error);
   }
 }
 
@@ -168,7 +151,7 @@ function decidedIdentity({ stagedIndex, dataDir }: MemberOptions, { identity }: 
     throw new UnusableData('blank', `${dataDir} holds no log entries`);
   throw new UnusableData(
     'damaged log',
-    `the store in ${dataDir} holds data, but the WAL is empty. ${LOST_WAL_ADVICE}`,
+    `the store in ${dataDir} holds data, but the WAL is empty. ${LOST_WAL_ADVICE}, or with --skip-hash-check on the store file`,
   );
 }
 
@@ -186,6 +169,7 @@ async function resumeAs(
     return { memberId, clusterId, founding: undefined, remotes };
   }
   const identity = await findIdentity(options, true);
+  if (identity.founding !== undefined) reportingDiskErrors(() => expectNoEarlierMember(options.disk, paths));
   if (identity.memberId === memberId && identity.clusterId === clusterId) return identity;
   throw new FatalError(
     `the WAL in ${paths.walDir} belongs to member ${hex64(memberId)} of cluster ${hex64(clusterId)}, but --initial-cluster identifies this member as ${hex64(identity.memberId)} of cluster ${hex64(identity.clusterId)}`,
@@ -199,6 +183,10 @@ async function createLog(
 ): Promise<OpenedLog> {
   const { disk, logger } = options;
   const { memberId, clusterId, founding, remotes } = await findIdentity(options, false);
+  reportingDiskErrors(() => {
+    if (founding !== undefined) expectNoEarlierMember(disk, paths);
+    for (const name of sideFilesOf('log')) sideFile(disk, paths, name).remove();
+  });
   const metadata = WalMetadata.encode(WalMetadata.create({ nodeID: memberId, clusterID: clusterId }));
   const wal = Wal.create(disk, paths.walDir, metadata, walOptions);
   logger.info('starting local member', {

@@ -17,13 +17,13 @@ import { bucketEntries } from '../../state/tables/bucket-entries.ts';
 import { BackendUsage } from './backend-usage.ts';
 import { createAuth } from './create-auth.ts';
 import type { OpenedLog } from './open-log.ts';
-import { checkBackend, openBackend, openKv } from './open-store.ts';
+import { openBackend, openKv } from './open-store.ts';
 import type { Startup } from './startup.ts';
 
 export type RestoredState = Pick<MemberParts, 'backend' | 'kv' | 'v2' | 'lessor' | 'cluster' | 'alarms'>;
 
 /**
- * @param repair may replace the log, before the store is opened on the backend
+ * @param repair judges the files, and may replace the log, before the store is opened on the backend
  * @returns the state, and the log to replay onto it
  * @throws FatalError (rejects)
  */
@@ -50,7 +50,6 @@ export async function restoreState(
   lessor.restore();
   const kv = await openKv(options, settings, backend, lessor, onError);
   cleanups.push(() => kv.close());
-  checkBackend(opened, paths, backend, kv.consistentIndex);
 
   const log = withV2Snapshot(opened, backend, kv.consistentIndex, snapshotter);
   const v2 = new V2Store(undefined, { historyBytes: V2_HISTORY_BYTES });

@@ -1,37 +1,32 @@
 // A sole member whose WAL has lost its last records, although the store has applied them. No other member can hold anything
 // that the store lacks, so the log continues from a snapshot at the store's position. If the loss is a zeroed sector, the
 // entries after it are still in the copy that this start kept of the segment.
+
+import { assert } from '@quorate/base';
 import { ConfState, type Entry } from '@quorate/proto';
 import { type Backend, readPosition, type Snapshotter, type WalPosition, WalRemains } from '@quorate/storage';
-import { storedMembers } from '../../state/membership/cluster.ts';
-import { rolesOf } from './force-new-cluster.ts';
 import type { OpenedLog } from './open-log.ts';
 import { openReplayState } from './replay-state.ts';
 import type { Startup } from './startup.ts';
 
-/** @returns the log from the new snapshot on, or `log` if this is not such a case */
+/** @returns the log from the new snapshot on, or undefined if no snapshot has the v2 store */
 export async function startFromStore(
   { options, paths }: Startup,
   log: OpenedLog,
   backend: Backend,
   snapshotter: Snapshotter,
-): Promise<OpenedLog> {
+): Promise<OpenedLog | undefined> {
   const { memberId, clusterId, contents, wal } = log;
   const store = readPosition((key) => backend.get('meta', key));
   const last = contents.entries.at(-1) ?? log.snapshot?.metadata;
-  if (last === undefined || store.index <= last.index || store.term < last.term) return log;
-  const inLog = [...rolesOf(log.snapshot?.metadata.confState, contents.entries)].flatMap(([id, standing]) =>
-    standing === 'removed' ? [] : [id],
-  );
-  const inStore = storedMembers(backend).map(({ id }) => id);
-  if (String(inLog) !== `${memberId}` || String(inStore) !== `${memberId}`) return log;
+  assert(last !== undefined && store.index > last.index, 'the store is ahead of a log with entries');
 
   // The WAL may also have lost the record of a snapshot, which has newer v2 data.
   const newest = snapshotter.loadNewest();
   const isNewer =
     newest !== undefined && newest.metadata.index > last.index && newest.metadata.index <= store.index;
   const base = isNewer ? newest : log.snapshot;
-  if (base?.data.length === 0) return log;
+  if (base?.data.length === 0) return undefined;
   const remains = log.wasTruncated ? WalRemains.ofBrokenTail(options.disk, paths.walDir) : undefined;
   const state = await openReplayState({ clusterId, v2: base?.data }, backend, options.clock);
   try {

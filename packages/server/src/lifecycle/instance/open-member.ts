@@ -36,6 +36,7 @@ export async function openMember(
     {
       ...hashing,
       resyncs: config.refillCorruptMember,
+      lacksStore: config.origin?.lacksStore === true,
       defragThresholdBytes: config.bootstrapDefragThresholdBytes ?? 0,
       onProgress: (revisions) => metrics.memberObserver.restoring?.(revisions),
       attempts: resyncs,

@@ -6,8 +6,10 @@ import { readHistory, type StoredHistory, Wal } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { MemberOrigin, UnusableData } from '../../contracts/healing.ts';
 import { diagnosisOf, RelocatedData } from '../../contracts/healing.ts';
+import { reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { permit } from '../../datadir/evidence/gate.ts';
+import { expectNoEarlierMember } from '../../datadir/inventory.ts';
 import { sidePath } from '../../datadir/side-files.ts';
 import { CALLER_MEMORY_MS, FOREIGN_DATA_WAIT_MS, LISTEN_MS, MAX_LEARNED_PEERS } from '../limits.ts';
 import { checkRoomBeside, hasData, setAside } from '../local-data.ts';
@@ -45,6 +47,7 @@ export async function findPlace(
   }
   const { founding, memberId, remotes } = origin.identity;
   assert(founding === undefined || isBlank, 'a member with data never founds a cluster');
+  if (founding !== undefined) reportingDiskErrors(() => expectNoEarlierMember(disk, paths));
   // A WAL without entries may still hold this member's vote.
   const resumes =
     isBlank &&

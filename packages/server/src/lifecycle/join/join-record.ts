@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { hex64 } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import type { DataPaths } from '../../datadir/data-dir.ts';
-import { type SideFile, sideFile } from '../../datadir/side-files.ts';
+import { type SideFile, sideFile, sideFilesOf } from '../../datadir/side-files.ts';
 
 export interface JoinRecord {
   readonly clusterId: bigint;
@@ -51,5 +51,6 @@ export function discardJoin(paths: DataPaths): void {
   for (const name of list(walDir)) if (/^[0-9a-f-]+\.(wal|tmp)$/.test(name)) rmSync(join(walDir, name));
   for (const name of list(snapDir)) if (!/lock/i.test(name)) rmSync(join(snapDir, name), { recursive: true });
   for (const directory of [walDir, snapDir].filter(existsSync)) nodeDisk.syncDirectory(directory);
+  for (const name of sideFilesOf('log')) sideFile(nodeDisk, paths, name).remove();
   deleteJoinRecord(paths);
 }

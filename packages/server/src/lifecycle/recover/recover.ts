@@ -9,6 +9,7 @@ import type { LogPosition } from '../../contracts/peer-report.ts';
 import { copyMember } from '../../datadir/copy-member.ts';
 import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
 import { contentsOf } from '../../datadir/evidence/sibling-rules.ts';
+import { expectNoLoss, takeInventory } from '../../datadir/inventory.ts';
 import { readLog } from '../../datadir/read-log.ts';
 import {
   type RecoveryRecord,
@@ -16,13 +17,14 @@ import {
   writeRecoveryRecord,
 } from '../../datadir/recovery-record.ts';
 import { sideFile } from '../../datadir/side-files.ts';
+import { factsOf } from '../../datadir/store-facts.ts';
 import type { MemberOptions } from '../../member/options.ts';
 import { withV2Snapshot } from '../../peer/snapshot-files/rebuild-v2.ts';
 import { storedMembers } from '../../state/membership/cluster.ts';
 import { forceNewCluster } from '../bootstrap/force-new-cluster.ts';
 import { openHistory } from '../bootstrap/open-history.ts';
 import type { OpenedLog } from '../bootstrap/open-log.ts';
-import { checkBackend, openBackend } from '../bootstrap/open-store.ts';
+import { openBackend } from '../bootstrap/open-store.ts';
 import { openReplayState } from '../bootstrap/replay-state.ts';
 import { recordFormerPeers } from './running-quorum.ts';
 import { chooseSurvivor, needsRecovery, surveyMember } from './survey.ts';
@@ -109,7 +111,7 @@ async function rewrite(
   const { disk, clock, logger } = options;
   const { memberId, clusterId, wal } = opened;
   const applied = readMeta(backend).consistentIndex;
-  checkBackend(opened, paths, backend, applied);
+  expectNoLoss(takeInventory(disk, paths, factsOf(backend), () => opened));
   const found = withV2Snapshot(opened, backend, applied, snapshotter);
   const state = await openReplayState({ clusterId, v2: found.snapshot?.data }, backend, clock);
   let log: OpenedLog;

@@ -4,7 +4,7 @@ import { WalMetadata } from '@quorate/proto';
 import { compareHistories, type History, readHistory, readMemberLog } from '@quorate/storage';
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { readRecoveryRecord } from '../../datadir/recovery-record.ts';
-import { rolesOf } from '../bootstrap/force-new-cluster.ts';
+import { rolesOf } from '../../state/membership/roles.ts';
 
 export interface Survivor {
   readonly dataDir: string;

@@ -1,8 +1,11 @@
 // Everything that a start does to the store before it is opened: verify it, resync it if it is damaged, finish an
 // interrupted install or import, and upgrade its format.
-import { StoreDamageError, storePlacement } from '@quorate/storage';
-import { checkStoreCoversSnapshot, checkWalExists } from '../../datadir/check-store-position.ts';
+
+import { assert } from '@quorate/base';
+import { StoreDamageError, snapFileIndex, storeFilePath, storePlacement, Wal } from '@quorate/storage';
 import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
+import { expectNoLoss, takeInventory } from '../../datadir/inventory.ts';
+import { expectNoRecovery } from '../../datadir/recovery-record.ts';
 import { rewriteIfNeeded, type VerifiedStore, verifyStore } from '../../datadir/verify-store.ts';
 import { prepareStore, type StagedIndex } from '../../peer/snapshot-files/index.ts';
 import { needsPreparation } from '../../peer/snapshot-files/prepare.ts';
@@ -13,6 +16,8 @@ import { orderPath, writeOrder } from './resync-order.ts';
 export interface ReadyStoreOptions extends Omit<ResyncOptions, 'step'> {
   /** Whether a damaged store is replaced by a copy from another member. */
   readonly resyncs: boolean;
+  /** See `MemberOrigin`. Such a member needs a new identity, not a resync. */
+  readonly lacksStore: boolean;
   readonly defragThresholdBytes: number;
   readonly onProgress: (revisions: number) => void;
 }
@@ -27,6 +32,7 @@ export async function readyStore(
   received: StagedIndex | undefined,
 ): Promise<StagedIndex> {
   const paths = dataPaths(options.dataDir, options.walDir);
+  expectNoRecovery(options.disk, paths);
   const placement = storePlacement(paths.backendDir);
   if (placement !== 'directory') {
     options.logger.warn(
@@ -41,39 +47,48 @@ export async function readyStore(
   }
   if (needsPreparation(paths)) {
     // The preparation opens the present store, and may replace it.
-    await verifyOrResync(options, paths, () => {});
+    await verifyOrResync(options, paths, () => false);
     await prepareStore(options);
   }
-  const store = await verifyOrResync(options, paths, (appliedIndex) =>
-    checkStoreCoversSnapshot(options.disk, paths, appliedIndex),
+  const store = await verifyOrResync(
+    options,
+    paths,
+    (applied) =>
+      (applied === 0 && !options.lacksStore) ||
+      options.disk.list(paths.snapDir).some((name) => snapFileIndex(name) > applied),
   );
   await rewriteIfNeeded(paths.backendDir, store, options.defragThresholdBytes, options.logger);
   return store;
 }
 
-/** @param checkPosition may throw StoreDamageError */
+/** @param mayLag whether the store may need a resync. If not, the verdict waits until the WAL is open, which saves reading it twice. */
 async function verifyOrResync(
   options: ReadyStoreOptions,
   paths: DataPaths,
-  checkPosition: (appliedIndex: number) => void,
+  mayLag: (appliedIndex: number) => boolean,
 ): Promise<VerifiedStore> {
   const { disk, clock, logger } = options;
   const onProgress = (revisions: number): void => {
     logger.info('restoring key index', { revisions });
     options.onProgress(revisions);
   };
-  try {
-    const store = await verifyStore(paths, onProgress);
-    checkWalExists(disk, paths, store.position.index);
-    checkPosition(store.position.index);
-    return store;
-  } catch (error) {
-    if (!(error instanceof StoreDamageError)) throw error;
-    logger.error('the store is CORRUPT', { path: error.file, damage: error.detail });
-    const order = options.resyncs ? damageOrder(disk, clock, paths) : undefined;
-    if (order === undefined) throw error;
-    writeOrder(orderPath(paths.memberDir), order);
-    if (!(await resyncIfOrdered(options))) throw error;
-    return verifyStore(paths, onProgress);
+  const store = await verifyStore(paths, onProgress).catch((error: unknown) => {
+    if (error instanceof StoreDamageError) return error;
+    throw error;
+  });
+  const isDamaged = store instanceof StoreDamageError;
+  if (!isDamaged && Wal.exists(disk, paths.walDir) && !mayLag(store.position.index)) return store;
+  const inventory = takeInventory(disk, paths, store);
+  const { log, lostStore, continuesFromStore } = inventory;
+  if (lostStore !== undefined) {
+    logger.error('the store is CORRUPT', { path: storeFilePath(paths.backendDir), damage: lostStore.detail });
+    const order = options.resyncs && log !== undefined ? damageOrder(clock, log) : undefined;
+    if (order !== undefined) {
+      writeOrder(orderPath(paths.memberDir), order);
+      if (await resyncIfOrdered(options)) return verifyStore(paths, onProgress);
+    }
   }
+  if (continuesFromStore !== true) expectNoLoss(inventory);
+  assert(!isDamaged, 'a damaged store is a loss');
+  return store;
 }

@@ -101,7 +101,7 @@ export class HistoryWatch {
     this.#held = new HeldMessages(peers, this.#startedMs);
     history.replaysFrom(context.snapshotIndex);
     const { terms } = history;
-    terms.load(history.current?.id, { index: context.snapshotIndex, term: context.snapshotTerm });
+    terms.load(history.current?.id, { index: context.snapshotIndex, term: context.snapshotTerm }, log.last);
     // Ahead of the replay, because the first reports decide whether a leader may overwrite this log.
     for (let index = context.snapshotIndex + 1; index <= this.committed.position.index; index++)
       terms.committed(log.entryAt(index)!);

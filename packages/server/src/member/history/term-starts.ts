@@ -29,8 +29,20 @@ export class TermStarts {
   }
 
   /** Keeps what the file says only if it reaches the snapshot from which the log continues. */
-  load(historyId: string | undefined, snapshot: LogPosition): void {
-    const starts = this.#read(historyId).filter(({ index }) => index <= snapshot.index);
+  load(historyId: string | undefined, snapshot: LogPosition, lastIndex = Number.POSITIVE_INFINITY): void {
+    const recorded = this.#read(historyId);
+    const reached = recorded.at(-1)?.index ?? 0;
+    if (reached > lastIndex) {
+      this.#logger.warn(
+        'the WAL and the store are older than this file; later writes are lost unless another member has them',
+        {
+          path: this.#file.path,
+          'recorded-index': reached,
+          'wal-last-index': lastIndex,
+        },
+      );
+    }
+    const starts = recorded.filter(({ index }) => index <= snapshot.index);
     this.#starts = starts.at(-1)?.term === snapshot.term ? starts : [];
     this.#end = snapshot;
   }
