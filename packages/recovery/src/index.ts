@@ -10,8 +10,16 @@ export { Workspace } from './archive/workspace.ts';
 export type { LogFields, Observer } from './observer.ts';
 export { keepOwnership } from './ownership.ts';
 export { RecoveryError } from './recovery-error.ts';
+export { RESYNC_ADVICE } from './repair/doubts.ts';
+export {
+  type Candidate,
+  chooseCandidate,
+  type Inspection,
+  inspectMember,
+  surveyInspected,
+} from './repair/inspect.ts';
 export { checkSurvivor, recoverSurvivor } from './repair/lost-quorum.ts';
-export type { RepairReport } from './repair/repair.ts';
+export type { QuorumRecovery, RepairReport } from './repair/repair.ts';
 export { repairMember } from './repair/repair.ts';
 export { restoreSnapshot } from './restore/restore-snapshot.ts';
 export type { SourceOptions } from './restore/restore-source.ts';

@@ -14,6 +14,7 @@ export type { MemberOrigin, RosterChange, Standing } from './contracts/healing.t
 export type { LogPosition } from './contracts/peer-report.ts';
 export { copyMember } from './datadir/copy-member.ts';
 export { type DataPaths, dataPaths, lockDataDir } from './datadir/data-dir.ts';
+export { contentsOf } from './datadir/evidence/sibling-rules.ts';
 export { expectNoLoss, takeInventory } from './datadir/inventory.ts';
 export { LogDoubt } from './datadir/log-doubt.ts';
 export { readLog } from './datadir/read-log.ts';
@@ -40,10 +41,10 @@ export {
   recoverMember,
   unusedCopyName,
 } from './lifecycle/recover/recover.ts';
-export { checkQuorumIsLost } from './lifecycle/recover/running-quorum.ts';
+export { checkQuorumIsLost, expectNoQuorum, recordFormerPeers } from './lifecycle/recover/running-quorum.ts';
 export { watchSiblings } from './lifecycle/recover/sibling-watch.ts';
 export { chooseSurvivor, needsRecovery, type Survivor, surveyMember } from './lifecycle/recover/survey.ts';
-export { survivorPosition } from './lifecycle/recover/survivor-position.ts';
+export { completeRecovery, recordRecovery, survivorPosition } from './lifecycle/recover/survivor-position.ts';
 export type { Instance, InstanceEvents } from './lifecycle/route.ts';
 export { LifecycleState } from './lifecycle/state.ts';
 export { Supervisor } from './lifecycle/supervisor.ts';
@@ -85,7 +86,12 @@ export { hasUnfinishedInstall } from './peer/snapshot-files/install.ts';
 export { BACKUP_SUFFIX, databaseIndex } from './peer/snapshot-files/prepare.ts';
 export { canonicalEntry } from './state/apply/canonical-entry.ts';
 export { concernsBackendOnly, decodeEntry } from './state/apply/entry-decode.ts';
-export { CLUSTER_VERSION_PATH, Cluster, storedMembers } from './state/membership/cluster.ts';
+export {
+  CLUSTER_VERSION_PATH,
+  Cluster,
+  memberOfAttributesPath,
+  storedMembers,
+} from './state/membership/cluster.ts';
 export { parseMemberContext } from './state/membership/cluster-member.ts';
 export { REMOVED_TEXT, removedFromCluster } from './state/membership/removed.ts';
 export { rolesOf } from './state/membership/roles.ts';

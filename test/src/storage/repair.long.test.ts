@@ -1,7 +1,7 @@
 // `etcdutl recover` on damaged members, with real processes. The tests in packages/ctl/src/etcdutl cover the kinds of damage.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, lstatSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { archived, identityOf, run, scratch } from '../archive/tools.ts';
@@ -15,6 +15,10 @@ const zeroMetaPage = (member: TestMember): void =>
   writeFileSync(storeOf(member), Buffer.alloc(512), { flag: 'r+' });
 const recover = ({ dataDir }: TestMember, args: string[] = [], exitCode = 0): Promise<string> =>
   run('etcdutl', ['recover', `--data-dir=${dataDir}`, '--yes', ...args], exitCode);
+
+function spoil(member: TestMember, text: string, path = storeOf(member)): void {
+  writeFileSync(path, readFileSync(path, 'latin1').replaceAll(text, text.toUpperCase()), 'latin1');
+}
 
 async function single(t: TestContext, args: string[]) {
   const cluster = new TestCluster(args);
@@ -125,14 +129,110 @@ test('a repair on a full disk says so, and succeeds once there is room', {
   assert.match(printed, /^(Error: .* are free\n){3}Start it/);
 });
 
-test('a damaged member of a larger cluster is told to resync', async (t) => {
-  const { member, start } = await single(t, []);
-  await start();
-  await member.call('cluster/member/add', { peerURLs: [`http://127.0.0.1:${await freePort()}`] });
+test('a damaged member is told to resync while the others run, or may be undamaged', async (t) => {
+  const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'] });
+  t.after(() => cluster.dispose());
+  const [member, other] = cluster.members as [TestMember, TestMember];
   await member.end('SIGKILL');
   zeroMetaPage(member);
-  assert.match(await recover(member, ['--accept-data-loss'], 1), /only a single member.*resyncs/);
+  assert.match(await recover(member, ['--accept-data-loss'], 1), /the quorum is not lost.*resyncs/);
+  await cluster.leader();
+  await other.put('planet', 'mars');
+  for (const one of cluster.live()) await one.end('SIGKILL');
+  assert.match(await recover(member, [], 1), /nothing was changed.*resyncs.*--accept-data-loss/);
   assert.deepEqual(readdirSync(member.dataDir), ['member']);
+
+  // If the operator is wrong about the others, the first start notices.
+  assert.match(await recover(member, ['--accept-data-loss']), /lost quorum.*had are lost.*Repaired/s);
+  for (const one of cluster.members.slice(1)) cluster.startMember(one, 'new');
+  await cluster.healthy();
+  cluster.startMember(member, 'new');
+  await member.ended();
+  assert.match(member.log, /this member was recovered, but/);
+  assert.equal(await other.get('planet'), 'mars');
+});
+
+test('damaged members fill the holes of the most up-to-date one, and then rejoin it', async (t) => {
+  const { cluster, member: a, start } = await single(t, ['--self-heal']);
+  const backup = join(scratch(t), 'backup.db');
+  await start();
+  for (let at = 0; at < 3; at++) await a.put(`key-${at}`, `restored value ${at}`);
+  await run('etcdctl', [`--endpoints=${a.clientURL}`, 'snapshot', 'save', backup]);
+  await a.end('SIGKILL');
+  cluster.wipe(a);
+  // After a restore with a bump, those values are compacted, and in no WAL.
+  const [b, c] = [await cluster.make('ours'), await cluster.make('ours')];
+  const list = `--initial-cluster=${cluster.members.map(({ name, peerURL }) => `${name}=${peerURL}`)}`;
+  for (const one of cluster.members)
+    await run('etcdutl', [
+      'snapshot',
+      'restore',
+      backup,
+      ...identityOf(one),
+      list,
+      '--bump-revision=10',
+      '--mark-compacted',
+    ]);
+  for (const one of cluster.members) cluster.startMember(one, 'new');
+  await cluster.healthy();
+  await cluster.moveLeader(b);
+  await a.end('SIGTERM');
+  await b.put('key-3', 'not on the first member');
+  await Promise.all([b, c].map((one) => one.end('SIGKILL')));
+  spoil(a, 'restored value 0');
+  rmSync(storeOf(b));
+  spoil(c, 'restored value 2');
+  assert.match(await recover(c, [], 1), /INCOMPLETE/);
+  const report = await recover(
+    a,
+    [b, c].map(({ dataDir }) => `--data-dir=${dataDir}`),
+  );
+  assert.match(report, /the store of .*is complete.*Repaired \S+m[23] at revision 1000000015\./s);
+  const repaired = report.includes(`Repaired ${b.dataDir}`) ? b : c;
+  cluster.startMember(repaired, 'new');
+  await cluster.healthy();
+  for (const one of cluster.members) if (one !== repaired) cluster.startMember(one, 'new');
+  await cluster.healthy();
+  for (const one of cluster.members)
+    assert.equal(await eventually('a voter', 60_000, () => one.count('key-')), 4);
+});
+
+test('a sole voter with a learner is repaired without loss', async (t) => {
+  const { member, start } = await single(t, []);
+  await start();
+  await member.call('cluster/member/add', {
+    peerURLs: [`http://127.0.0.1:${await freePort()}`],
+    isLearner: true,
+  });
+  await member.put('planet', 'mars');
+  await member.end('SIGKILL');
+  zeroMetaPage(member);
+  assert.match(await recover(member), /is complete.*becomes the only member/s);
+  assert.match(await recover(member), /already a cluster of one/);
+  await start();
+  assert.equal(await member.get('planet'), 'mars');
+  assert.equal((await member.members()).length, 1);
+});
+
+test('an archive that the WAL does not continue fills a hole', async (t) => {
+  const url = `file://${scratch(t)}`;
+  const { cluster, member, start } = await single(t, []);
+  cluster.startMember(member, 'new', [member], [`--archive-url=${url}`]);
+  await member.healthy();
+  await member.put('planet', 'an archived value');
+  await archived(url, member);
+  await member.end('SIGTERM');
+  await start();
+  await member.put('moon', 'a later value');
+  await member.end('SIGTERM');
+  spoil(member, 'an archived value');
+  spoil(member, 'a later value', join(member.dataDir, 'member/wal/0000000000000000-0000000000000000.wal'));
+  assert.match(await recover(member, [`--archive-url=${url}`, '--accept-data-loss']), /pages.*the archive/);
+  await start();
+  assert.deepEqual(
+    [await member.get('planet'), await member.get('moon')],
+    ['an archived value', 'a later value'],
+  );
 });
 
 test('a member add that was refused does not prevent a repair', async (t) => {

@@ -73,14 +73,15 @@ export const etcdutl: Command = {
     {
       name: 'recover',
       synopsis: '--data-dir <directory>... [--yes]',
-      summary: 'Repair a damaged single member, or make the survivor of a lost quorum a cluster of one.',
+      summary: 'Repair a damaged member, or make the survivor of a lost quorum a cluster of one.',
       description: `
 Shows what each survivor holds, chooses the most up-to-date, and asks. That member keeps every entry of its log and
 begins a new history; a copy of its files stays in its data directory. Running it again changes nothing, or finishes
 an interrupted run.
 
-A damaged single member is rebuilt from its WAL and the best base: the start of the log, --archive-url, --backup, or
-the store's readable pages. The command says whether the result is complete, and keeps the damaged files.
+A damaged member is rebuilt from its WAL and the best base: the start of the log, --archive-url, --backup, or
+the store's readable pages. The command says whether the result is complete, and keeps the damaged files. If the
+member is one of several, it also becomes a cluster of one, so do that only if every member is damaged.
 `,
       flags: [
         flag('data-dir', 'repeated', 'Data directory of a stopped member. Repeat it to compare several.'),
@@ -91,12 +92,16 @@ the store's readable pages. The command says whether the result is complete, and
           'Increase the revision by this amount and mark it compacted.',
           '1000000000',
         ),
-        flag('backup', 'string', 'Snapshot file of the damaged single member.'),
-        flag('archive-url', 'string', 'Archive of the damaged single member.'),
+        flag('backup', 'string', 'Snapshot file of the damaged member.'),
+        flag('archive-url', 'string', 'Archive of the damaged member.'),
         identityFlag,
         spanFlag,
-        flag('accept-data-loss', 'bool', 'Repair a single member even if the result is incomplete.'),
-        flag('yes', 'bool', 'Do not ask.'),
+        flag(
+          'accept-data-loss',
+          'bool',
+          'Repair even if the result is incomplete, or other members may have more.',
+        ),
+        flag('yes', 'bool', 'Do not ask, even before removing the other members.'),
       ],
       load: async () => (await import('./recover.ts')).recover,
     },

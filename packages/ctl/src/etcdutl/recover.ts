@@ -1,15 +1,25 @@
-/** recover: repairs a damaged single member or, after a lost quorum, makes the most up-to-date survivor a cluster of one. */
+/** recover: repairs a damaged member and, after a lost quorum, makes the most up-to-date survivor a cluster of one. */
 import { resolve } from 'node:path';
 import { hex64 } from '@quorate/base';
-import { nodeDisk } from '@quorate/host';
-import { checkSurvivor, holdDirectory, recoverSurvivor, type StoppedMember } from '@quorate/recovery';
-import { chooseSurvivor, needsRecovery, type Survivor, surveyMember } from '@quorate/server/internal';
+import {
+  checkSurvivor,
+  chooseCandidate,
+  holdDirectory,
+  type Inspection,
+  inspectMember,
+  recoverSurvivor,
+  type StoppedMember,
+  surveyInspected,
+} from '@quorate/recovery';
+import { needsRecovery, type Survivor } from '@quorate/server/internal';
 import type { Invocation } from '../cli/command.ts';
 import { confirm } from '../cli/confirm.ts';
 import { badArgs } from '../cli/exit.ts';
+import type { Flags } from '../cli/flag-set.ts';
 import { stdout } from '../cli/output.ts';
 import { formatTable } from '../go/table.ts';
 import { holdOptionsOf } from './hold.ts';
+import { AFTER_RECOVERY, planOf, recoveryQuestion } from './recovery-plan.ts';
 import { repairIfDamaged } from './repair.ts';
 
 const TITLES = ['data dir', 'member', 'role', 'history', 'last term', 'last index', 'committed index'];
@@ -29,42 +39,63 @@ export async function recover({ args, flags }: Invocation): Promise<void> {
   const keepAlive = setInterval(() => {}, 60_000);
   try {
     for (const [at, dataDir] of dataDirs.entries())
-      held.push(
-        holdDirectory(dataDir, walDirs[at] ?? '', {
-          ...holdOptionsOf(flags),
-          acceptsNoStore: dataDirs.length === 1,
-        }),
-      );
-    if (held.length === 1 && (await repairIfDamaged(dataDirs[0] as string, held[0] as StoppedMember, flags)))
-      return;
-    const survivors = dataDirs.map((dataDir, at) => surveyMember(nodeDisk, dataDir, walDirs[at]));
-    stdout.write(formatTable(TITLES, survivors.map(rowOf)));
-    const chosen = chooseSurvivor(survivors);
-    const { dataDir } = chosen;
-    if (!needsRecovery(chosen)) {
-      stdout.write(`${dataDir} is already a cluster of one; nothing was changed\n`);
-      return;
-    }
-    if (flags.changed('backup') || flags.changed('archive-url'))
-      throw badArgs(`--backup and --archive-url repair a single member, but ${dataDir} is one of several`);
-    const member = held[survivors.indexOf(chosen)] as StoppedMember;
-    const unchecked = await checkSurvivor(chosen, member, { isVerified: held.length === 1 });
-    stdout.write(planOf(chosen, survivors));
-    if (unchecked.length > 0) {
-      stdout.write(
-        `Warning: could not check whether these members are running: ${unchecked.join(', ')}. Make sure that the quorum is lost. The first start asks them again, with the member's certificates.\n`,
-      );
-    }
-    if (!flags.bool('yes')) confirm(`Recover ${dataDir}?`);
-    const recovery = await recoverSurvivor(chosen, member, bumpRevision);
-    stdout.write(
-      `Recovered ${dataDir} at revision ${recovery?.revision}. Its earlier files are in ${recovery?.copy}.\n` +
-        'Start it with its usual flags. The other members rejoin with --self-heal, or empty with --join.\n',
-    );
+      held.push(holdDirectory(dataDir, walDirs[at] ?? '', { ...holdOptionsOf(flags), acceptsNoStore: true }));
+    await recoverHeld(dataDirs, held, flags);
   } finally {
     clearInterval(keepAlive);
     for (const { release } of held) release();
   }
+}
+
+async function recoverHeld(
+  dataDirs: readonly string[],
+  held: readonly StoppedMember[],
+  flags: Flags,
+): Promise<void> {
+  const inspections: Inspection[] = [];
+  for (const [at, { walDirectory }] of held.entries())
+    inspections.push(await inspectMember(dataDirs[at] as string, walDirectory));
+  if (
+    held.length === 1 &&
+    (await repairIfDamaged(inspections[0] as Inspection, held[0] as StoppedMember, [], flags))
+  )
+    return;
+  const survivors = inspections.map(surveyInspected);
+  stdout.write(formatTable(TITLES, survivors.map(rowOf)));
+  const chosen = chooseCandidate(survivors);
+  const { dataDir, isRecovering } = chosen;
+  const member = held[survivors.indexOf(chosen)] as StoppedMember;
+  const peers = survivors.filter((one) => one !== chosen);
+  const choice = peers.length > 0 && !isRecovering ? `${dataDir} has the most up-to-date log.\n` : '';
+  if (chosen.damage !== undefined) stdout.write(choice);
+  if (await repairIfDamaged(chosen, member, peers, flags)) return;
+  if (!needsRecovery(chosen)) {
+    stdout.write(`${dataDir} is already a cluster of one; nothing was changed\n`);
+    return;
+  }
+  if (flags.changed('backup') || flags.changed('archive-url'))
+    throw badArgs(
+      `--backup and --archive-url repair a damaged member, but ${dataDir} is undamaged and one of several`,
+    );
+  const unchecked = await checkSurvivor(chosen, member);
+  const unseen = chosen.others.filter(
+    (id) => !peers.some(({ memberId, damage }) => memberId === id && damage?.log === undefined),
+  );
+  const plan = isRecovering
+    ? [`The recovery of ${dataDir} was interrupted, and continues.`]
+    : planOf({ ...chosen, unseen, unchecked });
+  stdout.write(`${choice}${plan.join('\n')}\n`);
+  if (!flags.bool('yes')) {
+    if (!isRecovering)
+      stdout.write(
+        'This is not a repair: the files are undamaged. If the other members still have their data, start them instead.\n',
+      );
+    confirm(recoveryQuestion(dataDir));
+  }
+  const recovery = await recoverSurvivor(chosen, member, flags.int('bump-revision'));
+  stdout.write(
+    `Recovered ${dataDir} at revision ${recovery?.revision}. Its earlier files are in ${recovery?.copy}.\n${AFTER_RECOVERY}\n`,
+  );
 }
 
 function rowOf({
@@ -83,22 +114,4 @@ function rowOf({
     history?.id ?? 'none',
     ...[lastTerm, lastIndex, committedIndex].map(String),
   ];
-}
-
-function planOf(chosen: Survivor, survivors: readonly Survivor[]): string {
-  const { dataDir, others, lastIndex, committedIndex, isRecovering } = chosen;
-  if (isRecovering) return `The recovery of ${dataDir} was interrupted, and continues.\n`;
-  const unseen = others.filter((id) => !survivors.some(({ memberId }) => memberId === id));
-  const lines = [
-    survivors.length > 1 ? `${dataDir} has the most up-to-date log.` : '',
-    `It becomes the only member, and these are removed: ${others.map(hex64).join(', ')}.`,
-    lastIndex > committedIndex
-      ? `It keeps ${lastIndex - committedIndex} entries that are not known to be committed; their clients may have seen an error.`
-      : '',
-    unseen.length > 0
-      ? `Writes after index ${lastIndex} that only ${unseen.map(hex64).join(', ')} had are lost.`
-      : '',
-    'Stop the other members first. If it finds a majority of them running, or one that has applied more, it refuses to start.',
-  ];
-  return lines.map((line) => line && `${line}\n`).join('');
 }

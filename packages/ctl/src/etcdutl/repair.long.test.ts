@@ -4,7 +4,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { dirname, join } from 'node:path';
 import { after, before, type TestContext, test } from 'node:test';
 import { type Disk, DiskError, seededRandom } from '@quorate/base';
-import { testDirectory } from '@quorate/base/testing';
+import { freePort, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { AlarmAction, AlarmRequest, AlarmType, AuthUserAddRequest } from '@quorate/proto';
 import {
@@ -256,9 +256,12 @@ function failingDisk(dataDir: string, allowed: number): Disk {
   });
 }
 
-for (const isComplete of [true, false]) {
-  test(`${isComplete ? 'a complete' : 'an incomplete'} repair that fails at any step keeps the files, and can be run again`, async () => {
+for (const kind of ['a complete repair', 'an incomplete repair', 'the repair of a voter with a learner']) {
+  const [isComplete, hasLearner] = [kind.includes(' complete'), kind.includes('learner')];
+  test(`${kind} that fails at any step keeps the files, and can be run again`, async () => {
     const damaged = copy(isComplete ? 0 : segmentsOf(original).length - 3);
+    const learner = { peerURLs: [`http://127.0.0.1:${await freePort()}`], isLearner: true };
+    if (hasLearner) await withMember(damaged, (member) => submit(member, 'memberAdd', learner));
     spoil(storeOf(damaged), 'an early value');
     let steps = 0;
     for (; ; steps++) {
@@ -269,6 +272,7 @@ for (const isComplete of [true, false]) {
       if (steps > 0) await assert.rejects(withMember(dataDir, contentsOf), /was interrupted/);
       await repair(dataDir, ACCEPT);
       assert.deepEqual(filesOf(join(dataDir, 'before-recover-1')), filesOf(damaged));
+      assert.equal(fs.existsSync(join(dataDir, 'member/former-peers')), hasLearner);
       const found = await withMember(dataDir, contentsOf);
       assert.deepEqual(
         [found.revision, found.keys.get('late-99'), found.v2],

@@ -6,11 +6,12 @@ import {
   type SalvageOptions,
   StoreBuilder,
   type StoreCommit,
+  type StoreRemains,
   salvageStore,
 } from '@quorate/storage';
 import type { OpenArchive, Workspace } from '../archive/workspace.ts';
-import { type Copy, findAuthCopy, findSpares } from './copies.ts';
-import { expectAlone, type MemberRemains, Refusal, surveyCommit } from './member-remains.ts';
+import { type Copy, findAuthCopy, findSpares, storeCopy } from './copies.ts';
+import { type MemberRemains, Refusal, surveyCommit } from './member-remains.ts';
 import { rewriteLostRevisions } from './rewind.ts';
 
 /** Weights, in lost records, of what cannot be counted. They only order the bases. */
@@ -29,7 +30,26 @@ export interface Base {
   load(workspace: Workspace): Promise<Uint8Array | undefined>;
 }
 
-/** @param given the archive and the backup */
+/** The store of another member of the same history. */
+export interface PeerStore {
+  readonly store: StoreRemains;
+  readonly copy: Copy;
+}
+
+/** Members apply the same entries, so the member's WAL also continues another's store. */
+export function peerBases(
+  remains: MemberRemains,
+  peers: readonly PeerStore[],
+  copies: readonly Copy[],
+): Base[] {
+  const own = peers.length === 0 ? undefined : storeCopy('its own store', remains.store);
+  return peers.flatMap(({ store, copy }) => {
+    const others = [own ?? [], copies].flat().filter((one) => one !== copy && one.unproven === undefined);
+    return pageBases({ ...remains, store }, store.commits[0], others, copy.name);
+  });
+}
+
+/** @param given the archive, the backup and the stores of other members */
 export function basesOf(remains: MemberRemains, given: readonly Base[], copies: readonly Copy[]): Base[] {
   const trusted = copies.filter(({ unproven }) => unproven === undefined);
   const choices = trusted.length < copies.length ? [trusted, copies] : [copies];
@@ -86,14 +106,16 @@ export function archiveBase(
 }
 
 /** The commit with what the copies can add, and the same with its remaining lost revisions written again. */
-function pageBases(remains: MemberRemains, commit: StoreCommit | undefined, copies: readonly Copy[]): Base[] {
-  const { store, memberId, walIndex } = remains;
-  const survey = surveyCommit(store, commit);
+function pageBases(
+  remains: MemberRemains,
+  commit: StoreCommit | undefined,
+  copies: readonly Copy[],
+  name = "the store's readable pages",
+): Base[] {
+  const { store } = remains;
+  const survey = { ...surveyCommit(store, commit), name };
   const { position, foundRevisions, doubtful, compaction } = survey.salvage;
   if (position === undefined && foundRevisions === 0) return [];
-  // The WAL may have lost the entries that added them.
-  if (position !== undefined && position.index >= walIndex && commit === store.commits[0])
-    expectAlone(memberId, survey.members);
   const { proven, possible } = findSpares(store, survey.salvage, doubtful.length === 0 ? [] : copies);
   const base = filledBase(remains, survey, copies, proven);
   if (base.salvage.doubtful.length === 0 || base.salvage.damagedBuckets.length > 0 || store.format === 1)
@@ -117,7 +139,7 @@ function pageBases(remains: MemberRemains, commit: StoreCommit | undefined, copi
 /** @param revisions those to take from the copies */
 function filledBase(
   { store }: MemberRemains,
-  { commit, salvage: own, authRevision }: ReturnType<typeof surveyCommit>,
+  { commit, salvage: own, authRevision, name }: ReturnType<typeof surveyCommit> & { readonly name: string },
   copies: readonly Copy[],
   revisions: ReadonlySet<string>,
 ): Base & { readonly salvage: Salvage } {
@@ -133,12 +155,10 @@ function filledBase(
     if (copy) replaced.set(bucket, copy);
   }
   const index = own.position?.index;
-  const others = revisions.size + replaced.size === 0 ? [] : copies.map(({ name }) => name);
+  const others = revisions.size + replaced.size === 0 ? [] : copies.map((copy) => copy.name);
   return {
     kind: 'pages',
-    name: [`the store's readable pages${index === undefined ? '' : ` at index ${index}`}`, ...others].join(
-      ', ',
-    ),
+    name: [`${name}${index === undefined ? '' : ` at index ${index}`}`, ...others].join(', '),
     index,
     salvage: {
       ...(revisions.size === 0 ? own : salvageStore(store, commit, { spares })),

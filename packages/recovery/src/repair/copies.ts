@@ -1,5 +1,5 @@
 /** Takes a damaged store's lost records from other copies, where that is provably right. See "Other copies" in DESIGN.md. */
-import { latin1Key } from '@quorate/base';
+import { crc32c, latin1Key } from '@quorate/base';
 import {
   type BucketName,
   decodeKeyValue,
@@ -53,6 +53,17 @@ export function storeCopy(name: string, store: StoreRemains, unproven?: string):
   const wholeUpTo = doubtful[0] === undefined ? revision : doubtful[0].first - 1;
   const compacted = compaction.isFinished ? compaction.revision : 0;
   return { name, index: position.index, wholeUpTo, compacted, unproven, read };
+}
+
+/** A revision for which the two stores have different records, as after a fork. */
+export function firstDifference(a: StoreRemains, b: StoreRemains): number | undefined {
+  const checksums = new Map<string, number>();
+  for (const { key, value } of a.revisions()) checksums.set(latin1Key(key), crc32c(value));
+  for (const { key, value } of b.revisions()) {
+    const checksum = checksums.get(latin1Key(key));
+    if (checksum !== undefined && checksum !== crc32c(value)) return mainOf(key);
+  }
+  return undefined;
 }
 
 export interface Spares {

@@ -4,6 +4,10 @@ import type { BucketName, RevisionRange, Salvage } from '@quorate/storage';
 
 const MAX_LISTED_KEYS = 100;
 
+export const RESYNC_ADVICE: string =
+  'If another member is undamaged, start it and then this one, which resyncs a damaged store. If this one cannot start, ' +
+  'give it --self-heal, or replace it with "etcdctl member remove" and "etcdctl member add"';
+
 const BUCKET_DOUBTS: Partial<Record<BucketName, string>> = {
   alarm: 'Alarms may be missing.',
   auth: 'The setting that enables authentication is unreadable.',

@@ -6,10 +6,13 @@ import { renameDurably } from '@quorate/host';
 import { ConfState, WalMetadata } from '@quorate/proto';
 import { silentLogger } from '@quorate/server';
 import {
+  completeRecovery,
   copyMember,
   type DataPaths,
   openHistory,
   readRecoveryRecord,
+  recordFormerPeers,
+  recordRecovery,
   sideFile,
   unusedCopyName,
   writeRecoveryRecord,
@@ -34,9 +37,10 @@ export function install(installation: Installation): string {
   const { disk, paths, damage, remains, rebuilt, storeDirectory } = installation;
   const { dataDir, backendDir } = paths;
   const earlier = readRecoveryRecord(disk, paths);
-  const isComplete = rebuilt.doubts.length === 0;
+  const leavesCluster = rebuilt.members.length > 1;
+  const keepsHistory = rebuilt.doubts.length === 0 && !leavesCluster;
   // A WAL that reaches far back is the best base of the next repair. An interrupted run may have begun to replace it.
-  const keepsWal = isComplete && damage.log === undefined && earlier === undefined;
+  const keepsWal = keepsHistory && damage.log === undefined && earlier === undefined;
   const record = earlier ?? { copy: unusedCopyName({ disk, dataDir }), from: remains.history?.id ?? '' };
   const copy = join(dataDir, record.copy);
   if (earlier === undefined) {
@@ -50,10 +54,11 @@ export function install(installation: Installation): string {
     );
     writeRecoveryRecord(disk, paths, record);
   }
-  if (!isComplete) {
+  if (!keepsHistory) {
     const options = { disk, clock: systemClock, random: systemRandom, logger: silentLogger };
     const history = openHistory({ options, paths }, { ...remains, founding: undefined });
     if ((history.current?.id ?? '') === record.from) history.recover(rebuilt.members);
+    if (leavesCluster) recordSurvivor(installation, history.current?.id ?? '', record.from);
   }
   if (keepsWal) extendLog(installation);
   else replaceLog(installation);
@@ -65,6 +70,25 @@ export function install(installation: Installation): string {
   sideFile(disk, paths, 'refill.json').remove();
   sideFile(disk, paths, 'recovering').remove();
   return copy;
+}
+
+/** What a recovery leaves for the first start, which must not replace members that hold more. */
+function recordSurvivor(
+  { disk, paths, remains, rebuilt }: Installation,
+  historyId: string,
+  predecessor: string,
+): void {
+  const { wal, snapshot } = remains;
+  const end = { index: rebuilt.position.index - rebuilt.appended.length, term: rebuilt.position.term };
+  let lastWrite = end;
+  for (const { index, term, data } of wal.entries(snapshot?.metadata?.index ?? 0, end.index))
+    if (data.length > 0 && wal.lastIndex === end.index) lastWrite = { index, term };
+  // An incomplete result vouches for no entry, so no other survivor gives way to it.
+  const last = rebuilt.doubts.length === 0 ? end : { index: 0, term: 0 };
+  recordFormerPeers(disk, paths, rebuilt.members);
+  recordRecovery(disk, paths, { historyId, predecessor, last, lastWrite });
+  completeRecovery(disk, paths, rebuilt.contents);
+  sideFile(disk, paths, 'superseded').remove();
 }
 
 /** A link needs no space, and does not fail on a bad sector. */

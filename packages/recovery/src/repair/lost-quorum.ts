@@ -4,20 +4,15 @@ import { systemClock, systemRandom } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { silentLogger } from '@quorate/server';
 import { checkQuorumIsLost, type Recovery, recoverMember, type Survivor } from '@quorate/server/internal';
-import { StoreView, scanStoreFile, storeFilePath } from '@quorate/storage';
+import { StoreView } from '@quorate/storage';
 import type { StoppedMember } from '../stopped-member.ts';
 
 /**
- * Checks that the survivor's store is whole, unless that is known, and that its cluster has no quorum.
+ * Checks that an undamaged survivor's cluster has no quorum.
  * @returns the members that could not be asked
  * @throws FatalError (rejects)
  */
-export async function checkSurvivor(
-  survivor: Survivor,
-  member: StoppedMember,
-  { isVerified }: { readonly isVerified: boolean },
-): Promise<readonly string[]> {
-  if (!isVerified) await scanStoreFile(storeFilePath(member.storeDirectory), () => {});
+export async function checkSurvivor(survivor: Survivor, member: StoppedMember): Promise<readonly string[]> {
   return survivor.isRecovering ? [] : checkQuorumIsLost(survivor.memberId, await memberRecords(member));
 }
 

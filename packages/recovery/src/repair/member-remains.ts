@@ -1,5 +1,5 @@
 /** What is left of a stopped member, read without changing its files. See DESIGN.md. */
-import { FatalError, hex64, isBadSector, systemClock, utf8Text } from '@quorate/base';
+import { FatalError, isBadSector, systemClock, utf8Text } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { ConfChange, ConfChangeType, type Entry, type RaftSnapshot, WalMetadata } from '@quorate/proto';
 import {
@@ -42,7 +42,7 @@ export interface MemberRemains {
   readonly memberId: bigint;
   readonly clusterId: bigint;
   readonly history: History | undefined;
-  /** The members of the snapshot, and those that later entries ask to add. */
+  /** Whoever may be a member, by the snapshot, the later entries and the store. */
   readonly members: readonly ClusterMember[];
   /** The last entry that a restore wrote, and the last that a restore or a recovery wrote; 0 if the WAL shows none. */
   readonly restoredAt: number;
@@ -57,6 +57,7 @@ export interface MemberRemains {
   /** The last index that the WAL has, and the highest that any file mentions. */
   readonly walIndex: number;
   readonly lastIndex: number;
+  readonly lastTerm: number;
 }
 
 /** Undefined if a start can use the files. @throws StoreFormatError, DiskError (rejects) */
@@ -89,7 +90,7 @@ export async function findDamage(paths: DataPaths): Promise<Damage | undefined> 
   return (store ?? log) === undefined ? undefined : { store, log };
 }
 
-/** @throws FatalError unless the files are those of one single member */
+/** @throws FatalError unless the files are those of one member */
 export function readRemains({ memberDir, walDir, snapDir, backendDir }: DataPaths): MemberRemains {
   const disk = pastBadSectors(nodeDisk);
   const wal = new WalRemains(disk, walDir);
@@ -109,12 +110,6 @@ export function readRemains({ memberDir, walDir, snapDir, backendDir }: DataPath
   const snapshot =
     found?.metadata && found.data.length > 0 && fitsLog(wal, found.metadata) ? found : undefined;
   const store = new StoreRemains(storeFilePath(backendDir));
-  try {
-    expectAlone(memberId, withoutRefused(membersOf(snapshot, wal.confChanges), wal, store));
-  } catch (error) {
-    store.close();
-    throw error;
-  }
   const walIndex = Math.max(wal.lastIndex, wal.snapshots.at(-1)?.index ?? 0);
   const mentioned = [
     ...nodeDisk.list(snapDir).map(snapFileIndex),
@@ -131,7 +126,7 @@ export function readRemains({ memberDir, walDir, snapDir, backendDir }: DataPath
     memberId,
     clusterId,
     history,
-    members: loggedMembers(snapshot, wal),
+    members: withStoredMembers(loggedMembers(snapshot, wal), wal, store),
     restoredAt: isRestored ? founding : 0,
     offlineChangeAt,
     wal,
@@ -140,6 +135,7 @@ export function readRemains({ memberDir, walDir, snapDir, backendDir }: DataPath
     store,
     walIndex,
     lastIndex,
+    lastTerm: Math.max(wal.termAt(wal.lastIndex) ?? 1, snapshot?.metadata?.term ?? 0),
   };
 }
 
@@ -150,7 +146,21 @@ function loggedMembers(snapshot: RaftSnapshot | undefined, { confChanges }: WalR
   const cluster = new Cluster({ localId: 0n, clusterId: 0n, v2, backend });
   cluster.recover();
   const records = [...cluster.members(), ...addedMembers(confChanges)];
-  return membersOf(snapshot, confChanges).flatMap((id) => records.find((member) => member.id === id) ?? []);
+  const promoted = rolesOf(undefined, confChanges);
+  return membersOf(snapshot, confChanges).flatMap((id) => {
+    const member = records.find((one) => one.id === id);
+    return member ? { ...member, isLearner: member.isLearner && promoted.get(id) !== 'voter' } : [];
+  });
+}
+
+/** The first record of each member. A voter never becomes a learner again. */
+export function mergeMembers(records: readonly ClusterMember[]): ClusterMember[] {
+  const members = new Map<bigint, ClusterMember>();
+  for (const record of records) {
+    const first = members.get(record.id) ?? record;
+    members.set(record.id, { ...first, isLearner: first.isLearner && record.isLearner });
+  }
+  return [...members.values()];
 }
 
 export function addedMembers(confChanges: readonly Entry[]): ClusterMember[] {
@@ -161,17 +171,6 @@ export function addedMembers(confChanges: readonly Entry[]): ClusterMember[] {
     const { member, isPromote } = parseMemberContext(utf8Text(context));
     return isPromote ? [] : [member];
   });
-}
-
-/** @throws FatalError */
-export function expectAlone(memberId: bigint, members: readonly bigint[]): void {
-  const others = members.filter((id) => id !== memberId);
-  if (others.length === 0) return;
-  throw new Refusal(
-    `only a single member can be repaired, and this one's cluster also has ${others.map(hex64).join(', ')}. ` +
-      'If they have a quorum, start it: it resyncs a damaged store. If it cannot, start it with --self-heal, or replace it with "etcdctl member remove" and "etcdctl member add". ' +
-      'If the quorum is lost, recover an undamaged survivor, or restore a backup with "etcdutl snapshot restore"',
-  );
 }
 
 /** Ends the repair, because no other base would make it safe. */
@@ -195,17 +194,20 @@ function logAfter(wal: WalRemains, since: number): UsableLog {
   };
 }
 
-/** A refused `member add` is in the log like any other. Only a store that has applied it shows that it added nobody. */
-function withoutRefused(logged: bigint[], wal: WalRemains, store: StoreRemains): bigint[] {
+/**
+ * The WAL may have lost the entries that added a member. And a refused `member add` is in the log like any other: only a store
+ * that has applied it shows that it added nobody.
+ */
+function withStoredMembers(logged: ClusterMember[], wal: WalRemains, store: StoreRemains): ClusterMember[] {
   const [commit] = store.commits;
-  if (logged.length <= 1 || commit === undefined || store.format === 1) return logged;
+  if (commit === undefined || store.format === 1) return logged;
   const { salvage, members } = surveyCommit(store, commit);
   const changedAt = Math.max(wal.confChanges.at(-1)?.index ?? 0, wal.snapshots.at(-1)?.index ?? 0);
   const isProof =
     members.length > 0 &&
     !salvage.damagedBuckets.includes('members') &&
     (salvage.position?.index ?? -1) >= changedAt;
-  return isProof ? members : logged;
+  return isProof ? members : mergeMembers([...logged, ...members]);
 }
 
 /** What a salvage of that commit would find. */
@@ -215,14 +217,14 @@ export function surveyCommit(
 ): {
   commit: StoreCommit | undefined;
   salvage: Salvage;
-  members: bigint[];
+  members: ClusterMember[];
   authRevision: Buffer | undefined;
 } {
-  const members: bigint[] = [];
+  const members: ClusterMember[] = [];
   let authRevision: Buffer | undefined;
   const append = (bucket: string, key: Buffer, value: Buffer): void => {
     if (bucket === 'auth' && String(key) === 'authRevision') authRevision = value;
-    if (bucket === 'members' && /^[0-9a-f]+$/.test(String(key))) members.push(BigInt(`0x${key}`));
+    if (bucket === 'members' && store.format !== 1) members.push(parseMemberContext(utf8Text(value)).member);
   };
   const salvage = salvageStore(store, commit, { builder: { append, put: () => {} } });
   if (salvage.damagedBuckets.includes('auth')) authRevision = undefined;

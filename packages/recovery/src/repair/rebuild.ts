@@ -1,6 +1,6 @@
 /** Builds a damaged member's state in a workspace, from the best base that works, and finds what is in doubt. */
 import { mkdirSync, rmSync } from 'node:fs';
-import { emptyBytes, hex64 } from '@quorate/base';
+import { emptyBytes } from '@quorate/base';
 import {
   AlarmAction,
   AlarmMember,
@@ -10,7 +10,7 @@ import {
   EntryType,
   InternalRaftRequest,
 } from '@quorate/proto';
-import { ArchiveError, type ReplayState, storedMembers } from '@quorate/server/internal';
+import { ArchiveError, contentsOf, type ReplayState, storedMembers } from '@quorate/server/internal';
 import {
   type Backend,
   bumpRevision,
@@ -26,11 +26,12 @@ import { V2Store } from '@quorate/v2store';
 import { type OpenArchive, Workspace } from '../archive/workspace.ts';
 import type { Observer } from '../observer.ts';
 import { type Backup, placeBackup } from './backup.ts';
-import { archiveBase, type Base, basesOf, foreign } from './bases.ts';
+import { archiveBase, type Base, basesOf, foreign, type PeerStore, peerBases } from './bases.ts';
 import { type Copy, storeCopy } from './copies.ts';
 import { keysInDoubt, restoreLeases } from './doubtful-keys.ts';
-import { laterRevisionsDoubt, rangesText, salvageDoubts } from './doubts.ts';
-import { expectAlone, fitsLog, type MemberRemains, Refusal } from './member-remains.ts';
+import { laterRevisionsDoubt, RESYNC_ADVICE, rangesText, salvageDoubts } from './doubts.ts';
+import { fitsLog, type MemberRemains, Refusal } from './member-remains.ts';
+import { leaveAlone, withoutUnknownMembers } from './membership.ts';
 import { applyEntries, findConflict, UnusableBase, withBackend, withState } from './scratch-store.ts';
 
 const AUTH_ENABLED_KEY = Buffer.from('authEnabled');
@@ -38,16 +39,20 @@ const AUTH_ENABLED_KEY = Buffer.from('authEnabled');
 interface Sources {
   readonly archive: OpenArchive | undefined;
   readonly backup: Backup | undefined;
+  readonly peers: readonly PeerStore[];
 }
 
 export interface Rebuilt {
   readonly base: Base;
   /** Sentences for the operator. Empty if the result is complete. */
   readonly doubts: readonly string[];
-  /** After the bump, if the result is incomplete. */
+  /** After the bump, if the result is incomplete or has left a cluster. */
   readonly revision: number;
   readonly position: StorePosition;
   readonly v2: Uint8Array;
+  /** Its `contentsOf`, by which a survivor later tells whether it has writes of its own. */
+  readonly contents: string;
+  /** Those before the repair, which removes the others. */
   readonly members: ReturnType<ReplayState['members']>;
   /** Entries that the store has applied after those of the WAL. */
   readonly appended: readonly Entry[];
@@ -78,8 +83,10 @@ export async function rebuild(
 ): Promise<Rebuilt> {
   const backup = sources.backup && placeBackup(remains, sources.backup, bump);
   const archive = sources.archive && archiveBase(remains, sources.archive);
-  const given = [archive, backup?.base].flatMap((base) => base ?? []);
-  const copies = backup ? [backup.copy] : [];
+  const copies = [backup, ...sources.peers].flatMap((one) => one?.copy ?? []);
+  const given = [archive, backup?.base, ...peerBases(remains, sources.peers, copies)].flatMap(
+    (base) => base ?? [],
+  );
   const rebuilt = await tryBases(remains, given, copies, workspace, bump);
   if (rebuilt.doubts.length === 0 || archive === undefined) return rebuilt;
   if (remains.log.gaps(archive.index ?? 0, remains.lastIndex).length === 0) return rebuilt;
@@ -139,25 +146,30 @@ async function tryBases(
     }
   }
   const reasons = [...new Set(failures.map(({ message }) => message))].join('; ');
+  const advice = remains.members.length > 1 ? ` ${RESYNC_ADVICE}.` : '';
   throw new Refusal(
-    `too little is left to repair this member: ${reasons}. Pass --backup or --archive-url, or run "etcdutl snapshot restore" on a backup`,
+    `too little is left to repair this member: ${reasons}.${advice} Pass --backup or --archive-url, or run "etcdutl snapshot restore" on a backup`,
   );
 }
 
 async function replayOnto(attempt: Attempt, baseV2: Uint8Array | undefined, bump: number): Promise<Rebuilt> {
-  const { remains, base, backend, copies, doubts, storedRevision } = attempt;
-  const { clusterId, wal, history } = remains;
+  const { remains, base, backend, copies, doubts } = attempt;
+  const { clusterId, wal } = remains;
   const lastIndex = Math.max(remains.lastIndex, base.index ?? 0);
   if (base.index === undefined) writeConsistentIndex(backend, lastIndex, 0);
   const { consistentIndex: baseIndex, term: baseTerm } = readMeta(backend);
   if (!fitsLog(wal, { index: baseIndex, term: baseTerm }))
     throw contradiction(base, `they differ in the term of entry ${baseIndex}`);
-  const term = Math.max(baseTerm, wal.termAt(wal.lastIndex) ?? 1, remains.snapshot?.metadata?.term ?? 0);
+  const term = Math.max(baseTerm, remains.lastTerm);
   const restoreAuth = suspendDamagedAuth(attempt);
   const start = v2Start(attempt, baseIndex, baseV2);
   const rebuilt = await withState(backend, { clusterId, v2: start.v2 }, async (state) => {
     await replayLog(attempt, state, start, lastIndex);
-    settleMembers(attempt, state);
+    // A database that Go etcd 3.4 has restored still lists the members of the old cluster.
+    const isReplayed = start.v2 !== undefined && remains.log.gaps(start.index, lastIndex).length === 0;
+    const stored =
+      isReplayed || base.salvage?.damagedBuckets.includes('members') ? [] : storedMembers(backend);
+    const members = leaveAlone(remains, stored, state.cluster, backend);
     state.kv.setConsistentIndex(lastIndex, term);
     const appended = disarmCorruptAlarms(backend, { index: lastIndex, term });
     await applyEntries(state, appended, attempt.observer);
@@ -168,24 +180,37 @@ async function replayOnto(attempt: Attempt, baseV2: Uint8Array | undefined, bump
       position,
       appended,
       revision: state.revision,
-      v2: state.v2.save(),
-      members: state.members(),
+      v2: state.v2,
+      members,
     };
   });
   writeConsistentIndex(backend, rebuilt.position.index, term);
   restoreAuth?.();
   if (base.salvage?.damagedBuckets.includes('lease')) doubts.push(...restoreLeases(backend, copies));
   for (const copy of copies) doubts.push(...keysInDoubt(copy, backend, remains.store, attempt.doubtful));
-  if (doubts.length === 0 || bump === 0) return rebuilt;
+  const bumps = bump > 0 && (doubts.length > 0 || rebuilt.members.length > 1);
+  const revision = bumps
+    ? highestRevision(attempt, rebuilt.revision, baseIndex, bump) + bump
+    : rebuilt.revision;
+  if (bumps) bumpRevision(backend, revision);
+  return { ...rebuilt, revision, v2: rebuilt.v2.save(), contents: contentsOf(revision, rebuilt.v2, backend) };
+}
+
+/** That a client may have seen. */
+function highestRevision(
+  { remains, base, doubts, storedRevision }: Attempt,
+  rebuilt: number,
+  baseIndex: number,
+  bump: number,
+): number {
+  const { history, lastIndex } = remains;
   // Without any store, each earlier history may have added a bump, and each entry a revision.
   const isUnknown =
     storedRevision === 0 &&
+    doubts.length > 0 &&
     (baseIndex === 0 || baseIndex < remains.offlineChangeAt || base.unproven !== undefined);
   const bumps = Math.max(history?.ancestors.length ?? 0, Number(remains.offlineChangeAt > 0));
-  const seen = isUnknown ? bumps * bump + Math.max(lastIndex, rebuilt.revision) : storedRevision;
-  const revision = Math.max(rebuilt.revision, seen) + bump;
-  bumpRevision(backend, revision);
-  return { ...rebuilt, revision };
+  return isUnknown ? bumps * bump + Math.max(lastIndex, rebuilt) : Math.max(storedRevision, rebuilt);
 }
 
 interface V2Start {
@@ -225,7 +250,8 @@ async function replayLog(
   let reached = start.index;
   const advanceTo = async (last: number): Promise<void> => {
     if (reached < snapshotIndex && snapshotIndex < last) await advanceTo(snapshotIndex);
-    await applyEntries(state, log.entries(reached, last), attempt.observer, last - reached);
+    const entries = withoutUnknownMembers(log.entries(reached, last), state.cluster);
+    await applyEntries(state, entries, attempt.observer, last - reached);
     if (snapshot !== undefined && reached < last && last === snapshotIndex) {
       state.v2.recover(snapshot.data);
       state.cluster.recover();
@@ -276,17 +302,6 @@ async function replayLog(
 
 function contradiction({ kind }: Base, detail: string): Error {
   return kind === 'backup' || kind === 'archive' ? foreign(kind) : new Contradiction(detail);
-}
-
-/** The store and the v2 store each list the members, and either may have lost some. */
-function settleMembers({ remains: { memberId }, base, backend }: Attempt, { cluster }: ReplayState): void {
-  const stored = base.salvage?.damagedBuckets.includes('members') ? [] : storedMembers(backend);
-  expectAlone(memberId, [...new Set([...cluster.members(), ...stored].map(({ id }) => id))]);
-  if (cluster.member(memberId) === undefined)
-    throw new UnusableBase(`no file has the record of member ${hex64(memberId)}`);
-  cluster.replaceStoredMembers();
-  const version = cluster.clusterVersion();
-  if (version !== undefined && cluster.storedVersion() === undefined) cluster.setVersion(version, true);
 }
 
 /** As entries, because a later repair replays the ones that raised the alarms. */

@@ -1,15 +1,9 @@
 /** Rebuilds the state of a member with damaged files, and installs it once the caller approves. */
 
 import { existsSync, mkdirSync, realpathSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Disk } from '@quorate/base';
-import {
-  ArchiveError,
-  BACKUP_SUFFIX,
-  type DataPaths,
-  dataPaths,
-  readRecoveryRecord,
-} from '@quorate/server/internal';
+import { ArchiveError, BACKUP_SUFFIX, type DataPaths, expectNoQuorum } from '@quorate/server/internal';
+import { compareHistories, StoreRemains, storeFilePath } from '@quorate/storage';
 import type { OpenArchive } from '../archive/workspace.ts';
 import { Workspace } from '../archive/workspace.ts';
 import type { Observer } from '../observer.ts';
@@ -17,8 +11,12 @@ import { RecoveryError } from '../recovery-error.ts';
 import { openSnapshot } from '../restore/restore-source.ts';
 import type { StoppedMember } from '../stopped-member.ts';
 import type { Backup } from './backup.ts';
+import type { PeerStore } from './bases.ts';
+import { firstDifference, storeCopy } from './copies.ts';
+import { RESYNC_ADVICE } from './doubts.ts';
+import type { Candidate, Inspection } from './inspect.ts';
 import { install } from './install.ts';
-import { findDamage, type MemberRemains, Refusal, readRemains } from './member-remains.ts';
+import { type MemberRemains, Refusal, readRemains } from './member-remains.ts';
 import { type Rebuilt, rebuild } from './rebuild.ts';
 
 /** LMDB crashes if the disk has no room for its mapped reader table. */
@@ -31,7 +29,9 @@ export interface RepairOptions {
   /** The path of a snapshot file. */
   readonly backup: string | undefined;
   readonly openArchive: (() => Promise<OpenArchive>) | undefined;
-  /** What to add to the revision of an incomplete result. */
+  /** Other stopped members of its cluster. Their files are only read. */
+  readonly peers: readonly Candidate[];
+  /** What to add to the revision of a result that is incomplete, or leaves a cluster. */
   readonly bumpRevision: number;
   /** Called before the first change. It throws to leave the files as they are. */
   approve(report: RepairReport): void;
@@ -40,30 +40,34 @@ export interface RepairOptions {
 export interface RepairReport {
   readonly sentences: readonly string[];
   readonly isComplete: boolean;
+  /** Undefined for a single member. */
+  readonly recovery: QuorumRecovery | undefined;
+}
+
+/** What it means that a member becomes a cluster of one. */
+export interface QuorumRecovery extends Pick<Candidate, 'others' | 'lastIndex' | 'committedIndex'> {
+  /** Those of the others that may have later writes. */
+  readonly unseen: readonly bigint[];
+  /** The members that may be running but could not be asked. */
+  readonly unchecked: readonly string[];
 }
 
 export interface Repaired {
   readonly revision: number;
   /** The directory that now holds the damaged files. */
   readonly copy: string;
+  readonly hasLeftCluster: boolean;
 }
 
 /** @returns undefined if the member's files need no repair @throws FatalError, ArchiveError, DiskError (rejects) */
 export async function repairMember(
-  dataDir: string,
-  member: Pick<StoppedMember, 'walDirectory' | 'releaseWal'>,
+  { paths, source, damage, isInterrupted }: Inspection,
+  member: Pick<StoppedMember, 'releaseWal'>,
   options: RepairOptions,
 ): Promise<Repaired | undefined> {
   const { disk, observer } = options;
-  const paths = dataPaths(dataDir, member.walDirectory);
-  const record = readRecoveryRecord(disk, paths);
-  const resumes = record !== undefined && existsSync(join(dataDir, record.copy));
-  const source = resumes ? dataPaths(join(dataDir, record.copy), undefined) : paths;
-  const damage = await findDamage(source);
   if (damage === undefined) return undefined;
-  if (record !== undefined && !resumes)
-    throw new RecoveryError(`an interrupted recovery needs ${join(dataDir, record.copy)}; put it back`);
-  if (resumes) observer.report(`The repair was interrupted, and begins again from ${source.dataDir}.`);
+  if (isInterrupted) observer.report(`The repair was interrupted, and begins again from ${source.dataDir}.`);
   if (damage.store !== undefined) observer.report(`The store is damaged: ${damage.store}.`);
   if (damage.log !== undefined) observer.report(`The log is damaged: ${damage.log}.`);
 
@@ -72,29 +76,83 @@ export async function repairMember(
   const scratch = `${paths.backendDir}.building`;
   const workspace = new Workspace(scratch, observer);
   let backup: Backup | undefined;
+  const peers: PeerStore[] = [];
   try {
+    // The rebuild can take long, and is pointless beside a running quorum.
+    if (!isInterrupted && remains.members.length > 1)
+      await expectNoQuorum(remains.memberId, remains.members, RESYNC_ADVICE);
     rmSync(scratch, { recursive: true, force: true });
     const { freeBytes } = disk.space(paths.snapDir);
     const room = `The repair needs room for a second store in ${paths.snapDir}, where ${freeBytes} bytes are free`;
     if (freeBytes < MIN_FREE_BYTES) throw new RecoveryError(`the disk is full; nothing was changed. ${room}`);
     mkdirSync(scratch, { mode: 0o700 });
     if (options.backup !== undefined) backup = openBackup(options.backup, paths);
-    const sources = { backup, archive: await options.openArchive?.() };
+    for (const peer of options.peers) peers.push(...openPeerStore(remains, peer, observer));
+    const sources = { backup, peers, archive: await options.openArchive?.() };
     const rebuilt = await rebuild(remains, sources, workspace, options.bumpRevision).catch((error: Error) => {
       if (error instanceof ArchiveError || error instanceof Refusal) throw error;
       // LMDB reports a full disk as an I/O error.
       const advice = /no space|input\/output|ENOSPC/i.test(error.message) ? `. ${room}` : '';
       throw new RecoveryError(`cannot rebuild the store, so nothing was changed: ${error.message}${advice}`);
     });
-    options.approve({ sentences: reportOf(remains, rebuilt), isComplete: rebuilt.doubts.length === 0 });
+    const hasLeftCluster = rebuilt.members.length > 1;
+    const recovery = hasLeftCluster
+      ? await planRecovery(remains, rebuilt, options.peers, { isInterrupted })
+      : undefined;
+    options.approve({
+      recovery,
+      sentences: reportOf(remains, rebuilt),
+      isComplete: rebuilt.doubts.length === 0,
+    });
     member.releaseWal();
     const copy = install({ disk, paths, damage, remains, rebuilt, storeDirectory: workspace.storeDirectory });
-    return { revision: rebuilt.revision, copy };
+    return { revision: rebuilt.revision, copy, hasLeftCluster };
   } finally {
     backup?.file.close();
-    remains.store.close();
+    for (const { store } of [remains, ...peers]) store.close();
     await workspace.remove();
   }
+}
+
+/** @throws FatalError (rejects) if a majority is running */
+async function planRecovery(
+  { memberId, lastIndex, wal }: MemberRemains,
+  { members }: Rebuilt,
+  peers: readonly Candidate[],
+  { isInterrupted }: Pick<Inspection, 'isInterrupted'>,
+): Promise<QuorumRecovery> {
+  const others = members.filter(({ id }) => id !== memberId);
+  // Every acknowledged write is in the log of a voter.
+  const unseen = others.filter(
+    ({ id, isLearner }) =>
+      !isLearner && !peers.some((peer) => peer.memberId === id && peer.damage?.log === undefined),
+  );
+  return {
+    others: others.map(({ id }) => id),
+    unseen: unseen.map(({ id }) => id),
+    lastIndex,
+    committedIndex: wal.hardState.commit,
+    unchecked: isInterrupted ? [] : await expectNoQuorum(memberId, members, RESYNC_ADVICE),
+  };
+}
+
+/** @returns none, and reports why, if its records may not be this member's */
+function openPeerStore(
+  remains: MemberRemains,
+  { dataDir, source, history }: Candidate,
+  observer: Observer,
+): PeerStore[] {
+  const store = new StoreRemains(storeFilePath(source.backendDir));
+  const unused = (reason: string): PeerStore[] => {
+    store.close();
+    observer.report(`The store of ${dataDir} was not used, because ${reason}.`);
+    return [];
+  };
+  if (compareHistories(remains.history, history) !== 'same') return unused('it has no history ID in common');
+  const copy = storeCopy(`the store of ${dataDir}`, store);
+  if (copy === undefined) return unused('its last commit cannot be verified');
+  const revision = firstDifference(remains.store, store);
+  return revision === undefined ? [{ store, copy }] : unused(`it differs in revision ${revision}`);
 }
 
 /** Go etcd's own database has no hash, so a hash is checked but not required. */

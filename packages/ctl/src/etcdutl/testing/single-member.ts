@@ -18,7 +18,7 @@ import {
   TxnRequest,
   V2Request,
 } from '@quorate/proto';
-import { writeSnapshotFile } from '@quorate/recovery';
+import { inspectMember, writeSnapshotFile } from '@quorate/recovery';
 import { createMember, silentLogger } from '@quorate/server';
 import { dataPaths, type Member } from '@quorate/server/internal';
 import {
@@ -242,8 +242,8 @@ export async function repair(
   disk: Disk = nodeDisk,
 ): Promise<string> {
   const lines: string[] = [];
-  const member = { walDirectory: dataPaths(dataDir, undefined).walDir, releaseWal: () => {} };
-  await repairIfDamaged(dataDir, member, flagsOf('recover', ['--yes', ...args]), {
+  const inspection = await inspectMember(dataDir, dataPaths(dataDir, undefined).walDir);
+  await repairIfDamaged(inspection, { releaseWal: () => {} }, [], flagsOf('recover', ['--yes', ...args]), {
     disk,
     print: (line) => lines.push(line),
   });

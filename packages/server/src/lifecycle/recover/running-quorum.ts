@@ -63,6 +63,15 @@ export async function runningQuorum(
  */
 export async function checkQuorumIsLost(memberId: bigint, records: readonly Uint8Array[]): Promise<string[]> {
   const members = records.map((record) => parseMemberContext(utf8Text(record)).member);
+  return expectNoQuorum(memberId, members, 'Start this member as usual');
+}
+
+/** As `checkQuorumIsLost`. @param advice what to do with this member if there is a quorum */
+export async function expectNoQuorum(
+  memberId: bigint,
+  members: readonly ClusterMember[],
+  advice: string,
+): Promise<string[]> {
   const own = urlsOf(members.filter(({ id }) => id === memberId));
   const others = members.filter(({ id }) => id !== memberId);
   const client = new PeerHttpClient(clientTls({ insecureSkipVerify: true }));
@@ -81,7 +90,7 @@ export async function checkQuorumIsLost(memberId: bigint, records: readonly Uint
     );
   }
   throw new FatalError(
-    `the quorum is not lost: a majority of the members is running (${running.join(', ')}), and their newer writes would be lost; nothing was changed. Start this member as usual. To replace their data with this member's, stop them first. To make a separate copy, use "etcdutl export" and "etcdutl snapshot restore"`,
+    `the quorum is not lost: a majority of the members is running (${running.join(', ')}), and their newer writes would be lost; nothing was changed. ${advice}. To replace their data with this member's, stop them first. To make a separate copy, use "etcdutl export" and "etcdutl snapshot restore"`,
   );
 }
 

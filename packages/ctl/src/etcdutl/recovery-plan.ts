@@ -1,0 +1,25 @@
+/** Tells the operator what a recovery from a lost quorum does, whether or not the survivor needs a repair first. */
+import { hex64 } from '@quorate/base';
+import type { QuorumRecovery } from '@quorate/recovery';
+
+export const AFTER_RECOVERY =
+  'Start it with its usual flags. The other members rejoin with --self-heal, or empty with --join.';
+
+export function planOf({ others, unseen, unchecked, lastIndex, committedIndex }: QuorumRecovery): string[] {
+  return [
+    `It becomes the only member, and these are removed: ${others.map(hex64).join(', ')}.`,
+    lastIndex > committedIndex
+      ? `It keeps ${lastIndex - committedIndex} entries that are not known to be committed; their clients may have seen an error.`
+      : '',
+    unseen.length > 0
+      ? `Writes after index ${lastIndex} that only ${unseen.map(hex64).join(', ')} had are lost.`
+      : '',
+    'Stop the other members first. If it finds a majority of them running, or one that has applied more, it refuses to start.',
+    unchecked.length > 0
+      ? `Warning: could not check whether these members are running: ${unchecked.join(', ')}. Make sure that the quorum is lost. The first start asks them again, with the member's certificates.`
+      : '',
+  ].filter(Boolean);
+}
+
+export const recoveryQuestion = (dataDir: string): string =>
+  `Recover from a LOST QUORUM: make ${dataDir} the only member, and give up any newer writes on the others?`;

@@ -1,0 +1,66 @@
+/** Looks at the stopped members that `recover` is given, damaged or not, and chooses the one to go on with. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { nodeDisk } from '@quorate/host';
+import {
+  chooseSurvivor,
+  type DataPaths,
+  dataPaths,
+  readRecoveryRecord,
+  type Survivor,
+  surveyMember,
+} from '@quorate/server/internal';
+import { RecoveryError } from '../recovery-error.ts';
+import { type Damage, findDamage, readRemains } from './member-remains.ts';
+
+export interface Inspection {
+  readonly paths: DataPaths;
+  /** The files to read: the member's, or those that an interrupted run has kept. */
+  readonly source: DataPaths;
+  readonly isInterrupted: boolean;
+  readonly damage: Damage | undefined;
+}
+
+/** @throws FatalError, DiskError (rejects) */
+export async function inspectMember(dataDir: string, walDirectory: string): Promise<Inspection> {
+  const paths = dataPaths(dataDir, walDirectory);
+  const record = readRecoveryRecord(nodeDisk, paths);
+  const copy = record && join(dataDir, record.copy);
+  const source = copy !== undefined && existsSync(copy) ? dataPaths(copy, undefined) : paths;
+  const damage = await findDamage(source);
+  if (damage !== undefined && copy !== undefined && source === paths)
+    throw new RecoveryError(`an interrupted recovery needs ${copy}; put it back`);
+  return { paths, source, isInterrupted: record !== undefined, damage };
+}
+
+export type Candidate = Inspection & Survivor;
+
+/** @throws FatalError, DiskError */
+export function surveyInspected(inspection: Inspection): Candidate {
+  const { paths, source, damage, isInterrupted } = inspection;
+  if (damage === undefined) return { ...inspection, ...surveyMember(nodeDisk, paths.dataDir, paths.walDir) };
+  const { memberId, clusterId, history, members, wal, lastIndex, lastTerm, store } = readRemains(source);
+  store.close();
+  const own = members.find(({ id }) => id === memberId);
+  return {
+    ...inspection,
+    dataDir: paths.dataDir,
+    memberId,
+    clusterId,
+    history,
+    lastIndex,
+    lastTerm,
+    committedIndex: wal.hardState.commit,
+    others: members.flatMap(({ id }) => (id === memberId ? [] : [id])),
+    standing: own === undefined ? 'joining' : own.isLearner ? 'learner' : 'voter',
+    isRecovering: isInterrupted,
+  };
+}
+
+/** The most up-to-date one and, among equals, the least damaged. @throws FatalError */
+export function chooseCandidate(candidates: readonly Candidate[]): Candidate {
+  // The others can fill the holes in a store, but not those in a log.
+  const rank = ({ damage }: Candidate): number =>
+    damage === undefined ? 0 : damage.log === undefined ? 1 : 2;
+  return chooseSurvivor(candidates.toSorted((a, b) => rank(a) - rank(b))) as Candidate;
+}
