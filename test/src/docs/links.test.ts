@@ -47,6 +47,12 @@ function resolves(page: string, link: string): boolean {
   return anchor === undefined || !target.endsWith('.md') || anchorsOf(target).includes(anchor);
 }
 
+test('no page skips the question of etcdutl recover, which says whether other members lose their writes', () => {
+  const skips = (page: string): boolean =>
+    /etcdutl recover [^`\n]*--yes/.test(readFileSync(page, 'utf8').replaceAll('\\\n', ''));
+  assert.deepEqual(pagesIn(join(projectRoot, 'docs')).filter(skips), []);
+});
+
 test('all relative Markdown links resolve', () => {
   const links = pagesIn(projectRoot).flatMap((page) => relativeLinksOf(page).map((link) => ({ page, link })));
   assert.ok(links.length > 0, 'the pages have links');

@@ -8,7 +8,7 @@ import { isInstalled } from '../conformance/run-command.ts';
 import { isolated, noIsolation } from '../harness/isolation.ts';
 import { projectRoot, temporaryDirectory } from '../harness/process.ts';
 import { consoleExamples, patternOf, sectionOf } from './console-blocks.ts';
-import { quote, Shell } from './shell.ts';
+import { answering, quote, Shell } from './shell.ts';
 
 interface Page {
   readonly path: string;
@@ -54,6 +54,7 @@ const PAGES: readonly Page[] = [
   },
   {
     path: 'docs/REPAIR.md',
+    needs: ['script'],
     setUp: () => [
       START_MEMBER,
       'etcdctl put planet mars',
@@ -129,7 +130,9 @@ for (const { path, section, needs = [], setUp } of PAGES) {
     for (const command of setUp?.(text) ?? []) await type(command);
     for (const { command, output } of examples) {
       const lines = output.trimEnd().split('\n');
-      const printed = await type(lines.at(-1) === '^C' ? interrupted(command, lines.length - 1) : command);
+      const printed = await type(
+        lines.at(-1) === '^C' ? interrupted(command, lines.length - 1) : answering(command, output),
+      );
       assert.match(
         printed.trim(),
         patternOf(output),

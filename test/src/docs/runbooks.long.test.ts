@@ -9,7 +9,7 @@ import { QUORATE_VERSION } from '@quorate/base';
 import { isolated, noIsolation } from '../harness/isolation.ts';
 import { projectRoot } from '../harness/process.ts';
 import { consoleExamples, type Example, patternOf } from './console-blocks.ts';
-import { quote, Shell } from './shell.ts';
+import { answering, quote, Shell } from './shell.ts';
 
 const skip =
   noIsolation || (process.getuid?.() !== 0 && 'needs root, to give each host its own users and files');
@@ -69,7 +69,7 @@ class Hosts {
     for (const one of host === 'all' ? MEMBERS : [host]) {
       const deadline = performance.now() + (LOOKS.test(command) ? LOOK_TIMEOUT_MS : 0);
       for (;;) {
-        const printed = await this.#shell.run(`on ${one} ${quote(typed)}`);
+        const printed = await this.#shell.run(`on ${one} ${quote(answering(typed, output))}`);
         if (patternOf(comparable(output, command)).test(comparable(printed, command))) {
           this.#learnIds(output, printed);
           break;

@@ -36,6 +36,15 @@ export class Shell {
   }
 }
 
+/** If the page shows a question, runs the command on a terminal and types the answer shown. */
+export function answering(command: string, output: string): string {
+  const answer = /\[y\/N\] (\w+)$/m.exec(output)?.[1];
+  if (answer === undefined) return command;
+  // The answer is typed ahead, so its echo is added where a person would see it.
+  const onTerminal = `TERM=dumb script --echo never -qec ${quote(command)} /dev/null`;
+  return `echo ${answer} | ${onTerminal} | sed 's/\\r$//; s|y/N] |&${answer}\\n|'`;
+}
+
 /** Quotes text as one word for the shell. */
 export function quote(text: string): string {
   return `'${text.replaceAll("'", "'\\''")}'`;

@@ -45,8 +45,8 @@ export class Kubelet {
     this.#worker(name)?.freeze();
   }
 
-  /** What `kubectl exec` does. The command must succeed. */
-  async exec(name: string, command: readonly string[], input?: Uint8Array): Promise<void> {
+  /** What `kubectl exec` does. The command must succeed. @param input a string is typed on a terminal */
+  async exec(name: string, command: readonly string[], input?: Uint8Array | string): Promise<void> {
     const worker = this.#worker(name);
     assert.ok(worker, `there is no pod ${name}`);
     await worker.exec(command, input);
@@ -118,8 +118,8 @@ class PodWorker {
     process.kill(this.#child?.pid as number, 'SIGSTOP');
   }
 
-  async exec(command: readonly string[], input?: Uint8Array): Promise<void> {
-    const child = await this.#sandbox.start(command);
+  async exec(command: readonly string[], input?: Uint8Array | string): Promise<void> {
+    const child = await this.#sandbox.start(command, { hasTerminal: typeof input === 'string' });
     child.stdin?.end(input);
     const [code] = await once(child, 'exit');
     assert.equal(code, 0, command.join(' '));

@@ -32,9 +32,9 @@ export async function follow(kubelet: Kubelet, commands: readonly string[]): Pro
     PATH: `${IMAGE_BIN}:${process.env['PATH']}`,
   };
   for (const command of commands) {
-    const [, pod, inside] = /^kubectl exec (\S+) -- (.*)/.exec(command) ?? [];
+    const [, terminal, pod, inside] = /^kubectl exec (-it )?(\S+) -- (.*)/.exec(command) ?? [];
     const [, source, receiver, target] = /^kubectl cp (\S+) (\S+):(\S+)$/.exec(command) ?? [];
-    if (pod && inside) await kubelet.exec(pod, ['sh', '-c', inside]);
+    if (pod && inside) await kubelet.exec(pod, ['sh', '-c', inside], terminal && 'y\n');
     else if (source && receiver && target) {
       // Like kubectl, this needs tar in the image.
       const packed = execFileSync('tar', ['-c', `--transform=s|.*|${basename(target)}|`, source]);

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { chmodSync, chownSync, closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { onTerminal } from '../../../harness/terminal.ts';
 import { NODE_ADDRESS } from '../control-plane.ts';
 import { run } from '../scenario.ts';
 import { api, isMember, listNames, NAMESPACE, type Pod, type Volume } from './api.ts';
@@ -118,7 +119,7 @@ export class Sandbox {
    * Starts the container. Its output goes to POD.log.
    * @param exec a command to run in place of the container's
    */
-  async start(exec?: readonly string[]): Promise<ChildProcess> {
+  async start(exec?: readonly string[], { hasTerminal = false } = {}): Promise<ChildProcess> {
     const { metadata, spec } = this.#pod;
     const [{ command, env: variables = [], volumeMounts = [] }] = spec.containers;
     const fields: Record<string, string> = {
@@ -145,9 +146,14 @@ export class Sandbox {
     );
     const enter = [`--net=/run/netns/${this.#id}`, ...enterImage(this.#pod, mounts), ...assignments];
     const log = openSync(`${metadata.name}.log`, 'a');
-    const child = spawn('nsenter', [...enter, ...(exec ?? command.map(expand))], {
-      stdio: [exec === undefined ? 'ignore' : 'pipe', log, log],
-    });
+    const args = [...enter, ...(exec ?? command.map(expand))];
+    const child = spawn(
+      hasTerminal ? 'script' : 'nsenter',
+      hasTerminal ? onTerminal(['nsenter', ...args]) : args,
+      {
+        stdio: [exec === undefined ? 'ignore' : 'pipe', log, log],
+      },
+    );
     closeSync(log);
     return child;
   }
