@@ -16,7 +16,7 @@ export const LOST_WAL_ADVICE: string = `Check --wal-dir, and that its disk is mo
 export function repairAdvice(paths: DataPaths): string {
   const wal = hasSeparateWal(paths) ? ` --wal-dir ${shellWord(paths.walDir)}` : '';
   const command = `etcdutl recover --data-dir ${shellWord(paths.dataDir)}${wal}`;
-  return `${REPLACE_ADVICE}. If it is the only member, run "${command}", and give it a backup if there is one. ${RESTORE_ADVICE}`;
+  return `${REPLACE_ADVICE}. If it is the only member, or all are damaged, run "${command}", and give it a backup if there is one. ${RESTORE_ADVICE}`;
 }
 
 /** @returns the error with advice @throws the error itself, unless it shows that the log is damaged */
