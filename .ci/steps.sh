@@ -8,6 +8,7 @@ export CGO_ENABLED=0
 # The costliest long tests, which `slow_tests` runs for a release in place of `long_tests` and `cluster_tests`.
 slow_files=(test/src/{sweep/v{2,3},switch-back/directories,etcdctl/{incidents,doctor},storage/large-v2-store}.long
   {test/src/storage,packages/ctl/src/etcdutl}/repair.long test/src/storage/lost-files/lost-files.long
+  packages/ctl/src/etcdutl/repair-backup.long
   test/src/{docs/runbooks,discovery/discovery,auth/migration,console/etcdctl-ui}.long)
 slow_cluster_files=(test/src/cluster/{evidence,histories,small-heap,large-clusters.timed}.long)
 
