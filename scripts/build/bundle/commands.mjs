@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { root } from '../../setup.mjs';
 import { directImports } from './direct-imports.mjs';
 import { externalLibraries } from './libraries.mjs';
-import { SCRIPT_FORMAT } from './script-format.mjs';
+import { SCRIPT_FORMAT, SCRIPT_START } from './script-format.mjs';
 import { positionsOf, readProfile } from './startup-profile.mjs';
 
 export const COMMANDS_FOLDER = join(root, 'dist', 'commands');
@@ -61,6 +61,23 @@ const SCRIPT = {
   },
 };
 
+/** What the commands import statically, and an application's bundler therefore includes. */
+const BUNDLED_LIBRARIES = ['@opentelemetry/api', 'prom-client', 'yaml'];
+
+/** Wraps run.js so that a bundler sees only the literal names in `MODULES`. An ES bundle has no `require` or `__filename`. */
+function forBundlers(names) {
+  const modules = [
+    ...names.map((name) => `  "${name}": () => require("./${name}.script.js"),`),
+    ...BUNDLED_LIBRARIES.map((name) => `  "${name}": () => require("${name}"),`),
+  ];
+  const banner = `"use strict";
+const builtIn = process.getBuiltinModule;
+const self = typeof __filename === "string" ? builtIn("path").resolve(__filename) : builtIn("fs").realpathSync(process.argv[1]);
+(function (require, __dirname, MODULES) {`;
+  const footer = `})(builtIn("module").createRequire(self), builtIn("path").dirname(self), {\n${modules.join('\n')}\n});`;
+  return { banner: { js: banner }, footer: { js: footer } };
+}
+
 /** Where the profile's functions are in each script. Finding them is slow, so the last build's results are reused. */
 function startupFile(scripts) {
   const path = join(COMMANDS_FOLDER, 'startup.json');
@@ -82,6 +99,8 @@ export async function buildCommands(bundle, allWorkers) {
   const optional = Object.fromEntries([...OPTIONAL, ...consoleFiles].map((path) => [scriptName(path), path]));
   const names = [...Object.keys({ ...PROGRAMS, ...workers, ...optional }).sort(), 'lmdb'];
   const lmdbVersion = JSON.parse(readFileSync(join(root, 'node_modules/lmdb/package.json'), 'utf8')).version;
+  const define = { BUILD: JSON.stringify({ names, lmdbVersion, scriptStart: SCRIPT_START }) };
+  const runtime = { format: 'cjs', splitting: false, outdir: COMMANDS_FOLDER, define };
   const results = await Promise.all([
     bundle(
       { ...PROGRAMS, ...workers },
@@ -89,12 +108,8 @@ export async function buildCommands(bundle, allWorkers) {
     ),
     bundle(optional, { ...SCRIPT, plugins: [] }),
     bundle({ lmdb: 'lmdb' }, { ...SCRIPT, plugins: [smallLmdb] }),
-    bundle(['./scripts/build/bundle/runtime/run.cjs', './scripts/build/bundle/runtime/compile.cjs'], {
-      format: 'cjs',
-      splitting: false,
-      outdir: COMMANDS_FOLDER,
-      define: { BUILD: JSON.stringify({ names, lmdbVersion }) },
-    }),
+    bundle(['./scripts/build/bundle/runtime/run.cjs'], { ...runtime, ...forBundlers(names) }),
+    bundle(['./scripts/build/bundle/runtime/compile.cjs'], runtime),
   ]);
   const files = new Map(
     results.flatMap(({ outputFiles }) => outputFiles.map(({ path, text }) => [path, text])),

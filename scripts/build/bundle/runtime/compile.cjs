@@ -12,6 +12,8 @@ try {
   for (const [name, { positions }] of Object.entries(startup)) {
     const file = `${name}.script.js`;
     const source = readFileSync(join(__dirname, file));
+    // The positions do not fit a minified script, and run.js would not use its cache.
+    if (!source.toString().startsWith(BUILD.scriptStart)) continue;
     const cachedData = readCache(name, source);
     if (cachedData === undefined || new Script(source.toString(), { cachedData }).cachedDataRejected)
       writeCache(name, source, createCodeCache(file, source.toString(), positions));

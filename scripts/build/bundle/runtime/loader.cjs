@@ -17,7 +17,8 @@ function lazily(load) {
 }
 
 /**
- * @param find returns a script's `filename`, `source` and optional `cachedData`, or undefined if no script has the name
+ * @param find returns a script's `filename` with its `source` and optional `cachedData`, or with its `compiled` function;
+ *   undefined if no script has the name
  * @param requireOther loads all other modules
  * @returns the scripts' `require`
  */
@@ -34,7 +35,7 @@ exports.createLoader = (find, requireOther) => {
     const found = find(name);
     if (found === undefined) return requireOther(name);
     const module = { exports: {} };
-    runScript(found)(module, module.exports, load, found.filename);
+    (found.compiled ?? runScript(found))(module, module.exports, load, found.filename);
     return module.exports;
   }
 

@@ -1,13 +1,13 @@
 // Becomes dist/commands/run.js, through which a checkout or the npm package runs a command or a worker.
 'use strict';
-const { readFileSync } = require('node:fs');
+const { existsSync, readFileSync } = require('node:fs');
 const { createRequire } = require('node:module');
 const { dirname, join } = require('node:path');
 const { readCache } = require('./cache-file.cjs');
 const { createLoader } = require('./loader.cjs');
 
-/** The bundler supplies these. */
-const { names, lmdbVersion } = BUILD;
+/** The bundler supplies these, and `MODULES`. */
+const { names, lmdbVersion, scriptStart } = BUILD;
 
 const lmdbFolder = () => join(dirname(require.resolve('lmdb')), '..');
 
@@ -20,13 +20,22 @@ function canUseLmdbScript() {
 function find(name) {
   if (!names.includes(name) || (name === 'lmdb' && !canUseLmdbScript())) return undefined;
   const filename = join(__dirname, `${name}.script.js`);
-  const source = readFileSync(filename);
-  return { filename, source: source.toString(), cachedData: readCache(name, source) };
+  const bytes = existsSync(filename) ? readFileSync(filename) : undefined;
+  const source = bytes?.toString();
+  // A script that was bundled or minified is loaded as a module: what such a tool adds must not become global.
+  if (!source?.startsWith(scriptStart)) return { filename, compiled: MODULES[name]() };
+  return { filename, source, cachedData: readCache(name, bytes) };
 }
 
 function requireOther(name) {
-  if (name !== 'addon:lmdb') return require(name);
-  return createRequire(require.resolve('lmdb'))('node-gyp-build-optional-packages')(lmdbFolder());
+  if (name === 'addon:lmdb')
+    return createRequire(require.resolve('lmdb'))('node-gyp-build-optional-packages')(lmdbFolder());
+  try {
+    return require(name);
+  } catch (error) {
+    if (error.code !== 'MODULE_NOT_FOUND' || !Object.hasOwn(MODULES, name)) throw error;
+    return MODULES[name]();
+  }
 }
 
 module.exports = createLoader(find, requireOther);
