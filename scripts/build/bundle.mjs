@@ -14,6 +14,7 @@ import { ES_ONLY_LIBRARIES, toCommonJs } from './bundle/commonjs.mjs';
 import { declarations } from './bundle/declarations.mjs';
 import { asciiComments } from './bundle/footprint.mjs';
 import { externalLibraries, licenses } from './bundle/libraries.mjs';
+import { addTracedFiles } from './bundle/traced-files.mjs';
 import { buildConsole } from './console.mjs';
 
 const dist = join(root, 'dist');
@@ -76,6 +77,7 @@ const outputs = new Map([
   ]),
   [join(dist, 'licenses.txt'), licenses([...results, ...commands.results])],
 ]);
+addTracedFiles(outputs, dist, Object.keys(workers));
 for (const [path, text] of outputs) write(path, text);
 const isCache = (path) => path.startsWith(join(COMMANDS_FOLDER, 'cache'));
 for (const path of filesUnder(dist)) if (!outputs.has(path) && !isCache(path)) rmSync(path, { force: true });

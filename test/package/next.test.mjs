@@ -12,6 +12,8 @@ setUp();
 const { eventually, freePort } = await import('@quorate/base/testing');
 const { Child } = await import('../dist/harness/child.js');
 
+const BUNDLERS = ['turbopack', 'webpack'];
+
 const ROUTE = `import { startMember } from 'quorate/server';
 export async function POST() {
   let count;
@@ -28,7 +30,7 @@ export async function POST() {
 test('a member runs in the standalone output of Next.js', async (t) => {
   const scratch = mkdtempSync(join(tmpdir(), 'quorate-next-'));
   t.after(() => rmSync(scratch, { recursive: true, force: true }));
-  const [built, app, deployed] = ['built', 'app', 'deployed'].map((name) => join(scratch, name));
+  const [built, app] = ['built', 'app'].map((name) => join(scratch, name));
   cpSync(join(root, 'dist'), join(built, 'dist'), { recursive: true });
   const { name, version, type, exports, dependencies } = JSON.parse(
     readFileSync(join(root, 'package.json'), 'utf8'),
@@ -37,7 +39,6 @@ test('a member runs in the standalone output of Next.js', async (t) => {
   const [config] = /\/\/ next\.config\.mjs[^`]+/.exec(readFileSync(join(root, 'docs/EMBEDDING.md'), 'utf8'));
   mkdirSync(join(app, 'app/api'), { recursive: true });
   writeFileSync(join(app, 'package.json'), '{}');
-  writeFileSync(join(app, 'next.config.mjs'), config);
   writeFileSync(join(app, 'app/api/route.js'), ROUTE);
   const options = { cwd: app, env: { ...process.env, NEXT_TELEMETRY_DISABLED: '1' }, encoding: 'utf8' };
   execFileSync(
@@ -53,10 +54,18 @@ test('a member runs in the standalone output of Next.js', async (t) => {
     ],
     options,
   );
-  execFileSync('npx', ['next', 'build'], options);
-  renameSync(join(app, '.next/standalone'), deployed);
+  for (const bundler of BUNDLERS) {
+    const findsBinaries = bundler === 'webpack' && process.platform === 'linux';
+    const own = findsBinaries ? config.replace(/outputFileTracingIncludes.*/, '') : config;
+    writeFileSync(join(app, 'next.config.mjs'), own);
+    execFileSync('npx', ['next', 'build', `--${bundler}`], options);
+    renameSync(join(app, '.next/standalone'), join(scratch, bundler));
+  }
   rmSync(app, { recursive: true });
+  for (const bundler of BUNDLERS) await t.test(bundler, (t) => checkDeployed(t, join(scratch, bundler)));
+});
 
+async function checkDeployed(t, deployed) {
   const port = await freePort();
   const server = new Child(['env', 'HOSTNAME=127.0.0.1', `PORT=${port}`, process.execPath, 'server.js'], {
     cwd: deployed,
@@ -68,4 +77,4 @@ test('a member runs in the standalone output of Next.js', async (t) => {
   const body = await response.text();
   await server.kill();
   assert.equal(body, '2', await server.exited);
-});
+}

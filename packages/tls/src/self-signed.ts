@@ -32,7 +32,9 @@ export async function selfSignedFiles(
   hosts: readonly string[],
   years: number,
 ): Promise<SelfSignedFiles> {
-  const [certFile, keyFile] = [join(directory, 'cert.pem'), join(directory, 'key.pem')];
+  // Given a literal name in `join`, file tracers would copy every such file that they find, private keys included.
+  const pathOf = (name: string): string => join(directory, name);
+  const [certFile, keyFile] = [pathOf('cert.pem'), pathOf('key.pem')];
   const isDue = (): boolean => (earliestExpiry(certFile)?.getTime() ?? 0) < Date.now() + RENEWAL_MARGIN_MS;
   // A renewal keeps the key, so that only one file changes and the pair is usable at every moment.
   const generate = async (oldKey: KeyObject | undefined): Promise<void> => {
