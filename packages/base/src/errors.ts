@@ -37,9 +37,10 @@ export class EtcdError extends Error {
 
 function server(code: GrpcCode, text: string): EtcdError {
   const before = Error.stackTraceLimit;
-  Error.stackTraceLimit = 0; // made once at load: a stack would only mislead
+  // It is made once at load, so a stack would only mislead. An assignment would throw under --frozen-intrinsics.
+  Reflect.set(Error, 'stackTraceLimit', 0);
   const error = new EtcdError(code, `etcdserver: ${text}`);
-  Error.stackTraceLimit = before;
+  Reflect.set(Error, 'stackTraceLimit', before);
   return error;
 }
 

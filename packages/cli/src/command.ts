@@ -5,6 +5,7 @@ import {
   exitOnSignalsAsPid1,
   exitProcess,
   ignoreHangupUnderNohup,
+  nameNodeFlagIn,
   nameProcess,
   tolerateDeletedDirectory,
 } from '@quorate/host';
@@ -58,7 +59,7 @@ nameProcess('etcd');
 ignoreHangupUnderNohup();
 exitOnSignalsAsPid1();
 main(process.argv.slice(2)).catch((error: unknown) => {
-  logEarlyFailure(error);
+  logEarlyFailure(nameNodeFlagIn(error));
   process.stderr.write(`${describe(error)}\n`);
   exitProcess(error instanceof SettingsError ? error.exitCode : exitCodeOf(error));
 });

@@ -1,6 +1,6 @@
 // The life cycle of the process, whatever it serves: signals, fatal errors, exit codes and systemd notification.
 import { AssertionError, FatalError } from '@quorate/base';
-import { exitProcess, setV8Flags, tuneMemory } from '@quorate/host';
+import { exitProcess, nameNodeFlagIn, setV8Flags, tuneMemory } from '@quorate/host';
 import { createLogger, SettingsError } from '@quorate/server';
 import { notifySystemd } from '@quorate/server/internal';
 import { logForeignOutput } from './foreign-output.ts';
@@ -25,6 +25,7 @@ let flushForeignOutput: (() => void) | undefined;
 
 function logFailure(logger: RootLogger, error: unknown): void {
   const isKnown = error instanceof FatalError || error instanceof SettingsError;
+  nameNodeFlagIn(error);
   hasLoggedFailure = true;
   logger.end();
   flushForeignOutput?.();

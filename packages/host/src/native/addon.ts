@@ -1,6 +1,7 @@
 // Loads the prebuilt native addons, and explains the usual reason why one does not load.
 import { createRequire } from 'node:module';
 import { FatalError } from '@quorate/base';
+import { nodeFlagAdvice } from '../runtime/node-flags.ts';
 import { singleFile } from '../runtime/single-file.ts';
 
 /** The newest glibc that one of the prebuilt addons, lmdb, is linked against. */
@@ -23,6 +24,10 @@ export function loadAddon(name: string): unknown {
     return createRequire(import.meta.url)(name);
   } catch (cause) {
     const [reason = ''] = String((cause as Error).message).split('\n');
-    throw new FatalError(`cannot load the native addon ${name}: ${adviceFor(reason)}: ${reason}`, { cause });
+    throw new FatalError(
+      `cannot load the native addon ${name}: ${nodeFlagAdvice(reason) ?? adviceFor(reason)}: ${reason}`,
+      { cause },
+    );
   }
 }
+export { nameNodeFlagIn } from '../runtime/node-flags.ts';

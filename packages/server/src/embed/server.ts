@@ -1,5 +1,6 @@
 // A whole server in this process, from a parsed configuration.
 import { FatalError } from '@quorate/base';
+import { nameNodeFlagIn } from '@quorate/host';
 import { isWriterThreadInstalled } from '@quorate/storage';
 import type { ServerConfig } from '../config/index.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
@@ -40,10 +41,12 @@ export async function startServer(
   if ((config.proxy?.mode ?? 'off') !== 'off') {
     throw new FatalError('an embedded server cannot be a v2 proxy; remove --proxy or run the etcd command');
   }
-  const { supervisor, close } = await assembleServer(config, logger, onFatal);
+  const { supervisor, close } = await assembleServer(config, logger, onFatal).catch((error: unknown) => {
+    throw nameNodeFlagIn(error);
+  });
   await supervisor.run(signal).catch(async (error: unknown) => {
     await close();
-    throw error;
+    throw nameNodeFlagIn(error);
   });
   return {
     get member() {

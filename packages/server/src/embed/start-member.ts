@@ -1,6 +1,7 @@
 // A member inside an application. It installs no signal handlers, sets no V8 flags and never exits the process.
 import { inCallerContext } from '@quorate/base';
 import type { EtcdClient } from '@quorate/client';
+import { nameNodeFlagIn } from '@quorate/host';
 import { isWriterThreadInstalled } from '@quorate/storage';
 import { type ServerConfig, SettingsError } from '../config/index.ts';
 import { launch, loggerFor } from './launch.ts';
@@ -40,7 +41,7 @@ export async function startMember(
   try {
     return await startOnFreePorts({ ...options }, adjust);
   } catch (error) {
-    throw nameOptionsIn(error, options?.flags);
+    throw nameOptionsIn(nameNodeFlagIn(error), options?.flags);
   }
 }
 
