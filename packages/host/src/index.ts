@@ -11,6 +11,7 @@ export * from './native/native-output.ts';
 export * from './native/private-mapping.ts';
 export * from './native/send-queue.ts';
 export * from './native/unix-process.ts';
+export { HeapRoom, spaceFlagBytes } from './runtime/heap-room.ts';
 export * from './runtime/host-process.ts';
 export { tuneMemory } from './runtime/memory-tuning.ts';
 export * from './runtime/socket-internals.ts';

@@ -366,3 +366,17 @@ test("the members' own comparisons of data and history are reported", () => {
   assert.deepEqual(findings(member('c', digests(0, 2), { hash }), leader), ['members-differ:c']);
   assert.deepEqual(findings(member('c', { quorate_history_foreign_peers: 1 })), ['foreign-history:c']);
 });
+
+test('leases and the heap are reported before a member refuses anything', () => {
+  const limits = { ...QUORATE, quorate_leases_limit: 100, quorate_heap_limit_bytes: 100 };
+  const judge = (values: Record<string, number>) =>
+    report(member('a'), member('b'), member('c', { ...limits, ...values })).map(
+      ({ check, severity }) => `${check} ${severity}`,
+    );
+  assert.deepEqual(judge({ quorate_leases: 49, quorate_heap_used_bytes: 84 }), []);
+  assert.deepEqual(judge({ quorate_leases: 50, quorate_heap_used_bytes: 85 }), [
+    'leases warning',
+    'heap warning',
+  ]);
+  assert.deepEqual(judge({ quorate_leases: 100 }), ['leases critical']);
+});

@@ -4,6 +4,7 @@ import { checkBackups } from './backups.ts';
 import { checkClusters, checkData } from './data.ts';
 import { checkDisks } from './disks.ts';
 import { type ClusterFacts, type Finding, leaderOf, responding } from './facts.ts';
+import { checkMemory } from './memory.ts';
 import { checkPeerLinks } from './peer-links.ts';
 import { checkPrefixQuotas } from './prefixes.ts';
 import { checkSetup } from './setup.ts';
@@ -74,6 +75,7 @@ export function diagnose(facts: ClusterFacts): Finding[] {
     ...checkData(facts),
     ...(witness === undefined ? [] : checkSpace(facts, witness)),
     ...checkPrefixQuotas(facts),
+    ...checkMemory(facts),
     ...checkDisks(facts),
     ...checkBackups(facts),
     ...checkSetup(facts),

@@ -34,18 +34,20 @@ const MIN_START_BUFFER_BYTES = 64 * MIB;
 const MAX_START_HEAP_BYTES = 64 * MIB;
 
 type Collector = (options?: { type: 'minor' }) => void;
-let collector: Collector | undefined;
+let context: { readonly gc?: Collector } | undefined;
 
-function loadCollector(): Collector {
+/** Undefined in an embedded member, unless its application has exposed the collector. */
+export function loadCollector(): Collector | undefined {
   // Only contexts that are created after `setV8Flags` have the function.
-  collector ??= runInNewContext('globalThis.gc ?? (() => {})') as Collector;
-  return collector;
+  context ??= runInNewContext('({ gc: globalThis.gc })') as { gc?: Collector };
+  return context.gc;
 }
 
 /** Sorting the index leaves 20 bytes of dead buffers for each key, and an idle member may never collect them. */
 function collectAfterStart(): void {
   const { external_memory, used_heap_size } = getHeapStatistics();
-  if (external_memory >= MIN_START_BUFFER_BYTES && used_heap_size <= MAX_START_HEAP_BYTES) loadCollector()();
+  if (external_memory >= MIN_START_BUFFER_BYTES && used_heap_size <= MAX_START_HEAP_BYTES)
+    loadCollector()?.();
 }
 
 /**
@@ -56,7 +58,7 @@ function collectAfterStart(): void {
 function scavengePeriodically(): void {
   setInterval(() => {
     const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space');
-    if ((young?.space_used_size ?? 0) >= MIN_SCAVENGE_BYTES) loadCollector()({ type: 'minor' });
+    if ((young?.space_used_size ?? 0) >= MIN_SCAVENGE_BYTES) loadCollector()?.({ type: 'minor' });
   }, SCAVENGE_INTERVAL_MS).unref();
 }
 

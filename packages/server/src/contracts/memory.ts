@@ -2,13 +2,11 @@
 
 import { getHeapStatistics } from 'node:v8';
 import { EtcdError, GrpcCode } from '@quorate/base';
-import { memoryLimitBytes } from '@quorate/host';
+import { HeapRoom, memoryLimitBytes, spaceFlagBytes } from '@quorate/host';
 
 /** V8's heap limit includes the young generation, where nothing can stay; the flag, if given, is more exact. */
 function heapBytes(): number {
-  const flags = [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv].join(' ');
-  const mebibytes = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]);
-  return Math.min(getHeapStatistics().heap_size_limit, mebibytes * 2 ** 20 || Number.POSITIVE_INFINITY);
+  return Math.min(getHeapStatistics().heap_size_limit, spaceFlagBytes('old') || Number.POSITIVE_INFINITY);
 }
 
 /** The machine's memory or the container's limit. */
@@ -21,6 +19,20 @@ const MEMORY_BYTES = Math.min(RAM_BYTES, 2 * heapBytes());
 export function memoryShare(share: number, maxBytes = Number.POSITIVE_INFINITY): number {
   return Math.min(Math.floor(MEMORY_BYTES * share), maxBytes);
 }
+
+/** Of the whole process. Ask it before keeping anything of which a client can request any number. */
+export const heapRoom = new HeapRoom();
+
+export class MemoryFullError extends EtcdError {
+  constructor(what: string) {
+    super(
+      GrpcCode.ResourceExhausted,
+      `etcdserver: not enough memory for ${what}; release unused ones, or give the member more memory (see --max-old-space-size)`,
+    );
+  }
+}
+
+export const noRoomForWatch = new MemoryFullError('another watch');
 
 /** A v2 write was refused because the member has no memory for it. */
 export class V2SpaceError extends EtcdError {

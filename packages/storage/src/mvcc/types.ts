@@ -259,6 +259,9 @@ export interface WatchQuery {
 
 /** A running watch. */
 export interface Watcher {
+  /** The query's key and any finite range end as latin-1 strings, so that the owner needs no copies. */
+  readonly watchedKey?: string;
+  readonly watchedEnd?: string | undefined | null;
   readonly prevKv: boolean;
   /** The revision at which the watcher was made (the created response carries it). */
   readonly createdRevision: number;

@@ -22,13 +22,11 @@ export class WatcherGroup<W extends Watching> {
   gathered: WatchEvent[] = [];
 
   add(watcher: W): void {
-    let watchers = this.bySink.get(watcher.sink);
-    if (watchers === undefined) {
-      watchers = [];
-      this.bySink.set(watcher.sink, watchers);
-    }
-    watcher.groupIndex = watchers.length;
-    watchers.push(watcher);
+    const watchers = this.bySink.get(watcher.sink);
+    watcher.groupIndex = watchers?.length ?? 0;
+    // Most groups have one watcher, and a push would reserve space for 17.
+    if (watchers === undefined) this.bySink.set(watcher.sink, [watcher]);
+    else watchers.push(watcher);
     if (watcher.prevKv) this.wantPrevious++;
   }
 

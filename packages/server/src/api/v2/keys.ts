@@ -12,7 +12,7 @@ import {
 } from '@quorate/v2store';
 import { readBody } from '@quorate/wire';
 import type { ApplyResult, ResultSink } from '../../contracts/member-api.ts';
-import { V2SpaceError } from '../../contracts/memory.ts';
+import { heapRoom, noRoomForWatch, V2SpaceError } from '../../contracts/memory.ts';
 import type { V2Call, V2Response } from '../dispatch/v2-call.ts';
 import type { V2Policy } from '../dispatch/v2-policy.ts';
 import { parseMediaType } from './go-url.ts';
@@ -124,6 +124,8 @@ export class KeysApi {
         this.sendEvent(response, result, parsed);
         counters.durations.observeMs(this.#needs.nowMs() - startedMs);
       }
+    } else if (request.method === 'GET' && !heapRoom.fits(0)) {
+      this.sendFailure(response, noRoomForWatch);
     } else if (request.method === 'GET') {
       const watcher = this.#needs.store.watch(request.path, request.recursive, request.stream, request.since);
       if (watcher instanceof V2Watcher) {
@@ -238,7 +240,9 @@ function countBelow(directory: NodeView): number {
 /** v2 clients report status 500 as "no leader", which would hide these reasons. */
 function statusOf(error: EtcdError): number {
   if (error instanceof V2SpaceError) return 507;
-  return error === transfersFull || error === errors.tooManyRequests ? 429 : keyErrorOf(error).status;
+  return [transfersFull, noRoomForWatch, errors.tooManyRequests].includes(error)
+    ? 429
+    : keyErrorOf(error).status;
 }
 
 /** Waits for a write or a quorum read to be applied. */

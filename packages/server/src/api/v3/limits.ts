@@ -1,6 +1,7 @@
 // The limits of the v3 API. The relations between them are asserted at load.
 import { assert } from '@quorate/base';
 import { DEFAULT_LIMITS } from '@quorate/wire';
+import { memoryShare } from '../../contracts/memory.ts';
 
 /** The wire layer accepts `--max-request-bytes` plus this overhead, as in etcd. */
 export const requestOverheadBytes = 512 * 1024;
@@ -71,6 +72,8 @@ export const progressRetryMs = 100;
 export const maxPendingKeepAlives = 1_024;
 /** Renewals of one stream that run together, so that those which need a log write share it. */
 export const maxConcurrentKeepAlives = 32;
+/** So many keep-alive streams, of about 2 KiB each, are accepted even if the heap is full: a refusal may cost a client its leases. */
+export const assuredKeepAliveStreams = Math.floor(memoryShare(1 / 64) / 2048);
 /** How long after a grant a stopping member still serves keep-alive streams. */
 export const firstRenewalMs = 750;
 

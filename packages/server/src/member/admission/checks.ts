@@ -2,6 +2,7 @@
 import { coverageMark, EtcdError, errors, GrpcCode } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import type { ResultSink } from '../../contracts/member-api.ts';
+import { MemoryFullError } from '../../contracts/memory.ts';
 import { isCapped, type Quota } from '../../state/apply/quota.ts';
 import type { Lessor } from '../../state/lease/lessor.ts';
 import { MAX_LEASES } from '../../state/lease/limits.ts';
@@ -62,6 +63,7 @@ export const CHECKS: readonly Check[] = [
   { judge: leaseDecision, isCounted: false },
   { judge: (ticket, member) => member.checkPrefixQuota(ticket), isCounted: false },
   { judge: leaseMemory, isCounted: false },
+  { judge: authMemory, isCounted: false },
   { judge: v2Quota, isCounted: false },
   {
     judge: ({ op }, member) => (op.kind === 'v2' ? member.checkV2Support(op.request) : undefined),
@@ -118,6 +120,17 @@ const tooManyLeases = new EtcdError(
 /** Grants in flight may exceed the limit, by at most the write window. */
 function leaseMemory({ op }: Ticket, { lessor }: Conditions): Verdict {
   return op.kind === 'leaseGrant' && lessor.size >= MAX_LEASES ? tooManyLeases : undefined;
+}
+
+const noRoomForAuth = new MemoryFullError('more users, roles or permissions');
+
+function authMemory({ op: { kind } }: Ticket, { auth }: Conditions): Verdict {
+  const grows =
+    kind === 'authUserAdd' ||
+    kind === 'authRoleAdd' ||
+    kind === 'authUserGrantRole' ||
+    kind === 'authRoleGrantPermission';
+  return grows && !auth.hasRoom() ? noRoomForAuth : undefined;
 }
 
 function v2Quota(ticket: Ticket, { v2Memory }: Conditions): Verdict {

@@ -8,11 +8,13 @@ import type {
   ReadSink,
   TimeToLiveSink,
 } from '../../contracts/member-api.ts';
+import { heapRoom, MemoryFullError } from '../../contracts/memory.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import { MAX_ANSWER_BYTES } from '../../state/apply/limits.ts';
 import { answerTooLarge } from '../../state/apply/range.ts';
 import type { Lease, RenewSink } from '../../state/lease/lease.ts';
 import type { Lessor } from '../../state/lease/lessor.ts';
+import { LISTED_KEY_BYTES, SHORT_KEY_LIST_BYTES } from '../../state/lease/limits.ts';
 import { LEADER_RETRY_MS } from '../limits.ts';
 
 export interface LeaseServiceOptions {
@@ -137,6 +139,7 @@ class TimeToLiveRequest implements LeaseRequest {
   respond(lessor: Lessor): void {
     const lease = lessor.get(this.#id);
     if (lease === undefined) this.#sink.answered(-1, 0, NO_KEYS);
+    else if (this.withKeys && !hasRoomForKeys(lease)) this.#sink.failed(noRoomForKeys);
     else {
       const keys = this.withKeys ? keysOf(lease) : NO_KEYS;
       const bytes = keys.reduce((sum, key) => sum + key.length, 0);
@@ -306,6 +309,14 @@ export class LeaseService implements LeaseApi {
       failed: () => this.retryLater(request),
     });
   }
+}
+
+const noRoomForKeys = new MemoryFullError("a list of the lease's keys");
+
+function hasRoomForKeys(lease: Lease): boolean {
+  let bytes = 0;
+  for (const key of lease.keys()) bytes += LISTED_KEY_BYTES + key.length;
+  return bytes <= SHORT_KEY_LIST_BYTES || heapRoom.fits(bytes);
 }
 
 function keysOf(lease: Lease): readonly Uint8Array[] {

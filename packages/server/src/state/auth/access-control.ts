@@ -57,6 +57,11 @@ export class AccessControl {
     return () => this.#listeners.delete(listener);
   }
 
+  /** See `AuthStore.hasRoom`. */
+  hasRoom(): boolean {
+    return this.#store.hasRoom();
+  }
+
   /** Called by apply. */
   notifyChange(): void {
     for (const listener of this.#listeners) listener();

@@ -2,7 +2,10 @@
 // must match Go etcd exactly, or a mixed cluster diverges. A method that throws an EtcdError has changed nothing.
 import { asBuffer, compareBytes, emptyBytes, equalBytes, errors, utf8Bytes } from '@quorate/base';
 import { type Permission, PermissionType, Role, User } from '@quorate/proto';
-import { type KeyRange, KeyRanges } from './key-ranges.ts';
+import { heapRoom } from '../../contracts/memory.ts';
+import { BoundedCache } from './bounded-cache.ts';
+import { type Interval, type KeyRange, KeyRanges, toInterval } from './key-ranges.ts';
+import { DECODED_RECORD_BYTES, ENCODED_RECORD_BYTES, MAX_AUTH_BYTES, RANGE_BYTES } from './limits.ts';
 import { type AuthBackend, Records } from './records.ts';
 
 /** The name of both the superuser and the role that permits everything. */
@@ -24,7 +27,7 @@ export class AuthStore {
   readonly #users: Records<User>;
   readonly #roles: Records<Role>;
   /** Filled on demand, cleared by every change. */
-  readonly #grants = new Map<string, Grants>();
+  readonly #grants = new BoundedCache<Grants>();
   /** The revision at which a user's password was set, if that happened after `#loadedRevision`. */
   readonly #passwordRevisions = new Map<string, number>();
   readonly #loadedRevision: number;
@@ -33,8 +36,8 @@ export class AuthStore {
 
   constructor(backend: AuthBackend) {
     this.#backend = backend;
-    this.#users = new Records(backend, 'authUsers', User);
-    this.#roles = new Records(backend, 'authRoles', Role);
+    this.#users = new Records(backend, 'authUsers', User, ({ roles }) => roles);
+    this.#roles = new Records(backend, 'authRoles', Role, ({ keyPermission }) => keyPermission);
     this.#enabled = backend.get('auth', ENABLED_KEY)?.[0] === 1;
     const stored = backend.get('auth', REVISION_KEY);
     const revision = stored?.length === 8 ? Number(asBuffer(stored).readBigUInt64BE()) : 0;
@@ -48,6 +51,23 @@ export class AuthStore {
 
   get revision(): number {
     return this.#revision;
+  }
+
+  /**
+   * Whether this member has the memory for more users, roles and permissions. The heap must also hold a second copy of the records
+   * while a snapshot is installed, the largest role decoded, and the key ranges of any one user. Apply must not use this.
+   */
+  hasRoom(): boolean {
+    const [users, roles] = [this.#users, this.#roles];
+    const bytesOfRoles = (count: number): number =>
+      RANGE_BYTES * Math.min(roles.items, count * roles.maxItems) +
+      2 * Math.min(roles.encodedBytes, count * roles.maxEncodedBytes);
+    return (
+      users.encodedBytes + roles.encodedBytes < MAX_AUTH_BYTES &&
+      heapRoom.fits(
+        ENCODED_RECORD_BYTES * (users.size + roles.size) + 2 * bytesOfRoles(1) + bytesOfRoles(users.maxItems),
+      )
+    );
   }
 
   findUser(name: string): User | undefined {
@@ -87,7 +107,7 @@ export class AuthStore {
 
   /** Whether the user is known to have kept one password since `revision`. Local knowledge: apply must not use it. */
   hasSamePasswordSince(name: string, revision: number): boolean {
-    if (this.#users.get(name) === undefined) return false;
+    if (!this.#users.has(name)) return false;
     return revision >= (this.#passwordRevisions.get(name) ?? this.#loadedRevision);
   }
 
@@ -143,7 +163,7 @@ export class AuthStore {
 
   grantRole(name: string, role: string): void {
     const user = this.user(name);
-    if (role !== ROOT && this.#roles.get(role) === undefined) throw errors.roleNotFound;
+    if (role !== ROOT && !this.#roles.has(role)) throw errors.roleNotFound;
     if (user.roles.includes(role)) return;
     // Go members find a role by binary search in byte order.
     const roles = [...user.roles, role].sort((a, b) => compareBytes(utf8Bytes(a), utf8Bytes(b)));
@@ -166,7 +186,7 @@ export class AuthStore {
   deleteRole(name: string): void {
     this.#protectRoot(name);
     this.#roles.delete(this.role(name));
-    for (const user of this.#users.values()) {
+    for (const user of this.#users.containing(name)) {
       if (user.roles.includes(name)) this.#users.put(withoutRole(user, name));
     }
     this.#advance();
@@ -215,18 +235,23 @@ export class AuthStore {
   #compileGrants(name: string): Grants | undefined {
     const user = this.#users.get(name);
     if (user === undefined) return undefined;
-    const held = user.roles.flatMap((role) => this.#roles.get(role)?.keyPermission ?? []);
-    const rangesOf = (type: PermissionType): KeyRanges =>
-      new KeyRanges(
-        held.filter(({ permType }) => permType === type || permType === PermissionType.READWRITE),
-      );
-    const grants: Grants = {
+    const [read, write]: [Interval[], Interval[]] = [[], []];
+    let bytes = DECODED_RECORD_BYTES + name.length;
+    for (const role of user.roles) {
+      for (const permission of this.#roles.get(role)?.keyPermission ?? []) {
+        const { permType, key, rangeEnd } = permission;
+        const interval = toInterval(permission);
+        if (permType === PermissionType.READ || permType === PermissionType.READWRITE) read.push(interval);
+        if (permType === PermissionType.WRITE || permType === PermissionType.READWRITE) write.push(interval);
+        bytes += RANGE_BYTES + 2 * key.length + rangeEnd.length;
+      }
+    }
+    const grants = {
       isRoot: user.roles.includes(ROOT),
-      read: rangesOf(PermissionType.READ),
-      write: rangesOf(PermissionType.WRITE),
+      read: new KeyRanges(read),
+      write: new KeyRanges(write),
     };
-    this.#grants.set(name, grants);
-    return grants;
+    return this.#grants.add(name, grants, bytes);
   }
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { isValidRange, type KeyRange, KeyRanges } from './key-ranges.ts';
+import { isValidRange, type KeyRange, KeyRanges, toInterval } from './key-ranges.ts';
 
 const ALPHABET = [0, 1, 2, 255];
 const key = fc.array(fc.constantFrom(...ALPHABET), { maxLength: 2 }).map((bytes) => Uint8Array.from(bytes));
@@ -26,7 +26,7 @@ test('a range is covered exactly if each of its keys is in some permission', () 
       const expected = universe.every(
         (one) => !contains(asked, one) || held.some((grant) => contains(grant, one)),
       );
-      assert.equal(new KeyRanges(held).covers(asked.key, asked.rangeEnd), expected);
+      assert.equal(new KeyRanges(held.map(toInterval)).covers(asked.key, asked.rangeEnd), expected);
     }),
     { numRuns: 3000 },
   );

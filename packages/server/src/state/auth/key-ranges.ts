@@ -10,25 +10,25 @@ export interface KeyRange {
   readonly rangeEnd: Uint8Array;
 }
 
-interface Interval {
+export interface Interval {
   readonly start: string;
-  end: string;
+  readonly end: string;
 }
 
 export class KeyRanges {
   /** Sorted; neighbours neither overlap nor touch. */
   readonly #intervals: Interval[] = [];
 
-  constructor(ranges: readonly KeyRange[]) {
+  constructor(ranges: readonly Interval[]) {
     // etcd 3.4 stores permissions with an empty key or an inverted range. They grant nothing.
     const sorted = ranges
-      .map(toInterval)
       .filter(({ start, end }) => start !== '' && start < end)
       .sort((a, b) => (a.start < b.start ? -1 : Number(a.start > b.start)));
     for (const interval of sorted) {
       const last = this.#intervals.at(-1);
       if (last === undefined || last.end < interval.start) this.#intervals.push(interval);
-      else if (last.end < interval.end) last.end = interval.end;
+      else if (last.end < interval.end)
+        this.#intervals[this.#intervals.length - 1] = { start: last.start, end: interval.end };
     }
   }
 
@@ -62,7 +62,7 @@ export function isValidRange(range: KeyRange): boolean {
   return start !== '' && start < end;
 }
 
-function toInterval({ key, rangeEnd }: KeyRange): Interval {
+export function toInterval({ key, rangeEnd }: KeyRange): Interval {
   const start = latin1Key(key);
   return { start, end: rangeEnd.length === 0 ? `${start}\0` : endOf(rangeEnd) };
 }

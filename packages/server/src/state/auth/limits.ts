@@ -1,7 +1,19 @@
 // Limits and defaults of authentication.
+import { memoryShare, RAM_BYTES } from '../../contracts/memory.ts';
 
 /** bbolt's key limit: a longer user or role name would crash a Go member. */
 export const MAX_NAME_BYTES = 32_768;
+
+/** The encoded users and roles together. A member holds them twice while it installs a snapshot. */
+export const MAX_AUTH_BYTES = RAM_BYTES / 3;
+/** For each of the caches: decoded users, decoded roles, and users' key ranges. */
+export const AUTH_CACHE_BYTES = memoryShare(1 / 128);
+/** Estimates of the heap that a record takes while it is encoded and once decoded, and that each of its permissions or roles adds. */
+export const ENCODED_RECORD_BYTES = 120;
+export const DECODED_RECORD_BYTES = 700;
+export const DECODED_ITEM_BYTES = 200;
+/** The same for a permission among a user's key ranges, besides its keys. */
+export const RANGE_BYTES = 130;
 
 /** bcrypt ignores everything after this many bytes. */
 export const MAX_PASSWORD_BYTES = 72;
@@ -20,7 +32,7 @@ export const USUAL_NAME_LENGTH = 128;
 export const MAX_ELECTION_ATTEMPTS = 5;
 
 export const DEFAULT_TOKEN_TTL_MS = 300_000;
-/** Simple tokens per member. Past it the oldest is dropped, and its client logs in again. */
+/** Simple tokens per member. Past it the least recently used is dropped, and its client logs in again. */
 export const MAX_SIMPLE_TOKENS = 200_000;
 
 /** JWTs whose signature need not be verified again. */

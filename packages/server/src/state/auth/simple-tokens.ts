@@ -1,6 +1,9 @@
 // etcd's simple tokens, `<16 letters>.<log index>`. Every member learns a token by applying the login entry, keeps it in memory
-// and extends its life whenever it is used there.
+// and extends its life whenever it is used there. The table is outside the heap.
 import type { Clock, Random } from '@quorate/base';
+import { Column, NameColumn, NO_ROW } from '../tables/column.ts';
+import { Deadlines } from '../tables/deadlines.ts';
+import { RowIndex } from '../tables/row-index.ts';
 import { MAX_SIMPLE_TOKENS } from './limits.ts';
 
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
@@ -12,15 +15,44 @@ interface Session {
   readonly authRevision: number;
   /** Issued without a quorum. */
   readonly isLocal: boolean;
-  expiresMs: number;
+}
+
+/** A token's length and its characters. */
+const tokenWords = new Int32Array(9);
+const tokenBytes = new Uint8Array(tokenWords.buffer);
+
+/** Valid until the next call. Undefined for a text that cannot be a token. */
+function wordsOf(token: string): Int32Array | undefined {
+  if (token.length >= tokenBytes.length) return undefined;
+  tokenBytes[0] = token.length;
+  for (let at = 1; at < tokenBytes.length; at++) {
+    const code = at <= token.length ? token.charCodeAt(at - 1) : 0;
+    if (code > 0xff) return undefined;
+    tokenBytes[at] = code;
+  }
+  return tokenWords;
+}
+
+class TokenTable {
+  readonly index = new RowIndex(tokenWords.length);
+  readonly usernames = new NameColumn();
+  readonly authRevisions = new Column(Float64Array);
+  readonly isLocal = new Column(Uint8Array);
+  readonly expiries = new Deadlines();
+
+  sessionAt(row: number): Session {
+    return {
+      username: this.usernames.get(row) as string,
+      authRevision: this.authRevisions.get(row),
+      isLocal: this.isLocal.get(row) === 1,
+    };
+  }
 }
 
 export class SimpleTokens {
   readonly #clock: Clock;
   readonly #ttlMs: number;
-  /** In order of login. */
-  readonly #sessions = new Map<string, Session>();
-  #nextSweepMs = 0;
+  #table = new TokenTable();
 
   constructor(clock: Clock, ttlMs: number) {
     this.#clock = clock;
@@ -28,36 +60,49 @@ export class SimpleTokens {
   }
 
   add(token: string, username: string, authRevision: number, { isLocal = false } = {}): void {
-    const nowMs = this.#clock.nowMs();
-    if (nowMs >= this.#nextSweepMs || this.#sessions.size >= MAX_SIMPLE_TOKENS) this.#sweep(nowMs);
-    this.#sessions.set(token, { username, authRevision, isLocal, expiresMs: nowMs + this.#ttlMs });
+    const words = wordsOf(token);
+    if (words !== undefined)
+      this.#put(words, { username, authRevision, isLocal }, this.#clock.nowMs() + this.#ttlMs);
   }
 
   /** Undefined if the token is unknown or has expired. */
   use(token: string): Readonly<Session> | undefined {
-    const session = this.#sessions.get(token);
+    const { index, expiries } = this.#table;
+    const words = wordsOf(token);
+    const row = words === undefined ? NO_ROW : index.find(words);
     const nowMs = this.#clock.nowMs();
-    if (session === undefined || session.expiresMs <= nowMs) return undefined;
-    session.expiresMs = nowMs + this.#ttlMs;
-    return session;
+    if (row === NO_ROW || expiries.get(row) <= nowMs) return undefined;
+    expiries.set(row, nowMs + this.#ttlMs);
+    return this.#table.sessionAt(row);
   }
 
   inherit(previous: SimpleTokens): void {
-    for (const [token, session] of previous.#sessions) this.#sessions.set(token, session);
+    const table = previous.#table;
+    // Every row is in use, because one is freed only for the next token.
+    for (let row = 0; row < table.index.end; row++) {
+      const words = tokenWords.map((_, at) => table.index.keys.get(row * tokenWords.length + at));
+      this.#put(words, table.sessionAt(row), table.expiries.get(row));
+    }
   }
 
   clear(): void {
-    this.#sessions.clear();
+    this.#table = new TokenTable();
   }
 
-  /** Leaves at least a tenth of the table free, so that a full table is not swept at every login. */
-  #sweep(nowMs: number): void {
-    this.#nextSweepMs = nowMs + this.#ttlMs;
-    for (const [token, { expiresMs }] of this.#sessions) if (expiresMs <= nowMs) this.#sessions.delete(token);
-    for (const token of this.#sessions.keys()) {
-      if (this.#sessions.size <= 0.9 * MAX_SIMPLE_TOKENS) break;
-      this.#sessions.delete(token);
+  /** A new token replaces an expired one or, in a full table, the least recently used. */
+  #put(words: Int32Array, session: Session, expiresMs: number): void {
+    const { index, usernames, authRevisions, isLocal, expiries } = this.#table;
+    let row = index.find(words);
+    if (row === NO_ROW) {
+      const replaced =
+        index.size < MAX_SIMPLE_TOKENS ? expiries.earliest(this.#clock.nowMs()) : expiries.earliest();
+      if (replaced !== NO_ROW) index.delete(replaced);
+      row = index.add(words);
     }
+    usernames.set(row, session.username);
+    authRevisions.set(row, session.authRevision);
+    isLocal.set(row, Number(session.isLocal));
+    expiries.set(row, expiresMs);
   }
 }
 

@@ -44,6 +44,17 @@ test('a simple token lives as long as it is used, and the table is bounded', () 
   assert.deepEqual([tokens.use('t0'), tokens.use(`t${MAX_SIMPLE_TOKENS}`)?.username], [undefined, 'ann']);
 });
 
+test('only the exact text of a simple token is accepted, also after it was inherited', () => {
+  const [before, tokens] = [new SimpleTokens(clock, TTL_MS), new SimpleTokens(clock, TTL_MS)];
+  const token = `abcdefghijklmnop.${Number.MAX_SAFE_INTEGER}`;
+  before.add('other', 'bob', 1);
+  before.add(token, 'ann', 7, { isLocal: true });
+  tokens.inherit(before);
+  assert.deepEqual(tokens.use(token), { ...ANN, isLocal: true });
+  for (const text of ['', `${token}\0`, token.repeat(2), token.slice(0, -1), token.replace('a', '\u0161')])
+    assert.equal(tokens.use(text), undefined);
+});
+
 test('a JWT of each family is accepted until it expires', async () => {
   const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey;
   for (const [method, key] of Object.entries({

@@ -34,6 +34,7 @@ test('a new lease takes the row of a revoked one, and inherits nothing from it',
   const renewal = renew(lessor, 1n);
   clock.skip(10_000);
   lessor.expireDue();
+  assert.equal(lessor.remainingSeconds(old), 0);
   lessor.revoke(1n, () => {});
   const lease = lessor.grant(2n, 100);
   assert.deepEqual(

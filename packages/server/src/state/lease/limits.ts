@@ -25,6 +25,10 @@ export const MAX_COUNTED_SECONDS = 30_000;
 /** Leases in one step of a list. */
 export const LEASES_LISTED_PER_STEP = 1000;
 
+/** The heap that a key takes in a list of its lease's keys, besides its bytes. A short list is served even if the heap is full. */
+export const LISTED_KEY_BYTES = 140;
+export const SHORT_KEY_LIST_BYTES = 256 * 1024;
+
 /** Leases that are queued in one turn after a promotion: there may be millions. */
 export const LEASES_QUEUED_PER_TURN = 2000;
 

@@ -51,7 +51,7 @@ export class RowIndex {
     return row;
   }
 
-  /** The key must be new. Its row may have been used before. */
+  /** The key must be new. It gets the row that was freed last, if there is one. */
   add(key: Int32Array): number {
     assert(key.length === this.#words, 'all keys have one length');
     let row = this.#firstFree;

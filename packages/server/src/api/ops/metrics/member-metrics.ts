@@ -1,6 +1,7 @@
 // etcd_server_*, etcd_cluster_*, leases, and the log's and snapshots' times: what the member says of itself.
 import { API_LEVEL, hex64 } from '@quorate/base';
 import type { MemberApi, MemberObserver } from '../../../contracts/member-api.ts';
+import { heapRoom } from '../../../contracts/memory.ts';
 import { DISK_BOUNDS, exponentialBounds, Histogram } from '../../../logging/histogram.ts';
 import { MAX_LEASES } from '../../../state/lease/limits.ts';
 import type { Exposition, Sample } from './exposition.ts';
@@ -156,6 +157,12 @@ export function addMemberMetrics(
     'etcd_debugging_server_lease_expired_total',
     'Total expired leases.',
     () => counters.leasesExpired,
+  );
+  page.gauge('quorate_heap_used_bytes', 'Size of the old generation of the heap.', () => heapRoom.usedBytes);
+  page.gauge(
+    'quorate_heap_limit_bytes',
+    'Size at which watches, lock waiters and users are refused.',
+    () => heapRoom.limitBytes,
   );
   page.gauge('quorate_leases', 'Number of leases.', () => member.lease.count?.() ?? 0);
   page.gauge('quorate_leases_limit', 'Number of leases at which grants are refused.', () => MAX_LEASES);

@@ -18,7 +18,7 @@ import {
   TxnRequest,
   TxnResponse,
 } from '@quorate/proto';
-import { EventType, type WatchEvent, type Watcher } from '@quorate/storage';
+import { EventType, type WatchEvent } from '@quorate/storage';
 import type { ApplyResult, ResultSink, TxnResult } from '../../../contracts/member-api.ts';
 import { authorizeWrite, type UserWrite } from '../../../member/admission/authorized-write.ts';
 import { answerTooLarge } from '../../../state/apply/range.ts';
@@ -28,6 +28,7 @@ import { checkOverlaps } from '../../dispatch/validation/txn-overlap.ts';
 import type { V3Context } from '../context.ts';
 import { cleanupRetryMs, defaultSessionTtlSeconds } from '../limits.ts';
 import { refusalOf } from '../mvcc-errors.ts';
+import { EventWait } from './event-wait.ts';
 
 export type SessionContext = V3Context<
   'kv' | 'range' | 'revision' | 'propose' | 'readBarrier' | 'isStopping'
@@ -173,6 +174,14 @@ export class Session {
     }
   }
 
+  /** Whether the key has a predecessor, or would get one, by local state. */
+  wouldWait(prefix: Uint8Array, key: Uint8Array): boolean {
+    const { kv } = this.#context.member;
+    const own = kv.get(key);
+    if (own === undefined) return kv.count(prefix, prefixRangeEnd(prefix)) > 0;
+    return this.place(prefix, key, KeyValue.decode(own).createRevision).before !== undefined;
+  }
+
   /**
    * Waits for the first accepted event at or after `startRevision`. Without `rangeEnd` it watches one key. Resolves to
    * undefined if that revision has been compacted, and the caller must read again.
@@ -184,62 +193,18 @@ export class Session {
     startRevision: number,
     accepts: (event: WatchEvent) => boolean,
   ): Promise<WatchEvent | undefined> {
-    const { member, waits } = this.#context;
-    const { watchHub } = member.kv;
-    const cancellation = this.#cancellation;
+    const failure = this.cancelled ? errors.requestCanceled : this.#denial(key, rangeEnd);
+    if (failure !== undefined) return Promise.reject(failure);
+    const query = {
+      key,
+      rangeEnd: rangeEnd ?? noBytes,
+      startRevision,
+      noPut: false,
+      noDelete: false,
+      prevKv: false,
+    };
     return new Promise((resolve, reject) => {
-      const failure = cancellation.cancelled ? errors.requestCanceled : this.#denial(key, rangeEnd);
-      if (failure !== undefined) {
-        reject(failure);
-        return;
-      }
-      let watcher: Watcher | undefined;
-      const unsubscribe = this.#context.auth.onChange(() => {
-        const denial = this.#denial(key, rangeEnd);
-        if (denial === undefined) return;
-        cleanUp();
-        reject(denial);
-      });
-      const cleanUp = (): void => {
-        unsubscribe();
-        cancellation.onCancelled = undefined;
-        waits.delete(stop);
-        if (watcher !== undefined) watchHub.cancel(watcher);
-      };
-      const stop = (): void => {
-        cleanUp();
-        reject(errors.stopped);
-      };
-      watcher = watchHub.watch(
-        {
-          key,
-          rangeEnd: rangeEnd ?? noBytes,
-          startRevision,
-          noPut: false,
-          noDelete: false,
-          prevKv: false,
-        },
-        {
-          events: (_watchers, events) => {
-            const found = events.find(accepts);
-            if (found === undefined) return true;
-            cleanUp();
-            resolve(found);
-            return true;
-          },
-          compacted: () => {
-            unsubscribe();
-            cancellation.onCancelled = undefined;
-            waits.delete(stop);
-            resolve(undefined);
-          },
-        },
-      );
-      cancellation.onCancelled = () => {
-        cleanUp();
-        reject(errors.requestCanceled);
-      };
-      waits.add(stop);
+      new EventWait(this.#context, this.#caller, this.#cancellation, query, accepts, resolve, reject);
     });
   }
 

@@ -5,10 +5,13 @@
 // every enqueue writes the key, and the cleanup deletes it only if it has not been written since.
 import { errors } from '@quorate/base';
 import { PutRequest, RangeRequest, RequestOp, TxnRequest } from '@quorate/proto';
-import { isDelete, type Place, plainError, type Session, waiterKey, waitersPrefix } from './session.ts';
+import { heapRoom, MemoryFullError } from '../../../contracts/memory.ts';
+import { isDelete, plainError, type Session, waiterKey, waitersPrefix } from './session.ts';
 
 /** etcd's error text for a waiter whose key no longer exists when it reaches the head of the queue. */
 const sessionExpired = 'mutex: session is expired';
+
+const noRoomForWaiter = new MemoryFullError('another lock or election waiter');
 
 /** A waiter that has reached the head of the queue. */
 export interface Turn {
@@ -34,47 +37,48 @@ export async function takeTurn(
 ): Promise<Turn> {
   const prefix = waitersPrefix(name);
   const key = waiterKey(prefix, lease);
-  const put = PutRequest.create({ key, value, lease, prevKv: true });
-  const enqueued = await session.txn(
-    TxnRequest.create({ success: [RequestOp.create({ requestPut: put })] }),
-    {
-      whileWanted: true,
-    },
-  );
-  const before = enqueued.responses[0]?.responsePut?.prevKv;
-  const createRevision = before?.createRevision ?? enqueued.revision;
-  const turn = { key, createRevision, enqueueRevision: enqueued.revision };
+  // A call that will not wait needs no room.
+  if (!heapRoom.fits(key.length) && session.wouldWait(prefix, key)) throw noRoomForWaiter;
+  const { createRevision, enqueueRevision, isRepeated } = await enqueue(session, key, lease, value);
+  const turn = { key, createRevision, enqueueRevision };
   try {
-    const place = session.place(prefix, key, createRevision);
+    let place = session.place(prefix, key, createRevision);
     const isFirst = place.before === undefined && place.isTaken;
     // An earlier call may already have reported the lock as held, so cancelling this one must not release it.
-    if (isFirst && before !== undefined) return { ...turn, revision: place.revision };
-    const revision = isFirst
-      ? place.revision
-      : await waitForTurn(session, prefix, key, createRevision, place);
+    if (isFirst && isRepeated) return { ...turn, revision: place.revision };
+    while (place.before !== undefined) {
+      await session.waitForEvent(place.before, undefined, place.revision + 1, isDelete);
+      place = session.place(prefix, key, createRevision);
+    }
+    const revision = isFirst ? place.revision : await confirmKey(session, key, createRevision);
     if (session.cancelled) throw errors.requestCanceled;
     return { ...turn, revision };
   } catch (thrown) {
-    session.deleteInBackground(key, enqueued.revision);
+    session.deleteInBackground(key, enqueueRevision);
     throw thrown;
   }
 }
 
-/**
- * Waits until no key under the prefix is older than the caller's. @returns a revision at which its key still existed
- */
-async function waitForTurn(
+/** A function of its own, so that a waiter does not keep the txn's messages in memory. */
+async function enqueue(
   session: Session,
-  prefix: Uint8Array,
   key: Uint8Array,
-  createRevision: number,
-  first: Place,
-): Promise<number> {
-  let place = first;
-  while (place.before !== undefined) {
-    await session.waitForEvent(place.before, undefined, place.revision + 1, isDelete);
-    place = session.place(prefix, key, createRevision);
-  }
+  lease: bigint,
+  value: Uint8Array,
+): Promise<Pick<Turn, 'createRevision' | 'enqueueRevision'> & { readonly isRepeated: boolean }> {
+  const requestPut = PutRequest.create({ key, value, lease, prevKv: true });
+  const txn = TxnRequest.create({ success: [RequestOp.create({ requestPut })] });
+  const { revision, responses } = await session.txn(txn, { whileWanted: true });
+  const before = responses[0]?.responsePut?.prevKv;
+  return {
+    createRevision: before?.createRevision ?? revision,
+    enqueueRevision: revision,
+    isRepeated: before !== undefined,
+  };
+}
+
+/** @returns a revision at which the caller's key still existed */
+async function confirmKey(session: Session, key: Uint8Array, createRevision: number): Promise<number> {
   // The lease may have expired meanwhile, in which case the next waiter has also seen no predecessor.
   const own = await session.read(RangeRequest.create({ key }));
   if (own.kvs[0]?.createRevision !== createRevision) throw plainError(sessionExpired);

@@ -15,6 +15,7 @@ import type {
   LeaseRevokeResult,
   TimeToLiveSink,
 } from '../../../contracts/member-api.ts';
+import { heapRoom, MemoryFullError } from '../../../contracts/memory.ts';
 import { clientKindOf } from '../../../member/admission/shed-policy.ts';
 import type { LeaderBound } from '../../dispatch/availability.ts';
 import type { Caller } from '../../dispatch/caller.ts';
@@ -24,32 +25,41 @@ import { undecodable } from '../../dispatch/status.ts';
 import type { StreamAccess } from '../../dispatch/stream-access.ts';
 import { leaseOwnerOf } from '../activity/leases.ts';
 import { replyWith, type V3Context } from '../context.ts';
-import { firstRenewalMs, maxConcurrentKeepAlives, maxPendingKeepAlives } from '../limits.ts';
+import {
+  assuredKeepAliveStreams,
+  firstRenewalMs,
+  maxConcurrentKeepAlives,
+  maxPendingKeepAlives,
+} from '../limits.ts';
 import type { CarryStream } from '../long-running-calls.ts';
 import { CallSink } from '../result-sinks.ts';
 import { LeaseList } from './lease-list.ts';
 
 type LeaseContext = V3Context<'lease' | 'propose' | 'revision' | 'isStopping'>;
 
-/** When this member last received or completed a grant. */
-interface LastGrant {
-  atMs: number;
+const noRoomForStream = new MemoryFullError('another keep-alive stream');
+
+interface SharedState {
+  /** When this member last received or completed a grant. */
+  lastGrantMs: number;
+  /** Open keep-alive streams. */
+  streams: number;
 }
 
 /** Registers the Lease service. */
 export function registerLease(dispatcher: Dispatcher, context: LeaseContext): void {
   const { member } = context;
   const { clock } = context.options;
-  const lastGrant: LastGrant = { atMs: Number.NEGATIVE_INFINITY };
+  const shared: SharedState = { lastGrantMs: Number.NEGATIVE_INFINITY, streams: 0 };
 
   const respondToGrant = (call: UnaryCall, result: LeaseGrantResult, owner: string): void => {
-    lastGrant.atMs = clock.nowMs();
+    shared.lastGrantMs = clock.nowMs();
     member.lease.setOwner(result.id, owner);
     const body = LeaseGrantResponse.create({ ID: result.id, TTL: result.ttl });
     replyWith(context, call, result.revision, LeaseGrantResponse.encode(body));
   };
   dispatcher.unary(methods.Lease.LeaseGrant, (call, request, caller, bytes) => {
-    lastGrant.atMs = clock.nowMs();
+    shared.lastGrantMs = clock.nowMs();
     context.queues.writes.propose(
       caller,
       { kind: 'leaseGrant', request, raw: bytes, requester: caller.identity },
@@ -82,7 +92,9 @@ export function registerLease(dispatcher: Dispatcher, context: LeaseContext): vo
   dispatcher.unary(methods.Lease.LeaseLeases, (call) => list.respond(call));
 
   dispatcher.duplex(methods.Lease.LeaseKeepAlive, (stream, access) => {
-    new KeepAliveStream(context, stream, access, lastGrant);
+    if (stream.state === undefined && shared.streams >= assuredKeepAliveStreams && !heapRoom.fits(0))
+      stream.end(noRoomForStream.code, noRoomForStream.message);
+    else new KeepAliveStream(context, stream, access, shared);
   });
 }
 
@@ -182,7 +194,7 @@ class KeepAliveStream implements LeaderBound {
   readonly #context: LeaseContext;
   readonly #stream: ServerStream;
   readonly #access: StreamAccess<LeaseKeepAliveRequest>;
-  readonly #lastGrant: LastGrant;
+  readonly #shared: SharedState;
   readonly #unbind: (() => void) | undefined;
   readonly #stop = (carry?: CarryStream): void =>
     carry === undefined ? this.#endAfterFirstRenewals() : this.#handOver(carry);
@@ -203,9 +215,10 @@ class KeepAliveStream implements LeaderBound {
     context: LeaseContext,
     stream: ServerStream,
     access: StreamAccess<LeaseKeepAliveRequest>,
-    lastGrant: LastGrant,
+    shared: SharedState,
   ) {
-    this.#lastGrant = lastGrant;
+    this.#shared = shared;
+    shared.streams++;
     this.#access = access;
     this.#context = context;
     this.#stream = stream;
@@ -253,7 +266,7 @@ class KeepAliveStream implements LeaderBound {
    */
   #endAfterFirstRenewals(): void {
     const { member, options } = this.#context;
-    const waitMs = this.#lastGrant.atMs + firstRenewalMs - options.clock.nowMs();
+    const waitMs = this.#shared.lastGrantMs + firstRenewalMs - options.clock.nowMs();
     const client = clientKindOf(this.#stream);
     if (waitMs >= 1 && (client === 'go' || client === 'grpc-java') && !member.isStopping())
       this.#stopTimer = options.clock.setTimer(waitMs, () => this.#endAfterFirstRenewals());
@@ -339,6 +352,7 @@ class KeepAliveStream implements LeaderBound {
   }
 
   #close(): void {
+    if (!this.#ended) this.#shared.streams--;
     this.#ended = true;
     this.#waiting.length = 0;
     this.#stopTimer?.cancel();

@@ -18,9 +18,9 @@ export class RepeatedMessage {
    * One message per ID field: gRPC prefix, `header`, the ID field and `body`. The ID fields must have equal lengths,
    * and there must be at most `atOnce` of them.
    */
-  layOut(header: Uint8Array, idFields: readonly Uint8Array[], body: Uint8Array): Uint8Array {
+  layOut(header: Uint8Array, idFields: readonly string[], body: Uint8Array): Uint8Array {
     const out = this.#piece;
-    const idBytes = (idFields[0] as Uint8Array).length;
+    const idBytes = (idFields[0] as string).length;
     const idAt = PREFIX_BYTES + header.length;
     const stride = idAt + idBytes + body.length;
     const total = stride * idFields.length;
@@ -32,8 +32,8 @@ export class RepeatedMessage {
     }
     let at = idAt;
     for (let i = 0; i < idFields.length; i++) {
-      const field = idFields[i] as Uint8Array;
-      for (let b = 0; b < idBytes; b++) out[at + b] = field[b] as number;
+      const field = idFields[i] as string;
+      for (let b = 0; b < idBytes; b++) out[at + b] = field.charCodeAt(b);
       at += stride;
     }
     return out.subarray(0, total);

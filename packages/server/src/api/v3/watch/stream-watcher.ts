@@ -8,31 +8,47 @@ import type { KeyRange } from '../../dispatch/completion.ts';
 import type { WatchedRange } from './watch-access.ts';
 import { watchIdField } from './watch-response.ts';
 
+const Option = { noPut: 1, noDelete: 2, fragment: 4, progressNotify: 8 } as const;
+
 export class StreamWatcher implements WatchedRange {
   readonly id: bigint;
   readonly key: string;
   readonly rangeEnd: string;
-  /** The encoded `watch_id` field. */
-  readonly idField: Uint8Array;
-  readonly noPut: boolean;
-  readonly noDelete: boolean;
-  readonly fragment: boolean;
-  readonly progressNotify: boolean;
+  /** The encoded `watch_id` field as a latin-1 string, which takes a quarter of the heap that a buffer does. */
+  readonly idField: string;
+  readonly #options: number;
   /** Nothing was sent since the last progress interval, so a notification is due at the next. */
   progressDue = true;
   /** A client that lost the stream would resume this watch at this revision, or at the next. */
   resumeRevision = 0;
   watcher: Watcher | undefined;
 
-  constructor(id: bigint, request: ExactWatchCreateRequest) {
+  constructor(id: bigint, request: ExactWatchCreateRequest, { watchedKey, watchedEnd }: Watcher) {
     this.id = id;
-    this.key = request.key.length === 0 ? '\0' : latin1Key(request.key);
-    this.rangeEnd = latin1Key(request.rangeEnd);
-    this.idField = watchIdField(id);
-    this.noPut = request.filters.includes(FilterType.NOPUT);
-    this.noDelete = request.filters.includes(FilterType.NODELETE);
-    this.fragment = request.fragment;
-    this.progressNotify = request.progressNotify;
+    this.key = watchedKey ?? (latin1Key(request.key) || '\0');
+    this.rangeEnd = watchedEnd ?? latin1Key(request.rangeEnd);
+    this.idField = latin1Key(watchIdField(id));
+    this.#options =
+      (request.filters.includes(FilterType.NOPUT) ? Option.noPut : 0) |
+      (request.filters.includes(FilterType.NODELETE) ? Option.noDelete : 0) |
+      (request.fragment ? Option.fragment : 0) |
+      (request.progressNotify ? Option.progressNotify : 0);
+  }
+
+  get noPut(): boolean {
+    return (this.#options & Option.noPut) !== 0;
+  }
+
+  get noDelete(): boolean {
+    return (this.#options & Option.noDelete) !== 0;
+  }
+
+  get fragment(): boolean {
+    return (this.#options & Option.fragment) !== 0;
+  }
+
+  get progressNotify(): boolean {
+    return (this.#options & Option.progressNotify) !== 0;
   }
 
   /** The query for the events that it has yet to get. */

@@ -2,7 +2,7 @@
 //
 // A blocked stream holds at most one more batch per watcher, by reference to the shared events, and tells the hub to
 // pause those watchers. They catch up from history once the stream has drained.
-import type { EtcdError } from '@quorate/base';
+import { type EtcdError, keyFromLatin1 } from '@quorate/base';
 import { countEvents, eventFieldSize, type WatchEvent, type Watcher } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
 import type { Caller } from '../../dispatch/caller.ts';
@@ -162,7 +162,7 @@ export class WatchSender {
     events: readonly WatchEvent[],
     revision: number,
   ): void {
-    const idFields: Uint8Array[] = [];
+    const idFields: string[] = [];
     for (let at = from; at < from + count; at++) {
       const state = (watchers[at] as Watcher).data as StreamWatcher;
       state.progressDue = false;
@@ -207,7 +207,7 @@ export class WatchSender {
     let bytes = 0;
     for (const part of parts) bytes += part.length;
     this.#countSent(state, bytes);
-    const isOpen = this.#parts.send(this.#stream, [header, state.idField, ...parts], prevKv);
+    const isOpen = this.#parts.send(this.#stream, [header, keyFromLatin1(state.idField), ...parts], prevKv);
     if (!isOpen && !this.#blocked) this.#block();
   }
 
@@ -227,6 +227,7 @@ export class WatchSender {
     const header = this.#context.headers.field(revision);
     const { prevKv } = state.watcher as Watcher;
     const maxBytes = this.#fragmentBytes() - header.length - state.idField.length - fragmentTrue.length;
+    const idField = keyFromLatin1(state.idField);
     for (let from = start; from < events.length && !this.#ended; ) {
       let to = from + 1;
       let size = eventFieldSize(events[from] as WatchEvent, prevKv);
@@ -238,9 +239,7 @@ export class WatchSender {
       const part = layOutEvents(events, prevKv, from, to);
       const last = to === events.length;
       this.#countSent(state, part.length);
-      const open = this.#stream.send(
-        last ? [header, state.idField, part] : [header, state.idField, fragmentTrue, part],
-      );
+      const open = this.#stream.send(last ? [header, idField, part] : [header, idField, fragmentTrue, part]);
       from = to;
       if (open) continue;
       this.#block();

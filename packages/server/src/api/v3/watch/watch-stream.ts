@@ -1,5 +1,5 @@
 // One Watch stream: its requests, its watchers and their progress. `WatchSender` writes the responses.
-import { type EtcdError, errors, type Timer } from '@quorate/base';
+import { type EtcdError, errors, keyFromLatin1, type Timer } from '@quorate/base';
 import { type ExactWatchCreateRequest, ExactWatchRequest, FilterType } from '@quorate/proto';
 import {
   MvccError,
@@ -10,6 +10,7 @@ import {
   type WatchSink,
 } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
+import { heapRoom, noRoomForWatch } from '../../../contracts/memory.ts';
 import type { WaitingRead } from '../../../member/admission/read-queue.ts';
 import type { OpenWatcher, WatcherSource } from '../../dispatch/activity/recorder.ts';
 import type { LeaderBound } from '../../dispatch/availability.ts';
@@ -195,6 +196,10 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
       this.#rejectCreate(errors.tooManyRequests.message);
       return;
     }
+    if (!heapRoom.fits(request.key.length + request.rangeEnd.length)) {
+      this.#rejectCreate(noRoomForWatch.message);
+      return;
+    }
     let watcher: Watcher;
     try {
       watcher = this.#context.member.kv.watchHub.watch(
@@ -219,7 +224,11 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
       this.#rejectCreate('mvcc: duplicate watch ID provided on the WatchStream');
       return;
     }
-    const state = new StreamWatcher(request.watchId === 0n ? this.#freeId() : request.watchId, request);
+    const state = new StreamWatcher(
+      request.watchId === 0n ? this.#freeId() : request.watchId,
+      request,
+      watcher,
+    );
     state.resumeRevision = request.startRevision || watcher.createdRevision;
     this.#add(state, watcher);
     const header = this.#context.headers.field(watcher.createdRevision);
@@ -310,7 +319,7 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
     const revision = this.#sender.hasPendingEvents ? undefined : this.#progressOf([state]);
     if (revision === undefined) return;
     state.resumeRevision = revision;
-    this.#sender.sendControl(this.#context.headers.field(revision), state.idField);
+    this.#sender.sendControl(this.#context.headers.field(revision), keyFromLatin1(state.idField));
   }
 
   #progressOf(states: Iterable<StreamWatcher>): number | undefined {

@@ -1,0 +1,98 @@
+// Tells whether the JavaScript heap can take more long-lived objects. Running out of it cannot be caught. V8's figures include
+// garbage, so a heap that looks full is collected first.
+import { performance } from 'node:perf_hooks';
+import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
+import * as vm from 'node:vm';
+import { resourceLimits } from 'node:worker_threads';
+import { loadCollector } from './memory-tuning.ts';
+
+const MIB = 2 ** 20;
+
+/** Above 80 %, V8 ends the process if its collections take most of the time. */
+const FULL_SHARE = 0.77;
+/** Usage may exceed that by this share until the next collection has shown how much of it is garbage. */
+const UNVERIFIED_SHARE = 0.03;
+/** A full collection of a larger heap could cost a leader its term, so it runs in the background, with more tolerance. */
+const MAX_PAUSED_HEAP_BYTES = 256 * MIB;
+const BACKGROUND_UNVERIFIED_SHARE = 0.1;
+/** A heap that was full is collected again after this time, and at least this multiple of the collection's duration. */
+const RECHECK_MS = 1000;
+const RECHECK_DURATIONS = 10;
+/** By default, the young generation takes up to this share of the limit that V8 reports. */
+const YOUNG_SHARE = 0.09;
+
+/** The value of `--max-old-space-size` or `--max-semi-space-size` in bytes, or 0. */
+export function spaceFlagBytes(space: 'old' | 'semi'): number {
+  const flags = [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv].join(' ');
+  const pattern = new RegExp(`--max[-_]${space}[-_]space[-_]size=(\\d+)`, 'g');
+  return Number([...flags.matchAll(pattern)].at(-1)?.[1] ?? 0) * MIB;
+}
+
+function oldGenerationLimitBytes(): number {
+  // These runtimes imitate V8's figures, or have no collector to call.
+  if ('bun' in process.versions || 'deno' in process.versions) return Number.POSITIVE_INFINITY;
+  const total = getHeapStatistics().heap_size_limit;
+  const given = spaceFlagBytes('old') || (resourceLimits.maxOldGenerationSizeMb ?? 0) * MIB;
+  return Math.min(total, given || total - (3 * spaceFlagBytes('semi') || YOUNG_SHARE * total));
+}
+
+export class HeapRoom {
+  readonly #heapBytes = oldGenerationLimitBytes();
+  /** There is no room beyond this. */
+  readonly limitBytes = Math.floor(FULL_SHARE * this.#heapBytes);
+  /** The lowest usage seen since the last full collection. */
+  #liveBytes = 0;
+  #recheckAtMs = 0;
+
+  /** The old generation, including its garbage. */
+  get usedBytes(): number {
+    if (!Number.isFinite(this.limitBytes)) return 0;
+    const old = getHeapSpaceStatistics().filter(({ space_name }) => !space_name.startsWith('new_'));
+    return old.reduce((sum, { space_used_size }) => sum + space_used_size, 0);
+  }
+
+  fits(bytes: number): boolean {
+    const allowedBytes = this.limitBytes - bytes;
+    if (allowedBytes < 0) return false;
+    if (!Number.isFinite(allowedBytes) || this.#measure() <= allowedBytes) return true;
+    const collect = this.#heapBytes <= MAX_PAUSED_HEAP_BYTES ? loadCollector() : undefined;
+    if (collect === undefined) {
+      const { usedBytes } = this;
+      if (usedBytes > allowedBytes) this.#collectInBackground();
+      return (
+        this.#liveBytes <= allowedBytes &&
+        usedBytes <= allowedBytes + BACKGROUND_UNVERIFIED_SHARE * this.#heapBytes
+      );
+    }
+    if (this.#liveBytes <= allowedBytes) {
+      if (this.#measure() <= allowedBytes + UNVERIFIED_SHARE * this.#heapBytes) return true;
+      collect({ type: 'minor' });
+      if (this.#measure() <= allowedBytes) return true;
+    } else if (performance.now() < this.#recheckAtMs) return false;
+    const startMs = performance.now();
+    collect();
+    this.#collected(startMs, getHeapStatistics().used_heap_size);
+    return this.#liveBytes <= allowedBytes;
+  }
+
+  /** Includes the young generation, whose survivors could overflow a small heap at once. */
+  #measure(): number {
+    const bytes = getHeapStatistics().used_heap_size;
+    this.#liveBytes = Math.min(this.#liveBytes, bytes);
+    return bytes;
+  }
+
+  #collectInBackground(): void {
+    const startMs = performance.now();
+    if (startMs < this.#recheckAtMs) return;
+    this.#recheckAtMs = Number.POSITIVE_INFINITY;
+    const done = (): void => this.#collected(startMs, this.usedBytes);
+    vm.measureMemory({ execution: 'eager' }).then(done, done);
+  }
+
+  #collected(startMs: number, liveBytes: number): void {
+    const nowMs = performance.now();
+    this.#liveBytes = liveBytes;
+    this.#recheckAtMs = nowMs + Math.max(RECHECK_MS, RECHECK_DURATIONS * (nowMs - startMs));
+  }
+}
