@@ -87,7 +87,9 @@ export function bigintSize(value: bigint): number {
 /** Bytes of the UTF-8 form of a string, measured and remembered for the writing pass. */
 export function stringSize(text: string): number {
   const length = utf8Size(text);
-  lengths.slots[reserveLength()] = length;
+  // Reserving may replace `lengths.slots`, so it comes first.
+  const slot = reserveLength();
+  lengths.slots[slot] = length;
   return length;
 }
 
