@@ -15,6 +15,7 @@ import {
   RESEND_AFTER_MS,
   RETRY_PAUSE_MS,
 } from '../common/limits.ts';
+import { PasswordForms } from '../common/password-forms.ts';
 import { readPassword, type Secret } from '../common/secrets.ts';
 import { logIn } from './channel.ts';
 import type { Connection } from './connection.ts';
@@ -80,6 +81,7 @@ export class Caller {
   #usualMetadata: Readonly<Record<string, string>> = Object.freeze({});
   /** Of the channel that was last used. */
   #idleCheck: IdleCheck | undefined;
+  readonly #passwordForms = new PasswordForms();
   readonly #readPassword = inCallerContext(readPassword);
   readonly #streams = new WeakMap<ClientStream, Route>();
 
@@ -452,9 +454,9 @@ export class Caller {
   ): Promise<string | undefined> {
     const send = (path: string, request: Uint8Array): Promise<Uint8Array> =>
       this.#firstResponse(channel, this.#send({ channel, metadata: {} }, path, request, deadlineMs), []);
-    if (typeof password !== 'function') return logIn(send, name, password);
+    if (typeof password !== 'function') return logIn(send, name, password, this.#passwordForms);
     try {
-      return await logIn(send, name, await this.#readPassword(password));
+      return await logIn(send, name, await this.#readPassword(password), this.#passwordForms);
     } catch (error) {
       if (error instanceof GrpcError && !hasReason(error, 'authFailed')) throw error;
       this.lastOutage = awaitingRotation(

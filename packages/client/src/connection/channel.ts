@@ -1,8 +1,8 @@
 /** Dialing one endpoint and logging in. The client does both, and so does a member that looks for its cluster. */
-import { typedPassword } from '@quorate/base';
 import { services } from '@quorate/proto';
 import type { ClientTlsOptions, ConnectOptions, Target } from '@quorate/wire';
 import { KEEPALIVE_TIME_MIN_MS } from '../common/limits.ts';
+import { PasswordForms } from '../common/password-forms.ts';
 import type { Endpoint } from './endpoint.ts';
 import { hasReason } from './request-error.ts';
 
@@ -36,15 +36,19 @@ export async function logIn(
   send: (path: string, request: Uint8Array) => Promise<Uint8Array>,
   name: string,
   password: string,
+  forms = new PasswordForms(),
 ): Promise<string | undefined> {
   const { path, request, response } = services.Auth.Authenticate;
-  const typed = typedPassword(password);
+  const [first, second] = forms.of(password);
   try {
-    const bytes = await send(path, request.encode({ name, password: typed })).catch((error: unknown) => {
-      if (typed === password || !hasReason(error, 'authFailed')) throw error;
-      // The password may have been stored with its file's byte order mark or line break.
-      return send(path, request.encode({ name, password }));
-    });
+    const bytes = await send(path, request.encode({ name, password: first })).catch(
+      async (error: unknown) => {
+        if (second === undefined || !hasReason(error, 'authFailed')) throw error;
+        const accepted = await send(path, request.encode({ name, password: second }));
+        forms.accept(second);
+        return accepted;
+      },
+    );
     return response.decode(bytes).token;
   } catch (error) {
     if (hasReason(error, 'authNotEnabled')) return undefined;

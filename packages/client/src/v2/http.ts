@@ -1,7 +1,7 @@
 /** Plain HTTP requests to any of the endpoints: failover, redirects, basic authentication, deadlines. */
 
 import { type Agent, globalAgent } from 'node:http';
-import { clearTimer, HIDDEN, systemClock, type Timer, typedPassword } from '@quorate/base';
+import { clearTimer, HIDDEN, systemClock, type Timer } from '@quorate/base';
 import { createTlsAgent, describeTlsError } from '@quorate/tls';
 import {
   ADDRESS_ATTEMPT_MS,
@@ -13,6 +13,7 @@ import {
 import { abortable, linkedController } from '../common/abort.ts';
 import { LastUse } from '../common/last-use.ts';
 import { MAX_REDIRECTS, MAX_V2_BODY_BYTES, MAX_V2_REDIALS } from '../common/limits.ts';
+import { PasswordForms } from '../common/password-forms.ts';
 import { readPassword, readTls, type Secret, type TlsSource } from '../common/secrets.ts';
 import { V2ClusterError, V2UncertainError } from './errors.ts';
 
@@ -91,6 +92,7 @@ export class V2Http {
   /** The endpoint that answered last; tried first. */
   #preferred = 0;
   readonly #tlsAgent = createTlsAgent({ keepAlive: true, timeout: IDLE_CONNECTION_MS });
+  readonly #passwordForms = new PasswordForms();
   readonly #options: V2HttpOptions;
 
   /** Throws TypeError for an endpoint that is no URL. */
@@ -117,12 +119,12 @@ export class V2Http {
       request.signal,
       Promise.all([readTls(this.#options.tls), readPassword(this.#options.password ?? '')]),
     );
-    const typed = typedPassword(password);
-    const response = await this.#sendToAny({ ...request, tls, password: typed });
-    // The password may have been stored with its file's byte order mark or line break.
-    return response.status === 401 && typed !== password
-      ? this.#sendToAny({ ...request, tls, password })
-      : response;
+    const [first, second] = this.#passwordForms.of(password);
+    const response = await this.#sendToAny({ ...request, tls, password: first });
+    if (response.status !== 401 || second === undefined) return response;
+    const repeated = await this.#sendToAny({ ...request, tls, password: second });
+    if (repeated.status !== 401) this.#passwordForms.accept(second);
+    return repeated;
   }
 
   async #sendToAny(request: PreparedRequest): Promise<V2Response> {
