@@ -1,11 +1,13 @@
 /** A data directory that is deleted however the test ends. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import type { ChildProcess } from 'node:child_process';
 import { rm } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { hostProcess, parkWorkers } from '@quorate/host';
+import { hostProcess, parkWorkers, spawnUnmocked } from '@quorate/host';
+
+// The test may mock these for its application.
+const { mkdtempSync, rmSync } = hostProcess().getBuiltinModule('node:fs');
 
 /** Supervisors such as systemd signal every process of a job, including this one. */
 const SHELL_CLEANER = 'trap "" HUP INT TERM; read line; command -p rm -rf -- "$0"';
@@ -38,12 +40,7 @@ function startCleaner(path: string): ChildProcess | undefined {
   const [command, ...script]: [string, ...string[]] =
     process.platform === 'win32' ? [process.execPath, '-e', NODE_CLEANER] : ['/bin/sh', '-c', SHELL_CLEANER];
   try {
-    const cleaner = spawn(command, [...script, path], {
-      stdio: ['pipe', 'ignore', 'ignore'],
-      env: {},
-      detached: true,
-      windowsHide: true,
-    });
+    const cleaner = spawnUnmocked(command, [...script, path]);
     cleaner.on('error', () => {}).unref();
     (cleaner.stdin as Partial<Socket>).unref?.();
     return cleaner;
