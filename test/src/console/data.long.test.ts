@@ -162,6 +162,26 @@ describe('data in the web console', { skip: withoutBrowser }, () => {
     }
   });
 
+  test('typing keeps tabs and a byte order mark', async () => {
+    for (const [at, [before, keys, after]] of (
+      [
+        ['all:\n\tfirst', 'Control+End Enter x', 'all:\n\tfirst\n\tx'],
+        ['a\tb', 'ArrowRight Shift+Enter', 'a\n\tb'],
+        ['[\n\t{}]', 'Control+End ArrowLeft Backspace Enter }', '[\n\t{\n\t}]'],
+        ['\ufeffa', 'Enter Control+Home x', '\ufeffx\na'],
+        ['\ufeffa', 'Control+End Enter b', '\ufeffa\nb'],
+      ] as const
+    ).entries()) {
+      await put(`/blank${at}`, Buffer.from(before).toString('latin1'));
+      await open(`/blank${at}`);
+      await ui.click('Edit');
+      const editor = ui.page.getByLabel('Value', { exact: true });
+      for (const name of [...keys.split(' '), 'Control+Enter']) await editor.press(name);
+      await ui.sees(/^Modified$/);
+      assert.equal(Buffer.from((await client.kv.get(`/blank${at}`))!.value).toString(), after);
+    }
+  });
+
   test('Indent JSON keeps a byte order mark', async () => {
     await put('/bom', '\xef\xbb\xbf{"a":1}');
     await open('/bom');

@@ -8,6 +8,7 @@ import { Compartment, type Extension } from '@codemirror/state';
 import { EditorView, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view';
 import type { Syntax } from '../../src/model/syntax.ts';
 import { theme } from './theme.ts';
+import { keepWhitespace } from './whitespace.ts';
 
 export interface EditorOptions {
   readonly text: string;
@@ -46,6 +47,7 @@ export function createEditor(host: HTMLElement, { text, onChange, onSubmit }: Ed
     root,
     parent: root,
     doc: text,
+    selection: { anchor: text.startsWith('\ufeff') ? 1 : 0 },
     extensions: [
       language.of([]),
       theme,
@@ -55,6 +57,7 @@ export function createEditor(host: HTMLElement, { text, onChange, onSubmit }: Ed
       highlightSpecialChars(),
       bracketMatching(),
       indentOnInput(),
+      keepWhitespace,
       search({ top: true }),
       keymap.of([
         { key: 'Mod-Enter', run: submit },
