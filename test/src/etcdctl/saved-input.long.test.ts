@@ -50,6 +50,20 @@ test('txn sends nothing if the file ends inside a deletion, whose key may have b
   );
 });
 
+test('txn sends nothing if the file ends inside a quote, and warns of any other put without its newline', async (t) => {
+  const { run, succeed } = await start(t);
+  const head = 'version("none") > "0"\n\n\n';
+  for (const last of ['put a "b c', "put a 'b", 'put a "b\\"', 'put "a b', 'put a "', 'put a 1\nget "a']) {
+    const { code, stderr } = await run('txn', head + last);
+    assert.deepEqual([code, /ends inside a quote/.test(stderr)], [3, true], last);
+  }
+  assert.equal((await succeed('get a')).stdout, '');
+  assert.equal((await succeed('txn', `${head}put a 1\n`)).stderr, '');
+  for (const last of ['put a "b\'c"', "put a it's"])
+    assert.match((await succeed('txn', head + last)).stderr, /^warning: .*newline/);
+  assert.equal((await succeed('get a')).stdout, "a\nit's\n");
+});
+
 test('a new password is the one that was typed, and its file logs in', async (t) => {
   const { path, run, succeed } = await start(t, '--enable-v2');
   const file = '\ufeffsecret\r\n';

@@ -6,7 +6,7 @@ import { unquoteAt } from '../go/quote.ts';
  * escapes; single quotes allow none.
  * @returns undefined if a word in double quotes has an invalid escape
  */
-export function splitWords(line: string): string[] | undefined {
+export function splitWords(line: string, onUnclosedQuote?: () => void): string[] | undefined {
   const words: string[] = [];
   let rest = line.trimStart();
   while (rest !== '') {
@@ -16,7 +16,7 @@ export function splitWords(line: string): string[] | undefined {
       const word = quoted ? unquote(rest.slice(0, length)) : rest.slice(0, length);
       if (word === undefined) return undefined;
       words.push(word);
-    }
+    } else onUnclosedQuote?.();
     rest = rest.slice(length ?? 1).trimStart();
   }
   return words;

@@ -5,7 +5,7 @@ import { argumentBytes, bytesArgument } from '../../cli/argument-bytes.ts';
 import { type Command, findCommand, flagsOf, type Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { FlagError, Flags, HelpRequested } from '../../cli/flag-set.ts';
-import { stdout } from '../../cli/output.ts';
+import { stderr, stdout } from '../../cli/output.ts';
 import { LineReader } from '../../cli/stdin.ts';
 import { parseInt64 } from '../../go/numbers.ts';
 import { quote, unquoteAt } from '../../go/quote.ts';
@@ -61,11 +61,16 @@ function textOf(line: Buffer): string {
 /** Parses what follows the last newline of the input. */
 function parseLastRequest(line: string): RequestOp[] {
   if (line === '') return [];
+  splitWords(line, () => {
+    throw invalid('EOF: nothing was sent; the last line ends inside a quote, so the input may be truncated');
+  });
   const request = parseRequest(line);
   if (request.requestDeleteRange !== undefined)
     throw invalid(
       'EOF: nothing was sent; end a deletion with a newline, because a truncated key would delete others',
     );
+  if (request.requestPut !== undefined)
+    stderr.write('warning: the last put does not end with a newline, so the input may be truncated\n');
   return [request];
 }
 
