@@ -12,6 +12,7 @@ import { get, put, putLarge, putOneClient, range, txn } from './workloads/key-va
 import { kubeNodes, kubeNodes5k } from './workloads/kube-nodes.ts';
 import { kubernetes } from './workloads/kubernetes.ts';
 import { largeStores } from './workloads/large-store.ts';
+import { leases } from './workloads/leases.ts';
 import { memory } from './workloads/memory.ts';
 import { mixes } from './workloads/mixes.ts';
 import { noisyNeighbours } from './workloads/noisy-neighbour.ts';
@@ -57,6 +58,7 @@ export const sections: readonly Section[] = [
   { id: 'failover', baseline, workloads: [failover] },
   { id: 'large-store', baseline, workloads: largeStores },
   { id: 'scale', baseline, onDemand: true, workloads: [scale] },
+  { id: 'leases', baseline, onDemand: true, workloads: [leases] },
   { id: 'huge-store', onDemand: true, needs: 'go', workloads: hugeStores },
   { id: 'stalls', baseline, onDemand: true, workloads: [stalls] },
   { id: 'single', baseline, workloads: [put, putLarge, putOneClient, get, range, txn, watch, start] },
