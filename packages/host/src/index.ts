@@ -14,6 +14,7 @@ export * from './native/unix-process.ts';
 export { HeapRoom, spaceFlagBytes } from './runtime/heap-room.ts';
 export * from './runtime/host-process.ts';
 export { tuneMemory } from './runtime/memory-tuning.ts';
+export { nameNodeFlagIn } from './runtime/node-flags.ts';
 export * from './runtime/socket-internals.ts';
 export { setV8Flags } from './runtime/v8-tuning.ts';
 export * from './system/host-facts.ts';

@@ -30,4 +30,3 @@ export function loadAddon(name: string): unknown {
     );
   }
 }
-export { nameNodeFlagIn } from '../runtime/node-flags.ts';
