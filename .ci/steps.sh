@@ -6,7 +6,8 @@ export PATH=$PATH:/usr/local/go/bin
 # With one setting for every Go build, the builds share their compiled packages, and none needs a C compiler.
 export CGO_ENABLED=0
 # The costliest long tests, which `slow_tests` runs for a release in place of `long_tests` and `cluster_tests`.
-slow_files=(test/src/{sweep/v{2,3},switch-back/directories,etcdctl/{incidents,doctor},storage/large-v2-store}.long
+slow_files=(test/src/bundle/{node-flags,rewritten}.long
+  test/src/{sweep/v{2,3},switch-back/directories,etcdctl/{incidents,doctor},storage/large-v2-store}.long
   {test/src/storage,packages/ctl/src/etcdutl}/repair.long test/src/storage/lost-files/lost-files.long
   packages/ctl/src/etcdutl/repair-backup.long
   test/src/{docs/runbooks,discovery/discovery,auth/migration,console/etcdctl-ui}.long)
@@ -228,6 +229,17 @@ arm64() {
 kubernetes_table() { node packages/admin/scripts/kubernetes-table.mjs --check; }
 
 applications() { PATH=$tools/conda/bin:$PATH npm run --silent conformance -- kubernetes patroni etcd33; }
+
+# Erlang's client comes with RabbitMQ, which is only unpacked, because installing it would start a service.
+eetcd() {
+  apt-get install -y -qq --no-install-recommends erlang-base erlang-ssl >/dev/null
+  rm -rf "$tools/eetcd"
+  mkdir -p "$tools/eetcd/package"
+  (cd "$tools/eetcd/package" && apt-get download -qq rabbitmq-server && dpkg -x ./*.deb . &&
+    mv usr/lib/rabbitmq/lib/*/plugins/{eetcd,gun,cowlib}-* ..)
+  rm -r "$tools/eetcd/package"
+  offline npm run --silent conformance -- eetcd
+}
 
 jetcd() {
   { command -v mvn && command -v javac; } >/dev/null || apt-get install -y -qq --no-install-recommends maven default-jdk-headless >/dev/null
