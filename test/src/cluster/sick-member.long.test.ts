@@ -17,9 +17,9 @@ const STRACE = [
   'strace',
   '-y',
   '-e',
-  'trace=/sync$|write|truncate|^(open|rename|unlink|mkdir|rmdir|fchmod|fallocate)',
+  'trace=/sync$|write|truncate|stat|^(open|rename|unlink|mkdir|rmdir|fchmod|fallocate)',
 ] as const;
-const DISK_WRITES = /^(\w*write\w*\(\d+<\/|open.*O_(CREAT|TRUNC)|(?!\w*write|open)\w+\().*/gm;
+const DISK_WRITES = /^(\w*write\w*\(\d+<\/|open.*O_(CREAT|TRUNC)|(?!\w*write|\w*stat|open)\w+\().*/gm;
 
 test('a leader whose disk hangs stays responsive, and its client continues elsewhere', {
   skip,
@@ -68,7 +68,7 @@ test('the thread that serves clients never writes to a disk, so a frozen one can
       `--archive-url=file://${backups.path}/archive`,
       '--max-snapshots=1',
       `--log-outputs=stderr,${backups.path}/etcd.log`,
-      `--audit-log=${backups.path}/audit.log`,
+      `--audit-log=${backups.path}/audit/audit.log`,
       '--audit-log-rotation-config-json={"maxsize":1}',
     ],
   });
@@ -84,7 +84,7 @@ test('the thread that serves clients never writes to a disk, so a frozen one can
     request_put: { key: btoa(`${at}`.padEnd(1000)) },
   }));
   for (let txn = 0; txn < 25; txn++) await member.call('kv/txn', { success }, 60_000);
-  assert.ok(readdirSync(backups.path).some((name) => name.startsWith('audit-')));
+  assert.ok(readdirSync(join(backups.path, 'audit')).some((name) => name.startsWith('audit-')));
   const large = 'v'.repeat(1024 * 1024);
   await eventually('a snapshot and a new WAL segment', 120_000, async () => {
     await member.put('large', large, 60_000);
@@ -103,6 +103,7 @@ test('the thread that serves clients never writes to a disk, so a frozen one can
   // LMDB opens the existing files of a defragmented copy with O_CREAT.
   const calls = (await strace.exited).match(DISK_WRITES)?.filter((call) => !/^open.*\.defrag\//.test(call));
   assert.deepEqual(calls ?? [], []);
+  assert.deepEqual(strace.output.match(/^\w*(open|stat).*\/audit\b.*/gm), null);
   assert.doesNotMatch(readFileSync(`/proc/${member.pid}/maps`, 'utf8'), /rw-s .*\.mdb/);
 });
 

@@ -4,14 +4,13 @@ import {
   createReadStream,
   createWriteStream,
   fchmod,
+  fstat,
   fstatSync,
   mkdirSync,
   open,
   openSync,
-  readdirSync,
-  statSync,
 } from 'node:fs';
-import { rename, rm } from 'node:fs/promises';
+import { readdir, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname, extname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
@@ -104,7 +103,7 @@ export class RotatingFile {
   }
 
   async #rotate(full: number): Promise<number> {
-    const mode = fstatSync(full).mode & 0o777;
+    const mode = (await promisify(fstat)(full)).mode & 0o777;
     await this.#putAside();
     const fresh = await promisify(open)(this.#path, 'a', 0o600);
     await new Promise((done) => fchmod(fresh, mode, done));
@@ -114,7 +113,7 @@ export class RotatingFile {
 
   async #putAside(): Promise<void> {
     try {
-      await rename(this.#path, this.#backupPath());
+      await rename(this.#path, await this.#backupPath());
     } catch (error) {
       // Somebody may have taken the file away.
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
@@ -122,15 +121,13 @@ export class RotatingFile {
   }
 
   /** A name that is free: within one millisecond, time is moved on. */
-  #backupPath(): string {
+  async #backupPath(): Promise<string> {
     const extension = extname(this.#path);
     const stem = basename(this.#path, extension);
     for (let timeMs = this.#wallMs(); ; timeMs++) {
       const name = `${stem}-${stamp(new Date(timeMs), this.#settings.localTime)}${extension}`;
       const path = join(dirname(this.#path), name);
-      const isTaken = (candidate: string): boolean =>
-        statSync(candidate, { throwIfNoEntry: false }) !== undefined;
-      if (!isTaken(path) && !isTaken(path + COMPRESSED)) return path;
+      if (!(await exists(path)) && !(await exists(path + COMPRESSED))) return path;
     }
   }
 
@@ -152,7 +149,7 @@ export class RotatingFile {
 
   async #tidy(): Promise<void> {
     const { maxBackups, maxAgeDays, compress } = this.#settings;
-    const backups = this.#backups();
+    const backups = await this.#backups();
     const oldestMs = maxAgeDays > 0 ? this.#wallMs() - maxAgeDays * DAY_MS : Number.NEGATIVE_INFINITY;
     for (const [at, { path, timeMs, isCompressed }] of backups.entries()) {
       if ((maxBackups > 0 && at >= maxBackups) || timeMs < oldestMs) await rm(path, { force: true });
@@ -161,11 +158,11 @@ export class RotatingFile {
   }
 
   /** Old files, the newest first. */
-  #backups(): Backup[] {
+  async #backups(): Promise<Backup[]> {
     const extension = extname(this.#path);
     const prefix = `${basename(this.#path, extension)}-`;
     const backups: Backup[] = [];
-    for (const name of readdirSync(dirname(this.#path))) {
+    for (const name of await readdir(dirname(this.#path))) {
       const isCompressed = name.endsWith(extension + COMPRESSED);
       const suffix = isCompressed ? extension + COMPRESSED : extension;
       if (!name.startsWith(prefix) || !name.endsWith(suffix)) continue;
@@ -176,10 +173,17 @@ export class RotatingFile {
   }
 }
 
+function exists(path: string): Promise<boolean> {
+  return stat(path).then(
+    () => true,
+    (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? false : Promise.reject(error)),
+  );
+}
+
 async function compressFile(path: string): Promise<void> {
   const target = path + COMPRESSED;
   try {
-    const { mode } = statSync(path);
+    const { mode } = await stat(path);
     await pipeline(createReadStream(path), createGzip(), createWriteStream(target, { mode }));
   } catch (error) {
     await rm(target, { force: true });
