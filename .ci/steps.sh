@@ -10,7 +10,7 @@ slow_files=(test/src/bundle/{node-flags,rewritten}.long
   test/src/{sweep/v{2,3},switch-back/directories,etcdctl/{incidents,doctor},storage/large-v2-store}.long
   {test/src/storage,packages/ctl/src/etcdutl}/repair.long test/src/storage/lost-files/lost-files.long
   packages/ctl/src/etcdutl/repair-backup.long
-  test/src/{docs/runbooks,discovery/discovery,auth/migration,console/etcdctl-ui}.long)
+  test/src/{docs/runbooks,faults/spin,discovery/discovery,auth/migration,console/etcdctl-ui}.long)
 slow_cluster_files=(test/src/cluster/{evidence,histories,small-heap,large-clusters.timed}.long)
 
 system_packages() {

@@ -2,8 +2,9 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { FatalError } from '@quorate/base';
+import { exemptFromWatchdog, watchForSpin } from '@quorate/host';
 import { type Logger, type ServerConfig, startServer } from '@quorate/server';
-import { isClusterFull, type Member } from '@quorate/server/internal';
+import { fatalLines, isClusterFull, type Member } from '@quorate/server/internal';
 import { raiseHeapLimitIfNeeded } from './heap-limit.ts';
 import type { OnFatal, Service } from './service.ts';
 
@@ -12,6 +13,11 @@ const UNPROTECTED =
   'this member is unprotected: authentication is off, and ETCD_ROOT_PASSWORD does not enable it. Every client can read and ' +
   'change every key. Put the password in a file, and restart with ETCD_ROOT_PASSWORD_FILE=FILE and ETCD_ENABLE_V2=false ' +
   '(in the Helm chart, set auth.secretName)';
+
+const SPIN_LIMIT_MS = 60_000;
+const SPINNING =
+  `the main thread has used ${SPIN_LIMIT_MS / 1000} s of CPU time in one turn of its event loop; ending the process so that ` +
+  'clients move to other members. Restart it, and please report this bug';
 
 export async function startMemberOrProxy(
   config: ServerConfig,
@@ -53,10 +59,11 @@ async function startMember(config: ServerConfig, logger: Logger, onFatal: OnFata
   const beforeMemberStarts = config.forceNewCluster ? undefined : checkHeap;
   const server = await startServer({ ...config, beforeMemberStarts }, logger, onFatal);
   if (process.env['ETCD_ROOT_PASSWORD'] && !(server.member as Member).auth.enabled) logger.warn(UNPROTECTED);
+  watchForSpin({ limitMs: SPIN_LIMIT_MS, lines: fatalLines(config.logOutputs, config.logFormat, SPINNING) });
   return {
     name: 'etcd server',
     logFields: { name: config.name, 'data-dir': config.dataDir },
     isRestarting: () => server.isBetweenMembers,
-    stop: () => server.stop(),
+    stop: () => exemptFromWatchdog(() => server.stop()),
   };
 }

@@ -19,6 +19,7 @@ export * from './runtime/socket-internals.ts';
 export { setV8Flags } from './runtime/v8-tuning.ts';
 export * from './system/host-facts.ts';
 export { memoryLimitBytes } from './system/memory-limit.ts';
+export { exemptFromWatchdog, type SpinOrder, watchForSpin } from './threads/spin-watchdog.ts';
 export * from './threads/task-thread.ts';
 export * from './threads/thread-parking.ts';
 export * from './threads/worker-url.ts';

@@ -49,6 +49,7 @@ export type { Instance, InstanceEvents } from './lifecycle/route.ts';
 export { LifecycleState } from './lifecycle/state.ts';
 export { Supervisor } from './lifecycle/supervisor.ts';
 export { memberTls } from './lifecycle/tls/tls.ts';
+export { fatalLines } from './logging/logger.ts';
 export { ArchiveError } from './maintenance/archive/archive-error.ts';
 export { isSameHistory, restorableRanges, uploadedBases } from './maintenance/archive/catalog.ts';
 export { describeMark, type Mark } from './maintenance/archive/format/names.ts';

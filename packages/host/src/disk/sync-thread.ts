@@ -4,6 +4,7 @@ import type { StatsFs } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import type { DiskWrite } from '@quorate/base';
 import { WORKER_CODE_RANGE_MB } from '@quorate/base';
+import { WATCHDOG_SOURCE, watchdogMemory } from '../threads/spin-watchdog.ts';
 import { leaveDeletedDirectory } from '../threads/working-directory.ts';
 
 /** The largest write. Its bytes are copied to shared memory. */
@@ -28,7 +29,8 @@ type Message =
 /** Inline, so that it survives an application's bundler. */
 const THREAD_SOURCE = `
 const { closeSync, fdatasyncSync, fsyncSync, ftruncateSync, openSync, renameSync, statfsSync, writeSync } = require('node:fs');
-const { parentPort, workerData: { shared, fields, bytes, callText } } = require('node:worker_threads');
+const { parentPort, workerData: { shared, fields, bytes, callText, watchdog } } = require('node:worker_threads');
+const watchMainThread = (${WATCHDOG_SOURCE})(watchdog);
 function syncDirectory(path) {
   const descriptor = openSync(path, 'r');
   try { fsyncSync(descriptor); } finally { closeSync(descriptor); }
@@ -72,7 +74,7 @@ for (;;) {
   if (callBytes > 0) parentPort.postMessage(serveCall(callBytes));
   const state = Atomics.load(shared, ${Word.state});
   if (state === ${State.awaited} || state === ${State.detached}) serveWrite();
-  Atomics.wait(shared, ${Word.requests}, requests);
+  Atomics.wait(shared, ${Word.requests}, requests, watchMainThread());
 }`;
 
 /** A system error, with the number of bytes that were written before it. */
@@ -121,6 +123,7 @@ export class SyncThread {
           fields: this.#fields,
           bytes: this.#bytes,
           callText: this.#callText,
+          watchdog: watchdogMemory(),
         },
         name: 'sync',
         execArgv: [],

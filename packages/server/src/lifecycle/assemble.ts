@@ -1,7 +1,7 @@
 // Builds the supervisor of a real server: what its members share, the host that runs them, and the route that the flags choose.
 
 import { type FatalError, systemClock, systemRandom } from '@quorate/base';
-import { nodeDisk } from '@quorate/host';
+import { exemptFromWatchdog, nodeDisk } from '@quorate/host';
 import { createMetrics } from '../api/ops/metrics.ts';
 import { type ServerConfig, withFlagDefaults } from '../config/index.ts';
 import { dataPaths } from '../datadir/data-dir.ts';
@@ -66,7 +66,7 @@ function createHost(config: ServerConfig, shared: Shared): Host<RunningInstance>
     open: async (settings, events, replaced) => {
       config.beforeMemberStarts?.();
       const parts = { ...shared, config: withFlagDefaults({ ...config, ...settings, forceNewCluster }) };
-      const instance = await RunningInstance.open(parts, events, replaced);
+      const instance = await exemptFromWatchdog(() => RunningInstance.open(parts, events, replaced));
       if (forceNewCluster) recordForce(nodeDisk, paths, shared.logger);
       forceNewCluster = false;
       // This start takes over an unfinished --join, so a later --join must not discard the data.

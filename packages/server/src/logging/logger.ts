@@ -2,6 +2,7 @@
 // people, one coloured line.
 import { closeSync, fstatSync, openSync, writeSync } from 'node:fs';
 import { FatalError } from '@quorate/base';
+import type { SpinOrder } from '@quorate/host';
 import { LineFile } from './line-file.ts';
 import { RotatingFile, type RotationSettings } from './log-rotation.ts';
 
@@ -162,17 +163,44 @@ function fileTarget(file: LineFile | RotatingFile, shape: Shape): Target {
   return { ...shape, write, end: () => file.end(), close: () => file.close() };
 }
 
+/** Undefined if the output is a path. */
+function standardStream(
+  output: string,
+  format: LogOptions['format'],
+): (Shape & { readonly fd: number }) | undefined {
+  if (!['stdout', 'stderr', 'default', 'systemd/journal'].includes(output)) return undefined;
+  const { fd, isTTY } = output === 'stdout' ? process.stdout : process.stderr;
+  return {
+    fd,
+    format: format ?? (isTTY ? 'console' : 'json'),
+    colour: isTTY === true,
+    hasPriority: output === 'systemd/journal' && isJournal(fd),
+  };
+}
+
+/** A fatal record for each output, which another thread writes if this one cannot. */
+export function fatalLines(
+  outputs: LogOptions['outputs'],
+  format: LogOptions['format'],
+  message: string,
+): SpinOrder['lines'] {
+  return (outputs.length === 0 ? ['default'] : outputs).map((output) => {
+    const stream = standardStream(output, format);
+    const line = formatLine(
+      stream ?? { format: format ?? 'json', colour: false },
+      'fatal',
+      'embed/etcd',
+      message,
+      {},
+    );
+    const text = line.replace(/[\d-]{10}T[\d:.]{12}Z/, '{time}').replace(/[\d:.]{12}/, '{clock}');
+    return { output: stream?.fd ?? output, text };
+  });
+}
+
 function openTarget(output: string, { format, rotation }: LogOptions): Target {
-  if (output === 'stdout' || output === 'stderr' || output === 'default' || output === 'systemd/journal') {
-    const stream = output === 'stdout' ? process.stdout : process.stderr;
-    const isTerminal = stream.isTTY === true;
-    const shape = {
-      format: format ?? (isTerminal ? 'console' : 'json'),
-      colour: isTerminal,
-      hasPriority: output === 'systemd/journal' && isJournal(stream.fd),
-    } as const;
-    return { ...lineTarget(stream.fd, shape), close: () => {} };
-  }
+  const stream = standardStream(output, format);
+  if (stream !== undefined) return { ...lineTarget(stream.fd, stream), close: () => {} };
   try {
     const shared = { format: format ?? 'json', colour: false } as const;
     if (rotation !== undefined) return fileTarget(new RotatingFile(output, rotation), shared);
