@@ -285,6 +285,23 @@ test('a blocked file delays the responses that it must record, and nothing else'
   assert.equal(early, 0);
 });
 
+test('v2 responses that wait for their records together keep their own headers', async (t) => {
+  const { send } = await startHttpMember(t, ['--audit-log', join(directory, 'headers.log')]);
+  let unblock = (): void => {};
+  const blocked = new Promise<void>((resolve) => (unblock = resolve));
+  const { mock } = t.mock.method(RotatingFile.prototype, 'write', () => blocked);
+  const responses: Promise<Response>[] = [];
+  for (const line of ['PUT /v2/keys/long', 'DELETE /v2/keys/absent', 'PUT /v2/keys/k', 'DELETE /v2/keys/a']) {
+    responses.push(send(line));
+    await eventually('the record', 60_000, async () => mock.callCount() === responses.length || undefined);
+  }
+  unblock();
+  for (const response of await Promise.all(responses)) {
+    const { node, index = node.modifiedIndex } = JSON.parse(await response.text());
+    assert.equal(response.headers.get('x-etcd-index'), String(index));
+  }
+});
+
 test('an Unavailable error waits for its record', () => {
   const log = auditLog({ file: { write: () => new Promise(() => {}), close() {} } });
   assert.ok(

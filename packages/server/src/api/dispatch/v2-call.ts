@@ -136,7 +136,9 @@ function observed(response: HttpResponse, complete: Complete): V2Response {
       // Not the body's message: that of a failed comparison quotes values.
       const error = code >= 400 ? STATUS_CODES[code] : undefined;
       output.waitFor(complete({ code, error, revision: Number(headers?.['X-Etcd-Index']) || undefined }));
-      output.run(() => response.writeHead(code, headers));
+      // Handlers reuse one object for the headers of all their responses.
+      const kept = output.isHeld ? { ...headers } : headers;
+      output.run(() => response.writeHead(code, kept));
     },
     flushHeaders: () => output.run(() => response.flushHeaders()),
     write: (chunk) => {
