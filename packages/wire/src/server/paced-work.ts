@@ -45,5 +45,5 @@ export class PacedWork {
   };
 }
 
-/** Shared by all servers, because they share the event loop. */
+/** For gzip. Shared by all servers, because they share the event loop. */
 export const pacedWork = new PacedWork(systemClock);

@@ -2,10 +2,11 @@
 
 import type { Server, Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import { systemClock } from '@quorate/base';
 import type { AcceptedSockets } from './accepted-sockets.ts';
 import type { Connections } from './connections.ts';
 import type { Served } from './context.ts';
-import { pacedWork } from './paced-work.ts';
+import { PacedWork } from './paced-work.ts';
 import { sniff } from './sniff.ts';
 
 /** First byte of a TLS connection. */
@@ -14,6 +15,8 @@ const TLS_HANDSHAKE_RECORD = 22;
 export class ProtocolDetector {
   readonly #sockets: AcceptedSockets;
   readonly #connections: Connections;
+  /** Each server has its own queue, so that a storm of clients does not keep the peers from connecting. */
+  readonly #handshakes = new PacedWork(systemClock);
 
   constructor(sockets: AcceptedSockets, connections: Connections) {
     this.#sockets = sockets;
@@ -48,7 +51,7 @@ export class ProtocolDetector {
         socket.resume();
         return;
       }
-      pacedWork.add(() => {
+      this.#handshakes.add(() => {
         if (socket.destroyed) return;
         goOn();
         secure.emit('connection', socket);
