@@ -7,6 +7,8 @@ export interface RelayOptions {
   readonly port?: number;
   /** Receives each accepted socket. A `data` listener that destroys it keeps that data from the target. */
   readonly onConnection?: (socket: Socket) => void;
+  /** Sees the data of both directions. */
+  readonly onData?: (chunk: Buffer) => void;
 }
 
 export class Relay {
@@ -21,6 +23,7 @@ export class Relay {
       options.onConnection?.(inbound);
       const port = typeof target === 'number' ? target : target();
       const outbound = connect({ host: '127.0.0.1', port, noDelay: true });
+      if (options.onData) for (const socket of [inbound, outbound]) socket.on('data', options.onData);
       relay.#forward(inbound, outbound);
       relay.#forward(outbound, inbound);
     });

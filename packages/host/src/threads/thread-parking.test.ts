@@ -5,7 +5,7 @@ import { test } from 'node:test';
 const imports = `
   import { writeSync } from 'node:fs';
   import { parentPort } from 'node:worker_threads';
-  import { finishBeforeParking, ManagedWorker, parkIfAsked, requireParking } from ${JSON.stringify(new URL('./thread-parking.js', import.meta.url))};
+  import { ManagedWorker, parkIfAsked, requireParking } from ${JSON.stringify(new URL('./thread-parking.js', import.meta.url))};
   parentPort?.on('message', parkIfAsked);`;
 
 const startWorker = (source: string, onMessage: string) => `
@@ -36,16 +36,6 @@ test('a thread that never responds does not prevent the exit', () => {
 
 test('an exit waits for a slow call of a thread that must be parked', () => {
   assert.deepEqual(exitDuringCall(`requireParking(); ${block(1500)}`), [3, 'returned']);
-});
-
-test('an exit waits for an asynchronous call, but not for what follows it', () => {
-  const call = `
-    requireParking();
-    const asked = new Promise((resolve) => parentPort.once('message', resolve));
-    parentPort.postMessage('busy');
-    await finishBeforeParking(asked.then(() => writeSync(1, 'returned')));
-    writeSync(1, ' and continued');`;
-  assert.deepEqual(exitDuringCall(call), [3, 'returned']);
 });
 
 test('an exit does not wait for a thread that has ended meanwhile', () => {

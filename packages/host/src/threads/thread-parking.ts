@@ -17,7 +17,6 @@ const own = (workerData as { quorateThread?: Int32Array } | null)?.quorateThread
 const workers = new Map<Worker, Int32Array>();
 let isCommand = own?.[Field.isCommand] === 1;
 let requiredWaitMs = Number.POSITIVE_INFINITY;
-let pendingCalls = 0;
 
 /** A worker that is parked at an exit. It must call `parkIfAsked` before it handles a message. */
 export class ManagedWorker extends Worker {
@@ -74,7 +73,7 @@ function becomeSafe(shared: Int32Array): void {
 
 /** If the parent is exiting, blocks until this thread is terminated. Long loops call it too, but never inside a write transaction. */
 export function parkIfAsked(): void {
-  if (own === undefined || pendingCalls > 0 || Atomics.load(own, Field.isExiting) === 0) return;
+  if (own === undefined || Atomics.load(own, Field.isExiting) === 0) return;
   becomeSafe(own);
   Atomics.wait(own, Field.isExiting, 1);
 }
@@ -85,15 +84,6 @@ export function requireParking(): void {
   if (Atomics.exchange(own, Field.state, State.mustPark) === State.running)
     process.once('exit', () => becomeSafe(own));
   parkIfAsked();
-}
-
-/** Postpones parking until an asynchronous call of the addon has returned. */
-export function finishBeforeParking<T>(call: Promise<T>): Promise<T> {
-  pendingCalls++;
-  return call.finally(() => {
-    pendingCalls--;
-    parkIfAsked();
-  });
 }
 
 /** For an exit that terminates no threads, and must not wait for a disk that hangs. */

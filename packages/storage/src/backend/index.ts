@@ -9,3 +9,4 @@ export { clearDefragmentation, roomForCopy, storeFilePath, storePlacement } from
 export { currentStoreFormat, StoreDamageError, type StoreFormat, StoreFormatError } from './store-format.ts';
 export * from './types.ts';
 export { isWriterThreadInstalled } from './writer-thread.ts';
+export type { OpenStoreFile } from './lmdb-environment.ts';

@@ -17,7 +17,7 @@ import {
   indexPortionsAhead,
   maxKeyBytes,
 } from './limits.ts';
-import { LmdbEnvironment } from './lmdb-environment.ts';
+import { LmdbEnvironment, type OpenStoreFile } from './lmdb-environment.ts';
 import { LmdbExchange } from './lmdb-exchange.ts';
 import type { WriterSettings } from './lmdb-protocol.ts';
 import type { PendingRevisions } from './pending-revisions.ts';
@@ -70,7 +70,7 @@ export class LmdbBackend implements Backend {
   private beforeCommit: () => void = () => {};
   private failure: Error | undefined;
   private lastSize: BackendSize;
-  /** Each ends a thread that opens the store by its path. `close` waits for them, so that the directory can then be replaced. */
+  /** Each ends a thread that reads `openFile`. `close` waits for them. */
   readonly readerThreads: Set<() => Promise<void>> = new Set();
   /** As of the last `prepareRemovals`. */
   private freeDiskBytes = 0;
@@ -315,6 +315,21 @@ export class LmdbBackend implements Backend {
   async slackBytes(): Promise<number> {
     this.cut('now');
     return (await this.writer.ask({ kind: 'measureSlack' })).hash;
+  }
+
+  /** Valid for as long as a `snapshot()` is open. */
+  get openFile(): OpenStoreFile {
+    return { ...this.layers.environment.openFile, path: storeFilePath(this.directory) };
+  }
+
+  /** Whether the open file has been deleted or replaced. One that was overwritten is of no further use, and fails the backend. */
+  async isFileLost(): Promise<boolean> {
+    try {
+      return (await this.writer.ask({ kind: 'checkFile' })).hash === 1;
+    } catch (error) {
+      if (!this.closed) this.fail(error as Error);
+      return false;
+    }
   }
 
   snapshot(): Promise<BackendSnapshot> {

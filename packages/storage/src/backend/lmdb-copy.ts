@@ -2,6 +2,9 @@
 // A snapshot is copied, by pages or by records; whatever commits touched since then is carried over afterwards, first
 // in slices, the rest once commits are held. Carrying over reads the state of today, so doing it twice does no harm.
 import { mkdirSync, rmSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { pieceBytes, syncEveryBytes } from '../pages/limits.ts';
+import { PagePacker, readNewestMeta } from '../pages/packer.ts';
 import { join } from 'node:path';
 import { assert, keyFromLatin1, latin1Key } from '@quorate/base';
 import { finishBeforeParking, nodeDisk, syncFile } from '@quorate/host';
@@ -86,12 +89,12 @@ export class LmdbCopy {
       const { from } = this;
       const savedBytes = slackPages * from.pageBytes;
       mkdirSync(this.directory, { recursive: true, mode: 0o700 });
-      // LMDB's own copy leaves out free pages, but keeps half-empty ones as they are.
+      // A copy by pages leaves out free pages, but keeps half-empty ones as they are.
       const repacks =
         mergesPages ||
         savedBytes > repackSlackShare * bytesInUse ||
         roomForCopy(bytesInUse, spareBytes) > nodeDisk.space(this.directory).freeBytes;
-      if (!repacks) await finishBeforeParking(from.root.backup(this.directory, true));
+      if (!repacks) await this.copyPages();
       this.to = new LmdbEnvironment(this.directory, this.mapSizeBytes, { format: from.format });
       if (repacks) for (const name of bucketNames) await this.carryRecords(name, undefined);
       this.to.beginFreePages();
@@ -113,14 +116,38 @@ export class LmdbCopy {
   }
 
   /** With commits held: carries over the rest and puts the copy on stable storage. On failure nothing of it remains. */
-  async finish(): Promise<void> {
+  async finish(approve: () => void): Promise<void> {
     try {
       await this.carryOver(this.touched);
       syncFile(nodeDisk, join(this.directory, dataFileName));
       nodeDisk.syncDirectory(this.directory);
+      approve();
     } catch (error) {
       await this.discard();
       throw error;
+    }
+  }
+
+  /** LMDB's own compacting copy would keep the ends of overflow pages, and fill the gaps in others from an uncleared buffer. */
+  private async copyPages(): Promise<void> {
+    const { from } = this;
+    const { descriptor } = from.openFile;
+    const target = await open(join(this.directory, dataFileName), 'wx', 0o600);
+    from.refresh();
+    const transaction = from.root.useReadTransaction();
+    try {
+      const memory = Buffer.allocUnsafeSlow(pieceBytes);
+      const packer = new PagePacker(descriptor, readNewestMeta(descriptor), { makePiece: () => memory });
+      let writtenBytes = 0;
+      for (let piece = packer.next(); piece !== undefined; piece = packer.next()) {
+        await target.writeFile(piece);
+        writtenBytes += piece.length;
+        // One large flush would delay the WAL's syncs, and the commits of this thread.
+        if (writtenBytes % syncEveryBytes === 0 || writtenBytes === packer.sizeBytes) await target.datasync();
+      }
+    } finally {
+      transaction.done();
+      await target.close();
     }
   }
 

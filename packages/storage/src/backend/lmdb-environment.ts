@@ -54,7 +54,7 @@ function checkDataFile(path: string): number {
   try {
     const { size, mode, uid } = fstatSync(file);
     if (size > 0) readNewestMeta(file);
-    // LMDB's own copies are readable by everybody.
+    // The defragmented copies of earlier releases were created readable by everybody.
     if ((mode & 0o077) !== 0 && uid === process.getuid?.()) makePrivate(file);
     return size;
   } catch (error) {
@@ -137,6 +137,13 @@ class RevisionScanner {
   }
 }
 
+/** The data file of an open environment. Every thread of the process can read it, whatever has become of its path. */
+export interface OpenStoreFile {
+  readonly descriptor: number;
+  readonly path: string;
+  readonly format: StoreFormat;
+}
+
 export interface EnvironmentOptions {
   /** For a new store; an existing one keeps its format. */
   readonly format?: StoreFormat;
@@ -147,6 +154,7 @@ export interface EnvironmentOptions {
 /** Checksums are added, verified and removed here: callers see values as etcd stores them. */
 export class LmdbEnvironment {
   readonly format: StoreFormat;
+  readonly openFile: OpenStoreFile;
   private readonly file: string;
   private readonly options: EnvironmentOptions;
   readonly root: LmdbRoot;
@@ -171,8 +179,6 @@ export class LmdbEnvironment {
       keyEncoding: 'binary',
       useVersions: false,
       cache: false,
-      // Unused parts of pages may hold old data of this process; the file is as private as the rest of it.
-      noMemInit: true,
       // A commit flushes its data pages before it writes the page that makes them valid, as LMDB always does; only
       // that page's own flush is left to the next commit. A crash may lose the last commit, never tear one: see DESIGN.md.
       // On Windows LMDB writes data pages through and flushes nothing, so no later commit would persist that page.
@@ -197,6 +203,7 @@ export class LmdbEnvironment {
     this.databases = databases as Record<BucketName, LmdbDatabase>;
     this.scanner = new RevisionScanner(this);
     this.revisions = new RevisionReader(this);
+    this.openFile = { descriptor: openSync(this.file, 'r+'), path: this.file, format: this.format };
   }
 
   /** Reads the marker. In a new store it is the first thing written. */
@@ -375,6 +382,7 @@ export class LmdbEnvironment {
   }
 
   close(): Promise<void> {
+    if (this.isOpen) closeSync(this.openFile.descriptor);
     return this.root.close();
   }
 }

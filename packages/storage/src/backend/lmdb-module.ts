@@ -54,7 +54,6 @@ export interface LmdbRoot extends LmdbDatabase {
   transactionSync<T>(action: () => T): T;
   useReadTransaction(): LmdbTransaction;
   resetReadTxn(): void;
-  backup(path: string, compact: boolean): Promise<void>;
   close(): Promise<void>;
 }
 

@@ -37,6 +37,7 @@ export type WriterRequest =
       readonly spareBytes?: number | undefined;
       readonly mergesPages?: boolean;
     }
+  | { readonly kind: 'checkFile'; readonly id: number }
   | { readonly kind: 'measureSlack'; readonly id: number }
   /** Completes the copy. From here on requests wait in the writer until `adopt` or `reopen`. */
   | { readonly kind: 'finishDefragment'; readonly id: number }
@@ -56,7 +57,7 @@ export type WriterReply =
   | {
       readonly kind: 'done';
       readonly id: number;
-      /** The hash, or the slack in bytes. */
+      /** The hash, the slack in bytes, or 1 for a file that is lost. */
       readonly hash: number;
       readonly durationMs: number;
       readonly size: BackendSize | undefined;

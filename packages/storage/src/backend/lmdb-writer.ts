@@ -1,6 +1,7 @@
 // The work of the writer thread; see lmdb-worker.ts.
 
 import { closeSync, fdatasyncSync, fstatSync, ftruncateSync, openSync } from 'node:fs';
+import { WrittenFile } from './written-file.ts';
 import { join } from 'node:path';
 import { assert, FatalError } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
@@ -22,7 +23,7 @@ import { LmdbCopy } from './lmdb-copy.ts';
 import { dataFileName, LmdbEnvironment, type ScanVisitor } from './lmdb-environment.ts';
 import type { CommitRequest, WriterReply, WriterRequest, WriterSettings } from './lmdb-protocol.ts';
 import { encodeRevisionKey, tombstoneKeyBytes, writeRevisionKey } from './revision-key.ts';
-import { checkRoomForCopy } from './store-directory.ts';
+import { checkRoomForCopy, storeFilePath } from './store-directory.ts';
 import { StoreDamageError } from './store-format.ts';
 import { type BackendSize, type BucketName, bucketNames, closedText } from './types.ts';
 
@@ -34,7 +35,7 @@ export class LmdbWriter {
   private readonly settings: WriterSettings;
   private readonly reply: (reply: WriterReply, memory: ArrayBuffer[]) => void;
   private environment: LmdbEnvironment;
-  private fileDescriptor: number;
+  private file: WrittenFile;
   /** What was read at the opening may be in the page cache alone, after a flush that failed: the first commit makes it durable. */
   private isDurable = false;
   private failure: string | undefined;
@@ -57,7 +58,7 @@ export class LmdbWriter {
     this.reply = reply;
     this.environment = new LmdbEnvironment(settings.directory, settings.mapSizeBytes);
     this.environment.beginFreePages();
-    this.fileDescriptor = this.openFile();
+    this.file = this.openFile();
   }
 
   handle(request: WriterRequest): void {
@@ -92,6 +93,10 @@ export class LmdbWriter {
         case 'waitForSpace':
           this.waitsForSpace = request.waits;
           done();
+          break;
+        case 'checkFile':
+          this.file.expectOwnContents();
+          done(Number(this.file.isLost()));
           break;
         case 'hashRevisions':
           this.keepOpenFor(this.hash((read) => hashRevisionsSteps(read, request.query))).then(done, failed);
@@ -148,15 +153,14 @@ export class LmdbWriter {
     }
   }
 
-  private openFile(): number {
+  private openFile(): WrittenFile {
     this.isDurable = false;
-    return openSync(join(this.settings.directory, dataFileName), 'r+');
+    return new WrittenFile(storeFilePath(this.settings.directory), this.environment.openFile.descriptor);
   }
 
   /** Closes what is open now, once no hash reads it any more. */
   private async close(): Promise<void> {
     const { environment } = this;
-    closeSync(this.fileDescriptor);
     await Promise.allSettled(this.hashes);
     await environment.close();
   }
@@ -177,9 +181,11 @@ export class LmdbWriter {
     // After a failure nothing may be committed: what failed came before.
     if (this.failure !== undefined) throw new Error(this.failure);
     try {
+      this.file.expectOwnContents();
       this.environment.write(request.bytes.length, () => this.write(request));
+      this.file.committed();
       if (request.flush || !this.isDurable) {
-        fdatasyncSync(this.fileDescriptor);
+        fdatasyncSync(this.file.descriptor);
         this.isDurable = true;
       }
     } catch (error) {
@@ -202,7 +208,7 @@ export class LmdbWriter {
       const { bytes } = this.environment.size();
       // Windows cannot truncate a file that is mapped.
       if (process.platform === 'win32') return true;
-      if (fstatSync(this.fileDescriptor).size > bytes) ftruncateSync(this.fileDescriptor, bytes);
+      if (fstatSync(this.file.descriptor).size > bytes) ftruncateSync(this.file.descriptor, bytes);
       return true;
     } catch {
       return false;
@@ -280,17 +286,13 @@ export class LmdbWriter {
   /** Hashes the last commit with plain file reads. The read transaction only keeps its pages from being reused. */
   private async hash(stepsOf: (read: BucketReader) => Iterator<number, number>): Promise<number> {
     const { environment } = this;
-    const path = join(this.settings.directory, dataFileName);
+    const { path, descriptor } = this.file;
     environment.refresh();
     const transaction = environment.root.useReadTransaction();
-    let file: number | undefined;
     try {
-      // A descriptor of its own, since a defragmentation may replace the file meanwhile.
-      const opened = openSync(path, 'r');
-      file = opened;
-      const meta = readNewestMeta(opened);
+      const meta = readNewestMeta(descriptor);
       const steps = stepsOf((bucket) =>
-        bucketRuns(opened, meta, { bucket, format: environment.format, withValues: true }),
+        bucketRuns(descriptor, meta, { bucket, format: environment.format, withValues: true }),
       );
       for (;;) {
         await this.nextTurn();
@@ -303,7 +305,6 @@ export class LmdbWriter {
     } catch (error) {
       throw isDamage(error) ? new StoreDamageError(path, error.message) : error;
     } finally {
-      if (file !== undefined) closeSync(file);
       transaction.done();
     }
   }
@@ -315,6 +316,7 @@ export class LmdbWriter {
     this.environment.refresh();
     const { bytesInUse } = this.environment.size();
     const slackPages = await this.slackPages();
+    this.expectFileInPlace();
     const mergedBytes = bytesInUse - slackPages * this.environment.pageBytes;
     checkRoomForCopy('defragment', this.settings.directory, mergedBytes, spareBytes);
     await copy.run({ bytesInUse, slackPages }, spareBytes, { mergesPages });
@@ -328,23 +330,22 @@ export class LmdbWriter {
 
   /** Of the last commit, which the caller must have pinned in this turn. @returns its slack in pages @throws StoreDamageError (rejects) */
   private async checkPages(): Promise<number> {
-    const path = join(this.settings.directory, dataFileName);
-    // A descriptor of its own, since a defragmentation may replace the file meanwhile.
-    const file = openSync(path, 'r');
-    try {
-      let slackPages = 0;
-      for (slackPages of checkPinnedPages(path, file, () => readNewestMeta(file))) await this.nextTurn();
-      return slackPages;
-    } finally {
-      closeSync(file);
-    }
+    const { path, descriptor } = this.file;
+    let slackPages = 0;
+    for (slackPages of checkPinnedPages(path, descriptor, () => readNewestMeta(descriptor))) await this.nextTurn();
+    return slackPages;
+  }
+
+  /** The copy must not take the place of a file that somebody else has put there. */
+  private expectFileInPlace(): void {
+    if (this.file.isLost()) throw new Error(`cannot defragment: ${this.file.path} was deleted or replaced`);
   }
 
   private async finishCopy(): Promise<void> {
     const { copy } = this;
     assert(copy !== undefined, 'a defragmentation is under way');
     try {
-      await copy.finish();
+      await copy.finish(() => this.expectFileInPlace());
     } catch (error) {
       this.copy = undefined;
       throw error;
@@ -359,14 +360,14 @@ export class LmdbWriter {
     // Commits wait: not for hashes, too.
     void this.close();
     this.environment = copy.environment;
-    this.fileDescriptor = this.openFile();
+    this.file = this.openFile();
   }
 
   private reopen(): void {
     if (!this.released) return;
     this.environment = new LmdbEnvironment(this.settings.directory, this.settings.mapSizeBytes);
     this.environment.beginFreePages();
-    this.fileDescriptor = this.openFile();
+    this.file = this.openFile();
     this.released = false;
   }
 

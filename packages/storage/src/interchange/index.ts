@@ -17,3 +17,4 @@ export { StoreBuilder } from './store-builder.ts';
 export { type ExtraMeta, planStoreFile, withExtra } from './store-file.ts';
 export { StoreView } from './store-view.ts';
 export { readV2Backup, type V2Backup, v2Bucket } from './v2-backup.ts';
+export { FileView } from './file-view.ts';

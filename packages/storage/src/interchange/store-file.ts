@@ -1,6 +1,7 @@
 // A store as a file of etcd's.
 
 import { compareBytes } from '@quorate/base';
+import { type FileView, recordsOf } from './file-view.ts';
 import { isAuthRecordBucket, keyedByName } from '../backend/auth-keys.ts';
 import { type BucketName, bucketNames } from '../backend/types.ts';
 import {
@@ -21,7 +22,7 @@ export type ExtraMeta = readonly (readonly [key: Uint8Array, value: Uint8Array])
  * @throws StoreDamageError, BboltError INVALID_INPUT
  */
 export function planStoreFile(
-  view: StoreView,
+  view: Pick<FileView, 'runs'>,
   extraMeta: ExtraMeta = [],
   extraBucket?: ExtraBucket,
 ): EtcdSnapshotPlan {
@@ -39,21 +40,6 @@ export function planStoreFile(
       for (const bucket of bucketNames) for (const _ of view.runs(bucket, 'bytes'));
     throw error;
   }
-}
-
-/** Copies of the records of a small bucket. */
-function recordsOf(view: StoreView, bucket: BucketName): [key: Buffer, value: Buffer][] {
-  const records: [Buffer, Buffer][] = [];
-  for (const run of view.runs(bucket, 'bytes')) {
-    const bytes = Buffer.from(run.bytes);
-    for (let one = 0, key = 0; one < run.count; one++) {
-      const value = key + (run.sizes[2 * one] as number);
-      const end = value + (run.sizes[2 * one + 1] as number);
-      records.push([bytes.subarray(key, value), bytes.subarray(value, end)]);
-      key = end;
-    }
-  }
-  return records;
 }
 
 /** A bucket `meta` (a handful of records) with others in their places. */

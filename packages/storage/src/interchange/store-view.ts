@@ -1,6 +1,7 @@
 // A point-in-time view of a whole store, for a thread or tool other than the writer. It opens the LMDB environment alongside
 // the store's owner. LMDB does not reuse the pinned pages until the view is closed or pinned again.
 import { closeSync, openSync } from 'node:fs';
+import { FileView } from './file-view.ts';
 import { join } from 'node:path';
 import { assert } from '@quorate/base';
 import { parkIfAsked } from '@quorate/host';
@@ -23,33 +24,26 @@ const firstKey = Buffer.from([0]);
  */
 export class StoreView {
   readonly #environment: LmdbEnvironment;
-  readonly #file: number;
+  readonly #file: FileView;
   #transaction: LmdbTransaction | undefined;
-  #state: PinnedState | undefined;
 
   /** Creates an empty store if the directory has none. @throws Error if the store cannot be opened */
   constructor(directory: string, mapSizeBytes = defaultMapSizeBytes) {
     this.#environment = new LmdbEnvironment(directory, mapSizeBytes);
-    this.#file = openSync(join(directory, dataFileName), 'r');
+    this.#file = new FileView(this.#environment.openFile);
   }
 
   /** Pins the view to the latest committed state. @returns the applied index and term of that state */
   pin(): StorePosition {
-    let position: StorePosition | undefined;
-    this.#state = pinState(this.#file, () => {
+    return this.#file.pin(() => {
       this.#transaction?.done();
       this.#environment.refresh();
       this.#transaction = this.#environment.root.useReadTransaction();
-      position = readPosition((key) => this.get('meta', key));
     });
-    assert(position !== undefined, 'the state was pinned');
-    return position;
   }
 
-  /** The store as pages, which are read on demand. @throws PageError if the file does not have the layout of a store */
   pages(makePiece?: () => Buffer): PagePacker {
-    assert(this.#state !== undefined, 'the view is pinned before it is read');
-    return new PagePacker(this.#file, this.#state, makePiece);
+    return this.#file.pages(makePiece);
   }
 
   /** The value under `key`, or undefined. */
@@ -65,32 +59,13 @@ export class StoreView {
     for (const { key, value } of this.#range(bucket, firstKey, undefined)) yield [key, value];
   }
 
-  /**
-   * All records of a bucket in runs. They are read without LMDB, which could crash on a damaged page. The `sizes` pass omits
-   * the values and verifies no checksums.
-   * @throws StoreDamageError
-   */
-  *runs(bucket: BucketName, pass: LayoutPass): Generator<EntryRun, void, void> {
-    assert(this.#state !== undefined, 'the view is pinned before it is read');
-    const { format } = this.#environment;
-    try {
-      for (const run of bucketRuns(this.#file, this.#state, {
-        bucket,
-        format,
-        withValues: pass === 'bytes',
-      })) {
-        parkIfAsked();
-        yield run;
-      }
-    } catch (error) {
-      throw isDamage(error) ? this.#environment.damaged(error.message) : error;
-    }
+  runs(bucket: BucketName, pass: LayoutPass): Generator<EntryRun, void, void> {
+    return this.#file.runs(bucket, pass);
   }
 
   async close(): Promise<void> {
     this.#transaction?.done();
     this.#transaction = undefined;
-    closeSync(this.#file);
     await this.#environment.close();
   }
 

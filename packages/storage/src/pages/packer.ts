@@ -36,6 +36,8 @@ import { PageFile } from './page-file.ts';
 
 /** Meta pages and the leaf of the main tree. */
 const frontPages = 3;
+/** Of the two bytes in the head of a page that hold nothing. */
+const unusedHeadOffset = 16;
 
 /** The newest state that a file's meta pages name. @throws PageError */
 export function readNewestMeta(file: number): Meta {
@@ -78,6 +80,8 @@ interface Level {
 interface Long {
   readonly from: number;
   readonly pages: number;
+  /** What the value leaves free of its last page. */
+  readonly unusedBytes: number;
   at: number;
 }
 
@@ -87,6 +91,15 @@ interface Bucket {
   readonly tree: Tree;
   /** Where the leaf of the main tree holds its root. */
   readonly rootAt: number;
+}
+
+interface PackerOptions {
+  /** Gives memory of `pieceBytes` for a piece. */
+  readonly makePiece?: (() => Buffer) | undefined;
+  /** Is told which pages of the file hold data. */
+  readonly onUsed?: (first: number, pages: number) => void;
+  /** The pieces are only checked, and go nowhere, so their unused bytes need no clearing. */
+  readonly isCheckOnly?: boolean;
 }
 
 export class PagePacker {
@@ -114,20 +127,19 @@ export class PagePacker {
   #piece: Buffer;
   #filled: number;
   #ended = false;
+  readonly #clears: boolean;
   readonly #onUsed: ((first: number, pages: number) => void) | undefined;
 
   /**
    * @param meta what to lay out; held by its reader until the end
-   * @param makePiece gives memory of `pieceBytes` for a piece
-   * @param onUsed is told which pages of the file hold data
    * @throws PageError when it is not laid out like a store
    */
   constructor(
     file: number,
     meta: PinnedState,
-    makePiece = newPiece,
-    onUsed?: (first: number, pages: number) => void,
+    { makePiece = newPiece, onUsed, isCheckOnly = false }: PackerOptions = {},
   ) {
+    this.#clears = !isCheckOnly;
     this.#onUsed = onUsed;
     const { pageBytes, main } = meta;
     if (main.depth !== 1) throw new PageError(`the main tree has ${main.depth} levels`);
@@ -267,7 +279,8 @@ export class PagePacker {
       if ((leaf.readUInt16LE(node + 4) & longValue) === 0) continue;
       const reference = node + nodeHeadBytes + leaf.readUInt16LE(node + 6);
       const pages = longValuePages(leaf.readUInt32LE(node), this.#pageBytes);
-      this.#long.push({ from: readCount(leaf, reference), pages, at: 0 });
+      const unusedBytes = pages * this.#pageBytes - headBytes - leaf.readUInt32LE(node);
+      this.#long.push({ from: readCount(leaf, reference), pages, unusedBytes, at: 0 });
       writeCount(leaf, reference, next);
       next += pages;
     }
@@ -290,19 +303,43 @@ export class PagePacker {
       if (long.at === 0) {
         this.#file.checkLong(long.from, this.#piece, this.#filled);
         writeCount(this.#piece, this.#filled, this.#next);
+        if (this.#clears) this.#piece.writeUInt16LE(0, this.#filled + unusedHeadOffset);
       }
       this.#onUsed?.(long.from + long.at, pages);
       this.#next += pages;
       this.#filled += pages * pageBytes;
       long.at += pages;
-      if (long.at === long.pages) this.#long.shift();
+      if (long.at < long.pages) continue;
+      if (this.#clears) this.#piece.fill(0, this.#filled - long.unusedBytes, this.#filled);
+      this.#long.shift();
     }
   }
 
   #read(number: number, page: Buffer): void {
     this.#file.read(number, page);
+    if (this.#clears) clearUnused(page);
     this.#onUsed?.(number, 1);
   }
+}
+
+/**
+ * LMDB leaves removed records in the free space of a page, and Quorate 0.6 and earlier also left process memory there. Only what
+ * both the head and the nodes call free is cleared, so that damage to either erases no record.
+ */
+function clearUnused(page: Buffer): void {
+  const isLeaf = readUint16(page, 18) === leafPage;
+  const nodes = readUint16(page, 20) >> 1;
+  let firstNode = page.length;
+  for (let at = 0; at < nodes; at++) {
+    const node = nodeOf(page, at);
+    let end = node + nodeHeadBytes + readUint16(page, node + 6);
+    if (isLeaf) end += readUint16(page, node + 4) & longValue ? longReferenceBytes : readUint32(page, node);
+    // A node is padded to an even size.
+    if (end % 2 === 1) page[end] = 0;
+    firstNode = Math.min(firstNode, node);
+  }
+  page.writeUInt16LE(0, unusedHeadOffset);
+  page.fill(0, headBytes + 2 * nodes, Math.min(firstNode, headBytes + readUint16(page, 22)));
 }
 
 function newPiece(): Buffer {

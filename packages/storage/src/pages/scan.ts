@@ -73,7 +73,7 @@ export function* checkPinnedPages(
 ): Generator<number, void, void> {
   try {
     const memory = Buffer.allocUnsafeSlow(pieceBytes);
-    const packer = new PagePacker(file, state(), () => memory);
+    const packer = new PagePacker(file, state(), { makePiece: () => memory, isCheckOnly: true });
     while (packer.next() !== undefined) yield packer.slackPages;
   } catch (error) {
     throw isDamage(error) ? new StoreDamageError(path, error.message) : error;
@@ -95,12 +95,11 @@ function* scanSteps(
     const packer = new PagePacker(
       file,
       meta,
-      () => memory,
-      (first, pages) => {
+{ makePiece: () => memory, isCheckOnly: true, onUsed: (first, pages) => {
         // A record's checksum does not say which bucket it belongs to.
         if (used[first] === DATA_PAGE) throw new PageError(`page ${first} is used twice`);
         used.fill(DATA_PAGE, first, first + pages);
-      },
+      } },
     );
     const checker = new PageChecker(visit, { ...options, name: path });
     for (let piece = packer.next(); piece !== undefined; piece = packer.next()) {

@@ -1,4 +1,4 @@
-// Worker thread that serializes the store. It opens the store alongside the writing thread, pins a read transaction,
+// Worker thread that serializes the store. It reads the file that the member has open,
 // computes the file layout and returns the file in pieces.
 import { createHash } from 'node:crypto';
 import { assert } from '@quorate/base';
@@ -10,7 +10,7 @@ import {
   pieceBytes,
   planStoreFile,
   type StorePosition,
-  StoreView,
+  FileView, type OpenStoreFile,
 } from '@quorate/storage';
 import { SUM_BYTES } from './limits.ts';
 import { transferChecksum } from './transfer-checksum.ts';
@@ -18,7 +18,7 @@ import { transferChecksum } from './transfer-checksum.ts';
 /** The digest follows the last piece. It is the SHA-256 of the file for the bbolt format only. */
 export type FilePiece = { readonly bytes: Uint8Array } | { readonly digest: Uint8Array };
 
-let view: StoreView | undefined;
+let view: FileView | undefined;
 let chunks: Iterator<Uint8Array, void> | undefined;
 const digest = createHash('sha256');
 /** Buffers of sent pieces, returned for reuse. */
@@ -44,8 +44,8 @@ function* digested(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void> {
 
 const tasks = {
   /** Pins the latest committed state, which the file will contain. */
-  pin(directory: string): StorePosition {
-    view ??= new StoreView(directory);
+  pin(file: OpenStoreFile): StorePosition {
+    view ??= new FileView(file);
     return view.pin();
   },
 
@@ -73,11 +73,10 @@ const tasks = {
     return done === true ? { digest: digest.digest() } : { bytes: value };
   },
 
-  async close(): Promise<void> {
-    const closing = view?.close();
+  /** Once this has returned, no call is reading the file. */
+  close(): void {
     chunks = undefined;
     view = undefined;
-    await closing;
   },
 };
 

@@ -1,5 +1,5 @@
 // Exposes a point-in-time view of the store as a file that is read in pieces. An LMDB read transaction cannot be passed between
-// threads, so pinning takes two steps: this thread commits, then the worker opens its own transaction. Another commit can happen
+// threads, so pinning takes two steps: this thread commits and holds one, then the worker finds the latest state. Another commit can happen
 // in between, so a caller that needs an exact position must check the one that `pin` returns.
 import { createHash } from 'node:crypto';
 import { assert } from '@quorate/base';
@@ -59,7 +59,7 @@ class ThreadSource implements StoreSource {
     workerUrl('snapshot-file-worker', import.meta.url),
     WORKER_LIMITS,
   );
-  /** Prevents the store's files from being moved while the worker has them open. */
+  /** Keeps the store's file open, and its pages from being reused, while the worker reads them. */
   #hold: BackendSnapshot | undefined;
   #ended: Promise<void> | undefined;
 
@@ -79,7 +79,7 @@ class ThreadSource implements StoreSource {
     } else {
       await this.#backend.forceCommit();
     }
-    return this.#call('pin', [this.#backend.directory]);
+    return this.#call('pin', [this.#backend.openFile]);
   }
 
   async plan(extraMeta: ExtraMeta, extraBucket?: ExtraBucket): Promise<StoreFile> {

@@ -1,0 +1,57 @@
+// Tells the writer thread whether somebody has deleted, replaced or overwritten the store's file.
+import { fstatSync, statSync } from 'node:fs';
+import { FatalError } from '@quorate/base';
+import { readNewestMeta } from '../pages/packer.ts';
+
+/** Whether a failed call proves that a path leads to no file. Any other failure proves nothing. */
+export function isGone(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return ['ENOENT', 'ENOTDIR', 'ESTALE'].includes((error as NodeJS.ErrnoException).code ?? '') || isGone(error.cause);
+}
+
+export class WrittenFile {
+  readonly path: string;
+  readonly descriptor: number;
+  /** Some file systems give an open file another inode number than its path. */
+  readonly #hasIdentity: boolean;
+  #transaction = 0;
+
+  constructor(path: string, descriptor: number) {
+    this.path = path;
+    this.descriptor = descriptor;
+    this.#hasIdentity = this.#isAtPath();
+    this.committed();
+  }
+
+  isLost(): boolean {
+    try {
+      return !this.#isAtPath() && this.#hasIdentity;
+    } catch (error) {
+      return isGone(error);
+    }
+  }
+
+  committed(): void {
+    this.#transaction = this.#newestTransaction();
+  }
+
+  /** A commit onto an earlier copy would record an applied index whose writes the file lacks. @throws FatalError */
+  expectOwnContents(): void {
+    if (this.#newestTransaction() >= this.#transaction) return;
+    throw new FatalError(`${this.path} was emptied, or overwritten with an earlier copy, while it was in use`);
+  }
+
+  #isAtPath(): boolean {
+    const [named, open] = [statSync(this.path, { bigint: true }), fstatSync(this.descriptor, { bigint: true })];
+    return named.ino === open.ino && named.dev === open.dev;
+  }
+
+  #newestTransaction(): number {
+    try {
+      return fstatSync(this.descriptor).size === 0 ? 0 : readNewestMeta(this.descriptor).transaction;
+    } catch {
+      // A damaged or unreadable meta page is reported by whatever needs it.
+      return this.#transaction;
+    }
+  }
+}
