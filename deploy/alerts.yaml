@@ -121,7 +121,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot serve: {{ $labels.reason }}."
-          description: Check the member's disk. It recovers by itself once the disk responds and has room.
+          description: Check the member's disk. It recovers by itself once the disk responds and has room. With files-lost, save a snapshot before you stop it.
 
       - alert: QuorateSlowDisk
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~"quorate.*"}[5m])) > 0.25

@@ -17,11 +17,16 @@ process.env['GLIBC_TUNABLES'] = 'glibc.malloc.tcache_count=0';
 /** Six bytes fit into the WAL's padding, and are too many for a checksum to match by chance. */
 const isMarked = (bytes: Buffer): boolean =>
   [MARKER, MARKER ^ 0xff].some((byte) => bytes.includes(Buffer.alloc(6, byte)));
-const marksMemory = isMarked(execFileSync(process.execPath, ['-e', 'process.stdout.write(Buffer.allocUnsafeSlow(999))']));
+const marksMemory = isMarked(
+  execFileSync(process.execPath, ['-e', 'process.stdout.write(Buffer.allocUnsafeSlow(999))']),
+);
 
 function markedFiles(root: string): string[] {
   return readdirSync(root, { recursive: true, encoding: 'utf8' }).filter(
-    (name) => statSync(join(root, name)).isFile() && !name.endsWith('reserve') && isMarked(readFileSync(join(root, name))),
+    (name) =>
+      statSync(join(root, name)).isFile() &&
+      !name.endsWith('reserve') &&
+      isMarked(readFileSync(join(root, name))),
   );
 }
 

@@ -129,9 +129,25 @@ function* checkAgreement(facts: ClusterFacts): Generator<Finding> {
   yield* checkDigests(facts);
 }
 
-/** A member keeps serving from deleted files that it has open. Only a hash opens the store again by its name. */
+/** A member keeps serving from deleted files that it has open. In Quorate 0.6 and earlier, only the failure of a hash shows that. */
 function* checkFiles(facts: ClusterFacts): Generator<Finding> {
-  for (const { name, hashError = '' } of facts.members) {
+  for (const member of facts.members) {
+    const { name, metrics, hashError = '' } = member;
+    if (metrics?.sum('quorate_member_sick', (labels) => labels['reason'] === 'files-lost')) {
+      yield {
+        check: 'member-files',
+        severity: 'critical',
+        members: [name],
+        problem: `The files of ${name} were deleted or replaced while it runs, so it refuses writes.`,
+        advice:
+          'It may hold the last copy of the data. Save a snapshot before you stop it, and restore that.',
+        command: atMembers(
+          facts,
+          [member],
+          ['snapshot', 'save', `backup-${Math.floor(facts.nowMs / 1000)}.db`],
+        ),
+      };
+    }
     const [cause] = /\bENOENT: .*/.exec(hashError) ?? [];
     if (cause === undefined) continue;
     yield {

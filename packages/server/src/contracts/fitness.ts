@@ -2,7 +2,13 @@
 import type { DiskSpace } from '@quorate/base';
 
 /** In order of precedence. */
-export const SICK_REASONS = ['disk-stalled', 'no-leader', 'apply-stalled', 'disk-full'] as const;
+export const SICK_REASONS = [
+  'files-lost',
+  'disk-stalled',
+  'no-leader',
+  'apply-stalled',
+  'disk-full',
+] as const;
 export type SickReason = (typeof SICK_REASONS)[number];
 
 export interface Sickness {

@@ -1,4 +1,6 @@
 // Starts the server of an embedded member in the calling thread.
+
+import { LmdbBackend } from '@quorate/storage';
 import type { ServerConfig } from '../config/index.ts';
 import type { Logger as PlainLogger } from '../contracts/logger.ts';
 import { type Logger, silentLogger } from '../logging/logger.ts';
@@ -19,6 +21,9 @@ export interface LaunchedServer {
 
 export async function launch({ config, logger, onFatal, signal }: LaunchOptions): Promise<LaunchedServer> {
   const server = await startServer(config, loggerFor(logger), onFatal, signal);
+  // Once the store's writer has answered, it has the file open, and the application cannot delete it too early.
+  const { backend } = server.member;
+  if (backend instanceof LmdbBackend) await backend.isFileLost();
   return {
     isLeader: () => !server.isBetweenMembers && server.member.leaderId() === server.member.memberId,
     stop: () => server.stop(),

@@ -37,6 +37,8 @@ export interface MemberParts {
   readonly node: Consensus;
   readonly wal: Wal;
   readonly snapshotter: Snapshotter;
+  /** Whether its files are on this process's file system, where something else may delete them. */
+  readonly hasRealFiles?: boolean;
   readonly reserves: readonly SpaceReserve[];
   readonly backend: Backend;
   readonly kv: MvccStore;
@@ -71,4 +73,5 @@ export interface MemberContext extends MemberParts {
   readonly digests: Digests;
   readonly contact: LeaderContact;
   readonly room: DiskRoom;
+  readonly files: { readonly isLost: boolean };
 }

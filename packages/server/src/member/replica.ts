@@ -7,6 +7,7 @@ import { InternalErrors } from '../contracts/internal-errors.ts';
 import type { PeerReceiver } from '../contracts/transport.ts';
 import { FeatureGate } from './features/feature-gate.ts';
 import { DiskRoom } from './fitness/disk-room.ts';
+import { FileWatch } from './fitness/file-watch.ts';
 import { FitnessWatch } from './fitness/fitness-watch.ts';
 import { LeaderContact } from './fitness/leader-contact.ts';
 import { Digests } from './history/digests.ts';
@@ -37,6 +38,7 @@ export class Replica {
   readonly upkeep: Upkeep;
   readonly shutdown: Shutdown;
   readonly #roster: PeerRoster;
+  readonly #files: FileWatch;
   #ticker: Timer | undefined;
 
   // In dependency order. A folder reaches one that is assembled later only through a hook.
@@ -48,6 +50,21 @@ export class Replica {
     const transport = parts.createTransport?.(this.receiver);
     const features = new FeatureGate(cluster, transport);
     const digests = new Digests(parts);
+    this.#files = new FileWatch(
+      { ...parts, lifecycle: this.lifecycle },
+      {
+        snapshotIndex: () => this.log.snapshots.index,
+        takeSnapshot: () => {
+          const { loop, snapshots } = this.log;
+          return (
+            this.lifecycle.isReady &&
+            !loop.isMidEntry &&
+            snapshots.takeNow(loop.appliedIndex, loop.appliedTerm)
+          );
+        },
+        fail: (cause) => this.shutdown.fail(cause),
+      },
+    );
     const context = {
       ...parts,
       lifecycle: this.lifecycle,
@@ -58,6 +75,7 @@ export class Replica {
       features,
       digests,
       contact: new LeaderContact(parts),
+      files: this.#files,
       room: new DiskRoom(parts),
     };
     this.context = context;
@@ -86,7 +104,7 @@ export class Replica {
       requests,
       backlog,
       proposals,
-      isDowngrading: () => cluster.downgradeInfo().enabled,
+      isDowngrading: () => cluster.downgradeInfo().enabled && !this.#files.isLost,
       halt: () => this.#halt(),
     });
     this.#roster = new PeerRoster({ ...context, elections, shutdown: this.shutdown });
@@ -133,7 +151,7 @@ export class Replica {
         this.queues.shed(INSTALLING_SNAPSHOT);
         this.shutdown.replaced();
       },
-      failed: (error) => this.shutdown.fail(error),
+      failed: (error) => this.#files.writeFailed(error),
       membership: {
         memberAdded: (member) => this.#roster.memberAdded(member),
         memberUpdated: (member) => this.#roster.memberUpdated(member),
@@ -151,7 +169,7 @@ export class Replica {
     this.upkeep.housekeeping.applied();
     this.context.v2Memory.sweep();
     lease.retry();
-    snapshots.maybeTake(loop.appliedIndex, loop.appliedTerm);
+    if (!this.#files.isLost) snapshots.maybeTake(loop.appliedIndex, loop.appliedTerm);
     this.progressed.notify();
     backlog.applied();
   }
@@ -188,12 +206,14 @@ export class Replica {
   }
 
   #tick(nowMs: number): void {
+    this.#files.tick(nowMs);
     this.fitness.tick(nowMs);
     this.leading.tick(nowMs);
     this.log.driver.pump();
     if (this.queues.proposals.pending === 0) this.log.driver.flushCommit();
     this.queues.tick(nowMs);
-    if (this.context.room.needsWalSpace && !this.log.driver.isSyncing) this.log.snapshots.shrinkWal();
+    if (this.context.room.needsWalSpace && !this.#files.isLost && !this.log.driver.isSyncing)
+      this.log.snapshots.shrinkWal();
     this.upkeep.tick(nowMs);
     this.historyWatch.tick(nowMs);
   }

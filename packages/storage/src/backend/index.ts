@@ -3,10 +3,11 @@
 export * from './auth-keys.ts';
 export { type IndexPortion, memoryOfPortion, portionMarks, portionNumbers } from './index-portion.ts';
 export { LmdbBackend, type LmdbBackendOptions } from './lmdb-backend.ts';
+export type { OpenStoreFile } from './lmdb-environment.ts';
 export { MemoryBackend, type MemoryBackendOptions } from './memory-backend.ts';
 export { encodeRevisionKey, isTombstoneKey, mainOf, subOf } from './revision-key.ts';
 export { clearDefragmentation, roomForCopy, storeFilePath, storePlacement } from './store-directory.ts';
 export { currentStoreFormat, StoreDamageError, type StoreFormat, StoreFormatError } from './store-format.ts';
 export * from './types.ts';
 export { isWriterThreadInstalled } from './writer-thread.ts';
-export type { OpenStoreFile } from './lmdb-environment.ts';
+export { isGone } from './written-file.ts';

@@ -107,7 +107,7 @@ export class LmdbBackend implements Backend {
       commit: () => this.cut('due'),
     });
     this.writer = new WriterThread(
-      this.settings,
+      { ...this.settings, ownerDescriptor: this.openFile.descriptor },
       (error) => this.fail(error),
       (detail) => this.reportDamage(detail),
     );

@@ -3,11 +3,11 @@
 // in slices, the rest once commits are held. Carrying over reads the state of today, so doing it twice does no harm.
 import { mkdirSync, rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { pieceBytes, syncEveryBytes } from '../pages/limits.ts';
-import { PagePacker, readNewestMeta } from '../pages/packer.ts';
 import { join } from 'node:path';
 import { assert, keyFromLatin1, latin1Key } from '@quorate/base';
-import { finishBeforeParking, nodeDisk, syncFile } from '@quorate/host';
+import { nodeDisk, syncFile } from '@quorate/host';
+import { pieceBytes, syncEveryBytes } from '../pages/limits.ts';
+import { PagePacker, readNewestMeta } from '../pages/packer.ts';
 import { defragmentSliceBytes, defragmentSliceRecords, repackSlackShare } from './limits.ts';
 import { dataFileName, LmdbEnvironment, type ScanVisitor } from './lmdb-environment.ts';
 import type { LmdbTransaction } from './lmdb-module.ts';

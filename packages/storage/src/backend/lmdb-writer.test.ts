@@ -1,10 +1,10 @@
 // The writer without its thread, so that requests come exactly when they are to.
 import assert from 'node:assert/strict';
-import { renameSync } from 'node:fs';
+import { closeSync, cpSync, existsSync, openSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { systemClock } from '@quorate/base';
-import { testDirectory } from '@quorate/base/testing';
+import { needsUnix, testDirectory } from '@quorate/base/testing';
 import { defaultMapSizeBytes, hashSliceBytes } from './limits.ts';
 import { LmdbBackend } from './lmdb-backend.ts';
 import type { WriterReply } from './lmdb-protocol.ts';
@@ -76,3 +76,21 @@ test('a hash does not hold up the close', async (t) => {
   assert.ok(reply.kind === 'failed');
   assert.equal(reply.message, closedText);
 });
+
+test(
+  'a writer that starts late neither creates nor adopts another store',
+  needsUnix('renaming open files'),
+  async (t) => {
+    const directory = join(testDirectory(t), 'db.lmdb');
+    await new LmdbBackend({ clock: systemClock, onError: assert.ifError, directory }).close();
+    const ownerDescriptor = openSync(join(directory, 'data.mdb'), 'r');
+    t.after(() => closeSync(ownerDescriptor));
+    const start = () =>
+      new LmdbWriter({ directory, mapSizeBytes: defaultMapSizeBytes, ownerDescriptor }, () => {});
+    renameSync(directory, `${directory}.moved`);
+    assert.throws(start, /deleted or replaced/);
+    assert.equal(existsSync(directory), false);
+    cpSync(`${directory}.moved`, directory, { recursive: true });
+    assert.throws(start, /deleted or replaced/);
+  },
+);

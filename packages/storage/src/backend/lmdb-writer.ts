@@ -1,8 +1,6 @@
 // The work of the writer thread; see lmdb-worker.ts.
 
-import { closeSync, fdatasyncSync, fstatSync, ftruncateSync, openSync } from 'node:fs';
-import { WrittenFile } from './written-file.ts';
-import { join } from 'node:path';
+import { fdatasyncSync, fstatSync, ftruncateSync } from 'node:fs';
 import { assert, FatalError } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { bucketRuns } from '../pages/bucket-runs.ts';
@@ -20,12 +18,13 @@ import {
   spacePollsPerRetry,
 } from './limits.ts';
 import { LmdbCopy } from './lmdb-copy.ts';
-import { dataFileName, LmdbEnvironment, type ScanVisitor } from './lmdb-environment.ts';
+import { LmdbEnvironment, type ScanVisitor } from './lmdb-environment.ts';
 import type { CommitRequest, WriterReply, WriterRequest, WriterSettings } from './lmdb-protocol.ts';
 import { encodeRevisionKey, tombstoneKeyBytes, writeRevisionKey } from './revision-key.ts';
 import { checkRoomForCopy, storeFilePath } from './store-directory.ts';
 import { StoreDamageError } from './store-format.ts';
 import { type BackendSize, type BucketName, bucketNames, closedText } from './types.ts';
+import { expectSameFile, WrittenFile } from './written-file.ts';
 
 function endsWaiting(request: WriterRequest): boolean {
   return request.kind === 'adopt' || request.kind === 'release' || request.kind === 'reopen';
@@ -56,6 +55,8 @@ export class LmdbWriter {
   constructor(settings: WriterSettings, reply: (reply: WriterReply, memory: ArrayBuffer[]) => void) {
     this.settings = settings;
     this.reply = reply;
+    if (settings.ownerDescriptor !== undefined)
+      expectSameFile(storeFilePath(settings.directory), settings.ownerDescriptor);
     this.environment = new LmdbEnvironment(settings.directory, settings.mapSizeBytes);
     this.environment.beginFreePages();
     this.file = this.openFile();
@@ -332,7 +333,8 @@ export class LmdbWriter {
   private async checkPages(): Promise<number> {
     const { path, descriptor } = this.file;
     let slackPages = 0;
-    for (slackPages of checkPinnedPages(path, descriptor, () => readNewestMeta(descriptor))) await this.nextTurn();
+    for (slackPages of checkPinnedPages(path, descriptor, () => readNewestMeta(descriptor)))
+      await this.nextTurn();
     return slackPages;
   }
 

@@ -10,7 +10,8 @@ import { StoreView } from '../interchange/store-view.ts';
 import { LmdbBackend } from './lmdb-backend.ts';
 import { storeFilePath } from './store-directory.ts';
 
-const open = (directory: string) => new LmdbBackend({ directory, clock: systemClock, onError: assert.ifError });
+const open = (directory: string) =>
+  new LmdbBackend({ directory, clock: systemClock, onError: assert.ifError });
 const leftovers = (bytes: Buffer): string[] => ['REMOVED', 'MEMORY'].filter((text) => bytes.includes(text));
 
 /** A store with removed records, and with memory in its unused bytes, as Quorate 0.6 left it. */
@@ -18,7 +19,10 @@ async function dirtyStore(t: TestContext): Promise<{ directory: string; hash: nu
   const directory = join(testDirectory(t), 'db.lmdb');
   const backend = open(directory);
   for (let main = 2; main < 300; main++) {
-    const value = Buffer.alloc([31, 700, 3000, 20_001][main % 4] as number, main % 29 === 0 ? 'REMOVED' : 'kept');
+    const value = Buffer.alloc(
+      [31, 700, 3000, 20_001][main % 4] as number,
+      main % 29 === 0 ? 'REMOVED' : 'kept',
+    );
     const record = KeyValue.encode(KeyValue.create({ key: Buffer.from('key'), value, modRevision: main }));
     backend.appendRevision(main, 0, false, record, 0, record.length);
   }

@@ -1,12 +1,26 @@
 // Tells the writer thread whether somebody has deleted, replaced or overwritten the store's file.
-import { fstatSync, statSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, openSync, statSync } from 'node:fs';
 import { FatalError } from '@quorate/base';
 import { readNewestMeta } from '../pages/packer.ts';
 
 /** Whether a failed call proves that a path leads to no file. Any other failure proves nothing. */
 export function isGone(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
-  return ['ENOENT', 'ENOTDIR', 'ESTALE'].includes((error as NodeJS.ErrnoException).code ?? '') || isGone(error.cause);
+  return (
+    ['ENOENT', 'ENOTDIR', 'ESTALE'].includes((error as NodeJS.ErrnoException).code ?? '') ||
+    isGone(error.cause)
+  );
+}
+
+/** The writer starts a moment after the store is opened, and must not create or write to another one. @throws FatalError */
+export function expectSameFile(path: string, descriptor: number): void {
+  if (existsSync(path)) {
+    const named = openSync(path, 'r');
+    const [one, other] = [named, descriptor].map((file) => fstatSync(file, { bigint: true }).ino);
+    closeSync(named);
+    if (one === other) return;
+  }
+  throw new FatalError(`${path} was deleted or replaced while it was being opened`);
 }
 
 export class WrittenFile {
@@ -38,11 +52,16 @@ export class WrittenFile {
   /** A commit onto an earlier copy would record an applied index whose writes the file lacks. @throws FatalError */
   expectOwnContents(): void {
     if (this.#newestTransaction() >= this.#transaction) return;
-    throw new FatalError(`${this.path} was emptied, or overwritten with an earlier copy, while it was in use`);
+    throw new FatalError(
+      `${this.path} was emptied, or overwritten with an earlier copy, while it was in use`,
+    );
   }
 
   #isAtPath(): boolean {
-    const [named, open] = [statSync(this.path, { bigint: true }), fstatSync(this.descriptor, { bigint: true })];
+    const [named, open] = [
+      statSync(this.path, { bigint: true }),
+      fstatSync(this.descriptor, { bigint: true }),
+    ];
     return named.ino === open.ino && named.dev === open.dev;
   }
 

@@ -46,7 +46,11 @@ export class FileView {
     assert(this.#state !== undefined, 'the view is pinned before it is read');
     const { descriptor, format, path } = this.#file;
     try {
-      for (const run of bucketRuns(descriptor, this.#state, { bucket, format, withValues: pass === 'bytes' })) {
+      for (const run of bucketRuns(descriptor, this.#state, {
+        bucket,
+        format,
+        withValues: pass === 'bytes',
+      })) {
         parkIfAsked();
         yield run;
       }
@@ -70,4 +74,3 @@ export function recordsOf(view: Pick<FileView, 'runs'>, bucket: BucketName): [ke
   }
   return records;
 }
-

@@ -1,5 +1,6 @@
 // Stores and files of etcd's: each made out of the other. See DESIGN.md in this folder.
 export { bumpRevision } from './bump-revision.ts';
+export { FileView } from './file-view.ts';
 export { countLiveKeys } from './live-keys.ts';
 export { type LoadedFile, type LoadOptions, loadStoreFile } from './load-file.ts';
 export {
@@ -17,4 +18,3 @@ export { StoreBuilder } from './store-builder.ts';
 export { type ExtraMeta, planStoreFile, withExtra } from './store-file.ts';
 export { StoreView } from './store-view.ts';
 export { readV2Backup, type V2Backup, v2Bucket } from './v2-backup.ts';
-export { FileView } from './file-view.ts';

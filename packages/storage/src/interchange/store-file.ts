@@ -1,9 +1,8 @@
 // A store as a file of etcd's.
 
 import { compareBytes } from '@quorate/base';
-import { type FileView, recordsOf } from './file-view.ts';
 import { isAuthRecordBucket, keyedByName } from '../backend/auth-keys.ts';
-import { type BucketName, bucketNames } from '../backend/types.ts';
+import { bucketNames } from '../backend/types.ts';
 import {
   BboltError,
   type EtcdBucketReader,
@@ -11,8 +10,8 @@ import {
   type ExtraBucket,
   writeEtcdSnapshot,
 } from '../bbolt/index.ts';
+import { type FileView, recordsOf } from './file-view.ts';
 import { clusterVersionKey, withStorageVersion } from './storage-version.ts';
-import type { StoreView } from './store-view.ts';
 
 /** Records for the bucket `meta` that go into the file only; they take the place of the store's own. */
 export type ExtraMeta = readonly (readonly [key: Uint8Array, value: Uint8Array])[];

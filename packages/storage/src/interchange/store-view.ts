@@ -1,20 +1,13 @@
-// A point-in-time view of a whole store, for a thread or tool other than the writer. It opens the LMDB environment alongside
-// the store's owner. LMDB does not reuse the pinned pages until the view is closed or pinned again.
-import { closeSync, openSync } from 'node:fs';
-import { FileView } from './file-view.ts';
-import { join } from 'node:path';
 import { assert } from '@quorate/base';
-import { parkIfAsked } from '@quorate/host';
 import { defaultMapSizeBytes } from '../backend/limits.ts';
-import { dataFileName, LmdbEnvironment } from '../backend/lmdb-environment.ts';
+import { LmdbEnvironment } from '../backend/lmdb-environment.ts';
 import type { LmdbTransaction } from '../backend/lmdb-module.ts';
 import type { BucketName } from '../backend/types.ts';
 import type { LayoutPass } from '../bbolt/index.ts';
 import type { EntryRun } from '../entry-run.ts';
-import { bucketRuns } from '../pages/bucket-runs.ts';
-import { PagePacker, type PinnedState, pinState } from '../pages/packer.ts';
-import { isDamage } from '../pages/scan.ts';
-import { readPosition, type StorePosition } from './position.ts';
+import type { PagePacker } from '../pages/packer.ts';
+import { FileView } from './file-view.ts';
+import type { StorePosition } from './position.ts';
 
 const firstKey = Buffer.from([0]);
 

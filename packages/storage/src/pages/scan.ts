@@ -92,15 +92,15 @@ function* scanSteps(
     if (meta.transaction === 0 && meta.main.root === -1) return emptyStore;
     const used = new Uint8Array(Math.floor(fstatSync(file).size / meta.pageBytes));
     const memory = Buffer.allocUnsafeSlow(pieceBytes);
-    const packer = new PagePacker(
-      file,
-      meta,
-{ makePiece: () => memory, isCheckOnly: true, onUsed: (first, pages) => {
+    const packer = new PagePacker(file, meta, {
+      makePiece: () => memory,
+      isCheckOnly: true,
+      onUsed: (first, pages) => {
         // A record's checksum does not say which bucket it belongs to.
         if (used[first] === DATA_PAGE) throw new PageError(`page ${first} is used twice`);
         used.fill(DATA_PAGE, first, first + pages);
-      } },
-    );
+      },
+    });
     const checker = new PageChecker(visit, { ...options, name: path });
     for (let piece = packer.next(); piece !== undefined; piece = packer.next()) {
       checker.take(piece);

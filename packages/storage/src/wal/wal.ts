@@ -52,6 +52,10 @@ interface Tail {
   readonly file: DiskFile;
   readonly segment: SegmentName;
   offset: number;
+  /** The file still has its temporary name. */
+  isUnnamed?: boolean;
+  /** Where the last write of this process began. */
+  writtenAt?: number;
 }
 
 /** A member that starts, and the offline tools, block. A serving member does not. */
@@ -208,6 +212,13 @@ export class Wal {
   /** Index of the last entry or snapshot in the log. */
   get lastIndex(): number {
     return this.#lastIndex;
+  }
+
+  /** The last segment, and the offset of a record near its end. Undefined while a new segment has no name yet. */
+  get end(): { readonly path: string; readonly offset: number } | undefined {
+    const tail = this.#tail;
+    if (tail === undefined || tail.isUnnamed === true) return undefined;
+    return { path: segmentPath(this.directory, tail.segment), offset: tail.writtenAt ?? 0 };
   }
 
   /** Whether a saved entry awaits its sync. Never true with `unsafeNoSync`. */
@@ -463,6 +474,7 @@ export class Wal {
 
   #written(tail: Tail, durationMs: number): void {
     const { length } = this.#writer;
+    if (length > 0) tail.writtenAt = tail.offset;
     tail.offset += length;
     this.bytesWritten += length;
     if (length > 0) this.#onWrite?.(length, durationMs);
@@ -568,6 +580,7 @@ export class Wal {
     const path = segmentPath(this.directory, next.segment);
     if (blocks) renameDurably(this.#disk, next.file.path, path);
     else yield* renameDurablySteps(this.#disk, next.file.path, path, 'urgent');
+    next.isUnnamed = false;
   }
 
   /** Encodes the head of the next segment, whose file still has its temporary name. */
@@ -582,7 +595,7 @@ export class Wal {
     writer.crcRecord();
     writer.metadata(this.#metadata);
     if (!isEmpty(this.#hardState)) writer.hardState(this.#hardState);
-    return { file, segment, offset: 0 };
+    return { file, segment, offset: 0, isUnnamed: true };
   }
 }
 

@@ -1,7 +1,8 @@
 // Creates a member: opens or founds its log, restores its state, and starts Raft.
 
 import { FatalError, hex64 } from '@quorate/base';
-import { type Backend, Snapshotter } from '@quorate/storage';
+import { nodeDisk } from '@quorate/host';
+import { type Backend, LmdbBackend, Snapshotter } from '@quorate/storage';
 import type { TransportCluster } from '../../contracts/transport.ts';
 import { dataPaths, makeDataDirs, reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { expectNoLoss, takeInventory } from '../../datadir/inventory.ts';
@@ -92,6 +93,7 @@ async function assemble(startup: Startup): Promise<Member> {
     observer,
     wal,
     snapshotter,
+    hasRealFiles: options.disk === nodeDisk && backend instanceof LmdbBackend,
     reserves,
     history,
     v2Memory: new V2Memory(v2, clock, v2QuotaBytes < 0 ? Number.POSITIVE_INFINITY : v2QuotaBytes),

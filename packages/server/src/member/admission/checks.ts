@@ -1,6 +1,7 @@
 // The reasons for which a write waits in the backlog or is refused. It has not been proposed, so a retry is safe.
 import { coverageMark, EtcdError, errors, GrpcCode } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
+import { sickText } from '../../contracts/fitness.ts';
 import type { ResultSink } from '../../contracts/member-api.ts';
 import { MemoryFullError } from '../../contracts/memory.ts';
 import { isCapped, type Quota } from '../../state/apply/quota.ts';
@@ -19,6 +20,7 @@ export interface Conditions extends RefusalState {
   readonly lessor: Lessor;
   readonly quota: Quota;
   readonly v2Memory: { reserve(request: V2Request): number | EtcdError; release(bytes: number): void };
+  readonly files?: { readonly isLost: boolean };
   hasLeader(): boolean;
   isUnresponsive(): boolean;
   hasEarlierTerm(): boolean;
@@ -57,6 +59,7 @@ interface Check {
 
 /** The first verdict decides. A write that waits holds back the later ones of its connection, and is checked again from the top. */
 export const CHECKS: readonly Check[] = [
+  { judge: filesInPlace, isCounted: true },
   { judge: connectionOrder, isCounted: false },
   { judge: currentState, isCounted: false },
   { judge: membership, isCounted: false },
@@ -72,6 +75,13 @@ export const CHECKS: readonly Check[] = [
   { judge: diskSpace, isCounted: true },
   { judge: storeQuota, isCounted: true },
 ];
+
+const filesLost = new EtcdError(GrpcCode.Unavailable, sickText('files-lost'));
+
+/** A quorum read of the v2 API goes through the log, but nothing is lost with its entry. */
+function filesInPlace({ op }: Ticket, { files }: Conditions): Verdict {
+  return files?.isLost !== true || (op.kind === 'v2' && op.request.method === 'QGET') ? undefined : filesLost;
+}
 
 /** An earlier write is still in the dispatcher, or was proposed under older permissions and may come back from apply. */
 function connectionOrder({ lane, order, op }: Ticket): Verdict {

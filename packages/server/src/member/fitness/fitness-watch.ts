@@ -11,6 +11,7 @@ import type { MemberContext } from '../member-parts.ts';
 import { CompactionForecast } from './compaction-forecast.ts';
 
 const ADVICE: Readonly<Record<SickReason, string>> = {
+  'files-lost': 'its files were deleted or replaced; save a snapshot before you stop it',
   'disk-stalled': 'a WAL sync does not finish; check the disk',
   'no-leader': 'it has no contact with a leader; check the other members and the network',
   'apply-stalled': 'committed entries are not being applied; check the disk of the data directory',
@@ -202,6 +203,7 @@ export class FitnessWatch implements Fitness {
   #holds(reason: SickReason): boolean {
     const { contact, room } = this.#context;
     if (reason === 'no-leader') return this.#lasted(contact.silentTicks, SICK_AFTER.noLeader);
+    if (reason === 'files-lost') return this.#context.files.isLost;
     return reason === 'disk-full' ? room.isFull : this.#recovery[reason] > 0;
   }
 
@@ -217,12 +219,15 @@ export class FitnessWatch implements Fitness {
 
   #isEnding(reason: SickReason): boolean {
     if (reason === 'no-leader') return this.#reachesQuorum(SICK_AFTER.noLeader);
-    return reason !== 'disk-full' && this.#recovery[reason] < this.#context.settings.electionTicks;
+    if (reason === 'disk-full' || reason === 'files-lost') return false;
+    return this.#recovery[reason] < this.#context.settings.electionTicks;
   }
 
   #othersServe(reason: SickReason): Sickness['othersServe'] {
     if (!this.#othersAreQuorum(() => true)) return 'no';
     switch (reason) {
+      case 'files-lost':
+        return 'no';
       case 'no-leader':
         return this.#othersAreQuorum((id) => !this.#context.contact.isGone(id)) ? 'likely' : 'doubtful';
       case 'disk-stalled':

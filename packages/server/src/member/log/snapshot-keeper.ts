@@ -136,6 +136,18 @@ export class SnapshotKeeper {
     return this.finish();
   }
 
+  /** The index of the newest recorded snapshot. */
+  get index(): number {
+    return this.#snapshotIndex;
+  }
+
+  /** Takes a snapshot even if the last one is of `index`. @returns false if one is running */
+  takeNow(index: number, term: number): boolean {
+    if (this.#running !== undefined || this.#savingReceived !== undefined || this.#stopped) return false;
+    this.#begin(index, term);
+    return true;
+  }
+
   /** Deletes the WAL segments that only --max-wals keeps, unless it says to keep all. */
   shrinkWal(): void {
     const { wal, settings, logger } = this.#options;

@@ -35,7 +35,7 @@ export interface InboxTarget {
   readonly lifecycle: Lifecycle;
   readonly context: Pick<
     MemberContext,
-    'cluster' | 'transport' | 'statistics' | 'features' | 'v2' | 'contact' | 'kv' | 'room'
+    'cluster' | 'transport' | 'statistics' | 'features' | 'files' | 'v2' | 'contact' | 'kv' | 'room'
   >;
   readonly log: Log;
   readonly historyWatch: HistoryWatch;
@@ -96,7 +96,8 @@ export class PeerInbox implements PeerReceiver {
       return;
     }
     // Otherwise the log would grow at the cluster's pace until memory or disk space runs out. The leader sends them again.
-    const mayAppend = log.loop.waitingBytes <= MAX_UNAPPLIED_BYTES && !context.room.isExhausted;
+    const mayAppend =
+      log.loop.waitingBytes <= MAX_UNAPPLIED_BYTES && !context.room.isExhausted && !context.files.isLost;
     if (message.type === MessageType.MsgProp && !mayAppend) return;
     this.#node.setEligibility({ mayAppend });
     this.#messages.step(message);

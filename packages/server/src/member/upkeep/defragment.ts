@@ -11,7 +11,10 @@ const POLL_MS = 100;
 
 type Parts = Pick<MemberContext, 'backend' | 'kv' | 'clock' | 'lifecycle' | 'logger'>;
 
-async function compactionEnds({ kv, clock, lifecycle }: Parts, limitMs = Number.POSITIVE_INFINITY): Promise<boolean> {
+async function compactionEnds(
+  { kv, clock, lifecycle }: Parts,
+  limitMs = Number.POSITIVE_INFINITY,
+): Promise<boolean> {
   const untilMs = clock.nowMs() + limitMs;
   let stalledMs = 0;
   while (kv.compacting && lifecycle.isRunning && stalledMs < STALLED_AFTER_MS && clock.nowMs() < untilMs) {
@@ -26,7 +29,9 @@ async function compactionEnds({ kv, clock, lifecycle }: Parts, limitMs = Number.
 export async function defragment(parts: Parts): Promise<void> {
   const wasCompacting = parts.kv.compacting && !(await compactionEnds(parts, FIRST_WAIT_MS));
   if (wasCompacting)
-    parts.logger.warn('defragmenting during a compaction; the values that it has yet to remove stay in the file until the next defragmentation');
+    parts.logger.warn(
+      'defragmenting during a compaction; the values that it has yet to remove stay in the file until the next defragmentation',
+    );
   try {
     await parts.backend.defragment();
   } catch (error) {

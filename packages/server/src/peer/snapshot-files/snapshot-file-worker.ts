@@ -6,11 +6,12 @@ import { serveTasks } from '@quorate/host';
 import {
   type ExtraBucket,
   type ExtraMeta,
+  FileView,
+  type OpenStoreFile,
   type PagePacker,
   pieceBytes,
   planStoreFile,
   type StorePosition,
-  FileView, type OpenStoreFile,
 } from '@quorate/storage';
 import { SUM_BYTES } from './limits.ts';
 import { transferChecksum } from './transfer-checksum.ts';

@@ -1,0 +1,146 @@
+// Somebody deletes or replaces the files of a running member.
+import assert from 'node:assert/strict';
+import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { eventually, freePort, testDirectory, until } from '@quorate/base/testing';
+import { silentLogger } from '../contracts/logger.ts';
+import type { StartOptions } from './member-settings.ts';
+import { startMember } from './start-member.ts';
+
+const STORE = 'member/snap/db.lmdb/data.mdb';
+const SEGMENT = 'member/wal/0000000000000000-0000000000000000.wal';
+const TIMEOUT_MS = 60_000;
+
+async function start(t: TestContext, options: Partial<StartOptions> = {}) {
+  const lines: string[] = [];
+  const log = (text: string): number => lines.push(text);
+  const logger = { ...silentLogger, info: log, warn: log, error: log };
+  const member = await startMember({
+    dataDir: join(testDirectory(), 'data'),
+    clientPort: 0,
+    logger,
+    ...options,
+  });
+  t.after(() => member.stop());
+  const send = (path: string, init?: RequestInit): Promise<Response> =>
+    fetch(member.endpoints[0] + path, init);
+  const post = (path: string, body: object, headers = {}) =>
+    send(`/v3/${path}`, { method: 'POST', body: JSON.stringify(body), headers });
+  return {
+    member,
+    dataDir: member.dataDir,
+    lines,
+    send,
+    post,
+    logs: (text: string) => until(() => lines.some((line) => line.includes(text)), TIMEOUT_MS),
+    async snapshot(headers = {}): Promise<string> {
+      const text = await (await post('maintenance/snapshot', {}, headers)).text();
+      return [...text.matchAll(/"blob":"([^"]*)"/g)].map(([, blob = '']) => atob(blob)).join('');
+    },
+  };
+}
+
+const remove = (path: string): void => rmSync(path, { recursive: true, maxRetries: 5 });
+
+const LOSSES: Record<string, (dataDir: string, copy: string) => void> = {
+  'data directory is deleted': remove,
+  'WAL is deleted': (dataDir) => remove(join(dataDir, SEGMENT)),
+  'store is deleted': (dataDir) => remove(join(dataDir, STORE)),
+  'store is replaced': (dataDir, copy) => renameSync(join(copy, STORE), join(dataDir, STORE)),
+  'WAL is replaced': (dataDir, copy) => renameSync(join(copy, SEGMENT), join(dataDir, SEGMENT)),
+  'WAL is overwritten': (dataDir, copy) =>
+    writeFileSync(join(dataDir, SEGMENT), readFileSync(join(copy, SEGMENT))),
+};
+
+for (const [name, lose] of Object.entries(LOSSES)) {
+  test(`a single member whose ${name} refuses writes, and serves reads and a snapshot`, async (t) => {
+    const { member, dataDir, send, post, logs, snapshot } = await start(t);
+    cpSync(dataDir, `${dataDir}-copy`, { recursive: true });
+    await member.client.put('key', 'the last copy');
+    lose(dataDir, `${dataDir}-copy`);
+    assert.match(await snapshot(), /the last copy/);
+    await logs('etcdctl snapshot save');
+    await logs('member is sick');
+    for (const path of ['kv/put', 'kv/deleterange'])
+      assert.match(await (await post(path, { key: btoa('key') })).text(), /sick: files-lost/);
+    assert.equal((await send('/v2/keys/a?value=1', { method: 'PUT' })).ok, false);
+    const probes = await Promise.all(
+      ['/health', '/readyz', '/livez'].map(async (path) => (await send(path)).ok),
+    );
+    assert.deepEqual(probes, [false, false, true]);
+    assert.equal((await post('maintenance/defragment', {})).ok, name.startsWith('WAL'));
+    assert.equal(await member.client.get('key'), 'the last copy');
+    assert.match(await snapshot(), /the last copy/);
+    await member.stop();
+    await member.stopped;
+    assert.equal(existsSync(dataDir), lose !== remove);
+  });
+}
+
+test('root can still log in and save a snapshot, also if a Raft snapshot meets the loss first', async (t) => {
+  const { dataDir, post, logs, snapshot } = await start(t, {
+    flags: { 'snapshot-count': 12, 'bcrypt-cost': 4 },
+  });
+  const root = { name: 'root', password: 'secret' };
+  await post('auth/user/add', root);
+  await post('auth/user/grant', { user: 'root', role: 'root' });
+  await post('auth/enable', {});
+  remove(dataDir);
+  for (let count = 0; count < 12; count++) await post('auth/authenticate', root);
+  await logs('member is sick');
+  const { token } = (await (await post('auth/authenticate', root)).json()) as { token: string };
+  assert.match(await snapshot({ authorization: token }), /root/);
+  assert.ok((await post('kv/range', { key: btoa('a') }, { authorization: token })).ok);
+});
+
+test('a single member whose directory is moved back recovers', async (t) => {
+  const { member, dataDir, logs } = await start(t);
+  renameSync(dataDir, `${dataDir}-moved`);
+  await logs('member is sick');
+  renameSync(`${dataDir}-moved`, dataDir);
+  await logs('member has recovered');
+  await member.client.put('a', '1');
+});
+
+test('a member whose store is overwritten with an earlier copy stops, and its WAL brings everything back', async (t) => {
+  const { member, dataDir, snapshot } = await start(t);
+  await snapshot();
+  const earlier = readFileSync(join(dataDir, STORE));
+  await member.client.put('a', '1');
+  await snapshot();
+  writeFileSync(join(dataDir, STORE), earlier, { flag: 'r+' });
+  await assert.rejects(member.stopped, /overwritten with an earlier copy/);
+  await member.stop();
+  assert.equal(await (await start(t, { dataDir })).member.client.get('a'), '1');
+});
+
+test('a deleted snapshot file is written again', async (t) => {
+  const { member, dataDir, lines, send, logs } = await start(t, { flags: { 'snapshot-count': 10 } });
+  for (let count = 0; count < 10; count++) await send('/v2/keys/a?value=kept', { method: 'PUT' });
+  await logs('saved snapshot');
+  const snapFiles = () => readdirSync(join(dataDir, 'member/snap')).filter((name) => name.endsWith('.snap'));
+  // The second time, the new snapshot has the index of the deleted one.
+  for (const _ of [1, 2]) {
+    lines.length = 0;
+    for (const name of snapFiles()) remove(join(dataDir, 'member/snap', name));
+    await logs('saved snapshot');
+    assert.equal(snapFiles().length, 1);
+  }
+  await member.stop();
+  assert.match(await (await (await start(t, { dataDir })).send('/v2/keys/a')).text(), /kept/);
+});
+
+test('a member with peers stops, and the others go on', async (t) => {
+  const initialCluster: Record<string, string> = {};
+  for (const name of 'abc') initialCluster[name] = `http://127.0.0.1:${await freePort()}`;
+  const [lost, other] = await Promise.all([...'abc'].map((name) => start(t, { name, initialCluster })));
+  remove(lost!.dataDir);
+  await assert.rejects(lost!.member.stopped, /deleted or replaced.*member remove/);
+  await lost!.member.stop();
+  await eventually(
+    'a write',
+    TIMEOUT_MS,
+    async () => (await other!.post('kv/put', { key: 'YQ==' })).ok || undefined,
+  );
+});

@@ -1,0 +1,75 @@
+// Checks that the files under an open WAL's path are still the ones that it writes. Every call runs in the thread pool.
+import { open, readdir } from 'node:fs/promises';
+import { isGone } from '../backend/written-file.ts';
+import { parseSegmentName } from './names.ts';
+import type { Wal } from './wal.ts';
+
+/** The length and the running checksum of a record. No record is shorter. */
+const SAMPLE_BYTES = 16;
+
+/** The start of a record, as one check has found it. */
+interface Sample {
+  readonly path: string;
+  readonly offset: number;
+  readonly inode: bigint;
+  readonly bytes: Buffer;
+}
+
+export class WalFileCheck {
+  readonly #wal: Pick<Wal, 'directory' | 'end'>;
+  #last: Sample | undefined;
+
+  constructor(wal: Pick<Wal, 'directory' | 'end'>) {
+    this.#wal = wal;
+  }
+
+  /**
+   * A segment that is overwritten in place keeps its inode and takes later writes, so the previous sample is read again too.
+   * @returns the path of a segment that was deleted, replaced or overwritten while it was the last one
+   * @throws (rejects) if a call fails in a way that proves nothing
+   */
+  async findLost(): Promise<string | undefined> {
+    const [last, end] = [this.#last, this.#wal.end];
+    // An earlier segment may have been purged, and need not keep its inode number once it is closed.
+    const isOpen = (path: string): boolean => this.#wal.end?.path === path;
+    if (last !== undefined) {
+      const again = await sample(last);
+      if (again?.bytes.equals(last.bytes) === false || (again?.inode !== last.inode && isOpen(last.path)))
+        return last.path;
+    }
+    if (end === undefined || (end.path === last?.path && end.offset === last.offset)) return undefined;
+    const next = await sample(end);
+    if (!isOpen(end.path)) return undefined;
+    if (next?.bytes.some(Boolean) !== true || (end.path === last?.path && next.inode !== last.inode))
+      return end.path;
+    this.#last = next;
+    return undefined;
+  }
+
+  /** Whether every segment is there that a start from the snapshot at `index` reads. */
+  async reachesBackTo(index: number): Promise<boolean> {
+    const segments = (await readdir(this.#wal.directory))
+      .sort()
+      .flatMap((name) => parseSegmentName(name) ?? []);
+    const from = segments.findLastIndex(({ firstIndex }) => firstIndex <= index);
+    return from >= 0 && segments.at(-1)!.sequence - segments[from]!.sequence === segments.length - 1 - from;
+  }
+}
+
+/** Undefined if the file is gone. */
+async function sample({ path, offset }: Pick<Sample, 'path' | 'offset'>): Promise<Sample | undefined> {
+  try {
+    const file = await open(path, 'r');
+    try {
+      const bytes = Buffer.alloc(SAMPLE_BYTES);
+      await file.read(bytes, 0, bytes.length, offset);
+      const { ino: inode } = await file.stat({ bigint: true });
+      return { path, offset, inode, bytes };
+    } finally {
+      await file.close();
+    }
+  } catch (error) {
+    if (isGone(error)) return undefined;
+    throw error;
+  }
+}
