@@ -20,6 +20,7 @@ import {
   longValue,
   type Meta,
   nodeHeadBytes,
+  pagesOf,
   readChild,
   readCount,
   readUint16,
@@ -49,6 +50,8 @@ export function* bucketRuns(
   const name = databaseName(options.bucket, options.format);
   const tree = bucketsOf(page).find((bucket) => bucket.name === name)?.tree;
   if (tree === undefined) throw new PageError(`bucket ${options.bucket} is missing`);
+  // Also without values, because a pass that reads them follows.
+  pages.expect(pagesOf(tree));
   let records = 0;
   // Pages that are still to be visited, the next one last.
   const pending = tree.depth === 0 ? [] : [{ number: tree.root, depth: 1 }];

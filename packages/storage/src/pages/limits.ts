@@ -12,3 +12,11 @@ export const syncEveryBytes = 32 * 2 ** 20;
 export const pagesAhead = 16;
 /** A run of records ends with the leaf that takes it to this size. */
 export const entryRunBytes = 64 * 1024;
+/** A read of a page that takes this long has probably come from the disk. */
+export const uncachedReadMs = 0.05;
+/** A pass over a store that is not cached reads the file in extents of this size, */
+export const extentBytes = 4 * 2 ** 20;
+/** if it needs at least this share of the file's pages, */
+export const minPassShare = 1 / 16;
+/** and the file takes at most this share of the memory. */
+export const maxCachedMemoryShare = 3 / 4;

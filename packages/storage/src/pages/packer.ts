@@ -160,6 +160,7 @@ export class PagePacker {
     }
     writeCount(leaf, 0, 2);
     writeMetas(front, { ...meta, main: { ...main, root: 2 }, lastPage: next - 1 });
+    this.#file.expect(next);
     this.sizeBytes = next * pageBytes;
     this.#filled = front.length;
     this.#beginBucket();

@@ -1,6 +1,8 @@
 // Reads the pages of one committed state with plain file reads, and checks that each belongs to it.
+
 import { readSync } from 'node:fs';
 import { PageError } from './errors.ts';
+import { ExtentLoader } from './extent-loader.ts';
 import { longPage, type Meta, readCount, readUint16 } from './format.ts';
 import { pagesAhead } from './limits.ts';
 
@@ -11,12 +13,21 @@ export class PageFile {
   /** Pages `from` to `to` (excluded), read ahead. */
   readonly #ahead: { readonly pages: Buffer; from: number; to: number };
   #nextInOrder = -1;
+  readonly #meta: Meta;
+  #extents: ExtentLoader | undefined;
 
-  constructor(file: number, { pageBytes, transaction }: Meta) {
+  constructor(file: number, meta: Meta) {
+    const { pageBytes, transaction } = meta;
+    this.#meta = meta;
     this.#file = file;
     this.#pageBytes = pageBytes;
     this.#transaction = transaction;
     this.#ahead = { pages: Buffer.allocUnsafeSlow(pagesAhead * pageBytes), from: 0, to: 0 };
+  }
+
+  /** Announces that this many pages are about to be read. */
+  expect(pages: number): void {
+    this.#extents = ExtentLoader.forPass(this.#file, this.#meta, pages);
   }
 
   /** Reads a branch page or a leaf. @throws PageError */
@@ -64,11 +75,15 @@ export class PageFile {
   #fill(number: number, target: Buffer): void {
     if (!Number.isSafeInteger(number * this.#pageBytes) || number < 2)
       throw new PageError(`there is no page ${number}`);
+    const startedMs = performance.now();
     let at = 0;
     while (at < target.length) {
       const read = readSync(this.#file, target, at, target.length - at, number * this.#pageBytes + at);
       if (read === 0) throw new PageError(`the file is truncated before page ${number}`);
       at += read;
     }
+    // A long read takes its time even from the cache.
+    if (target.length <= this.#ahead.pages.length)
+      this.#extents?.observe(number * this.#pageBytes, performance.now() - startedMs);
   }
 }
