@@ -8,6 +8,7 @@ export * from './native/addon.ts';
 export { loadCLibrary } from './native/c-library.ts';
 export * from './native/close-on-exec.ts';
 export * from './native/native-output.ts';
+export { isInPageCache, majorPageFaults, startReading } from './native/page-cache.ts';
 export * from './native/private-mapping.ts';
 export * from './native/send-queue.ts';
 export * from './native/unix-process.ts';

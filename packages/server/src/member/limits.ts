@@ -200,3 +200,10 @@ export const REPORT_RETRY_MS = 200;
 export const DUPLICATE_EXIT_MS = 4 * REPORT_POLL_MS;
 /** The digests after this many of the latest entries are remembered, for peers that lag. */
 export const DIGEST_ENTRIES = 32_768;
+
+/** While the store is cold, the records that this many entries will read are fetched together. */
+export const PREFETCHED_ENTRIES = 256;
+/** A txn with more comparisons and operations than this is checked for cold pages even if the store seems cached. */
+export const NARROW_TXN_OPS = 16;
+/** Then apply reads on its own thread, so that a leader whose disk hangs falls silent and is replaced. */
+export const MAX_FETCH_WAIT_MS = 3000;

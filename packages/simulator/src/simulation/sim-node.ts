@@ -24,6 +24,7 @@ import {
   type BackendOptions,
   MemoryBackend,
   type MemoryBackendOptions,
+  SimulatedPages,
   Snapshotter,
   Wal,
 } from '@quorate/storage';
@@ -40,6 +41,10 @@ import { SimClock } from './sim-clock.ts';
 import type { InquirerWorld } from './sim-inquirer.ts';
 import { type AskStanding, simPlatform } from './sim-platform.ts';
 import { keepFigures } from './store-figures.ts';
+
+/** On this share of the machines, the first read of each stored record needs the disk. */
+const COLD_STORE_SHARE = 0.25;
+const MEAN_FETCH_MS = 2;
 
 /** What a machine needs of its world. */
 export interface NodeWorld extends InquirerWorld {
@@ -281,6 +286,12 @@ export class SimNode {
     const given: MemoryBackendOptions = { ...options, commitDurationMs: settings.backendCommitDurationMs };
     this.#backend = this.#backend === undefined ? new MemoryBackend(given) : this.#backend.crash(given);
     if (this.#staged !== undefined) this.#backend = this.#settleStaged(this.#backend, given);
+    const draw = new Draw(this.#world.seed, `page cache of ${this.name}`);
+    if (draw.chance(COLD_STORE_SHARE)) {
+      new SimulatedPages(this.#backend, this.clock, (finish) =>
+        this.clock.setTimer(draw.exponential(MEAN_FETCH_MS), finish),
+      ).evict(Number.POSITIVE_INFINITY);
+    }
     keepFigures(this.#backend, this.clock);
     log.attach(this.#backend, this.name);
     return this.#backend;

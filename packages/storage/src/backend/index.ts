@@ -6,6 +6,7 @@ export { LmdbBackend, type LmdbBackendOptions } from './lmdb-backend.ts';
 export type { OpenStoreFile } from './lmdb-environment.ts';
 export { MemoryBackend, type MemoryBackendOptions } from './memory-backend.ts';
 export { encodeRevisionKey, isTombstoneKey, mainOf, subOf } from './revision-key.ts';
+export { SimulatedPages } from './simulated-pages.ts';
 export { clearDefragmentation, roomForCopy, storeFilePath, storePlacement } from './store-directory.ts';
 export { currentStoreFormat, StoreDamageError, type StoreFormat, StoreFormatError } from './store-format.ts';
 export * from './types.ts';

@@ -66,3 +66,13 @@ export const fullDiskBytes = 2 ** 20;
 export const spacePollMs = 200;
 /** and is retried after this many polls even without more space, because a quota or a reader may have been the cause. */
 export const spacePollsPerRetry = 50;
+/** A read of one record that takes this long is checked for a page fault. */
+export const slowReadMs = 0.1;
+/** The store is cold after this many such reads in a row had one, since a single fault may be another thread's, */
+export const coldAfterFaults = 2;
+/** and until no fetch has needed the disk for this long. */
+export const coldForMs = 2000;
+/** Further reads wait for the disk on the member's thread, which slows their clients down. */
+export const maxPendingFetches = 4096;
+/** The thread that fetches pages exits after this time without work. */
+export const fetchThreadIdleMs = 30_000;

@@ -3,12 +3,15 @@
 // written. Several commits may be under way; they are done in the order in which they were cut.
 
 import { dirname, join } from 'node:path';
-import { type Allocator, assert, type Clock } from '@quorate/base';
-import { makeMappingPrivate, nodeDisk } from '@quorate/host';
+import { type Allocator, assert, type Clock, systemClock } from '@quorate/base';
+import { majorPageFaults, makeMappingPrivate, memoryLimitBytes, nodeDisk } from '@quorate/host';
+import { fitsPageCache } from '../pages/extent-loader.ts';
 import { checkStoreFile } from '../pages/scan.ts';
+import { ColdReads } from './cold-reads.ts';
 import { CommitMemory } from './commit-memory.ts';
 import { CommitScheduler } from './commit-scheduler.ts';
 import { removalsThatFit } from './disk-full.ts';
+import { FetchThread } from './fetch-thread.ts';
 import type { IndexPortion } from './index-portion.ts';
 import {
   defaultCommitIntervalMs,
@@ -23,7 +26,7 @@ import type { WriterSettings } from './lmdb-protocol.ts';
 import type { PendingRevisions } from './pending-revisions.ts';
 import { isTombstoneKey, mainOf, revisionKeyText, subOf } from './revision-key.ts';
 import { clearDefragmentation, storeFilePath } from './store-directory.ts';
-import { StoreDamageError } from './store-format.ts';
+import { databaseName, StoreDamageError } from './store-format.ts';
 import { StoreLayers } from './store-layers.ts';
 import {
   abandonedText,
@@ -35,6 +38,7 @@ import {
   type BackendSize,
   type BackendSnapshot,
   type BucketName,
+  type FetchRequest,
   type HashRevisionsQuery,
   type RevisionEntry,
 } from './types.ts';
@@ -58,6 +62,17 @@ export class LmdbBackend implements Backend {
   readonly counters = { commits: 0, recordsCommitted: 0, lastCommitDurationMs: 0 } satisfies BackendCounters;
   readonly directory: string;
   damage: StoreDamageError | undefined;
+  readonly pageCache: ColdReads = new ColdReads({
+    clock: systemClock,
+    // Windows counts all page faults as major, and could not replace a file that a fetch has open.
+    faults: process.platform === 'win32' ? () => 0 : majorPageFaults,
+    firstPendingRevision: () => this.oldestBorrowedRevision,
+    fetch: (request, done) => this.fetch(request, done),
+  });
+  private readonly fetchThread = new FetchThread();
+  private memoryBytes: number | undefined;
+  /** Counts the replacements of the file. */
+  private generation = 0;
   private readonly clock: Clock;
   private readonly exchange: LmdbExchange;
   private readonly options: LmdbBackendOptions;
@@ -93,7 +108,7 @@ export class LmdbBackend implements Backend {
     };
     clearDefragmentation(options.directory);
     if (options.isVerified !== true) checkStoreFile(storeFilePath(options.directory));
-    this.layers = new StoreLayers(this.openEnvironment());
+    this.layers = new StoreLayers(this.openEnvironment(), this.pageCache);
     // Names that were given just now, or by a process that was killed before it came to this.
     nodeDisk.syncDirectory(this.directory);
     nodeDisk.syncDirectory(dirname(this.directory));
@@ -119,6 +134,7 @@ export class LmdbBackend implements Backend {
       size: () => this.lastSize,
       resized: (size) => {
         this.lastSize = size;
+        this.generation++;
       },
       forceCommit: () => this.forceCommit(),
       openEnvironment: (directory) => this.openEnvironment(directory),
@@ -255,6 +271,8 @@ export class LmdbBackend implements Backend {
   }
 
   prepareRemovals(done: () => void): void {
+    // It is the writer that reads the pages of removed revisions.
+    if (this.layers.inFlight.some(({ removed }) => removed.size > 0)) this.pageCache.checkFaults();
     nodeDisk.spaceAsync?.(this.directory, (space) => {
       this.freeDiskBytes = space?.totalBytes ? space.freeBytes : Number.POSITIVE_INFINITY;
       done();
@@ -355,7 +373,7 @@ export class LmdbBackend implements Backend {
     } finally {
       this.scheduler.stop();
       this.closed = true;
-      await this.writer.close();
+      await Promise.all([this.fetchThread.close(), this.writer.close()]);
       await this.layers.environment.close();
     }
   }
@@ -367,6 +385,18 @@ export class LmdbBackend implements Backend {
     // Every read transaction writes to LMDB's reader table. No other process needs it: the owner has locked the data directory.
     makeMappingPrivate(join(directory, 'lock.mdb'));
     return environment;
+  }
+
+  private fetch(request: FetchRequest, done: (hasMissed: boolean) => void): void {
+    this.memoryBytes ??= memoryLimitBytes();
+    const isSingle = request.revisions.length === 2 && request.run === undefined;
+    const from = {
+      path: storeFilePath(this.directory),
+      generation: this.generation,
+      database: databaseName('key', this.layers.environment.format),
+      readsAround: !isSingle && fitsPageCache(this.lastSize.bytes, this.memoryBytes),
+    };
+    this.fetchThread.fetch(from, request, done);
   }
 
   private async hash(request: UnnumberedRequest): Promise<number> {

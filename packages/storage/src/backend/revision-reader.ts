@@ -1,5 +1,7 @@
 // Reads consecutive revisions for watchers that catch up. Small records are copied side by side and verified with one CRC.
+
 import { ChecksumChain } from './checksum-chain.ts';
+import type { ColdReads } from './cold-reads.ts';
 import { maxChainedRecordBytes } from './limits.ts';
 import type { LmdbDatabase } from './lmdb-module.ts';
 import { isTombstoneKey, readUint64, revisionKeyBytes, subOf, tombstoneKeyBytes } from './revision-key.ts';
@@ -44,17 +46,24 @@ export class RevisionReader {
   }
 
   /** Revisions from `start` to before `end`, until there are `limit` or about `maxBytes`. @throws StoreDamageError */
-  read(start: Uint8Array, end: Uint8Array, limit: number, maxBytes: number): RevisionEntry[] {
+  read(
+    start: Uint8Array,
+    end: Uint8Array,
+    limit: number,
+    maxBytes: number,
+    reads: ColdReads,
+  ): RevisionEntry[] {
     this.#chain.begin();
     const entries = this.#read(
       start,
       end,
       limit,
       maxBytes,
+      reads,
       this.#store.format === 1 ? undefined : this.#chain,
     );
     // Reading them one by one names the damaged record.
-    return this.#chain.isIntact() ? entries : this.#read(start, end, limit, maxBytes, undefined);
+    return this.#chain.isIntact() ? entries : this.#read(start, end, limit, maxBytes, reads, undefined);
   }
 
   #read(
@@ -62,10 +71,12 @@ export class RevisionReader {
     end: Uint8Array,
     limit: number,
     maxBytes: number,
+    reads: ColdReads,
     chain: ChecksumChain | undefined,
   ): RevisionEntry[] {
     const entries: RevisionEntry[] = [];
     let bytes = 0;
+    reads.begin();
     for (const _ of this.#database.getRange({ start, end, limit })) {
       const key = this.#key;
       const stored = this.#stored;
@@ -82,7 +93,9 @@ export class RevisionReader {
             );
       entries.push({ main: readUint64(key, 0), sub: subOf(key), tombstone: isTombstoneKey(key), value });
       bytes += value.length;
+      reads.end();
       if (bytes >= maxBytes) break;
+      reads.proceed();
     }
     return entries;
   }

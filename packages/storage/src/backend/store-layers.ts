@@ -1,6 +1,8 @@
 // What a read of the LMDB backend sees: the batch being gathered, over the batches being committed, over the file.
+
 import { type Allocator, compareBytes, copyBytes, keyFromLatin1, latin1Key } from '@quorate/base';
 import { ChecksumChain } from './checksum-chain.ts';
+import type { ColdReads } from './cold-reads.ts';
 import { readChunkRecords } from './limits.ts';
 import type { LmdbEnvironment } from './lmdb-environment.ts';
 import {
@@ -22,11 +24,13 @@ export class StoreLayers {
   /** Cut and not yet reported, oldest first. */
   readonly inFlight: Batch[] = [];
   environment: LmdbEnvironment;
+  private readonly reads: ColdReads;
   private readonly chain = new ChecksumChain();
   private readonly longKey = Buffer.alloc(tombstoneKeyBytes);
   private readonly shortKey = this.longKey.subarray(0, revisionKeyBytes);
 
-  constructor(environment: LmdbEnvironment) {
+  constructor(environment: LmdbEnvironment, reads: ColdReads) {
+    this.reads = reads;
     this.environment = environment;
   }
 
@@ -69,27 +73,32 @@ export class StoreLayers {
 
   getRevision(main: number, sub: number, tombstone: boolean, memory?: Allocator): Uint8Array | undefined {
     if (this.isRemoved(main, sub, tombstone)) return undefined;
-    return (
-      this.pendingRevision(main, sub, tombstone, memory) ??
-      this.environment.get('key', this.keyOf(main, sub, tombstone), memory)
-    );
+    const pending = this.pendingRevision(main, sub, tombstone, memory);
+    if (pending !== undefined) return pending;
+    this.reads.begin();
+    const stored = this.environment.get('key', this.keyOf(main, sub, tombstone), memory);
+    this.reads.end();
+    return stored;
   }
 
   /** See Backend.getPuts. */
   getPuts(revisions: readonly number[], memory?: Allocator): (Uint8Array | undefined)[] {
-    const { environment } = this;
+    const { environment, reads } = this;
     const chain = memory === undefined ? this.chain : new ChecksumChain(memory);
     const records: (Uint8Array | undefined)[] = [];
     chain.begin();
+    reads.begin();
     for (let at = 0; at < revisions.length; at += 2) {
       const main = revisions[at] as number;
       const sub = revisions[at + 1] as number;
+      reads.proceed();
       records.push(
         this.isRemoved(main, sub, false)
           ? undefined
           : (this.pendingRevision(main, sub, false, memory) ??
               environment.getChained('key', this.keyOf(main, sub, false), chain)),
       );
+      reads.end();
     }
     if (chain.isIntact()) return records;
     // Reading them one by one names the damaged record.
@@ -117,7 +126,7 @@ export class StoreLayers {
     let start = encodeRevisionKey(main, sub, false);
     for (;;) {
       const limit = Math.min(readChunkRecords, maxRecords - entries.length);
-      const stored = this.environment.revisions.read(start, endKey, limit, maxBytes - bytes);
+      const stored = this.environment.revisions.read(start, endKey, limit, maxBytes - bytes, this.reads);
       for (const entry of stored) if (!add(entry)) return entries;
       const last = stored[stored.length - 1];
       if (last === undefined || (stored.length < limit && !Number.isFinite(maxBytes))) break;

@@ -84,6 +84,27 @@ export interface BackendSnapshot {
   close(): void;
 }
 
+/** The records to bring into the page cache. */
+export interface FetchRequest {
+  /** Pairs (main, sub). */
+  readonly revisions: readonly number[];
+  /** Without it, one record for each pair. With it, consecutive records until either limit is reached. */
+  readonly run?: { readonly maxRecords: number; readonly maxBytes: number };
+}
+
+/** Starts a fetch, and calls `resume` in a later turn, even if it fails. It is only a hint: a read without it is slower, but correct. */
+export type Fetch = (resume: () => void) => void;
+
+/** Lets readers of revisions keep out of the way of a slow disk. */
+export interface PageCache {
+  /** Recent reads have waited for the disk. */
+  readonly isCold: boolean;
+  /** Runs `read`, which must change nothing. @returns null if it was interrupted, because it needs the file of a cold store */
+  attempt<T>(read: () => T): T | null;
+  /** Undefined if the records are known to be in memory. */
+  fetchOf(request: FetchRequest): Fetch | undefined;
+}
+
 /**
  * The store of everything but the log.
  *
@@ -149,6 +170,9 @@ export interface Backend {
   forceCommit(): Promise<void>;
   /** Keys and values written and not yet known to be committed: they are held in memory. Who writes much waits while these are many. */
   readonly pendingBytes: number;
+
+  /** Absent: reads never wait for a disk. */
+  readonly pageCache?: PageCache | undefined;
 
   /** The first damage that a read found. Reads of a damaged record throw StoreDamageError. */
   readonly damage?: StoreDamageError | undefined;

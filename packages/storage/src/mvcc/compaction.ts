@@ -128,6 +128,7 @@ export class Compaction {
       const startedMs = clock.nowMs();
       this.walk();
       this.observer?.indexSlice(clock.nowMs() - startedMs);
+      if (this.fetchDropped()) return;
     }
     const startedMs = clock.nowMs();
     this.remove();
@@ -149,6 +150,18 @@ export class Compaction {
         this.nextSlot++;
       if (slot % CLOCK_SLOTS === 0 && clock.nowMs() >= untilMs) break;
     }
+  }
+
+  /** Otherwise the writer would wait for these pages, and every commit with it. @returns whether the removal waits for a fetch */
+  private fetchDropped(): boolean {
+    const { pageCache } = this.options.backend;
+    if (pageCache?.isCold !== true) return false;
+    const { mains, subMarks } = this.dropped;
+    const fetch = pageCache.fetchOf({
+      revisions: mains.flatMap((main, at) => [main, (subMarks[at] as number) >> 1]),
+    });
+    fetch?.(() => this.schedule());
+    return fetch !== undefined;
   }
 
   private remove(): void {

@@ -1,33 +1,43 @@
 // Reads past events from the backend in bounded batches, for unsynced watchers.
-import { asBuffer } from '@quorate/base';
-import type { Backend, RevisionEntry } from '../backend/index.ts';
+import { asBuffer, emptyBytes, keyFromLatin1 } from '@quorate/base';
+import type { Backend, Fetch, RevisionEntry } from '../backend/index.ts';
 import { deletionKeyValue, type PreviousReader, StoredEvent } from './events.ts';
 import { KeyValueReader } from './key-value.ts';
-import { watchSyncBytes, watchSyncRecords } from './limits.ts';
-import { EventType } from './types.ts';
+import { fetchedWatchSlices, watchSyncBytes, watchSyncRecords } from './limits.ts';
+import { EventType, type Prefetcher } from './types.ts';
 
 /** What watches read of the store. */
-export interface WatchSource extends Pick<Backend, 'readRevisions'> {
+export interface WatchSource extends Pick<Backend, 'readRevisions' | 'pageCache'> {
+  readonly prefetcher?: Prefetcher | undefined;
   readonly revision: number;
   readonly compactRevision: number;
   readonly previous: PreviousReader;
 }
 
+/** The store may be written or compacted wherever these yield. */
+type Steps<Result = void> = Generator<void, Result>;
+
 export class EventReader {
   readonly #source: WatchSource;
   readonly #reader = new KeyValueReader();
+  readonly #resume: () => void;
+  /** The history from `main` on is cached for this many further reads, if they are consecutive. */
+  #fetched = { main: 0, reads: 0 };
+  /** The next step should wait for `resume`. */
+  isFetching = false;
 
-  constructor(source: WatchSource) {
+  constructor(source: WatchSource, resume: () => void) {
     this.#source = source;
+    this.#resume = resume;
   }
 
   /**
    * All events of the revisions `from` to `through`. `events` is undefined if the first revision, `through`, fills a
-   * portion by itself: read it with `portionsOf`.
+   * portion by itself: read it with `portion`.
    */
-  read(from: number): { events: StoredEvent[] | undefined; through: number } {
+  *read(from: number): Steps<{ events: StoredEvent[] | undefined; through: number }> {
+    const entries = yield* this.#entries(from, 0);
     let through = this.#source.revision;
-    const entries = this.#source.readRevisions(from, 0, through + 1, watchSyncRecords, watchSyncBytes);
     let bytes = 0;
     for (const entry of entries) bytes += entry.value.length;
     if (entries.length >= watchSyncRecords || bytes >= watchSyncBytes) {
@@ -40,21 +50,60 @@ export class EventReader {
     return { events: entries.map((entry) => this.#toEvent(entry)), through };
   }
 
-  /** The events of one revision. Each portion is read when it is asked for. */
-  *portionsOf(revision: number): Generator<StoredEvent[]> {
-    for (let sub = 0; ; ) {
-      const entries = this.#source.readRevisions(
-        revision,
-        sub,
-        revision + 1,
-        watchSyncRecords,
-        watchSyncBytes,
-      );
-      const last = entries.at(-1);
-      if (last === undefined) return;
-      sub = last.sub + 1;
-      yield entries.map((entry) => this.#toEvent(entry));
+  /** The next events of one revision. There are none at its end. */
+  *portion(revision: number, sub: number): Steps<{ events: StoredEvent[]; nextSub: number }> {
+    const entries = yield* this.#entries(revision, sub, revision);
+    return { events: entries.map((entry) => this.#toEvent(entry)), nextSub: (entries.at(-1)?.sub ?? 0) + 1 };
+  }
+
+  /** Afterwards, the previous values that these watchers want can be read without waiting for the disk. */
+  *preparePrevious(
+    events: readonly StoredEvent[],
+    watchers: { wantsPrevious(key?: string): boolean },
+  ): Steps {
+    const { prefetcher } = this.#source;
+    if (prefetcher === undefined || !watchers.wantsPrevious()) return;
+    const wanted = events.filter(({ key }) => watchers.wantsPrevious(key));
+    if (prefetcher.attempt(() => wanted.map((event) => event.prevKv)) !== null) return;
+    const spans = wanted.map(({ key, modRevision }) => ({
+      key: keyFromLatin1(key),
+      rangeEnd: emptyBytes,
+      revision: modRevision - 1,
+    }));
+    yield* prefetcher.steps(spans, (fetch) => this.#start(fetch));
+  }
+
+  /** `through` defaults to the revision of the store in the last step. */
+  *#entries(main: number, sub: number, through?: number): Steps<RevisionEntry[]> {
+    const source = this.#source;
+    const read = (): RevisionEntry[] =>
+      source.readRevisions(main, sub, (through ?? source.revision) + 1, watchSyncRecords, watchSyncBytes);
+    if (source.pageCache === undefined) return read();
+    if (this.#fetched.main !== main || this.#fetched.reads === 0) {
+      const entries = source.pageCache.attempt(read);
+      if (entries !== null) return entries;
+      const run = {
+        maxRecords: fetchedWatchSlices * watchSyncRecords,
+        maxBytes: fetchedWatchSlices * watchSyncBytes,
+      };
+      const fetch = source.pageCache.fetchOf({ revisions: [main, sub], run });
+      if (fetch !== undefined) {
+        this.#start(fetch);
+        yield;
+      }
+      this.#fetched.reads = fetchedWatchSlices;
     }
+    const entries = read();
+    this.#fetched = { main: entries.at(-1)?.main ?? 0, reads: this.#fetched.reads - 1 };
+    return entries;
+  }
+
+  #start(fetch: Fetch): void {
+    this.isFetching = true;
+    fetch(() => {
+      this.isFetching = false;
+      this.#resume();
+    });
   }
 
   #toEvent({ main, tombstone, value }: RevisionEntry): StoredEvent {

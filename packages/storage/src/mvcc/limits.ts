@@ -58,3 +58,11 @@ export const eventStepCount = 128;
 export const minEventRunLength = 16;
 /** Size of a run of events. A fragmented response is split between runs, so this is far below the fragment size. */
 export const eventRunBytes = 64 * 2 ** 10;
+/** Keys whose records are fetched from the disk together. */
+export const fetchStepKeys = 256;
+/** Before a write reads many records of a store that seems cached, one in this many is read as a sample. */
+export const sampledOneIn = 8;
+/** Slices of a catch-up that are fetched together, so that it outpaces the writes. */
+export const fetchedWatchSlices = 4;
+/** Revisions in one step of a usage report while the store is cold. */
+export const coldReportRecords = 4;

@@ -3,7 +3,16 @@ import { type Allocator, assert, emptyBytes, Scratch } from '@quorate/base';
 import { keyOf } from './key-value.ts';
 import type { RangeReader } from './range.ts';
 import { rangeBound } from './range.ts';
-import { MvccError, MvccErrorKind, type RangeScan, SortOrder, SortTarget } from './types.ts';
+import {
+  MvccError,
+  MvccErrorKind,
+  type OnCold,
+  type Prefetcher,
+  type RangeScan,
+  type ReadSpan,
+  SortOrder,
+  SortTarget,
+} from './types.ts';
 
 /** What a scan needs of its store. */
 export interface ScanSource {
@@ -12,6 +21,7 @@ export interface ScanSource {
   readonly indexRevision: number;
   readonly compactRevision: number;
   readonly ranges: RangeReader;
+  readonly prefetcher?: Prefetcher | undefined;
   unpin(scan: StoreRangeScan): void;
 }
 
@@ -48,6 +58,9 @@ export class StoreRangeScan implements RangeScan {
   private ended = false;
   private closed = false;
   private readonly held: Uint8Array[] = [];
+  private onCold: OnCold | undefined;
+  /** The fetch for the next read. */
+  private prefetch: Generator<void, void> | undefined;
   /** Set when a compaction stops waiting for this scan, so its revision may be gone. */
   outrun = false;
   isHeld = false;
@@ -103,6 +116,15 @@ export class StoreRangeScan implements RangeScan {
     this.isHeld = true;
   }
 
+  pauseWhenCold(onCold: OnCold): void {
+    this.onCold = onCold;
+  }
+
+  pausesFor(key: Uint8Array): boolean {
+    if (this.prefetch === undefined && this.source.prefetcher?.isCold !== true) return false;
+    return this.prefetchStep({ key, rangeEnd: emptyBytes });
+  }
+
   lookUp(key: Uint8Array): Uint8Array {
     const { revision, source } = this;
     this.checkOutrun();
@@ -130,7 +152,7 @@ export class StoreRangeScan implements RangeScan {
     const out: Uint8Array[] = [];
     let bytes = 0;
     while (!this.ended && out.length < maxKeys && (out.length === 0 || bytes < maxBytes)) {
-      if (this.held.length === 0) this.fetch(Math.min(STEP_KEYS, this.left), memory);
+      if (this.held.length === 0 && !this.fillUnlessCold(Math.min(STEP_KEYS, this.left), memory)) break;
       const kv = this.held.pop() as Uint8Array;
       out.push(kv);
       bytes += kv.length;
@@ -167,8 +189,30 @@ export class StoreRangeScan implements RangeScan {
     throw new MvccError(MvccErrorKind.compacted, this.source.compactRevision);
   }
 
+  /** @returns false once the span's records can be read */
+  private prefetchStep(span: ReadSpan): boolean {
+    const { onCold, revision, source } = this;
+    this.checkOutrun();
+    this.prefetch ??= onCold && source.prefetcher?.steps([{ ...span, revision }], onCold);
+    if (this.prefetch?.next().done === false) return true;
+    this.prefetch = undefined;
+    return false;
+  }
+
+  /** @returns false if the scan pauses instead */
+  private fillUnlessCold(limit: number, memory: Allocator | undefined): boolean {
+    const { prefetcher } = this.source;
+    if (this.onCold !== undefined && prefetcher !== undefined) {
+      if (this.prefetch === undefined && prefetcher.attempt(() => this.fill(limit, memory)) !== null)
+        return true;
+      if (this.prefetchStep({ key: this.nextKey, rangeEnd: this.rangeEnd, limit })) return false;
+    }
+    this.fill(limit, memory);
+    return true;
+  }
+
   /** Reads ahead a little; what was read is held in reverse. */
-  private fetch(keys: number, memory: Allocator | undefined): void {
+  private fill(keys: number, memory: Allocator | undefined): void {
     this.checkOutrun();
     const { revision, source } = this;
     const live = revision === source.indexRevision;

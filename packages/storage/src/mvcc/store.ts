@@ -2,7 +2,7 @@
 // each txn. Compaction, hashing, scans and watches each split their own long work into time slices.
 
 import { type Allocator, assert, type Clock } from '@quorate/base';
-import type { Backend } from '../backend/index.ts';
+import type { Backend, PageCache } from '../backend/index.ts';
 import { Compaction } from './compaction.ts';
 import { CompactionHashes } from './compaction-hashes.ts';
 import type { WatchSource } from './event-reader.ts';
@@ -17,6 +17,7 @@ import {
   scanGraceMs,
 } from './limits.ts';
 import { readMeta, writeConsistentIndex, writeScheduledCompact } from './meta.ts';
+import { StorePrefetcher } from './prefetcher.ts';
 import { StorePrefixUsage } from './prefix-usage.ts';
 import { RangeReader } from './range.ts';
 import { type ScanSource, StoreRangeScan } from './range-scan.ts';
@@ -54,6 +55,8 @@ export interface MvccMemory {
 
 class Store implements MvccStore, ScanSource, WatchSource {
   readonly ranges: RangeReader;
+  readonly pageCache: PageCache | undefined;
+  readonly prefetcher: StorePrefetcher | undefined;
   readonly counters = new MvccCounters();
   private readonly backend: Backend;
   private readonly clock: Clock;
@@ -90,6 +93,17 @@ class Store implements MvccStore, ScanSource, WatchSource {
     this.records = new RecordReader(backend, this.index, arena);
     this.ranges = new RangeReader(this.index, this.records);
     this.hub = new StoreWatchHub(this, clock, options.random, options.onError);
+    this.pageCache = backend.pageCache;
+    this.prefetcher =
+      this.pageCache &&
+      new StorePrefetcher({
+        backend,
+        cache: this.pageCache,
+        index: this.index,
+        counters: this.counters,
+        hub: this.hub,
+        isClosed: () => this.closed,
+      });
     this.compaction = new Compaction({
       backend,
       clock,

@@ -2,7 +2,7 @@
 import type { WatchSource } from './event-reader.ts';
 import type { KeyIndex } from './key-index.ts';
 import { keyOf } from './key-value.ts';
-import { watchSyncBytes, watchSyncRecords } from './limits.ts';
+import { coldReportRecords, watchSyncBytes, watchSyncRecords } from './limits.ts';
 import { none } from './slot-table.ts';
 import { MvccError, MvccErrorKind, type StoredRecord } from './types.ts';
 
@@ -14,7 +14,13 @@ export function* storedRecords(
   const { revision } = source;
   for (let next = { main: 0, sub: 0 }; ; ) {
     if (isClosed()) throw new MvccError(MvccErrorKind.closed);
-    const entries = source.readRevisions(next.main, next.sub, revision + 1, watchSyncRecords, watchSyncBytes);
+    const read = (records: number) =>
+      source.readRevisions(next.main, next.sub, revision + 1, records, watchSyncBytes);
+    const { pageCache } = source;
+    const entries =
+      pageCache === undefined
+        ? read(watchSyncRecords)
+        : (pageCache.attempt(() => read(watchSyncRecords)) ?? read(coldReportRecords));
     const last = entries.at(-1);
     if (last === undefined) return;
     next = { main: last.main, sub: last.sub + 1 };

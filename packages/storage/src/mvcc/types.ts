@@ -1,6 +1,7 @@
 // The interface of the multi-version store: what apply, the api, leases and the compactor see of it.
+
 import type { Clock, Random } from '@quorate/base';
-import type { Backend } from '../backend/index.ts';
+import type { Backend, Fetch } from '../backend/index.ts';
 import type { IndexBuilder } from './index-builder.ts';
 
 /** Why the store refused; the api turns it into etcd's error. */
@@ -93,6 +94,33 @@ export interface RangeResult {
   readonly revision: number;
 }
 
+/** Takes the fetch that long work needs next. Its runner should start it, and take the next step only when it has ended. */
+export type OnCold = (fetch: Fetch) => void;
+
+/** Keys whose records a request is going to read. */
+export interface ReadSpan {
+  readonly key: Uint8Array;
+  readonly rangeEnd: Uint8Array;
+  /** Default: the current one, whose records need no fetch if they are in the record cache. */
+  readonly revision?: number;
+  /** Default: all. */
+  readonly limit?: number;
+  /** Only the keys that have a watcher with prev_kv. */
+  readonly ifWatched?: boolean;
+}
+
+/** Keeps requests from waiting for the disk on the member's thread. */
+export interface Prefetcher {
+  /** Recent reads have waited for the disk. */
+  readonly isCold: boolean;
+  /** Whether any synced watcher wants previous values. */
+  readonly isPreviousWatched: boolean;
+  /** Runs `read`, which must change nothing. @returns null if it was interrupted, and should be repeated after `steps` */
+  attempt<T>(read: () => T): T | null;
+  /** Fetches the records if the store is cold, or a sample of them shows that it is. @throws MvccError closed */
+  steps(spans: Iterable<ReadSpan>, onCold: OnCold): Generator<void, void>;
+}
+
 /**
  * A large range that is read in batches at one revision, so that the event loop can run in between. It must be closed.
  */
@@ -109,6 +137,10 @@ export interface RangeScan {
   countSome(maxKeys: number): boolean;
   /** Keeps the revision readable until `close`, even after the last key, and makes a compaction wait much longer. */
   hold?(): void;
+  /** From now on, `next` may return early, even with nothing, after it has passed a fetch to `onCold`. */
+  pauseWhenCold?(onCold: OnCold): void;
+  /** Before `lookUp`. @returns whether it has passed a fetch to `onCold` */
+  pausesFor?(key: Uint8Array): boolean;
   /** The whole key-value of a key that the scan has returned. Works after the end too. @throws MvccError compacted */
   lookUp(key: Uint8Array): Uint8Array;
   /**
@@ -343,6 +375,8 @@ export interface MvccOptions {
 
 /** The multi-version key-value store. Single-threaded: a write txn ends in the turn that began it, unless it is sliced. */
 export interface MvccStore {
+  /** Absent: reads never wait for a disk. */
+  readonly prefetcher?: Prefetcher | undefined;
   /** Current revision; 1 for an empty store. */
   readonly revision: number;
   /** Revisions below are gone; −1 when never compacted. */

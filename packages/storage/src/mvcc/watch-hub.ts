@@ -114,7 +114,7 @@ export class StoreWatchHub implements WatchHub {
 
   constructor(source: WatchSource, clock: Clock, random: Random, onError: (error: Error) => void) {
     this.source = source;
-    this.history = new EventReader(source);
+    this.history = new EventReader(source, () => this.scheduleSync());
     this.clock = clock;
     this.random = random;
     this.onError = onError;
@@ -136,6 +136,10 @@ export class StoreWatchHub implements WatchHub {
   /** Whether a txn has to make events at all. */
   get active(): boolean {
     return this.syncedSet.size > 0;
+  }
+
+  wantsPrevious(key?: string): boolean {
+    return this.syncedSet.wantsPrevious(key);
   }
 
   watch(query: WatchQuery, sink: WatchSink): Watcher {
@@ -375,6 +379,7 @@ export class StoreWatchHub implements WatchHub {
   private syncSlices(): void {
     const untilMs = this.clock.nowMs() + watchSyncMs;
     do {
+      if (this.history.isFetching) return;
       this.catchingUp ??= this.catchUp();
       if (this.catchingUp.next().done === true || this.unsynced.size === 0) this.catchingUp = undefined;
     } while (this.unsynced.size > 0 && this.clock.nowMs() < untilMs);
@@ -394,7 +399,7 @@ export class StoreWatchHub implements WatchHub {
   }
 
   /**
-   * Advances one batch of unsynced watchers by one read of the history. Yields between the parts of a large revision.
+   * Advances one batch of unsynced watchers by one read of the history. Yields for the disk, and between the parts of a large revision.
    */
   private *catchUp(): Generator<void, void> {
     const { source } = this;
@@ -415,7 +420,7 @@ export class StoreWatchHub implements WatchHub {
       return;
     }
     if (batch.length === 0) return;
-    const { events, through } = this.history.read(from);
+    const { events, through } = yield* this.history.read(from);
     const due = batch.filter((watcher) => watcher.next <= through);
     const members = this.takeSetOf(due);
     const nowMs = this.clock.nowMs();
@@ -429,13 +434,17 @@ export class StoreWatchHub implements WatchHub {
     }
     const large = new LargeRevision(members);
     if (events === undefined) {
-      for (const portion of this.history.portionsOf(through)) {
-        large.add(portion);
+      for (let sub = 0; from >= source.compactRevision; ) {
+        const portion = yield* this.history.portion(through, sub);
+        if (portion.events.length === 0) break;
+        yield* this.history.preparePrevious(portion.events, members);
+        large.add(portion.events);
+        sub = portion.nextSub;
         yield;
-        // The rest may be gone; the next round cancels these watchers.
-        if (through < source.compactRevision) return;
       }
-    }
+    } else yield* this.history.preparePrevious(events, members);
+    // Some of the events may have gone meanwhile; the next round cancels these watchers.
+    if (from < source.compactRevision) return;
     // What was gathered for synced watchers goes first: the two must not mix in `touched`.
     this.deliverGathered();
     if (events === undefined) this.touched = large.finish();

@@ -47,6 +47,8 @@ export class WatcherSet<W extends Watching> {
   private readonly exact = new Map<string, WatcherGroup<W>>();
   private readonly ranges: IntervalTree<WatcherGroup<W>>;
   private count = 0;
+  /** How many watchers want previous values. */
+  private wantPrevious = 0;
 
   constructor(random: Random) {
     this.ranges = new IntervalTree(random);
@@ -66,6 +68,7 @@ export class WatcherSet<W extends Watching> {
     }
     group.add(watcher);
     this.count++;
+    if (watcher.prevKv) this.wantPrevious++;
   }
 
   /** Removes a watcher that is in the set. */
@@ -78,6 +81,17 @@ export class WatcherSet<W extends Watching> {
       else this.ranges.remove(key, end);
     }
     this.count--;
+    if (watcher.prevKv) this.wantPrevious--;
+  }
+
+  /** Whether a watcher of the key, or without one any watcher, wants previous values. */
+  wantsPrevious(key?: string): boolean {
+    if (key === undefined || this.wantPrevious === 0) return this.wantPrevious > 0;
+    let wants = false;
+    this.visit(key, (group) => {
+      wants ||= group.wantPrevious > 0;
+    });
+    return wants;
   }
 
   /** Calls `visit` with every group of watchers that watches the key. */

@@ -7,8 +7,8 @@ import type { Meta } from './format.ts';
 import { extentBytes, maxCachedMemoryShare, minPassShare, pieceBytes, uncachedReadMs } from './limits.ts';
 
 /** Whether a page that is read ahead is likely to stay cached until it is needed. */
-export function fitsPageCache({ lastPage, pageBytes }: Meta, memoryBytes = memoryLimitBytes()): boolean {
-  return lastPage * pageBytes <= maxCachedMemoryShare * memoryBytes;
+export function fitsPageCache(fileBytes: number, memoryBytes = memoryLimitBytes()): boolean {
+  return fileBytes <= maxCachedMemoryShare * memoryBytes;
 }
 
 export class ExtentLoader {
@@ -24,7 +24,9 @@ export class ExtentLoader {
   /** For a pass over this many pages. Undefined if it is better off with reading only those. */
   static forPass(file: number, meta: Meta, pages: number, memoryBytes?: number): ExtentLoader | undefined {
     const isLarge = pages * meta.pageBytes > extentBytes && pages >= minPassShare * meta.lastPage;
-    return isLarge && fitsPageCache(meta, memoryBytes) ? new ExtentLoader(file) : undefined;
+    return isLarge && fitsPageCache(meta.lastPage * meta.pageBytes, memoryBytes)
+      ? new ExtentLoader(file)
+      : undefined;
   }
 
   /** Takes the duration of a small read. */

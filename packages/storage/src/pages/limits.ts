@@ -20,3 +20,7 @@ export const extentBytes = 4 * 2 ** 20;
 export const minPassShare = 1 / 16;
 /** and the file takes at most this share of the memory. */
 export const maxCachedMemoryShare = 3 / 4;
+/** A fetch of several records reads this much around each missing page, as a fault in the memory map would. */
+export const fetchAroundBytes = 128 * 1024;
+/** How often a fetch starts again from the root because commits have reused its pages. */
+export const maxFetchRestarts = 16;

@@ -1,6 +1,8 @@
 // Runs long work in time slices: tasks step until the budget is spent, then yield to the event loop. All tasks share
 // one budget per turn, so many tasks do not block the loop longer than one. Slices go round by user, connection and task.
+
 import type { Clock } from '@quorate/base';
+import type { Fetch } from '@quorate/storage';
 import { FairQueue } from '../../member/admission/fair-queue.ts';
 import type { QueuedCaller } from '../../member/admission/held-back.ts';
 import { shareOf } from '../../member/admission/request-queue.ts';
@@ -26,6 +28,8 @@ export class Slices {
   readonly #waiting = new FairQueue<Runnable>();
   /** Whether a slice is running or scheduled. */
   #isBusy = false;
+  /** What the current step has asked for. */
+  #fetch: Fetch | undefined;
   readonly #slice = (): void => this.#runNext();
 
   constructor(clock: Clock) {
@@ -36,6 +40,21 @@ export class Slices {
   run(task: SlicedTask): void {
     this.#enqueue({ task, size: 1 });
     if (!this.#isBusy) this.#runNext();
+  }
+
+  /** Called during a step: the task's next step waits for the fetch. */
+  readonly onCold = (fetch: Fetch): void => {
+    this.#fetch = fetch;
+  };
+
+  #step(task: SlicedTask): boolean {
+    try {
+      const more = task.step();
+      if (more) this.#fetch?.(() => this.run(task));
+      return more && this.#fetch === undefined;
+    } finally {
+      this.#fetch = undefined;
+    }
   }
 
   #enqueue(runnable: Runnable): void {
@@ -51,7 +70,7 @@ export class Slices {
       const { task } = runnable;
       let more = true;
       try {
-        while (more && this.#clock.nowMs() < until) more = task.step();
+        while (more && this.#clock.nowMs() < until) more = this.#step(task);
       } catch (thrown) {
         if (task.threw === undefined) throw thrown;
         task.threw(thrown);

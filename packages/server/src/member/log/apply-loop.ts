@@ -4,8 +4,9 @@
 
 import { assert, type Clock } from '@quorate/base';
 import { type Entry, EntryType, payloadBytes } from '@quorate/raft';
+import type { Fetch } from '@quorate/storage';
 import type { Steps } from '../../state/apply/large-deletes.ts';
-import { APPLY_SLICE_MS, ENTRY_OVERHEAD_BYTES, STORE_POLL_MS } from '../limits.ts';
+import { APPLY_SLICE_MS, ENTRY_OVERHEAD_BYTES, MAX_FETCH_WAIT_MS, STORE_POLL_MS } from '../limits.ts';
 
 export interface ApplyHooks {
   /** @returns the steps of an entry that takes more than one */
@@ -30,6 +31,10 @@ export class ApplyLoop {
   #at = 0;
   /** The remaining steps of the entry at `#at`. */
   #steps: Steps | undefined;
+  /** What the last step has asked for. */
+  #fetch: Fetch | undefined;
+  /** The entry after this index has waited too long for a fetch, and waits for no other. */
+  #overdueIndex = -1;
   #waitingBytes = 0;
   #running = false;
   #scheduled = false;
@@ -66,6 +71,21 @@ export class ApplyLoop {
   get waitingBytes(): number {
     return this.#waitingBytes;
   }
+
+  /** The first `limit` queued entries after this index. */
+  entriesAfter(index: number, limit: number): Entry[] {
+    const entries: Entry[] = [];
+    for (const batch of this.#batches) {
+      const from = Math.max(0, index + 1 - (batch[0]?.index ?? 0));
+      if (entries.push(...batch.slice(from, from + limit - entries.length)) === limit) break;
+    }
+    return entries;
+  }
+
+  /** Called during a step that is not an entry's last: the next one waits for the fetch, except in `drain`. */
+  readonly onCold = (fetch: Fetch): void => {
+    if (this.#overdueIndex !== this.#appliedIndex) this.#fetch = fetch;
+  };
 
   /** Queues committed entries. Unless apply is paused or has a backlog, they are applied before this returns. */
   push(entries: readonly Entry[]): void {
@@ -107,6 +127,8 @@ export class ApplyLoop {
           if (isPreparing) break;
           const isApplied = this.#step(batch[this.#at] as Entry);
           if (this.#stopped) return;
+          if (!Number.isFinite(budgetMs)) this.#fetch = undefined;
+          if (this.#fetch !== undefined) break;
           if (!isApplied) continue;
           this.#at++;
           applied++;
@@ -120,6 +142,7 @@ export class ApplyLoop {
       this.#running = false;
       if (this.#stopped) this.#steps?.return();
     }
+    this.#startFetch();
     if (applied > 0) this.#hooks.progressed(applied, this.#clock.nowMs() - startedMs);
     if (isPreparing) this.#poll();
     else if (this.#batches.length > 0) this.#schedule();
@@ -141,6 +164,23 @@ export class ApplyLoop {
     this.#appliedTerm = entry.term;
     this.#hooks.applied?.(entry);
     return true;
+  }
+
+  #startFetch(): void {
+    const fetch = this.#fetch;
+    if (fetch === undefined) return;
+    this.#fetch = undefined;
+    this.#scheduled = true;
+    let isOverdue = false;
+    const timer = this.#clock.setTimer(MAX_FETCH_WAIT_MS, () => {
+      isOverdue = true;
+      this.#overdueIndex = this.#appliedIndex;
+      this.#next();
+    });
+    fetch(() => {
+      timer.cancel();
+      if (!isOverdue) this.#next();
+    });
   }
 
   #poll(): void {

@@ -1,10 +1,12 @@
 // Assembles the path of an entry: from Raft to the WAL, through the apply loop to the state machine, and into snapshots.
+
 import { FatalError } from '@quorate/base';
 import type { ConfState, Entry } from '@quorate/raft';
 import type { Ticket } from '../admission/ticket.ts';
 import { MAX_UNCOMMITTED_BYTES } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { ApplyLoop, changesMembership } from './apply-loop.ts';
+import { ApplyPrefetch } from './apply-prefetch.ts';
 import { LogDriver, type LogDriverHooks } from './log-driver.ts';
 import { SnapshotKeeper } from './snapshot-keeper.ts';
 import { type MembershipListener, StateMachine, type StateMachineHooks } from './state-machine.ts';
@@ -77,6 +79,7 @@ function createApplyLoop(context: MemberContext, hooks: LogHooks, snapshots: Sna
         hooks.confState(state);
         snapshots.noteConfState(state);
       },
+      prefetch: (op, index, wantResult) => prefetch?.begin(op, index, wantResult),
       nowWallMs: () => clock.wallMs(),
     },
   });
@@ -114,5 +117,7 @@ function createApplyLoop(context: MemberContext, hooks: LogHooks, snapshots: Sna
     context.snapshotIndex,
     context.snapshotTerm,
   );
+  const prefetch: ApplyPrefetch | undefined =
+    kv.prefetcher && new ApplyPrefetch(kv.prefetcher, context.lessor, loop);
   return loop;
 }

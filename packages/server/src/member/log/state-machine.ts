@@ -35,6 +35,8 @@ export interface StateMachineHooks {
   quotaExceeded(sink: ResultSink | undefined): void;
   /** True if compaction may still make room, so that such a write succeeds without an alarm. */
   requestSpace(): boolean;
+  /** Starts to fetch what a request will read. @returns the steps that remain before it is applied, if any */
+  prefetch?(op: LogOp, index: number, wantResult: boolean): Steps | undefined;
 }
 
 /** Notified of membership changes. */
@@ -83,7 +85,7 @@ export class StateMachine {
 
   /**
    * Applies an entry; `proposal` is the request of this member that the entry holds.
-   * @returns for a large delete, the steps that apply it; the entry takes effect in the last one
+   * @returns for a large delete or after a fetch, the steps that apply it; the entry takes effect in the last one
    * @throws FatalError
    */
   apply(entry: Entry, proposal: Ticket | undefined): Steps | undefined {
@@ -162,6 +164,31 @@ export class StateMachine {
   }
 
   #applyLogOp(op: LogOp, entry: Entry, sink: ResultSink | undefined): Steps | undefined {
+    const prefetch = this.#hooks.prefetch?.(op, entry.index, sink !== undefined && !sink.cancelled);
+    if (prefetch === undefined) return this.#applyFetched(op, entry, sink);
+    coverageMark('an entry waits for a fetch');
+    return this.#applyAfter(prefetch, op, entry, sink);
+  }
+
+  *#applyAfter(prefetch: Steps, op: LogOp, entry: Entry, sink: ResultSink | undefined): Steps {
+    let isFetched = false;
+    try {
+      // The first step of the prefetch has just run.
+      yield;
+      yield* prefetch;
+      isFetched = true;
+    } finally {
+      if (!isFetched) fail(sink, errors.stopped);
+    }
+    const { consistentIndex: previousIndex, consistentTerm: previousTerm } = this.#kv;
+    this.#kv.setConsistentIndex(entry.index, entry.term);
+    const rest = this.#applyFetched(op, entry, sink);
+    if (rest === undefined) return;
+    this.#kv.setConsistentIndex(previousIndex, previousTerm);
+    yield* rest;
+  }
+
+  #applyFetched(op: LogOp, entry: Entry, sink: ResultSink | undefined): Steps | undefined {
     const wantResult = sink !== undefined && !sink.cancelled;
     let outcome: ApplyOutcome;
     try {

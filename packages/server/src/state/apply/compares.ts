@@ -1,7 +1,7 @@
 // Evaluates the compares of a txn against a view of the store. The outcome is replicated: etcd's rules to the letter.
 import { compareBytes, emptyBytes } from '@quorate/base';
 import { type Compare, CompareResult, CompareTarget, KeyValue, RangeRequest } from '@quorate/proto';
-import type { MvccStore } from '@quorate/storage';
+import type { MvccStore, OnCold } from '@quorate/storage';
 import type { Steps } from './large-deletes.ts';
 import { COMPARE_SCAN_BYTES, COMPARE_SCAN_KEYS, COUNT_STEP_KEYS } from './limits.ts';
 
@@ -25,11 +25,12 @@ export function* comparesHoldInSteps(
   compares: readonly Compare[],
   stepKeys: number,
   revision = 0,
+  onCold?: OnCold,
 ): Steps<boolean> {
   for (const compare of compares) {
     const holds =
       compare.rangeEnd.length > 0 || revision !== 0
-        ? yield* rangeCompareSteps(store, compare, stepKeys, revision)
+        ? yield* rangeCompareSteps(store, compare, stepKeys, revision, onCold)
         : compareHolds(store, compare);
     if (!holds) return false;
   }
@@ -43,7 +44,7 @@ function compareHolds(store: MvccStore, compare: Compare): boolean {
 }
 
 /** The index holds a key's version and revisions, but neither its value nor its lease. */
-function needsRecord({ target }: Compare): boolean {
+export function needsRecord({ target }: Compare): boolean {
   return target === CompareTarget.VALUE || target === CompareTarget.LEASE;
 }
 
@@ -69,9 +70,11 @@ function* rangeCompareSteps(
   compare: Compare,
   stepKeys: number,
   revision: number,
+  onCold?: OnCold,
 ): Steps<boolean> {
   const keysOnly = !needsRecord(compare);
   const scan = store.openScan(compare.key, compare.rangeEnd, revision, 0, keysOnly);
+  if (onCold !== undefined) scan.pauseWhenCold?.(onCold);
   try {
     while (scan.countSome(COUNT_STEP_KEYS)) yield;
     if (scan.count === 0) return missingHolds(compare);

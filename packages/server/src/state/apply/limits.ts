@@ -33,3 +33,5 @@ export const KEY_OVERHEAD_BYTES = 256;
 export const LEASE_OVERHEAD_BYTES = 64;
 /** NOSPACE clears itself when usage has come down to this share of the quota. */
 export const QUOTA_CLEAR_SHARE = 0.95;
+/** A sorted range in a txn that returns at most this many keys is not worth fetching all its candidates. */
+export const UNFETCHED_PICKED_KEYS = 8;

@@ -18,7 +18,12 @@ export function serveLargeRange(
   const begin = (): ReadAttempt => {
     // The store's revision when the scan is opened: a client may watch from the next one without a gap.
     const revision = member.revision();
-    const reading = new RangeReading(request, { store: member.kv, chunks, stepKeys: rangeStepKeys });
+    const reading = new RangeReading(request, {
+      store: member.kv,
+      chunks,
+      stepKeys: rangeStepKeys,
+      onCold: context.slices.onCold,
+    });
     return {
       get heldBytes() {
         return reading.heldBytes;

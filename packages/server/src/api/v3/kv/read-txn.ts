@@ -1,7 +1,8 @@
 // A txn that holds only ranges. A small one is read in one step. A large one is read in time slices, with its comparisons and all
 // its ranges at the revision at which it began, while writes go on.
+
 import type { TxnRequest } from '@quorate/proto';
-import type { MvccStore } from '@quorate/storage';
+import type { MvccStore, Prefetcher } from '@quorate/storage';
 import type { UnaryCall } from '@quorate/wire';
 import type { TxnResult } from '../../../contracts/member-api.ts';
 import { comparesHoldInSteps } from '../../../state/apply/compares.ts';
@@ -9,6 +10,7 @@ import type { Steps } from '../../../state/apply/large-deletes.ts';
 import { answerTooLarge } from '../../../state/apply/range.ts';
 import { RangeReading } from '../../../state/apply/ranges/range-reading.ts';
 import { rangeWork } from '../../../state/apply/ranges/range-work.ts';
+import { spansOfTxn } from '../../../state/apply/read-spans.ts';
 import { checkRevisionOf } from '../../../state/apply/txn.ts';
 import { rangeResponseParts } from '../../../state/apply/txn-response.ts';
 import type { Caller } from '../../dispatch/caller.ts';
@@ -17,6 +19,7 @@ import type { V3Context } from '../context.ts';
 import { varintTag } from '../encoding/protobuf-bytes.ts';
 import { rangeAtOnceBytes, rangeAtOnceKeys, rangeStepKeys, responseChunkBytes } from '../limits.ts';
 import { responseBufferFull } from '../response-memory/response-memory.ts';
+import { attemptRead, runColdRead } from './cold-read.ts';
 import { type ReadAttempt, runLargeRead } from './large-read.ts';
 
 type ReadTxnContext = V3Context<'kv' | 'readTxn'>;
@@ -40,34 +43,48 @@ export function serveReadTxn(
   request: TxnRequest,
   caller: Caller,
 ): void {
-  if (!isLarge(request, context.member.kv) && readAtOnce(context, call, request, rangeAtOnceBytes)) return;
-  runLargeRead(context, call, caller, {
-    denial: () => context.auth.checkTxn(caller.identity, request),
-    begin: () => new TxnAttempt(context, request),
-    // A range at a revision that is compacted by then fails when the next attempt checks it.
-    mayRestart: true,
-    lastResort: () => readAtOnce(context, call, request) || failWith(call, answerTooLarge),
-  });
+  const { kv } = context.member;
+  const denial = () => context.auth.checkTxn(caller.identity, request);
+  const serve = (prefetcher?: Prefetcher): void => {
+    const outcome = isLarge(request, kv)
+      ? 'large'
+      : readAtOnce(context, call, request, rangeAtOnceBytes, prefetcher);
+    if (outcome === 'cold') {
+      const spans = spansOfTxn(request, { wantResult: true, isPreviousWatched: false });
+      runColdRead(context, call, caller, { spans, denial, respond: serve });
+    } else if (outcome === 'large') {
+      runLargeRead(context, call, caller, {
+        denial,
+        begin: () => new TxnAttempt(context, request),
+        // A range at a revision that is compacted by then fails when the next attempt checks it.
+        mayRestart: true,
+        lastResort: () => readAtOnce(context, call, request) === 'done' || failWith(call, answerTooLarge),
+      });
+    }
+  };
+  serve(kv.prefetcher);
 }
 
-/** @returns false, without responding, if the response would exceed `maxBytes` */
+/** It does not respond if the response would exceed `maxBytes`, or if `prefetcher` interrupts it. */
 function readAtOnce(
   context: ReadTxnContext,
   call: UnaryCall,
   request: TxnRequest,
   maxBytes?: number,
-): boolean {
-  let result: TxnResult;
+  prefetcher?: Prefetcher,
+): 'done' | 'large' | 'cold' {
+  let result: TxnResult | null;
   try {
-    result = context.member.readTxn(request, maxBytes);
+    result = attemptRead(prefetcher, () => context.member.readTxn(request, maxBytes));
   } catch (thrown) {
     failWithThrown(call, thrown);
-    return true;
+    return 'done';
   }
-  if (result.responses === undefined) return false;
+  if (result === null) return 'cold';
+  if (result.responses === undefined) return 'large';
   if (context.answers.hasRoomFor(result.responses.length)) respondToTxn(context, call, result);
   else failWith(call, responseBufferFull);
-  return true;
+  return 'done';
 }
 
 function isLarge({ compare, success, failure }: TxnRequest, store: MvccStore): boolean {
@@ -128,9 +145,10 @@ class TxnAttempt implements ReadAttempt {
 
   *#run({ compare, success, failure }: TxnRequest): Steps {
     const { member, headers, chunks } = this.#context;
+    const { onCold } = this.#context.slices;
     const store = member.kv;
     const { revision, compactRevision } = store;
-    const succeeded = yield* comparesHoldInSteps(store, compare, rangeStepKeys, revision);
+    const succeeded = yield* comparesHoldInSteps(store, compare, rangeStepKeys, revision, onCold);
     const ranges = (succeeded ? success : failure).flatMap(({ requestRange }) => requestRange ?? []);
     for (const range of ranges) checkRevisionOf(range, { revision, compactRevision });
     if (compare.length + ranges.length > 1) store.counters.txns++;
@@ -138,7 +156,7 @@ class TxnAttempt implements ReadAttempt {
     if (succeeded) this.#parts.push(succeededTrue);
     for (const range of ranges) {
       const pinned = range.revision > 0 ? range : { ...range, revision };
-      const reading = new RangeReading(pinned, { store, chunks, stepKeys: rangeStepKeys });
+      const reading = new RangeReading(pinned, { store, chunks, stepKeys: rangeStepKeys, onCold });
       this.#current = reading;
       while (reading.step()) yield;
       this.#add(reading, revision);

@@ -1,7 +1,7 @@
 // Reads one range in short steps, at one revision: count, read, filter, sort and encode. Ranges, txns that only read and txns of
 // the log all use it, each at its own pace.
 import { type RangeRequest, SortTarget } from '@quorate/proto';
-import type { MvccStore, RangeScan } from '@quorate/storage';
+import type { MvccStore, OnCold, RangeScan } from '@quorate/storage';
 import { COUNT_STEP_KEYS, LOOKED_UP_KEYS, RANGE_STEP_BYTES } from '../limits.ts';
 import type { SlicedSort } from '../sliced-sort.ts';
 import { type ChunkSource, RangeBody } from './range-body.ts';
@@ -13,6 +13,8 @@ export interface RangeReadingOptions {
   readonly chunks: ChunkSource;
   /** Keys that one step reads or encodes. */
   readonly stepKeys: number;
+  /** Without it, a step waits for the disk. */
+  readonly onCold?: OnCold;
 }
 
 export class RangeReading {
@@ -45,6 +47,7 @@ export class RangeReading {
     const withoutValues = this.#looksUpValues || (keysOnly && !needsValues);
     this.#scan = options.store.openScan(key, rangeEnd, revision, readLimit(request), withoutValues);
     this.#scan.hold?.();
+    if (options.onCold !== undefined) this.#scan.pauseWhenCold?.(options.onCold);
   }
 
   get heldBytes(): number {
@@ -112,6 +115,7 @@ export class RangeReading {
     const stepSize = this.body.size + RANGE_STEP_BYTES;
     for (; this.#laidOut < stepEnd && this.body.size < stepSize; this.#laidOut++) {
       const row = order === undefined ? this.#laidOut : (order[this.#laidOut] as number);
+      if (this.#looksUpValues && this.#scan.pausesFor?.(rows.keyOf(row)) === true) break;
       if (this.#looksUpValues) this.body.append(this.#scan.lookUp(rows.keyOf(row)));
       else rows.copyTo(this.body, row);
     }

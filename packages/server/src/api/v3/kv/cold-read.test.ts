@@ -1,0 +1,157 @@
+// Requests to a member whose store is not cached. A fault is a read that would have blocked its thread.
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { errors } from '@quorate/base';
+import {
+  CompareResult,
+  CompareTarget,
+  LeaseGrantRequest,
+  RangeRequest,
+  SortOrder,
+  SortTarget,
+  services,
+  TxnRequest,
+} from '@quorate/proto';
+import { SimulatedPages } from '@quorate/storage';
+import { MAX_FETCH_WAIT_MS } from '../../../member/limits.ts';
+import { deleteOp, putOp, request, TestPlace, txnOp } from '../../../member/testing/fixtures.ts';
+import { TestClock } from '../../../member/testing/test-clock.ts';
+import { call, FakeStream, start } from '../testing/fake-calls.ts';
+import { startApi } from '../testing/test-api.ts';
+
+/** So many show that a store is cold. */
+const FIRST_FAULTS = 2;
+const KEYS = Array.from({ length: 600 }, (_, at) => `k${100 + at}`);
+const ALL = { key: 'k', rangeEnd: 'l' };
+const FEW = { key: 'k1', rangeEnd: 'k2' };
+const LEASE = {
+  raw: undefined,
+  requester: undefined,
+  request: LeaseGrantRequest.create({ ID: 7n, TTL: 600 }),
+};
+
+async function setUp(t: TestContext) {
+  const clock = new TestClock();
+  const place = new TestPlace({ clock });
+  const first = await place.start();
+  await request(first, { ...LEASE, kind: 'leaseGrant' });
+  await Promise.all(KEYS.map((key) => request(first, putOp(key, `value of ${key}`, { lease: 7n }))));
+  await first.backend.forceCommit();
+  // A restart empties the record cache.
+  await place.crash(first);
+  const disk = { isHeld: false, fetches: [] as (() => void)[] };
+  const backend = place.backend!;
+  const pages = new SimulatedPages(backend, clock, (finish) => {
+    disk.fetches.push(finish);
+    if (!disk.isHeld) setImmediate(finish);
+  });
+  const member = await place.start({ openBackend: () => backend });
+  t.after(() => place.crash(member).then(() => place.remove()));
+  await clock.turns(20);
+  pages.evict(member.revision());
+  const api = await startApi(
+    t,
+    {},
+    {
+      kv: member.kv,
+      revision: () => member.revision(),
+      range: member.range.bind(member),
+      readTxn: member.readTxn.bind(member),
+    },
+  );
+  return { ...api, member, clock, pages, disk };
+}
+
+test('reads of every kind leave the disk to another thread, and return what they do on a cached store', async (t) => {
+  const { router, member, pages, clock } = await setUp(t);
+  const range = (fields: object) => () => call(router, services.KV.Range, RangeRequest.from(fields));
+  const txn = (compared: object, requestRange: object) => () => {
+    const compare = [
+      { ...compared, target: CompareTarget.VALUE, result: CompareResult.NOT_EQUAL, value: 'x' },
+    ];
+    return call(router, services.KV.Txn, TxnRequest.from({ compare, success: [{ requestRange }] }));
+  };
+  const reads = [
+    range(ALL),
+    range({ ...ALL, revision: 500, keysOnly: true }),
+    range({ ...ALL, sortTarget: SortTarget.MOD, sortOrder: SortOrder.DESCEND, limit: 20 }),
+    txn(FEW, ALL),
+    async () => {
+      const stream = new FakeStream(router, services.KV.RangeStream);
+      stream.write(RangeRequest.from(ALL));
+      await stream.ended();
+      return stream.received;
+    },
+    range({ key: 'k300' }),
+    range({ ...FEW, limit: 50 }),
+    txn({ key: 'k400' }, FEW),
+  ];
+  const responses: unknown[] = [];
+  for (const read of reads) {
+    pages.evict(member.revision());
+    responses.push(await read());
+    assert.equal(pages.faults, FIRST_FAULTS, `read ${responses.length}`);
+  }
+  pages.evict(0);
+  clock.skip(10_000);
+  assert.equal(member.kv.prefetcher?.isCold, false);
+  for (const read of reads) assert.deepEqual(await read(), responses.shift());
+});
+
+test('a cold read delays no other request, and its permission is checked again', async (t) => {
+  const { router, member, disk, auth, settle } = await setUp(t);
+  disk.isHeld = true;
+  const waiting = [
+    start(router, services.KV.Range, RangeRequest.from(FEW)),
+    start(router, services.KV.Txn, TxnRequest.from({ success: [{ requestRange: FEW }] })),
+  ];
+  await settle();
+  await request(member, putOp('k150', 'new'));
+  assert.equal((await call(router, services.KV.Range, RangeRequest.from({ key: 'k150' }))).count, 1);
+  auth.enable();
+  for (const finish of disk.fetches) finish();
+  for (const { outcome } of waiting) assert.equal((await outcome).error?.message, errors.userEmpty.message);
+});
+
+for (const [name, ops] of Object.entries({
+  'a batch of puts': KEYS.map((key) => putOp(key, '')),
+  'a delete': [deleteOp('k', 'l', true)],
+  'a txn': [txnOp(TxnRequest.from({ success: [{ requestRange: FEW }, { requestDeleteRange: ALL }] }))],
+  'a revocation': [{ ...LEASE, kind: 'leaseRevoke' } as const],
+})) {
+  test(`the previous values of ${name} are fetched together, before it is applied`, async (t) => {
+    const { member, pages, disk, settle } = await setUp(t);
+    let previous = 0;
+    member.kv.watchHub.watch(
+      { ...RangeRequest.from(ALL), startRevision: 0, noPut: false, noDelete: false, prevKv: true },
+      {
+        events(_, events) {
+          previous += events.filter((event) =>
+            Buffer.from(event.encodedWithPrev).includes('value of'),
+          ).length;
+          return true;
+        },
+        compacted() {},
+      },
+    );
+    await Promise.all(ops.map((op) => request(member, op)));
+    await settle();
+    assert.deepEqual([previous, pages.faults], [KEYS.length, FIRST_FAULTS]);
+    assert.ok(disk.fetches.length < KEYS.length / 10);
+  });
+}
+
+test('an entry does not count as applied during its fetch, and does not wait for one that hangs', async (t) => {
+  const { member, disk, clock, settle } = await setUp(t);
+  const { consistentIndex } = member.kv;
+  disk.isHeld = true;
+  const deleted = request(member, deleteOp('k', 'l', true));
+  await settle();
+  assert.deepEqual(
+    [member.kv.consistentIndex, member.kv.keyCount, disk.fetches.length],
+    [consistentIndex, KEYS.length, 1],
+  );
+  await clock.advance(MAX_FETCH_WAIT_MS);
+  await deleted;
+  assert.deepEqual([member.kv.consistentIndex, member.kv.keyCount], [member.appliedIndex(), 0]);
+});

@@ -1,0 +1,100 @@
+// Apply cannot be interrupted, so what an entry will read is fetched beforehand: previous values, compared values and a txn's
+// ranges. Later entries wait, as they must, but heartbeats, renewals and serializable reads do not.
+
+import { emptyBytes, FatalError, keyFromLatin1 } from '@quorate/base';
+import type { RequestOp, TxnRequest } from '@quorate/proto';
+import { type Entry, EntryType } from '@quorate/raft';
+import type { Prefetcher, ReadSpan } from '@quorate/storage';
+import { decodeEntry } from '../../state/apply/entry-decode.ts';
+import { type LogOp, toLogOp } from '../../state/apply/internal-op.ts';
+import type { Steps } from '../../state/apply/large-deletes.ts';
+import { type Readers, spansOfDelete, spansOfPut, spansOfTxn } from '../../state/apply/read-spans.ts';
+import type { Lessor } from '../../state/lease/lessor.ts';
+import { NARROW_TXN_OPS, PREFETCHED_ENTRIES } from '../limits.ts';
+import type { ApplyLoop } from './apply-loop.ts';
+
+export class ApplyPrefetch {
+  readonly #prefetcher: Prefetcher;
+  readonly #lessor: Lessor;
+  readonly #loop: ApplyLoop;
+  /** The records of the entries up to this index have been fetched. */
+  #fetchedIndex = 0;
+
+  constructor(prefetcher: Prefetcher, lessor: Lessor, loop: ApplyLoop) {
+    this.#prefetcher = prefetcher;
+    this.#lessor = lessor;
+    this.#loop = loop;
+  }
+
+  /** @returns the remaining steps, or undefined if the entry can be applied at once */
+  begin(op: LogOp, index: number, wantResult: boolean): Steps | undefined {
+    const prefetcher = this.#prefetcher;
+    if (index <= this.#fetchedIndex) return undefined;
+    const { isPreviousWatched } = prefetcher;
+    if (!prefetcher.isCold && !isWide(op, isPreviousWatched)) return undefined;
+    const spans = this.#spansFrom(op, index, { wantResult, isPreviousWatched });
+    const steps = prefetcher.steps(spans, this.#loop.onCold);
+    return steps.next().done === true ? undefined : steps;
+  }
+
+  /** One round trip to the fetching thread for each entry would limit the rate of writes. */
+  *#spansFrom(op: LogOp, index: number, readers: Readers): Generator<ReadSpan> {
+    let isReading = false;
+    for (const span of this.#spansOf(op, readers)) {
+      isReading = true;
+      yield span;
+    }
+    if (!isReading || !this.#prefetcher.isCold) return;
+    for (const entry of this.#loop.entriesAfter(index, PREFETCHED_ENTRIES)) {
+      const next = opOf(entry);
+      if (next === undefined || isWide(next, readers.isPreviousWatched)) return;
+      this.#fetchedIndex = entry.index;
+      yield* this.#spansOf(next, { ...readers, wantResult: true });
+    }
+  }
+
+  *#spansOf(op: LogOp, readers: Readers): Generator<ReadSpan> {
+    if (op.kind === 'put') yield* spansOfPut(op.request, readers);
+    else if (op.kind === 'deleteRange') yield* spansOfDelete(op.request, readers);
+    else if (op.kind === 'txn') yield* spansOfTxn(op.request, readers);
+    else if (op.kind === 'leaseRevoke' && readers.isPreviousWatched) {
+      for (const key of this.#lessor.get(op.request.ID)?.keys() ?? [])
+        yield { key: keyFromLatin1(key), rangeEnd: emptyBytes, ifWatched: true };
+    }
+  }
+}
+
+function opOf({ type, data, index }: Entry): LogOp | undefined {
+  if (type !== EntryType.EntryNormal || data.length === 0) return undefined;
+  try {
+    const { v3 } = decodeEntry(data, index);
+    return v3 && toLogOp(v3, index);
+  } catch (error) {
+    // It is reported when the entries before it have been applied.
+    if (error instanceof FatalError) return undefined;
+    throw error;
+  }
+}
+
+/** Whether a request may read many records. */
+function isWide(op: LogOp, isPreviousWatched: boolean): boolean {
+  if (op.kind === 'txn') return isWideTxn(op.request);
+  return op.kind === 'deleteRange' ? isRange(op.request) : op.kind === 'leaseRevoke' && isPreviousWatched;
+}
+
+function isWideTxn({ compare, success, failure }: TxnRequest): boolean {
+  return (
+    compare.length + success.length + failure.length > NARROW_TXN_OPS ||
+    compare.some(isRange) ||
+    success.some(isWideOp) ||
+    failure.some(isWideOp)
+  );
+}
+
+function isWideOp({ requestRange, requestDeleteRange, requestTxn }: RequestOp): boolean {
+  return requestTxn !== undefined || isRange(requestRange ?? requestDeleteRange);
+}
+
+function isRange(request: { readonly rangeEnd: Uint8Array } | undefined): boolean {
+  return request !== undefined && request.rangeEnd.length > 0;
+}

@@ -1,0 +1,61 @@
+// The keys whose records a request may read. This only decides what is fetched beforehand, so an estimate is enough: both
+// branches of a txn count.
+import { emptyBytes } from '@quorate/base';
+import {
+  type DeleteRangeRequest,
+  type PutRequest,
+  type RangeRequest,
+  SortTarget,
+  type TxnRequest,
+} from '@quorate/proto';
+import type { ReadSpan } from '@quorate/storage';
+import { needsRecord } from './compares.ts';
+import { UNFETCHED_PICKED_KEYS } from './limits.ts';
+import { readLimit } from './ranges/range-order.ts';
+
+/** Who may want the records. */
+export interface Readers {
+  /** A client waits for the result. */
+  readonly wantResult: boolean;
+  readonly isPreviousWatched: boolean;
+}
+
+export function spanOfRange(range: RangeRequest): ReadSpan {
+  const { key, rangeEnd, revision } = range;
+  return { key, rangeEnd, revision, limit: readLimit(range) };
+}
+
+export function* spansOfPut(put: PutRequest, readers: Readers): Generator<ReadSpan> {
+  const span = { key: put.key, rangeEnd: emptyBytes };
+  if (put.prevKv || put.ignoreValue || put.ignoreLease) yield span;
+  if (readers.isPreviousWatched) yield { ...span, ifWatched: true };
+}
+
+export function* spansOfDelete(
+  { key, rangeEnd, prevKv }: DeleteRangeRequest,
+  readers: Readers,
+): Generator<ReadSpan> {
+  if (prevKv && readers.wantResult) yield { key, rangeEnd };
+  if (readers.isPreviousWatched) yield { key, rangeEnd, ifWatched: true };
+}
+
+export function* spansOfTxn(
+  { compare, success, failure }: TxnRequest,
+  readers: Readers,
+): Generator<ReadSpan> {
+  for (const one of compare) if (needsRecord(one)) yield { key: one.key, rangeEnd: one.rangeEnd };
+  for (const { requestRange, requestPut, requestDeleteRange, requestTxn } of [...success, ...failure]) {
+    if (requestPut !== undefined) yield* spansOfPut(requestPut, readers);
+    else if (requestDeleteRange !== undefined) yield* spansOfDelete(requestDeleteRange, readers);
+    else if (requestTxn !== undefined) yield* spansOfTxn(requestTxn, readers);
+    else if (requestRange !== undefined && readers.wantResult && readsRecords(requestRange))
+      yield spanOfRange(requestRange);
+  }
+}
+
+/** A range that picks a few keys by their revisions, as every lock does, reads only those. */
+function readsRecords(range: RangeRequest): boolean {
+  const { countOnly, keysOnly, revision, sortTarget, limit } = range;
+  const picksFew = limit > 0 && limit <= UNFETCHED_PICKED_KEYS && readLimit(range) === 0;
+  return !countOnly && (revision > 0 || sortTarget === SortTarget.VALUE || !(keysOnly || picksFew));
+}
