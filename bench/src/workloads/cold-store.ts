@@ -10,7 +10,7 @@ import { snapshotSeconds, withClient } from './large-store.ts';
 import { databaseMb } from './scale.ts';
 
 const READ_DELAY_MS = 1;
-const KEYS = 120_000;
+const KEYS = 81_000;
 const VALUE = Buffer.alloc(1024, 'v');
 const TXN_KEYS = 100;
 const WRITERS = 8;
