@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { closeSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { devNull } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -39,6 +40,28 @@ test('a write has exactly one outcome, whether it is in time, overdue or failed'
   assert.match(`${failure?.code} ${failure?.message}`, /^ENOENT .*café/);
   assert.equal(await sync(file, 60_000), 'in time');
   assert.equal(readFileSync(join(directory, 'file'), 'latin1'), `${'a'.repeat(21)}b`);
+});
+
+test('the event loop turns between writes that end before the previous callback does', async (t) => {
+  const file = openSync(devNull, 'w');
+  t.after(() => closeSync(file));
+  const thread = new SyncThread();
+  while (!thread.isReady) await sleep(5);
+  const events: string[] = [];
+  await new Promise<void>((resolve) => {
+    const write = (left: number): void => {
+      events.push('write');
+      if (left === 0) {
+        resolve();
+        return;
+      }
+      setImmediate(() => events.push('turn'));
+      thread.write(file, { bytes: Buffer.from('ab'), position: -1, sync: false }, 0, () => write(left - 1));
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+    };
+    write(6);
+  });
+  assert.doesNotMatch(events.join(), /write,write,write/);
 });
 
 const needsLinux = { skip: process.platform !== 'linux' && 'it needs /proc' };

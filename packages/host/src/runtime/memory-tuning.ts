@@ -16,8 +16,8 @@ const SCAVENGE_INTERVAL_MS = 200;
 /** if it holds this much. */
 const MIN_SCAVENGE_BYTES = 3 * MIB;
 
-/** A main thread that is busier than this would soon need the memory again. Waiting for the WAL's sync counts as busy. */
-const BUSY_UTILIZATION = 0.9;
+/** A main thread that is busier than this would soon need the memory again. Even a saturated one idles during some syncs. */
+const BUSY_UTILIZATION = 0.75;
 /** So would a process with this many page faults between two checks. Large values cause them while the main thread waits. */
 const BUSY_PAGE_FAULTS = 8000;
 const BUSY_ALLOCATOR: AllocatorThresholds = { trimBytes: 64 * MIB, mmapBytes: 32 * MIB };

@@ -67,7 +67,9 @@ export const SICK_AFTER = {
 
 /** Free disk space is measured before a batch is proposed, but at most this often. */
 export const SPACE_CHECK_MS = 5;
-/** After the WAL was idle for this long, the next batch waits for that measurement, */
+/** Each measurement wakes two threads. With this much free space, a member that writes and one that idles measure less often. */
+export const AMPLE_SPACE = { bytes: 2 ** 30, writingCheckMs: 100, idleCheckMs: 1000 } as const;
+/** After the WAL was idle for this long, the next batch waits for a new measurement, */
 export const SPACE_STALE_MS = 20;
 /** but only until the first tick after this time. */
 export const SPACE_WAIT_MS = 50;

@@ -6,7 +6,7 @@ import { FakeClock } from '@quorate/base/testing';
 import { MemoryBackend } from '@quorate/storage';
 import { silentLogger } from '../../contracts/logger.ts';
 import { SpaceReserve } from '../../datadir/space-reserve.ts';
-import { DISK_BYTES_PER_BYTE, SPACE_STALE_MS, SPACE_WAIT_MS } from '../limits.ts';
+import { AMPLE_SPACE, DISK_BYTES_PER_BYTE, SPACE_STALE_MS, SPACE_WAIT_MS } from '../limits.ts';
 import { DiskRoom } from './disk-room.ts';
 
 const FREE_BYTES = 48 * 2 ** 20;
@@ -15,7 +15,12 @@ function setUp() {
   const clock = new FakeClock();
   const pending: ((space: DiskSpace) => void)[] = [];
   // It has no `space`, which would block.
-  const disk: Partial<Disk> = { spaceAsync: (_, done) => pending.push(done), removeAsync() {} };
+  const disk: Partial<Disk> = {
+    spaceAsync: (_, done) => pending.push(done),
+    removeAsync() {},
+    stat: () => undefined,
+    openAsync() {},
+  };
   const backend = new MemoryBackend({ clock, onError: assert.ifError });
   const room = new DiskRoom({
     reserves: [new SpaceReserve(disk as Disk, 'member')],
@@ -55,4 +60,19 @@ test('a measurement that hangs holds proposals only briefly, is not repeated, an
   room.stop();
   report(0);
   assert.equal(room.isFull, false);
+});
+
+test('ample space is measured less often, except after a pause or once writes have claimed it', () => {
+  const { clock, room, pending, report, holds } = setUp();
+  room.check(clock.nowMs());
+  report(AMPLE_SPACE.bytes);
+  clock.skip(SPACE_STALE_MS);
+  assert.equal(holds(), true);
+  report(AMPLE_SPACE.bytes);
+  clock.skip(SPACE_STALE_MS);
+  room.written(clock.nowMs());
+  assert.equal(pending.length, 0);
+  room.claim(1);
+  room.written(clock.nowMs());
+  assert.equal(pending.length, 1);
 });

@@ -5,6 +5,7 @@ import type { Backend } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
 import { ignoreDiskError, type SpaceReserve } from '../../datadir/space-reserve.ts';
 import {
+  AMPLE_SPACE,
   DISK_BYTES_PER_BYTE,
   EXHAUSTED_BELOW_RESERVES,
   MIN_FREE_INODES,
@@ -60,7 +61,7 @@ export class DiskRoom {
   #hasLoggedExhaustion = false;
   #wasStoreWaiting = false;
   readonly #shortages = new Map<SpaceReserve, { readonly bytes: number; readonly reportedMs: number }>();
-  #nextCheckMs = Number.NEGATIVE_INFINITY;
+  #measuredMs = Number.NEGATIVE_INFINITY;
   #measurement: Measurement | undefined;
   #lastWriteMs = Number.NEGATIVE_INFINITY;
   #isHolding = false;
@@ -92,11 +93,12 @@ export class DiskRoom {
     });
   }
 
-  /** Measures in the background, unless it just has. */
-  check(nowMs: number): void {
+  /** Measures in the background, unless it just has. The given interval applies while space is ample. */
+  check(nowMs: number, ampleIntervalMs: number = AMPLE_SPACE.idleCheckMs): void {
+    const isAmple = !this.isFull && this.#unclaimedBytes >= AMPLE_SPACE.bytes;
     if (this.#measurement !== undefined) {
       if (nowMs - this.#measurement.startedMs >= SPACE_WAIT_MS) this.#resume();
-    } else if (nowMs >= this.#nextCheckMs) {
+    } else if (nowMs - this.#measuredMs >= (isAmple ? ampleIntervalMs : SPACE_CHECK_MS)) {
       this.#measurement = this.#begin(nowMs);
       this.#measureNext(this.#measurement);
     }
@@ -105,7 +107,7 @@ export class DiskRoom {
   /** A write to the WAL has ended. */
   written(nowMs: number): void {
     this.#lastWriteMs = nowMs;
-    this.check(nowMs);
+    this.check(nowMs, AMPLE_SPACE.writingCheckMs);
   }
 
   /**
@@ -113,17 +115,17 @@ export class DiskRoom {
    * the disk. A busy member goes by the measurement of an earlier batch.
    */
   holdsProposals(nowMs: number): boolean {
-    this.check(nowMs);
+    const hasPaused = this.#mayHold && nowMs - this.#lastWriteMs >= SPACE_STALE_MS;
+    this.check(nowMs, hasPaused ? SPACE_CHECK_MS : AMPLE_SPACE.writingCheckMs);
     const startedMs = this.#measurement?.startedMs ?? Number.NEGATIVE_INFINITY;
-    this.#isHolding =
-      this.#mayHold && nowMs - this.#lastWriteMs >= SPACE_STALE_MS && nowMs - startedMs < SPACE_WAIT_MS;
+    this.#isHolding = hasPaused && nowMs - startedMs < SPACE_WAIT_MS;
     this.#mayHold = true;
     return this.#isHolding;
   }
 
   stop(): void {
     this.#measurement = undefined;
-    this.#nextCheckMs = Number.POSITIVE_INFINITY;
+    this.#measuredMs = Number.POSITIVE_INFINITY;
     for (const reserve of this.#options.reserves) reserve.stop();
   }
 
@@ -145,7 +147,7 @@ export class DiskRoom {
     }
     const nowMs = clock.nowMs();
     this.#measurement = undefined;
-    this.#nextCheckMs = nowMs + SPACE_CHECK_MS;
+    this.#measuredMs = nowMs;
     ignoreDiskError(() => this.#judge(measurement, nowMs));
     this.#resume();
   }
