@@ -21,6 +21,8 @@ export function clockEnvironment(directory: string, member: string): Record<stri
     FAKETIME_TIMESTAMP_FILE: clockFile(directory, member),
     // Time spans are measured by the monotonic clock, which never steps.
     FAKETIME_DONT_FAKE_MONOTONIC: '1',
+    // With this workaround, a timed wait returns at once, and its thread spins until the time is over.
+    FAKETIME_FORCE_MONOTONIC_FIX: '0',
     FAKETIME_CACHE_DURATION: '1',
   };
 }
