@@ -163,11 +163,12 @@ runbooks() {
 mutations() { simulate --mutations; }
 
 robustness() {
-  offline npm run --silent robustness -- --minutes 1 --members 3
+  offline npm run --silent robustness -- --minutes 1 --members 3 --features all
   offline npm run --silent robustness -- --minutes 0.25 --members 3 --go 1 --newer-go
 }
 
 more_robustness() {
+  offline npm run --silent robustness -- --minutes 0.4 --members 3 --features pairs
   offline npm run --silent robustness -- --minutes 0.5 --members 5 --network loopback
   offline npm run --silent robustness -- --minutes 0.25 --members 3 --go 2
   offline npm run --silent robustness -- --minutes 0.25 --members 3 --go 1

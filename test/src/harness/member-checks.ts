@@ -13,14 +13,16 @@ export function reportedBug(output: string, expected?: RegExp): string | undefin
     : undefined;
 }
 
-/**
- * Whether a member ignores a request on its peer port, which it serves with or without a quorum. Any response or
- * disconnection, such as that of a TLS port, shows that its event loop runs. False if it has no port within reach.
- */
+/** Whether a member ignores its peer port, which it serves with or without a quorum. False if it has none within reach. */
 export async function isHung(pid: number, commandLine: string, timeoutMs: number): Promise<boolean> {
   const [, host, port] = LOOPBACK_PEER_URL.exec(commandLine) ?? [];
   if (host === undefined || networkOf(pid) !== networkOf(process.pid)) return false;
-  const socket = connect(Number(port), host);
+  return ignoresRequest(host, Number(port), timeoutMs);
+}
+
+/** Any response or disconnection, such as that of a TLS port, shows that the server's event loop runs. */
+export function ignoresRequest(host: string, port: number, timeoutMs: number): Promise<boolean> {
+  const socket = connect(port, host);
   return new Promise<boolean>((resolve) => {
     for (const event of ['data', 'error', 'close']) socket.on(event, () => resolve(false));
     socket.setTimeout(timeoutMs, () => resolve(true));

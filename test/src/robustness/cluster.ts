@@ -2,17 +2,20 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { EtcdClient } from '@quorate/client';
+import type { EtcdClient } from '@quorate/client';
 import type { StatusResponse } from '@quorate/proto';
 import { eventually, type MemberKind, sleep } from '../harness/cluster.ts';
 import { initialCluster } from '../harness/member.ts';
+import { ignoresRequest } from '../harness/member-checks.ts';
 import { Availability } from './availability.ts';
 import { clockEnvironment, clockFile } from './clock-trouble.ts';
 import { RobustMember } from './member.ts';
 import { type Conditions, FAIR, type Impairment, type Network } from './network.ts';
+import { compileSlowWrites, SlowWrites } from './slow-writes.ts';
 import { Volume } from './volume.ts';
 import type { World } from './world.ts';
 
+const HANG_MS = 30_000;
 const CALL_TIMEOUT_MS = 2000;
 /** Go etcd 3.4 has a fixed number of entries that it keeps for slow followers; ours get few, so that they need snapshots. */
 const CATCH_UP_ENTRIES = '50';
@@ -33,6 +36,7 @@ export class RobustCluster {
   readonly network: Network;
   readonly availability: Availability;
   readonly hasClocks: boolean;
+  readonly hasSlowWrites: boolean;
   readonly #world: World;
   readonly #directory: string;
   readonly #snapshotCount: number;
@@ -40,31 +44,53 @@ export class RobustCluster {
   readonly #troubles = new Set<Trouble>();
   /** Lives of members that listen for peers. */
   readonly #listening = new Map<RobustMember, number>();
+  /** By their endpoints. A new one may cost a TLS handshake and a login. */
+  readonly #idleClients = new Map<string, EtcdClient>();
   #isOver = false;
 
   constructor(
     world: World,
     network: Network,
     directory: string,
-    options: { readonly snapshotCount: number; readonly hasClocks: boolean; readonly hasVolumes: boolean },
+    options: {
+      readonly snapshotCount: number;
+      readonly hasClocks: boolean;
+      readonly hasVolumes: boolean;
+      readonly hasSlowWrites: boolean;
+    },
   ) {
     this.#world = world;
     this.network = network;
     this.#directory = directory;
     this.#snapshotCount = options.snapshotCount;
     this.hasClocks = options.hasClocks;
+    this.hasSlowWrites = options.hasSlowWrites;
     this.#hasVolumes = options.hasVolumes;
     this.availability = new Availability(() => world.nowMs());
   }
 
+  get ours(): RobustMember[] {
+    return this.members.filter(({ kind }) => kind === 'ours');
+  }
+
   async start(kinds: readonly MemberKind[]): Promise<void> {
     mkdirSync(join(this.#directory, 'logs'));
+    const { deployment } = this.#world;
+    await deployment.startCollector(this.network.ownHost);
+    const library = this.hasSlowWrites ? await compileSlowWrites(this.#directory) : undefined;
     for (const [at, kind] of kinds.entries()) {
       const name = `m${at + 1}`;
       const place = await this.network.addMember(name);
       const volume = await (this.#hasVolumes ? Volume.create : Volume.plain)(this.#directory, name);
       const hasClock = this.hasClocks && kind === 'ours';
       if (hasClock) writeFileSync(clockFile(this.#directory, name), '+0s');
+      const environment = hasClock ? clockEnvironment(this.#directory, name) : {};
+      const slowWrites =
+        library && kind === 'ours' ? new SlowWrites(join(this.#directory, `${name}.slow`)) : undefined;
+      if (slowWrites !== undefined) {
+        environment['LD_PRELOAD'] = `${environment['LD_PRELOAD'] ?? ''} ${library}`;
+        environment['SLOW_WRITES_FILE'] = slowWrites.file;
+      }
       const member = new RobustMember({
         name,
         kind,
@@ -72,8 +98,10 @@ export class RobustCluster {
         volume,
         network: this.network,
         logDirectory: join(this.#directory, 'logs'),
-        environment: hasClock ? clockEnvironment(this.#directory, name) : {},
+        environment,
+        slowWrites,
       });
+      member.featureFlags = deployment.configure(member);
       member.onExit = (reason) => this.#exited(member, reason);
       this.members.push(member);
     }
@@ -91,6 +119,7 @@ export class RobustCluster {
       ...initialCluster(this.members, state),
       ...['--snapshot-count', String(this.#snapshotCount)],
       ...(member.kind === 'ours' ? this.#ourSettings() : []),
+      ...member.featureFlags,
     ]);
     this.#world.trace(member.name, `start ${member.life}, process ${member.pid}`);
     this.#awaitListening(member, member.life);
@@ -193,18 +222,27 @@ export class RobustCluster {
     }
   }
 
+  /** For the time between two faults, because the next may restart a hung member and so hide it. */
+  async checkForHangs(): Promise<void> {
+    for (const { name, peerHost, peerListenPort } of this.ours)
+      if (await ignoresRequest(peerHost, peerListenPort, HANG_MS))
+        this.#world.report('hang', `${name} has not responded for ${HANG_MS} ms`);
+  }
+
   async call<T>(
     members: readonly RobustMember[],
     ask: (client: EtcdClient, timeoutMs: number) => Promise<T>,
   ): Promise<T> {
-    const client = new EtcdClient({
-      endpoints: members.map(({ clientURL }) => clientURL),
-      dialTimeoutMs: CALL_TIMEOUT_MS,
-    });
+    const endpoints = members.map(({ clientURL }) => clientURL);
+    const key = endpoints.join();
+    const client = this.#idleClients.get(key) ?? this.#world.deployment.client(endpoints, CALL_TIMEOUT_MS);
+    this.#idleClients.delete(key);
     try {
-      return await ask(client, CALL_TIMEOUT_MS);
+      const result = await ask(client, CALL_TIMEOUT_MS);
+      if (!this.#isOver && !this.#idleClients.has(key)) this.#idleClients.set(key, client);
+      return result;
     } finally {
-      client.close();
+      if (this.#idleClients.get(key) !== client) client.close();
     }
   }
 
@@ -275,9 +313,20 @@ export class RobustCluster {
     await this.#serves(member, 120_000);
   }
 
+  /** Restarts a member without its data. With --self-heal, it replaces itself. */
+  async wipe(member: RobustMember): Promise<void> {
+    await this.healthy();
+    await this.kill(member);
+    member.volume.wipe();
+    this.startMember(member);
+    await this.#serves(member, 120_000);
+  }
+
   /** Ends everything. `keep`: where the data go. */
   async dispose(keep?: string): Promise<void> {
     this.#isOver = true;
+    for (const client of this.#idleClients.values()) client.close();
+    await this.#world.deployment.dispose();
     for (const member of this.members) await member.tracer?.stop();
     await Promise.all(this.members.map((member) => member.dispose()));
     for (const member of this.members)

@@ -6,6 +6,8 @@ import type { RobustCluster } from './cluster.ts';
 import { compact } from './maintenance.ts';
 import type { RobustMember } from './member.ts';
 import { type Impairment, type LinkTrouble, linkName, UNIMPAIRED } from './network.ts';
+import { type FileKind, fileKinds } from './slow-writes.ts';
+import { forceSnapshots } from './snapshot-faults.ts';
 import { canTraceSyncs, SyncTracer } from './sync-trouble.ts';
 import type { World } from './world.ts';
 
@@ -104,6 +106,23 @@ async function traced(
   return async () => {
     world.count('slow syncs', await tracer.stop());
     await heal();
+  };
+}
+
+async function slowWrites(
+  cluster: RobustCluster,
+  victims: readonly RobustMember[],
+  kind: FileKind,
+  draw: Draw,
+  world: World,
+): Promise<Heal> {
+  const heal = await cluster.trouble({ isSlow: true });
+  const delayMs = draw.pick([30, 100, 300]);
+  world.trace('fault', `${kind}: writes take ${delayMs} ms more`);
+  for (const victim of victims) victim.slowWrites?.start(kind, delayMs);
+  return () => {
+    for (const victim of victims) world.count(`slow writes: ${kind}`, victim.slowWrites?.stop() ?? 0);
+    return heal();
   };
 }
 
@@ -221,8 +240,10 @@ export const FAULTS = {
   },
   replace: {
     weight: 1,
-    strike: async (cluster, { victim }) => {
-      await cluster.replace(victim);
+    strike: async (cluster, { draw, victim }, { deployment }) => {
+      await (deployment.features.selfHeal && draw.chance(0.7)
+        ? cluster.wipe(victim)
+        : cluster.replace(victim));
       return NOTHING;
     },
   },
@@ -321,6 +342,26 @@ export const FAULTS = {
       return traced(cluster, victim, (pid) => SyncTracer.slow(pid, delayMs), world);
     },
   },
+  slowWrites: {
+    weight: 4,
+    possible: ({ hasSlowWrites }) => hasSlowWrites,
+    strike: (cluster, { draw, victim }, world) => {
+      const kind = draw.pick(fileKinds(world.deployment.features));
+      return slowWrites(cluster, draw.chance(0.5) ? [victim] : cluster.members, kind, draw, world);
+    },
+  },
+  snapshots: {
+    weight: 2,
+    // A Go leader keeps 5000 entries for a follower.
+    possible: ({ ours, members }) => members.length >= 3 && ours.length === members.length,
+    strike: async (cluster, { draw, victim }, world) => {
+      // The output of carried streams then waits for their audit records.
+      const heal = await slowWrites(cluster, [victim], 'audit', draw, world);
+      const isolate = (): Promise<Heal> => cut(cluster, (from, to) => from === victim || to === victim);
+      world.count('snapshots forced', await forceSnapshots(cluster, victim, isolate));
+      return heal;
+    },
+  },
   clock: {
     weight: 1,
     possible: ({ hasClocks }) => hasClocks,
@@ -375,7 +416,8 @@ export class Faults {
     this.#stopped = true;
   }
 
-  async run(): Promise<void> {
+  /** @param first the kind of the first fault, if it can happen */
+  async run(first?: FaultKind): Promise<void> {
     const times = new Draw(this.#world.seed, 'fault times');
     for (let number = 0; !this.#stopped; ) {
       await sleep(times.between(0, this.#times.pauseMs));
@@ -384,12 +426,14 @@ export class Faults {
         200 + times.exponential(this.#times.meanDurationMs),
         this.#times.maxDurationMs,
       );
-      const heals = [await this.#strike(number++, durationMs, this.#weights)];
+      const chosen = number === 0 ? this.kinds.find((kind) => kind === first) : undefined;
+      const heals = [await this.#strike(number++, durationMs, this.#weights, chosen)];
       if (times.chance(0.2)) heals.push(await this.#strike(number++, durationMs, this.#alongside));
       await this.#wait(durationMs);
       for (const heal of heals.reverse()) await heal();
       await this.#cluster.restartAll();
       this.#world.trace('fault', 'healed');
+      await this.#cluster.checkForHangs();
       await this.#settled();
     }
   }
@@ -398,9 +442,10 @@ export class Faults {
     number: number,
     durationMs: number,
     weights: Readonly<Record<FaultKind, number>>,
+    chosen?: FaultKind,
   ): Promise<Heal> {
     const draw = new Draw(this.#world.seed, 'fault', number);
-    const kind = draw.weighted<FaultKind>(weights);
+    const kind = chosen ?? draw.weighted<FaultKind>(weights);
     if (kind === undefined) return NOTHING;
     const victim = draw.pick(this.#cluster.members);
     this.#world.count(`fault ${kind}`);

@@ -8,6 +8,7 @@ import { SocketOwners } from './socket-owners.ts';
 
 export class LoopbackNetwork implements Network {
   readonly name = 'loopback';
+  readonly ownHost = '127.0.0.1';
   readonly can = new Set(['cut', 'delay', 'loss', 'bandwidth'] as const);
   readonly #random: () => number;
   readonly #proxies: FaultProxy[] = [];

@@ -1,6 +1,7 @@
 // Runs of the robustness suite by hand and in CI: `npm run robustness`.
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
+import { EVERY_PAIR, parseFeatures, SWITCHES } from '../features/features.ts';
 import { type MemberKind, programOf } from '../harness/cluster.ts';
 import { missing } from '../harness/tools.ts';
 import { FAULT_KINDS, type FaultKind } from './faults.ts';
@@ -11,7 +12,9 @@ const TIMELINE_LINES = 60;
 const HELP = `npm run robustness -- [options]
   --minutes M     duration (default 1)
   --members N     cluster size (default 3)
-  --seed S        seed of the faults and operations
+  --seed S        seed of the features, faults and operations
+  --features a,b  turn on only these: ${SWITCHES.join(' ')} audit=LEVEL;
+                  or all, none, or pairs for ${EVERY_PAIR.length} runs that cover every pair
   --go N          run N of the members with Go etcd
   --mixed         run one member in three with Go etcd
   --newer-go      use etcd-newest from the tools folder, and skip the v2 API
@@ -29,6 +32,7 @@ const { values } = parseArgs({
     go: { type: 'string' },
     mixed: { type: 'boolean', default: false },
     'newer-go': { type: 'boolean', default: false },
+    features: { type: 'string' },
     faults: { type: 'string' },
     network: { type: 'string', default: 'auto' },
     keep: { type: 'boolean', default: false },
@@ -61,6 +65,14 @@ if (!Number.isSafeInteger(seed)) fail('--seed must be an integer');
 if (!faults.every(isFault)) fail(`unknown fault in ${faults.join()}`);
 if (network !== 'auto' && network !== 'namespaces' && network !== 'loopback')
   fail(`unknown network ${network}`);
+const runs =
+  values.features === 'pairs'
+    ? EVERY_PAIR
+    : [
+        values.features === undefined
+          ? undefined
+          : (parseFeatures(values.features) ?? fail(`unknown feature in ${values.features}`)),
+      ];
 const goKind: MemberKind = values['newer-go'] ? 'newer-go' : 'go';
 if (goCount > 0 && missing(...programOf(goKind))) fail('Go etcd is not installed');
 
@@ -69,19 +81,24 @@ const kinds: MemberKind[] = Array.from({ length: count }, (_, at) => (at < goCou
 const interrupted = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interrupted.abort());
 
-process.stdout.write(`seed ${seed}: ${kinds.join(' + ')}, ${values.minutes} minutes\n`);
-const result = await runRobustness({
-  kinds,
-  seed,
-  durationMs: Number(values.minutes) * 60_000,
-  faults,
-  network,
-  keep: values.keep,
-  signal: interrupted.signal,
-  ...(values.trace ? { onTrace: (line: string) => process.stdout.write(`${line}\n`) } : {}),
-});
-tell(result);
-process.exit(result.violation === undefined ? 0 : 1);
+for (const [at, features] of runs.entries()) {
+  process.stdout.write(`seed ${seed + at}: ${kinds.join(' + ')}, ${values.minutes} minutes\n`);
+  const result = await runRobustness({
+    kinds,
+    seed: seed + at,
+    features,
+    durationMs: Number(values.minutes) * 60_000,
+    faults,
+    network,
+    keep: values.keep,
+    signal: interrupted.signal,
+    ...(values.trace ? { onTrace: (line: string) => process.stdout.write(`${line}\n`) } : {}),
+  });
+  tell(result);
+  if (result.violation !== undefined) process.exitCode = 1;
+  if (interrupted.signal.aborted) break;
+}
+process.exit();
 
 function tell({
   network: where,
@@ -92,6 +109,7 @@ function tell({
   ...rest
 }: RunResult): void {
   const lines = [
+    `features: ${rest.features}`,
     `network: ${where}; faults: ${faultKinds.join(' ')}`,
     ...[...counts].sort().map(([name, number]) => `  ${name.padEnd(34)} ${number}`),
     `longest time without a write while there was a quorum: ${worstGap.ms.toFixed(0)} ms (at ${(worstGap.atMs / 1000).toFixed(1)} s, this process up to ${worstGap.lateMs.toFixed(0)} ms late itself); ${gapsOverThreeSeconds} over 3 s on a machine that kept up`,

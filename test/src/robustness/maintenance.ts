@@ -18,6 +18,8 @@ import type { World } from './world.ts';
 const PAUSE_MEAN_MS = 400;
 /** Defragmentations and snapshots may have to wait for a slow disk or a reader that takes its time. */
 const LONG_TIMEOUT_MS = 10_000;
+/** Clients take turns with automatic compaction, which would otherwise find nothing to do. */
+const COMPACTION_TURN_MS = 30_000;
 const SHA256_BYTES = 32;
 /** What is overwritten is free after a compaction: 3 MiB of it are hundreds of pages at once. */
 const BALLAST_WRITES = 12;
@@ -42,10 +44,13 @@ export async function compact(
   cluster: RobustCluster,
   request: { readonly revision: number; readonly physical: boolean },
 ): Promise<void> {
-  if (request.revision <= world.compaction.asked) return;
+  if (request.revision <= world.compaction.byClient) return;
+  if (world.deployment.features.compaction && world.nowMs() % (2 * COMPACTION_TURN_MS) < COMPACTION_TURN_MS)
+    return;
   // Go 3.4.23 removes a deletion at the very revision, which a watch may still ask for (etcd-io/etcd#18089).
   if (world.hasGoMembers && world.log.at(request.revision).some(({ deleted }) => deleted)) return;
-  world.compaction.asked = request.revision;
+  world.compaction.byClient = request.revision;
+  world.compaction.asked = Math.max(world.compaction.asked, request.revision);
   await cluster.call(cluster.members, (client, timeoutMs) => client.kv.compact(request, { timeoutMs }));
   world.count('compaction');
 }
@@ -68,9 +73,14 @@ export class Snapshots {
     const sum = createHash('sha256').update(content).digest();
     if (!sum.equals(bytes.subarray(-SHA256_BYTES)))
       this.#world.report('snapshot', `${name} sent ${bytes.length} bytes that do not fit their sum`);
+    writeFileSync(this.fileFor(name), bytes);
+  }
+
+  /** Where to put a snapshot that is to be judged. */
+  fileFor(name: string): string {
     const file = join(this.#directory, `${name}.db`);
-    writeFileSync(file, bytes);
     this.#files.set(name, file);
+    return file;
   }
 
   /** Restores all that are there, and compares what they hold with the log of revisions. */

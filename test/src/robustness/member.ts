@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { finished } from 'node:stream/promises';
 import { type MemberKind, programOf, TestMember } from '../harness/member.ts';
 import type { Network, Place } from './network.ts';
+import type { SlowWrites } from './slow-writes.ts';
 import type { SyncTracer } from './sync-trouble.ts';
 import type { Volume } from './volume.ts';
 
@@ -16,10 +17,14 @@ export interface MemberParts {
   /** Where its log goes. */
   readonly logDirectory: string;
   readonly environment: Readonly<Record<string, string>>;
+  readonly slowWrites: SlowWrites | undefined;
 }
 
 export class RobustMember extends TestMember {
   readonly volume: Volume;
+  readonly slowWrites: SlowWrites | undefined;
+  /** The flags of the run's features. */
+  featureFlags: readonly string[] = [];
   /** Changes with every start. */
   life = 0;
   /** Whether an exit is expected. */
@@ -39,6 +44,7 @@ export class RobustMember extends TestMember {
     this.peerListenPort = place.peerListenPort;
     if (place.inside !== undefined) this.program = [...place.inside, ...programOf(kind)];
     this.volume = volume;
+    this.slowWrites = parts.slowWrites;
     this.#parts = parts;
     this.#log = createWriteStream(join(parts.logDirectory, `${name}.log`));
   }

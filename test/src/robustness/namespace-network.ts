@@ -39,6 +39,7 @@ interface Host {
 
 export class NamespaceNetwork implements Network {
   readonly name = 'namespaces';
+  readonly ownHost: string;
   readonly can: ReadonlySet<LinkTrouble>;
   readonly #tag: string;
   readonly #subnet: string;
@@ -49,6 +50,7 @@ export class NamespaceNetwork implements Network {
   private constructor(tag: string, subnet: string, hasNetem: boolean) {
     this.#tag = tag;
     this.#subnet = subnet;
+    this.ownHost = `${subnet}.254`;
     this.#hasNetem = hasNetem;
     this.can = new Set(['cut', 'loss', 'bandwidth', ...(hasNetem ? (['delay'] as const) : [])]);
   }

@@ -41,6 +41,8 @@ export interface Place {
 
 export interface Network {
   readonly name: string;
+  /** The address at which members reach this process. */
+  readonly ownHost: string;
   readonly can: ReadonlySet<LinkTrouble>;
   addMember(name: string): Promise<Place>;
   /** Tells which process the member is now. */

@@ -27,18 +27,12 @@ export function outcomeOf(error: unknown): 'refused' | 'unknown' {
     // The client's own words for a request that was never sent.
     const wasNotSent =
       error.message.startsWith('no connection') || error.message.startsWith('connection error');
+    if (error.message.startsWith(errors.prefixQuotaExceeded.message)) return 'refused';
     return REFUSALS.has(error.message) || wasNotSent ? 'refused' : 'unknown';
   }
   if (error instanceof V2ClusterError)
     return error.reasons.every((reason) => reason.includes('connection refused')) ? 'refused' : 'unknown';
   if (error instanceof V2UncertainError) return 'unknown';
   if (error instanceof V2DeadlineError || error instanceof V2Error) return 'unknown';
-  // What fetch throws: a lost connection, and the end of its time.
-  if (error instanceof TypeError && error.message === 'fetch failed')
-    return (error.cause as NodeJS.ErrnoException | undefined)?.code === 'ECONNREFUSED'
-      ? 'refused'
-      : 'unknown';
-  if (error instanceof TypeError && error.message === 'terminated') return 'unknown';
-  if (error instanceof DOMException && error.name === 'TimeoutError') return 'unknown';
   throw error;
 }

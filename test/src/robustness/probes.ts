@@ -31,7 +31,7 @@ export class Probe {
 
   async run(): Promise<void> {
     const { name, clientURL: url } = this.#member;
-    const access = new GrpcAccess([url]);
+    const access = new GrpcAccess(this.#world.deployment, [url]);
     while (!this.#stopped) {
       const number = this.#world.nextNumber();
       const operation = this.#world.begin(number, 'probe', `probe ${name}`, name);

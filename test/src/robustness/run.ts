@@ -2,17 +2,26 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { prefixRangeEnd } from '@quorate/base';
 import { checkRegisters, checkWrites, Draw, type Violation } from '@quorate/simulator';
+import { exchange, openRequest } from '@quorate/wire';
+import { Deployment } from '../features/deployment.ts';
+import { describeFeatures, drawFeatures, type Features } from '../features/features.ts';
+import { StreamLoad } from '../features/stream-load.ts';
+import { QUEUE_PREFIX } from '../features/stream-users.ts';
 import { eventually, type MemberKind, sleep } from '../harness/cluster.ts';
+import { reportedBug } from '../harness/member-checks.ts';
 import type { Gap } from './availability.ts';
 import { canStepClocks } from './clock-trouble.ts';
 import { RobustCluster } from './cluster.ts';
 import { FAULT_KINDS, type FaultKind, Faults, type FaultTimes } from './faults.ts';
+import { checkAuditLogs, collectArchive, collectBackups } from './feature-checks.ts';
 import { LoopbackNetwork } from './loopback-network.ts';
 import { Maintainer, Snapshots } from './maintenance.ts';
 import { NamespaceNetwork } from './namespace-network.ts';
 import type { Network } from './network.ts';
 import { Probe } from './probes.ts';
+import { canSlowWrites } from './slow-writes.ts';
 import { V2Load } from './v2-clients.ts';
 import { V2Log } from './v2-log.ts';
 import { V2Waiter } from './v2-watchers.ts';
@@ -29,11 +38,17 @@ const BUSY_MS = 300;
 const TEND_MS = 300;
 const TICK_MS = 50;
 const MAINTAINERS = 2;
+/** A run of this length begins with repeated snapshots, which would take up most of a shorter one. */
+const LONG_RUN_MS = 60_000;
+/** The checkers do not know the faults that Go etcd has with the first two, and it cannot heal itself. */
+const BESIDE_GO: Partial<Features> = { auth: false, compaction: false, selfHeal: false };
 
 export interface RunOptions {
   readonly kinds: readonly MemberKind[];
   readonly seed: number;
   readonly durationMs: number;
+  /** Default: drawn from the seed. */
+  readonly features?: Features | undefined;
   readonly faults?: readonly FaultKind[];
   readonly times?: FaultTimes;
   readonly network?: 'auto' | 'namespaces' | 'loopback';
@@ -50,6 +65,7 @@ export interface RunResult {
   readonly seed: number;
   readonly violation: Violation | undefined;
   readonly network: string;
+  readonly features: string;
   readonly faultKinds: readonly FaultKind[];
   readonly counts: ReadonlyMap<string, number>;
   /** Longest time without an acknowledged write while a quorum was there. */
@@ -75,14 +91,20 @@ async function chooseNetwork(options: RunOptions): Promise<Network> {
 }
 
 export async function runRobustness(options: RunOptions): Promise<RunResult> {
-  const world = new World(options.seed, options.onTrace);
-  world.hasGoMembers = options.kinds.some((kind) => kind !== 'ours');
   const directory = mkdtempSync(join(tmpdir(), 'quorate-robustness-'));
+  const hasGoMembers = options.kinds.some((kind) => kind !== 'ours');
+  const features = { ...(options.features ?? drawFeatures(options.seed)), ...(hasGoMembers && BESIDE_GO) };
+  const deployment = new Deployment(features, options.seed, join(directory, 'features'));
+  const world = new World(options.seed, deployment, options.onTrace);
+  world.hasGoMembers = hasGoMembers;
   const draw = new Draw(options.seed, 'settings');
   const cluster = new RobustCluster(world, await chooseNetwork(options), directory, {
     snapshotCount: draw.pick([100, 300, 1000]),
     hasVolumes: DISK_FAULTS.some((kind) => (options.faults ?? FAULT_KINDS).includes(kind)),
     hasClocks: canStepClocks && (options.faults ?? FAULT_KINDS).includes('clock'),
+    hasSlowWrites:
+      canSlowWrites &&
+      (options.faults ?? FAULT_KINDS).some((kind) => kind === 'slowWrites' || kind === 'snapshots'),
   });
   let kept: string | undefined;
   let faultKinds: readonly FaultKind[] = [];
@@ -95,6 +117,10 @@ export async function runRobustness(options: RunOptions): Promise<RunResult> {
   } catch (error) {
     world.report('exception', error instanceof Error ? (error.stack ?? error.message) : String(error));
   } finally {
+    for (const { name, log } of cluster.ours) {
+      const bug = reportedBug(log);
+      if (bug !== undefined) world.report('internal-error', `${name} logged ${bug}`);
+    }
     if (world.violation !== undefined || options.keep === true) {
       kept = directory;
       writeFileSync(join(directory, 'timeline.txt'), `${world.timeline.join('\n')}\n`);
@@ -107,6 +133,7 @@ export async function runRobustness(options: RunOptions): Promise<RunResult> {
     seed: options.seed,
     violation: world.violation,
     network: cluster.network.name,
+    features: describeFeatures(features),
     faultKinds,
     counts: world.counts,
     worstGap: worst,
@@ -129,6 +156,7 @@ class Run {
   readonly #waiters: readonly V2Waiter[];
   readonly #v3: readonly V3Client[];
   readonly #v2: readonly V2Load[];
+  readonly #streams: StreamLoad;
   readonly #probes: readonly Probe[];
   readonly #maintainers: readonly Maintainer[];
 
@@ -157,13 +185,15 @@ class Run {
     this.#v2 = numbers(this.#hasV2 ? (options.v2Clients ?? 3) : 0).map(
       (at) => new V2Load(world, this.#v2Log, members, at),
     );
+    this.#streams = new StreamLoad(world);
     this.#probes = members.map((member) => new Probe(world, cluster, member));
     this.#maintainers = numbers(MAINTAINERS).map((at) => new Maintainer(world, cluster, snapshots, at));
   }
 
   async toTheEnd(): Promise<void> {
     const world = this.#world;
-    const waiting = this.#waiters.map((waiter) => this.#watched(waiter.run()));
+    await this.#streams.start(world.deployment, this.#cluster.members);
+    const waiting = this.#waiters.map((waiter) => this.#watched(waiter.run(world.deployment)));
     this.#cluster.availability.begin();
     const probing = this.#probes.map((probe) => this.#watched(probe.run()));
     const tending = setInterval(() => this.#tend(), TEND_MS);
@@ -176,7 +206,9 @@ class Run {
       const load = [...this.#v3, ...this.#v2, ...this.#maintainers].map((client) =>
         this.#watched(client.run()),
       );
-      const troubled = this.#watched(this.#faults.run());
+      const troubled = this.#watched(
+        this.#faults.run(this.#durationMs >= LONG_RUN_MS ? 'snapshots' : undefined),
+      );
       const untilMs = performance.now() + this.#durationMs;
       const isOver = (): boolean =>
         performance.now() >= untilMs || world.violation !== undefined || this.#signal?.aborted === true;
@@ -189,6 +221,7 @@ class Run {
       await Promise.all(load);
       if (world.violation === undefined) await this.#recover();
     } finally {
+      await this.#streams.stop();
       for (const probe of this.#probes) probe.stop();
       await Promise.all(probing);
       for (const waiter of this.#waiters) waiter.stop();
@@ -210,6 +243,8 @@ class Run {
   }
 
   #tend(): void {
+    const { deployment, compaction, log } = this.#world;
+    if (deployment.features.compaction) compaction.asked = log.last;
     for (const follower of this.#followers) follower.tend();
     const { waitingMs } = this.#cluster.availability;
     if (waitingMs > LIVENESS_LIMIT_MS)
@@ -222,15 +257,28 @@ class Run {
     const world = this.#world;
     const order = <T>(what: string, check: () => Promise<T | undefined>): Promise<T | undefined> =>
       eventually(what, RECOVERY_MS, async () => {
-        if (world.violation !== undefined) throw new Error(world.violation.message);
-        return check();
-      }).catch((error: unknown) => {
-        world.report('recovery', String(error));
-        return undefined;
-      });
+        if (world.violation !== undefined) return { found: undefined };
+        const found = await check();
+        return found === undefined ? undefined : { found };
+      }).then(
+        ({ found }) => found,
+        (error: unknown) => {
+          world.report('recovery', String(error));
+          return undefined;
+        },
+      );
+    const healedMs = performance.now();
     const before = this.#probes.map(({ acknowledged }) => acknowledged);
     await order('every member to take writes', async () =>
       this.#probes.every((probe, at) => probe.acknowledged > (before[at] ?? 0)) ? true : undefined,
+    );
+    await order('every stream to deliver', async () => this.#streams.assertProgress(healedMs));
+    await this.#streams.stop();
+    const key = Buffer.from(QUEUE_PREFIX);
+    await order('the queues to be emptied', () =>
+      this.#cluster.call(members, ({ kv }, timeoutMs) =>
+        kv.deleteRange({ key, rangeEnd: prefixRangeEnd(key) }, { timeoutMs }),
+      ),
     );
     await order('leases to end', async () => {
       const { kvs } = await this.#cluster.call(members, (client, timeoutMs) =>
@@ -271,6 +319,13 @@ class Run {
       return true;
     });
     const tree = await order('equal v2 trees', () => this.#v2Tree());
+    const { deployment } = world;
+    await order(
+      'traces',
+      async () => !deployment.features.tracing || deployment.traceExports > 0 || undefined,
+    );
+    await order('backups', async () => collectBackups(world, this.#cluster, this.#snapshots));
+    await order('the archive', () => collectArchive(world, revision, this.#snapshots));
     if (world.violation !== undefined) return;
     world.trace('run', `in order: revision ${revision}`);
     this.#judge(tree ?? '');
@@ -281,10 +336,11 @@ class Run {
     if (!this.#hasV2) return '';
     const trees = await Promise.all(
       this.#cluster.members.map(async ({ clientURL: url }) => {
-        const response = await fetch(`${url}/v2/keys/?recursive=true&sorted=true`, {
-          signal: AbortSignal.timeout(5000),
-        });
-        return (await response.text()).trim();
+        const { tls } = this.#world.deployment;
+        const request = openRequest({ url: `${url}/v2/keys/?recursive=true&sorted=true`, tls });
+        return Buffer.from((await exchange(request, { stallMs: 5000 })).body)
+          .toString()
+          .trim();
       }),
     );
     if (new Set(trees).size !== 1) throw new Error(trees.join('\n'));
@@ -294,6 +350,7 @@ class Run {
   #judge(v2Tree: string): void {
     const world = this.#world;
     world.judgeLater();
+    checkAuditLogs(world, this.#cluster);
     checkWrites(world.history.operations, world.log, world.report);
     checkRegisters(world.history, world.report, (verdict) => world.count(`key ${verdict}`));
     for (const waiter of this.#waiters) world.count('v2 changes judged', waiter.judge());

@@ -1,5 +1,5 @@
 // Clients of the v2 API over HTTP.
-import { V2Client as Http, V2Error, type V2Event } from '@quorate/client';
+import { type V2Client as Http, V2Error, type V2Event } from '@quorate/client';
 import { Draw, type Operation } from '@quorate/simulator';
 import { sleep } from '../harness/cluster.ts';
 import type { RobustMember } from './member.ts';
@@ -43,12 +43,12 @@ export class V2Load {
 
   async run(): Promise<void> {
     let member = this.#draw.pick(this.#members);
-    let client = new Http({ endpoints: [member.clientURL] });
+    let client = this.#world.deployment.v2Client(member.clientURL);
     while (!this.#stopped) {
       await sleep(this.#draw.exponential(THINK_MEAN_MS));
       if (this.#draw.chance(0.05)) {
         member = this.#draw.pick(this.#members);
-        client = new Http({ endpoints: [member.clientURL] });
+        client = this.#world.deployment.v2Client(member.clientURL);
       }
       await this.#next(client, member.name);
     }
@@ -128,6 +128,8 @@ export class V2Load {
     try {
       const event = await ask();
       if (event.action !== 'get') this.#log.acknowledged(event, operation);
+      if (event.action !== 'get' && event.index !== event.node.modifiedIndex)
+        this.#world.report('v2', `${operation.text} got the headers of index ${event.index}`);
       this.#world.settle(operation, 'ok', `${event.action} at ${event.node.modifiedIndex}`);
     } catch (error) {
       if (!(error instanceof V2Error) || error.errorCode >= RAFT_INTERNAL) {

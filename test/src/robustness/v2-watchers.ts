@@ -1,7 +1,8 @@
 // Waiters of the v2 API: each waits for one change after the other below the root of one member, from where it was; after
 // a break too. Within the window that it has covered it must have seen every change that anybody knows of.
-import { V2Client, V2Error, type V2Event } from '@quorate/client';
+import { V2Error, type V2Event } from '@quorate/client';
 import type { Report } from '@quorate/simulator';
+import type { Deployment } from '../features/deployment.ts';
 import { sleep } from '../harness/cluster.ts';
 import type { RobustMember } from './member.ts';
 import type { V2Log } from './v2-log.ts';
@@ -41,9 +42,9 @@ export class V2Waiter {
     return window.seen.at(-1) ?? window.from - 1;
   }
 
-  async run(): Promise<void> {
+  async run(deployment: Deployment): Promise<void> {
     const { signal } = this.#abort;
-    const { keys } = new V2Client({ endpoints: [this.#member.clientURL], headerTimeoutMs: 60_000 });
+    const { keys } = deployment.v2Client(this.#member.clientURL, 60_000);
     while (!signal.aborted) {
       try {
         // With 0 the waiting would begin at the present.

@@ -1,19 +1,18 @@
 // The v3 key-value service over gRPC (our client) and over the JSON gateway: the same questions, the same answers.
-import { EtcdClient } from '@quorate/client';
+import type { EtcdClient } from '@quorate/client';
 import {
-  DeleteRangeRequest,
-  DeleteRangeResponse,
-  fromJson,
-  type MessageType,
-  PutRequest,
-  PutResponse,
-  RangeRequest,
-  RangeResponse,
-  TxnRequest,
-  TxnResponse,
-  toJson,
+  type DeleteRangeRequest,
+  type DeleteRangeResponse,
+  type PutRequest,
+  type PutResponse,
+  type RangeRequest,
+  type RangeResponse,
+  services,
+  type TxnRequest,
+  type TxnResponse,
 } from '@quorate/proto';
-import { GrpcError } from '@quorate/wire';
+import type { Deployment } from '../features/deployment.ts';
+import { FrontEnd } from '../features/front-end.ts';
 
 export interface V3Access {
   readonly name: string;
@@ -28,8 +27,8 @@ export class GrpcAccess implements V3Access {
   readonly name = 'grpc';
   readonly client: EtcdClient;
 
-  constructor(endpoints: readonly string[]) {
-    this.client = new EtcdClient({ endpoints, dialTimeoutMs: 1000 });
+  constructor(deployment: Deployment, endpoints: readonly string[]) {
+    this.client = deployment.client(endpoints, 1000);
   }
 
   put(request: PutRequest, timeoutMs: number): Promise<PutResponse> {
@@ -55,45 +54,29 @@ export class GrpcAccess implements V3Access {
 
 export class GatewayAccess implements V3Access {
   readonly name = 'gateway';
-  readonly #url: string;
+  readonly #front: FrontEnd;
 
-  constructor(url: string) {
-    this.#url = url;
+  constructor(deployment: Deployment, url: string) {
+    this.#front = new FrontEnd('gateway', url, deployment);
   }
 
   put(request: PutRequest, timeoutMs: number): Promise<PutResponse> {
-    return this.#ask('kv/put', PutRequest, request, PutResponse, timeoutMs);
+    return this.#front.call(services.KV.Put, request, timeoutMs);
   }
 
   range(request: RangeRequest, timeoutMs: number): Promise<RangeResponse> {
-    return this.#ask('kv/range', RangeRequest, request, RangeResponse, timeoutMs);
+    return this.#front.call(services.KV.Range, request, timeoutMs);
   }
 
   deleteRange(request: DeleteRangeRequest, timeoutMs: number): Promise<DeleteRangeResponse> {
-    return this.#ask('kv/deleterange', DeleteRangeRequest, request, DeleteRangeResponse, timeoutMs);
+    return this.#front.call(services.KV.DeleteRange, request, timeoutMs);
   }
 
   txn(request: TxnRequest, timeoutMs: number): Promise<TxnResponse> {
-    return this.#ask('kv/txn', TxnRequest, request, TxnResponse, timeoutMs);
+    return this.#front.call(services.KV.Txn, request, timeoutMs);
   }
 
-  async #ask<Request, Response>(
-    path: string,
-    requestType: MessageType<Request>,
-    request: Request,
-    responseType: MessageType<Response>,
-    timeoutMs: number,
-  ): Promise<Response> {
-    const response = await fetch(`${this.#url}/v3/${path}`, {
-      method: 'POST',
-      body: toJson(requestType, request),
-      signal: AbortSignal.timeout(timeoutMs),
-    });
-    const text = await response.text();
-    if (response.status === 200) return fromJson(responseType, text);
-    const { code, message } = JSON.parse(text) as { code?: number; message?: string };
-    throw new GrpcError(code ?? 2, message ?? text);
+  close(): void {
+    this.#front.close();
   }
-
-  close(): void {}
 }

@@ -3,6 +3,7 @@
 import { latin1Key } from '@quorate/base';
 import { KeyValue, type RangeRequest, type TxnResponse } from '@quorate/proto';
 import { Draw, type Operation, requests, type TrackedLease } from '@quorate/simulator';
+import { QUOTA } from '../features/deployment.ts';
 import { sleep } from '../harness/cluster.ts';
 import type { RobustMember } from './member.ts';
 import { describe, outcomeOf } from './outcomes.ts';
@@ -26,6 +27,7 @@ const WEIGHTS = {
   multi: 2,
   oldRange: 1,
   lease: 3,
+  quota: 1,
 } as const;
 type Kind = keyof typeof WEIGHTS;
 
@@ -53,7 +55,7 @@ export class V3Client {
   async run(): Promise<void> {
     while (!this.#stopped) {
       await sleep(this.#draw.exponential(THINK_MEAN_MS));
-      if (this.#access === undefined || this.#draw.chance(0.03)) this.#move();
+      if (this.#access === undefined || this.#draw.chance(0.03 * this.#world.deployment.churn)) this.#move();
       await this.#next(this.#access as V3Access);
     }
     this.#access?.close();
@@ -65,13 +67,16 @@ export class V3Client {
     const member = this.#draw.pick(this.#members);
     if (this.#isGateway) {
       this.#home = member.name;
-      this.#access = new GatewayAccess(member.clientURL);
+      this.#access = new GatewayAccess(this.#world.deployment, member.clientURL);
     } else if (this.#draw.chance(0.3)) {
       this.#home = 'any';
-      this.#access = new GrpcAccess(this.#members.map(({ clientURL }) => clientURL));
+      this.#access = new GrpcAccess(
+        this.#world.deployment,
+        this.#members.map(({ clientURL }) => clientURL),
+      );
     } else {
       this.#home = member.name;
-      this.#access = new GrpcAccess([member.clientURL]);
+      this.#access = new GrpcAccess(this.#world.deployment, [member.clientURL]);
     }
   }
 
@@ -82,7 +87,7 @@ export class V3Client {
     this.#world.count(`operation ${access.name} ${kind}`);
     const operation = await this.#ask(access, number, kind);
     if (operation === undefined || operation.outcome === 'ok') return;
-    if (this.#draw.chance(0.5)) this.#move();
+    if (this.#draw.chance(0.5 * this.#world.deployment.churn)) this.#move();
   }
 
   /** Runs a request to its end; `answered` tells what came of it. */
@@ -110,7 +115,7 @@ export class V3Client {
     const [start, end] = [`${epoch}/`, `${epoch}0`];
     const value = `v${number}${draw.chance(0.05) ? `-${'x'.repeat(draw.whole(100, 3000))}` : ''}`;
     const begin = (text: string): Operation =>
-      this.#world.begin(number, kind, text, `${this.#home}/${access.name}`);
+      this.#world.begin(number, kind === 'quota' ? 'drawn' : kind, text, `${this.#home}/${access.name}`);
     switch (kind) {
       case 'put': {
         const operation = begin(`put ${key}=${value.slice(0, 12)}`);
@@ -184,6 +189,22 @@ export class V3Client {
         return this.#send(
           operation,
           (ms) => access.txn(putAll(pairs), ms),
+          ({ header }) => this.#changed(operation, header?.revision ?? 0),
+        );
+      }
+      case 'quota': {
+        const limited = `${QUOTA.prefix}${draw.whole(1, 2 * QUOTA.keys)}`;
+        if (draw.chance(0.2))
+          return this.#send(
+            begin(`delete ${limited}`),
+            (ms) => access.deleteRange(deletion(limited, ''), ms),
+            () => '',
+          );
+        const operation = begin(`put ${limited}`);
+        operation.values = [value];
+        return this.#send(
+          operation,
+          (ms) => access.put(put(limited, value), ms),
           ({ header }) => this.#changed(operation, header?.revision ?? 0),
         );
       }

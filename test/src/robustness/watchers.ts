@@ -1,7 +1,7 @@
 // Followers of the v3 key space: each watches a range on one member (or on any), goes on from where it was when it is
 // broken off, and moves now and then. Those that see all keys write the log of revisions; what others see waits for it.
 import { latin1Key } from '@quorate/base';
-import { EtcdClient, type Watch } from '@quorate/client';
+import type { EtcdClient, Watch } from '@quorate/client';
 import { Event, EventType, KeyValue, type WatchResponse } from '@quorate/proto';
 import { Draw, requests, WatchJudge } from '@quorate/simulator';
 import type { RobustMember } from './member.ts';
@@ -49,7 +49,7 @@ export class Follower {
   tend(): void {
     // Go 3.4 tells of progress that it has not made (etcd-io/etcd#15220): it is not asked.
     if (this.#client === undefined) this.#begin();
-    else if (this.#draw.chance(0.04)) this.#restart();
+    else if (this.#draw.chance(0.04 * this.#world.deployment.churn)) this.#restart();
     else if (!this.#mayBeGo && this.#draw.chance(0.3)) this.#client.requestProgress();
   }
 
@@ -76,10 +76,10 @@ export class Follower {
     const member = this.#home ?? this.#draw.pick(this.#members);
     const members = isAnywhere ? this.#members : [member];
     this.#mayBeGo = members.some(({ kind }) => kind !== 'ours');
-    const client = new EtcdClient({
-      endpoints: members.map(({ clientURL }) => clientURL),
-      dialTimeoutMs: 1000,
-    });
+    const client = this.#world.deployment.client(
+      members.map(({ clientURL }) => clientURL),
+      1000,
+    );
     this.#client = client;
     const { start, end } = this.judge;
     this.#world.count('watch begun');

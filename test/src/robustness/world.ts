@@ -1,4 +1,7 @@
 // What everything in a run shares: the seed, the clock, the records of what happened, and the judges.
+
+import { equalBytes, latin1Key } from '@quorate/base';
+import { KeyValue } from '@quorate/proto';
 import {
   AnswerJudge,
   History,
@@ -8,15 +11,17 @@ import {
   RevisionLog,
   type Violation,
 } from '@quorate/simulator';
+import type { Deployment } from '../features/deployment.ts';
 
 export class World {
+  readonly deployment: Deployment;
   readonly seed: number;
   readonly history = new History();
   readonly log: RevisionLog;
   readonly leases: LeaseChecker;
   readonly answers: AnswerJudge;
-  /** Highest revision that somebody wanted compacted. */
-  readonly compaction = { asked: 0 };
+  /** The highest revision that may have been compacted, and the highest that a client has asked for. */
+  readonly compaction = { asked: 0, byClient: 0 };
   readonly counts = new Map<string, number>();
   readonly timeline: string[] = [];
   hasGoMembers = false;
@@ -30,7 +35,8 @@ export class World {
   #floor = 0;
   #numbers = 0;
 
-  constructor(seed: number, onTrace?: (line: string) => void) {
+  constructor(seed: number, deployment: Deployment, onTrace?: (line: string) => void) {
+    this.deployment = deployment;
     this.seed = seed;
     this.#onTrace = onTrace;
     const nowMs = (): number => this.nowMs();
@@ -80,6 +86,16 @@ export class World {
 
   later(judge: () => void): void {
     this.#later.push(judge);
+  }
+
+  /** A stream has delivered this record, which must be one that was written. */
+  saw(who: string, kv: KeyValue): void {
+    const [key, revision, bytes] = [latin1Key(kv.key), kv.modRevision, KeyValue.encode(kv)];
+    this.later(() => {
+      const written = this.log.stateAt(key, revision);
+      if (written === undefined || !equalBytes(written.bytes, bytes))
+        this.report('stream', `${who} got a record of ${key} at revision ${revision} that was not written`);
+    });
   }
 
   judgeLater(): void {

@@ -1,8 +1,9 @@
 // Load that churns: connections, watches, leases and keys come and go, in both APIs, at a steady pace that leaves the member
 // idle for most of the time, so that what grows is the member's doing and not a queue's.
 
-import { EtcdClient, V2Client, V2Error } from '@quorate/client';
+import { type EtcdClient, V2Error } from '@quorate/client';
 import { Compare, PutRequest, RequestOp } from '@quorate/proto';
+import type { Deployment } from '../features/deployment.ts';
 import { sleep } from '../harness/cluster.ts';
 import { random } from '../harness/random.ts';
 
@@ -22,6 +23,7 @@ export interface LoadCounters {
 
 /** How hard. */
 export interface LoadOptions {
+  readonly deployment: Deployment;
   /** Client URLs, all members. */
   readonly endpoints: readonly string[];
   readonly workers: number;
@@ -65,7 +67,7 @@ export class Load {
 
   async #v3Worker(number: number): Promise<void> {
     for (let session = number; !this.#stopping; session++) {
-      const client = new EtcdClient({ endpoints: [this.#endpoint(session)] });
+      const client = this.#options.deployment.client([this.#endpoint(session)]);
       this.counters.connections++;
       try {
         await this.#v3Session(client, session);
@@ -114,7 +116,7 @@ export class Load {
 
   async #v2Worker(number: number): Promise<void> {
     for (let session = number; !this.#stopping; session++) {
-      const { keys } = new V2Client({ endpoints: [this.#endpoint(session)] });
+      const { keys } = this.#options.deployment.v2Client(this.#endpoint(session));
       this.counters.connections++;
       for (let turn = 0; turn < SESSION_OPERATIONS && !this.#stopping; turn++) {
         const path = `/soak/${randomBelow(50)}/${randomBelow(100)}`;
@@ -128,7 +130,8 @@ export class Load {
   }
 
   async #compactor(): Promise<void> {
-    const client = new EtcdClient({ endpoints: this.#options.endpoints });
+    if (this.#options.deployment.features.compaction) return;
+    const client = this.#options.deployment.client(this.#options.endpoints);
     try {
       for (let due = performance.now() + this.#options.compactEveryMs; !this.#stopping; await sleep(100)) {
         if (performance.now() < due) continue;

@@ -1,10 +1,17 @@
-// `npm run soak [-- --minutes M] [--members N] [--write]`: mixed load that churns, then a verdict: memory, open files and
-// latencies must be at the end what they were in the middle. `--write` puts the plot into .cache/soak.svg.
+// `npm run soak [-- --minutes M] [--members N] [--seed S] [--features a,b] [--write]`: mixed load that churns, then a verdict:
+// memory, open files and latencies must be at the end what they were in the middle.
+// `--write` puts the plot into .cache/soak.svg.
+
+import assert from 'node:assert/strict';
+import { randomInt } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { TestCluster } from '../harness/cluster.ts';
-import { projectRoot } from '../harness/process.ts';
+import { Deployment } from '../features/deployment.ts';
+import { describeFeatures, drawFeatures, parseFeatures } from '../features/features.ts';
+import { StreamLoad } from '../features/stream-load.ts';
+import { eventually, sleep, TestCluster } from '../harness/cluster.ts';
+import { projectRoot, READY_MESSAGE, temporaryDirectory } from '../harness/process.ts';
 import { judge } from './flatness.ts';
 import { Load } from './load.ts';
 import { plot } from './plot.ts';
@@ -16,28 +23,47 @@ const { values } = parseArgs({
     members: { type: 'string', default: '1' },
     workers: { type: 'string', default: '16' },
     'every-seconds': { type: 'string', default: '10' },
+    seed: { type: 'string', default: String(randomInt(1e9)) },
+    features: { type: 'string' },
     write: { type: 'boolean', default: false },
   },
 });
 const minutes = Number(values.minutes);
 const members = Number(values.members);
+const seed = Number(values.seed);
+const features = values.features === undefined ? drawFeatures(seed) : parseFeatures(values.features);
+assert.ok(features !== undefined, `unknown feature in ${values.features}`);
+console.log(`seed ${seed}, features: ${describeFeatures(features)}`);
 
-const cluster = await TestCluster.start({
-  kinds: Array.from({ length: members }, () => 'ours' as const),
-  args: ['--snapshot-count', '20000'],
+const directory = temporaryDirectory();
+const deployment = new Deployment(features, seed, directory.path);
+const cluster = new TestCluster(['--snapshot-count', '20000']);
+let fail: (error: Error) => void;
+const failed = new Promise<never>((_, reject) => {
+  fail = reject;
 });
-const load = new Load({
-  endpoints: cluster.members.map(({ clientURL }) => clientURL),
-  workers: Number(values.workers),
-  pauseMs: 20,
-  compactEveryMs: 15_000,
-});
+const streams = new StreamLoad({ seed, report: (_, message) => fail(new Error(message)), count() {} });
 try {
+  await deployment.startCollector('127.0.0.1');
+  const flags: string[][] = [];
+  while (flags.length < members) flags.push(deployment.configure(await cluster.make('ours')));
+  for (const [at, member] of cluster.members.entries())
+    cluster.startMember(member, 'new', cluster.members, flags[at]);
+  await Promise.all(cluster.members.map(({ child }) => child.prints(READY_MESSAGE)));
+  await streams.start(deployment, cluster.members);
+  const load = new Load({
+    deployment,
+    endpoints: cluster.members.map(({ clientURL }) => clientURL),
+    workers: Number(values.workers),
+    pauseMs: 20,
+    compactEveryMs: 15_000,
+  });
   const samples = takeSamples(
     load,
     (cluster.members[0] as { clientURL: string }).clientURL,
     cluster.members.map(({ pid }) => pid),
     {
+      deployment,
       seconds: minutes * 60,
       everySeconds: Number(values['every-seconds']),
       onSample: (s) =>
@@ -48,8 +74,14 @@ try {
     },
   );
   // A worker that fails ends the run at once.
-  const taken = await Promise.race([samples, load.finished.then(() => samples)]);
-  await load.stop();
+  const taken = await Promise.race([samples, load.finished.then(() => samples), failed]);
+  const endedMs = performance.now();
+  await Promise.race([
+    failed,
+    eventually('every stream to deliver', 60_000, async () => streams.assertProgress(endedMs)),
+  ]);
+  const overdue = sleep(60_000, 'a request has had no response for a minute', { ref: false });
+  assert.ifError(await Promise.race([load.stop(), overdue]));
   const { operations, events, connections, leases, compactions } = load.counters;
   console.log(
     `\n${minutes} minutes, ${members} member(s): ${operations} operations, ${events} watch events, ` +
@@ -68,5 +100,8 @@ try {
   }
   process.exitCode = verdicts.every(({ flat }) => flat) ? 0 : 1;
 } finally {
+  await streams.stop();
+  await deployment.dispose();
   await cluster.dispose();
+  directory.dispose();
 }

@@ -1,7 +1,7 @@
 // What a run looks like from outside: the processes' memory and open files as the kernel tells them, and how long a put, a
 // linearizable get and a v2 write take that somebody asks for now and then.
 import { readdirSync, readFileSync } from 'node:fs';
-import { EtcdClient, V2Client } from '@quorate/client';
+import type { Deployment } from '../features/deployment.ts';
 import { sleep } from '../harness/cluster.ts';
 import type { Load } from './load.ts';
 
@@ -41,13 +41,14 @@ export async function takeSamples(
   endpoint: string,
   pids: readonly number[],
   options: {
+    readonly deployment: Deployment;
     readonly seconds: number;
     readonly everySeconds: number;
     readonly onSample: (sample: Sample) => void;
   },
 ): Promise<Sample[]> {
-  const client = new EtcdClient({ endpoints: [endpoint] });
-  const v2 = new V2Client({ endpoints: [endpoint] });
+  const client = options.deployment.client([endpoint]);
+  const v2 = options.deployment.v2Client(endpoint);
   const samples: Sample[] = [];
   const startedMs = performance.now();
   const seconds = (): number => (performance.now() - startedMs) / 1000;
