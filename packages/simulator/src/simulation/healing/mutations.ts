@@ -125,7 +125,7 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   mutation(
     'a fork is forgotten when the log is compacted',
     '../member/history/term-starts',
-    'this.#read(historyId).filter',
+    'recorded.filter',
     '[].filter',
     'lateFork',
   ),
@@ -145,9 +145,9 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   ),
   mutation(
     'a sole member does not start from its store',
-    'bootstrap/start-from-store',
-    'if (last === undefined ||',
-    'if (true ||',
+    'bootstrap/create-member',
+    'if (continuesFromStore === true &&',
+    'if (false &&',
     'soleLostTail',
   ),
   mutation(
