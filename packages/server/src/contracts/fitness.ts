@@ -2,13 +2,7 @@
 import type { DiskSpace } from '@quorate/base';
 
 /** In order of precedence. */
-export const SICK_REASONS = [
-  'files-lost',
-  'disk-stalled',
-  'no-leader',
-  'apply-stalled',
-  'disk-full',
-] as const;
+export const SICK_REASONS = ['disk-stalled', 'no-leader', 'apply-stalled', 'disk-full'] as const;
 export type SickReason = (typeof SICK_REASONS)[number];
 
 export interface Sickness {
@@ -40,6 +34,8 @@ export interface Fitness {
   readonly isOutOfTouch: boolean;
   /** The file system of the data directory, as last measured. */
   readonly space: DiskSpace | undefined;
+  /** Its files were deleted or replaced. `SickReason` is a released type and cannot grow, so the reason is then `disk-stalled`. */
+  readonly hasLostFiles?: boolean;
   /** The member is silent or behind, so it proposes nothing for now. */
   readonly holdsProposals?: boolean;
   /** The revision up to which the other members may have compacted by now. Infinite if there is no telling. */
@@ -59,7 +55,14 @@ export function unreadiness({ fitness }: HasFitness): Sickness | undefined {
   return sickness?.reason === 'disk-full' && sickness.othersServe === 'no' ? undefined : sickness;
 }
 
+/** A reason as operators see it, in logs, metrics and errors. */
+export type SickLabel = SickReason | 'files-lost';
+
+export function labelOf(reason: SickReason, fitness: Fitness | undefined): SickLabel {
+  return reason === 'disk-stalled' && fitness?.hasLostFiles === true ? 'files-lost' : reason;
+}
+
 /** The text of errors and failed checks. */
-export function sickText(reason: SickReason): string {
+export function sickText(reason: SickLabel): string {
   return `etcdserver: member is sick: ${reason}`;
 }

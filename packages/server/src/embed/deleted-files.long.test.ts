@@ -69,6 +69,10 @@ for (const [name, lose] of Object.entries(LOSSES)) {
       ['/health', '/readyz', '/livez'].map(async (path) => (await send(path)).ok),
     );
     assert.deepEqual(probes, [false, false, true]);
+    assert.deepEqual(
+      (await (await send('/metrics')).text()).match(/(?<=member_sick\{reason=").*(?="\} 1)/g),
+      ['files-lost'],
+    );
     assert.equal((await post('maintenance/defragment', {})).ok, name.startsWith('WAL'));
     assert.equal(await member.client.get('key'), 'the last copy');
     assert.match(await snapshot(), /the last copy/);

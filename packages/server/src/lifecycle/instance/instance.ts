@@ -236,7 +236,7 @@ export class RunningInstance implements Instance {
     try {
       // Peers are served to the end, because a leader hands over on the way out.
       await member.stop();
-      if (!this.#isReplaced && member.failure === undefined && !member.fitness.reasons.includes('files-lost'))
+      if (!this.#isReplaced && member.failure === undefined && member.fitness.hasLostFiles !== true)
         await exportForDowngrade(member.membership, this.#paths, logger);
     } finally {
       await this.#release();

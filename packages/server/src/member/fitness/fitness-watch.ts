@@ -1,6 +1,13 @@
 // Decides at every tick whether this member is sick, and whether the others are better off. See DESIGN.md.
 import type { DiskSpace } from '@quorate/base';
-import { type Fitness, SICK_REASONS, type Sickness, type SickReason } from '../../contracts/fitness.ts';
+import {
+  type Fitness,
+  labelOf,
+  SICK_REASONS,
+  type SickLabel,
+  type Sickness,
+  type SickReason,
+} from '../../contracts/fitness.ts';
 import type { ReadSink } from '../../contracts/member-api.ts';
 import type { PeerReport } from '../../contracts/peer-report.ts';
 import { outpaces } from '../leadership/choose-leader.ts';
@@ -10,7 +17,7 @@ import type { Log } from '../log/assemble.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { CompactionForecast } from './compaction-forecast.ts';
 
-const ADVICE: Readonly<Record<SickReason, string>> = {
+const ADVICE: Readonly<Record<SickLabel, string>> = {
   'files-lost': 'its files were deleted or replaced; save a snapshot before you stop it',
   'disk-stalled': 'a WAL sync does not finish; check the disk',
   'no-leader': 'it has no contact with a leader; check the other members and the network',
@@ -58,6 +65,10 @@ export class FitnessWatch implements Fitness {
 
   get space(): DiskSpace | undefined {
     return this.#context.room.space;
+  }
+
+  get hasLostFiles(): boolean {
+    return this.#context.files.isLost;
   }
 
   get compactionBound(): number {
@@ -179,7 +190,7 @@ export class FitnessWatch implements Fitness {
     this.#watchCatchUp();
     if (reason !== before?.reason) {
       if (reason === undefined) logger.info('member has recovered', { from: before?.reason });
-      else logger.warn(`member is sick: ${ADVICE[reason]}`, { reason });
+      else logger.warn(`member is sick: ${ADVICE[labelOf(reason, this)]}`, { reason: labelOf(reason, this) });
     }
     if (isSame(before, sickness) && wasOutOfTouch === this.isOutOfTouch) return;
     this.sickness = sickness;
@@ -203,7 +214,7 @@ export class FitnessWatch implements Fitness {
   #holds(reason: SickReason): boolean {
     const { contact, room } = this.#context;
     if (reason === 'no-leader') return this.#lasted(contact.silentTicks, SICK_AFTER.noLeader);
-    if (reason === 'files-lost') return this.#context.files.isLost;
+    if (reason === 'disk-stalled' && this.hasLostFiles) return true;
     return reason === 'disk-full' ? room.isFull : this.#recovery[reason] > 0;
   }
 
@@ -219,15 +230,13 @@ export class FitnessWatch implements Fitness {
 
   #isEnding(reason: SickReason): boolean {
     if (reason === 'no-leader') return this.#reachesQuorum(SICK_AFTER.noLeader);
-    if (reason === 'disk-full' || reason === 'files-lost') return false;
+    if (reason === 'disk-full' || this.hasLostFiles) return false;
     return this.#recovery[reason] < this.#context.settings.electionTicks;
   }
 
   #othersServe(reason: SickReason): Sickness['othersServe'] {
     if (!this.#othersAreQuorum(() => true)) return 'no';
     switch (reason) {
-      case 'files-lost':
-        return 'no';
       case 'no-leader':
         return this.#othersAreQuorum((id) => !this.#context.contact.isGone(id)) ? 'likely' : 'doubtful';
       case 'disk-stalled':
