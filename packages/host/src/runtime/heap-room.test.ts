@@ -8,17 +8,17 @@ const PROGRAM = `
   const { HeapRoom } = await import(process.argv[1]);
   const room = new HeapRoom();
   const kept = [];
-  // Each array takes 64 KiB, and half of them are garbage.
-  while (room.fits(0)) {
+  // Each array takes 64 KiB, so only three fit a page, and 48 MiB fit the heap. Half of them are garbage.
+  while (room.fitsObject(65536)) {
     kept.push(Array(8192).fill(0.5));
     await setImmediate(Array(8192).fill(0.5));
   }
   console.log(kept.length / 16);
   kept.length = 0;
-  while (!room.fits(0)) await setTimeout(50);`;
+  while (!room.fitsObject(65536)) await setTimeout(50);`;
 
 for (const flag of ['--expose-gc', '--no-expose-gc']) {
-  test(`with ${flag}, the room ends shortly before the heap does, and returns when objects are dropped`, () => {
+  test(`with ${flag}, the room ends before the heap does, and returns when objects are dropped`, () => {
     const args = [
       flag,
       '--no-warnings',
@@ -29,6 +29,6 @@ for (const flag of ['--expose-gc', '--no-expose-gc']) {
       MODULE,
     ];
     const mebibytes = Number(execFileSync(process.execPath, args, { encoding: 'utf8', timeout: 120_000 }));
-    assert.ok(mebibytes > 40 && mebibytes < 64, `${mebibytes} MiB`);
+    assert.ok(mebibytes > 24 && mebibytes < 48, `${mebibytes} MiB`);
   });
 }

@@ -21,6 +21,10 @@ const RECHECK_DURATIONS = 10;
 /** By default, the young generation takes up to this share of the limit that V8 reports. */
 const YOUNG_SHARE = 0.09;
 
+/** V8's limit applies to whole pages. Objects that share pages leave up to their own size unused in each, and at most a third. */
+const PAGE_BYTES = 256 * 1024;
+const MAX_UNUSED_SHARE = 1 / 3;
+
 /** The value of `--max-old-space-size` or `--max-semi-space-size` in bytes, or 0. */
 export function spaceFlagBytes(space: 'old' | 'semi'): number {
   const flags = [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv].join(' ');
@@ -51,19 +55,19 @@ export class HeapRoom {
     return old.reduce((sum, { space_used_size }) => sum + space_used_size, 0);
   }
 
+  /** For one object, of which there may be many more of the same size. */
+  fitsObject(bytes: number): boolean {
+    if (!Number.isFinite(this.limitBytes)) return true;
+    return this.fits(bytes + this.limitBytes * Math.min(bytes / PAGE_BYTES, MAX_UNUSED_SHARE));
+  }
+
+  /** For small objects of this total size. */
   fits(bytes: number): boolean {
     const allowedBytes = this.limitBytes - bytes;
     if (allowedBytes < 0) return false;
     if (!Number.isFinite(allowedBytes) || this.#measure() <= allowedBytes) return true;
     const collect = this.#heapBytes <= MAX_PAUSED_HEAP_BYTES ? loadCollector() : undefined;
-    if (collect === undefined) {
-      const { usedBytes } = this;
-      if (usedBytes > allowedBytes) this.#collectInBackground();
-      return (
-        this.#liveBytes <= allowedBytes &&
-        usedBytes <= allowedBytes + BACKGROUND_UNVERIFIED_SHARE * this.#heapBytes
-      );
-    }
+    if (collect === undefined) return this.#fitsWithoutPause(allowedBytes);
     if (this.#liveBytes <= allowedBytes) {
       if (this.#measure() <= allowedBytes + UNVERIFIED_SHARE * this.#heapBytes) return true;
       collect({ type: 'minor' });
@@ -73,6 +77,16 @@ export class HeapRoom {
     collect();
     this.#collected(startMs, getHeapStatistics().used_heap_size);
     return this.#liveBytes <= allowedBytes;
+  }
+
+  #fitsWithoutPause(allowedBytes: number): boolean {
+    const oldBytes = this.usedBytes;
+    // The young generation is mostly garbage, unless the old one shows that much survives.
+    const bytes = oldBytes > this.#heapBytes / 2 ? this.#measure() : oldBytes;
+    if (Math.max(bytes, this.#liveBytes) > allowedBytes) this.#collectInBackground();
+    return (
+      this.#liveBytes <= allowedBytes && bytes <= allowedBytes + BACKGROUND_UNVERIFIED_SHARE * this.#heapBytes
+    );
   }
 
   /** Includes the young generation, whose survivors could overflow a small heap at once. */

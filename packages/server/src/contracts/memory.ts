@@ -23,6 +23,17 @@ export function memoryShare(share: number, maxBytes = Number.POSITIVE_INFINITY):
 /** Of the whole process. Ask it before keeping anything of which a client can request any number. */
 export const heapRoom = new HeapRoom();
 
+/** Each kind of state may take this much even of a full heap, which another kind or an embedding application may have filled. */
+export const ASSURED_BYTES = memoryShare(1 / 256);
+/** The heap that a stream, a watch or a waiter takes at most, if its key is short. */
+const WAIT_BYTES = 4096;
+const SHORT_KEY_BYTES = 512;
+
+/** Whether a member that has `count` streams, watches or waiters can take another. */
+export function hasRoomToWait(count: number, keyBytes = 0): boolean {
+  return (count * WAIT_BYTES < ASSURED_BYTES && keyBytes <= SHORT_KEY_BYTES) || heapRoom.fitsObject(keyBytes);
+}
+
 export class MemoryFullError extends EtcdError {
   constructor(what: string) {
     super(

@@ -12,7 +12,7 @@ import {
 } from '@quorate/v2store';
 import { readBody } from '@quorate/wire';
 import type { ApplyResult, ResultSink } from '../../contracts/member-api.ts';
-import { heapRoom, noRoomForWatch, V2SpaceError } from '../../contracts/memory.ts';
+import { hasRoomToWait, noRoomForWatch, V2SpaceError } from '../../contracts/memory.ts';
 import type { V2Call, V2Response } from '../dispatch/v2-call.ts';
 import type { V2Policy } from '../dispatch/v2-policy.ts';
 import { parseMediaType } from './go-url.ts';
@@ -124,7 +124,10 @@ export class KeysApi {
         this.sendEvent(response, result, parsed);
         counters.durations.observeMs(this.#needs.nowMs() - startedMs);
       }
-    } else if (request.method === 'GET' && !heapRoom.fits(0)) {
+    } else if (
+      request.method === 'GET' &&
+      !hasRoomToWait(this.#needs.store.watcherCount, request.path.length)
+    ) {
       this.sendFailure(response, noRoomForWatch);
     } else if (request.method === 'GET') {
       const watcher = this.#needs.store.watch(request.path, request.recursive, request.stream, request.since);

@@ -14,6 +14,10 @@ export class LongRunningCalls {
   readonly #callbacks = new Set<End>();
   #isStopped = false;
 
+  get size(): number {
+    return this.#callbacks.size;
+  }
+
   /** Calls `end` at shutdown, or immediately if it has begun. */
   add(end: End): void {
     if (this.#isStopped) end();

@@ -2,7 +2,8 @@
 // must match Go etcd exactly, or a mixed cluster diverges. A method that throws an EtcdError has changed nothing.
 import { asBuffer, compareBytes, emptyBytes, equalBytes, errors, utf8Bytes } from '@quorate/base';
 import { type Permission, PermissionType, Role, User } from '@quorate/proto';
-import { heapRoom } from '../../contracts/memory.ts';
+import { compareUtf8 } from '@quorate/v2store';
+import { ASSURED_BYTES, heapRoom } from '../../contracts/memory.ts';
 import { BoundedCache } from './bounded-cache.ts';
 import { type Interval, type KeyRange, KeyRanges, toInterval } from './key-ranges.ts';
 import { DECODED_RECORD_BYTES, ENCODED_RECORD_BYTES, MAX_AUTH_BYTES, RANGE_BYTES } from './limits.ts';
@@ -62,12 +63,11 @@ export class AuthStore {
     const bytesOfRoles = (count: number): number =>
       RANGE_BYTES * Math.min(roles.items, count * roles.maxItems) +
       2 * Math.min(roles.encodedBytes, count * roles.maxEncodedBytes);
-    return (
-      users.encodedBytes + roles.encodedBytes < MAX_AUTH_BYTES &&
-      heapRoom.fits(
-        ENCODED_RECORD_BYTES * (users.size + roles.size) + 2 * bytesOfRoles(1) + bytesOfRoles(users.maxItems),
-      )
-    );
+    const encodedBytes = users.encodedBytes + roles.encodedBytes;
+    const spareBytes =
+      ENCODED_RECORD_BYTES * (users.size + roles.size) + 2 * bytesOfRoles(1) + bytesOfRoles(users.maxItems);
+    if (encodedBytes + spareBytes < ASSURED_BYTES) return true;
+    return encodedBytes < MAX_AUTH_BYTES && heapRoom.fits(spareBytes);
   }
 
   findUser(name: string): User | undefined {
@@ -166,7 +166,7 @@ export class AuthStore {
     if (role !== ROOT && !this.#roles.has(role)) throw errors.roleNotFound;
     if (user.roles.includes(role)) return;
     // Go members find a role by binary search in byte order.
-    const roles = [...user.roles, role].sort((a, b) => compareBytes(utf8Bytes(a), utf8Bytes(b)));
+    const roles = [...user.roles, role].sort(compareUtf8);
     this.#saveUser({ ...user, roles });
   }
 

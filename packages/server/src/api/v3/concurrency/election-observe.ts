@@ -3,7 +3,7 @@ import { type EtcdError, errors, prefixRangeEnd } from '@quorate/base';
 import { KeyValue, LeaderRequest, LeaderResponse } from '@quorate/proto';
 import { EventType, type WatchEvent } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
-import { heapRoom, noRoomForWatch } from '../../../contracts/memory.ts';
+import { hasRoomToWait, noRoomForWatch } from '../../../contracts/memory.ts';
 import type { LeaderBound } from '../../dispatch/availability.ts';
 import type { Caller } from '../../dispatch/caller.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
@@ -17,7 +17,8 @@ import { type Cancellation, oldestUnder, Session, waitersPrefix } from './sessio
 /** Registers Election.Observe. */
 export function registerObserve(dispatcher: Dispatcher, context: SessionContext): void {
   dispatcher.serverStream(methods.Election.Observe, (stream, request, caller) => {
-    if (!heapRoom.fits(request.name.length)) stream.end(noRoomForWatch.code, noRoomForWatch.message);
+    if (!hasRoomToWait(context.waits.size, request.name.length))
+      stream.end(noRoomForWatch.code, noRoomForWatch.message);
     else new ObserveStream(context, stream, caller, request).start();
   });
 }

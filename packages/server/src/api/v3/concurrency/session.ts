@@ -80,6 +80,11 @@ export class Session {
     return this.#cancellation.cancelled;
   }
 
+  /** Of all callers. */
+  get waitingCalls(): number {
+    return this.#context.waits.size;
+  }
+
   /** The caller's lease, or a new one if `id` is 0. */
   async lease(id: bigint): Promise<bigint> {
     if (id !== 0n) return id;

@@ -5,7 +5,7 @@
 // every enqueue writes the key, and the cleanup deletes it only if it has not been written since.
 import { errors } from '@quorate/base';
 import { PutRequest, RangeRequest, RequestOp, TxnRequest } from '@quorate/proto';
-import { heapRoom, MemoryFullError } from '../../../contracts/memory.ts';
+import { hasRoomToWait, MemoryFullError } from '../../../contracts/memory.ts';
 import { isDelete, plainError, type Session, waiterKey, waitersPrefix } from './session.ts';
 
 /** etcd's error text for a waiter whose key no longer exists when it reaches the head of the queue. */
@@ -38,7 +38,8 @@ export async function takeTurn(
   const prefix = waitersPrefix(name);
   const key = waiterKey(prefix, lease);
   // A call that will not wait needs no room.
-  if (!heapRoom.fits(key.length) && session.wouldWait(prefix, key)) throw noRoomForWaiter;
+  if (!hasRoomToWait(session.waitingCalls, key.length) && session.wouldWait(prefix, key))
+    throw noRoomForWaiter;
   const { createRevision, enqueueRevision, isRepeated } = await enqueue(session, key, lease, value);
   const turn = { key, createRevision, enqueueRevision };
   try {

@@ -10,7 +10,7 @@ import {
   type WatchSink,
 } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
-import { heapRoom, noRoomForWatch } from '../../../contracts/memory.ts';
+import { hasRoomToWait, noRoomForWatch } from '../../../contracts/memory.ts';
 import type { WaitingRead } from '../../../member/admission/read-queue.ts';
 import type { OpenWatcher, WatcherSource } from '../../dispatch/activity/recorder.ts';
 import type { LeaderBound } from '../../dispatch/availability.ts';
@@ -196,7 +196,8 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
       this.#rejectCreate(errors.tooManyRequests.message);
       return;
     }
-    if (!heapRoom.fits(request.key.length + request.rangeEnd.length)) {
+    const { watchers } = this.#context.member.kv.watchHub.stats;
+    if (!hasRoomToWait(watchers, request.key.length + request.rangeEnd.length)) {
       this.#rejectCreate(noRoomForWatch.message);
       return;
     }

@@ -1,4 +1,4 @@
-import { heapRoom, noRoomForWatch } from '../../../contracts/memory.ts';
+import { hasRoomToWait, noRoomForWatch } from '../../../contracts/memory.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';
 import type { V3Context } from '../context.ts';
@@ -19,7 +19,7 @@ export function registerWatch(dispatcher: Dispatcher, context: V3Context<'kv' | 
     stream.state = undefined;
     if (carried !== undefined) access.continueAs(carried.caller);
     if (context.admission.shedding.asksForNewLogin(stream, access.caller.authError)) return;
-    if (carried === undefined && !heapRoom.fits(0))
+    if (carried === undefined && !hasRoomToWait(openStreams))
       return stream.end(noRoomForWatch.code, noRoomForWatch.message);
     context.options.observer?.watchStreams(1);
     openStreams++;
