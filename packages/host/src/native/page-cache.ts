@@ -13,6 +13,7 @@ export function isInPageCache(file: number, position: number): boolean | undefin
   if (!isSupported) return undefined;
   try {
     vector ??= BigUint64Array.of(BigInt(cFunction('uintptr_t malloc(size_t)')(1)), 1n);
+    if (vector[0] === 0n) return undefined;
     const read = cFunction('long preadv2(int, const void *, int, long, int)');
     if (read(file, vector, 1, position, RWF_NOWAIT) >= 0) return true;
     return cErrorCode() === 'EAGAIN' ? false : undefined;
@@ -26,7 +27,9 @@ export function isInPageCache(file: number, position: number): boolean | undefin
 export function startReading(file: number, position: number, length: number): void {
   if (!isSupported) return;
   try {
-    cFunction('int posix_fadvise(int, long, long, int)')(file, position, length, POSIX_FADV_WILLNEED);
+    const advise = cFunction('int posix_fadvise(int, long, long, int)');
+    // Without this call, a probe would only delay the read that follows it.
+    isSupported = advise(file, position, length, POSIX_FADV_WILLNEED) === 0;
   } catch {
     isSupported = false;
   }

@@ -1,3 +1,5 @@
+// A point-in-time view of a whole store, for a thread or tool other than the writer. It opens the LMDB environment alongside
+// the store's owner. LMDB does not reuse the pinned pages until the view is closed or pinned again.
 import { assert } from '@quorate/base';
 import { defaultMapSizeBytes } from '../backend/limits.ts';
 import { LmdbEnvironment } from '../backend/lmdb-environment.ts';
