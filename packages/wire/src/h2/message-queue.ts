@@ -65,7 +65,8 @@ function enqueueParts(queue: Uint8Array[], prefix: number, parts: readonly Uint8
   }
   for (const part of parts) {
     if (part.length < KEPT_PART_BYTES) {
-      small.push(part);
+      // An empty part would stay at the head of the queue, where `firstMessageBytes` expects a prefix.
+      if (part.length > 0) small.push(part);
       continue;
     }
     if (small.length > 0) queue.push(Buffer.concat(small));

@@ -24,7 +24,8 @@ const router = new GrpcRouter()
   .stream('/t.T/Many', (stream) => {
     for (const content of contents.slice(0, 100)) stream.send(content);
     stream.sendPacked(Buffer.concat(messages.slice(100, 200)), 100);
-    for (const content of contents.slice(200)) stream.send([content.subarray(0, 1), content.subarray(1)]);
+    for (const content of contents.slice(200))
+      stream.send([content.subarray(0, 1), content.subarray(1), Buffer.of()]);
     stream.end();
   });
 
