@@ -229,9 +229,9 @@ export interface Listener {
   readonly port: number;
   readonly path: string | undefined;
   /** `http` and `https` can share a port. */
-  readonly acceptsPlaintext: boolean;
-  readonly acceptsTls: boolean;
-  readonly serves: 'all' | 'grpc' | 'http';
+  readonly acceptsPlaintext?: boolean;
+  readonly acceptsTls?: boolean;
+  readonly serves?: 'all' | 'grpc' | 'http';
   /** New certificates for the handshakes to come. Without effect on a plain listener. @throws Error they are unusable */
   updateTls(context: SecureContextOptions): void;
   close(): Promise<void>;
