@@ -1,6 +1,6 @@
 // The small files in `member/` that an earlier release wrote keep their meaning.
 import assert from 'node:assert/strict';
-import { cpSync } from 'node:fs';
+import { cpSync, existsSync } from 'node:fs';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { nodeDisk } from '@quorate/host';
@@ -56,7 +56,8 @@ for (const release of releasesSince('0.5')) {
     const open = async (checkout: string) => {
       const load = (path: string) => import(pathToFileURL(`${checkout}/packages/server/dist/${path}`).href);
       const { sideFile } = await load('datadir/side-files.js');
-      const { GoDisputes } = await load('corruption/go-disputes.js');
+      const layer = existsSync(`${checkout}/packages/server/src/maintenance`) ? 'maintenance/' : '';
+      const { GoDisputes } = await load(`${layer}corruption/go-disputes.js`);
       return new GoDisputes(sideFile(nodeDisk, { memberDir: directory.path }, 'go-disputes'), {
         warn: assert.fail,
       });
