@@ -213,6 +213,13 @@ test('the file from which the member was restored replaces its store, with any b
   }
 });
 
+test('without that file, the report says that the restored keys and authentication are lost', async () => {
+  const dataDir = await restored(backup, 0);
+  await writeMore(dataDir);
+  rmSync(storeOf(dataDir));
+  assert.match(await repair(dataDir, [ACCEPT]), /ALL KEYS.*restored.*AUTHENTICATION WILL BE DISABLED/s);
+});
+
 test('that file fills a hole long after the restore, and another backup of its source is refused', async () => {
   const [young, source] = [await restored(backup, 4321), copy()];
   const [old, truth] = await aged(undefined, copy(young));

@@ -185,7 +185,8 @@ async function replayOnto(attempt: Attempt, baseV2: Uint8Array | undefined, bump
     };
   });
   writeConsistentIndex(backend, rebuilt.position.index, term);
-  restoreAuth?.();
+  if (restoreAuth !== undefined) restoreAuth();
+  else doubts.push(...lostBeginning(attempt, baseIndex));
   if (base.salvage?.damagedBuckets.includes('lease')) doubts.push(...restoreLeases(backend, copies));
   for (const copy of copies) doubts.push(...keysInDoubt(copy, backend, remains.store, attempt.doubtful));
   const bumps = bump > 0 && (doubts.length > 0 || rebuilt.members.length > 1);
@@ -194,6 +195,18 @@ async function replayOnto(attempt: Attempt, baseV2: Uint8Array | undefined, bump
     : rebuilt.revision;
   if (bumps) bumpRevision(backend, revision);
   return { ...rebuilt, revision, v2: rebuilt.v2.save(), contents: contentsOf(revision, rebuilt.v2, backend) };
+}
+
+/** A replay onto an empty store lacks all that came before its first entry, which a list of missing entries does not convey. */
+function lostBeginning({ remains, backend }: Attempt, baseIndex: number): string[] {
+  if (baseIndex > 0 || remains.log.gaps(0, 1).length === 0) return [];
+  const loss =
+    'ALL KEYS, leases and users from before the remaining entries are lost, including any that were restored from a backup.';
+  if (backend.get('auth', AUTH_ENABLED_KEY)?.[0] === 1) return [loss];
+  return [
+    loss,
+    'AUTHENTICATION WILL BE DISABLED. If it was enabled, keep clients away until you have set it up again.',
+  ];
 }
 
 /** That a client may have seen. */
