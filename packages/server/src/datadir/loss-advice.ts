@@ -6,7 +6,7 @@ import { type DataPaths, hasSeparateWal } from './data-dir.ts';
 import { isAboutPosition } from './read-log.ts';
 
 export const REPLACE_ADVICE: string =
-  'If other members have a quorum, replace this one: "etcdctl member remove", move its data directory away, ' +
+  'If other members have a quorum, replace this one: "etcdctl member remove", move its data directory and any --wal-dir away, ' +
   '"etcdctl member add", and start it with --initial-cluster-state existing';
 const RESTORE_ADVICE = 'Otherwise run "etcdutl snapshot restore" on a backup';
 
