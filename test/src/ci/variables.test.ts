@@ -7,7 +7,7 @@ import { projectRoot } from '../harness/tools.ts';
 
 /** Those that the system, Node.js, Go, etcd or AWS define. */
 const FOREIGN =
-  /^(PATH|HOME|TZ|JOURNAL_STREAM|INIT_CWD|SSL_CERT_FILE|GOCACHE|GOFAIL_HTTP|(NODE|UV|ETCD|ETCDCTL|AWS)_.*)$/;
+  /^(PATH|HOME|TZ|JOURNAL_STREAM|INIT_CWD|SSL_CERT_FILE|GLIBC_TUNABLES|MALLOC_PERTURB_|GOCACHE|GOFAIL_HTTP|(NODE|UV|ETCD|ETCDCTL|AWS)_.*)$/;
 const READS = /process\.env(\.\w+|\['\w+'\])|\{[^{}]*\} = process\.env|'\w+' in process\.env|getenv\("\w+"/g;
 const NAME = /\b[A-Z][A-Z\d_]+\b/g;
 
@@ -19,7 +19,9 @@ const filesIn = (folder: string): string[] =>
 
 test('every variable is listed, and every listed variable is read', () => {
   const files = [
-    ...['test/src', 'test/package', 'test/power-loss', 'bench/src', 'scripts'].flatMap(filesIn),
+    ...['test/src', 'test/package', 'test/power-loss', 'test/robustness', 'bench/src', 'scripts'].flatMap(
+      filesIn,
+    ),
     ...readdirSync(join(projectRoot, 'packages'))
       .flatMap((name) => filesIn(`packages/${name}/src`))
       .filter((path) => /\.test\.ts$|testing|simulator/.test(path)),

@@ -12,6 +12,7 @@ const context = {
   features: { check: () => ({ state: 'supported' }) },
   contact: { heard() {} },
   room: { isExhausted: false },
+  files: { isLost: false },
 };
 
 test('entries from peers are dropped while unapplied entries exceed the memory limit', () => {
