@@ -16,6 +16,8 @@ type Done = (error: WriteFailure | undefined) => void;
 
 /** One member needs one thread. A process with more busy members than this uses the thread pool too. */
 const MAX_THREADS = 8;
+/** Each but the first ends after one or two such periods without work, so that stopped members leave none behind. */
+const UNUSED_THREAD_MS = 2000;
 
 interface Request {
   /** Starts it on that thread, or without one in the thread pool. */
@@ -61,6 +63,16 @@ function enqueue(request: Request): void {
   startWaiting();
 }
 
+function addThread(): void {
+  const thread = new SyncThread(startWaiting);
+  threads.push(thread);
+  const timer = setInterval(() => {
+    if (!thread.endIfUnused()) return;
+    threads.splice(threads.indexOf(thread), 1);
+    clearInterval(timer);
+  }, UNUSED_THREAD_MS).unref();
+}
+
 /** Busy threads may be serving another member's hung disk, so a request takes a new thread if that is ready first. */
 function startWaiting(): void {
   if (waiting.length === 0) return;
@@ -69,7 +81,7 @@ function startWaiting(): void {
     const isFreeSoon = threads.some(({ isReady, isStarting }) => isReady || isStarting);
     if (isFreeSoon || !waiting.some(({ mayAddThread }) => mayAddThread)) return;
     if (threads.length < MAX_THREADS) {
-      threads.push(new SyncThread(startWaiting));
+      addThread();
       startWaiting();
       return;
     }

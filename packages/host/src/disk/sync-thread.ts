@@ -100,6 +100,7 @@ export class SyncThread {
   );
   readonly #bytes = Buffer.from(new SharedArrayBuffer(MAX_THREAD_WRITE_BYTES));
   readonly #callText = Buffer.from(new SharedArrayBuffer(MAX_CALL_TEXT_BYTES));
+  #checkedRequests = 0;
   #hasReceivedInTurn = false;
   readonly #endTurn = (): void => {
     this.#hasReceivedInTurn = false;
@@ -208,6 +209,17 @@ export class SyncThread {
     Atomics.store(this.#shared, Word.callBytes, this.#callText.write(JSON.stringify(call)));
     this.#wake();
     this.#worker?.ref();
+  }
+
+  /** Ends the thread if it has had no request since the previous call. @returns whether it has */
+  endIfUnused(): boolean {
+    const requests = Atomics.load(this.#shared, Word.requests);
+    const isUnused = this.isIdle && requests === this.#checkedRequests;
+    this.#checkedRequests = requests;
+    if (!isUnused) return false;
+    void this.#worker?.terminate();
+    this.#worker = undefined;
+    return true;
   }
 
   #wake(): void {
