@@ -8,8 +8,8 @@ import { expectSound } from './expect-sound.ts';
 
 const FIRST_SEED = seedOr(1);
 const PATHS = [
-  'admission/',
-  ...['admission', 'caller-screen', 'pending-call', 'shedding'].map((name) => `dispatch/${name}.js`),
+  'member/admission/',
+  ...['availability', 'caller-screen', 'pending-call', 'shedding'].map((name) => `api/dispatch/${name}.js`),
   'member/fitness/',
   'member/peers/proposal-pacer.js',
   'member/prefix-quota/',
