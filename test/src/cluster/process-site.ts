@@ -47,6 +47,7 @@ export class ProcessSite implements Site {
   }
 
   async dispose(): Promise<void> {
+    for (const { restarts } of this.#hosts) clearInterval(restarts);
     await Promise.all(this.#hosts.map((_, host) => this.#member(host).dispose()));
     this.#directory.dispose();
   }
