@@ -24,25 +24,23 @@ async function setUp(keysPerTxn: number) {
   }
   pages.evict(store.revision);
   const seen: string[] = [];
-  store.watchHub.watch(
-    {
-      key: fromKey,
-      rangeEnd: fromKey,
-      startRevision: 2 + KEYS / keysPerTxn,
-      noPut: false,
-      noDelete: false,
-      prevKv: true,
-    },
-    {
-      events: (_, events) =>
-        seen.push(
-          ...events.map(({ encodedWithPrev }) =>
-            text(Event.decode(encodedWithPrev).prevKv?.value ?? bytes('none')),
-          ),
-        ) > 0,
-      compacted: () => seen.push('compacted'),
-    },
-  );
+  const query = {
+    key: fromKey,
+    rangeEnd: fromKey,
+    startRevision: 2 + KEYS / keysPerTxn,
+    noPut: false,
+    noDelete: false,
+    prevKv: true,
+  };
+  const watcher = store.watchHub.watch(query, {
+    events: (_, events) =>
+      seen.push(
+        ...events.map(({ encodedWithPrev }) =>
+          text(Event.decode(encodedWithPrev).prevKv?.value ?? bytes('none')),
+        ),
+      ) > 0,
+    compacted: () => seen.push('compacted'),
+  });
   const endFetches = async (count = Number.POSITIVE_INFINITY): Promise<void> => {
     await clock.advance(50);
     for (let ended = 0; ended < count && fetches.length > 0; ended++) {
@@ -50,7 +48,7 @@ async function setUp(keysPerTxn: number) {
       await clock.advance(50);
     }
   };
-  return { store, pages, seen, endFetches };
+  return { store, pages, seen, endFetches, query, watcher };
 }
 
 for (const keysPerTxn of [1, KEYS / 2]) {
@@ -62,6 +60,25 @@ for (const keysPerTxn of [1, KEYS / 2]) {
       Array.from({ length: KEYS }, (_, at) => `${at}`),
     );
     assert.equal(pages.faults, coldAfterFaults);
+  });
+
+  test(`a watcher that is cancelled during a fetch leaves catch-up, and the next one is served: txns of ${keysPerTxn}`, async () => {
+    for (const before of [0, 1]) {
+      const { store, seen, endFetches, query, watcher } = await setUp(keysPerTxn);
+      await endFetches(before);
+      store.watchHub.cancel(watcher);
+      let received = 0;
+      store.watchHub.watch(query, {
+        events: (_, events) => {
+          assert.equal(store.watchHub.stats.unsynced, 1);
+          received += events.length;
+          return true;
+        },
+        compacted: () => assert.fail('compacted'),
+      });
+      await endFetches();
+      assert.deepEqual([seen, received, store.watchHub.stats.unsynced], [[], KEYS, 0]);
+    }
   });
 
   test(`a compaction during a fetch cancels the watcher, and fetches before it removes: txns of ${keysPerTxn}`, async () => {

@@ -427,10 +427,8 @@ export class StoreWatchHub implements WatchHub {
     const isTurnOver = nowMs >= this.turnUntilMs;
     if (isTurnOver) {
       this.turnUntilMs = nowMs + watchTurnMs;
-      for (const watcher of batch) {
-        this.unsynced.delete(watcher);
-        this.unsynced.add(watcher);
-      }
+      // A watcher may have been cancelled while the history was fetched.
+      for (const watcher of batch) if (this.unsynced.delete(watcher)) this.unsynced.add(watcher);
     }
     const large = new LargeRevision(members);
     if (events === undefined) {
