@@ -14,8 +14,6 @@ import { root, setUp } from '../setup.mjs';
 
 const HINTS = join(root, 'test', 'simulation', 'mutation-seeds.json');
 const SEARCH_SEEDS = 100;
-/** A mutation can make a member loop forever. */
-const RUN_TIMEOUT_MS = 180_000;
 /** Node.js 20 and 22 have no mid-tier compiler to fall back on. */
 const LIGHT_COMPILATION =
   Number.parseInt(process.versions.node, 10) >= 24 ? '--no-turbofan' : '--no-turbo-inlining';
@@ -36,15 +34,6 @@ const { MUTATIONS, profileOf, SIMULATION_NODE_OPTIONS } = await import(
   '../../packages/simulator/dist/index.js'
 );
 
-/** A clock that stands still while the process waits for a core, as it mostly does at CI's low priority. Only Linux reports that. */
-function ownTimeMs(pid) {
-  try {
-    return performance.now() - Number(readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ')[1]) / 1e6;
-  } catch {
-    return performance.now();
-  }
-}
-
 /** A process with the simulator, and with the mutation if one is given. A run stops at its first violation. */
 async function startSimulator(mutation) {
   // A mutation mostly runs one seed, which is too short to repay V8's most expensive compiler.
@@ -52,10 +41,7 @@ async function startSimulator(mutation) {
   const { child, run } = forkSimulator(await bundleSimulator(mutation), nodeOptions);
   let queue = Promise.resolve();
   const runNow = async (seed, settings) => {
-    const deadlineMs = ownTimeMs(child.pid) + RUN_TIMEOUT_MS;
-    const timer = setInterval(() => ownTimeMs(child.pid) > deadlineMs && child.kill('SIGKILL'), 1000);
     const { violation = null } = await run(seed, settings);
-    clearInterval(timer);
     if (violation?.checker === 'process')
       throw new Error(`seed ${seed} crashed the simulator, or did not end`);
     return violation;

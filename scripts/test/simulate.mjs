@@ -158,7 +158,8 @@ async function tellFailure(seed, settings, result) {
   console.log(`\nseed ${seed}: ${checker} at ${(atMs / 1000).toFixed(3)} s of virtual time\n${message}\n`);
   console.log(result.timeline.slice(-50).join('\n'));
   console.log(`\n${replayOf(seed, settings)}`);
-  if (options['no-shrink']) return;
+  // Shrinking runs in this process, which would crash or hang too.
+  if (options['no-shrink'] || checker === 'process') return;
   const small = await shrink(seed, settings, result);
   const changed = changedSettings(seed, small.settings);
   console.log(

@@ -52,18 +52,36 @@ export async function bundleSimulator(mutation) {
   return outfile;
 }
 
-/** A process that runs one seed at a time. If it exits during a seed, the result has a violation of the checker `process`. */
+/** A bug can make a member loop forever, while virtual time stands still. */
+const RUN_TIMEOUT_MS = 180_000;
+
+/** A clock that stands still while the process waits for a core, as it mostly does at CI's low priority. Only Linux reports that. */
+function ownTimeMs(pid) {
+  try {
+    return performance.now() - Number(readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ')[1]) / 1e6;
+  } catch {
+    return performance.now();
+  }
+}
+
+/** A process that runs one seed at a time. If it exits or hangs during a seed, the result has a violation of the checker `process`. */
 export function forkSimulator(bundle, execArgv) {
   const child = fork(bundle, { execArgv, env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined } });
   const run = (seed, settings) =>
     new Promise((resolve) => {
+      const deadlineMs = ownTimeMs(child.pid) + RUN_TIMEOUT_MS;
+      const timer = setInterval(() => ownTimeMs(child.pid) > deadlineMs && child.kill('SIGKILL'), 1000);
       const onExit = () => {
-        const message = `the process exited: ${child.signalCode ?? child.exitCode}`;
+        clearInterval(timer);
+        const message = child.killed
+          ? `the seed did not end within ${RUN_TIMEOUT_MS / 1000} s`
+          : `the process exited: ${child.signalCode ?? child.exitCode}`;
         const violation = { checker: 'process', message, atMs: 0 };
         resolve({ seed, violation, virtualMs: 0, events: 0, counts: [], marks: [], timeline: [] });
       };
       child.once('exit', onExit);
       child.once('message', (result) => {
+        clearInterval(timer);
         child.off('exit', onExit);
         resolve(result);
       });
