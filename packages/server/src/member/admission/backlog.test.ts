@@ -291,6 +291,23 @@ test('a write that an auth change has outdated is authorized again, a limited nu
   );
 });
 
+test('an outdated write holds back its connection until apply has an outcome, as after a fetch', () => {
+  for (const isRejected of [true, false]) {
+    const { auth, backlog, tickets, write, flush } = setUp();
+    const caller = connect({ identity: auth.enable().identity('ann') });
+    write('a', caller, { ...PUT, requester: auth.identity('ann') });
+    assert.equal(flush(), 'a');
+    auth.permitAnn(PermissionType.WRITE, 'k');
+    const { sink } = backlog.applying(tickets.get('a')!);
+    write('b', caller, { ...PUT, requester: auth.identity('ann') });
+    assert.equal(flush(), '');
+    if (isRejected) sink?.failed(errors.authOldRevision);
+    else sink?.done({} as ApplyResult);
+    backlog.applied();
+    assert.equal(flush(), isRejected ? 'ab' : 'b');
+  }
+});
+
 test('a v2 write holds its quota only while it is proposed', () => {
   const { member, outcomes, write, flush, apply, tick } = setUp();
   member.checkV2Support = () => 'wait';

@@ -157,11 +157,11 @@ export class Backlog {
   applying(ticket: Ticket): Ticket {
     const { lane, op } = ticket;
     this.window.release(ticket, 'applied');
-    this.#withdraw(ticket);
-    if (lane === undefined || ticket.commutes) return ticket;
-    if (op.requester !== undefined && op.requester.authRevision < this.#member.auth.revision)
+    const isOrdered = lane !== undefined && !ticket.commutes;
+    if (isOrdered && op.requester !== undefined && op.requester.authRevision < this.#member.auth.revision)
       this.#retryIfOutdated(ticket, lane);
-    lane.appliedOrder = Math.max(lane.appliedOrder, ticket.order);
+    else this.#withdraw(ticket);
+    if (isOrdered) lane.appliedOrder = Math.max(lane.appliedOrder, ticket.order);
     return ticket;
   }
 
@@ -268,7 +268,10 @@ export class Backlog {
     });
   }
 
-  /** Apply rejects a write if any user or role changed after it was authorized, which is no reason to fail its client. */
+  /**
+   * Apply rejects a write if any user or role changed after it was authorized, which is no reason to fail its client. The outcome
+   * can take several turns, and until then the write holds back the later ones of its connection.
+   */
   #retryIfOutdated(ticket: Ticket, lane: Lane): void {
     const { auth } = this.#member;
     const { sink, caller } = ticket;
@@ -286,7 +289,10 @@ export class Backlog {
     };
     ticket.sink = {
       cancelled: false,
-      done: (result) => sink?.cancelled === false && sink.done(result),
+      done: (result) => {
+        this.#withdraw(ticket);
+        if (sink?.cancelled === false) sink.done(result);
+      },
       failed,
     };
   }

@@ -1,6 +1,6 @@
 // Assembles the path of an entry: from Raft to the WAL, through the apply loop to the state machine, and into snapshots.
 
-import { coverageMark, FatalError } from '@quorate/base';
+import { FatalError } from '@quorate/base';
 import type { ConfState, Entry } from '@quorate/raft';
 import type { Ticket } from '../admission/ticket.ts';
 import { MAX_UNCOMMITTED_BYTES } from '../limits.ts';
@@ -79,13 +79,7 @@ function createApplyLoop(context: MemberContext, hooks: LogHooks, snapshots: Sna
         hooks.confState(state);
         snapshots.noteConfState(state);
       },
-      prefetch: (op, index, wantResult) => {
-        if (op.requester === undefined || op.requester.authRevision >= context.auth.revision)
-          return prefetch?.begin(op, index, wantResult);
-        // A write with outdated credentials must return to the backlog before its connection's next write is proposed.
-        if (wantResult && kv.prefetcher?.isCold) coverageMark('an outdated write skips the fetch');
-        return undefined;
-      },
+      prefetch: (op, index, wantResult) => prefetch?.begin(op, index, wantResult),
       nowWallMs: () => clock.wallMs(),
     },
   });
