@@ -78,6 +78,11 @@ export const incidents: Readonly<Record<string, Incident>> = {
     row: 'the leader is cut off from its peers',
     run: ([leader]) => lasting(partition(leader)),
   },
+  'link-broken': {
+    row: 'the link between the leader and one follower is down',
+    run: ([{ peerHost: a }, { peerHost: b }]) =>
+      lasting(dropPackets(`ip saddr ${a} ip daddr ${b}`, `ip saddr ${b} ip daddr ${a}`)),
+  },
   'follower-disk-hangs': {
     row: "a follower's disk hangs",
     hangsSyncs: true,

@@ -54,6 +54,8 @@ export interface Candidacy {
   readonly syncMs: number;
   /** The target of its last `move-leader`, and for how much longer that overrides the priorities. */
   readonly pin?: { readonly id: bigint; readonly remainingMs: number } | undefined;
+  /** The peers that respond to its requests, and report this field too. Quorate 0.6 does not send it. */
+  readonly reaches?: readonly bigint[];
 }
 
 export interface PeerReport {

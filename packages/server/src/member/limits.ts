@@ -44,8 +44,17 @@ export const PRIORITY = {
   maxProbationMs: 3_600_000,
   /** Losing leadership sooner is a failure, and keeping it for this long clears the failures. */
   stableMs: 1_800_000,
-  /** Priorities do not undo a `move-leader` for this long. */
+  /** Priorities and broken links do not undo a `move-leader` for this long. */
   pinMs: 600_000,
+} as const;
+
+/** Transfers to a member that reaches a voter which the leader has lost. */
+export const RECONNECT = {
+  /** Three polls, after which no report lists a voter that has died. It doubles with each transfer, up to the maximum. */
+  delayMs: 6000,
+  maxDelayMs: 3_600_000,
+  /** This long without a reason for such a transfer resets the delay. */
+  stableMs: 1_800_000,
 } as const;
 
 /** When a member counts as sick, in election timeouts. See fitness/DESIGN.md. */

@@ -5,7 +5,7 @@ import type { MemberContext } from '../member-parts.ts';
 import { Elections } from './elections.ts';
 import { LateHeartbeats } from './late-heartbeats.ts';
 import { Leadership } from './leadership.ts';
-import type { PeerReports } from './priorities.ts';
+import type { PeerReports } from './peer-reports.ts';
 import { Succession } from './succession.ts';
 
 export interface Leading {
@@ -24,7 +24,7 @@ export function assembleLeadership(
   const { node, counters } = context;
   const leadership = new Leadership(context);
   const succession = new Succession(context, driver, fitness, reports);
-  leadership.changed.add((id) => succession.priorities.leaderChanged(id));
+  leadership.changed.add((id) => succession.leaderChanged(id));
   const elections = new Elections({ ...context, leadership, succession, driver, loop });
   const lateHeartbeats = new LateHeartbeats(context);
   return {

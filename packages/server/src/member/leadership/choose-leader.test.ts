@@ -12,6 +12,10 @@ const VOTER = {
   isDiskFull: false,
   priority: 0,
   isProven: true,
+  reach: 1,
+  losesMember: false,
+  hasProvenLinks: true,
+  regainsVoter: false,
 };
 const LEADER = {
   electionTimeoutMs: 1000,
@@ -27,6 +31,8 @@ const SLOW = { lagMs: 900 };
 const FULL = { isDiskFull: true };
 const HIGH = { priority: 1 };
 const DOWN = { connectedSinceMs: undefined, isResponding: false, lagMs: 60_000 };
+const APART = { reach: 0, losesMember: true, hasProvenLinks: false };
+const HUB = { regainsVoter: true };
 const STALLED = { stalledMs: 1000 };
 
 /** The other voters are numbered from 1. */
@@ -52,6 +58,12 @@ const CASES: [rule: string, leader: Partial<Situation>, others: Partial<Voter>[]
   ['the highest priority takes over', {}, [HIGH, { priority: 2 }], 'priority 2'],
   ['an unproven member does not take over', {}, [{ ...HIGH, isProven: false }, {}], 'stay'],
   ['a pinned leader ignores priorities', { isPinned: true }, [HIGH, {}], 'stay'],
+  ['a priority cuts nobody off', {}, [{ ...HIGH, ...APART }, APART], 'stay'],
+  ['a slow leader cuts nobody off', { syncMs: 300 }, [APART, APART], 'stay'],
+  ['a stalled leader hands over although that cuts a member off', STALLED, [APART, APART], 'disk-stalled 1'],
+  ['a full leader prefers connectivity to priority', FULL, [{ ...HIGH, ...APART }, {}], 'disk-full 2'],
+  ['a lost voter outweighs the priority', HIGH, [DOWN, HUB], 'connectivity 2'],
+  ['a lost voter is no reason to lead from a full disk', {}, [DOWN, { ...HUB, ...FULL }], 'stay'],
 ];
 
 for (const [rule, leader, voters, expected] of CASES) {

@@ -18,6 +18,14 @@ export interface Voter {
   readonly priority: number;
   /** Whether it has been healthy and caught up for long enough that its priority counts. */
   readonly isProven: boolean;
+  /** How many of the other voters it reaches, apart from the leader. Equal for all if that is unknown. */
+  readonly reach: number;
+  /** It does not reach a member that the leader reaches. */
+  readonly losesMember: boolean;
+  /** It has lost no such member for long enough that it may depose a healthy leader. */
+  readonly hasProvenLinks: boolean;
+  /** It is healthy, and for a while it has reached the leader's voters and one that the leader has lost. */
+  readonly regainsVoter: boolean;
 }
 
 export interface Situation {
@@ -37,7 +45,7 @@ export interface Situation {
   readonly isPinned: boolean;
 }
 
-export type Reason = 'leaving' | 'disk-stalled' | 'disk-full' | 'disk-slow' | 'priority';
+export type Reason = 'leaving' | 'disk-stalled' | 'disk-full' | 'disk-slow' | 'connectivity' | 'priority';
 
 export type Choice =
   | { readonly action: 'stay' | 'step-down' }
@@ -71,15 +79,19 @@ export function chooseLeader(situation: Situation): Choice {
   const canWrite = (voter: Voter): boolean => isConnected(voter) && voter.isResponding && !voter.isDiskFull;
   if (situation.isDiskFull && isQuorum(canWrite)) return transfer('disk-full', canWrite);
 
+  const regains = (voter: Voter): boolean => canWrite(voter) && voter.regainsVoter;
+  if (!situation.isPinned && others.some(regains)) return transfer('connectivity', regains);
+
   // If a quorum needs a slow disk anyway, commits take as long under any leader.
   const isFaster = (voter: Voter): boolean => canWrite(voter) && outpaces(voter.lagMs, syncMs);
   if (syncMs >= LEADER_CHOICE.slowSync * electionTimeoutMs && isQuorum(isFaster))
-    return transfer('disk-slow', isFaster);
+    return transfer('disk-slow', (voter) => isFaster(voter) && !voter.losesMember);
 
   if (situation.isPinned) return { action: 'stay' };
   return transfer(
     'priority',
-    (voter) => canWrite(voter) && voter.isProven && voter.priority > situation.priority,
+    (voter) =>
+      canWrite(voter) && voter.isProven && voter.hasProvenLinks && voter.priority > situation.priority,
   );
 }
 
@@ -92,12 +104,13 @@ function isConnected({ connectedSinceMs }: Voter): boolean {
   return connectedSinceMs !== undefined;
 }
 
-/** The best successor comes first. Health counts before priority. */
+/** The best successor comes first. Health counts before connectivity, and that before priority. */
 function rank(voters: Voter[], { electionTimeoutMs }: Situation): Voter[] {
   const merits: readonly ((voter: Voter) => number)[] = [
     ({ isResponding, awaitsSnapshot }) => Number(isResponding && !awaitsSnapshot),
     ({ lagMs }) => Number(lagMs < electionTimeoutMs / 2),
     ({ isDiskFull }) => Number(!isDiskFull),
+    ({ reach }) => reach,
     ({ priority, isProven }) => (isProven ? priority : Math.min(priority, 0)),
     ({ acknowledged }) => acknowledged,
     ({ connectedSinceMs = 0 }) => -connectedSinceMs,

@@ -2,18 +2,19 @@
 // Every member keeps its own count of the failures, because a flapping member forgets its own.
 import type { MemberStatus } from '@quorate/raft';
 import type { Candidacy } from '../../contracts/peer-report.ts';
-import type { HistoryWatch } from '../history/history-watch.ts';
 import { LEADER_CHOICE, PRIORITY } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { outpaces } from './choose-leader.ts';
-
-export type PeerReports = Pick<HistoryWatch, 'reportOf' | 'announce'>;
+import type { Connectivity } from './connectivity.ts';
+import { isFit, type PeerReports, sendsNoReports } from './peer-reports.ts';
 
 interface Peer {
   /** The last one that it reported, or undefined if its software has none. */
   priority: number | undefined;
   /** Since when this leader has seen it healthy and caught up. */
   readySinceMs: number | undefined;
+  /** When it last did not reach a member that this leader reached. */
+  lostMemberMs: number;
   /** How often it has lost leadership early, or has failed to take it. */
   failures: number;
   /** This member has offered it leadership, and has already counted that as a failure. */
@@ -41,28 +42,42 @@ export class Priorities {
     return (id === cluster.localId ? settings.leaderPriority : this.#peers.get(id)?.priority) ?? 0;
   }
 
+  probationMs(id: bigint): number {
+    return Math.min(
+      PRIORITY.probationMs * 2 ** (this.#peers.get(id)?.failures ?? 0),
+      PRIORITY.maxProbationMs,
+    );
+  }
+
   isProven(id: bigint, nowMs: number): boolean {
-    const { readySinceMs = nowMs, failures = 0 } = this.#peers.get(id) ?? {};
-    return nowMs - readySinceMs >= Math.min(PRIORITY.probationMs * 2 ** failures, PRIORITY.maxProbationMs);
+    return nowMs - (this.#peers.get(id)?.readySinceMs ?? nowMs) >= this.probationMs(id);
+  }
+
+  hasProvenLinks(id: bigint, nowMs: number): boolean {
+    return nowMs - (this.#peers.get(id)?.lostMemberMs ?? nowMs) >= this.probationMs(id);
   }
 
   /** Called at a leader's every tick, with the other voters and the duration of its own syncs. */
-  observe(voters: readonly MemberStatus[], ownSyncMs: number, nowMs: number): void {
-    const { node, transport, settings } = this.#context;
+  observe(
+    voters: readonly MemberStatus[],
+    connectivity: Connectivity,
+    ownSyncMs: number,
+    nowMs: number,
+  ): void {
+    const { transport, settings } = this.#context;
     for (const id of this.#peers.keys()) if (!voters.some((voter) => voter.id === id)) this.#peers.delete(id);
-    for (const { id, isResponding, acknowledged, lag } of voters) {
+    for (const voter of voters) {
+      const { id } = voter;
       const peer = this.#peerOf(id);
       const report = this.#reports.reportOf(id);
-      const software = transport?.softwareOf(id);
-      const sendsNoReports = software !== undefined && software.capabilities?.includes('history') !== true;
-      if (report !== undefined || sendsNoReports) peer.priority = report?.candidacy?.priority;
-      const { isHealthy = false, syncMs = 0 } = report?.candidacy ?? {};
+      if (report !== undefined || sendsNoReports(this.#context, id))
+        peer.priority = report?.candidacy?.priority;
+      const { syncMs = 0 } = report?.candidacy ?? {};
       const isSlower =
         syncMs >= LEADER_CHOICE.slowSync * settings.electionTimeoutMs && outpaces(ownSyncMs, syncMs);
-      const keepsUp =
-        isResponding && (acknowledged === node.log.last || lag.highMs < settings.electionTimeoutMs);
+      if (connectivity.of(id).loses !== undefined) peer.lostMemberMs = nowMs;
       const connectedSinceMs = transport?.activeSinceMs(id);
-      const isReady = isHealthy && !isSlower && keepsUp && connectedSinceMs !== undefined;
+      const isReady = isFit(this.#context, voter, report) && !isSlower && connectedSinceMs !== undefined;
       peer.readySinceMs = isReady ? Math.max(peer.readySinceMs ?? nowMs, connectedSinceMs) : undefined;
     }
   }
@@ -115,6 +130,7 @@ export class Priorities {
     const peer = this.#peers.get(id) ?? {
       priority: 0,
       readySinceMs: undefined,
+      lostMemberMs: -Infinity,
       failures: 0,
       wasOffered: false,
     };

@@ -1,24 +1,28 @@
 // Gathers the evidence for `chooseLeader`, and carries out its choice. See DESIGN.md.
 import { emptyBytes, hex64 } from '@quorate/base';
-import { EntryType } from '@quorate/raft';
+import { EntryType, type MemberStatus } from '@quorate/raft';
 import type { Fitness } from '../../contracts/fitness.ts';
 import type { Candidacy } from '../../contracts/peer-report.ts';
 import { LATE_HEARTBEAT_INTERVALS, LEADER_CHOICE, TRANSFER_INTERVAL_MS } from '../limits.ts';
 import type { LogDriver } from '../log/log-driver.ts';
 import type { MemberContext } from '../member-parts.ts';
-import { chooseLeader, type Reason, type Situation } from './choose-leader.ts';
-import { type PeerReports, Priorities } from './priorities.ts';
+import { chooseLeader, type Reason, type Situation, type Voter } from './choose-leader.ts';
+import { Connectivity } from './connectivity.ts';
+import { isFit, type PeerReports } from './peer-reports.ts';
+import { Priorities } from './priorities.ts';
 
 const MESSAGES: Readonly<Record<Reason, string>> = {
   leaving: 'handing over leadership',
   'disk-stalled': 'WAL sync stalled; transferring leadership',
   'disk-full': 'disk is full; transferring leadership',
   'disk-slow': 'slow disk; transferring leadership to a faster follower',
+  connectivity: 'a voter is unreachable; transferring leadership to a member that reaches it',
   priority: 'transferring leadership to a member with a higher priority',
 };
 
 export class Succession {
   readonly priorities: Priorities;
+  readonly #connectivity: Connectivity;
   readonly #context: MemberContext;
   readonly #driver: LogDriver;
   readonly #fitness: Fitness;
@@ -36,6 +40,7 @@ export class Succession {
     this.#fitness = fitness;
     this.#reports = reports;
     this.priorities = new Priorities(context, reports);
+    this.#connectivity = new Connectivity(context, reports);
   }
 
   /** This member's part of its report. */
@@ -47,7 +52,13 @@ export class Succession {
       isHealthy: isServing && this.#fitness.sickness === undefined,
       syncMs: Math.round(this.#driver.usualSyncMs),
       pin: this.priorities.reportedPin,
+      reaches: this.#connectivity.reached,
     };
+  }
+
+  leaderChanged(id: bigint): void {
+    this.priorities.leaderChanged(id);
+    this.#connectivity.leaderChanged(id);
   }
 
   /** A sync has ended. */
@@ -95,27 +106,17 @@ export class Succession {
   }
 
   #survey(nowMs: number): Situation {
-    const { node, settings, transport, room } = this.#context;
+    const { node, settings, room } = this.#context;
     const { electionTimeoutMs } = settings;
     const { priorities } = this;
     const members = node.replication();
-    const voters = members.filter(({ id, isLearner }) => id !== node.id && !isLearner);
-    priorities.observe(voters, this.#driver.usualSyncMs, nowMs);
+    const peers = members.filter(({ id }) => id !== node.id);
+    const voters = peers.filter(({ isLearner }) => !isLearner);
+    this.#connectivity.observe(peers, nowMs);
+    priorities.observe(voters, this.#connectivity, this.#driver.usualSyncMs, nowMs);
     return {
       electionTimeoutMs,
-      others: voters.map(({ id, isResponding, awaitsSnapshot, acknowledged, lag }) => ({
-        id,
-        isResponding,
-        awaitsSnapshot,
-        acknowledged,
-        isLost: !isResponding && transport?.softwareOf(id)?.isOurs === true,
-        // A sudden stall is urgent, and must not wait until a follower's past outage is forgotten.
-        lagMs: this.#isUsuallySlow ? lag.peakMs : lag.highMs,
-        connectedSinceMs: transport?.activeSinceMs(id),
-        isDiskFull: this.#reports.reportOf(id)?.isDiskFull === true,
-        priority: priorities.of(id),
-        isProven: priorities.isProven(id, nowMs),
-      })),
+      others: voters.map((voter) => this.#describe(voter, nowMs)),
       isLeaving: false,
       stalledMs: this.#stalledMs,
       hasOfferFailed: this.#stalledMs - this.#offeredAtMs >= LEADER_CHOICE.offerFor * electionTimeoutMs,
@@ -123,6 +124,30 @@ export class Succession {
       isDiskFull: room.isFull,
       priority: priorities.of(node.id),
       isPinned: priorities.isPinned(nowMs),
+    };
+  }
+
+  #describe(voter: MemberStatus, nowMs: number): Voter {
+    const { transport } = this.#context;
+    const { id, isResponding, awaitsSnapshot, acknowledged, lag } = voter;
+    const report = this.#reports.reportOf(id);
+    const reach = this.#connectivity.of(id);
+    return {
+      id,
+      isResponding,
+      awaitsSnapshot,
+      acknowledged,
+      isLost: !isResponding && transport?.softwareOf(id)?.isOurs === true,
+      // A sudden stall is urgent, and must not wait until a follower's past outage is forgotten.
+      lagMs: this.#isUsuallySlow ? lag.peakMs : lag.highMs,
+      connectedSinceMs: transport?.activeSinceMs(id),
+      isDiskFull: report?.isDiskFull === true,
+      priority: this.priorities.of(id),
+      isProven: this.priorities.isProven(id, nowMs),
+      reach: reach.voters,
+      losesMember: reach.loses !== undefined,
+      hasProvenLinks: this.priorities.hasProvenLinks(id, nowMs),
+      regainsVoter: this.#connectivity.hasLastingGain(id, nowMs) && isFit(this.#context, voter, report),
     };
   }
 
@@ -138,6 +163,8 @@ export class Succession {
       nowMs + TRANSFER_INTERVAL_MS[reason === 'disk-slow' ? 'slowDisk' : 'other'],
     );
     if (reason === 'priority') this.priorities.offered(to);
+    if (reason === 'connectivity')
+      this.#connectivity.offered(to, { isPreferred: this.priorities.of(node.id) > this.priorities.of(to) });
     const fields = { ...this.#logFields(), 'transferee-member-id': hex64(to) };
     logger[reason === 'priority' ? 'info' : 'warn'](MESSAGES[reason], fields);
     node.handOver(to);

@@ -72,9 +72,14 @@ function parseDigest(value: unknown): DigestReport {
 }
 
 function parseCandidacy(value: unknown): Candidacy {
-  const { priority, isHealthy, syncMs, pin } = value as Record<keyof Candidacy, unknown>;
+  const { priority, isHealthy, syncMs, pin, reaches } = value as Record<keyof Candidacy, unknown>;
   if (!Number.isSafeInteger(priority)) throw new SyntaxError('invalid priority');
-  const candidacy = { priority: priority as number, isHealthy: isHealthy === true, syncMs: count(syncMs) };
+  const candidacy = {
+    priority: priority as number,
+    isHealthy: isHealthy === true,
+    syncMs: count(syncMs),
+    ...(reaches === undefined ? {} : { reaches: (reaches as unknown[]).map(id) }),
+  };
   if (pin === undefined) return candidacy;
   const fields = pin as Record<'id' | 'remainingMs', unknown>;
   return { ...candidacy, pin: { id: id(fields.id), remainingMs: count(fields.remainingMs) } };

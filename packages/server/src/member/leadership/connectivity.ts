@@ -1,0 +1,119 @@
+// Who reaches whom, according to the peers' reports, and for how long another voter would have served more of them.
+import type { MemberStatus } from '@quorate/raft';
+import { RECONNECT } from '../limits.ts';
+import type { MemberContext } from '../member-parts.ts';
+import { type PeerReports, sendsNoReports } from './peer-reports.ts';
+
+/** What would change if another voter led. */
+export interface Reach {
+  /** How many of the other followers that vote it reaches. */
+  readonly voters: number;
+  /** A member, possibly a learner, that the leader reaches and it does not. */
+  readonly loses?: bigint | undefined;
+  /** A voter that it reaches and the leader does not. Undefined if it would lose another voter. */
+  readonly gains?: bigint | undefined;
+}
+
+const UNKNOWN: Reach = { voters: 0 };
+
+export class Connectivity {
+  readonly #context: MemberContext;
+  readonly #reports: PeerReports;
+  /** The peers whose software reported no links when it was last heard. */
+  readonly #older = new Set<bigint>();
+  #voters = new Map<bigint, { readonly reach: Reach; readonly gainsSinceMs: number }>();
+  /** Each one doubles the delay before the next. */
+  #offers = 0;
+  #lastGainMs = 0;
+  /** The last offer does not count if this member takes it. */
+  #exempt: bigint | undefined;
+
+  constructor(context: MemberContext, reports: PeerReports) {
+    this.#context = context;
+    this.#reports = reports;
+  }
+
+  /** For this member's report. */
+  get reached(): bigint[] {
+    return this.#context.cluster.members().flatMap(({ id }) => (this.#reaches(id) ? id : []));
+  }
+
+  of(id: bigint): Reach {
+    return this.#voters.get(id)?.reach ?? UNKNOWN;
+  }
+
+  get delayMs(): number {
+    return Math.min(RECONNECT.delayMs * 2 ** this.#offers, RECONNECT.maxDelayMs);
+  }
+
+  hasLastingGain(id: bigint, nowMs: number): boolean {
+    return nowMs - (this.#voters.get(id)?.gainsSinceMs ?? Infinity) >= this.delayMs;
+  }
+
+  /** Called at a leader's every tick, with all other members. */
+  observe(peers: readonly MemberStatus[], nowMs: number): void {
+    for (const id of this.#older) if (!peers.some((peer) => peer.id === id)) this.#older.delete(id);
+    for (const { id } of peers) {
+      const report = this.#reports.reportOf(id);
+      if (report?.candidacy?.reaches !== undefined) this.#older.delete(id);
+      else if (report?.instance || sendsNoReports(this.#context, id)) this.#older.add(id);
+    }
+    if (nowMs - this.#lastGainMs >= RECONNECT.stableMs) this.#offers = 0;
+    const earlier = this.#voters;
+    this.#voters = new Map();
+    const voters = peers.filter(({ isLearner }) => !isLearner);
+    if (voters.some(({ id }) => this.#older.has(id))) return;
+    for (const { id } of voters) {
+      const reach = this.#compare(id, peers);
+      const sinceMs = Math.min(earlier.get(id)?.gainsSinceMs ?? nowMs, nowMs);
+      this.#voters.set(id, { reach, gainsSinceMs: reach.gains === undefined ? Infinity : sinceMs });
+      if (reach.gains !== undefined) this.#lastGainMs = nowMs;
+    }
+  }
+
+  /**
+   * A preferred leader already returns ever later. If it also left ever later, it would end up leading through every outage of
+   * its link.
+   */
+  offered(id: bigint, { isPreferred }: { readonly isPreferred: boolean }): void {
+    this.#offers++;
+    this.#exempt = isPreferred ? id : undefined;
+    this.#voters.clear();
+  }
+
+  leaderChanged(id: bigint): void {
+    this.#voters.clear();
+    if (id === this.#exempt) this.#offers = Math.max(0, this.#offers - 1);
+    if (id !== 0n) this.#exempt = undefined;
+  }
+
+  #compare(candidate: bigint, peers: readonly MemberStatus[]): Reach {
+    const others = peers.filter(({ id }) => id !== candidate && !this.#older.has(id));
+    // A follower with a stalled disk stops responding in Raft, and would under any leader.
+    const isServed = ({ id, isResponding }: MemberStatus): boolean => isResponding || this.#reaches(id);
+    const lost = others.filter((peer) => isServed(peer) && !this.#areLinked(candidate, peer.id));
+    const voters = others.filter(({ id, isLearner }) => !isLearner && this.#areLinked(candidate, id));
+    const keepsVoters = lost.every(({ isLearner }) => isLearner);
+    return {
+      voters: voters.length,
+      loses: lost[0]?.id,
+      gains: keepsVoters ? voters.find((voter) => !isServed(voter))?.id : undefined,
+    };
+  }
+
+  /** Both directions count: a leader dials to send a snapshot, and a follower to renew a lease. */
+  #areLinked(a: bigint, b: bigint): boolean {
+    const claims = [this.#linksOf(a)?.includes(b), this.#linksOf(b)?.includes(a)];
+    return claims.includes(true) && !claims.includes(false);
+  }
+
+  /** An open connection proves nothing, so the last request for a report must have succeeded too. */
+  #reaches(id: bigint): boolean {
+    return this.#linksOf(id) !== undefined && this.#context.transport?.activeSinceMs(id) !== undefined;
+  }
+
+  #linksOf(id: bigint): readonly bigint[] | undefined {
+    const report = this.#reports.reportOf(id);
+    return report?.memberId === id && !this.#reports.isForeign(id) ? report.candidacy?.reaches : undefined;
+  }
+}
