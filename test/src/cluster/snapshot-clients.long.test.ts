@@ -1,11 +1,14 @@
 // A member installs a snapshot under a client that never reconnects, retries or logs in again.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { utf8Bytes, utf8Text } from '@quorate/base';
+import { prefixRangeEnd, utf8Bytes, utf8Text } from '@quorate/base';
 import { type MethodInfo, services, WatchCreateRequest } from '@quorate/proto';
 import { connectGrpc } from '@quorate/wire';
 import { FaultyCluster } from '../faults/faulty-cluster.ts';
 import { eventually, type TestMember } from '../harness/cluster.ts';
+import { temporaryDirectory } from '../harness/process.ts';
 
 const { Auth, Election, KV, Lease, Lock, Watch } = services;
 
@@ -30,8 +33,12 @@ async function logIn({ clientPort }: TestMember, name: string) {
 }
 
 test('connections, logins, streams and waiting requests survive the installation of a snapshot', async (t) => {
+  const directory = temporaryDirectory();
+  t.after(directory.dispose);
+  const auditLog = join(directory.path, 'audit.log');
   const faulty = new FaultyCluster([
     ...['--snapshot-count=60', '--snapshot-catchup-entries=2', '--bcrypt-cost=4', '--enable-v2'],
+    ...[`--audit-log=${auditLog}`, '--audit-log-level=all'],
   ]);
   t.after(() => faulty.dispose());
   await faulty.create();
@@ -49,7 +56,7 @@ test('connections, logins, streams and waiting requests survive the installation
     logIn(member, 'dismissed'),
   ]);
   const [key, name, held] = [utf8Bytes('key'), utf8Bytes('lock'), utf8Bytes('held')];
-  for (const ID of [1n, 2n]) await client.call(Lease.LeaseGrant, { ID, TTL: 600 });
+  for (const ID of [1n, 2n, 3n]) await client.call(Lease.LeaseGrant, { ID, TTL: 600 });
   const holder = await healthy.call(Lock.Lock, { name, lease: 1n });
   const waiter = client.call(Lock.Lock, { name, lease: 2n });
   const createRequest = WatchCreateRequest.create({ key });
@@ -64,11 +71,29 @@ test('connections, logins, streams and waiting requests survive the installation
     'the waiter',
     async () => (await client.call(KV.Range, { key: utf8Bytes('lock/2') })).count === 1,
   );
+  // The first two candidates give up, and the third wins with a lease that the member grants for it.
+  const election = utf8Bytes('election');
+  const candidates = async () =>
+    (await client.call(KV.Range, { key: election, rangeEnd: prefixRangeEnd(election) })).kvs;
+  const enqueued = (count: number) => until('a candidate', async () => (await candidates()).length === count);
+  const incumbent = await healthy.call(Election.Campaign, { name: election, lease: 1n });
+  const impatient = await logIn(member, 'root');
+  const cancelled = assert.rejects(impatient.call(Election.Campaign, { name: election, lease: 2n }));
+  const refused = assert.rejects(
+    dismissed.call(Election.Campaign, { name: election, lease: 3n }),
+    /invalid auth token/,
+  );
+  await enqueued(3);
+  const campaign = client.call(Election.Campaign, { name: election });
+  await enqueued(4);
+  const winner = (await candidates()).filter(({ lease }) => lease > 3n);
 
   await faulty.partition(member);
   await healthy.call(Auth.UserChangePassword, { name: 'dismissed', password: 'another' });
   await healthy.call(Auth.UserRevokeRole, { name: 'dismissed', role: 'root' });
   await until('the sickness', () => member.log.includes('member is sick'));
+  impatient.channel.close({ force: true });
+  await healthy.call(Election.Resign, { leader: incumbent.leader });
   const values: string[] = [];
   leader.log = '';
   while (!leader.log.includes('compacted Raft logs')) {
@@ -94,9 +119,23 @@ test('connections, logins, streams and waiting requests survive the installation
   );
   assert.deepEqual(events(), values);
   assert.deepEqual(
-    leaders.received.map(({ kv }) => kv?.lease),
-    [1n, 2n],
+    leaders.received.map(({ kv }) => [kv?.lease, kv?.version]),
+    [
+      [1n, 1],
+      [2n, 1],
+    ],
   );
+  await Promise.all([cancelled, refused, enqueued(1)]);
+  assert.equal((await campaign).leader?.rev, winner[0]?.createRevision);
+  assert.deepEqual(await candidates(), winner);
+  const audited = (method: string) =>
+    Array.from(
+      readFileSync(auditLog, 'utf8').matchAll(new RegExp(`/${method}".*"result":"(\\w+)"`, 'g')),
+      ([, result]) => result,
+    ).sort();
+  assert.deepEqual(audited('Campaign'), ['Canceled', 'OK', 'OK', 'Unauthenticated']);
+  assert.deepEqual(audited('Lock'), ['OK', 'OK']);
+  assert.deepEqual(new Set([...audited('Put'), ...audited('Range')]), new Set(['OK']));
   assert.equal(client.channel.state, 'ready');
   assert.equal(await v2Watch.text(), '');
 

@@ -5,7 +5,6 @@ export abstract class ForwardedCall {
   readonly path: string;
   readonly peer: PeerInfo;
   readonly deadlineMs: number;
-  state: unknown;
   protected readonly call: UnaryCall;
 
   constructor(call: UnaryCall) {
@@ -15,6 +14,12 @@ export abstract class ForwardedCall {
     this.call = call;
   }
 
+  get state(): unknown {
+    return this.call.state;
+  }
+  set state(state: unknown) {
+    this.call.state = state;
+  }
   get meter(): CallMeter | undefined {
     return this.call.meter;
   }

@@ -2,6 +2,7 @@
 import { GrpcCode } from '@quorate/base';
 import { ResponseHeader, services } from '@quorate/proto';
 import type { MessageBytes, UnaryCall } from '@quorate/wire';
+import { Attempt } from './attempt.ts';
 import type { Complete, Outcome } from './completion.ts';
 import { ForwardedCall } from './forwarded-call.ts';
 import { copyOf } from './held-output.ts';
@@ -52,7 +53,8 @@ export class ObservedCall extends ForwardedCall implements UnaryCall {
   }
 
   fail(code: number, message: string): void {
-    const recorded = this.#report({ code, error: message });
+    if (this.call instanceof Attempt && this.call.repeat(message, this.#complete)) return;
+    const recorded = this.#report(this.cancelled ? cancelledOutcome : { code, error: message });
     if (recorded instanceof Promise) this.#respondAfter(recorded, () => this.call.fail(code, message));
     else this.call.fail(code, message);
   }

@@ -5,6 +5,7 @@ import type { FairQueues } from '../../member/admission/queues.ts';
 import type { AccessControl } from '../../state/auth/access-control.ts';
 import type { ActivityRecorder } from '../dispatch/activity/recorder.ts';
 import type { Admission } from '../dispatch/availability.ts';
+import type { Departures } from './concurrency/departures.ts';
 import type { PredecessorFinder } from './concurrency/predecessors.ts';
 import type { ResponseHeaders } from './encoding/response-header.ts';
 import type { LongRunningCalls } from './long-running-calls.ts';
@@ -32,6 +33,7 @@ export interface V3Context<Needs extends keyof MemberApi = never> {
   readonly chunks: ChunkPool;
   /** Predecessor lookups for locks and elections. */
   readonly predecessors: PredecessorFinder;
+  readonly departures: Departures;
   readonly waits: LongRunningCalls;
 }
 

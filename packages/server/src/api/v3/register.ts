@@ -9,6 +9,7 @@ import { Dispatcher } from '../dispatch/dispatcher.ts';
 import { registerActivity } from './activity/activity.ts';
 import { registerAuth } from './auth/auth.ts';
 import { registerCluster } from './cluster/cluster.ts';
+import { Departures } from './concurrency/departures.ts';
 import { registerElection } from './concurrency/election.ts';
 import { registerLock } from './concurrency/lock.ts';
 import { PredecessorFinder } from './concurrency/predecessors.ts';
@@ -42,6 +43,8 @@ export interface V3Server {
   readonly queues: FairQueues;
   /** The JSON gateway asks it before it parses a request. */
   readonly screen: Dispatcher['screen'];
+  /** The next member inherits them after a snapshot. */
+  readonly departures: Departures;
   /** Ends all watches, lock waits and keep-alive streams. Also runs when the member stops. */
   close(): void;
 }
@@ -73,6 +76,7 @@ export function registerV3(router: GrpcRouter, member: V3Member, options: V3Opti
     answers,
     chunks: new ChunkPool(answers),
     predecessors: new PredecessorFinder(member, resolved.clock),
+    departures: new Departures(member, resolved.clock),
     waits: new LongRunningCalls(),
   };
   registerKvRange(dispatcher, context);
@@ -107,6 +111,7 @@ export function registerV3(router: GrpcRouter, member: V3Member, options: V3Opti
     activity: dispatcher.activity,
     queues: dispatcher.queues,
     screen: dispatcher.screen.bind(dispatcher),
+    departures: context.departures,
     close,
   };
 }

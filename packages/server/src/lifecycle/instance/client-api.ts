@@ -54,7 +54,7 @@ export class ClientApi {
     if (config.enableV2) warnAboutOpenApi(member, platform.clock, logger.named('server/auth'));
     const http = clientPages(this.#parts, member, gate.router, this.#v3);
     this.#gate = gate;
-    const listeners = await gate.open({ member, router, http });
+    const listeners = await gate.open({ member, router, http, departures: this.#v3.departures });
     this.#isListening = true;
     metrics.bindQueues(this.#v3.queues.heldBack);
     metrics.bindRequests(this.#v3.activity.durations);

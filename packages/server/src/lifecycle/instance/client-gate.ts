@@ -6,15 +6,18 @@ import {
   GrpcRouter,
   type HttpHandler,
   type Listener,
-  type MessageBytes,
   type ServerStream,
   type UnaryCall,
 } from '@quorate/wire';
-import { ForwardedCall } from '../../api/dispatch/forwarded-call.ts';
+import { Attempt } from '../../api/dispatch/attempt.ts';
+import type { Complete } from '../../api/dispatch/completion.ts';
+import { ObservedCall } from '../../api/dispatch/observed-call.ts';
 import { tryElsewhere } from '../../api/dispatch/shedding.ts';
 import { holdRequest } from '../../api/gateway/deadline.ts';
 import { respond } from '../../api/ops/ops-http.ts';
 import { StartPages } from '../../api/ops/start-pages.ts';
+import type { Departures, QueueEntry } from '../../api/v3/concurrency/departures.ts';
+import type { InterruptedWait } from '../../api/v3/concurrency/wait-queue.ts';
 import type { CarryStream } from '../../api/v3/long-running-calls.ts';
 import { clientKindOf, followsRefusals } from '../../member/admission/shed-policy.ts';
 import { type Waiter, WaitingRoom } from '../../member/admission/waiting-room.ts';
@@ -25,7 +28,7 @@ import type { InstancePorts } from './platform.ts';
 import type { InstanceParts } from './shared.ts';
 
 const { Auth, Election, KV, Lease, Lock } = services;
-/** They wait for long, and keep their place in the queue if they are sent again. */
+/** They wait for long, and the next member continues the wait. */
 const QUEUING = new Set([Lock.Lock.path, Election.Campaign.path]);
 const REPEATABLE = new Set([
   ...QUEUING,
@@ -41,6 +44,7 @@ interface Target {
   readonly member: Member;
   readonly router: GrpcRouter;
   readonly http: HttpHandler;
+  readonly departures: Departures;
 }
 
 export class ClientGate {
@@ -49,7 +53,7 @@ export class ClientGate {
   readonly ports: InstancePorts;
   readonly #parts: InstanceParts;
   readonly #held = new WaitingRoom();
-  /** The streams that were already open, which need no further room. */
+  /** The streams that were already open and the calls that were in a queue, which need no further room. */
   readonly #carried = new WaitingRoom(Number.POSITIVE_INFINITY);
   /** Numbers the unary calls, because the old member returns them in no particular order. */
   #arrivals = 0;
@@ -83,6 +87,7 @@ export class ClientGate {
     });
     if (previous !== undefined) {
       target.member.auth.authenticator.inherit(previous.member.auth.authenticator);
+      target.departures.inherit(previous.departures);
       this.#carried.release();
       this.#held.release();
       return [];
@@ -123,8 +128,8 @@ export class ClientGate {
   };
 
   #addRoute(path: string, kind: 'unary' | 'stream'): void {
-    const queues = QUEUING.has(path);
-    if (kind === 'unary') this.router.unary(path, (call, bytes) => this.#unary(call, bytes, queues));
+    if (QUEUING.has(path)) this.router.unary(path, (call, bytes) => this.#attempt(call, bytes));
+    else if (kind === 'unary') this.router.unary(path, (call, bytes) => this.#unary(call, bytes));
     else
       this.router.stream(path, (stream) => {
         if (this.isHolding) this.#holdStream(this.#held, stream);
@@ -133,36 +138,57 @@ export class ClientGate {
   }
 
   /** Keeping a request for a second attempt has a cost, so it is done only if a snapshot may interrupt the call. */
-  #unary(call: UnaryCall, bytes: Uint8Array, queues: boolean, arrival = ++this.#arrivals): void {
+  #unary(call: UnaryCall, bytes: Uint8Array): void {
     const { member, router } = this.#current;
-    const handle = router.find(call.path)?.unary;
     const { holdsProposals, sickness } = member.fitness;
-    if (
-      !queues &&
-      !member.isReplaced &&
-      !holdsProposals &&
-      sickness === undefined &&
-      !this.#parts.snapshots.isReceiving
-    ) {
-      handle?.(call, bytes);
-      return;
-    }
+    if (member.isReplaced || holdsProposals || sickness !== undefined || this.#parts.snapshots.isReceiving)
+      this.#attempt(call, bytes);
+    else router.find(call.path)?.unary?.(call, bytes);
+  }
+
+  #attempt(call: UnaryCall, bytes: Uint8Array, arrival = ++this.#arrivals, unreported?: Complete): void {
     // A view would keep the whole receive buffer in memory.
     const request = bytes.buffer.byteLength > 2 * bytes.length ? new Uint8Array(bytes) : bytes;
-    const resume = (): void => (call.cancelled ? undefined : this.#unary(call, request, queues, arrival));
     if (this.isHolding) {
-      const failed = ({ code, message }: EtcdError): void => call.fail(code, message);
-      const canMove = followsRefusals(clientKindOf(call));
-      this.#hold(this.#held, { call, arrival, ready: resume, failed }, { bytes: request.length, canMove });
+      this.#holdCall(call, request, arrival, unreported);
       return;
     }
-    const fail: UnaryCall['fail'] = (code, message) => {
+    const { member, router } = this.#current;
+    const attempt = new Attempt(call, (message, complete) => {
       const isSafe =
         message === tryElsewhere.message || (message === errors.stopped.message && REPEATABLE.has(call.path));
-      if (isSafe && member.isReplaced && !this.isClosed) resume();
-      else call.fail(code, message);
+      const repeats = isSafe && member.isReplaced && !this.isClosed && !call.cancelled;
+      if (repeats) this.#attempt(call, request, arrival, complete);
+      // A client that is sent elsewhere keeps its place in the queue.
+      else if (message !== tryElsewhere.message) this.#leaveQueue(call);
+      return repeats;
+    });
+    call.onCancel = () => {
+      attempt.onCancel?.();
+      this.#leaveQueue(call);
     };
-    handle?.(new Attempt(call, fail), request);
+    router.find(call.path)?.unary?.(attempt, request);
+  }
+
+  #holdCall(call: UnaryCall, request: Uint8Array, arrival: number, unreported: Complete | undefined): void {
+    const ready = (): void => this.#attempt(call, request, arrival);
+    const failed = ({ code, message }: EtcdError): void => {
+      this.#leaveQueue(call);
+      (unreported === undefined ? call : new ObservedCall(call, unreported)).fail(code, message);
+    };
+    const held = { call, arrival, ready, failed };
+    const canMove = followsRefusals(clientKindOf(call));
+    call.onCancel = undefined;
+    if (queueEntryOf(call) === undefined) this.#hold(this.#held, held, { bytes: request.length, canMove });
+    // Moving would write its key again, so it waits for as long as a stream does.
+    else this.#carried.hold(canMove ? retriedElsewhere(held) : held);
+  }
+
+  /** Cleans up after an interrupted wait that ends before a handler has continued it. */
+  #leaveQueue(call: UnaryCall): void {
+    const entry = queueEntryOf(call);
+    call.state = undefined;
+    if (entry !== undefined) this.#current.departures.add(entry);
   }
 
   #holdStream(room: WaitingRoom, stream: ServerStream, request?: Uint8Array): void {
@@ -182,30 +208,16 @@ export class ClientGate {
 
   /** A call that its client would send to another member waits only briefly, and always fails in the way that is retried. */
   #hold(room: WaitingRoom, held: Waiter, { bytes, canMove }: { bytes: number; canMove: boolean }): void {
-    const place = room.hold(canMove ? { ...held, failed: () => held.failed(tryElsewhere) } : held, bytes);
+    const place = room.hold(canMove ? retriedElsewhere(held) : held, bytes);
     if (canMove)
       place?.after(this.#parts.platform.clock, HANDOVER_REFUSAL_MS, () => place.failed(tryElsewhere));
   }
 }
 
-/** One member's attempt at a call, whose failure goes to the gate instead of the client. */
-class Attempt extends ForwardedCall implements UnaryCall {
-  readonly fail: UnaryCall['fail'];
+function retriedElsewhere(held: Waiter): Waiter {
+  return { ...held, failed: () => held.failed(tryElsewhere) };
+}
 
-  constructor(call: UnaryCall, fail: UnaryCall['fail']) {
-    super(call);
-    this.fail = fail;
-  }
-
-  get onCancel(): (() => void) | undefined {
-    return this.call.onCancel;
-  }
-
-  set onCancel(listener: (() => void) | undefined) {
-    this.call.onCancel = listener;
-  }
-
-  reply(message: MessageBytes, released?: () => void): void {
-    this.call.reply(message, released);
-  }
+function queueEntryOf({ state }: UnaryCall): QueueEntry | undefined {
+  return (state as InterruptedWait | undefined)?.entry;
 }

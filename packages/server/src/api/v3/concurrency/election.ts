@@ -1,6 +1,5 @@
 // The Election service. The leader is the oldest key under the election's name, and its value is the proclamation.
 import {
-  type CampaignRequest,
   CampaignResponse,
   DeleteRangeRequest,
   type LeaderKey,
@@ -26,8 +25,15 @@ export function registerElection(dispatcher: Dispatcher, context: SessionContext
 
   dispatcher.unary(methods.Election.Campaign, (call, request, caller) => {
     return runSession(context, call, caller, async (session) => {
-      const { leader, revision } = await campaign(session, request);
-      return [headers.field(revision), CampaignResponse.encode(CampaignResponse.create({ leader }))];
+      const { key, lease, createRevision, enqueueRevision } = await takeTurn(
+        session,
+        call,
+        request,
+        request.value,
+      );
+      const leader = { name: request.name, key, rev: createRevision, lease };
+      // As in etcd, the header has the revision at which the candidate enqueued, not the one at which it won.
+      return [headers.field(enqueueRevision), CampaignResponse.encode(CampaignResponse.create({ leader }))];
     });
   });
 
@@ -55,18 +61,6 @@ export function registerElection(dispatcher: Dispatcher, context: SessionContext
   });
 
   registerObserve(dispatcher, context);
-}
-
-/** Enqueues a candidate and returns once it is elected. */
-async function campaign(
-  session: Session,
-  request: CampaignRequest,
-): Promise<{ leader: LeaderKey; revision: number }> {
-  const lease = await session.lease(request.lease);
-  const { name, value } = request;
-  const { key, createRevision, enqueueRevision } = await takeTurn(session, name, lease, value);
-  // As in etcd, the header has the revision at which the candidate enqueued, not the one at which it won.
-  return { leader: { name, key, rev: createRevision, lease }, revision: enqueueRevision };
 }
 
 /** Changes the leader's value. @returns the revision */

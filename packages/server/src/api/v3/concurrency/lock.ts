@@ -12,8 +12,7 @@ const noValue = new Uint8Array(0);
 export function registerLock(dispatcher: Dispatcher, context: SessionContext): void {
   dispatcher.unary(methods.Lock.Lock, (call, request, caller) => {
     return runSession(context, call, caller, async (session) => {
-      const lease = await session.lease(request.lease);
-      const { key, revision } = await takeTurn(session, request.name, lease, noValue);
+      const { key, revision } = await takeTurn(session, call, request, noValue);
       return [context.headers.field(revision), LockResponse.encode(LockResponse.create({ key }))];
     });
   });

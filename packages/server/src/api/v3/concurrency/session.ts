@@ -15,7 +15,7 @@ import {
   type ResponseOp,
   SortOrder,
   SortTarget,
-  TxnRequest,
+  type TxnRequest,
   TxnResponse,
 } from '@quorate/proto';
 import { EventType, type WatchEvent } from '@quorate/storage';
@@ -26,13 +26,12 @@ import type { Caller } from '../../dispatch/caller.ts';
 import { checkDeleteRange, checkTxnShape } from '../../dispatch/validation/request-shape.ts';
 import { checkOverlaps } from '../../dispatch/validation/txn-overlap.ts';
 import type { V3Context } from '../context.ts';
-import { cleanupRetryMs, defaultSessionTtlSeconds } from '../limits.ts';
+import { defaultSessionTtlSeconds } from '../limits.ts';
 import { refusalOf } from '../mvcc-errors.ts';
+import type { QueueEntry } from './departures.ts';
 import { EventWait } from './event-wait.ts';
 
-export type SessionContext = V3Context<
-  'kv' | 'range' | 'revision' | 'propose' | 'readBarrier' | 'isStopping'
->;
+export type SessionContext = V3Context<'kv' | 'range' | 'revision' | 'readBarrier' | 'isStopping'>;
 
 /** A call that can be cancelled while it waits. */
 export interface Cancellation {
@@ -80,6 +79,15 @@ export class Session {
     return this.#cancellation.cancelled;
   }
 
+  get isStopping(): boolean {
+    return this.#context.member.isStopping();
+  }
+
+  /** Of the local store. */
+  get revision(): number {
+    return this.#context.member.revision();
+  }
+
   /** Of all callers. */
   get waitingCalls(): number {
     return this.#context.waits.size;
@@ -123,29 +131,9 @@ export class Session {
     return result.revision;
   }
 
-  /**
-   * Deletes a key in the background, unless it was written after `modRevision`. It retries until it succeeds: the key
-   * would otherwise last as long as its lease, which the client may keep alive for other purposes.
-   */
-  deleteInBackground(key: Uint8Array, modRevision: number): void {
-    const { member, options } = this.#context;
-    const request = TxnRequest.create({
-      compare: [Compare.create({ key, target: CompareTarget.MOD, result: CompareResult.EQUAL, modRevision })],
-      success: [RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create({ key }) })],
-    });
-    const attempt = (): void => {
-      if (member.isStopping()) return;
-      member.propose(
-        // As root: a caller that lost its permission must not keep blocking the others.
-        { kind: 'txn', request, raw: undefined, requester: this.#context.auth.asRoot() },
-        {
-          cancelled: false,
-          done: () => {},
-          failed: () => options.clock.setTimer(cleanupRetryMs, attempt),
-        },
-      );
-    };
-    attempt();
+  /** Leaves a queue in the background. */
+  leave(entry: QueueEntry): void {
+    this.#context.departures.add(entry);
   }
 
   /** A linearizable read. @throws EtcdError */

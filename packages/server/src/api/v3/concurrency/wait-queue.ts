@@ -5,7 +5,9 @@
 // every enqueue writes the key, and the cleanup deletes it only if it has not been written since.
 import { errors } from '@quorate/base';
 import { PutRequest, RangeRequest, RequestOp, TxnRequest } from '@quorate/proto';
+import type { UnaryCall } from '@quorate/wire';
 import { hasRoomToWait, MemoryFullError } from '../../../contracts/memory.ts';
+import type { QueueEntry } from './departures.ts';
 import { isDelete, plainError, type Session, waiterKey, waitersPrefix } from './session.ts';
 
 /** etcd's error text for a waiter whose key no longer exists when it reaches the head of the queue. */
@@ -14,14 +16,18 @@ const sessionExpired = 'mutex: session is expired';
 const noRoomForWaiter = new MemoryFullError('another lock or election waiter');
 
 /** A waiter that has reached the head of the queue. */
-export interface Turn {
-  readonly key: Uint8Array;
-  /** The revision at which the key was created. */
-  readonly createRevision: number;
-  /** The revision of this call's enqueue, which may be a retry. */
-  readonly enqueueRevision: number;
+export interface Turn extends QueueEntry {
+  readonly lease: bigint;
   /** The revision at which it was seen at the head. */
   readonly revision: number;
+}
+
+/** The `state` of a call that a snapshot has interrupted, until the next member's handler continues from it. */
+export interface InterruptedWait {
+  /** It may have been granted for this call. */
+  readonly lease: bigint;
+  /** Undefined unless the enqueue is known to have succeeded. */
+  readonly entry: QueueEntry | undefined;
 }
 
 /**
@@ -31,31 +37,43 @@ export interface Turn {
  */
 export async function takeTurn(
   session: Session,
-  name: Uint8Array,
-  lease: bigint,
+  call: Pick<UnaryCall, 'state'>,
+  request: { readonly name: Uint8Array; readonly lease: bigint },
   value: Uint8Array,
 ): Promise<Turn> {
-  const prefix = waitersPrefix(name);
+  const interrupted = call.state as InterruptedWait | undefined;
+  call.state = undefined;
+  const lease = interrupted?.lease ?? (await session.lease(request.lease));
+  const prefix = waitersPrefix(request.name);
   const key = waiterKey(prefix, lease);
+  let entry = interrupted?.entry;
   // A call that will not wait needs no room.
-  if (!hasRoomToWait(session.waitingCalls, key.length) && session.wouldWait(prefix, key))
+  if (
+    entry === undefined &&
+    !hasRoomToWait(session.waitingCalls, key.length) &&
+    session.wouldWait(prefix, key)
+  )
     throw noRoomForWaiter;
-  const { createRevision, enqueueRevision, isRepeated } = await enqueue(session, key, lease, value);
-  const turn = { key, createRevision, enqueueRevision };
   try {
+    // A store that is older than the key might not show its predecessors.
+    if (entry === undefined || session.revision < entry.enqueueRevision)
+      entry = await enqueue(session, key, lease, value);
+    const { createRevision, enqueueRevision } = entry;
     let place = session.place(prefix, key, createRevision);
-    const isFirst = place.before === undefined && place.isTaken;
+    // Only a write that has just been applied proves that the local state is current.
+    const isFirst = entry !== interrupted?.entry && place.before === undefined && place.isTaken;
     // An earlier call may already have reported the lock as held, so cancelling this one must not release it.
-    if (isFirst && isRepeated) return { ...turn, revision: place.revision };
+    if (isFirst && createRevision < enqueueRevision) return { ...entry, lease, revision: place.revision };
     while (place.before !== undefined) {
       await session.waitForEvent(place.before, undefined, place.revision + 1, isDelete);
       place = session.place(prefix, key, createRevision);
     }
     const revision = isFirst ? place.revision : await confirmKey(session, key, createRevision);
     if (session.cancelled) throw errors.requestCanceled;
-    return { ...turn, revision };
+    return { ...entry, lease, revision };
   } catch (thrown) {
-    session.deleteInBackground(key, enqueueRevision);
+    if (session.isStopping) call.state = { lease, entry } satisfies InterruptedWait;
+    else if (entry !== undefined) session.leave(entry);
     throw thrown;
   }
 }
@@ -66,16 +84,12 @@ async function enqueue(
   key: Uint8Array,
   lease: bigint,
   value: Uint8Array,
-): Promise<Pick<Turn, 'createRevision' | 'enqueueRevision'> & { readonly isRepeated: boolean }> {
+): Promise<QueueEntry> {
   const requestPut = PutRequest.create({ key, value, lease, prevKv: true });
   const txn = TxnRequest.create({ success: [RequestOp.create({ requestPut })] });
   const { revision, responses } = await session.txn(txn, { whileWanted: true });
   const before = responses[0]?.responsePut?.prevKv;
-  return {
-    createRevision: before?.createRevision ?? revision,
-    enqueueRevision: revision,
-    isRepeated: before !== undefined,
-  };
+  return { key, createRevision: before?.createRevision ?? revision, enqueueRevision: revision };
 }
 
 /** @returns a revision at which the caller's key still existed */
