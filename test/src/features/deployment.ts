@@ -11,19 +11,16 @@ import { programOf, type TestMember } from '../harness/member.ts';
 import type { Features } from './features.ts';
 
 const TRACE_EXPORT_PATH = '/opentelemetry.proto.collector.trace.v1.TraceService/Export';
-/** On a busy machine, clients that abandon their handshakes sooner leave the members no time for anything else. */
-const TLS_DIAL_MS = 10_000;
 const ROOT = { name: 'root', password: 'a password for tests' };
 /** The prefix whose quota the clients reach. */
 export const QUOTA = { prefix: 'quota/', keys: 4 } as const;
+export const COMPACTION_RETENTION_MS = 10_000;
 
 export class Deployment {
   readonly features: Features;
   /** For clients. */
   readonly tls: ClientTlsOptions | undefined;
   readonly user: typeof ROOT | undefined;
-  /** Scales how often clients change their connection, which costs more with a handshake or a login. */
-  readonly churn: number;
   readonly archiveUrl: string;
   traceExports = 0;
   readonly #directory: string;
@@ -42,7 +39,6 @@ export class Deployment {
     this.#authority = features.tls ? new CertificateAuthority(directory, 'ca') : undefined;
     this.tls = this.#authority && { ca: readFileSync(this.#authority.cert) };
     this.user = features.auth ? ROOT : undefined;
-    this.churn = features.tls || features.auth ? 0.3 : 1;
     this.archiveUrl = `file://${join(directory, 'archive')}`;
   }
 
@@ -85,7 +81,7 @@ export class Deployment {
         `--distributed-tracing-address=${this.#collectorAddress}`,
         '--distributed-tracing-sampling-rate=200000',
       ],
-      compaction: ['--auto-compaction-retention=10s'],
+      compaction: [`--auto-compaction-retention=${COMPACTION_RETENTION_MS / 1000}s`],
       autoDefrag: ['--auto-defrag'],
       priorities: [`--leader-priority=${this.#draw.whole(-2, 2)}`],
       selfHeal: ['--self-heal', ...(features.auth ? [`--join-user=${ROOT.name}:${ROOT.password}`] : [])],
@@ -124,9 +120,8 @@ export class Deployment {
     return `http://${address}`;
   }
 
-  client(endpoints: readonly string[], plainDialMs?: number): EtcdClient {
+  client(endpoints: readonly string[], dialTimeoutMs?: number): EtcdClient {
     const { tls, user } = this;
-    const dialTimeoutMs = tls === undefined ? plainDialMs : TLS_DIAL_MS;
     return new EtcdClient({ endpoints, dialTimeoutMs, tls, username: user?.name, password: user?.password });
   }
 

@@ -416,8 +416,12 @@ export class Faults {
     this.#stopped = true;
   }
 
-  /** @param first the kind of the first fault, if it can happen */
-  async run(first?: FaultKind): Promise<void> {
+  /** Injects one fault of this kind, if it can happen, and heals it at once. */
+  async once(kind: FaultKind): Promise<void> {
+    if (this.kinds.includes(kind)) await this.#heal([await this.#strike(0, 0, this.#weights, kind)]);
+  }
+
+  async run(): Promise<void> {
     const times = new Draw(this.#world.seed, 'fault times');
     for (let number = 0; !this.#stopped; ) {
       await sleep(times.between(0, this.#times.pauseMs));
@@ -426,16 +430,19 @@ export class Faults {
         200 + times.exponential(this.#times.meanDurationMs),
         this.#times.maxDurationMs,
       );
-      const chosen = number === 0 ? this.kinds.find((kind) => kind === first) : undefined;
-      const heals = [await this.#strike(number++, durationMs, this.#weights, chosen)];
+      const heals = [await this.#strike(number++, durationMs, this.#weights)];
       if (times.chance(0.2)) heals.push(await this.#strike(number++, durationMs, this.#alongside));
       await this.#wait(durationMs);
-      for (const heal of heals.reverse()) await heal();
-      await this.#cluster.restartAll();
-      this.#world.trace('fault', 'healed');
-      await this.#cluster.checkForHangs();
-      await this.#settled();
+      await this.#heal(heals.reverse());
     }
+  }
+
+  async #heal(heals: readonly Heal[]): Promise<void> {
+    for (const heal of heals) await heal();
+    await this.#cluster.restartAll();
+    this.#world.trace('fault', 'healed');
+    await this.#cluster.checkForHangs();
+    await this.#settled();
   }
 
   async #strike(

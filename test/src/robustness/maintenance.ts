@@ -18,7 +18,7 @@ import type { World } from './world.ts';
 const PAUSE_MEAN_MS = 400;
 /** Defragmentations and snapshots may have to wait for a slow disk or a reader that takes its time. */
 const LONG_TIMEOUT_MS = 10_000;
-/** Clients take turns with automatic compaction, which would otherwise find nothing to do. */
+/** The maintainers take turns with automatic compaction, which would otherwise find nothing to do. */
 const COMPACTION_TURN_MS = 30_000;
 const SHA256_BYTES = 32;
 /** What is overwritten is free after a compaction: 3 MiB of it are hundreds of pages at once. */
@@ -44,13 +44,10 @@ export async function compact(
   cluster: RobustCluster,
   request: { readonly revision: number; readonly physical: boolean },
 ): Promise<void> {
-  if (request.revision <= world.compaction.byClient) return;
-  if (world.deployment.features.compaction && world.nowMs() % (2 * COMPACTION_TURN_MS) < COMPACTION_TURN_MS)
-    return;
+  if (request.revision <= world.compactionAsked) return;
   // Go 3.4.23 removes a deletion at the very revision, which a watch may still ask for (etcd-io/etcd#18089).
   if (world.hasGoMembers && world.log.at(request.revision).some(({ deleted }) => deleted)) return;
-  world.compaction.byClient = request.revision;
-  world.compaction.asked = Math.max(world.compaction.asked, request.revision);
+  world.compactionAsked = request.revision;
   await cluster.call(cluster.members, (client, timeoutMs) => client.kv.compact(request, { timeoutMs }));
   world.count('compaction');
 }
@@ -221,7 +218,9 @@ export class Maintainer {
     await this.#defragment(member);
   }
 
-  #compact(): Promise<void> {
+  async #compact(): Promise<void> {
+    const isAutomaticTurn = this.#world.nowMs() % (2 * COMPACTION_TURN_MS) < COMPACTION_TURN_MS;
+    if (isAutomaticTurn && this.#world.deployment.features.compaction) return;
     const draw = this.#draw;
     const revision = this.#world.log.last - draw.whole(0, draw.pick([0, 50, 500]));
     return compact(this.#world, this.#cluster, { revision, physical: draw.chance(0.5) });

@@ -38,7 +38,7 @@ const BUSY_MS = 300;
 const TEND_MS = 300;
 const TICK_MS = 50;
 const MAINTAINERS = 2;
-/** A run of this length begins with repeated snapshots, which would take up most of a shorter one. */
+/** A run of this length is preceded by repeated snapshots, which do not count towards its duration. */
 const LONG_RUN_MS = 60_000;
 /** The checkers do not know the faults that Go etcd has with the first two, and it cannot heal itself. */
 const BESIDE_GO: Partial<Features> = { auth: false, compaction: false, selfHeal: false };
@@ -206,9 +206,8 @@ class Run {
       const load = [...this.#v3, ...this.#v2, ...this.#maintainers].map((client) =>
         this.#watched(client.run()),
       );
-      const troubled = this.#watched(
-        this.#faults.run(this.#durationMs >= LONG_RUN_MS ? 'snapshots' : undefined),
-      );
+      if (this.#durationMs >= LONG_RUN_MS) await this.#watched(this.#faults.once('snapshots'));
+      const troubled = this.#watched(this.#faults.run());
       const untilMs = performance.now() + this.#durationMs;
       const isOver = (): boolean =>
         performance.now() >= untilMs || world.violation !== undefined || this.#signal?.aborted === true;
@@ -243,8 +242,6 @@ class Run {
   }
 
   #tend(): void {
-    const { deployment, compaction, log } = this.#world;
-    if (deployment.features.compaction) compaction.asked = log.last;
     for (const follower of this.#followers) follower.tend();
     const { waitingMs } = this.#cluster.availability;
     if (waitingMs > LIVENESS_LIMIT_MS)

@@ -55,7 +55,7 @@ export class V3Client {
   async run(): Promise<void> {
     while (!this.#stopped) {
       await sleep(this.#draw.exponential(THINK_MEAN_MS));
-      if (this.#access === undefined || this.#draw.chance(0.03 * this.#world.deployment.churn)) this.#move();
+      if (this.#access === undefined || this.#draw.chance(0.03)) this.#move();
       await this.#next(this.#access as V3Access);
     }
     this.#access?.close();
@@ -87,7 +87,7 @@ export class V3Client {
     this.#world.count(`operation ${access.name} ${kind}`);
     const operation = await this.#ask(access, number, kind);
     if (operation === undefined || operation.outcome === 'ok') return;
-    if (this.#draw.chance(0.5 * this.#world.deployment.churn)) this.#move();
+    if (this.#draw.chance(0.5)) this.#move();
   }
 
   /** Runs a request to its end; `answered` tells what came of it. */

@@ -35,7 +35,11 @@ export class Follower {
     this.#home = home;
     this.#draw = new Draw(world.seed, 'follower', number);
     const name = `follower ${number} of ${latin1Key(requests.bytes(start)).replace('\0', 'all')}`;
-    this.judge = new WatchJudge(name, start, end, 1, world.log, world.report, world.compaction);
+    this.judge = new WatchJudge(name, start, end, 1, world.log, world.report, {
+      get asked() {
+        return world.highestCompaction();
+      },
+    });
     world.log.listeners.push(() => {
       if (this.#waiting.length > 0) queueMicrotask(() => this.#judgeWaiting());
     });
@@ -49,7 +53,7 @@ export class Follower {
   tend(): void {
     // Go 3.4 tells of progress that it has not made (etcd-io/etcd#15220): it is not asked.
     if (this.#client === undefined) this.#begin();
-    else if (this.#draw.chance(0.04 * this.#world.deployment.churn)) this.#restart();
+    else if (this.#draw.chance(0.04)) this.#restart();
     else if (!this.#mayBeGo && this.#draw.chance(0.3)) this.#client.requestProgress();
   }
 
@@ -135,7 +139,7 @@ export class Follower {
     }
     this.#world.count('watch compacted');
     this.#waiting = [];
-    this.judge.compacted(compactRevision, this.#world.compaction.asked);
+    this.judge.compacted(compactRevision, this.#world.highestCompaction());
   }
 
   /** Puts what was seen into the log of revisions, which says so when it does not fit. */

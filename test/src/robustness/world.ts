@@ -11,7 +11,10 @@ import {
   RevisionLog,
   type Violation,
 } from '@quorate/simulator';
-import type { Deployment } from '../features/deployment.ts';
+import { COMPACTION_RETENTION_MS, type Deployment } from '../features/deployment.ts';
+
+/** Each of the timers with which a member samples its revision may fire slightly early. */
+const SAMPLING_ERROR_MS = 100;
 
 export class World {
   readonly deployment: Deployment;
@@ -20,8 +23,8 @@ export class World {
   readonly log: RevisionLog;
   readonly leases: LeaseChecker;
   readonly answers: AnswerJudge;
-  /** The highest revision that may have been compacted, and the highest that a client has asked for. */
-  readonly compaction = { asked: 0, byClient: 0 };
+  /** The highest revision that a client has asked to compact. */
+  compactionAsked = 0;
   readonly counts = new Map<string, number>();
   readonly timeline: string[] = [];
   hasGoMembers = false;
@@ -82,6 +85,16 @@ export class World {
   /** Newest revision that anybody knows to have been applied. */
   get floor(): number {
     return Math.max(this.#floor, this.log.last);
+  }
+
+  /** The highest revision that may have been compacted. Automatic compaction must spare every write that began within its retention. */
+  highestCompaction(): number {
+    if (!this.deployment.features.compaction) return this.compactionAsked;
+    const sinceMs = this.nowMs() - COMPACTION_RETENTION_MS + SAMPLING_ERROR_MS;
+    const retained = this.history.operations
+      .filter(({ kind, outcome, invokedMs }) => kind === 'probe' && outcome === 'ok' && invokedMs > sinceMs)
+      .map(({ revision }) => revision - 1);
+    return Math.max(this.compactionAsked, Math.min(this.log.last, ...retained));
   }
 
   later(judge: () => void): void {
