@@ -5,6 +5,7 @@ import { isWriterThreadInstalled } from '@quorate/storage';
 import type { ServerConfig } from '../config/index.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import { assembleServer } from '../lifecycle/assemble.ts';
+import { withBugLog } from '../logging/bug-log.ts';
 import type { Logger } from '../logging/logger.ts';
 
 /** A running server. */
@@ -41,9 +42,11 @@ export async function startServer(
   if ((config.proxy?.mode ?? 'off') !== 'off') {
     throw new FatalError('an embedded server cannot be a v2 proxy; remove --proxy or run the etcd command');
   }
-  const { supervisor, close } = await assembleServer(config, logger, onFatal).catch((error: unknown) => {
-    throw nameNodeFlagIn(error);
-  });
+  const { supervisor, close } = await assembleServer(config, withBugLog(logger), onFatal).catch(
+    (error: unknown) => {
+      throw nameNodeFlagIn(error);
+    },
+  );
   await supervisor.run(signal).catch(async (error: unknown) => {
     await close();
     throw nameNodeFlagIn(error);

@@ -3,6 +3,7 @@
 import { closeSync, fstatSync, openSync, writeSync } from 'node:fs';
 import { FatalError } from '@quorate/base';
 import type { SpinOrder } from '@quorate/host';
+import { recordIfBug } from './bug-log.ts';
 import { LineFile } from './line-file.ts';
 import { RotatingFile, type RotationSettings } from './log-rotation.ts';
 
@@ -308,7 +309,10 @@ export function createLogger(options: LogOptions): RootLogger {
   });
   return {
     ...named('embed/etcd'),
-    fatal: (message, fields = {}) => write('fatal', 'embed/etcd', message, fields),
+    fatal: (message, fields = {}) => {
+      recordIfBug(message, fields);
+      write('fatal', 'embed/etcd', message, fields);
+    },
     end: () => {
       for (const target of targets) target.end?.();
     },

@@ -28,11 +28,6 @@ export async function startHttpMember(t: TestContext, flags: readonly string[] =
   const logger: Logger = {
     ...silentLogger,
     warn: (message) => warnings.push(message),
-    error: (message, fields) => {
-      // Thrown outside the request, which would otherwise only fail.
-      if (message.includes('report this bug'))
-        queueMicrotask(() => assert.fail(`${message}: ${fields?.['error']}`));
-    },
     named: () => logger,
   };
   stop = (await startServer(config, logger, assert.ifError)).stop;
