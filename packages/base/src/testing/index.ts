@@ -3,5 +3,6 @@ export { FakeClock } from './fake-clock.ts';
 export { freePort } from './free-port.ts';
 export { needsUnix } from './needs-unix.ts';
 export { Relay } from './relay.ts';
+export { combinations, sequences, subsets } from './small-cases.ts';
 export { testDirectory } from './test-directory.ts';
 export { eventually, until } from './until.ts';

@@ -1,9 +1,13 @@
 export type ArchiveErrorCode =
-  /** The store cannot be reached, or refuses. */
+  /** The object store is unreachable or rejected the request. The object itself may be intact. */
   | 'UNAVAILABLE'
+  /** An object that the restore needs does not exist. */
   | 'MISSING'
+  /** An object fails its checksum, cannot be parsed, or contradicts another. */
   | 'DAMAGED'
+  /** A later release wrote the object. */
   | 'NEWER_FORMAT'
+  /** The decryption key is missing or wrong. */
   | 'KEY'
   /** The archive is intact, but does not hold the requested point, or holds several that fit. */
   | 'NOT_ARCHIVED';
@@ -22,7 +26,10 @@ export function damaged(name: string, reason: string): ArchiveError {
   return new ArchiveError('DAMAGED', `archive object ${name} ${reason}`);
 }
 
-/** For `catch`: returns an error about an object, and throws one that says nothing about it. */
+/**
+ * A `catch` handler that returns the error if the object itself is unusable, and rethrows any other. An outage of the store must
+ * not be mistaken for a damaged object.
+ */
 export function unlessUnavailable(error: unknown): ArchiveError {
   if (error instanceof ArchiveError && error.code !== 'UNAVAILABLE') return error;
   throw error;

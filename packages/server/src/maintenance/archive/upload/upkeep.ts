@@ -13,7 +13,7 @@ import {
   OBJECT_BYTES,
   RETRY_MS,
 } from '../limits.ts';
-import { expiredObjects, isOvertaken, retentionCutoffMs } from './retention.ts';
+import { assertSafeToDelete, expiredObjects, isOvertaken, retentionCutoffMs } from './retention.ts';
 import type { UploadContext } from './upload-context.ts';
 import { writeBase } from './write-base.ts';
 
@@ -95,7 +95,8 @@ export class Upkeep {
     const live = spans.find((span) => span.folder === folder);
     if (live === undefined) throw new Error(`span ${folder} is missing from the archive's listing`);
     const cutoffMs = this.#cutoffMs(spans.filter(({ clusterId }) => clusterId === live.clusterId));
-    const expired = expiredObjects(spans, { cutoffMs, live, memberId: member.memberId });
+    const rule = { cutoffMs, live, memberId: member.memberId };
+    const expired = expiredObjects(spans, rule);
     const need = this.#needForBase(live, archivedIndex);
     if (need === 'urgent') this.unrestorableSinceMs ??= clock.nowMs();
     try {
@@ -104,6 +105,7 @@ export class Upkeep {
       this.unrestorableSinceMs = undefined;
     } finally {
       // Also after a failure, which may be for lack of space.
+      assertSafeToDelete(spans, expired, rule);
       for (const name of expired) if (!signal.aborted) await store.delete(name);
     }
     if (expired.length > 0) logger.info('deleted expired archive objects', { count: expired.length });

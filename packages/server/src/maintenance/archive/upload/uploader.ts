@@ -1,6 +1,6 @@
 // Runs on every member that has an archive, and uploads on one of them. Members coordinate through the span's head alone,
 // so a lone follower or learner in a Go cluster works like a leader. DESIGN.md has the rules.
-import type { Timer } from '@quorate/base';
+import { assert, type Timer } from '@quorate/base';
 import { unlessUnavailable } from '../archive-error.ts';
 import { readCatalog } from '../catalog.ts';
 import { type Head, HeadFile, listHeads } from '../format/heads.ts';
@@ -283,6 +283,8 @@ export class Uploader {
   }
 
   #advance(span: OwnSpan, point: Point): void {
+    // This frees the buffered entries up to the point, so an earlier point could not be continued.
+    assert(point.index >= span.archived.index, 'the archived index of a span never decreases');
     span.archived = point;
     this.#context.buffer.release(point.index);
     this.#pending.archived(point.index);

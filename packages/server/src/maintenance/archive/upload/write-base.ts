@@ -1,4 +1,5 @@
 // Uploads the member's state in parts, without a temporary file. The manifest comes last and makes the base count.
+import { assert } from '@quorate/base';
 import type { Manifest } from '../format/manifest.ts';
 import { baseObjectName, baseStem } from '../format/names.ts';
 import type { Point } from '../format/records.ts';
@@ -25,8 +26,10 @@ export async function writeBase(
     if (point === undefined || point.revision === 0) throw new Error('the member is still replaying its log');
     const stem = baseStem(folder, point, member.memberId, random.nextUint32());
     let parts = 0;
+    let writtenBytes = 0;
     const writePart = (body: readonly Uint8Array[]): Promise<string> => {
       signal.throwIfAborted();
+      for (const { length } of body) writtenBytes += length;
       return write(baseObjectName(stem, 'part', ++parts), body);
     };
     for (let at = 0; at < v2.length; at += OBJECT_BYTES)
@@ -45,6 +48,8 @@ export async function writeBase(
     if (await isOvertaken(stem, parts))
       throw new Error('the base expired during its upload; raise --archive-retention');
     if (member.isSuspect()) throw new Error('a CORRUPT alarm is active for this member');
+    // The manifest marks the base as complete, which allows retention to delete the bases before it.
+    assert(writtenBytes === v2.length + store.sizeBytes, 'a manifest is written after all of its base');
     const manifest: Manifest = {
       point,
       v2Bytes: v2.length,
