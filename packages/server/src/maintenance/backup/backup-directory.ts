@@ -34,10 +34,11 @@ export class BackupDirectory {
     for (const name of (await readdir(this.#path)).sort()) {
       const isPartial = name.endsWith(PARTIAL);
       const stamp = STAMP.exec(name.slice(this.#prefix.length, isPartial ? -PARTIAL.length : undefined));
-      if (!name.startsWith(this.#prefix) || stamp === null) continue;
+      const wallMs = Date.parse(stamp?.slice(1).join(':') ?? '');
+      if (!name.startsWith(this.#prefix) || Number.isNaN(wallMs)) continue;
       const path = join(this.#path, name);
       if (isPartial) await rm(path, { force: true });
-      else backups.push({ path, wallMs: Date.parse(stamp.slice(1).join(':')) });
+      else backups.push({ path, wallMs });
     }
     return backups;
   }

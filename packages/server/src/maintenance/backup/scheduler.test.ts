@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { readdirSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { systemClock } from '@quorate/base';
-import { needsUnix, testDirectory } from '@quorate/base/testing';
+import { combinations, needsUnix, subsets, testDirectory } from '@quorate/base/testing';
 import { MemoryBackend } from '@quorate/storage';
+import { silentLogger } from '../../contracts/logger.ts';
 import { type StoreFile, storeSource } from '../../peer/snapshot-files/store-source.ts';
 import { BackupDirectory } from './backup-directory.ts';
 import { RETRY_MS } from './limits.ts';
@@ -66,3 +67,30 @@ test(
     expectHours(0, 1);
   },
 );
+
+test('in every small directory, rotation keeps the newest backups and all other files', async (t) => {
+  const directory = testDirectory(t);
+  const named = (hour: number): string => `a-2030-01-01T0${hour}0000.000Z.db`;
+  const others = ['a-2029-13-01T000000.000Z.db', `a-${named(1)}`, 'b-2030-01-01T010000.000Z.db.part'];
+  for (const { hours, keep } of combinations({ hours: subsets([1, 2, 4, 5]), keep: [0, 1, 2, 3] })) {
+    for (const name of [...others, ...hours.map(named)]) writeFileSync(join(directory, name), '');
+    const backups = new BackupDirectory(directory, 'a-', []);
+    backups.add = async () => {
+      writeFileSync(join(directory, named(3)), '');
+      return join(directory, named(3));
+    };
+    await new BackupScheduler({
+      settings: { directory, intervalMs: HOUR_MS, keep },
+      directory: backups,
+      openSnapshot: async () => ({ sizeBytes: 0 }) as StoreFile,
+      counters: { lastSuccessWallMs: 0, failures: 0 },
+      clock: { ...systemClock, wallMs: () => Date.UTC(2030, 0, 1, 3) },
+      logger: silentLogger,
+    }).run();
+    // A date in the future is from before the clock was corrected.
+    const newestFirst = [3, ...([2, 1, 5, 4] as const).filter((hour) => hours.includes(hour))];
+    const kept = newestFirst.slice(0, keep || undefined).map(named);
+    assert.deepEqual(readdirSync(directory).sort(), [...kept, ...others].sort());
+    for (const name of kept) rmSync(join(directory, name));
+  }
+});

@@ -1,7 +1,7 @@
 // Takes a backup whenever the newest one is an interval old, so restarts neither skip backups nor rotate good ones out.
 // A failure is logged and counted, and changes nothing else.
 import { rm } from 'node:fs/promises';
-import type { Clock, Timer } from '@quorate/base';
+import { assert, type Clock, type Timer } from '@quorate/base';
 import type { BackupSettings } from '../../config/backup-settings.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { StoreFile } from '../../peer/snapshot-files/store-source.ts';
@@ -79,9 +79,15 @@ export class BackupScheduler {
     counters.lastSuccessWallMs = nowMs;
     logger.info('saved backup', { path, 'size-bytes': snapshot.sizeBytes });
     const excess = settings.keep === 0 ? 0 : Math.max(0, found.length + 1 - settings.keep);
-    // They were also taken before all others, so they go first.
+    // Backups dated in the future were taken before the clock was corrected, so they are the oldest.
     const oldestFirst = [...found.slice(past.length), ...past];
-    for (const old of oldestFirst.slice(0, excess)) await rm(old.path, { force: true });
+    const expired = oldestFirst.slice(0, excess);
+    // The new backup is the only one that is known to be intact.
+    assert(
+      expired.every((old) => old.path !== path),
+      'rotation keeps the newest backup',
+    );
+    for (const old of expired) await rm(old.path, { force: true });
     return Math.max(0, nowMs + settings.intervalMs - clock.wallMs());
   }
 }
