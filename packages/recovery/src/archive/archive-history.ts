@@ -1,4 +1,7 @@
-/** Keys and their history from an archive, for undo. It replays forward, and loads a base again to go back. */
+/**
+ * Reads past revisions of keys from an archive, for undo. To reach a revision, it loads an earlier base snapshot into a scratch store
+ * and replays the log. A replay only moves forward, so reading an earlier revision loads a base again. The archive is never changed.
+ */
 import {
   type KeyEvent,
   type KeyHistory,
@@ -29,7 +32,7 @@ import type { LoadedState, OpenArchive, Playback, Workspace } from './workspace.
 
 type Report = (event: KeyEvent) => void;
 
-/** A part of a span that can be replayed without a break. */
+/** A base snapshot, and the log after it up to the first missing entry. */
 interface Stretch {
   readonly span: ReadSpan;
   readonly first: Mark;
@@ -45,7 +48,7 @@ export interface Searched {
 }
 
 export interface SearchListener {
-  /** Called at the start and after every gap. @returns what takes the events, until the next gap */
+  /** Called at the start and after every gap. @returns the callback for the events until the next gap */
   begin(searched: Searched): Report;
   /** A stretch of the archive cannot be read. */
   skip(reason: string): void;
@@ -94,7 +97,7 @@ export class ArchiveHistory implements KeyHistory {
       isBeyond: () => false,
     });
     const undatedUntil = playback.mark.revision;
-    // Back to the time, because its revision alone may not identify the history.
+    // Rewind to the requested time. Seeking its revision later could be ambiguous, because revisions repeat after a restore.
     await this.#open(plan);
     return { ...found, undatedUntil };
   }
@@ -128,7 +131,7 @@ export class ArchiveHistory implements KeyHistory {
     return { keys, more, currentRevision: span.end.revision };
   }
 
-  /** Stops at a gap, because the events after it would pass for the change that follows the last one. */
+  /** Stops at a gap in the archive. The caller would otherwise mistake a later event for a key's next change. */
   async events(range: KeyRange, first: number, last: number, report: Report): Promise<number> {
     if (!this.#holds(first - 1)) return this.#live.events(range, first, last, report);
     const { span } = await this.#seek(first - 1);
@@ -190,7 +193,7 @@ export class ArchiveHistory implements KeyHistory {
     );
   }
 
-  /** Whether the running cluster's revisions can be those that follow the span's. */
+  /** Whether the span belongs to its cluster's newest timeline, which the running cluster may be continuing. */
   #isCurrent(span: ReadSpan): boolean {
     const spans = this.#archive.reader.spans.filter(({ clusterId }) => clusterId === span.clusterId);
     return timelinesOf(spans).at(-1)?.spans.includes(span) === true;
@@ -234,7 +237,7 @@ export class ArchiveHistory implements KeyHistory {
   /** Of the spans of one history that hold the revision, the newest is the most likely to open with the current key. */
   #planFor(revision: number): RestorePlan {
     const target = { kind: 'revision', revision } as const;
-    // An undo is about the running cluster, so an earlier history that no longer holds the revision is no rival.
+    // An undo is about the running cluster, so an earlier history that no longer holds the revision does not make it ambiguous.
     const holders = timelinesOf(this.#archive.spans).flatMap(({ spans }) =>
       spansWithRevision(spans, revision).length > 0 ? spans : [],
     );

@@ -1,5 +1,7 @@
-// Catches a --force-new-cluster that was left in the configuration. The file `member/forced` exists from a start with the flag
-// until the next start without it.
+// Detects a --force-new-cluster that was left in the configuration. The flag removes all other members at every start. For example,
+// an operator recovers A with it and adds B and C. A's next restart would remove both, and lose the writes that A has not received.
+//
+// The marker file `member/forced` exists from a start with the flag until the next start without it.
 
 import { type Disk, FatalError, hex64, sleep } from '@quorate/base';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
@@ -24,8 +26,8 @@ export function recordForce(disk: Disk, paths: DataPaths, logger: Logger): void 
 }
 
 /**
- * Whether --force-new-cluster acts at this start of the process. With --self-heal, a refusal is remembered: a later start could
- * pass while the other members reboot, and they would give way with every write that this member has missed.
+ * Whether --force-new-cluster acts at this start of the process. With --self-heal, the marker file records a refusal, and the flag
+ * is ignored from then on. Otherwise a retry could succeed while the other members reboot, and they would replace their data with this member's.
  */
 export function forcesNewCluster(
   disk: Disk,
@@ -70,7 +72,8 @@ export async function checkForceIsNew(
       `--force-new-cluster has already acted on member ${hex64(memberId)}, and would now remove the running member at ${urls[at]}: remove the flag. To use it again on purpose, stop the other members first${selfHeals ? `, and delete ${marker.path}` : ''}`,
     );
   }
-  // Self-healing members would rejoin without the writes that they committed on their own, and nothing would look wrong.
+  // No member responds. If the others form a quorum, they may have committed writes that this member lacks. With --self-heal they
+  // would rejoin automatically, and those writes would be lost without an error.
   const voters = members.filter(({ isLearner }) => !isLearner);
   const others = voters.filter((voter) => voter.id !== memberId && hasStarted(voter));
   if (!selfHeals || 2 * others.length <= voters.length) return;
