@@ -3,6 +3,8 @@
 import { assert, hex64 } from '@quorate/base';
 import type { HistoryRelation } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
+import type { LogPosition } from '../../contracts/peer-report.ts';
+import { comparePositions } from './log-position.ts';
 
 /** A member that has moved with its own data directory waits this long for a process at its old peer URL, in case the disk is a clone. */
 export const MOVE_SILENCE_MS = 10_000;
@@ -16,6 +18,22 @@ export type Claim =
   | { readonly by: 'own disk' }
   /** Never enough: that member may be restarting, however long it takes. */
   | { readonly by: 'name' };
+
+/** What a recovered member has observed before it rejoins another survivor, which sets its own data aside. */
+export interface ComparedLogs {
+  readonly lastWrite: LogPosition;
+  /** This member has taken no write since its recovery. */
+  readonly isUnchanged: boolean;
+  /** Where the other survivor's log ended at its recovery, if it has reported that. */
+  readonly otherLast: LogPosition | undefined;
+}
+
+/** What a recovered member has observed before it stops for another survivor, and keeps its data. */
+export interface ServingSurvivor {
+  /** Both were recovered from the same history. */
+  readonly isSibling: boolean;
+  readonly hasQuorum: boolean;
+}
 
 export type Step =
   | { readonly step: 'remove a member'; readonly id: bigint; readonly claim: Claim }
@@ -46,7 +64,12 @@ export type Step =
       readonly agreeing: number;
       readonly members: number;
     }
-  | { readonly step: 'give way'; readonly reason: string; readonly witnesses: readonly (bigint | string)[] }
+  | {
+      readonly step: 'give way';
+      readonly reason: string;
+      readonly witnesses: readonly (bigint | string)[];
+      readonly survivor?: ComparedLogs | ServingSurvivor;
+    }
   | {
       readonly step: 'replace a history';
       /** The peer URLs of a running majority of the old cluster, and of its members that have applied more. */
@@ -81,7 +104,8 @@ export function objectionTo(step: Step): string | undefined {
     case 'resync':
       return step.isDamaged || 2 * step.agreeing > step.members ? undefined : 'no majority has other data';
     case 'give way':
-      return step.witnesses.length > 0 ? undefined : 'no peer has responded';
+      if (step.witnesses.length === 0) return 'no peer has responded';
+      return step.survivor && objectionToSurvivor(step.survivor);
     case 'replace a history':
       if (step.majority.length > 0)
         return `a majority of its former cluster is running (${step.majority.join(', ')}), and may have newer writes`;
@@ -100,6 +124,14 @@ export function permit(logger: Pick<Logger, 'info'>, step: Step): void {
     typeof value === 'bigint' ? hex64(value) : value,
   );
   logger.info('acting on evidence', { step: name, evidence });
+}
+
+function objectionToSurvivor(seen: ComparedLogs | ServingSurvivor): string | undefined {
+  if ('isSibling' in seen)
+    return seen.isSibling && seen.hasQuorum ? undefined : 'no other survivor is serving';
+  const { lastWrite, isUnchanged, otherLast } = seen;
+  if (isUnchanged && otherLast !== undefined && comparePositions(otherLast, lastWrite) >= 0) return undefined;
+  return 'the other survivor may lack writes of this one';
 }
 
 function objectionToRemoval(id: string, claim: Claim): string | undefined {

@@ -8,12 +8,12 @@ import type { JoinSettings } from '../../config/join-settings.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import { type DataPaths, dataPaths, lockDataDir, makeDataDirs } from '../../datadir/data-dir.ts';
-import { permit } from '../../datadir/evidence/gate.ts';
+import { objectionTo, permit } from '../../datadir/evidence/gate.ts';
 import type { RunningInstance } from '../instance/instance.ts';
 import { RetryPacer } from '../retry-pacer.ts';
 import type { Attempt, AttemptContext, Route } from '../route.ts';
 import type { LifecycleState } from '../state.ts';
-import { addLearner, promote, retry, unreachable } from './engine.ts';
+import { addLearner, NotYet, promote, retry, unreachable } from './engine.ts';
 import { flagsRoute } from './flags-route.ts';
 import { JoinClient, type Roster } from './join-client.ts';
 import {
@@ -200,12 +200,19 @@ class Join {
     if (clusterId !== readJoinRecord(this.#paths)?.clusterId) throw new Error('another cluster responded');
     const listed = members.find(({ id }) => id === memberId);
     if (listed?.isLearner === false) return 'voter';
+    let remaining = members;
     if (listed !== undefined) {
       const claim = { by: 'own addition', isLearner: listed.isLearner } as const;
       permit(this.#parts.logger, { step: 'remove a member', id: memberId, claim });
-      await this.#client.change({ kind: 'remove', id: memberId });
+      remaining = await this.#client.change({ kind: 'remove', id: memberId });
     }
-    permit(this.#parts.logger, { step: 'discard an unfinished join', isListed: false });
+    const step = {
+      step: 'discard an unfinished join',
+      isListed: remaining.some(({ id }) => id === memberId),
+    } as const;
+    const objection = objectionTo(step);
+    if (objection !== undefined) throw new NotYet(objection);
+    permit(this.#parts.logger, step);
     return 'removed';
   }
 

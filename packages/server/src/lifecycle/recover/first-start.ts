@@ -9,7 +9,7 @@ import type { Standing, SurvivorPosition } from '../../contracts/healing.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import { type DataPaths, describeMemberFiles, hasSeparateWal } from '../../datadir/data-dir.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
-import { objectionTo, permit, type Step } from '../../datadir/evidence/gate.ts';
+import { type ComparedLogs, objectionTo, permit, type Step } from '../../datadir/evidence/gate.ts';
 import { areSiblings } from '../../datadir/evidence/history-rules.ts';
 import { comparePositions, mayHold } from '../../datadir/evidence/log-position.ts';
 import { outranks } from '../../datadir/evidence/sibling-rules.ts';
@@ -135,15 +135,20 @@ function checkSiblings(
       `another survivor was recovered too and is running (${urls}), and may lack writes that this one has`,
     );
   }
-  throw giveWayTo(parts, winner.url);
+  throw giveWayTo(parts, winner.url, {
+    lastWrite: position.lastWrite,
+    isUnchanged: !position.hasStarted,
+    otherLast: siblingPosition(winner.standing, position)?.last,
+  });
 }
 
 /** Records that the survivor at `url` has every write of this one. @throws DiskError */
 export function giveWayTo(
   parts: Pick<FirstStartParts, 'disk' | 'paths' | 'logger' | 'peerURLs'>,
   url: string,
+  survivor: ComparedLogs,
 ): WrongHistoryError {
-  permit(parts.logger, { step: 'give way', reason: 'sibling', witnesses: [url] });
+  permit(parts.logger, { step: 'give way', reason: 'sibling', witnesses: [url], survivor });
   // --initial-cluster may not list it, and it dials nobody.
   rememberPeers(parts, [[url]]);
   const error = new WrongHistoryError(

@@ -5,7 +5,7 @@ import { DiskError, type Timer } from '@quorate/base';
 import type { HasAgreement } from '../../contracts/agreement.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import { describeMemberFiles } from '../../datadir/data-dir.ts';
-import { permit } from '../../datadir/evidence/gate.ts';
+import { permit, type ServingSurvivor } from '../../datadir/evidence/gate.ts';
 import { areSiblings } from '../../datadir/evidence/history-rules.ts';
 import { contentsOf, siblingVerdict } from '../../datadir/evidence/sibling-rules.ts';
 import { sidePath } from '../../datadir/side-files.ts';
@@ -44,14 +44,21 @@ export function watchSiblings(parts: Parts, member: Watched): () => void {
       if (standing.kind !== 'member' || standing.hasQuorum !== true) return [];
       if (!areSiblings(member.agreement?.history(), standing.history)) return [];
       const voters = standing.members.filter(({ isLearner }) => !isLearner).length;
-      return [{ url, verdict: siblingVerdict(own, standing.recovery, voters) }];
+      return [{ url, standing, verdict: siblingVerdict(own, standing.recovery, voters) }];
     });
     const winner =
       verdicts.find(({ verdict }) => verdict === 'join') ??
       verdicts.find(({ verdict }) => verdict === 'stop');
     if (winner === undefined) return;
+    const { url, standing, verdict } = winner;
+    const { lastWrite, isUnchanged } = own;
     member.reportFailure(
-      winner.verdict === 'join' ? giveWayTo(parts, winner.url) : stopFor(parts, winner.url),
+      verdict === 'join'
+        ? giveWayTo(parts, url, { lastWrite, isUnchanged, otherLast: standing.recovery?.last })
+        : stopFor(parts, url, {
+            isSibling: areSiblings(member.agreement?.history(), standing.history),
+            hasQuorum: standing.hasQuorum === true,
+          }),
     );
   };
 
@@ -76,8 +83,12 @@ export function watchSiblings(parts: Parts, member: Watched): () => void {
 }
 
 /** @throws DiskError */
-function stopFor({ disk, paths, logger, peerURLs }: Parts, url: string): WrongHistoryError {
-  permit(logger, { step: 'give way', reason: 'refused', witnesses: [url] });
+function stopFor(
+  { disk, paths, logger, peerURLs }: Parts,
+  url: string,
+  survivor: ServingSurvivor,
+): WrongHistoryError {
+  permit(logger, { step: 'give way', reason: 'refused', witnesses: [url], survivor });
   const error = new WrongHistoryError(
     'refused',
     `another survivor was recovered too and is serving (${url}), and this member may have the only copy of acknowledged writes. ` +
