@@ -1,5 +1,5 @@
 // Reading a log: all of its contents after a position, its snapshot records, a check of the whole, and repair.
-import { type Disk, DiskError, type DiskFile, joinPath, parentPath } from '@quorate/base';
+import { assert, type Disk, DiskError, type DiskFile, joinPath, parentPath } from '@quorate/base';
 import { type ConfState, type Entry, EntryType, type HardState } from '@quorate/proto';
 import { WalError } from './errors.ts';
 import { READ_CHUNK_BYTES, SPARE_ROOM_SEGMENTS } from './limits.ts';
@@ -257,6 +257,8 @@ export function repairTornTail(disk: Disk, directory: string, warn: WalWarn): bo
   const reader = new RecordReader(disk, directory, segments.slice(-1));
   const torn = readToTear(reader, () => {});
   if (torn === undefined) return false;
+  // A segment's header is synced before the segment gets its name, so a torn write cannot have damaged it.
+  assert(reader.endOffset > 0, 'a repair keeps the header of the segment');
   const path = reader.path;
   const brokenPath = keepCopy(disk, path, reader.fileSize, warn);
   const file = disk.open(path, 'update');
@@ -308,6 +310,8 @@ export function openTail(disk: Disk, path: string, offset: number, warn?: WalWar
   const file = disk.open(path, 'update');
   try {
     const size = file.size();
+    // Everything after the offset is zeroed, so it must come from reading this file.
+    assert(offset > 0 && offset <= size, 'the last record ends inside the last segment');
     const chunk = Buffer.allocUnsafe(Math.min(READ_CHUNK_BYTES, size));
     const blank = Buffer.alloc(chunk.length);
     for (let at = 0; at < size; ) {

@@ -27,7 +27,7 @@ import { BEGINNING, createLog } from './create.ts';
 import { WalError } from './errors.ts';
 import { MIN_SEGMENTS_KEPT, PREPARE_AT_FRACTION, SEGMENT_BYTES, SLOW_SYNC_MS } from './limits.ts';
 import { listSegments, parseSegmentName, type SegmentName, segmentFileName, segmentsFrom } from './names.ts';
-import { assertAppendable } from './preconditions.ts';
+import { assertAppendable, assertPurgeable, assertRestartable } from './preconditions.ts';
 import {
   NO_HARD_STATE,
   openTail,
@@ -88,6 +88,8 @@ export class Wal {
   #hasUnsyncedEntries = false;
   /** Segments before this sequence number may be purged. */
   #releasedBefore = 0;
+  /** The highest snapshot index given to `releaseTo`. */
+  #releasedIndex = 0;
   #failure: WalError | undefined;
   #syncing = false;
   /** Another thread is changing the segments, so the directory must stay locked even after `close`. */
@@ -307,7 +309,7 @@ export class Wal {
    */
   restartAt(snapshot: WalSnapshotRecord, hardState: HardState, entries: readonly Entry[]): void {
     const tail = this.#writable();
-    assertAppendable(entries, snapshot.index);
+    assertRestartable(snapshot.index, entries, Math.max(hardState.commit, this.#hardState.commit));
     try {
       runBlockingSteps(
         this.#cut(tail, 'blocking', (file) => {
@@ -368,6 +370,7 @@ export class Wal {
    * is kept.
    */
   releaseTo(index: number): void {
+    this.#releasedIndex = Math.max(this.#releasedIndex, index);
     const segments = listSegments(this.#disk, this.directory);
     let keep = segments.findIndex((segment) => segment.firstIndex >= index) - 1;
     if (keep === -2) keep = segments.length - 1;
@@ -390,6 +393,7 @@ export class Wal {
       .slice(0, Math.max(excess, 0))
       .filter((segment) => segment.sequence < this.#releasedBefore)
       .map((segment) => segment.name);
+    assertPurgeable(segments, gone, this.#releasedIndex);
     this.#purge(gone, 0);
     return gone;
   }
