@@ -56,7 +56,12 @@ export function makeDataDirs(disk: Disk, paths: DataPaths): void {
     makeDirectoryDurable(disk, parentPath(paths.walDir));
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    throw new FatalError(`cannot access data directory: ${error.message}`, { cause: error });
+    // Only what seemed to be missing is created.
+    const advice =
+      error.code === 'EEXIST'
+        ? '. If it is a symbolic link, check that the disk of its target is mounted'
+        : '';
+    throw new FatalError(`cannot access data directory: ${error.message}${advice}`, { cause: error });
   }
 }
 

@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+import { testDirectory } from '@quorate/base/testing';
+import { nodeDisk } from '@quorate/host';
+import { dataPaths, makeDataDirs } from './data-dir.ts';
+
+for (const part of ['dataDir', 'memberDir', 'snapDir'] as const) {
+  test(`a link whose target is missing is refused with advice: ${part}`, () => {
+    const paths = dataPaths(join(testDirectory(), 'data'), undefined);
+    const target = join(testDirectory(), 'unmounted');
+    mkdirSync(dirname(paths[part]), { recursive: true });
+    symlinkSync(target, paths[part], 'junction');
+    assert.throws(() => makeDataDirs(nodeDisk, paths), /symbolic link, check that the disk .* is mounted/);
+    assert.equal(existsSync(target), false);
+  });
+}
