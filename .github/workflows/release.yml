@@ -18,6 +18,7 @@ jobs:
       - uses: ./.github/actions/setup
       - name: Check that the tag names the version
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
+      - run: npm audit --package-lock-only --audit-level=high
       - run: .ci/run system_packages arm64_emulator
       - run: npm run release
       - run: .ci/run old_glibc release_tests

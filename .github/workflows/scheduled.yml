@@ -20,3 +20,11 @@ jobs:
       # New simulator seeds every day, also when the commit is the same.
       - run: TEST_SEED=$(date -u +%Y%m%d) .ci/run simulation archive_simulation heal_simulation
       - run: .ci/run release
+  audit:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      # Development dependencies count too, because some are compiled into the product.
+      - run: npm audit --package-lock-only
