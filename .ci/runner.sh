@@ -5,6 +5,8 @@ results=$(mktemp -d)
 trap 'rm -rf "$results"' EXIT
 declare -A running=()
 skips_fail=true
+# The summary counts the tests and names the skips from the full log.
+export TEST_VERBOSE=1
 
 # Ends the calling step as skipped, with a reason.
 skip() {

@@ -54,7 +54,7 @@ const preloads = ['guard.cjs', 'workers.cjs'].map(
   (name) => `--require=${join(root, 'scripts', 'test', name)}`,
 );
 const reporters = [
-  process.stdout.isTTY ? 'spec' : 'tap',
+  ...(process.env.TEST_VERBOSE === '1' ? ['tap'] : process.stdout.isTTY ? ['spec'] : []),
   pathToFileURL(join(root, 'scripts', 'test', 'reporter.mjs')),
 ].flatMap((reporter) => [`--test-reporter=${reporter}`, '--test-reporter-destination=stdout']);
 

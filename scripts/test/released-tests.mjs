@@ -91,7 +91,7 @@ const { stdout, status } = spawnSync(
   ['scripts/test/main.mjs', ...(patterns.length > 0 ? patterns : SUITES)],
   {
     cwd: tree,
-    env: { ...process.env, QUORATE_BUILT: tree, INIT_CWD: tree },
+    env: { ...process.env, QUORATE_BUILT: tree, INIT_CWD: tree, TEST_VERBOSE: '1' },
     stdio: ['ignore', 'pipe', 'inherit'],
     encoding: 'utf8',
     maxBuffer: Number.POSITIVE_INFINITY,

@@ -1,8 +1,9 @@
-// A second reporter for Node's test runner: lists the failed tests with their errors and the skipped tests, in the form that
+// A reporter for Node's test runner: lists the failed tests with their errors and the skipped tests, in the form that
 // scripts/check/ci-summary.mjs reads, and the files that took longest. It also fails a file that defines no test.
 // It ends with one line for each reason to skip, such as a missing tool, and the totals.
 import { relative, resolve } from 'node:path';
 import { root } from '../setup.mjs';
+import { installCommand } from './install-hints.mjs';
 
 const SLOW_FILE_MS = 30_000;
 const MAX_ERROR_LINES = 30;
@@ -63,14 +64,17 @@ export default async function* report(events) {
     else if (reason !== undefined) {
       const why = reason === true ? 'no reason given' : reason;
       skips.set(why, (skips.get(why) ?? 0) + 1);
-      if (!process.stdout.isTTY) yield `SKIPPED: ${name} # ${why}\n`;
+      if (process.env.TEST_VERBOSE === '1') yield `SKIPPED: ${name} # ${why}\n`;
     } else if (type === 'test:pass' && data.details.type !== 'suite') passed++;
     if (data.nesting === 0) elapsedMs.set(file, (elapsedMs.get(file) ?? 0) + data.details.duration_ms);
   }
   const slowFiles = [...elapsedMs].filter(([, ms]) => ms >= SLOW_FILE_MS).sort(([, a], [, b]) => b - a);
   for (const [file, ms] of slowFiles) yield `slow: ${file}, ${Math.round(ms / 1000)} s\n`;
   for (const text of failures) yield `${text}\n`;
-  for (const [why, count] of skips) yield `Skipped ${count}: ${why}\n`;
+  for (const [why, count] of skips) {
+    const command = installCommand(why);
+    yield `Skipped ${count}: ${why}${command ? `; run "${command}"` : ''}\n`;
+  }
   const skipped = [...skips.values()].reduce((sum, count) => sum + count, 0);
   yield `Tests: ${passed} passed, ${failures.length} failed, ${skipped} skipped\n`;
 }

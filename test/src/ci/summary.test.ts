@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { projectRoot, temporaryDirectory } from '../harness/process.ts';
@@ -10,9 +10,11 @@ import { projectRoot, temporaryDirectory } from '../harness/process.ts';
 const directory = temporaryDirectory();
 after(directory.dispose);
 
-function node(...args: readonly string[]): { status: number | null; stdout: string } {
+const node = (...args: readonly string[]) => nodeWith({ TEST_VERBOSE: '1' }, args);
+
+function nodeWith(variables: object, args: readonly string[]): { status: number | null; stdout: string } {
   // With the variable, Node.js would refuse to start a test run within this one.
-  const env = { ...process.env, NODE_TEST_CONTEXT: undefined, TEST_TIMEOUT_SECONDS: '600' };
+  const env = { ...process.env, NODE_TEST_CONTEXT: undefined, TEST_TIMEOUT_SECONDS: '600', ...variables };
   return spawnSync(process.execPath, args, { cwd: projectRoot, env, encoding: 'utf8' });
 }
 
@@ -81,6 +83,25 @@ test('files that share a process keep their own hooks, and are reported by their
   assert.match(summary, /empty\.test\.mjs: it defines no test\n/);
   assert.match(summary, /fails\.test\.mjs: b\n.*closed\n/);
   assert.match(summary, /allowed-skips\.txt: .*fails\.test\.mjs: c # no tool\n/);
+});
+
+test('outside CI, a pipe gets only the totals and the commands that install missing tools', () => {
+  const variables = { TEST_VERBOSE: '', QUORATE_BUILT: resolve(projectRoot) };
+  assert.match(
+    nodeWith(variables, ['scripts/test/main.mjs', 'base/src/heap.test']).stdout,
+    /^Tests: [1-9]\d* passed, 0 failed, 0 skipped\n$/,
+  );
+  const tests = ['needs /usr/bin/etcdctl', 'needs etcdctl in /tools', 'needs root'].map(
+    (reason) => `test('a', { skip: '${reason}' });`,
+  );
+  const file = write('tools.test.mjs', `import { test } from 'node:test';\n${tests.join('')}`);
+  const { stdout } = nodeWith(variables, ['--test', '--test-reporter=./scripts/test/reporter.mjs', file]);
+  assert.deepEqual(stdout.trimEnd().split('\n'), [
+    'Skipped 1: needs /usr/bin/etcdctl; run "sudo apt-get install etcd-client"',
+    'Skipped 1: needs etcdctl in /tools; run ".ci/run go_tools"',
+    'Skipped 1: needs root',
+    'Tests: 0 passed, 0 failed, 3 skipped',
+  ]);
 });
 
 test('a step that exits with an error fails despite its counts, and the end of its log is shown', () => {
