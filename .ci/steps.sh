@@ -119,7 +119,7 @@ release_files() {
 
 amd64_files() { release_files amd64; }
 
-copied_commands() { offline node --test test/package/{copied,shipped-paths}.test.mjs; }
+copied_commands() { offline node --test test/package/{copied,shipped-paths,provenance}.test.mjs; }
 
 release_tests() { npm run --silent test:release; }
 

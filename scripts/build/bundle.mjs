@@ -5,51 +5,21 @@
 // The CommonJS chunks in dist/cjs find it one level up.
 
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
-import { build } from 'esbuild';
-import { filesUnder, root } from '../setup.mjs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { filesUnder } from '../setup.mjs';
 import { buildCommands, COMMANDS_FOLDER } from './bundle/commands.mjs';
 import { ES_ONLY_LIBRARIES, toCommonJs } from './bundle/commonjs.mjs';
 import { declarations } from './bundle/declarations.mjs';
+import { bundle, compiled, dist, workers } from './bundle/esbuild.mjs';
 import { asciiComments } from './bundle/footprint.mjs';
-import { externalLibraries, licenses } from './bundle/libraries.mjs';
+import { licenses } from './bundle/libraries.mjs';
 import { addTracedFiles } from './bundle/traced-files.mjs';
 import { buildConsole } from './console.mjs';
 
-const dist = join(root, 'dist');
 const commonJs = join(dist, 'cjs');
 const types = join(dist, 'types');
-const compiled = (name, file = '') => join(root, 'packages', name, 'dist', file);
 const LIBRARIES = ['client', 'server', 'testing'];
-
-const workers = Object.fromEntries(
-  readdirSync(join(root, 'packages'))
-    .flatMap((name) => filesUnder(compiled(name)))
-    .filter((file) => file.endsWith('-worker.js'))
-    .map((file) => [basename(file, '.js'), file]),
-);
-
-/** Entry points of one call share chunks, unless `options` turns `splitting` off. */
-function bundle(entryPoints, options) {
-  return build({
-    entryPoints,
-    splitting: true,
-    absWorkingDir: root,
-    outdir: dist,
-    bundle: true,
-    format: 'esm',
-    platform: 'node',
-    target: 'node20.19',
-    // Unused code can be dropped only from a library's ES modules.
-    mainFields: ['module', 'main'],
-    logLevel: 'warning',
-    write: false,
-    metafile: true,
-    plugins: [externalLibraries],
-    ...options,
-  });
-}
 
 /** Replaces a changed file atomically, because commands may start during a build. */
 function write(path, text) {

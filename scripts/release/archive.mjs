@@ -11,20 +11,27 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { filesUnder, root } from '../setup.mjs';
 import { Elf } from './elf.mjs';
 import { buildExecutables, COMMANDS } from './executables.mjs';
 import { bundledLibraries, installedLibraries, notices } from './libraries.mjs';
 import { makePortable } from './portable.mjs';
 import { installRuntime } from './runtime.mjs';
-import { run } from './tools.mjs';
+import { digest, run } from './tools.mjs';
 
 /** Node.js's name for each of etcd's architectures. */
 export const CPUS = { amd64: 'x64', arm64: 'arm64' };
 
 /** Addons for musl or for older versions of Node.js. */
 const FOREIGN_ADDON = /(musl[^/]*(\/[^/]+)?|\.abi\d+\.[^/]+)\.node$/;
+
+const CHANGES = {
+  stripped: 'Debugging symbols are removed.',
+  addon: 'Debugging symbols are removed, and imports are patched to run on glibc 2.28.',
+  runtime:
+    'Debugging symbols are removed, an import is patched to run without libatomic, and Quorate is embedded.',
+};
 
 /** npm checks the lock file against every workspace's manifest, even if it installs none of them. */
 async function installLibraries(cpu, lib) {
@@ -63,11 +70,23 @@ async function installLibraries(cpu, lib) {
     'node_modules/@quorate',
   ])
     rmSync(join(lib, path), { recursive: true, force: true });
-  for (const file of filesUnder(join(lib, 'node_modules'))) {
-    if (FOREIGN_ADDON.test(file)) rmSync(file);
-    else if (file.endsWith('.node'))
-      writeFileSync(file, makePortable(new Elf(readFileSync(file)).stripped(), cpu));
-  }
+  for (const file of filesUnder(join(lib, 'node_modules'))) if (FOREIGN_ADDON.test(file)) rmSync(file);
+}
+
+const hashOf = (file) => digest('sha256', file, 'hex');
+
+/** Strips a library's addons and makes them portable. @returns the files that this has changed, for the SBOM */
+function editAddons(folder, library, cpu) {
+  const addons = filesUnder(join(folder, 'lib', library.path)).filter((file) => file.endsWith('.node'));
+  return addons.sort().flatMap((file) => {
+    const original = hashOf(file);
+    const stripped = new Elf(readFileSync(file)).stripped();
+    const portable = makePortable(Buffer.from(stripped), cpu);
+    writeFileSync(file, portable);
+    const change = portable.equals(stripped) ? CHANGES.stripped : CHANGES.addon;
+    const shipped = hashOf(file);
+    return shipped === original ? [] : [{ name: relative(folder, file), change, original, shipped }];
+  });
 }
 
 /** @returns the third-party components that it contains */
@@ -85,8 +104,18 @@ export async function stageArchive(npmPackage, architecture, folder) {
 
   const runtime = await installRuntime(cpu, lib);
   await installLibraries(cpu, lib);
-  const components = [runtime, ...installedLibraries(lib, cpu), ...bundledLibraries(lib)];
+  const libraries = installedLibraries(lib, cpu).map((one) => ({
+    ...one,
+    edits: editAddons(folder, one, cpu),
+  }));
+  const components = [runtime, ...libraries, ...bundledLibraries(lib)];
   writeFileSync(join(folder, 'THIRD-PARTY-LICENSES.txt'), notices(components));
   await buildExecutables(folder, cpu);
+  runtime.edits = [...COMMANDS, 'lib/node'].map((name) => ({
+    name,
+    change: CHANGES.runtime,
+    original: runtime.executableHash,
+    shipped: hashOf(join(folder, name)),
+  }));
   return components;
 }

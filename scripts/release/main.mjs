@@ -1,4 +1,4 @@
-// `npm run release`: writes the archives, the npm tarball, the packaged chart, an SBOM and SHA256SUMS to release/.
+// `npm run release`: writes the archives, the npm tarball, the packaged chart, source maps, an SBOM and SHA256SUMS to release/.
 // `npm run release -- amd64` leaves out the other architecture's archive. Needs Linux with glibc, GNU tar and gzip.
 // The output depends only on the source files: not on the time, the path, the user or the machine's architecture.
 import {
@@ -17,6 +17,7 @@ import { root, setUp } from '../setup.mjs';
 import { CPUS, stageArchive } from './archive.mjs';
 import { localRuntime } from './runtime.mjs';
 import { sbom } from './sbom.mjs';
+import { writeSourceMaps } from './source-maps.mjs';
 import { digest, pack, run } from './tools.mjs';
 
 async function release(architectures, scratch, output) {
@@ -30,6 +31,9 @@ async function release(architectures, scratch, output) {
 
   cpSync(join(npmPackage, 'deploy', 'helm'), join(scratch, 'quorate'), { recursive: true });
   await pack(join(scratch, 'quorate'), join(output, `quorate-chart-${version}.tgz`), node);
+
+  await writeSourceMaps(npmPackage, join(scratch, 'source-maps'));
+  await pack(join(scratch, 'source-maps'), join(output, `quorate-v${version}-source-maps.tgz`), node);
 
   const results = await Promise.allSettled(
     architectures.map(async (architecture) => {

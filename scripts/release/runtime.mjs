@@ -29,8 +29,9 @@ export async function installRuntime(cpu, folder) {
   const executable = new Elf(readFileSync(join(folder, 'package/bin/node'))).stripped();
   writeFileSync(join(folder, 'node'), executable, { mode: 0o755 });
   const text = readFileSync(join(folder, 'package/LICENSE'), 'utf8');
+  const executableHash = digest('sha256', join(folder, 'package/bin/node'), 'hex');
   rmSync(join(folder, 'package'), { recursive: true });
-  return { name, version, license: 'MIT', integrity: integrity[cpu], text };
+  return { name, version, license: 'MIT', integrity: integrity[cpu], text, executableHash };
 }
 
 /** @returns the path of the runtime for this machine, which is installed on first use */

@@ -1,7 +1,21 @@
 // The software bill of materials, in CycloneDX. `npm sbom` knows neither the runtime nor the libraries that are compiled in.
 import { distinct } from './libraries.mjs';
 
-function component({ name, version, license, integrity }) {
+const file = (name, content) => ({ type: 'file', name, hashes: [{ alg: 'SHA-256', content }] });
+
+/** Each edited file has its hash as shipped, and as its ancestor the file that the package's authors published. */
+function modifications(edits) {
+  const notes = [...new Set(edits.map(({ change }) => change))].join(' ');
+  return {
+    pedigree: { patches: [{ type: 'unofficial' }], notes },
+    components: edits.map(({ name, original, shipped }) => ({
+      ...file(name, shipped),
+      pedigree: { ancestors: [file(name, original)] },
+    })),
+  };
+}
+
+function component({ name, version, license, integrity, edits = [] }) {
   const purl = `pkg:npm/${name.replace('@', '%40')}@${version}`;
   const content = Buffer.from(integrity.replace(/^sha512-/, ''), 'base64').toString('hex');
   const isRuntime = name.startsWith('node-linux-');
@@ -15,6 +29,7 @@ function component({ name, version, license, integrity }) {
     ...(isRuntime && { cpe: `cpe:2.3:a:nodejs:node.js:${version}:*:*:*:*:*:*:*` }),
     licenses: [{ expression: license }],
     hashes: [{ alg: 'SHA-512', content }],
+    ...(edits.length > 0 && modifications(edits)),
   };
 }
 

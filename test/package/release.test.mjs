@@ -40,6 +40,7 @@ test('the checksums cover every file, and the documented commands verify and ins
     `quorate-${version}.tgz`,
     `quorate-chart-${version}.tgz`,
     `quorate-v${version}.cdx.json`,
+    `quorate-v${version}-source-maps.tgz`,
   ];
   const checked = await run('sha256sum', ['--check', 'SHA256SUMS'], { cwd: release });
   assert.deepEqual(checked.trim().split('\n').sort(), files.map((name) => `${name}: OK`).sort());

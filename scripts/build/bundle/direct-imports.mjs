@@ -2,7 +2,7 @@
 // plugin points each named import at the module that declares the name, so a command evaluates only what it needs.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { parseSync } from 'oxc-parser';
 
 /** As tsc prints it. Any other form is left as it is. */
@@ -32,10 +32,11 @@ function exportsOf(file) {
   return table;
 }
 
-function directImport(binding, index) {
+/** The path is relative, so that the columns in a source map do not depend on the checkout's location. */
+function directImport(binding, index, importer) {
   const [imported, local = imported] = binding.split(' as ');
   const { file, name } = exportsOf(index).get(imported) ?? { file: index, name: imported };
-  return `import { ${name} as ${local} } from ${JSON.stringify(file)};`;
+  return `import { ${name} as ${local} } from ${JSON.stringify(`./${relative(dirname(importer), file)}`)};`;
 }
 
 export const directImports = {
@@ -45,7 +46,7 @@ export const directImports = {
       contents: readFileSync(path, 'utf8').replace(NAMED_IMPORT, (_, bindings, specifier) =>
         bindings
           .split(', ')
-          .map((binding) => directImport(binding, resolve(specifier, path)))
+          .map((binding) => directImport(binding, resolve(specifier, path), path))
           .join(''),
       ),
     }));
