@@ -311,6 +311,13 @@ async function replayLog(
         `The end of the WAL is lost, and with it any changes to keys, v2 keys, leases, users and members after index ${lastIndex}.`,
       ),
     );
+  else if (wal.endsWithFullSegment && !store.applied.some(({ index }) => index >= walIndex))
+    doubts.push(
+      laterRevisionsDoubt(
+        state.revision,
+        'The last WAL segment is full, so a later one may have been deleted.',
+      ),
+    );
 }
 
 function contradiction({ kind }: Base, detail: string): Error {

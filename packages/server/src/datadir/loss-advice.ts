@@ -1,6 +1,6 @@
 // What an operator can do about a member that has lost some of its files.
 import { type Disk, FatalError, isBadSector, joinPath } from '@quorate/base';
-import { WalError } from '@quorate/storage';
+import { readHistory, WalError, WalRemains } from '@quorate/storage';
 import { shellWord } from '../state/membership/replacement.ts';
 import { type DataPaths, hasSeparateWal } from './data-dir.ts';
 import { isAboutPosition } from './read-log.ts';
@@ -19,11 +19,20 @@ export function repairAdvice(paths: DataPaths): string {
   return `${REPLACE_ADVICE}. If it is the only member, or all are damaged, run "${command}", and give it a backup if there is one. ${RESTORE_ADVICE}`;
 }
 
+/** `etcdutl recover` takes the member's ID from its history or from a WAL segment. It can read past a bad sector. */
+function isIdentified(disk: Disk, { memberDir, walDir }: DataPaths): boolean {
+  try {
+    return (readHistory(disk, memberDir) ?? new WalRemains(disk, walDir).metadata) !== undefined;
+  } catch (error) {
+    return isBadSector(error);
+  }
+}
+
 /** @returns the error with advice @throws the error itself, unless it shows that the log is damaged */
 export function explainUnreadableLog(disk: Disk, paths: DataPaths, error: unknown): FatalError {
   const explained = (reason: string): FatalError =>
     new FatalError(
-      `${(error as Error).message}. ${reason}. ${repairAdvice(paths)}, or with --skip-hash-check on the store file`,
+      `${(error as Error).message}. ${reason}. ${isIdentified(disk, paths) ? repairAdvice(paths) : LOST_WAL_ADVICE}, or with --skip-hash-check on the store file`,
       { cause: error },
     );
   if (isBadSector(error))

@@ -3,6 +3,7 @@
 import type { Disk } from '@quorate/base';
 import { type Entry, EntryType, type HardState } from '@quorate/proto';
 import { WalError } from './errors.ts';
+import { SEGMENT_BYTES } from './limits.ts';
 import { listSegments, type SegmentName } from './names.ts';
 import { isPossible, NO_HARD_STATE } from './read.ts';
 import { decodeEntry, decodeHardState, decodeSnapshotRecord } from './record-decode.ts';
@@ -33,12 +34,16 @@ export class WalRemains {
   readonly snapshots: WalSnapshotRecord[] = [];
   /** What follows the last entry. `torn` is a single half-written record, as a crash leaves it. */
   tail: 'clean' | 'torn' | 'damaged' = 'clean';
+  /** A member begins the next segment as soon as one is full, so that next one was probably deleted. */
+  readonly endsWithFullSegment: boolean;
   readonly #disk: Disk;
   readonly #directory: string;
   /** By index, with gaps where entries are purged or unreadable. */
   readonly #runs: Run[] = [];
   /** The last run, unless it was truncated. */
   #growing: Run | undefined;
+  /** The offset after the last readable record of the current segment. */
+  #recordsEnd = 0;
 
   /** @throws WalError METADATA_CONFLICT, DiskError */
   constructor(
@@ -59,6 +64,7 @@ export class WalRemains {
           this.#readToDamage(reader, { segment });
         }
       }
+      this.endsWithFullSegment = this.#recordsEnd >= SEGMENT_BYTES;
     } finally {
       reader.close();
     }
@@ -124,6 +130,7 @@ export class WalRemains {
     try {
       for (;;) {
         const { endOffset, crc } = reader;
+        this.#recordsEnd = endOffset;
         if (!reader.nextInSegment()) return;
         const entry = entryOf(reader);
         if (entry !== undefined) this.#add(entry, stretch, endOffset, crc);

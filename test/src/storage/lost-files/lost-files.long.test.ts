@@ -1,6 +1,7 @@
 // A member that has lost files serves all that it had, or says what is lost, or refuses and names a command that works.
 // TEST_ROUNDS is the number of losses drawn for each member; 300 tries them all. TEST_ONLY selects among them by name.
 import assert from 'node:assert/strict';
+import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { FatalError, seededRandom } from '@quorate/base';
@@ -14,7 +15,7 @@ import { type Contents, ORIGINS, Site } from './site.ts';
 
 /** Tried in every run. */
 const ALWAYS =
-  /: (delete member\/snap|delete the .snap files|delete member\/snap and delete the WAL|revert the WAL and revert the store)$/;
+  /: (delete member\/snap|delete the .snap files|delete member\/snap and delete the WAL|revert the WAL and revert the store|empty the WAL and delete the side files)$/;
 
 const random = seededRandom(seedOr(1));
 
@@ -32,10 +33,12 @@ async function moment(site: Site, last: () => Promise<void> = async () => {}): P
   return { image: readImage(site.subject.dataDir), contents: contents ?? assert.fail() };
 }
 
-/** The first of the losses that STORAGE.md lists as invisible: the WAL's end and the store, with no later snapshot left. */
+/** The first of the losses that STORAGE.md lists as invisible: the WAL's end and the store, with no snapshot left beyond that end. */
 function isInvisible(left: Image, now: Image, earlier: Image): boolean {
   const isKept = (name: string): boolean => left.get(name) === now.get(name);
-  const laterSnapshots = filesOf(now, '.snap').filter((name) => !earlier.has(name));
+  // `Site.age` takes its snapshots in the segment before the last, and does not fill that as a member would.
+  const reachesSnapshots = filesOf(now, '.wal').slice(-2, -1).some(isKept);
+  const laterSnapshots = filesOf(now, '.snap').filter((name) => !earlier.has(name) && !reachesSnapshots);
   return (
     filesOf(left, '.wal').length > 0 &&
     ![STORE, ...filesOf(now, '.wal').slice(-1), ...laterSnapshots].some(isKept)
@@ -108,3 +111,19 @@ for (const [origin, begin] of Object.entries(ORIGINS)) {
     );
   }
 }
+
+test('a repair is not called complete if the segment after a full one was deleted with the store', async (t) => {
+  const site = new Site(await TestMember.create('m', 'ours', join(testDirectory(), 'm')));
+  t.after(() => site.stop());
+  const { dataDir } = site.subject;
+  await site.run(async () => {
+    for (let count = 0; count < 70; count++) await site.subject.put('large', 'x'.repeat(1_000_000));
+  });
+  const walDir = join(dataDir, 'member/wal');
+  const [, last = assert.fail()] = readdirSync(walDir).filter((name) => name.endsWith('.wal'));
+  for (const path of [join(walDir, last), join(dataDir, 'member/snap')]) rmSync(path, { recursive: true });
+  assert.match(
+    await utl('recover', '--data-dir', dataDir, '--accept-data-loss', '--yes'),
+    /INCOMPLETE.*segment is full/s,
+  );
+});
