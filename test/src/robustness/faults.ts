@@ -416,9 +416,13 @@ export class Faults {
     this.#stopped = true;
   }
 
-  /** Injects one fault of this kind, if it can happen, and heals it at once. */
-  async once(kind: FaultKind): Promise<void> {
-    if (this.kinds.includes(kind)) await this.#heal([await this.#strike(0, 0, this.#weights, kind)]);
+  /** Injects one fault of this kind, if it can happen, and heals it at once. The next `restMs` are left to the other kinds. */
+  async once(kind: FaultKind, restMs: number): Promise<void> {
+    const weight = this.#weights[kind];
+    if (weight === 0) return;
+    await this.#heal([await this.#strike(0, 0, this.#weights, kind)]);
+    if (this.kinds.length > 1) this.#weights[kind] = 0;
+    setTimeout(() => (this.#weights[kind] = weight), restMs).unref();
   }
 
   async run(): Promise<void> {

@@ -203,10 +203,9 @@ class Run {
       dueMs = performance.now() + TICK_MS;
     }, TICK_MS);
     try {
-      const load = [...this.#v3, ...this.#v2, ...this.#maintainers].map((client) =>
-        this.#watched(client.run()),
-      );
-      if (this.#durationMs >= LONG_RUN_MS) await this.#watched(this.#faults.once('snapshots'));
+      const load = [...this.#v3, ...this.#v2].map((client) => this.#watched(client.run()));
+      if (this.#durationMs >= LONG_RUN_MS) await this.#watched(this.#faults.once('snapshots', LONG_RUN_MS));
+      load.push(...this.#maintainers.map((maintainer) => this.#watched(maintainer.run())));
       const troubled = this.#watched(this.#faults.run());
       const untilMs = performance.now() + this.#durationMs;
       const isOver = (): boolean =>
