@@ -204,14 +204,14 @@ export interface SlicedWriteTxn extends WriteTxn {
   openScan: MvccStore['openScan'];
 }
 
-/** What the store needs of the lessor. */
+/** What the store needs of the lessor. The store always passes `slot`. */
 export interface LeaseAttacher {
   /** Called while the store opens. An attached key keeps its slot, a small number for which `keyOf` gives it as a latin-1 string. */
   setKeySource?(keyOf: (slot: number) => string): void;
   /** The key now belongs to the lease. Also called for every key with a lease while the store opens. */
-  attach(lease: bigint, key: Uint8Array, slot: number): void;
+  attach(lease: bigint, key: Uint8Array, slot?: number): void;
   /** The key no longer belongs to the lease. */
-  detach(lease: bigint, key: Uint8Array, slot: number): void;
+  detach(lease: bigint, key: Uint8Array, slot?: number): void;
 }
 
 /** The result of `hashByRevision`. */

@@ -26,7 +26,8 @@ test('a range is covered exactly if each of its keys is in some permission', () 
       const expected = universe.every(
         (one) => !contains(asked, one) || held.some((grant) => contains(grant, one)),
       );
-      assert.equal(new KeyRanges(held.map(toInterval)).covers(asked.key, asked.rangeEnd), expected);
+      for (const ranges of [held, held.map(toInterval)])
+        assert.equal(new KeyRanges(ranges).covers(asked.key, asked.rangeEnd), expected);
     }),
     { numRuns: 3000 },
   );

@@ -19,9 +19,10 @@ export class KeyRanges {
   /** Sorted; neighbours neither overlap nor touch. */
   readonly #intervals: Interval[] = [];
 
-  constructor(ranges: readonly Interval[]) {
+  constructor(ranges: readonly (KeyRange | Interval)[]) {
     // etcd 3.4 stores permissions with an empty key or an inverted range. They grant nothing.
     const sorted = ranges
+      .map((range) => ('key' in range ? toInterval(range) : range))
       .filter(({ start, end }) => start !== '' && start < end)
       .sort((a, b) => (a.start < b.start ? -1 : Number(a.start > b.start)));
     for (const interval of sorted) {
