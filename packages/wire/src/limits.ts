@@ -3,6 +3,8 @@
 
 /** Parts of a message that are at least so large are not copied while they wait to be sent. */
 export const KEPT_PART_BYTES = 4096;
+/** Smaller messages in the queue of a stream share buffers of up to this size. */
+export const SHARED_PART_BYTES = 65_536;
 
 /** Bounds one server (or client channel) runs under. All sizes in bytes, all times in milliseconds. */
 export interface WireLimits {

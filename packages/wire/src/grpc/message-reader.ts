@@ -46,7 +46,7 @@ export class MessageReader {
   readonly #encoding: string;
   readonly #later: Later | undefined;
   // The prefix and content received so far of the current message.
-  #prefix = Buffer.alloc(PREFIX_BYTES);
+  #flag = 0;
   #prefixBytes = 0;
   #size = 0;
   #content: Buffer | undefined;
@@ -57,6 +57,7 @@ export class MessageReader {
   #paused = false;
   /** A message that awaits decompression. Parsing is suspended until then. */
   #compressed: Buffer | undefined;
+  #inflateTask: (() => void) | undefined;
   #draining = false;
   /** The call has ended. This can happen inside `#read`, because the owner may end it in any callback. */
   #cleared = false;
@@ -99,7 +100,7 @@ export class MessageReader {
   /** Delivers the buffered messages. Returns an error if one is invalid. */
   resume(): MessageError | undefined {
     this.#paused = false;
-    if (this.#compressed !== undefined) this.#later?.add(this.#inflate);
+    if (this.#compressed !== undefined) this.#scheduleInflate();
     if (this.#draining) return undefined;
     this.#draining = true;
     try {
@@ -156,15 +157,16 @@ export class MessageReader {
       const from = at;
       if (this.#prefixBytes < PREFIX_BYTES) {
         const take = Math.min(PREFIX_BYTES - this.#prefixBytes, end - at);
-        bytes.copy(this.#prefix, this.#prefixBytes, at, at + take);
-        this.#prefixBytes += take;
-        at += take;
+        for (; at < from + take; at++) {
+          const isFlag = this.#prefixBytes++ === 0;
+          if (isFlag) this.#flag = bytes[at] as number;
+          this.#size = isFlag ? 0 : this.#size * 256 + (bytes[at] as number);
+        }
         this.#owner.consumed(take);
         if (this.#prefixBytes < PREFIX_BYTES) return at;
-        this.#size = this.#prefix.readUInt32BE(1);
         this.#contentBytes = 0;
         this.#contentPieces = 0;
-        const error = checkPrefix(this.#prefix[0] as number, this.#size, this.#maxBytes, this.#encoding);
+        const error = checkPrefix(this.#flag, this.#size, this.#maxBytes, this.#encoding);
         if (error !== undefined) return error;
         if (this.#size > end - at) {
           this.#content = Buffer.allocUnsafeSlow(Math.min(this.#size, FIRST_ALLOCATION_BYTES));
@@ -196,11 +198,11 @@ export class MessageReader {
       }
       if (whole !== undefined) {
         this.#prefixBytes = 0;
-        if (this.#prefix[0] === 1 && this.#later !== undefined) {
-          this.#inflateLater(whole, this.#later);
+        if (this.#flag === 1 && this.#later !== undefined) {
+          this.#inflateLater(whole);
           continue;
         }
-        const message = this.#prefix[0] === 1 ? inflate(whole, this.#maxBytes) : whole;
+        const message = this.#flag === 1 ? inflate(whole, this.#maxBytes) : whole;
         if (message instanceof MessageError) return message;
         this.#owner.onReaderMessage(message);
       } else if (at === from) {
@@ -210,14 +212,19 @@ export class MessageReader {
     return at;
   }
 
-  #inflateLater(whole: Buffer, later: Later): void {
+  #inflateLater(whole: Buffer): void {
     // A copy: a view would keep the whole receive buffer alive.
     this.#compressed = Buffer.from(whole);
-    later.add(this.#inflate);
+    this.#scheduleInflate();
     this.#owner.onHeld(whole.length);
   }
 
-  readonly #inflate = (): void => {
+  #scheduleInflate(): void {
+    this.#inflateTask ??= () => this.#inflate();
+    this.#later?.add(this.#inflateTask);
+  }
+
+  #inflate(): void {
     const compressed = this.#compressed;
     // The reader may have been paused, or the call may have ended, since this was scheduled.
     if (compressed === undefined || this.#paused) return;
@@ -230,7 +237,7 @@ export class MessageReader {
     }
     this.#owner.onReaderMessage(message);
     if (!this.#paused) this.#owner.onInflated?.(this.resume());
-  };
+  }
 
   #append(bytes: Buffer, start: number, end: number): void {
     let content = this.#content as Buffer;

@@ -1,7 +1,7 @@
 // Adds messages to a stream's send queue, with their gRPC prefix.
 
 import { PREFIX_BYTES } from '../grpc/packed-messages.ts';
-import { KEPT_PART_BYTES } from '../limits.ts';
+import { KEPT_PART_BYTES, SHARED_PART_BYTES } from '../limits.ts';
 import type { MessageBytes } from '../types.ts';
 import type { Http2Stream } from './stream.ts';
 
@@ -27,14 +27,15 @@ export function enqueue(
   stream.queue ??= [];
   if (size >= KEPT_PART_BYTES && !(message instanceof Uint8Array)) {
     enqueueParts(stream.queue, prefix, message, size);
+    stream.queueSpareBytes = 0;
     return;
   }
-  const copy = Buffer.allocUnsafe(total);
-  let at = 0;
+  const copy = extend(stream, stream.queue, total);
+  let at = copy.length - total;
   if (prefix !== Prefix.none) {
-    copy[0] = prefix;
-    copy.writeUInt32BE(size, 1);
-    at = PREFIX_BYTES;
+    copy[at] = prefix;
+    copy.writeUInt32BE(size, at + 1);
+    at += PREFIX_BYTES;
   }
   if (message instanceof Uint8Array) {
     copy.set(message, at);
@@ -44,14 +45,38 @@ export function enqueue(
       at += part.length;
     }
   }
-  stream.queue.push(copy);
 }
 
-/** The unsent bytes of the first gRPC message in the queue. Its prefix is always at the start of a part. */
-export function firstMessageBytes({ queue, partialMessageBytes }: Http2Stream): number {
+/**
+ * Adds `bytes` to the queue and returns its last part, which ends with them. Small messages share a part, because a buffer for
+ * each would take several times their size of the heap.
+ */
+function extend(stream: Http2Stream, queue: Uint8Array[], bytes: number): Buffer {
+  const last = queue.at(-1);
+  if (last === undefined || bytes >= KEPT_PART_BYTES || last.length + bytes > SHARED_PART_BYTES) {
+    const part = Buffer.allocUnsafe(bytes);
+    stream.queueSpareBytes = 0;
+    queue.push(part);
+    return part;
+  }
+  const length = last.length + bytes;
+  let memory = last;
+  if (stream.queueSpareBytes < bytes) {
+    memory = Buffer.allocUnsafe(Math.min(4 * length, SHARED_PART_BYTES));
+    memory.set(last);
+    stream.queueSpareBytes = memory.length - last.length;
+  }
+  stream.queueSpareBytes -= bytes;
+  const part = Buffer.from(memory.buffer, memory.byteOffset, length);
+  queue[queue.length - 1] = part;
+  return part;
+}
+
+/** The unsent bytes of the first gRPC message in the queue. Its prefix never spans two parts. */
+export function firstMessageBytes({ queue, queueOffset, partialMessageBytes }: Http2Stream): number {
   return partialMessageBytes > 0
     ? partialMessageBytes
-    : PREFIX_BYTES + ((queue as Buffer[])[0] as Buffer).readUInt32BE(1);
+    : PREFIX_BYTES + ((queue as Buffer[])[0] as Buffer).readUInt32BE(queueOffset + 1);
 }
 
 /** Queues large parts by reference, because copying many megabytes at once would block the event loop. */

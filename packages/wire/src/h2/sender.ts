@@ -360,6 +360,7 @@ export class Sender {
     }
     if (stream.queuedBytes === 0) {
       this.#waiting.delete(stream);
+      stream.queue = undefined;
       stream.queueReleased();
       if (stream.finishPending) {
         stream.finishPending = false;

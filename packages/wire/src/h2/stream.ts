@@ -32,6 +32,8 @@ export abstract class Http2Stream {
   queue: Uint8Array[] | undefined = undefined;
   queueOffset = 0;
   queuedBytes = 0;
+  /** Free bytes after the last part of the queue, in the same allocation. */
+  queueSpareBytes = 0;
   /** Each gRPC message starts a new DATA frame, and is split only at 16 KiB or by flow control, as in grpc-go. */
   framesEachMessage = false;
   /** With `framesEachMessage`, what remains of a queued message that is partly sent. */
