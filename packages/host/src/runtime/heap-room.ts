@@ -55,10 +55,16 @@ export class HeapRoom {
     return old.reduce((sum, { space_used_size }) => sum + space_used_size, 0);
   }
 
-  /** For one object, of which there may be many more of the same size. */
-  fitsObject(bytes: number): boolean {
+  /** For one object, of which there may be many more of the same size, with `spareBytes` left over. */
+  fitsObject(bytes: number, spareBytes = 0): boolean {
     if (!Number.isFinite(this.limitBytes)) return true;
-    return this.fits(bytes + this.limitBytes * Math.min(bytes / PAGE_BYTES, MAX_UNUSED_SHARE));
+    const unusedShare = Math.min(bytes / PAGE_BYTES, MAX_UNUSED_SHARE);
+    if (this.fits(bytes + spareBytes + this.limitBytes * unusedShare)) return true;
+    // That assumed the worst of every page. The pages in use may show that there is room.
+    let pageBytes = bytes + spareBytes;
+    for (const { space_name, space_size, space_used_size } of getHeapSpaceStatistics())
+      pageBytes += space_name === 'new_space' ? space_used_size / (1 - unusedShare) : space_size;
+    return pageBytes <= this.limitBytes;
   }
 
   /** For small objects of this total size. */
