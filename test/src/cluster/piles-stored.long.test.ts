@@ -35,16 +35,13 @@ test('a full table of tokens fits', async (t) => {
   await piles.tokens(await restart())();
 });
 
-test('a lease with more keys than the heap could hold is loaded and revoked', async (t) => {
+test('a lease with more keys than the heap could hold is loaded, listed and revoked', async (t) => {
   const { member, restart } = await start(t);
   assert.equal((await grow(member, piles.keys, 6000, 1)).refusal, undefined);
   const channel = await restart();
   const all = { key, rangeEnd: Buffer.alloc(1), countOnly: true };
   assert.equal((await call(channel, KV.Range, all)).count, 600_000);
-  await assert.rejects(
-    call(channel, Lease.LeaseTimeToLive, { ID: 1n, keys: true }),
-    /not enough memory for a list/,
-  );
+  assert.equal((await call(channel, Lease.LeaseTimeToLive, { ID: 1n, keys: true })).keys.length, 600_000);
   // On a busy machine, the call may time out before the revocation ends.
   await call(channel, Lease.LeaseRevoke, { ID: 1n }).catch((error) =>
     assert.match(String(error), /timed out/),

@@ -22,7 +22,9 @@ for (const name of [
     const { refusal, disconnect } = await grow(member, piles[name], 1e6);
     assert.match(String(refusal), /not enough memory for another/);
     await call(channel, KV.Put, { key });
-    await call(channel, Lock.Lock, { name: Buffer.from('free') });
+    // The observers see this holder come and go.
+    const held = await call(channel, Lock.Lock, { name: Buffer.from('e') });
+    await call(channel, Lock.Unlock, { key: held.key });
     if (name !== 'keep-alive streams') await renew();
     disconnect();
     await eventually('a new watch', TIMEOUT_MS, () =>

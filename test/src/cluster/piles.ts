@@ -38,11 +38,18 @@ type Add = (number: number) => Promise<unknown>;
 /** Runs once for each connection. `stop` takes a refusal that arrives after its item was counted. */
 export type Pile = (channel: GrpcChannel, stop: (error: Error) => void) => Add;
 
-const keyOf = (number: number): Buffer => Buffer.from(`/sessions/${number}`);
+export const keyOf = (number: number): Buffer => Buffer.from(`/sessions/${number}`);
 
 function watchStream(channel: GrpcChannel, key: (number: number) => Buffer): Add {
-  const { path, request, response } = Watch.Watch;
-  const stream = channel.stream(path);
+  return watchOn(channel.stream(Watch.Watch.path), key);
+}
+
+export function watchOn(
+  stream: ReturnType<GrpcChannel['stream']>,
+  key: (number: number) => Buffer,
+  rangeEnd: Buffer = Buffer.alloc(0),
+): Add {
+  const { request, response } = Watch.Watch;
   const waiting: ((refusal: string) => void)[] = [];
   stream.onMessage = (bytes) => {
     const { created, cancelReason } = response.decode(bytes);
@@ -55,7 +62,9 @@ function watchStream(channel: GrpcChannel, key: (number: number) => Buffer): Add
     new Promise<void>((resolve, reject) => {
       waiting.push((refusal) => (refusal === '' ? resolve() : reject(new Error(refusal))));
       stream.send(
-        request.encode(request.create({ createRequest: WatchCreateRequest.create({ key: key(number) }) })),
+        request.encode(
+          request.create({ createRequest: WatchCreateRequest.create({ key: key(number), rangeEnd }) }),
+        ),
       );
     });
 }

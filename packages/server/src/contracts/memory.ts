@@ -29,9 +29,18 @@ export const ASSURED_BYTES = memoryShare(1 / 256);
 const WAIT_BYTES = 4096;
 const SHORT_KEY_BYTES = 512;
 
+/** The heap that a watcher needs besides while it lags, or while its cancellation waits for a slow client. */
+const LAGGING_BYTES = 32;
+
+/** The heap for events on their way to watchers, and again for those that blocked streams hold. */
+export const PENDING_EVENTS_BYTES = memoryShare(1 / 64);
+
 /** Whether a member that has `count` streams, watches or waiters can take another. */
 export function hasRoomToWait(count: number, keyBytes = 0): boolean {
-  return (count * WAIT_BYTES < ASSURED_BYTES && keyBytes <= SHORT_KEY_BYTES) || heapRoom.fitsObject(keyBytes);
+  return (
+    (count * WAIT_BYTES < ASSURED_BYTES && keyBytes <= SHORT_KEY_BYTES) ||
+    heapRoom.fitsObject(keyBytes, count * LAGGING_BYTES)
+  );
 }
 
 export class MemoryFullError extends EtcdError {

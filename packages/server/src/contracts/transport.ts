@@ -41,13 +41,15 @@ export interface PeerTransport {
   renewLease(leader: bigint, leaseId: bigint): Promise<number>;
   /**
    * Asks the leader for a lease's time to live; undefined when there is no such lease. Rejects with an EtcdError when the
-   * answer is too large, and another when the leader cannot be reached.
+   * answer is too large, and another when the leader cannot be reached. `keyFields` is `keys` still encoded, and far cheaper.
    */
   leaseTimeToLive(
     leader: bigint,
     leaseId: bigint,
     withKeys: boolean,
-  ): Promise<{ ttl: number; grantedTtl: number; keys: readonly Uint8Array[] } | undefined>;
+  ): Promise<
+    { ttl: number; grantedTtl: number; keys: readonly Uint8Array[]; keyFields?: Uint8Array } | undefined
+  >;
   /** Asks the leader to promote a learner. Rejects with the leader's EtcdError, or another when it cannot be reached. */
   promoteMember(leader: bigint, id: bigint, token?: string): Promise<void>;
   /** Asks whatever runs at a peer's URLs for its report. `done` is called in a later turn, with undefined if there is none. */

@@ -147,14 +147,14 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'a synced watcher misses an event',
-    file: 'storage/dist/mvcc/watch-hub.js',
+    file: 'storage/dist/mvcc/hub-watcher.js',
     find: 'if (event.modRevision < this.next)',
     replace: 'if (event.modRevision < this.next || event.modRevision % 13 === 0)',
     profile: 'store',
   },
   {
     name: 'a watcher goes on one revision too late',
-    file: 'storage/dist/mvcc/watch-hub.js',
+    file: 'storage/dist/mvcc/hub-watcher.js',
     find: 'this.next = query.startRevision > 0 ? query.startRevision :',
     replace: 'this.next = query.startRevision > 2 ? query.startRevision + 1 :',
     profile: 'store',

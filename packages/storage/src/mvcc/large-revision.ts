@@ -2,34 +2,52 @@
 // encoded portion by portion, then delivered together: a watcher never sees a part of a revision.
 import { varintSize, writeVarint } from '@quorate/proto';
 import { eventFieldSize, type StoredEvent, writeEventField } from './events.ts';
-import { eventRunBytes, minEventRunLength } from './limits.ts';
+import {
+  eventRunBytes,
+  gatheredEventBytes,
+  gatheredGroupBytes,
+  keptEventBytes,
+  minEventRunLength,
+} from './limits.ts';
 import type { WatchEvent } from './types.ts';
 import type { WatcherGroup, WatcherSet, Watching } from './watcher-set.ts';
 
 export class LargeRevision<W extends Watching> {
   readonly #watchers: WatcherSet<W>;
   readonly #byGroup = new Map<WatcherGroup<W>, WatchEvent[]>();
+  #keptBytes = 0;
 
   /** Watchers that join the set after this moment miss events; the caller must keep them out of the delivery. */
   constructor(watchers: WatcherSet<W>) {
     this.#watchers = watchers;
   }
 
-  /** Takes the next events of the revision. */
-  add(events: readonly StoredEvent[]): void {
+  /**
+   * Takes the next events of the revision, as far as they fit `maxBytes` of the heap.
+   * @returns the groups that missed some, whose watchers the caller must keep out of the delivery
+   */
+  add(events: readonly StoredEvent[], maxBytes = Number.POSITIVE_INFINITY): Set<WatcherGroup<W>> {
+    const missed = new Set<WatcherGroup<W>>();
+    let matchedBytes = 0;
     const matches = new Map<WatcherGroup<W>, StoredEvent[]>();
     for (const event of events) {
       this.#watchers.visit(event.key, (group) => {
+        matchedBytes += matches.has(group) ? gatheredEventBytes : gatheredGroupBytes;
+        if (this.#keptBytes + matchedBytes > maxBytes) return void missed.add(group);
         // Read now: a compaction may remove the previous value before the delivery.
         if (group.wantPrevious > 0) void event.prevKv;
         listOf(matches, group).push(event);
       });
     }
     for (const [group, matched] of matches) {
+      if (missed.has(group)) continue;
       const packs =
-        matched.length >= minEventRunLength && [...group.bySink.keys()].every((sink) => sink.acceptsRuns);
-      listOf(this.#byGroup, group).push(...(packs ? runsOf(matched, group) : matched));
+        matched.length >= minEventRunLength && [...group.lists()].every((list) => list[0]?.sink.acceptsRuns);
+      const kept = packs ? [...runsOf(matched, group)] : matched;
+      this.#keptBytes += kept.length * keptEventBytes;
+      listOf(this.#byGroup, group).push(...kept);
     }
+    return missed;
   }
 
   /** Hands the events to their groups, which must have none waiting. @returns those groups */

@@ -52,6 +52,10 @@ export const watchTurnMs = 100;
 assert(recordCacheBytes >= 2 * recordSegmentBytes, 'the record cache holds at least two segments');
 /** A batch of events ends at the first revision boundary after this many bytes. */
 export const watchBatchBytes = 256 * 2 ** 10;
+/** Estimates of the heap: for a group's list of undelivered events, for each entry, and for an event that only the list keeps. */
+export const gatheredGroupBytes = 200;
+export const gatheredEventBytes = 12;
+export const keptEventBytes = 600;
 /** Events of a sliced txn that are matched against the watchers at a time. */
 export const eventStepCount = 128;
 /** Fewer events than this are not worth packing into a run. */

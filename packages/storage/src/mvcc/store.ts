@@ -92,7 +92,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
     );
     this.records = new RecordReader(backend, this.index, arena);
     this.ranges = new RangeReader(this.index, this.records);
-    this.hub = new StoreWatchHub(this, clock, options.random, options.onError);
+    this.hub = new StoreWatchHub(this, clock, options.random, options.onError, options.maxGatheredBytes);
     this.pageCache = backend.pageCache;
     this.prefetcher =
       this.pageCache &&

@@ -319,6 +319,8 @@ export interface WatchSink {
    * catches up from history after `hub.resume(watcher)`.
    */
   events(watchers: readonly Watcher[], events: readonly WatchEvent[], revision: number): boolean;
+  /** Asked before `events`. If true, the watchers are paused without these events, and read them from history once resumed. */
+  declines?(watchers: readonly Watcher[]): boolean;
   /** The start revision has been compacted: the watcher is gone. */
   compacted(watcher: Watcher, compactRevision: number): void;
 }
@@ -363,6 +365,8 @@ export interface MvccOptions {
   readonly onError: (error: Error) => void;
   /** Bytes of recently used records kept in memory. Default limits.recordCacheBytes. */
   readonly recordCacheBytes?: number;
+  /** The heap for events on their way to watchers. Beyond it, watchers catch up from history. Unlimited by default. */
+  readonly maxGatheredBytes?: number;
   /** Revisions removed in one slice of a compaction. Default 1000. */
   readonly compactionBatchLimit?: number;
   /** Pause between slices of a compaction. Default 10. */

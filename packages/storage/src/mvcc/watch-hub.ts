@@ -2,13 +2,21 @@
 // - synced: receives events in the next event loop turn, so writers get responses first and events are batched;
 // - unsynced: lags, and catches up from history in time slices, sharing each read with other watchers;
 // - paused: its sink is full; nothing is buffered, and only the revision to resume from is kept.
-import { assert, type Clock, clearTimer, latin1Key, type Random, Scratch, type Timer } from '@quorate/base';
+import { assert, type Clock, clearTimer, type Random, Scratch, type Timer } from '@quorate/base';
 import { EventReader, type WatchSource } from './event-reader.ts';
 import { StoredEvent } from './events.ts';
+import { HubWatcher, WatchState } from './hub-watcher.ts';
 import { countEvents, LargeRevision } from './large-revision.ts';
-import { maxWatchersPerSync, watchBatchBytes, watchResyncMs, watchSyncMs, watchTurnMs } from './limits.ts';
 import {
-  EventType,
+  gatheredEventBytes,
+  gatheredGroupBytes,
+  maxWatchersPerSync,
+  watchBatchBytes,
+  watchResyncMs,
+  watchSyncMs,
+  watchTurnMs,
+} from './limits.ts';
+import {
   MvccError,
   MvccErrorKind,
   type WatchEvent,
@@ -18,63 +26,7 @@ import {
   type WatchQuery,
   type WatchSink,
 } from './types.ts';
-import { type WatcherGroup, WatcherSet, type Watching } from './watcher-set.ts';
-
-const WatchState = { synced: 0, unsynced: 1, paused: 2, ended: 3 } as const;
-type WatchState = (typeof WatchState)[keyof typeof WatchState];
-
-class HubWatcher implements Watcher, Watching {
-  readonly watchedKey: string;
-  readonly watchedEnd: string | undefined | null;
-  readonly prevKv: boolean;
-  readonly noPut: boolean;
-  readonly noDelete: boolean;
-  readonly createdRevision: number;
-  readonly sink: WatchSink;
-  data: unknown = undefined;
-  groupIndex = 0;
-  state: WatchState = WatchState.unsynced;
-  /** First revision not yet given to the sink (of a synced watcher: as of its last event). */
-  next: number;
-  private readonly hub: StoreWatchHub;
-
-  constructor(query: WatchQuery, sink: WatchSink, hub: StoreWatchHub, revision: number) {
-    const end = query.rangeEnd;
-    this.watchedKey = latin1Key(query.key);
-    this.watchedEnd = end.length === 0 ? null : end.length === 1 && end[0] === 0 ? undefined : latin1Key(end);
-    this.prevKv = query.prevKv;
-    this.noPut = query.noPut;
-    this.noDelete = query.noDelete;
-    this.sink = sink;
-    this.hub = hub;
-    this.createdRevision = revision;
-    this.next = query.startRevision > 0 ? query.startRevision : revision + 1;
-  }
-
-  get nextRevision(): number {
-    return this.state === WatchState.synced ? Math.max(this.next, this.hub.nextDelivery) : this.next;
-  }
-  get synced(): boolean {
-    return this.state === WatchState.synced;
-  }
-  get cancelled(): boolean {
-    return this.state === WatchState.ended;
-  }
-
-  get open(): boolean {
-    return this.state === WatchState.synced || this.state === WatchState.unsynced;
-  }
-
-  wants(event: WatchEvent): boolean {
-    if (event.modRevision < this.next) return false;
-    return event.type === EventType.put ? !this.noPut : !this.noDelete;
-  }
-
-  /** Whether this event and all later ones pass the watcher's filters. */
-  wantsAllFrom(event: WatchEvent): boolean {
-    return event.modRevision >= this.next && !this.noPut && !this.noDelete;
-  }
-}
+import { type WatcherGroup, WatcherSet } from './watcher-set.ts';
 
 export class StoreWatchHub implements WatchHub {
   private readonly source: WatchSource;
@@ -96,10 +48,14 @@ export class StoreWatchHub implements WatchHub {
   private catchingUp: Generator<void, void> | undefined;
   /** The watchers of the last step of the catch-up. Building their set costs more than matching a step's events against it. */
   private lastStep: { readonly watchers: HubWatcher[]; readonly set: WatcherSet<HubWatcher> } | undefined;
-  /** The sliced txn under way, and the watchers that became synced too late to see all of it. */
+  /** The sliced txn under way, and the watchers that miss a part of it: they became synced too late, or it did not fit. */
   private sliced: { readonly events: LargeRevision<HubWatcher>; readonly late: Set<HubWatcher> } | undefined;
   /** Groups with gathered events. */
   private touched: WatcherGroup<HubWatcher>[] = [];
+  private gatheredBytes = 0;
+  private readonly maxGatheredBytes: number;
+  /** Groups for which the current event did not fit `maxGatheredBytes`. */
+  private overflowed: WatcherGroup<HubWatcher>[] = [];
   /** First revision of which events were gathered and not delivered; 0 while there are none. */
   private firstGathered = 0;
   /** The events of each txn that is not delivered yet. They borrow their records from the cache and from `previousRecords`. */
@@ -107,12 +63,26 @@ export class StoreWatchHub implements WatchHub {
   private readonly previousRecords = new Scratch();
   /** A sink may start another delivery. */
   private deliveryDepth = 0;
+  private isDeliveringHistory = false;
   // The event being matched. It is a field so that the visitor closure is allocated only once.
   private gathering: StoredEvent | undefined;
   private readonly gatherOne = (group: WatcherGroup<HubWatcher>): void => this.gatherFor(group);
+  private readonly gatherIfFits = (group: WatcherGroup<HubWatcher>): void => {
+    this.gatheredBytes += group.gathered.length === 0 ? gatheredGroupBytes : gatheredEventBytes;
+    // During a delivery, the group may have earlier events that are no longer in `gathered`.
+    if (this.gatheredBytes <= this.maxGatheredBytes || this.deliveryDepth > 0) this.gatherFor(group);
+    else this.overflowed.push(group);
+  };
   private readonly deliverLater = (): void => this.guarded(() => this.deliverGathered());
 
-  constructor(source: WatchSource, clock: Clock, random: Random, onError: (error: Error) => void) {
+  constructor(
+    source: WatchSource,
+    clock: Clock,
+    random: Random,
+    onError: (error: Error) => void,
+    maxGatheredBytes = Number.POSITIVE_INFINITY,
+  ) {
+    this.maxGatheredBytes = maxGatheredBytes;
     this.source = source;
     this.history = new EventReader(source, () => this.scheduleSync());
     this.clock = clock;
@@ -164,6 +134,8 @@ export class StoreWatchHub implements WatchHub {
   resume(watcher: Watcher): void {
     assert(watcher instanceof HubWatcher, 'a watcher of this hub');
     if (watcher.state !== WatchState.paused) return;
+    // The step would take it for a watcher that got all of its events.
+    if (this.isDeliveringHistory) return void this.clock.defer(() => this.resume(watcher));
     this.paused--;
     if (watcher.next > this.source.revision) this.toSynced(watcher);
     else this.toUnsynced(watcher);
@@ -192,9 +164,10 @@ export class StoreWatchHub implements WatchHub {
   /** Queues all events of a finished txn. The synced watchers receive them in a later turn. */
   notify(events: StoredEvent[], revision: number): void {
     const before = this.touched.length;
+    if (before === 0) this.gatheredBytes = 0;
     for (const event of events) event.beginBorrowing(this.previousRecords);
     try {
-      this.gather(this.syncedSet, events);
+      this.gather(this.syncedSet, events, this.gatherIfFits);
     } finally {
       // Reading a damaged record throws after earlier events were gathered.
       if (this.touched.length > 0) this.borrowing.push(events);
@@ -207,8 +180,12 @@ export class StoreWatchHub implements WatchHub {
   /** Begins a sliced txn. @returns the callback for its events */
   beginSliced(): (events: readonly StoredEvent[]) => void {
     const events = new LargeRevision(this.syncedSet);
-    this.sliced = { events, late: new Set() };
-    return (portion) => events.add(portion);
+    const late = new Set<HubWatcher>();
+    this.sliced = { events, late };
+    return (portion) => {
+      for (const group of events.add(portion, this.maxGatheredBytes))
+        for (const watchers of group.lists()) for (const watcher of watchers) late.add(watcher);
+    };
   }
 
   /** The sliced txn ends. Called before the store's revision moves. */
@@ -218,13 +195,9 @@ export class StoreWatchHub implements WatchHub {
     this.deliverGathered();
     const { events, late } = this.sliced;
     this.sliced = undefined;
-    for (const watcher of late) {
-      if (!watcher.synced) continue;
-      this.leave(watcher);
-      watcher.next = Math.max(watcher.next, revision);
-      this.toUnsynced(watcher);
-    }
+    for (const watcher of late) if (watcher.synced) this.setBack(watcher, revision);
     this.touched = events.finish();
+    this.gatheredBytes = 0;
     if (this.touched.length === 0) return;
     this.firstGathered = revision;
     this.clock.defer(this.deliverLater);
@@ -236,12 +209,32 @@ export class StoreWatchHub implements WatchHub {
     this.resyncTimer = undefined;
   }
 
-  private gather(watchers: WatcherSet<HubWatcher>, events: readonly StoredEvent[]): void {
+  private gather(
+    watchers: WatcherSet<HubWatcher>,
+    events: readonly StoredEvent[],
+    take = this.gatherOne,
+  ): void {
     for (const event of events) {
       this.gathering = event;
-      watchers.visit(event.key, this.gatherOne);
+      watchers.visit(event.key, take);
+      if (this.overflowed.length > 0) this.setBackOverflowed(event);
     }
     this.gathering = undefined;
+  }
+
+  private setBackOverflowed(event: StoredEvent): void {
+    for (const group of this.overflowed) {
+      const { modRevision } = group.gathered[0] ?? event;
+      for (const watcher of [...group.lists()].flat()) this.setBack(watcher, modRevision);
+    }
+    this.overflowed = [];
+  }
+
+  /** Makes a synced watcher read the history from `revision` on. */
+  private setBack(watcher: HubWatcher, revision: number): void {
+    this.leave(watcher);
+    watcher.next = Math.max(watcher.next, revision);
+    this.toUnsynced(watcher);
   }
 
   private gatherFor(group: WatcherGroup<HubWatcher>): void {
@@ -282,17 +275,12 @@ export class StoreWatchHub implements WatchHub {
       const isLast = to === gathered.length;
       const events = from === 0 && isLast ? gathered : gathered.slice(from, to);
       const through = isLast ? next - 1 : (gathered[to - 1] as WatchEvent).modRevision;
-      for (const [sink, watchers] of group.bySink) this.deliverTo(sink, watchers, events, through);
+      for (const watchers of group.lists()) this.deliverTo(watchers, events, through);
       from = to;
     }
   }
 
-  private deliverTo(
-    sink: WatchSink,
-    watchers: readonly HubWatcher[],
-    events: readonly WatchEvent[],
-    through: number,
-  ): void {
+  private deliverTo(watchers: readonly HubWatcher[], events: readonly WatchEvent[], through: number): void {
     // Copy the list first: a sink call may cancel or pause watchers, which modifies it.
     const first = events[0] as WatchEvent;
     const alike: HubWatcher[] = [];
@@ -305,26 +293,31 @@ export class StoreWatchHub implements WatchHub {
         others.push(watcher);
       }
     }
-    if (alike.length > 0) this.hand(sink, alike, events, through);
+    if (alike.length > 0) this.hand(alike, events, through);
     if (others === undefined) return;
     for (const watcher of others) {
       if (!watcher.open) continue;
       const wanted = events.filter((event) => watcher.wants(event));
-      if (wanted.length > 0) this.hand(sink, [watcher], wanted, through);
+      if (wanted.length > 0) this.hand([watcher], wanted, through);
     }
   }
 
-  private hand(
-    sink: WatchSink,
-    watchers: readonly HubWatcher[],
-    events: readonly WatchEvent[],
-    through: number,
-  ): void {
+  private hand(watchers: readonly HubWatcher[], events: readonly WatchEvent[], through: number): void {
+    const { sink } = watchers[0] as HubWatcher;
+    if (sink.declines?.(watchers) === true) {
+      for (const watcher of watchers) watcher.next = (events[0] as WatchEvent).modRevision;
+      this.pause(watchers);
+      return;
+    }
     for (const watcher of watchers) watcher.next = through + 1;
     this.eventsSent += watchers.length * countEvents(events);
     if (sink.borrowsEvents !== true) keepAll(events);
     if (sink.events(watchers, events, through)) return;
     keepAll(events);
+    this.pause(watchers);
+  }
+
+  private pause(watchers: readonly HubWatcher[]): void {
     for (const watcher of watchers) {
       // The sink may have ended it in the call.
       if (!watcher.open) continue;
@@ -449,7 +442,12 @@ export class StoreWatchHub implements WatchHub {
     else this.gather(members, events);
     const { touched } = this;
     this.touched = [];
-    for (const group of touched) this.deliverToGroup(group, through + 1);
+    this.isDeliveringHistory = true;
+    try {
+      for (const group of touched) this.deliverToGroup(group, through + 1);
+    } finally {
+      this.isDeliveringHistory = false;
+    }
     if (events !== undefined) this.lastStep = { watchers: due, set: members };
     for (const watcher of batch) {
       if (watcher.state !== WatchState.unsynced) continue;

@@ -28,10 +28,10 @@ test('a set finds exactly its watchers, and keeps no empty group', () => {
       set.add(watcher);
     }
     const missing = new Set(held);
-    set.visit('a', ({ bySink, wantPrevious }) => {
-      const watchers = [...bySink.values()].flat();
+    set.visit('a', (group) => {
+      const watchers = [...group.lists()].flat();
       assert.ok(watchers.length > 0 && watchers.every((one) => missing.delete(one)));
-      assert.equal(wantPrevious, watchers.filter(({ prevKv }) => prevKv).length);
+      assert.equal(group.wantPrevious, watchers.filter(({ prevKv }) => prevKv).length);
     });
     assert.deepEqual([missing.size, set.size], [0, held.size]);
   }

@@ -5,8 +5,9 @@ import type { WatchEvent, WatchSink } from './types.ts';
 
 /** What a member of the set watches; `rangeEnd` null: the one key, undefined: everything from `key` on. */
 export interface Watching {
-  readonly watchedKey: string;
-  readonly watchedEnd: string | undefined | null;
+  /** The set may replace these two by equal strings, so that its members share them. */
+  watchedKey: string;
+  watchedEnd: string | undefined | null;
   readonly prevKv: boolean;
   readonly sink: WatchSink;
   /** Position among the watchers of its group and sink; owned by the set. */
@@ -15,31 +16,57 @@ export interface Watching {
 
 /** Watchers of the same keys. */
 export class WatcherGroup<W extends Watching> {
-  readonly bySink = new Map<WatchSink, W[]>();
+  /** Most groups only ever have one sink, and a map takes more memory than a watcher. */
+  #members: W[] | Map<WatchSink, W[]> | undefined;
   /** How many of them want previous values. */
   wantPrevious = 0;
   /** The undelivered events, in revision order. */
   gathered: WatchEvent[] = [];
 
+  get isEmpty(): boolean {
+    return this.#members === undefined;
+  }
+
+  /** The watchers of each sink. A list may become empty during the iteration. */
+  lists(): Iterable<readonly W[]> {
+    const members = this.#members;
+    return Array.isArray(members) ? [members] : (members?.values() ?? []);
+  }
+
   add(watcher: W): void {
-    const watchers = this.bySink.get(watcher.sink);
+    const members = this.#members;
+    const watchers = this.#listOf(watcher.sink);
     watcher.groupIndex = watchers?.length ?? 0;
-    // Most groups have one watcher, and a push would reserve space for 17.
-    if (watchers === undefined) this.bySink.set(watcher.sink, [watcher]);
-    else watchers.push(watcher);
+    if (watchers !== undefined) {
+      watcher.watchedKey = (watchers[0] as W).watchedKey;
+      watcher.watchedEnd = (watchers[0] as W).watchedEnd;
+      watchers.push(watcher);
+    } else if (members === undefined) this.#members = [watcher];
+    else {
+      const bySink = Array.isArray(members) ? new Map([[(members[0] as W).sink, members]]) : members;
+      this.#members = bySink.set(watcher.sink, [watcher]);
+    }
     if (watcher.prevKv) this.wantPrevious++;
   }
 
   /** Removes in constant time, by moving the sink's last watcher into the gap. */
   remove(watcher: W): void {
-    const watchers = this.bySink.get(watcher.sink) as W[];
+    const watchers = this.#listOf(watcher.sink) as W[];
     const last = watchers.pop() as W;
     if (last !== watcher) {
       watchers[watcher.groupIndex] = last;
       last.groupIndex = watcher.groupIndex;
     }
-    if (watchers.length === 0) this.bySink.delete(watcher.sink);
     if (watcher.prevKv) this.wantPrevious--;
+    if (watchers.length > 0) return;
+    if (this.#members instanceof Map && this.#members.size > 1) this.#members.delete(watcher.sink);
+    else this.#members = undefined;
+  }
+
+  #listOf(sink: WatchSink): W[] | undefined {
+    const members = this.#members;
+    if (!Array.isArray(members)) return members?.get(sink);
+    return (members[0] as W).sink === sink ? members : undefined;
   }
 }
 
@@ -76,7 +103,7 @@ export class WatcherSet<W extends Watching> {
     const { watchedKey: key, watchedEnd: end } = watcher;
     const group = (end === null ? this.exact.get(key) : this.ranges.get(key, end)) as WatcherGroup<W>;
     group.remove(watcher);
-    if (group.bySink.size === 0) {
+    if (group.isEmpty) {
       if (end === null) this.exact.delete(key);
       else this.ranges.remove(key, end);
     }

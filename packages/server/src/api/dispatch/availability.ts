@@ -116,17 +116,18 @@ export class Admission {
     return member.isQuarantined() && holds(method.readsData, request) ? errors.corrupt : undefined;
   }
 
-  /** Ends an admitted stream when the member is sick, or lacks the leader that it asked for. Returns the function that stops this. */
-  bindToLeader(call: CallContext, stream: LeaderBound): () => void {
+  /** Ends an admitted stream when the member is sick, or lacks the leader that it asked for, until `unbindFromLeader`. */
+  bindToLeader(call: CallContext, stream: LeaderBound): void {
     this.shedding.add(call, stream);
     if (requiresLeader(call)) {
       this.#leaderBound.add(stream);
       if (this.#monitor === undefined) this.#scheduleMonitor();
     }
-    return () => {
-      this.shedding.delete(stream);
-      this.#leaderBound.delete(stream);
-    };
+  }
+
+  unbindFromLeader(stream: LeaderBound): void {
+    this.shedding.delete(stream);
+    this.#leaderBound.delete(stream);
   }
 
   /** Stops the monitor; for the end of the process and of tests. */

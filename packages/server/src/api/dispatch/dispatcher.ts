@@ -171,12 +171,13 @@ export class Dispatcher {
     method: Method<Request>,
     handle: (stream: ServerStream, access: StreamAccess<Request>) => void,
   ): void {
+    const metered = this.#metered(method);
     this.#admitStreams(method, (stream) => {
-      const access = new StreamAccess(this.#policy, this.#metered(method), stream);
+      const access = new StreamAccess(this.#policy, metered, stream);
       const identifying = this.#policy.identify(stream, access.caller);
       const open = (): void => {
         handle(stream, access);
-        this.#guardMessages(method, stream);
+        stream.onMessage = (this.#guardMessage<Request>).bind(this, method, stream, stream.onMessage);
       };
       const { reads } = this.queues;
       const mustWait = (): boolean => method.isQueuedRead === true && !reads.admits();
@@ -199,23 +200,25 @@ export class Dispatcher {
   }
 
   /** If the handler throws on a message, or it could not be audited, the stream ends and the handler releases what it holds. */
-  #guardMessages<Request>(method: Method<Request>, stream: ServerStream): void {
-    const { onMessage } = stream;
-    stream.onMessage = (bytes) => {
-      const refusal = this.#policy.observerRefusal(method);
-      if (refusal !== undefined) {
-        stream.onCancel?.();
-        stream.onMessage = stream.onHalfClose = stream.onCancel = ignore;
-        this.#report(method, stream, refusal, (error) => endWith(stream, error));
-        return;
-      }
-      try {
-        onMessage?.(bytes);
-      } catch (thrown) {
-        endWith(stream, this.#member.internalErrors.ofHandler(stream.path, thrown));
-        stream.onCancel?.();
-      }
-    };
+  #guardMessage<Request>(
+    method: Method<Request>,
+    stream: ServerStream,
+    onMessage: ServerStream['onMessage'],
+    bytes: Uint8Array,
+  ): void {
+    const refusal = this.#policy.observerRefusal(method);
+    if (refusal !== undefined) {
+      stream.onCancel?.();
+      stream.onMessage = stream.onHalfClose = stream.onCancel = ignore;
+      this.#report(method, stream, refusal, (error) => endWith(stream, error));
+      return;
+    }
+    try {
+      onMessage?.(bytes);
+    } catch (thrown) {
+      endWith(stream, this.#member.internalErrors.ofHandler(stream.path, thrown));
+      stream.onCancel?.();
+    }
   }
 
   /** The error for a request whose decoding or validation threw. */
@@ -268,7 +271,10 @@ export class Dispatcher {
     const metered = this.#metered(method);
     const meter = meterOf(metered, stream, bytes.length);
     const endpoint: Endpoint<ServerStream, Request> = {
-      ...metered,
+      // With a spread, V8 would keep a hidden class for each stream.
+      method,
+      activity: metered.activity,
+      keys: metered.keys,
       policy: this.#policy,
       queues: this.queues,
       member: this.#member,

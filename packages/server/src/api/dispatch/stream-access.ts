@@ -4,14 +4,12 @@ import { type EtcdError, GrpcCode } from '@quorate/base';
 import type { ServerStream } from '@quorate/wire';
 import { type MeteredMethod, V3Meter } from './activity/call-meter.ts';
 import { anonymousCaller, type Caller } from './caller.ts';
-import type { Method } from './method.ts';
 import { holdStream } from './observed-stream.ts';
 import { outcomeOf, type Policy } from './policy.ts';
 
 export class StreamAccess<Request> {
   readonly caller: Caller;
   readonly #policy: Policy;
-  readonly #method: Method<Request>;
   readonly #metered: MeteredMethod<Request>;
   readonly #stream: ServerStream;
   #wasChecked: boolean;
@@ -19,7 +17,6 @@ export class StreamAccess<Request> {
   constructor(policy: Policy, metered: MeteredMethod<Request>, stream: ServerStream) {
     this.caller = anonymousCaller(stream.peer);
     this.#policy = policy;
-    this.#method = metered.method;
     this.#metered = metered;
     this.#stream = stream;
     this.#wasChecked = policy.authEnabled;
@@ -46,7 +43,7 @@ export class StreamAccess<Request> {
 
   /** Why the caller may not send this message according to local state, if so. */
   check(request: Request): EtcdError | undefined {
-    return this.#policy.authorize(this.#method, this.caller, request);
+    return this.#policy.authorize(this.#metered.method, this.caller, request);
   }
 
   /** Reports the final decision on a message to the audit log, the tracer and the activity recorder. */
@@ -55,7 +52,7 @@ export class StreamAccess<Request> {
     const meter = new V3Meter(this.#metered, this.caller, sizeBytes);
     meter.source = { request };
     meter.ended(denial?.code ?? GrpcCode.OK);
-    const complete = this.#policy.observe(this.#method, this.#stream, this.caller, meter.source);
+    const complete = this.#policy.observe(this.#metered.method, this.#stream, this.caller, meter.source);
     holdStream(this.#stream, complete?.(outcomeOf(denial)));
   }
 }

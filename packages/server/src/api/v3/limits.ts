@@ -1,10 +1,13 @@
 // The limits of the v3 API. The relations between them are asserted at load.
 import { assert } from '@quorate/base';
 import { DEFAULT_LIMITS } from '@quorate/wire';
-import { memoryShare } from '../../contracts/memory.ts';
+import { memoryShare, PENDING_EVENTS_BYTES } from '../../contracts/memory.ts';
 
 /** The wire layer accepts `--max-request-bytes` plus this overhead, as in etcd. */
 export const requestOverheadBytes = 512 * 1024;
+
+/** Events that all blocked Watch streams hold, at up to 1 KiB of the heap each. Further ones are read from history later. */
+export const maxHeldEvents = PENDING_EVENTS_BYTES / 1024;
 
 /** Default of `--max-txn-ops`. */
 export const defaultMaxTxnOps = 128;

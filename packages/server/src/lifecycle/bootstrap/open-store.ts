@@ -9,6 +9,7 @@ import {
   readPosition,
 } from '@quorate/storage';
 import { parsePrefixQuotas } from '../../config/prefix-quota.ts';
+import { PENDING_EVENTS_BYTES } from '../../contracts/memory.ts';
 import type { DataPaths } from '../../datadir/data-dir.ts';
 import { RECORD_CACHE_BYTES } from '../../member/limits.ts';
 import type { MemberOptions } from '../../member/options.ts';
@@ -65,6 +66,7 @@ export async function openKv(
     random,
     leases: lessor,
     recordCacheBytes: RECORD_CACHE_BYTES,
+    maxGatheredBytes: PENDING_EVENTS_BYTES,
     countedPrefixes: parsePrefixQuotas(settings.prefixQuota).map(({ prefix }) => prefix),
     hashCompactions: options.hashCompactions ?? false,
     onError,

@@ -1,6 +1,6 @@
 // Keep-alive and TTL requests. Only the leader responds, after confirming its leadership: a partitioned leader would renew
 // leases that its successor has revoked, and deny those that it has granted.
-import { EtcdError, errors } from '@quorate/base';
+import { EtcdError, errors, keyFromLatin1 } from '@quorate/base';
 import type {
   KeepAliveSink,
   LeaseApi,
@@ -12,6 +12,7 @@ import { heapRoom, MemoryFullError } from '../../contracts/memory.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import { MAX_ANSWER_BYTES } from '../../state/apply/limits.ts';
 import { answerTooLarge } from '../../state/apply/range.ts';
+import { keyFieldsSize, keysIn, sortedKeyFields } from '../../state/lease/key-fields.ts';
 import type { Lease, RenewSink } from '../../state/lease/lease.ts';
 import type { Lessor } from '../../state/lease/lessor.ts';
 import { LISTED_KEY_BYTES, SHORT_KEY_LIST_BYTES } from '../../state/lease/limits.ts';
@@ -139,13 +140,22 @@ class TimeToLiveRequest implements LeaseRequest {
   respond(lessor: Lessor): void {
     const lease = lessor.get(this.#id);
     if (lease === undefined) this.#sink.answered(-1, 0, NO_KEYS);
-    else if (this.withKeys && !hasRoomForKeys(lease)) this.#sink.failed(noRoomForKeys);
+    else if (!this.withKeys) this.#sink.answered(lessor.remainingSeconds(lease), lease.ttlSeconds, NO_KEYS);
+    else if (!hasRoomForKeys(lease)) this.#sink.failed(noRoomForKeys);
     else {
-      const keys = this.withKeys ? keysOf(lease) : NO_KEYS;
-      const bytes = keys.reduce((sum, key) => sum + key.length, 0);
-      if (bytes > MAX_ANSWER_BYTES) this.#sink.failed(answerTooLarge);
-      else this.#sink.answered(lessor.remainingSeconds(lease), lease.ttlSeconds, keys);
+      const size = keyFieldsSize(lease.keys());
+      if (size > MAX_ANSWER_BYTES) this.#sink.failed(answerTooLarge);
+      else {
+        const fields = sortedKeyFields(lease.keys(), lease.keyCount, size);
+        this.#list(lessor.remainingSeconds(lease), lease.ttlSeconds, fields);
+      }
     }
+  }
+
+  #list(ttl: number, grantedTtl: number, keyFields: Uint8Array): void {
+    if (this.#sink.answeredEncoded === undefined)
+      this.#sink.answered(ttl, grantedTtl, [...keysIn(keyFields)]);
+    else this.#sink.answeredEncoded(ttl, grantedTtl, keyFields);
   }
 
   forward(transport: PeerTransport, leader: bigint): Promise<() => void> {
@@ -153,6 +163,8 @@ class TimeToLiveRequest implements LeaseRequest {
       (response) => () => {
         if (this.cancelled) return;
         if (response === undefined) this.#sink.answered(-1, 0, NO_KEYS);
+        else if (response.keyFields !== undefined)
+          this.#list(response.ttl, response.grantedTtl, response.keyFields);
         else this.#sink.answered(response.ttl, response.grantedTtl, response.keys);
       },
       (error: unknown) => {
@@ -213,7 +225,7 @@ export class LeaseService implements LeaseApi {
 
   attachedKeys(id: bigint): readonly Uint8Array[] | undefined {
     const lease = this.#options.lessor.get(id);
-    return lease === undefined ? undefined : keysOf(lease);
+    return lease?.sortedKeys().map(keyFromLatin1);
   }
 
   /** @internal */
@@ -314,11 +326,6 @@ export class LeaseService implements LeaseApi {
 const noRoomForKeys = new MemoryFullError("a list of the lease's keys");
 
 function hasRoomForKeys(lease: Lease): boolean {
-  let bytes = 0;
-  for (const key of lease.keys()) bytes += LISTED_KEY_BYTES + key.length;
+  const bytes = lease.keyCount * LISTED_KEY_BYTES;
   return bytes <= SHORT_KEY_LIST_BYTES || heapRoom.fits(bytes);
-}
-
-function keysOf(lease: Lease): readonly Uint8Array[] {
-  return lease.sortedKeys().map((key) => Buffer.from(key, 'latin1'));
 }

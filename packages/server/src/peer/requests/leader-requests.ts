@@ -3,15 +3,16 @@
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import {
   LeaseInternalRequest,
-  LeaseInternalResponse,
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponse,
   LeaseTimeToLiveRequest,
 } from '@quorate/proto';
+import { keysIn } from '../../state/lease/key-fields.ts';
 import type { PeerAnswer, PeerHttpClient, PeerRequest } from '../http/client.ts';
 import { LEASES_BATCH_PATH, LEASES_INTERNAL_PATH, LEASES_PATH, PROMOTE_PATH } from '../http/paths.ts';
 import type { UrlPicker } from '../http/url-picker.ts';
 import { MAX_LEASE_ANSWER_BYTES, STREAM_TIMEOUT_MS } from '../limits.ts';
+import { decodeLeaseResponse } from './lease-response.ts';
 
 /** A Go leader hides the reason. Usually it is auth: etcd 3.4 ignores a forwarded token, and a certificate cannot be forwarded. */
 const promotionFailed = new EtcdError(
@@ -86,7 +87,9 @@ export async function leaseTimeToLive(
   picker: UrlPicker,
   leaseId: bigint,
   withKeys: boolean,
-): Promise<{ ttl: number; grantedTtl: number; keys: readonly Uint8Array[] } | undefined> {
+): Promise<
+  { ttl: number; grantedTtl: number; keys: readonly Uint8Array[]; keyFields: Uint8Array } | undefined
+> {
   const leaseTimeToLiveRequest = LeaseTimeToLiveRequest.create({ ID: leaseId, keys: withKeys });
   const body = LeaseInternalRequest.encode(LeaseInternalRequest.create({ leaseTimeToLiveRequest }));
   const reply = await fetchFromAnyUrl(client, picker, {
@@ -98,9 +101,17 @@ export async function leaseTimeToLive(
   });
   if (reply.status === 404) return undefined;
   if (reply.status !== 200) throw new Error(`lease: unknown error(${textOf(reply)})`);
-  const response = LeaseInternalResponse.decode(reply.body).leaseTimeToLiveResponse;
-  if (response === undefined || response.ID !== leaseId) throw new Error('lease: time to live id mismatch');
-  return { ttl: response.TTL, grantedTtl: response.grantedTTL, keys: response.keys };
+  const decoded = decodeLeaseResponse(reply.body);
+  if (decoded?.response.ID !== leaseId) throw new Error('lease: time to live id mismatch');
+  const { response, keyFields } = decoded;
+  return {
+    ttl: response.TTL,
+    grantedTtl: response.grantedTTL,
+    keyFields,
+    get keys() {
+      return [...keysIn(keyFields)];
+    },
+  };
 }
 
 /** The promotion errors that share status 412. */

@@ -2,7 +2,6 @@
 import {
   DecodeError,
   LeaseInternalRequest,
-  LeaseInternalResponse,
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponse,
   LeaseTimeToLiveResponse,
@@ -10,10 +9,12 @@ import {
 } from '@quorate/proto';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import type { MemberApi } from '../../contracts/member-api.ts';
+import { keyFieldsOf } from '../../state/lease/key-fields.ts';
 import { LEASES_INTERNAL_PATH, LEASES_PATH } from '../http/paths.ts';
 import { fail, respond } from '../http/respond.ts';
 import { MAX_LEASE_REQUEST_BYTES } from '../limits.ts';
 import type { PeerPortParts } from '../port-parts.ts';
+import { encodeLeaseResponse } from './lease-response.ts';
 import { renewBatch } from './renewal-batch.ts';
 
 const BINARY = 'application/octet-stream';
@@ -78,23 +79,15 @@ function timeToLive(member: MemberApi, body: Buffer, response: HttpResponse): vo
     return;
   }
   const { ID, keys: withKeys } = leaseTimeToLiveRequest;
+  const answeredEncoded = (TTL: number, grantedTTL: number, keyFields: Uint8Array): void => {
+    const lease = LeaseTimeToLiveResponse.create({ header: ResponseHeader.create(), ID, TTL, grantedTTL });
+    if (TTL < 0) fail(response, 404, LEASE_NOT_FOUND);
+    else respond(response, 200, PROTOBUF, encodeLeaseResponse({ response: lease, keyFields }));
+  };
   member.lease.timeToLive(ID, withKeys, {
     cancelled: false,
-    answered: (TTL, grantedTTL, keys) => {
-      if (TTL < 0) {
-        fail(response, 404, LEASE_NOT_FOUND);
-        return;
-      }
-      const leaseTimeToLiveResponse = LeaseTimeToLiveResponse.create({
-        header: ResponseHeader.create(),
-        ID,
-        TTL,
-        grantedTTL,
-        keys: [...keys],
-      });
-      const wrapped = LeaseInternalResponse.create({ leaseTimeToLiveResponse });
-      respond(response, 200, PROTOBUF, LeaseInternalResponse.encode(wrapped));
-    },
+    answered: (TTL, grantedTTL, keys) => answeredEncoded(TTL, grantedTTL, keyFieldsOf(keys)),
+    answeredEncoded,
     failed: () => fail(response, 408, LEASE_TIMEOUT),
   });
 }

@@ -25,8 +25,8 @@ export const MAX_COUNTED_SECONDS = 30_000;
 /** Leases in one step of a list. */
 export const LEASES_LISTED_PER_STEP = 1000;
 
-/** The heap that a key takes in a list of its lease's keys, besides its bytes. A short list is served even if the heap is full. */
-export const LISTED_KEY_BYTES = 140;
+/** The heap that a key takes while a list of its lease's keys is sorted. A short list is served even if the heap is full. */
+export const LISTED_KEY_BYTES = 16;
 export const SHORT_KEY_LIST_BYTES = 256 * 1024;
 
 /** Leases that are queued in one turn after a promotion: there may be millions. */

@@ -51,7 +51,6 @@ class RangeStream implements SlicedTask, LeaderBound {
   readonly caller: Caller;
   readonly #context: RangeStreamContext;
   readonly #stream: ServerStream;
-  readonly #unbind: (() => void) | undefined;
   readonly #request: RangeRequest;
   #scan: RangeScan | undefined;
   #chunkKeys = rangeStreamFirstKeys;
@@ -71,7 +70,7 @@ class RangeStream implements SlicedTask, LeaderBound {
     this.#request = request;
     stream.onCancel = () => this.#close();
     stream.onDrain = () => this.#drained();
-    this.#unbind = context.admission.bindToLeader(stream, this);
+    context.admission.bindToLeader(stream, this);
   }
 
   abort(error: EtcdError): void {
@@ -175,6 +174,6 @@ class RangeStream implements SlicedTask, LeaderBound {
   #close(): void {
     this.#ended = true;
     this.#scan?.close();
-    this.#unbind?.();
+    this.#context.admission.unbindFromLeader(this);
   }
 }

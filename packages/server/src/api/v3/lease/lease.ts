@@ -17,6 +17,7 @@ import type {
 } from '../../../contracts/member-api.ts';
 import { heapRoom, MemoryFullError } from '../../../contracts/memory.ts';
 import { clientKindOf } from '../../../member/admission/shed-policy.ts';
+import { keyFieldsOf, keysIn } from '../../../state/lease/key-fields.ts';
 import type { LeaderBound } from '../../dispatch/availability.ts';
 import type { Caller } from '../../dispatch/caller.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
@@ -116,25 +117,20 @@ class TimeToLiveResponder implements TimeToLiveSink {
   }
 
   answered(ttl: number, grantedTtl: number, keys: readonly Uint8Array[]): void {
+    this.answeredEncoded(ttl, grantedTtl, keyFieldsOf(keys));
+  }
+
+  answeredEncoded(ttl: number, grantedTtl: number, keyFields: Uint8Array): void {
     // Keys may have been attached since the request was authorized.
-    for (const key of keys) {
+    for (const key of keysIn(keyFields)) {
       const denial = this.#context.auth.checkRead(this.#caller.identity, key, emptyBytes);
       if (denial === undefined) continue;
       this.failed(denial);
       return;
     }
-    const body = LeaseTimeToLiveResponse.create({
-      ID: this.#id,
-      TTL: ttl,
-      grantedTTL: grantedTtl,
-      keys: keys as Uint8Array[],
-    });
-    replyWith(
-      this.#context,
-      this.#call,
-      this.#context.member.revision(),
-      LeaseTimeToLiveResponse.encode(body),
-    );
+    const body = LeaseTimeToLiveResponse.create({ ID: this.#id, TTL: ttl, grantedTTL: grantedTtl });
+    const { headers, member } = this.#context;
+    this.#call.reply([headers.field(member.revision()), LeaseTimeToLiveResponse.encode(body), keyFields]);
   }
 
   failed(error: EtcdError): void {
@@ -188,18 +184,16 @@ class StartedRenewal implements KeepAliveSink {
 
 /**
  * One keep-alive stream. Responses are in request order, which clients may rely on. Reading pauses while many are
- * pending.
+ * pending. A member may hold very many, so its callbacks are bound methods, which are smaller than closures.
  */
 class KeepAliveStream implements LeaderBound {
   readonly #context: LeaseContext;
   readonly #stream: ServerStream;
   readonly #access: StreamAccess<LeaseKeepAliveRequest>;
   readonly #shared: SharedState;
-  readonly #unbind: (() => void) | undefined;
-  readonly #stop = (carry?: CarryStream): void =>
-    carry === undefined ? this.#endAfterFirstRenewals() : this.#handOver(carry);
-  readonly #waiting: WaitingRenewal[] = [];
-  readonly #started: StartedRenewal[] = [];
+  readonly #stop = this.#stopped.bind(this);
+  /** Undefined while there are none. */
+  #renewals: { readonly waiting: WaitingRenewal[]; readonly started: StartedRenewal[] } | undefined;
   /** 'resuming' means that reading restarts in a later turn. */
   #reading: 'on' | 'paused' | 'resuming' = 'on';
   /** While set, requests are only queued. The code that set it starts their renewals. */
@@ -208,7 +202,6 @@ class KeepAliveStream implements LeaderBound {
   #unreadSinceMs: number | undefined;
   #stopTimer: Timer | undefined;
   #halfClosed = false;
-  #blocked = false;
   #ended = false;
 
   constructor(
@@ -223,17 +216,9 @@ class KeepAliveStream implements LeaderBound {
     this.#context = context;
     this.#stream = stream;
     this.#unreadSinceMs = context.options.clock.nowMs();
-    stream.onMessage = (bytes) => this.#receive(bytes);
-    stream.onHalfClose = () => {
-      this.#halfClosed = true;
-      this.#next();
-    };
-    stream.onCancel = () => this.#close();
-    stream.onDrain = () => {
-      this.#blocked = false;
-      this.#next();
-    };
-    this.#unbind = context.admission.bindToLeader(stream, this);
+    stream.onMessage = stream.onHalfClose = this.#read.bind(this);
+    stream.onCancel = this.#close.bind(this);
+    context.admission.bindToLeader(stream, this);
     context.waits.add(this.#stop);
     if (stream.state !== undefined) this.#takeOver(stream.state as CarriedRenewals);
   }
@@ -242,13 +227,25 @@ class KeepAliveStream implements LeaderBound {
     return this.#ended;
   }
 
+  get #waiting(): WaitingRenewal[] {
+    return this.#renewals?.waiting ?? [];
+  }
+
+  get #started(): StartedRenewal[] {
+    return this.#renewals?.started ?? [];
+  }
+
+  get #blocked(): boolean {
+    return this.#stream.onDrain !== undefined;
+  }
+
   /** Sends the responses that are next in order. */
   sendResponses(): void {
     while (!this.#ended) {
       const response = this.#started[0]?.response;
       if (response === undefined) break;
       this.#started.shift();
-      if (!this.#stream.send(response)) this.#blocked = true;
+      if (!this.#stream.send(response)) this.#stream.onDrain ??= this.#drained.bind(this);
     }
     this.#next();
   }
@@ -258,6 +255,23 @@ class KeepAliveStream implements LeaderBound {
     this.#close();
     if (this.#unreadSinceMs === undefined) this.#stream.end(error.code, error.message);
     else this.#context.admission.shedding.endUnread(this.#stream, error, this.#unreadSinceMs);
+  }
+
+  #drained(): void {
+    this.#stream.onDrain = undefined;
+    this.#next();
+  }
+
+  /** Takes a request, or the end of the requests. */
+  #read(bytes?: Uint8Array): void {
+    if (bytes !== undefined) return void this.#receive(bytes);
+    this.#halfClosed = true;
+    this.#next();
+  }
+
+  #stopped(carry?: CarryStream): void {
+    if (carry === undefined) this.#endAfterFirstRenewals();
+    else this.#handOver(carry);
   }
 
   /**
@@ -309,6 +323,7 @@ class KeepAliveStream implements LeaderBound {
       this.abort(denial);
       return;
     }
+    this.#renewals ??= { waiting: [], started: [] };
     this.#waiting.push({ id: request.ID, arrivedMs: this.#context.options.clock.nowMs() });
     if (this.#waiting.length + this.#started.length >= maxPendingKeepAlives && this.#reading === 'on') {
       this.#reading = 'paused';
@@ -335,6 +350,7 @@ class KeepAliveStream implements LeaderBound {
       this.#context.options.clock.defer(() => this.#resume());
     }
     const isIdle = this.#waiting.length === 0 && this.#started.length === 0 && !this.#blocked;
+    if (isIdle) this.#renewals = undefined;
     if (this.#halfClosed && isIdle && !this.#ended) {
       this.#close();
       this.#stream.end();
@@ -354,9 +370,10 @@ class KeepAliveStream implements LeaderBound {
   #close(): void {
     if (!this.#ended) this.#shared.streams--;
     this.#ended = true;
-    this.#waiting.length = 0;
+    this.#renewals = undefined;
+    this.#stream.onDrain = undefined;
     this.#stopTimer?.cancel();
-    this.#unbind?.();
+    this.#context.admission.unbindFromLeader(this);
     this.#context.waits.delete(this.#stop);
   }
 }

@@ -37,7 +37,6 @@ export function registerSnapshot(dispatcher: Dispatcher, context: SnapshotContex
 class SnapshotStream implements LeaderBound {
   readonly #context: SnapshotContext;
   readonly #stream: ServerStream;
-  readonly #unbind: (() => void) | undefined;
   readonly #active: Set<SnapshotStream>;
   #ended = false;
   #drained: (() => void) | undefined;
@@ -53,7 +52,7 @@ class SnapshotStream implements LeaderBound {
       this.#drained = undefined;
     };
     stream.onCancel = () => this.#close();
-    this.#unbind = context.admission.bindToLeader(stream, this);
+    context.admission.bindToLeader(stream, this);
   }
 
   abort(error: EtcdError): void {
@@ -134,7 +133,7 @@ class SnapshotStream implements LeaderBound {
 
   #close(): void {
     this.#ended = true;
-    this.#unbind?.();
+    this.#context.admission.unbindFromLeader(this);
     this.#drained?.();
     this.#drained = undefined;
   }

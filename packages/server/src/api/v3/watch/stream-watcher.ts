@@ -1,17 +1,15 @@
 // The state that a Watch stream keeps for each watcher.
 
 import { keyFromLatin1, latin1Key } from '@quorate/base';
-import { type ExactWatchCreateRequest, FilterType } from '@quorate/proto';
+import { type ExactWatchCreateRequest, ExactWatchResponse, FilterType } from '@quorate/proto';
 import type { Watcher, WatchQuery } from '@quorate/storage';
 import { maxNameBytes } from '../../../member/admission/caller-names.ts';
 import type { KeyRange } from '../../dispatch/completion.ts';
 import type { WatchedRange } from './watch-access.ts';
-import { watchIdField } from './watch-response.ts';
 
 const Option = { noPut: 1, noDelete: 2, fragment: 4, progressNotify: 8 } as const;
 
 export class StreamWatcher implements WatchedRange {
-  readonly id: bigint;
   readonly key: string;
   readonly rangeEnd: string;
   /** The encoded `watch_id` field as a latin-1 string, which takes a quarter of the heap that a buffer does. */
@@ -23,16 +21,19 @@ export class StreamWatcher implements WatchedRange {
   resumeRevision = 0;
   watcher: Watcher | undefined;
 
-  constructor(id: bigint, request: ExactWatchCreateRequest, { watchedKey, watchedEnd }: Watcher) {
-    this.id = id;
+  constructor(idField: string, request: ExactWatchCreateRequest, { watchedKey, watchedEnd }: Watcher) {
     this.key = watchedKey ?? (latin1Key(request.key) || '\0');
     this.rangeEnd = watchedEnd ?? latin1Key(request.rangeEnd);
-    this.idField = latin1Key(watchIdField(id));
+    this.idField = idField;
     this.#options =
       (request.filters.includes(FilterType.NOPUT) ? Option.noPut : 0) |
       (request.filters.includes(FilterType.NODELETE) ? Option.noDelete : 0) |
       (request.fragment ? Option.fragment : 0) |
       (request.progressNotify ? Option.progressNotify : 0);
+  }
+
+  get id(): bigint {
+    return ExactWatchResponse.decode(keyFromLatin1(this.idField)).watchId;
   }
 
   get noPut(): boolean {

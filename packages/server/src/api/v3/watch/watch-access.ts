@@ -17,7 +17,7 @@ export interface WatchedRange {
 
 /** The operations of the Watch stream that carry out the access decisions. */
 export interface GuardedWatches {
-  open(): Iterable<WatchedRange>;
+  ranges(): Iterable<WatchedRange>;
   create(request: ExactWatchCreateRequest): void;
   refuse(cancelReason: string): void;
   cancel(id: bigint, cancelReason: string): void;
@@ -30,7 +30,6 @@ export class WatchAccess {
   readonly #stream: ServerStream;
   readonly #access: StreamAccess<ExactWatchRequest>;
   readonly #watches: GuardedWatches;
-  readonly #unsubscribe: () => void;
   #isWaiting = false;
   #isClosed = false;
 
@@ -44,7 +43,6 @@ export class WatchAccess {
     this.#stream = stream;
     this.#access = access;
     this.#watches = watches;
-    this.#unsubscribe = context.auth.onChange(() => this.cancelRevoked());
   }
 
   /** Clients match responses to create requests by order, so the stream stays paused while a decision is pending. */
@@ -75,7 +73,6 @@ export class WatchAccess {
 
   close(): void {
     this.#isClosed = true;
-    this.#unsubscribe();
   }
 
   #decide(
@@ -96,8 +93,8 @@ export class WatchAccess {
     void this.#access.identifyIfAnonymous();
     const who = this.#access.caller.identity;
     if (auth.checkAdmin(who) === undefined) return;
-    for (const { id, key, rangeEnd } of this.#watches.open()) {
-      const range = { key: keyFromLatin1(key), rangeEnd: keyFromLatin1(rangeEnd) };
+    for (const watched of this.#watches.ranges()) {
+      const range = { key: keyFromLatin1(watched.key), rangeEnd: keyFromLatin1(watched.rangeEnd) };
       const denial = auth.checkOpenWatch(who, range.key, range.rangeEnd);
       if (denial === undefined) continue;
       this.#access.record(
@@ -105,7 +102,7 @@ export class WatchAccess {
         0,
         denial,
       );
-      this.#watches.cancel(id, cancelReasonOf(denial));
+      this.#watches.cancel(watched.id, cancelReasonOf(denial));
     }
   }
 }

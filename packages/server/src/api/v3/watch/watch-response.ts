@@ -5,22 +5,34 @@ import { varintTag } from '../encoding/protobuf-bytes.ts';
 /** The watch ID of a response that concerns no single watcher. */
 export const noWatchId = -1n;
 
-/** The `watch_id = 2` field; empty for id 0, as proto3 leaves zero out. */
-export function watchIdField(id: bigint): Uint8Array {
-  if (id === 0n) return new Uint8Array(0);
+/** The `watch_id = 2` field as a latin-1 string; empty for id 0, as proto3 leaves zero out. */
+export function watchIdField(id: bigint): string {
+  if (id === 0n) return '';
   const out = Buffer.allocUnsafe(1 + bigintSize(id));
   out[0] = varintTag(2);
   writeBigint(out, 1, id);
-  return out;
+  return out.toString('latin1');
 }
 
 /** The fields after the header of a control response. */
-export function controlBody(fields: {
+export interface Control {
   readonly watchId: bigint;
   readonly created?: boolean;
   readonly canceled?: boolean;
   readonly compactRevision?: number;
   readonly cancelReason?: string;
-}): Uint8Array {
+}
+
+export function controlBody(fields: Control): Uint8Array {
   return ExactWatchResponse.encode(ExactWatchResponse.create(fields));
+}
+
+/** Whether they are equal apart from their watch IDs. */
+export function isAlike(a: Control, b: Control): boolean {
+  return (
+    a.created === b.created &&
+    a.canceled === b.canceled &&
+    a.compactRevision === b.compactRevision &&
+    a.cancelReason === b.cancelReason
+  );
 }

@@ -1,17 +1,18 @@
 // The responses of one Watch stream: their order, their fragments and backpressure. Its memory does not grow with a slow client.
 //
 // A blocked stream holds at most one more batch per watcher, by reference to the shared events, and tells the hub to
-// pause those watchers. They catch up from history once the stream has drained.
-import { type EtcdError, keyFromLatin1 } from '@quorate/base';
+// pause those watchers. They catch up from history once the stream has drained. Beyond `maxHeldEvents`, it declines that batch too.
+import { type EtcdError, equalBytes, keyFromLatin1 } from '@quorate/base';
 import { countEvents, eventFieldSize, type WatchEvent, type Watcher } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
 import type { Caller } from '../../dispatch/caller.ts';
 import type { V3Context } from '../context.ts';
-import { requestOverheadBytes } from '../limits.ts';
+import { maxHeldEvents, requestOverheadBytes } from '../limits.ts';
 import { refusalOf } from '../mvcc-errors.ts';
 import { type EventsPartCache, layOutEvents, takeAtLeast } from './encoded-events.ts';
 import { RepeatedMessage } from './repeated-message.ts';
 import type { StreamWatcher } from './stream-watcher.ts';
+import { type Control, controlBody, isAlike } from './watch-response.ts';
 
 /** What the sender needs of its stream. */
 interface SenderOwner {
@@ -20,19 +21,28 @@ interface SenderOwner {
   resume(): void;
 }
 
+export interface SharedBySenders {
+  readonly parts: EventsPartCache;
+  /** Of all held batches. */
+  heldEvents: number;
+}
+
 /** A batch that waits for the stream to drain. */
 interface HeldBatch {
-  readonly state: StreamWatcher;
+  readonly watchers: readonly Watcher[];
+  /** The watchers before this one have been served. */
+  readonly first: number;
   readonly events: readonly WatchEvent[];
   readonly revision: number;
-  /** The events before this one have been sent, in fragments. */
+  /** The events before this one have been sent, in fragments. If there are any, the batch has one watcher. */
   readonly from: number;
 }
 
-/** A control response that is queued after held batches. */
+/** Control responses that are queued after held batches, and differ only in their watch IDs. */
 interface HeldControl {
   readonly header: Uint8Array;
-  readonly body: Uint8Array;
+  readonly body: Control;
+  readonly watchIds: bigint[];
 }
 
 /** Shared by all streams, because its output is copied synchronously. */
@@ -44,7 +54,7 @@ export class WatchSender {
   readonly #context: V3Context<'kv'>;
   readonly #stream: ServerStream;
   readonly #caller: Caller;
-  readonly #parts: EventsPartCache;
+  readonly #shared: SharedBySenders;
   readonly #owner: SenderOwner;
   /** In send order. The stream is blocked while this is not empty. */
   #held: (HeldBatch | HeldControl)[] = [];
@@ -57,15 +67,15 @@ export class WatchSender {
     context: V3Context<'kv'>,
     stream: ServerStream,
     caller: Caller,
-    parts: EventsPartCache,
+    shared: SharedBySenders,
     owner: SenderOwner,
   ) {
     this.#context = context;
     this.#stream = stream;
     this.#caller = caller;
-    this.#parts = parts;
+    this.#shared = shared;
     this.#owner = owner;
-    stream.onDrain = () => this.#drained();
+    stream.onDrain = this.#drained.bind(this);
   }
 
   get isBlocked(): boolean {
@@ -79,13 +89,22 @@ export class WatchSender {
 
   /** @returns false if the hub must pause these watchers; the sender resumes them */
   sendBatch(watchers: readonly Watcher[], events: readonly WatchEvent[], revision: number): boolean {
-    if (this.#sendToAll(watchers, events, revision)) return true;
+    this.#sendToAll(watchers, 0, events, revision);
+    if (this.#held.length === 0) return true;
     for (const watcher of watchers) this.#paused.push(watcher);
     return false;
   }
 
+  /** Whether the hub must pause these watchers without giving them their events; the sender resumes them. */
+  declines(watchers: readonly Watcher[]): boolean {
+    if (!this.#blocked || this.#shared.heldEvents < maxHeldEvents) return false;
+    for (const watcher of watchers) this.#paused.push(watcher);
+    return true;
+  }
+
   close(): void {
     this.#ended = true;
+    for (const held of this.#held) if ('events' in held) this.#shared.heldEvents -= held.events.length;
     this.#held = [];
     this.#paused = [];
   }
@@ -94,12 +113,15 @@ export class WatchSender {
    * Sends a control response after any held batches. Go's client reassembles fragments per stream, and loses the
    * earlier ones if another message comes between them.
    */
-  sendControl(header: Uint8Array, body: Uint8Array): void {
+  sendControl(header: Uint8Array, body: Control): void {
     if (this.#held.length > 0) {
-      this.#held.push({ header, body });
+      const last = this.#held.at(-1) as HeldBatch | HeldControl;
+      if ('body' in last && equalBytes(last.header, header) && isAlike(last.body, body))
+        last.watchIds.push(body.watchId);
+      else this.#held.push({ header, body, watchIds: [body.watchId] });
       return;
     }
-    if (this.#ended || this.#stream.send([header, body]) || this.#blocked) return;
+    if (this.#ended || this.#stream.send([header, controlBody(body)]) || this.#blocked) return;
     this.#block();
   }
 
@@ -109,24 +131,27 @@ export class WatchSender {
     this.#stream.pause();
   }
 
-  /** Returns false if the stream blocked before all watchers were served. The remaining batches are held. */
-  #sendToAll(watchers: readonly Watcher[], events: readonly WatchEvent[], revision: number): boolean {
-    for (let at = 0; at < watchers.length; ) {
-      const watcher = watchers[at] as Watcher;
-      const state = watcher.data as StreamWatcher;
-      if (this.#blocked) this.#held.push({ state, events, revision, from: 0 });
-      else {
-        const run = this.#runOf(watchers, at, events, revision);
-        if (run > 1) {
-          this.#sendRun(watchers, at, run, events, revision);
-          at += run;
-          continue;
-        }
-        this.#sendEvents(state, events, revision);
-      }
-      at++;
+  #hold(batch: HeldBatch): void {
+    if (this.#ended) return;
+    this.#shared.heldEvents += batch.events.length;
+    this.#held.push(batch);
+  }
+
+  /** Serves the watchers from `first` on. If the stream blocks, the batch is held for the rest. */
+  #sendToAll(
+    watchers: readonly Watcher[],
+    first: number,
+    events: readonly WatchEvent[],
+    revision: number,
+  ): void {
+    let at = first;
+    while (at < watchers.length && !this.#blocked) {
+      const run = this.#runOf(watchers, at, events, revision);
+      if (run > 1) this.#sendRun(watchers, at, run, events, revision);
+      else this.#sendEvents((watchers[at] as Watcher).data as StreamWatcher, events, revision);
+      at += run;
     }
-    return this.#held.length === 0;
+    if (at < watchers.length) this.#hold({ watchers, first: at, events, revision, from: 0 });
   }
 
   /** How many consecutive watchers, starting at `from`, can share one repeated message. */
@@ -179,12 +204,14 @@ export class WatchSender {
 
   #sendHeld(held: HeldBatch | HeldControl): void {
     if ('body' in held) {
-      this.sendControl(held.header, held.body);
+      for (const watchId of held.watchIds) this.sendControl(held.header, { ...held.body, watchId });
       return;
     }
-    const { state, events, revision, from } = held;
-    if (from > 0) this.#sendFragments(state, events, revision, from);
-    else this.#sendEvents(state, events, revision);
+    const { watchers, first, events, revision, from } = held;
+    this.#shared.heldEvents -= events.length;
+    if (from > 0)
+      this.#sendFragments((watchers[first] as Watcher).data as StreamWatcher, events, revision, from);
+    else this.#sendToAll(watchers, first, events, revision);
   }
 
   #sendEvents(state: StreamWatcher, events: readonly WatchEvent[], revision: number): void {
@@ -207,7 +234,11 @@ export class WatchSender {
     let bytes = 0;
     for (const part of parts) bytes += part.length;
     this.#countSent(state, bytes);
-    const isOpen = this.#parts.send(this.#stream, [header, keyFromLatin1(state.idField), ...parts], prevKv);
+    const isOpen = this.#shared.parts.send(
+      this.#stream,
+      [header, keyFromLatin1(state.idField), ...parts],
+      prevKv,
+    );
     if (!isOpen && !this.#blocked) this.#block();
   }
 
@@ -215,7 +246,7 @@ export class WatchSender {
   #partsOf(events: readonly WatchEvent[], withPrev: boolean): Uint8Array[] | undefined {
     if (this.#ended) return undefined;
     try {
-      return this.#parts.getParts(events, withPrev);
+      return this.#shared.parts.getParts(events, withPrev);
     } catch (thrown) {
       this.#owner.abort(refusalOf(thrown));
       return undefined;
@@ -243,7 +274,7 @@ export class WatchSender {
       from = to;
       if (open) continue;
       this.#block();
-      if (!last) this.#held.push({ state, events, revision, from });
+      if (!last) this.#hold({ watchers: [state.watcher as Watcher], first: 0, events, revision, from });
       return;
     }
   }
@@ -273,8 +304,9 @@ export class WatchSender {
     this.#held = [];
     let sent = 0;
     while (sent < held.length && !this.#blocked) this.#sendHeld(held[sent++] as HeldBatch | HeldControl);
-    // After any fragments that the last batch left.
+    // After whatever the last batch left.
     this.#held = this.#held.concat(held.slice(sent));
+    if (this.#ended) this.close();
     if (this.#held.length > 0) return;
     const paused = this.#paused;
     this.#paused = [];

@@ -1,5 +1,5 @@
 // One Watch stream: its requests, its watchers and their progress. `WatchSender` writes the responses.
-import { type EtcdError, errors, keyFromLatin1, type Timer } from '@quorate/base';
+import { type EtcdError, errors, type Timer } from '@quorate/base';
 import { type ExactWatchCreateRequest, ExactWatchRequest, FilterType } from '@quorate/proto';
 import {
   MvccError,
@@ -21,11 +21,10 @@ import type { V3Context } from '../context.ts';
 import { maxWatchersPerStream, progressRetryMs } from '../limits.ts';
 import type { CarryStream } from '../long-running-calls.ts';
 import { emptyWatchRangeText } from '../mvcc-errors.ts';
-import type { EventsPartCache } from './encoded-events.ts';
 import { StreamWatcher } from './stream-watcher.ts';
-import { WatchAccess } from './watch-access.ts';
-import { controlBody, noWatchId } from './watch-response.ts';
-import { WatchSender } from './watch-sender.ts';
+import { type GuardedWatches, WatchAccess } from './watch-access.ts';
+import { noWatchId, watchIdField } from './watch-response.ts';
+import { type SharedBySenders, WatchSender } from './watch-sender.ts';
 
 const firstKey = Uint8Array.of(0);
 
@@ -37,7 +36,14 @@ export interface CarriedWatches {
   readonly progressRequested: boolean;
 }
 
-export class WatchStream implements WatchSink, LeaderBound, WatcherSource, WaitingRead {
+/** What all streams of a member share. */
+export interface WatchService extends SharedBySenders {
+  opened(stream: WatchStream): void;
+  closed(stream: WatchStream): void;
+}
+
+/** A member may hold very many, so it has few callbacks, and those are bound methods, which are smaller than closures. */
+export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, WatcherSource, WaitingRead {
   readonly acceptsRuns = true;
   readonly borrowsEvents = true;
   readonly #context: V3Context<'kv'>;
@@ -45,10 +51,10 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
   readonly #access: WatchAccess;
   readonly #caller: Caller;
   readonly #sender: WatchSender;
-  readonly #unbind: (() => void) | undefined;
-  readonly #onClosed: () => void;
-  readonly #stop = (carry?: CarryStream): void => this.#handOver(carry);
-  readonly #watchers = new Map<bigint, StreamWatcher>();
+  readonly #service: WatchService;
+  readonly #stop = this.#handOver.bind(this);
+  /** By `idField`. */
+  readonly #watchers = new Map<string, StreamWatcher>();
   #nextId = 0n;
   /** Reading is paused until the stream's turn in the read queue. */
   #isQueued = false;
@@ -61,29 +67,20 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
     context: V3Context<'kv' | 'readBarrier'>,
     stream: ServerStream,
     access: StreamAccess<ExactWatchRequest>,
-    parts: EventsPartCache,
-    onClosed: () => void,
+    service: WatchService,
   ) {
     this.#context = context;
     this.#stream = stream;
-    this.#access = new WatchAccess(context, stream, access, {
-      open: () => this.#watchers.values(),
-      create: (request) => this.#create(request),
-      refuse: (reason) => this.#rejectCreate(reason),
-      cancel: (id, reason) => this.#cancel(id, reason),
-      resume: () => this.#resume(),
-    });
+    this.#access = new WatchAccess(context, stream, access, this);
     this.#caller = access.caller;
-    this.#sender = new WatchSender(context, stream, access.caller, parts, {
-      abort: (error) => this.abort(error),
-      resume: () => this.#resume(),
-    });
-    this.#onClosed = onClosed;
-    stream.onMessage = (bytes) => this.#receive(bytes);
+    this.#sender = new WatchSender(context, stream, access.caller, service, this);
+    this.#service = service;
+    service.opened(this);
+    stream.onMessage = this.#receive.bind(this);
     // A half-closed stream still receives events, until it is cancelled.
-    stream.onHalfClose = () => {};
-    stream.onCancel = () => this.#close();
-    this.#unbind = context.admission.bindToLeader(stream, this);
+    stream.onHalfClose = undefined;
+    stream.onCancel = this.#close.bind(this);
+    context.admission.bindToLeader(stream, this);
     context.waits.add(this.#stop);
     context.activity.watcherSources.add(this);
   }
@@ -98,7 +95,7 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
   }
 
   /** Events that wait for a slow client belong to the old store, so its stream ends. */
-  #handOver(carry: CarryStream | undefined): void {
+  #handOver(carry?: CarryStream): void {
     if (carry === undefined || this.#sender.hasPendingEvents || this.#access.isWaiting) {
       this.abort(errors.stopped);
       return;
@@ -111,6 +108,14 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
     } satisfies CarriedWatches;
     this.#close();
     carry(this.#stream);
+  }
+
+  ranges(): Iterable<StreamWatcher> {
+    return this.#watchers.values();
+  }
+
+  cancelRevoked(): void {
+    this.#access.cancelRevoked();
   }
 
   *openWatchers(): Iterable<OpenWatcher> {
@@ -144,14 +149,19 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
     return this.#sender.sendBatch(watchers, events, revision);
   }
 
+  declines(watchers: readonly Watcher[]): boolean {
+    return this.#sender.declines(watchers);
+  }
+
   compacted(watcher: Watcher, compactRevision: number): void {
     const state = watcher.data as StreamWatcher;
     this.#remove(state);
     // Go etcd leaves the revision out of this header, and gives no cancel_reason.
-    this.#sender.sendControl(
-      this.#context.headers.field(0),
-      controlBody({ watchId: state.id, canceled: true, compactRevision }),
-    );
+    this.#sender.sendControl(this.#context.headers.field(0), {
+      watchId: state.id,
+      canceled: true,
+      compactRevision,
+    });
   }
 
   // --------------------------------------------------------------------------------------------- from the client
@@ -168,7 +178,7 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
     }
     if (request.createRequest !== undefined)
       this.#access.create(request, request.createRequest, bytes.length);
-    else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest.watchId);
+    else if (request.cancelRequest !== undefined) this.cancel(request.cancelRequest.watchId);
     else if (request.progressRequest !== undefined) this.#respondToProgress();
     // A request without any of them is ignored, as etcd does.
     const { reads } = this.#context.queues;
@@ -180,25 +190,25 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
 
   takeTurn(): void {
     this.#isQueued = false;
-    if (!this.#ended) this.#resume();
+    if (!this.#ended) this.resume();
   }
 
   failed(error: EtcdError): void {
     this.abort(error);
   }
 
-  #create(request: ExactWatchCreateRequest): void {
+  create(request: ExactWatchCreateRequest): void {
     if (request.startRevision < 0) {
-      this.#rejectCreate(errors.compacted.message);
+      this.refuse(errors.compacted.message);
       return;
     }
     if (this.#watchers.size >= maxWatchersPerStream) {
-      this.#rejectCreate(errors.tooManyRequests.message);
+      this.refuse(errors.tooManyRequests.message);
       return;
     }
     const { watchers } = this.#context.member.kv.watchHub.stats;
     if (!hasRoomToWait(watchers, request.key.length + request.rangeEnd.length)) {
-      this.#rejectCreate(noRoomForWatch.message);
+      this.refuse(noRoomForWatch.message);
       return;
     }
     let watcher: Watcher;
@@ -216,62 +226,56 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
       );
     } catch (thrown) {
       if (!(thrown instanceof MvccError) || thrown.kind !== MvccErrorKind.emptyWatchRange) throw thrown;
-      this.#rejectCreate(emptyWatchRangeText);
+      this.refuse(emptyWatchRangeText);
       return;
     }
     // etcd also validates the range before the ID.
-    if (request.watchId !== 0n && this.#watchers.has(request.watchId)) {
+    if (request.watchId !== 0n && this.#watchers.has(watchIdField(request.watchId))) {
       this.#context.member.kv.watchHub.cancel(watcher);
-      this.#rejectCreate('mvcc: duplicate watch ID provided on the WatchStream');
+      this.refuse('mvcc: duplicate watch ID provided on the WatchStream');
       return;
     }
-    const state = new StreamWatcher(
-      request.watchId === 0n ? this.#freeId() : request.watchId,
-      request,
-      watcher,
-    );
+    const watchId = request.watchId === 0n ? this.#freeId() : request.watchId;
+    const state = new StreamWatcher(watchIdField(watchId), request, watcher);
     state.resumeRevision = request.startRevision || watcher.createdRevision;
     this.#add(state, watcher);
     const header = this.#context.headers.field(watcher.createdRevision);
-    this.#sender.sendControl(header, controlBody({ watchId: state.id, created: true }));
+    this.#sender.sendControl(header, { watchId, created: true });
   }
 
   #add(state: StreamWatcher, watcher: Watcher): void {
     state.watcher = watcher;
     watcher.data = state;
-    this.#watchers.set(state.id, state);
+    this.#watchers.set(state.idField, state);
     this.#context.options.observer?.watchers(1);
     if (state.progressNotify && this.#progressTimer === undefined) this.#scheduleProgress();
   }
 
   /** Responds to a create request that was rejected. */
-  #rejectCreate(cancelReason: string): void {
-    const body = controlBody({ watchId: noWatchId, created: true, canceled: true, cancelReason });
+  refuse(cancelReason: string): void {
+    const body = { watchId: noWatchId, created: true, canceled: true, cancelReason };
     this.#sender.sendControl(this.#context.headers.now(), body);
   }
 
   #freeId(): bigint {
-    while (this.#watchers.has(this.#nextId)) this.#nextId++;
+    while (this.#watchers.has(watchIdField(this.#nextId))) this.#nextId++;
     return this.#nextId++;
   }
 
-  #cancel(id: bigint, cancelReason = ''): void {
-    const state = this.#watchers.get(id);
+  cancel(id: bigint, cancelReason = ''): void {
+    const state = this.#watchers.get(watchIdField(id));
     if (state === undefined) return; // ignored, as etcd does
     this.#context.member.kv.watchHub.cancel(state.watcher as Watcher);
     this.#remove(state);
-    this.#sender.sendControl(
-      this.#context.headers.now(),
-      controlBody({ watchId: id, canceled: true, cancelReason }),
-    );
+    this.#sender.sendControl(this.#context.headers.now(), { watchId: id, canceled: true, cancelReason });
   }
 
   #remove(state: StreamWatcher): void {
-    this.#watchers.delete(state.id);
+    this.#watchers.delete(state.idField);
     this.#context.options.observer?.watchers(-1);
   }
 
-  #resume(): void {
+  resume(): void {
     if (!this.#sender.isBlocked && !this.#isQueued && !this.#access.isWaiting) this.#stream.resume();
   }
 
@@ -284,7 +288,7 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
     if (revision !== undefined) {
       this.#progressRequested = false;
       for (const state of this.#watchers.values()) state.resumeRevision = revision;
-      this.#sender.sendControl(this.#context.headers.field(revision), controlBody({ watchId: noWatchId }));
+      this.#sender.sendControl(this.#context.headers.field(revision), { watchId: noWatchId });
       return;
     }
     this.#progressRequested = true;
@@ -320,7 +324,7 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
     const revision = this.#sender.hasPendingEvents ? undefined : this.#progressOf([state]);
     if (revision === undefined) return;
     state.resumeRevision = revision;
-    this.#sender.sendControl(this.#context.headers.field(revision), keyFromLatin1(state.idField));
+    this.#sender.sendControl(this.#context.headers.field(revision), { watchId: state.id });
   }
 
   #progressOf(states: Iterable<StreamWatcher>): number | undefined {
@@ -338,10 +342,10 @@ export class WatchStream implements WatchSink, LeaderBound, WatcherSource, Waiti
     this.#progressTimer?.cancel();
     this.#progressRetry?.cancel();
     this.#access.close();
-    this.#unbind?.();
+    this.#context.admission.unbindFromLeader(this);
     this.#context.waits.delete(this.#stop);
     this.#context.activity.watcherSources.delete(this);
-    this.#onClosed();
+    this.#service.closed(this);
   }
 }
 
