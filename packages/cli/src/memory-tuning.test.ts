@@ -45,6 +45,33 @@ test('the young generation is collected long before it is full', async () => {
   assert.ok(peakBytes > 0 && peakBytes <= 8 * MIB, `${peakBytes} bytes`);
 });
 
+test('the young generation is left alone while a full collection runs in the background', async () => {
+  const collections = await inTunedProcess(
+    `
+    const { loadCollector } = await ${loading('../../host/dist/runtime/memory-tuning.js')};
+    const { default: hooks } = await import('node:perf_hooks');
+    let report;
+    hooks.PerformanceObserver = class {
+      constructor(observe) { report = (kind) => observe({ getEntries: () => [{ detail: { kind } }] }); }
+      observe() {}
+    };
+    (await import('node:module')).syncBuiltinESMExports();
+    const ticks = [];
+    globalThis.setInterval = (tick) => ({ unref: () => ticks.push(tick) });
+    ${runningService()}
+    const collected = ['MINOR', 'INCREMENTAL', 'MAJOR'].map((kind) => {
+      loadCollector()();
+      while (young().space_used_size < 6 * ${MIB}) allocate();
+      report?.(hooks.constants['NODE_PERFORMANCE_GC_' + kind]);
+      for (const tick of ticks) tick();
+      return Number(young().space_used_size < 6 * ${MIB});
+    });
+    console.log(collected.join(''));`,
+    '--min-semi-space-size=16',
+  );
+  assert.equal(collections, 101);
+});
+
 test("V8's flags are set before a service starts, and do not change under load", async () => {
   // A changed flag changes the tag of V8's code cache, which is the only way to read the flags.
   const tags = await inTunedProcess(`

@@ -1,6 +1,6 @@
 // Keeps the resident memory of the `etcd` command close to what it uses. These measures affect the whole process, so an
 // embedded member does not take them.
-import { performance } from 'node:perf_hooks';
+import { constants, type NodeGCPerformanceDetail, PerformanceObserver, performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import {
@@ -50,13 +50,28 @@ function collectAfterStart(): void {
     loadCollector()?.();
 }
 
+/** @returns a function that tells whether a full collection has begun in the background, and not yet ended */
+function watchMarking(): () => boolean {
+  let isMarking = false;
+  new PerformanceObserver((list) => {
+    for (const entry of list.getEntries()) {
+      const { kind } = (entry as unknown as { detail: NodeGCPerformanceDetail }).detail;
+      isMarking = kind === constants.NODE_PERFORMANCE_GC_INCREMENTAL;
+    }
+  }).observe({ type: 'gc' });
+  return () => isMarking;
+}
+
 /**
  * V8 doubles the young generation whenever enough objects have survived in it, however long that took. Every write leaves
  * some, so at any rate it would fill its maximum of 64 MiB, and keep dead buffers for as much longer. If it is collected by
  * the clock, only the pages that one interval needs become resident.
  */
 function scavengePeriodically(): void {
+  const isMarking = watchMarking();
   setInterval(() => {
+    // V8 would finish the full collection in one pause instead.
+    if (isMarking()) return;
     const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space');
     if ((young?.space_used_size ?? 0) >= MIN_SCAVENGE_BYTES) loadCollector()?.({ type: 'minor' });
   }, SCAVENGE_INTERVAL_MS).unref();
