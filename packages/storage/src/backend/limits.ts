@@ -30,6 +30,14 @@ export const maxLmdbReaders = 254;
 export const maxLmdbDatabases = 32;
 /** Bytes that the writer hashes before it looks at its messages again. */
 export const hashSliceBytes = 2 ** 20;
+/** A hash in the background has slices of this size instead, */
+export const pacedHashSliceBytes = 2 ** 18;
+/** with this pause after each. */
+export const hashPauseMs = 5;
+/** It keeps freed pages from being reused, so it stops pausing after this time, */
+export const maxPacedHashMs = 2000;
+/** or when this many bytes have been committed meanwhile. */
+export const maxPacedHashCommitBytes = 2 * 2 ** 20;
 /** Revisions in one portion while the index is rebuilt, */
 export const indexPortionRecords = 8192;
 /** or bytes of their keys, */

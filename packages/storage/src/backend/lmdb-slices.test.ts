@@ -6,7 +6,13 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { testDirectory } from '@quorate/base/testing';
 import { PageFile } from '../pages/page-file.ts';
-import { defaultMapSizeBytes, defragmentSliceBytes, hashSliceBytes } from './limits.ts';
+import {
+  defaultMapSizeBytes,
+  defragmentSliceBytes,
+  hashSliceBytes,
+  maxPacedHashCommitBytes,
+  pacedHashSliceBytes,
+} from './limits.ts';
 import { LmdbEnvironment } from './lmdb-environment.ts';
 import type { CommitRequest, WriterReply, WriterRequest } from './lmdb-protocol.ts';
 import { LmdbWriter } from './lmdb-writer.ts';
@@ -20,13 +26,12 @@ function commitOf(id: number, mains: readonly number[], size: number): CommitReq
   return { kind: 'commit', id, flush: false, bytes, appends, removals: none, changes: none };
 }
 
-test('large records are hashed and carried over a few at a time', async (t) => {
-  const directory = testDirectory();
+function startWriter(directory: string): (request: WriterRequest) => Promise<number> {
   const waiting = new Map<number, (reply: WriterReply) => void>();
   const writer = new LmdbWriter({ directory, mapSizeBytes: defaultMapSizeBytes }, (reply) =>
     waiting.get(reply.id)?.(reply),
   );
-  const ask = async (request: WriterRequest): Promise<number> => {
+  return async (request) => {
     const reply = await new Promise<WriterReply>((resolve) => {
       waiting.set(request.id, resolve);
       writer.handle(request);
@@ -34,6 +39,33 @@ test('large records are hashed and carried over a few at a time', async (t) => {
     assert.ok(reply.kind === 'done', JSON.stringify(reply));
     return reply.hash;
   };
+}
+
+test('a hash in the background has short slices, until too much has been committed meanwhile', async (t) => {
+  const ask = startWriter(testDirectory(t));
+  const longReads = t.mock.method(PageFile.prototype, 'readLong').mock;
+  t.mock.method(performance, 'now', () => 0);
+  try {
+    await ask(commitOf(1, [2, 3, 4, 5, 6, 7], pacedHashSliceBytes));
+    const query = { revision: 7, compactRevision: 0, skip: new Float64Array(0) };
+    const hash = ask({ kind: 'hashRevisions', id: 2, query: { ...query, inBackground: true } });
+    const nextSlice = async (): Promise<number> => {
+      longReads.resetCalls();
+      while (longReads.callCount() === 0) await nextTurn();
+      return longReads.callCount();
+    };
+    assert.deepEqual([await nextSlice(), await nextSlice()], [1, 1]);
+    await ask(commitOf(3, [8], maxPacedHashCommitBytes));
+    assert.equal(await nextSlice(), hashSliceBytes / pacedHashSliceBytes);
+    assert.equal(await hash, await ask({ kind: 'hashRevisions', id: 4, query }));
+  } finally {
+    await ask({ kind: 'close', id: 5 });
+  }
+});
+
+test('large records are hashed and carried over a few at a time', async (t) => {
+  const directory = testDirectory();
+  const ask = startWriter(directory);
   const reads = t.mock.method(LmdbEnvironment.prototype, 'read').mock;
   const longReads = t.mock.method(PageFile.prototype, 'readLong').mock;
   const hashInSlices = async (request: WriterRequest): Promise<number> => {

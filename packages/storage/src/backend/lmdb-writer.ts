@@ -1,6 +1,7 @@
 // The work of the writer thread; see lmdb-worker.ts.
 
 import { fdatasyncSync, fstatSync, ftruncateSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { assert, FatalError } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { bucketRuns } from '../pages/bucket-runs.ts';
@@ -11,9 +12,13 @@ import { type BucketReader, hashAllSteps, hashRevisionsSteps } from './hash.ts';
 import { type IndexPortion, IndexPortionWriter, memoryOfPortion } from './index-portion.ts';
 import {
   fullDiskBytes,
+  hashPauseMs,
   hashSliceBytes,
   indexPortionRecords,
+  maxPacedHashCommitBytes,
+  maxPacedHashMs,
   maxReusedCommitBytes,
+  pacedHashSliceBytes,
   spacePollMs,
   spacePollsPerRetry,
 } from './limits.ts';
@@ -48,6 +53,7 @@ export class LmdbWriter {
   /** Hashes under way; what they read stays open until they are done. */
   private readonly hashes = new Set<Promise<number>>();
   private closing = false;
+  private committedBytes = 0;
   /** Where the next portion for the index begins. */
   private indexNext: Uint8Array = encodeRevisionKey(0, 0, false);
   private readonly revisionKey = Buffer.alloc(tombstoneKeyBytes);
@@ -100,7 +106,10 @@ export class LmdbWriter {
           done(Number(this.file.isLost()));
           break;
         case 'hashRevisions':
-          this.keepOpenFor(this.hash((read) => hashRevisionsSteps(read, request.query))).then(done, failed);
+          this.keepOpenFor(this.hash((read) => hashRevisionsSteps(read, request.query), request.query)).then(
+            done,
+            failed,
+          );
           break;
         case 'hashAll':
           this.keepOpenFor(this.hash(hashAllSteps)).then(done, failed);
@@ -199,6 +208,7 @@ export class LmdbWriter {
       }
       throw new Error(this.failure);
     }
+    this.committedBytes += request.bytes.length;
     this.copy?.note(request);
     return true;
   }
@@ -285,7 +295,10 @@ export class LmdbWriter {
   }
 
   /** Hashes the last commit with plain file reads. The read transaction only keeps its pages from being reused. */
-  private async hash(stepsOf: (read: BucketReader) => Iterator<number, number>): Promise<number> {
+  private async hash(
+    stepsOf: (read: BucketReader) => Iterator<number, number>,
+    { inBackground = false } = {},
+  ): Promise<number> {
     const { environment } = this;
     const { path, descriptor } = this.file;
     environment.refresh();
@@ -295,13 +308,21 @@ export class LmdbWriter {
       const steps = stepsOf((bucket) =>
         bucketRuns(descriptor, meta, { bucket, format: environment.format, withValues: true }),
       );
+      const untilMs = performance.now() + maxPacedHashMs;
+      const untilBytes = this.committedBytes + maxPacedHashCommitBytes;
       for (;;) {
         await this.nextTurn();
-        for (let bytes = 0; bytes < hashSliceBytes; ) {
+        const isPaced =
+          inBackground &&
+          performance.now() < untilMs &&
+          this.committedBytes < untilBytes &&
+          this.copy === undefined;
+        for (let bytes = 0; bytes < (isPaced ? pacedHashSliceBytes : hashSliceBytes); ) {
           const step = steps.next();
           if (step.done === true) return step.value;
           bytes += step.value;
         }
+        if (isPaced) await sleep(hashPauseMs);
       }
     } catch (error) {
       throw isDamage(error) ? new StoreDamageError(path, error.message) : error;

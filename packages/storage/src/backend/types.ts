@@ -72,6 +72,8 @@ export interface HashRevisionsQuery {
   readonly compactRevision: number;
   /** Revisions to leave out: pairs (main, sub) in any order. */
   readonly skip: Float64Array;
+  /** No request waits for the result, so the backend may take longer to leave the CPU to others. */
+  readonly inBackground?: boolean;
 }
 
 /**

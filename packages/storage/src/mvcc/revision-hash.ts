@@ -44,7 +44,12 @@ export async function hashRevisions(
       isIncomparable = !exists && purpose === 'compaction';
       compaction.pendingInto(skip);
     }
-    query = backend.hashRevisions({ revision, compactRevision, skip: Float64Array.from(skip) });
+    query = backend.hashRevisions({
+      revision,
+      compactRevision,
+      skip: Float64Array.from(skip),
+      inBackground: purpose === 'compaction',
+    });
   } finally {
     compaction.resume();
   }
