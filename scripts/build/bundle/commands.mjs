@@ -1,6 +1,7 @@
 // Builds dist/commands: one script for each command and worker, and what runs and compiles them. See DESIGN.md.
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
 import { basename, join } from 'node:path';
 import { root } from '../../setup.mjs';
 import { directImports } from './direct-imports.mjs';
@@ -19,7 +20,7 @@ const PROGRAMS = {
 const CONSOLE_FILES = './packages/console/dist/assets';
 
 /** Large and rarely used, so each is a script of its own. So is each of the console's files. */
-const OPTIONAL = ['@quorate/admin/kubernetes', 'age-encryption', 'jose'];
+const OPTIONAL = ['@quorate/admin/kubernetes', 'age-encryption', 'jose', 'prom-client'];
 
 const scriptName = (path) => basename(path, '.mjs');
 
@@ -28,6 +29,16 @@ const optionalScripts = {
   setup({ onResolve }) {
     const filter = new RegExp(`^(${OPTIONAL.join('|')}|\\./assets/ui-.*)$`);
     onResolve({ filter }, ({ path }) => ({ path: scriptName(path), external: true }));
+  },
+};
+
+/** The loader delays a built-in module only if its name has the prefix. */
+const prefixedBuiltIns = {
+  name: 'prefixed-built-ins',
+  setup({ onResolve }) {
+    onResolve({ filter: /^\w+$/ }, ({ path }) =>
+      isBuiltin(path) ? { path: `node:${path}`, external: true } : undefined,
+    );
   },
 };
 
@@ -62,7 +73,7 @@ const SCRIPT = {
 };
 
 /** What the commands import statically, and an application's bundler therefore includes. */
-const BUNDLED_LIBRARIES = ['@opentelemetry/api', 'prom-client', 'yaml'];
+const BUNDLED_LIBRARIES = ['@opentelemetry/api', 'yaml'];
 
 /** Wraps run.js so that a bundler sees only the literal names in `MODULES`. An ES bundle has no `require` or `__filename`. */
 function forBundlers(names) {
@@ -106,7 +117,7 @@ export async function buildCommands(bundle, allWorkers) {
       { ...PROGRAMS, ...workers },
       { ...SCRIPT, plugins: [optionalScripts, directImports, externalLibraries] },
     ),
-    bundle(optional, { ...SCRIPT, plugins: [] }),
+    bundle(optional, { ...SCRIPT, plugins: [prefixedBuiltIns] }),
     bundle({ lmdb: 'lmdb' }, { ...SCRIPT, plugins: [smallLmdb] }),
     bundle(['./scripts/build/bundle/runtime/run.cjs'], { ...runtime, ...forBundlers(names) }),
     bundle(['./scripts/build/bundle/runtime/compile.cjs'], runtime),

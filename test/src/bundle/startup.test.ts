@@ -19,6 +19,14 @@ function folder(t: TestContext): string {
   return directory.path;
 }
 
+function startProbed(t: TestContext): ReturnType<typeof startMember> {
+  const nodeOptions = PROBE.map((word) => JSON.stringify(word)).join(' ');
+  return startMember({
+    dataDir: folder(t),
+    launcher: ['env', `NODE_OPTIONS=${nodeOptions}`, process.execPath],
+  });
+}
+
 /** The build may have run on another Node.js. */
 function compile(root: string): void {
   assert.equal(node(join(root, 'dist', 'commands', 'compile.js')).stderr, '');
@@ -29,14 +37,7 @@ test(
   options,
   async (t) => {
     compile(projectRoot);
-    const member = await startMember({
-      dataDir: folder(t),
-      launcher: [
-        'env',
-        `NODE_OPTIONS=${PROBE.map((word) => JSON.stringify(word)).join(' ')}`,
-        process.execPath,
-      ],
-    });
+    const member = await startProbed(t);
     const get = node(...PROBE, command('etcdctl'), `--endpoints=${member.clientURL}`, 'get', 'key');
     await member.end('SIGTERM');
     assert.equal(get.status, 0, get.stderr);
@@ -49,6 +50,18 @@ test(
       member.log,
       /^loaded: .*( (tls|https|zlib) |undici|msgpackr|yaml|croner|prom-client)/m,
     );
+  },
+);
+
+test(
+  'the first scrape of the metrics, for which requests wait, loads only one script',
+  options,
+  async (t) => {
+    const member = await startProbed(t);
+    assert.match(await (await fetch(`${member.clientURL}/metrics`)).text(), /^nodejs_version_info/m);
+    await member.end('SIGTERM');
+    assert.match(member.log, /^script: prom-client /m);
+    assert.doesNotMatch(member.log, /^loaded: .*( (tls|https) |prom-client|opentelemetry)/m);
   },
 );
 

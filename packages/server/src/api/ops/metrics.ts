@@ -1,6 +1,7 @@
 // The metrics page: etcd's metric names over live numbers, read when somebody asks. See metrics.test-data for which
 // metrics there are, and DESIGN.md for those that have no meaning here.
 
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { QUORATE_VERSION } from '@quorate/base';
 import type { GrpcRouter } from '@quorate/wire';
 import type { ServerConfig } from '../../config/index.ts';
@@ -185,9 +186,11 @@ export function createMetrics(
       ),
     bindSettings: (config) => addSettingsMetrics(page, config),
     bindGrpc: (router, extensive) => addGrpcMetrics(page, router, extensive),
-    render: async () => ({
-      contentType: CONTENT_TYPE,
-      body: memberPart.render() + page.render() + (await processPart()),
-    }),
+    render: async () => {
+      let body = memberPart.render();
+      // Each part takes some milliseconds, so requests are served in between.
+      for (const part of [() => page.render(), processPart]) body += await nextTurn().then<string>(part);
+      return { contentType: CONTENT_TYPE, body };
+    },
   };
 }

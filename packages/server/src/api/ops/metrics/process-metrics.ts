@@ -2,6 +2,7 @@
 import { readdirSync } from 'node:fs';
 // Bun's global `performance` lacks `eventLoopUtilization`.
 import { performance } from 'node:perf_hooks';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Counter, Gauge, Registry } from 'prom-client';
 import { limitOf } from '../process-limits.ts';
 import type { Exposition } from './exposition.ts';
@@ -39,6 +40,7 @@ export function addProcessMetrics(page: Exposition): () => Promise<string> {
 /** Runs on the first scrape, because loading prom-client would delay every start. */
 async function startCollecting(): Promise<Registry> {
   const library = await import('prom-client');
+  await nextTurn();
   const register = new library.Registry();
   const { user, system } = process.cpuUsage();
   // Its default samples the event loop every 10 ms, which is most of what an idle member would do.
@@ -48,6 +50,7 @@ async function startCollecting(): Promise<Registry> {
     (register.getSingleMetric(`process_${name}_seconds_total`) as Counter).inc(micros / 1e6);
   for (const statistic of ['min', 'max', 'mean', 'p50', 'p90', 'p99'])
     subtractInterval(register.getSingleMetric(`nodejs_eventloop_lag_${statistic}_seconds`) as Gauge);
+  await nextTurn();
   return register;
 }
 
