@@ -57,6 +57,8 @@ export const revocationUnits = 256;
 /** Reads may take this long in one turn of the event loop. The first few never wait. */
 export const readTurnMs = 4;
 export const freeReadsPerTurn = 8;
+/** A stream with many waiting requests is served for this long, and that ends the turn. */
+export const streamTurnMs = 0.5;
 /** Read costs are in units of this time. The limit keeps a pause of the process from being charged to one caller. */
 export const readUnitMs = 0.02;
 export const maxReadUnits = 256;

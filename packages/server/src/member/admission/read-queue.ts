@@ -2,7 +2,14 @@
 // served fairly in later turns, so that sockets, Raft and the disk get their turn in between. Nothing here depends on a leader.
 import { type Clock, coverageMark, type EtcdError, errors, tunable } from '@quorate/base';
 import type { HeldBack, QueuedCaller } from './held-back.ts';
-import { freeReadsPerTurn, maxQueuedRequests, maxReadUnits, readTurnMs, readUnitMs } from './limits.ts';
+import {
+  freeReadsPerTurn,
+  maxQueuedRequests,
+  maxReadUnits,
+  readTurnMs,
+  readUnitMs,
+  streamTurnMs,
+} from './limits.ts';
 import { RequestQueue } from './request-queue.ts';
 
 /** One of its methods is called, once. Neither may throw. */
@@ -19,6 +26,8 @@ export class ReadQueue {
   #reads = 0;
   #startedMs = 0;
   #isScheduled = false;
+  /** Set while a waiting read takes its turn. If that is a stream, its next requests may follow until then. */
+  #streamUntilMs: number | undefined;
 
   constructor(clock: Clock, heldBack: HeldBack) {
     this.#clock = clock;
@@ -33,6 +42,7 @@ export class ReadQueue {
 
   /** Whether a read may run now. If not, pass it to `add`. */
   admits(): boolean {
+    if (this.#streamUntilMs !== undefined) return this.#continuesStream(this.#streamUntilMs);
     if (this.#waiting.length > 0) return false;
     if (this.#reads++ === 0) {
       this.#startedMs = this.#clock.nowMs();
@@ -45,6 +55,13 @@ export class ReadQueue {
     coverageMark('a read waits for its turn');
     this.#waiting.add(caller, read, bytes);
     this.#schedule();
+  }
+
+  /** The responses of one stream share a write to its socket, so short turns cost little. Other requests need several turns each. */
+  #continuesStream(untilMs: number): boolean {
+    if (this.#clock.nowMs() < untilMs) return true;
+    this.#startedMs = Number.NEGATIVE_INFINITY;
+    return false;
   }
 
   #schedule(): void {
@@ -67,7 +84,9 @@ export class ReadQueue {
       const read = this.#waiting.next(nowMs);
       if (read === undefined) return;
       const beganMs = nowMs;
+      this.#streamUntilMs = nowMs + Math.min(streamTurnMs, this.#turnMs);
       read.takeTurn();
+      this.#streamUntilMs = undefined;
       nowMs = this.#clock.nowMs();
       this.#waiting.charge(Math.min((nowMs - beganMs) / readUnitMs, maxReadUnits));
     } while (nowMs - this.#startedMs < this.#turnMs);

@@ -15,6 +15,7 @@ import {
   maxWaitingRequestBytes,
   queuedRequestOverheadBytes,
   readTurnMs,
+  streamTurnMs,
   usualRequestBytes,
 } from './limits.ts';
 import { ReadQueue } from './read-queue.ts';
@@ -120,6 +121,28 @@ test('reads beyond the budget of a turn wait, and share later turns by the time 
   assert.deepEqual([queue.admits(), clock.pendingTimers], [false, 1]);
   while (turn()) served += ' ';
   assert.equal(served, 'SfffffS SS S ');
+});
+
+test('streams with many waiting requests get one short turn after the other', () => {
+  const clock = new FakeClock({ defersAsTimers: true });
+  const queue = new ReadQueue(clock, new HeldBack(clock));
+  let served = '';
+  for (const name of 'ab') {
+    const caller = from(name);
+    const stream = {
+      failed: assert.ifError,
+      takeTurn(): void {
+        do {
+          served += name;
+          clock.skip(streamTurnMs / 4);
+        } while (queue.admits());
+        queue.add(caller, stream, 0);
+      },
+    };
+    queue.add(caller, stream, 0);
+  }
+  for (let turn = 0; turn < 4 && clock.step(Number.POSITIVE_INFINITY); turn++) served += ' ';
+  assert.deepEqual(served.trim().split(' ').sort(), ['aaaa', 'aaaa', 'bbbb', 'bbbb']);
 });
 
 test('a queue refuses by count and by size, and reports waits and refusals', () => {
