@@ -3,7 +3,7 @@ export * from './disk/disk-node.ts';
 export { measureSpace } from './disk/disk-space.ts';
 export * from './disk/durable-file.ts';
 export * from './disk/scratch-directory.ts';
-export type { WriteFailure } from './disk/sync-thread.ts';
+export { MAX_THREAD_WRITE_BYTES, type WriteFailure } from './disk/sync-thread.ts';
 export * from './native/addon.ts';
 export { loadCLibrary } from './native/c-library.ts';
 export * from './native/close-on-exec.ts';

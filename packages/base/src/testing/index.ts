@@ -1,5 +1,6 @@
 // `@quorate/base/testing`: what the tests of all packages share.
 export { FakeClock } from './fake-clock.ts';
+export { fillThreadPool } from './fill-thread-pool.ts';
 export { freePort } from './free-port.ts';
 export { needsUnix } from './needs-unix.ts';
 export { Relay } from './relay.ts';

@@ -54,7 +54,7 @@ export function writeWithin(descriptor: number, write: DiskWrite, waitMs: number
 export function callOnSyncThread(call: FileCall, done: FileCallback, inPool: () => void): void {
   enqueue({
     start: (thread) => (thread === undefined ? inPool() : thread.call(call, done)),
-    mayAddThread: call[0] !== 'statfs',
+    mayAddThread: call[0] !== 'statfs' || threads.every(({ isAppending }) => isAppending),
   });
 }
 

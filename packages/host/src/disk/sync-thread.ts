@@ -170,6 +170,11 @@ export class SyncThread {
     return this.isRunning && this.#write === undefined && (this.#call?.name ?? 'statfs') === 'statfs';
   }
 
+  /** Whether it is writing to a log file, which may be on another disk than the data. */
+  get isAppending(): boolean {
+    return this.#write !== undefined && this.#write.write.position < 0;
+  }
+
   /** Whether it takes a call. */
   get isIdle(): boolean {
     return this.isReady && this.#call === undefined;

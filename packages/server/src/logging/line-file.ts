@@ -1,7 +1,13 @@
 // Appends lines to a file in order, without letting a blocked file system stop the member. Lines that arrive during a write wait in
 // memory, and are written together.
 import { close, closeSync, fstat, ftruncate, writeFileSync } from 'node:fs';
-import { hasSyncThread, type WriteFailure, writeInPool, writeWithin } from '@quorate/host';
+import {
+  hasSyncThread,
+  MAX_THREAD_WRITE_BYTES,
+  type WriteFailure,
+  writeInPool,
+  writeWithin,
+} from '@quorate/host';
 
 /** The caller waits this long, so that a crash right after a line does not lose it. */
 const WRITE_WAIT_MS = 100;
@@ -22,6 +28,7 @@ export interface Rotation {
 
 interface Line {
   readonly bytes: Buffer;
+  readonly inBackground: boolean;
   readonly done: (error: Error | undefined) => void;
 }
 
@@ -66,7 +73,11 @@ export class LineFile {
     if (isNext) return this.#writeBounded(bytes);
     if (!inBackground && this.isBacklogged) throw new Error('writes to the file are blocked');
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ bytes, done: (error) => (error === undefined ? resolve() : reject(error)) });
+      this.#waiting.push({
+        bytes,
+        inBackground,
+        done: (error) => (error === undefined ? resolve() : reject(error)),
+      });
       this.#waitingBytes += bytes.length;
       this.#draining ??= this.#drain(undefined);
     });
@@ -121,8 +132,13 @@ export class LineFile {
       if (this.#sizeBytes > 0 && !this.#fits(first.bytes.length)) await this.#rotate();
       const lines = this.#takeLines();
       const bytes = Buffer.concat(lines.map((line) => line.bytes));
+      const write = { bytes, position: -1, sync: false };
+      // Requests wait for background lines, so those must not depend on a thread pool that an application may have filled.
+      const isAwaited = first.inBackground && hasSyncThread();
       const failure = await new Promise<WriteFailure | undefined>((done) =>
-        writeInPool(this.#descriptor, { bytes, position: -1, sync: false }, done),
+        isAwaited
+          ? writeWithin(this.#descriptor, write, 0, done)
+          : writeInPool(this.#descriptor, write, done),
       );
       await this.#ended(bytes, failure);
       this.#waitingBytes -= bytes.length;
@@ -134,12 +150,12 @@ export class LineFile {
     if (this.#isClosed) close(this.#descriptor, () => {});
   }
 
-  /** The lines that fit the file, and at least one. */
+  /** The lines that fit the file and one write, and at least one. */
   #takeLines(): Line[] {
     let totalBytes = 0;
     const count = this.#waiting.findIndex(({ bytes }) => {
       totalBytes += bytes.length;
-      return !this.#fits(totalBytes);
+      return totalBytes > MAX_THREAD_WRITE_BYTES || !this.#fits(totalBytes);
     });
     return this.#waiting.splice(0, count < 0 ? this.#waiting.length : Math.max(1, count));
   }

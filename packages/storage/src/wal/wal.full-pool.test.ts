@@ -1,17 +1,14 @@
 // An embedded member shares libuv's thread pool with its application.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { closeSync, openSync, read, rmSync, writeSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { promisify } from 'node:util';
-import { FakeClock, needsUnix, testDirectory, until } from '@quorate/base/testing';
+import { FakeClock, fillThreadPool, needsUnix, testDirectory, until } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { Entry } from '@quorate/proto';
 import { listSegments } from './names.ts';
 import { Wal } from './wal.ts';
 
-const POOL_THREADS = Number(process.env['UV_THREADPOOL_SIZE'] ?? 4);
 const SEGMENT_BYTES = 4096;
 const CUTS = 3;
 
@@ -32,17 +29,11 @@ test(
     );
     file.close();
 
-    execFileSync('mkfifo', [join(directory, 'pipe')]);
-    const pipe = openSync(join(directory, 'pipe'), 'r+');
-    const reads = Array.from({ length: POOL_THREADS }, () =>
-      promisify(read)(pipe, Buffer.alloc(1), 0, 1, null),
-    );
+    const freePool = fillThreadPool(directory);
     t.after(async () => {
       for (const wal of wals) wal.close();
       rmSync(directory, { recursive: true });
-      writeSync(pipe, Buffer.alloc(POOL_THREADS));
-      await Promise.all(reads);
-      closeSync(pipe);
+      await freePool();
     });
 
     for (let index = 1; index <= CUTS; index++) {
