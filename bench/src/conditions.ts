@@ -25,12 +25,13 @@ export function conditions(
   const git = (...args: string[]): string | undefined =>
     spawnSync('git', [...args, '--', 'packages'], { cwd: root, encoding: 'utf8' }).stdout?.trim();
   const commit = `${git('log', '-1', '--format=%h') || 'unknown'}${git('status', '--short') ? ', modified' : ''}`;
+  const isReleased = !/^## Unreleased/m.test(readFileSync(join(root, 'CHANGELOG.md'), 'utf8'));
   const memory = `${Math.round(totalmem() / 2 ** 30)} GiB`;
   return {
     date: new Date().toISOString().slice(0, 10),
     commit,
     code: productHash(),
-    software: `Quorate ${QUORATE_VERSION}${goVersion === undefined ? '' : `, Go etcd ${goVersion}`}`,
+    software: `Quorate ${QUORATE_VERSION}${isReleased ? '' : '+dev'}${goVersion === undefined ? '' : `, Go etcd ${goVersion}`}`,
     machine: `${availableParallelism()} cores (${cpus()[0]?.model.trim()}), ${memory}, Node.js ${nodeVersionOf(node)}`,
   };
 }

@@ -19,6 +19,8 @@ execFileSync('ip', ['link', 'set', 'lo', 'up']);
 for (const port of [PORT, PORT + 2, PORT + 4])
   execFileSync('ip', ['addr', 'add', peerHostOf(port), 'dev', 'lo']);
 const cluster = await startCluster(contender, PORT, { ownPeerHosts: true, hangsSyncs, ownVolumes });
+// Before the load starts, because a scrape of the metrics is not part of the incident.
+const leader = await findLeader(cluster);
 const load = spawn(program, [String(busyWriters), ...cluster.members.map(({ url }) => url)], {
   stdio: ['pipe', 'pipe', 'inherit'],
 });
@@ -26,7 +28,6 @@ process.on('exit', () => load.kill());
 const exited = once(load, 'exit');
 const lines = createInterface(load.stdout)[Symbol.asyncIterator]();
 await lines.next();
-const leader = await findLeader(cluster);
 const [first = leader, second = leader] = cluster.members.filter((member) => member !== leader);
 load.stdin.write('\n');
 const repair = await run([leader, first, second]);

@@ -9,7 +9,7 @@ import { coldStore } from './workloads/cold-store.ts';
 import { hugeStores } from './workloads/huge-store.ts';
 import { incidentWorkloads } from './workloads/incidents.ts';
 import { get, put, putLarge, putOneClient, range, txn } from './workloads/key-value.ts';
-import { kubeNodes, kubeNodes5k } from './workloads/kube-nodes.ts';
+import { kubeNodes, kubeNodes5k, kubeNodesWarm } from './workloads/kube-nodes.ts';
 import { kubernetes } from './workloads/kubernetes.ts';
 import { largeStores } from './workloads/large-store.ts';
 import { leases } from './workloads/leases.ts';
@@ -53,6 +53,7 @@ export const sections: readonly Section[] = [
   { id: 'ceiling', needs: 'go', workloads: [mainThread] },
   { id: 'watchers', baseline, needs: 'go', workloads: [watchers] },
   { id: 'kube-nodes', baseline, needs: 'go', onDemand: true, workloads: kubeNodes },
+  { id: 'kube-warm', baseline, needs: 'go', onDemand: true, workloads: [kubeNodesWarm] },
   { id: 'kubernetes', baseline, needs: 'kube-apiserver', workloads: [kubernetes] },
   { id: 'memory', baseline, needs: 'go', onDemand: true, workloads: [memory] },
   { id: 'failover', baseline, workloads: [failover] },
