@@ -1,4 +1,4 @@
-// Lists every small change that can be made to a function of the built core.
+// Lists every small change that can be made to a function of the built code.
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
@@ -6,12 +6,6 @@ import { join, relative } from 'node:path';
 import { parseSync } from 'oxc-parser';
 import { filesUnder } from '../../setup.mjs';
 
-const TARGETS = [
-  /^packages\/raft\/dist\//,
-  /^packages\/storage\/dist\/(wal|mvcc)\//,
-  /^packages\/server\/dist\/(state\/(apply|lease|auth)|member\/(admission|log)|api\/v3)\//,
-  /^packages\/(base\/dist|host\/dist\/\w+)\/(disk(?!-lock-windows)|durable-file|file-lock|sync-thread|bounded-write)/,
-];
 const OPERATOR_PAIRS = [
   ['<', '<='],
   ['>', '>='],
@@ -33,6 +27,8 @@ const OBSERVER = /^(assert|coverageMark)$|logger\??\.(debug|info|warn|error)$/;
  * @typedef {object} Mutant
  * @property {string} id stays the same while its line does
  * @property {string} file the built file, in which `replacement` takes the place of `start` to `end`
+ * @property {string} version the digest of that file
+ * @property {import('./scopes.mjs').Area} area
  * @property {number} start
  * @property {number} end
  * @property {string} replacement
@@ -72,10 +68,11 @@ function* walk(node, textOf, isInFunction) {
     if (child?.type !== undefined) yield* walk(child, textOf, isInFunction || node.type.includes('Function'));
 }
 
-/** @type {(root: string, file: string) => Mutant[]} */
-export function mutantsOf(root, file) {
+/** @type {(root: string, file: string, area: Mutant['area']) => Mutant[]} */
+function mutantsOf(root, file, area) {
   const text = readFileSync(join(root, file), 'utf8');
   const map = new SourceMap(JSON.parse(readFileSync(join(root, `${file}.map`), 'utf8')));
+  const version = digest(text);
   const lines = text.split('\n');
   const textOf = ({ start, end }) => text.slice(start, end);
   const brief = (code) => code.replace(/\s+/g, ' ').slice(0, 120);
@@ -90,6 +87,8 @@ export function mutantsOf(root, file) {
     return {
       id: digest(key + occurrences.get(key)),
       file,
+      version,
+      area,
       start: node.start,
       end: node.end,
       replacement,
@@ -98,11 +97,10 @@ export function mutantsOf(root, file) {
   });
 }
 
-/** @type {(root: string) => Mutant[]} */
-export function allMutants(root) {
+/** @type {(root: string, areas: Mutant['area'][]) => Mutant[]} */
+export function allMutants(root, areas) {
   return filesUnder(join(root, 'packages'))
     .map((path) => relative(root, path))
     .filter((file) => file.endsWith('.js') && !/\.test\.js$|\/testing\//.test(file))
-    .filter((file) => TARGETS.some((target) => target.test(file)))
-    .flatMap((file) => mutantsOf(root, file));
+    .flatMap((file) => areas.flatMap((area) => (area.code.test(file) ? mutantsOf(root, file, area) : [])));
 }

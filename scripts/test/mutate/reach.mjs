@@ -1,13 +1,8 @@
-// Which mutants a test file reaches, by V8's block coverage. The result is kept until that test file changes.
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+// Which mutants a test file reaches, by V8's block coverage.
+import { readFileSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { filesUnder, root } from '../../setup.mjs';
-import { digest } from './candidates.mjs';
 
-const CACHE = join(root, '.cache', 'mutate');
-/** The quick tests that run the core in their own process. */
-const TESTS =
-  /^(packages\/(base|raft|storage|server|simulator)\/dist|test\/dist\/(raft|model))\/.*(?<!\.long)\.test\.js$/;
 const TIMEOUT_MS = 600_000;
 
 /** @type {() => string[]} */
@@ -15,7 +10,7 @@ export const testFiles = () =>
   ['packages', 'test/dist']
     .flatMap((folder) => filesUnder(join(root, folder)))
     .map((path) => relative(root, path))
-    .filter((file) => TESTS.test(file));
+    .filter((file) => file.endsWith('.test.js'));
 
 /** A process that a test kills, or runs with a file size limit, leaves an incomplete report. */
 function scriptsIn(report) {
@@ -32,20 +27,32 @@ const isReached = (ranges, { start }) =>
   ranges.findLast(({ startOffset, endOffset }) => startOffset <= start && start < endOffset)?.count > 0;
 
 /**
- * @param {import('./sandbox.mjs').Sandbox} sandbox
- * @param {string} test
- * @param {import('./candidates.mjs').Mutant[]} mutants
- * @returns {Promise<{ durationMs: number, ids: string[] } | undefined>} undefined if the test fails without a mutation
+ * @typedef {object} Reach
+ * @property {number} durationMs
+ * @property {string[]} ids the mutants that the test reaches
+ * @property {Record<string, string>} versions of their files
  */
-export async function reachOf(sandbox, test, mutants) {
-  const cached = join(CACHE, `${digest(test + readFileSync(join(sandbox.path, test)))}.json`);
-  if (existsSync(cached)) return JSON.parse(readFileSync(cached, 'utf8'));
+
+/**
+ * If a file has changed since the recording, every test that reached it counts.
+ * @type {(reach: Reach, mutant: import('./candidates.mjs').Mutant) => boolean}
+ */
+export const reaches = ({ ids, versions }, { id, file, version }) =>
+  versions[file] === version ? ids.includes(id) : file in versions;
+
+/**
+ * @param {import('./sandbox.mjs').Sandbox} sandbox
+ * @param {import('./sandbox.mjs').Check} check
+ * @param {import('./candidates.mjs').Mutant[]} mutants
+ * @returns {Promise<Reach | undefined>} undefined if the test fails without a mutation
+ */
+export async function recordReach(sandbox, check, mutants) {
   const reports = join(sandbox.path, 'coverage');
   rmSync(reports, { recursive: true, force: true });
   const startedMs = performance.now();
   // Cached code has no block coverage.
-  const env = { NODE_V8_COVERAGE: reports, NODE_COMPILE_CACHE: undefined };
-  if ((await sandbox.run([test], TIMEOUT_MS, env)) !== 'passed') return undefined;
+  const env = check.usesCommands ? {} : { NODE_V8_COVERAGE: reports, NODE_COMPILE_CACHE: undefined };
+  if ((await sandbox.run(check, TIMEOUT_MS, env)) !== 'passed') return undefined;
   const durationMs = performance.now() - startedMs;
   const ids = new Set();
   for (const report of filesUnder(reports)) {
@@ -57,8 +64,10 @@ export async function reachOf(sandbox, test, mutants) {
     );
     for (const mutant of mutants) if (isReached(scripts.get(mutant.file) ?? [], mutant)) ids.add(mutant.id);
   }
-  const reach = { durationMs, ids: [...ids] };
-  mkdirSync(CACHE, { recursive: true });
-  writeFileSync(cached, JSON.stringify(reach));
-  return reach;
+  const reached = mutants.filter(({ id }) => ids.has(id));
+  return {
+    durationMs,
+    ids: [...ids],
+    versions: Object.fromEntries(reached.map(({ file, version }) => [file, version])),
+  };
 }

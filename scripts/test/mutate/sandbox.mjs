@@ -1,35 +1,69 @@
 // A copy of the built project, in which one mutant at a time is tested.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { getPriority, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { root } from '../../setup.mjs';
+import { digest } from './candidates.mjs';
 
-const CONTENTS = [
-  'bin',
-  'deploy',
-  'dist',
-  'docs',
-  'node_modules',
-  'package.json',
-  'packages',
-  'scripts',
-  'test',
-];
+const CONTENTS = ['bin', 'deploy', 'dist', 'docs', 'package.json', 'packages', 'scripts', 'test'];
+
+const LAUNCHER = 'dist/commands/run.js';
+/** The commands normally run from bundles, which lack the mutation. */
+const UNBUNDLED_LAUNCHER = `module.exports = (name) =>
+  import('../../packages/' + (name === 'etcd' ? 'cli/dist/main.js' : 'ctl/dist/' + name + '-main.js'));`;
+
+/**
+ * @typedef {object} Check
+ * @property {string[]} args of Node.js
+ * @property {boolean} [usesCommands] whether the commands that it starts must have the mutation too
+ */
+
+/** Linux schedules each session as a group of its own, so a detached process would otherwise escape `nice`. */
+function inheritNiceness(pid) {
+  try {
+    if (getPriority() > 0) writeFileSync(`/proc/${pid}/autogroup`, String(getPriority()));
+  } catch {
+    // There are no such groups, or the process has exited.
+  }
+}
 
 export class Sandbox {
   path = mkdtempSync(join(tmpdir(), 'mutate-'));
   #child;
+  #launcher = readFileSync(join(root, LAUNCHER));
 
   constructor() {
     process.on('exit', () => {
       this.#kill();
       rmSync(this.path, { recursive: true, force: true });
     });
-    execFileSync('cp', ['-a', ...CONTENTS, this.path], { cwd: root });
+    // The judging tests do not read the source maps and declarations, which are most of the files.
+    const copy = `tar -c --exclude='*.map' --exclude='*.d.ts' "$@" | tar -x -C "$0"`;
+    execFileSync('bash', ['-o', 'pipefail', '-c', copy, this.path, ...CONTENTS], { cwd: root });
     mkdirSync(join(this.path, 'tmp'));
+    const [libraries, links] = [root, this.path].map((folder) => join(folder, 'node_modules'));
+    mkdirSync(links);
+    // The workspaces' links are relative, so their copies lead into the sandbox.
+    for (const name of readdirSync(libraries)) {
+      if (name === '@quorate') execFileSync('cp', ['-a', join(libraries, name), links]);
+      else symlinkSync(join(libraries, name), join(links, name));
+    }
+  }
+
+  /** @type {(file: string) => string} */
+  digestOf(file) {
+    return digest(readFileSync(join(this.path, file)));
   }
 
   /** @type {<T>(mutant: import('./candidates.mjs').Mutant, work: () => Promise<T>) => Promise<T>} */
@@ -42,9 +76,10 @@ export class Sandbox {
 
   /**
    * Runs Node.js until its first failed test.
-   * @type {(args: string[], timeoutMs: number, env?: object) => Promise<'passed' | 'failed' | 'hung'>}
+   * @type {(check: Check, timeoutMs: number, env?: object) => Promise<'passed' | 'failed' | 'hung'>}
    */
-  async run(args, timeoutMs, env) {
+  async run({ args, usesCommands }, timeoutMs, env) {
+    writeFileSync(join(this.path, LAUNCHER), usesCommands ? UNBUNDLED_LAUNCHER : this.#launcher);
     this.#child = spawn(process.execPath, ['--test-reporter=tap', ...args], {
       cwd: this.path,
       detached: true,
@@ -61,6 +96,7 @@ export class Sandbox {
         ...env,
       },
     });
+    inheritNiceness(this.#child.pid);
     let outcome;
     const end = (reason) => {
       outcome ??= reason;
