@@ -30,13 +30,14 @@ test('--auto-defrag shrinks every file, but not while a member is down', async (
   }
 });
 
-test('--auto-defrag clears a NOSPACE alarm that partly empty pages keep raised', async (t) => {
+test('--auto-defrag clears a NOSPACE alarm that partly empty pages keep raised, although its member is down', async (t) => {
   const cluster = await TestCluster.start({
-    kinds: ['ours'],
+    kinds: ['ours', 'ours', 'ours'],
     args: ['--auto-defrag', '--quota-backend-bytes=2000000'],
   });
   t.after(() => cluster.dispose());
-  const member = cluster.members[0] as TestMember;
+  const member = await cluster.leader();
+  const down = cluster.members.find((one) => one !== member) as TestMember;
   await assert.rejects(async () => {
     for (let batch = 0; ; batch++) {
       const keys = Array.from({ length: 60 }, (_, at) => `${at % 3 === 0 ? 'job' : 'kept'}/${batch}/${at}`);
@@ -45,6 +46,12 @@ test('--auto-defrag clears a NOSPACE alarm that partly empty pages keep raised',
       });
     }
   }, /space exceeded/);
+  await down.call('maintenance/alarm', {
+    action: 'ACTIVATE',
+    alarm: 'NOSPACE',
+    memberID: (await down.status()).id,
+  });
+  await down.end('SIGKILL');
   await dropJobs(member);
   await member.child.prints('it clears NOSPACE', 60_000);
   await eventually('a write', 60_000, () => member.put('after', 'yes').then(() => true));

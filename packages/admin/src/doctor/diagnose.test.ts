@@ -381,3 +381,12 @@ test('leases and the heap are reported before a member refuses anything', () => 
   ]);
   assert.deepEqual(judge({ quorate_leases: 100 }), ['leases critical']);
 });
+
+test('a lasting wait is shown with its reason, and with names for IDs', () => {
+  const wait = 'quorate_postponed_seconds{action="leadership transfer",reason="member c does not respond"}';
+  const [finding] = report(member('a', { [wait]: 45 }), member('b'), member('c', {}, { name: 'third' }));
+  assert.match(
+    finding?.problem ?? '',
+    /^The leadership transfer of a has waited for 45.*: member third does not/,
+  );
+});

@@ -6,6 +6,7 @@ import { checkDisks } from './disks.ts';
 import { type ClusterFacts, type Finding, leaderOf, responding } from './facts.ts';
 import { checkMemory } from './memory.ts';
 import { checkPeerLinks } from './peer-links.ts';
+import { checkPostponed } from './postponed.ts';
 import { checkPrefixQuotas } from './prefixes.ts';
 import { checkSetup } from './setup.ts';
 import { checkSpace } from './space.ts';
@@ -79,6 +80,7 @@ export function diagnose(facts: ClusterFacts): Finding[] {
     ...checkDisks(facts),
     ...checkBackups(facts),
     ...checkSetup(facts),
+    ...checkPostponed(facts),
   ];
   return merge(findings.filter((one) => !isExplained(one, findings)).sort((a, b) => rank(a) - rank(b)));
 }

@@ -57,6 +57,12 @@ export const RECONNECT = {
   stableMs: 1_800_000,
 } as const;
 
+/** When the wait of an automatic action becomes a warning, and how soon a new reason or the same one is logged. */
+export const WAIT = { lastingMs: 30_000, quietMs: 10_000, reminderMs: 600_000 } as const;
+
+/** A member that has been silent for this long is not expected to disarm its own NOSPACE alarm. */
+export const ALARM_OWNER_ABSENT_MS = 10_000;
+
 /** When a member counts as sick, in election timeouts. See fitness/DESIGN.md. */
 export const SICK_AFTER = {
   /** Without contact with a leader, proposals are held, then keep-alive streams move, and then the member is sick. */

@@ -8,6 +8,7 @@ import type { InternalErrors } from '../contracts/internal-errors.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { MemberObserver } from '../contracts/member-api.ts';
 import type { PeerReceiver, PeerTransport } from '../contracts/transport.ts';
+import type { Waits } from '../contracts/upkeep.ts';
 import type { SpaceReserve } from '../datadir/space-reserve.ts';
 import type { Alarms } from '../state/apply/alarms.ts';
 import type { Applier } from '../state/apply/applier.ts';
@@ -72,6 +73,7 @@ export interface MemberContext extends MemberParts {
   readonly features: FeatureGate;
   readonly digests: Digests;
   readonly contact: LeaderContact;
+  readonly waits: Waits;
   readonly room: DiskRoom;
   readonly files: { readonly isLost: boolean };
 }

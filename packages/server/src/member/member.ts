@@ -23,6 +23,7 @@ import type {
 } from '../contracts/member-api.ts';
 import type { HasPrefixQuotas } from '../contracts/prefix-quota.ts';
 import type { PeerReceiver } from '../contracts/transport.ts';
+import type { Waits } from '../contracts/upkeep.ts';
 import type { WriteProgress } from '../contracts/write-progress.ts';
 import { alarmName } from '../state/apply/applier.ts';
 import { runRange, toEtcdError } from '../state/apply/range.ts';
@@ -57,6 +58,7 @@ export class Member implements MemberApi {
   readonly agreement: Agreement;
   readonly goDifferences = new Map<bigint, boolean>();
   readonly fitness: Fitness;
+  readonly waits: Waits;
   /** Where the APIs submit their clients' writes. */
   readonly writes: Writes;
   readonly writeProgress: WriteProgress;
@@ -86,6 +88,7 @@ export class Member implements MemberApi {
     this.receiver = replica.receiver;
     this.features = replica.context.features;
     this.fitness = replica.fitness;
+    this.waits = replica.context.waits;
     this.writes = replica.queues.backlog;
     this.writeProgress = {
       requestTimeoutMs: parts.settings.requestTimeoutMs,

@@ -23,6 +23,7 @@ import { assembleRequests, type Queues } from './requests/assemble.ts';
 import { Shutdown } from './shutdown.ts';
 import { Counters, Statistics } from './statistics.ts';
 import { assembleUpkeep, type Upkeep } from './upkeep/assemble.ts';
+import { WaitLog } from './upkeep/wait-log.ts';
 
 export class Replica {
   readonly lifecycle = new Lifecycle();
@@ -76,6 +77,7 @@ export class Replica {
       digests,
       contact: new LeaderContact(parts),
       files: this.#files,
+      waits: new WaitLog(parts),
       room: new DiskRoom(parts),
     };
     this.context = context;

@@ -54,7 +54,7 @@ export const tuningFlags = [
   flag.bool(
     'auto-defrag',
     false,
-    'Defragment when most of the store file is free, or when that clears NOSPACE. Members take turns, and wait while the cluster is degraded.',
+    'Defragment when most of the store file is free, or to end NOSPACE or a full disk. Unless writes are refused, members take turns and wait while the cluster is degraded.',
     { field: 'autoDefrag' },
   ),
   flag.int(

@@ -19,6 +19,8 @@ const USUAL = {
   leader: 1n,
   reasons: [] as string[],
   peer: {},
+  isLearner: false,
+  hasLostFiles: false,
   outcome: 'shrinks',
 };
 
@@ -28,13 +30,22 @@ function cluster(given: Partial<typeof USUAL>) {
   const wait = (delayMs: number) => sleep(clock, delayMs);
   const states = [0, 1, 2].map(() => ({ ...USUAL, ...given }));
   const counts = { runs: 0, running: 0, mostAtOnce: 0, measurements: 0 };
+  const waits: (string | undefined)[] = [];
   const members = states.map((state, at) => ({
     memberId: BigInt(at),
-    membership: { members: () => states.map((_, id) => ({ id: BigInt(id), peerURLs: [String(id)] })) },
+    membership: {
+      members: () =>
+        states.map((_, id) => ({ id: BigInt(id), peerURLs: [String(id)], isLearner: state.isLearner })),
+    },
     defragmentations: 0,
+    waits: { note: (_: string, reason: string | undefined) => (waits[at] = reason) },
     kv: { compacting: false, compactRevision: 1 },
     get fitness() {
-      return { reasons: state.reasons, space: { freeBytes: state.disk * MIB } };
+      return {
+        reasons: state.reasons,
+        hasLostFiles: state.hasLostFiles,
+        space: { freeBytes: state.disk * MIB },
+      };
     },
     alarms: () => [{ alarm: state.alarm }],
     leaderId: () => state.leader,
@@ -53,6 +64,7 @@ function cluster(given: Partial<typeof USUAL>) {
         counts.running--;
         if (state.outcome === 'fails') throw new Error('I/O error');
         if (state.outcome === 'shrinks') state.file = state.used -= mergesPages ? state.slack : 0;
+        if (state.outcome === 'shrinks' && mergesPages) state.slack = 0;
       },
     },
   }));
@@ -66,6 +78,7 @@ function cluster(given: Partial<typeof USUAL>) {
     new AutoDefrag({ member: member as unknown as DefragMember, clock, random, logger: silentLogger, ask });
   return {
     counts,
+    waits,
     /** @returns how many runs there have been */
     async after(minutes: number, change: Partial<typeof USUAL> = {}): Promise<number> {
       for (const state of states) Object.assign(state, change);
@@ -93,8 +106,9 @@ for (const [name, state] of Object.entries({
   'a peer is sick': { peer: { isSick: true } },
 })) {
   test(`nothing is defragmented while ${name}`, async () => {
-    const { after } = cluster(state);
-    assert.deepEqual([await after(2), await after(2, USUAL)], [0, 3]);
+    const { after, waits } = cluster(state);
+    assert.deepEqual([await after(2), waits.every(Boolean)], [0, !('used' in state)]);
+    assert.deepEqual([await after(2, USUAL), waits.some(Boolean)], [3, false]);
   });
 }
 
@@ -116,3 +130,27 @@ test('a run that failed is repeated after an hour', async () => {
   const { after } = cluster({ outcome: 'fails' });
   assert.deepEqual([await after(59), await after(5)], [3, 6]);
 });
+
+test('a learner that does not respond delays nothing', async () => {
+  assert.equal(await cluster({ isLearner: true, peer: { kind: 'silent' } }).after(2), 3);
+});
+
+for (const [name, refusal] of Object.entries({
+  NOSPACE: { alarm: AlarmType.NOSPACE, used: 100, slack: 30 },
+  'a full disk with free pages': { reasons: ['disk-full'], used: 70 },
+  'a full disk with partly empty pages': { reasons: ['disk-full'], used: 100, slack: 80, disk: 30 },
+})) {
+  test(`under ${name}, only the guards of the data apply`, async () => {
+    for (const guard of [{ leader: 0n }, { peer: { kind: 'silent' } }, { peer: { isSick: true } }])
+      assert.equal(await cluster({ ...refusal, ...guard }).after(1), 3);
+    for (const guard of [{ disk: 12 }, { alarm: AlarmType.CORRUPT }, { hasLostFiles: true }])
+      assert.equal(await cluster({ ...refusal, ...guard }).after(1), 0);
+  });
+
+  test(`under ${name}, an earlier run that failed or gained nothing is no reason to wait`, async () => {
+    for (const outcome of ['fails', 'stays']) {
+      const { after } = cluster({ outcome });
+      assert.deepEqual([await after(2), await after(1, { ...USUAL, ...refusal })], [3, 6]);
+    }
+  });
+}

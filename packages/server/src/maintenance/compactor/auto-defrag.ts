@@ -1,22 +1,31 @@
-// --auto-defrag: defragments this member's store when most of its file is free, or when that clears NOSPACE.
+// --auto-defrag: defragments this member's store when most of its file is free, or when that helps against NOSPACE or a full disk.
 //
 // Members take turns without a log entry, which NOSPACE or a Go member could refuse. Each announces that it is busy before it asks
-// the others, so of two that begin together, at least one sees the other and waits.
-import type { Clock, Random, Timer } from '@quorate/base';
+// the others, so of two that begin together, at least one sees the other and waits. Turns and the cluster's health protect only
+// availability, so a member that already refuses writes waits for neither.
+import { type Clock, hex64, type Random, type Timer } from '@quorate/base';
 import { AlarmType } from '@quorate/proto';
 import { type Backend, type MvccStore, roomForCopy } from '@quorate/storage';
 import type { Fitness } from '../../contracts/fitness.ts';
 import type { Standing } from '../../contracts/healing.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
+import type { Waits } from '../../contracts/upkeep.ts';
 import { QUOTA_CLEAR_SHARE } from '../../state/apply/limits.ts';
-import { DEFRAG_CHECK_MS, DEFRAG_MIN_FREE_BYTES, DEFRAG_RETRY_MS } from './limits.ts';
+import {
+  DEFRAG_CHECK_MS,
+  DEFRAG_MIN_FREE_BYTES,
+  DEFRAG_MIN_GAIN_SHARE,
+  DEFRAG_RETRY_MS,
+  DEFRAG_URGENT_RETRY_MS,
+} from './limits.ts';
 
 export interface DefragMember
   extends Pick<MemberApi, 'memberId' | 'membership' | 'alarms' | 'leaderId' | 'status' | 'isStopping'> {
   readonly backend: Pick<Backend, 'size' | 'slackBytes' | 'defragment'>;
   readonly kv: Pick<MvccStore, 'compacting' | 'compactRevision'>;
-  readonly fitness: Pick<Fitness, 'reasons' | 'space'>;
+  readonly fitness: Pick<Fitness, 'reasons' | 'space' | 'hasLostFiles'>;
+  readonly waits: Waits;
   /** Running or about to begin. Peers see whether there are any. */
   defragmentations: number;
 }
@@ -30,8 +39,14 @@ export interface AutoDefragOptions {
   ask(peerURLs: readonly string[]): Promise<Standing>;
 }
 
+const PURPOSES = {
+  alarm: 'it clears NOSPACE',
+  disk: 'the disk is full',
+  routine: 'most of the file is free',
+} as const;
+
 interface Plan {
-  readonly clearsAlarm: boolean;
+  readonly purpose: keyof typeof PURPOSES;
   readonly copyBytes: number;
   readonly gainBytes: number;
 }
@@ -40,15 +55,16 @@ export class AutoDefrag {
   readonly #options: AutoDefragOptions;
   #timer: Timer | undefined;
   #isStopped = false;
-  /** What the last run should have gained, if it gained nothing. */
-  #futileBytes = 0;
+  /** What the last run for each purpose should have gained, if it gained nothing. */
+  readonly #futileBytes = { alarm: 0, disk: 0, routine: 0 };
   /** Measuring reads the whole store, and under NOSPACE only a compaction or a defragmentation changes the result. */
   #slack = { state: '', bytes: 0 };
-  #loggedObstacle: string | undefined;
+  /** Consecutive failures, and the time of the last. */
+  #failures = { count: 0, atMs: 0 };
 
   constructor(options: AutoDefragOptions) {
     this.#options = options;
-    this.#schedule(DEFRAG_CHECK_MS);
+    this.#schedule();
   }
 
   stop(): void {
@@ -57,36 +73,49 @@ export class AutoDefrag {
   }
 
   /** The random part keeps two members from waiting for each other again. */
-  #schedule(delayMs: number): void {
+  #schedule(): void {
     if (this.#isStopped) return;
     const { clock, random, logger } = this.#options;
-    this.#timer = clock.setTimer(delayMs + random.nextBelow(DEFRAG_CHECK_MS), () => {
+    this.#timer = clock.setTimer(DEFRAG_CHECK_MS + random.nextBelow(DEFRAG_CHECK_MS), () => {
       this.#check().then(
-        () => this.#schedule(DEFRAG_CHECK_MS),
+        () => this.#schedule(),
         (error: Error) => {
-          if (!this.#isStopped)
-            logger.warn('automatic defragmentation failed', {
-              error: error.message,
-              'retry-after': `${DEFRAG_RETRY_MS / 60_000}m`,
-            });
-          this.#schedule(DEFRAG_RETRY_MS);
+          if (this.#isStopped) return;
+          this.#failures = { count: this.#failures.count + 1, atMs: clock.nowMs() };
+          logger.warn('automatic defragmentation failed', {
+            error: error.message,
+            'retry-after': `${this.#retryMs / 1000}s`,
+          });
+          this.#schedule();
         },
       );
     });
   }
 
+  get #isDiskFull(): boolean {
+    return this.#options.member.fitness.reasons.includes('disk-full');
+  }
+
+  get #retryMs(): number {
+    if (!this.#isDiskFull && !this.#hasAlarm(AlarmType.NOSPACE)) return DEFRAG_RETRY_MS;
+    return Math.min(DEFRAG_URGENT_RETRY_MS * 2 ** (this.#failures.count - 1), DEFRAG_RETRY_MS);
+  }
+
   async #check(): Promise<void> {
-    const { member, logger } = this.#options;
-    const plan = member.kv.compacting || member.defragmentations > 0 ? undefined : await this.#plan();
-    if (plan === undefined || plan.gainBytes < 2 * this.#futileBytes) return;
+    const { member, clock } = this.#options;
+    const waitFor = (reason: string | undefined): void =>
+      member.waits.note('automatic defragmentation', reason);
+    if (member.kv.compacting || member.defragmentations > 0) return;
+    const plan = await this.#plan();
+    if (plan === undefined || plan.gainBytes < 2 * this.#futileBytes[plan.purpose]) return waitFor(undefined);
+    if (this.#failures.count > 0 && clock.nowMs() - this.#failures.atMs < this.#retryMs)
+      return waitFor('the last attempt failed');
     member.defragmentations++;
     try {
-      const obstacle = this.#ownObstacle(plan) ?? (await this.#peerObstacle()) ?? this.#ownObstacle(plan);
+      const obstacle = this.#ownObstacle(plan) ?? (await this.#peerObstacle(plan)) ?? this.#ownObstacle(plan);
       if (this.#isStopped || member.isStopping()) return;
+      waitFor(obstacle);
       if (obstacle === undefined) await this.#run(plan);
-      else if (obstacle !== this.#loggedObstacle)
-        logger.info('postponed automatic defragmentation', { reason: obstacle });
-      this.#loggedObstacle = obstacle;
     } finally {
       member.defragmentations--;
     }
@@ -99,63 +128,90 @@ export class AutoDefrag {
     const excessBytes = this.#hasAlarm(AlarmType.NOSPACE)
       ? quotaBytes - member.status().dbSizeQuota * QUOTA_CLEAR_SHARE
       : -1;
-    if (excessBytes >= 0) {
+    if (excessBytes >= 0 || this.#isDiskFull) {
+      // Without an alarm the other members go on writing, so only a doubling or halving counts as a change.
+      const slackBytes = await this.#slackBytes(
+        excessBytes >= 0 ? bytesInUse : Math.round(Math.log2(bytesInUse)),
+      );
+      const sizes = { copyBytes: bytesInUse - slackBytes, gainBytes: freeBytes + slackBytes };
       // Free pages do not count toward the quota, so only merging partly empty ones can help.
-      const state = `${member.kv.compactRevision}/${bytesInUse}`;
-      if (this.#slack.state !== state)
-        this.#slack = { state, bytes: (await member.backend.slackBytes?.()) ?? 0 };
-      const slackBytes = this.#slack.bytes;
-      if (slackBytes > excessBytes)
-        return { clearsAlarm: true, copyBytes: bytesInUse - slackBytes, gainBytes: freeBytes + slackBytes };
+      if (excessBytes >= 0 && slackBytes > excessBytes) return { purpose: 'alarm', ...sizes };
+      if (
+        this.#isDiskFull &&
+        sizes.gainBytes >= Math.max(DEFRAG_MIN_FREE_BYTES, DEFRAG_MIN_GAIN_SHARE * bytes)
+      )
+        return { purpose: 'disk', ...sizes };
     }
     // The copy is then smaller than what was written since the last one, which bounds the wear.
     const isMostlyFree = freeBytes > bytesInUse && freeBytes >= DEFRAG_MIN_FREE_BYTES;
-    return isMostlyFree ? { clearsAlarm: false, copyBytes: bytesInUse, gainBytes: freeBytes } : undefined;
+    return isMostlyFree ? { purpose: 'routine', copyBytes: bytesInUse, gainBytes: freeBytes } : undefined;
+  }
+
+  async #slackBytes(size: number): Promise<number> {
+    const { kv, backend } = this.#options.member;
+    const state = `${kv.compactRevision}/${size}`;
+    if (this.#slack.state !== state) {
+      // Set first, so that a measurement that fails is not repeated at every check.
+      this.#slack = { state, bytes: 0 };
+      this.#slack.bytes = (await backend.slackBytes?.()) ?? 0;
+    }
+    return this.#slack.bytes;
   }
 
   #hasAlarm(type: number): boolean {
     return this.#options.member.alarms().some(({ alarm }) => alarm === type);
   }
 
-  #ownObstacle({ copyBytes }: Plan): string | undefined {
+  #ownObstacle({ purpose, copyBytes }: Plan): string | undefined {
     const { member } = this.#options;
-    const { reasons, space } = member.fitness;
-    if (member.leaderId() === 0n) return 'there is no leader';
-    if (reasons.length > 0) return `this member is sick: ${reasons.join(', ')}`;
+    const { reasons, space, hasLostFiles } = member.fitness;
+    if (hasLostFiles) return 'the files of this member were deleted or replaced';
     if (this.#hasAlarm(AlarmType.CORRUPT)) return 'the CORRUPT alarm is raised';
-    return space !== undefined && space.freeBytes < roomForCopy(copyBytes)
-      ? 'the disk has no room for a copy of the store'
-      : undefined;
+    if (space !== undefined && space.freeBytes < roomForCopy(copyBytes))
+      return 'the disk has no room for a copy of the store';
+    if (purpose !== 'routine') return undefined;
+    if (member.leaderId() === 0n) return 'there is no leader';
+    return reasons.length > 0 ? `this member is sick: ${reasons.join(', ')}` : undefined;
   }
 
-  async #peerObstacle(): Promise<string | undefined> {
+  async #peerObstacle({ purpose }: Plan): Promise<string | undefined> {
+    if (purpose !== 'routine') return undefined;
     const { member, ask } = this.#options;
     const peers = member.membership.members().filter(({ id }) => id !== member.memberId);
-    const obstacles = peers.map(async ({ id, name, peerURLs }) => {
-      const standing = await ask(peerURLs);
-      const peer = `member ${name || peerURLs[0]}`;
-      if (standing.kind !== 'member' || (standing.memberId ?? id) !== id) return `${peer} does not respond`;
-      if (standing.hasQuorum === false || standing.isSick) return `${peer} is not healthy`;
-      return standing.isDefragmenting ? `${peer} is defragmenting` : undefined;
-    });
-    return (await Promise.all(obstacles)).find(Boolean);
+    const states = await Promise.all(
+      peers.map(async ({ id, peerURLs, isLearner }) => {
+        const standing = await ask(peerURLs);
+        const peer = `member ${hex64(id)}`;
+        // No quorum needs a learner, and one that was never started may stay for ever.
+        const faulty = (text: string) => ({
+          fault: isLearner ? undefined : `${peer} ${text}`,
+          turn: undefined,
+        });
+        if (standing.kind !== 'member' || (standing.memberId ?? id) !== id) return faulty('does not respond');
+        if (standing.hasQuorum === false || standing.isSick) return faulty('is not healthy');
+        return { fault: undefined, turn: standing.isDefragmenting ? `${peer} is defragmenting` : undefined };
+      }),
+    );
+    return states.find(({ fault }) => fault)?.fault ?? states.find(({ turn }) => turn)?.turn;
   }
 
-  async #run({ clearsAlarm, gainBytes }: Plan): Promise<void> {
+  async #run({ purpose, gainBytes }: Plan): Promise<void> {
     const {
       member: { backend },
       logger,
     } = this.#options;
     const before = backend.size();
     logger.info('starting automatic defragmentation', {
-      reason: clearsAlarm ? 'it clears NOSPACE' : 'most of the file is free',
+      reason: PURPOSES[purpose],
       'current-db-size-bytes': before.bytes,
       'current-db-size-in-use-bytes': before.bytesInUse,
     });
-    await backend.defragment({ mergesPages: clearsAlarm });
+    await backend.defragment({ mergesPages: purpose !== 'routine' });
     const after = backend.size();
-    const hasGained = clearsAlarm ? after.quotaBytes < before.quotaBytes : after.bytes < before.bytes;
-    this.#futileBytes = hasGained ? 0 : gainBytes;
+    const hasGained = purpose === 'alarm' ? after.quotaBytes < before.quotaBytes : after.bytes < before.bytes;
+    this.#futileBytes[purpose] = hasGained ? 0 : gainBytes;
+    this.#failures.count = 0;
+    this.#slack.state = '';
     logger.info('finished automatic defragmentation', { 'current-db-size-bytes': after.bytes });
   }
 }

@@ -15,3 +15,7 @@ export const DEFRAG_CHECK_MS = 2000;
 export const DEFRAG_MIN_FREE_BYTES = 2 ** 20;
 /** After a defragmentation that failed. */
 export const DEFRAG_RETRY_MS = 60 * 60_000;
+/** The same while writes are refused. It doubles with each failure, up to `DEFRAG_RETRY_MS`. */
+export const DEFRAG_URGENT_RETRY_MS = 10_000;
+/** On a full disk, this share of the file is worth a defragmentation. */
+export const DEFRAG_MIN_GAIN_SHARE = 0.1;

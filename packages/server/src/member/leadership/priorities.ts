@@ -1,5 +1,6 @@
 // The state behind --leader-priority: the peers' priorities, how long each must prove itself, and an operator's choice.
 // Every member keeps its own count of the failures, because a flapping member forgets its own.
+import { hex64 } from '@quorate/base';
 import type { MemberStatus } from '@quorate/raft';
 import type { Candidacy } from '../../contracts/peer-report.ts';
 import { LEADER_CHOICE, PRIORITY } from '../limits.ts';
@@ -40,6 +41,24 @@ export class Priorities {
     const { cluster, settings } = this.#context;
     for (const { priority } of this.#peers.values()) if (priority === undefined) return 0;
     return (id === cluster.localId ? settings.leaderPriority : this.#peers.get(id)?.priority) ?? 0;
+  }
+
+  /** The voter with the highest priority, if that is above this member's. */
+  get preferredId(): bigint | undefined {
+    let highest = this.#context.settings.leaderPriority ?? 0;
+    let preferred: bigint | undefined;
+    for (const [id, { priority = -Infinity }] of this.#peers)
+      if (priority > highest) [preferred, highest] = [id, priority];
+    return preferred;
+  }
+
+  /** Why a voter's priority does not count yet. */
+  obstacleOf(id: bigint): string {
+    for (const [other, { priority }] of this.#peers)
+      if (priority === undefined) return `the software of member ${hex64(other)} has no priorities`;
+    return this.#peers.get(id)?.readySinceMs === undefined
+      ? 'it is sick, lags or has a slow disk'
+      : `it must first stay healthy and connected for ${this.probationMs(id) / 1000} s`;
   }
 
   probationMs(id: bigint): number {

@@ -8,6 +8,7 @@ import type { LogDriver } from '../log/log-driver.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { chooseLeader, type Reason, type Situation, type Voter } from './choose-leader.ts';
 import { Connectivity } from './connectivity.ts';
+import { explainStay } from './explain-stay.ts';
 import { isFit, type PeerReports } from './peer-reports.ts';
 import { Priorities } from './priorities.ts';
 
@@ -78,12 +79,18 @@ export class Succession {
   }
 
   tick(nowMs: number): void {
-    const { node, settings, logger, cluster } = this.#context;
+    const { node, settings, logger, cluster, waits } = this.#context;
     const longestTickMs = LATE_HEARTBEAT_INTERVALS * settings.heartbeatIntervalMs;
     this.#stalledMs = Math.min(this.#driver.stalledMs(nowMs), this.#stalledMs + longestTickMs);
-    if (!node.isLeader || cluster.votingMembers().length < 2) return;
+    if (!node.isLeader || cluster.votingMembers().length < 2) {
+      waits.note('leadership transfer', undefined);
+      return;
+    }
     this.#probe();
-    const choice = chooseLeader(this.#survey(nowMs));
+    const situation = this.#survey(nowMs);
+    const choice = chooseLeader(situation);
+    if (choice.action === 'stay' && node.obstacle('entry') !== 'transferring')
+      waits.note('leadership transfer', explainStay(situation, this.priorities, this.#connectivity));
     if (choice.action === 'transfer') this.#transfer(choice.to, choice.reason, nowMs);
     else if (choice.action === 'step-down') {
       logger.error('WAL sync stalled; stepping down', this.#logFields());

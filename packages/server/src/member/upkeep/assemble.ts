@@ -1,6 +1,7 @@
 // Assembles the tasks that propose entries on the member's own behalf.
 import { hex64 } from '@quorate/base';
 import type { Leadership } from '../leadership/leadership.ts';
+import { ALARM_OWNER_ABSENT_MS } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
 import type { Requests } from '../requests/requests.ts';
 import { GoReleaseRecorder } from './go-release-recorder.ts';
@@ -16,12 +17,18 @@ export interface Upkeep {
 }
 
 export function assembleUpkeep(context: MemberContext, leadership: Leadership, requests: Requests): Upkeep {
-  const { cluster, lifecycle, auth, logger } = context;
+  const { cluster, lifecycle, auth, logger, transport, contact, settings, clock } = context;
   const submit: Submit = (op, done, failed) => requests.submit(op, done, failed);
   const quotaAlarm = new QuotaAlarm({
     ...context,
     memberId: cluster.localId,
     isLeader: () => leadership.isLocal,
+    // Followers send each other no Raft messages, so only the silence toward a leader counts.
+    isAbsent: (id) =>
+      id !== cluster.localId &&
+      transport?.softwareOf(id)?.isOurs === true &&
+      clock.wallMs() - leadership.leaderSinceMs >= ALARM_OWNER_ABSENT_MS &&
+      contact.silentTicksOf(id) * settings.heartbeatIntervalMs >= ALARM_OWNER_ABSENT_MS,
     submit,
   });
   const space = new SpaceReclaimer(context, submit);

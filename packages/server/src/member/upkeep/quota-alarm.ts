@@ -1,6 +1,6 @@
 // This member's NOSPACE alarm. A write that exceeds the quota raises it through the log. Unlike in etcd, the member disarms it
 // when space is available again.
-import { type Clock, coverageMark, type EtcdError, errors } from '@quorate/base';
+import { type Clock, coverageMark, type EtcdError, errors, hex64 } from '@quorate/base';
 import { AlarmAction, AlarmRequest, AlarmType } from '@quorate/proto';
 import type { Logger } from '../../contracts/logger.ts';
 import type { ApplyResult, RaftOp, ResultSink } from '../../contracts/member-api.ts';
@@ -25,6 +25,8 @@ export interface QuotaAlarmOptions {
   readonly submit: Submit;
   readonly cluster: { member(id: bigint): object | undefined };
   readonly isLeader: () => boolean;
+  /** Whether a peer would disarm its own alarm, but has long been silent. */
+  readonly isAbsent: (id: bigint) => boolean;
 }
 
 export class QuotaAlarm {
@@ -86,13 +88,20 @@ export class QuotaAlarm {
   /**
    * The leader disarms the alarms of IDs that are not members, which have no store that could be full. Removed members and data
    * from another cluster leave such alarms. ID 0 is exempt: operators use it to stop writes.
+   * It also stands in for an absent member once its own store has room. That member raises the alarm again if it returns full.
    */
   #clearOrphans(): void {
-    const { alarms, cluster, isLeader } = this.#options;
+    const { alarms, cluster, isLeader, isAbsent, quota, logger } = this.#options;
     if (!isLeader()) return;
     for (const { memberID } of alarms.list(AlarmType.NOSPACE)) {
       if (memberID !== 0n && cluster.member(memberID) === undefined) {
         coverageMark('the alarm of a removed member is disarmed');
+        this.#submit(AlarmAction.DEACTIVATE, () => {}, memberID);
+      } else if (isAbsent(memberID) && quota.hasRecovered()) {
+        logger.info('usage is below the quota; disarming the alarm of an absent member', {
+          alarm: 'NOSPACE',
+          'member-id': hex64(memberID),
+        });
         this.#submit(AlarmAction.DEACTIVATE, () => {}, memberID);
       }
     }

@@ -108,8 +108,12 @@ test('a preferred leader with a flapping link returns ever later, but always lea
     for (const probationMs of [20_000, 40_000, 80_000]) {
       const repair = disconnect(scenario, preferred, victim);
       await leads(scenario, hub, 10_000);
-      await scenario.sleep(30_000);
+      await scenario.sleep(31_000);
       assert.equal(scenario.leader, hub);
+      assert.match(
+        hub.member!.waits.lasting()[0]?.reason ?? '',
+        /higher priority, but it does not reach member/,
+      );
       repair();
       assert.ok((await leads(scenario, preferred, 2 * probationMs)) >= probationMs);
     }

@@ -2,10 +2,12 @@
 import { API_LEVEL, hex64 } from '@quorate/base';
 import type { MemberApi, MemberObserver } from '../../../contracts/member-api.ts';
 import { heapRoom } from '../../../contracts/memory.ts';
+import type { HasUpkeep } from '../../../contracts/upkeep.ts';
 import { DISK_BOUNDS, exponentialBounds, Histogram } from '../../../logging/histogram.ts';
 import { MAX_LEASES } from '../../../state/lease/limits.ts';
 import type { Exposition, Sample } from './exposition.ts';
 import { RecentSyncs } from './recent-syncs.ts';
+import { addUpkeepMetrics } from './upkeep-metrics.ts';
 
 const ALARM_NAMES: Readonly<Record<number, string>> = { 1: 'NOSPACE', 2: 'CORRUPT' };
 
@@ -62,11 +64,12 @@ const flag = (value: boolean): number => (value ? 1 : 0);
 
 export function addMemberMetrics(
   page: Exposition,
-  member: MemberApi,
+  member: MemberApi & HasUpkeep,
   times: MemberTimes,
   features: readonly Feature[],
 ): void {
   const { counters } = member;
+  addUpkeepMetrics(page, member);
   page.gauges('etcd_server_version', 'The etcd version that this server implements.', () => [
     [{ server_version: API_LEVEL }, 1],
   ]);

@@ -1,0 +1,21 @@
+// What a member reveals about its automatic actions.
+
+export type AutomaticAction = 'automatic defragmentation' | 'leadership transfer';
+
+export interface LastingWait {
+  readonly action: AutomaticAction;
+  /** It names members as `member HEX_ID`, because metrics need no login. */
+  readonly reason: string;
+  readonly seconds: number;
+}
+
+export interface Waits {
+  /** Called whenever an action is considered. The reason is undefined if it is not due, or goes ahead. */
+  note(action: AutomaticAction, reason: string | undefined): void;
+  lasting(): LastingWait[];
+}
+
+/** Optional, because stand-ins for a member need not have it. */
+export interface HasUpkeep {
+  readonly waits?: Waits;
+}
