@@ -20,7 +20,7 @@ import {
   responding,
 } from './facts.ts';
 import { isSaturated, loadOf } from './load.ts';
-import { oneWayLink } from './peer-links.ts';
+import { moveToConnected, oneWayLink } from './peer-links.ts';
 import { settingsOf } from './settings.ts';
 
 /** A member lags if it has not applied this many entries that were committed at the earlier scrape. */
@@ -116,6 +116,16 @@ function connectionLimit({ name, metrics, error }: MemberFacts): Description {
   };
 }
 
+function cutOff(facts: ClusterFacts, member: MemberFacts): Description {
+  const move = moveToConnected(facts, member);
+  return {
+    check: 'member-cut-off',
+    problem: `${member.name} is cut off from the leader.${oneWayLink(facts, member) ?? ''}`,
+    advice: `Check the firewalls, routes and certificates between the peer URLs, and read its log.${move ? ' Meanwhile, this command moves leadership to a member that reaches it.' : ''}`,
+    command: move ?? atCluster(facts, ['member', 'list'], AS_TABLE),
+  };
+}
+
 /** Undefined if the member has no problem of its own, or if another check describes it. */
 function describe(facts: ClusterFacts, member: MemberFacts): Description | undefined {
   const { id, name, url, error = 'no response' } = member;
@@ -171,12 +181,7 @@ function describe(facts: ClusterFacts, member: MemberFacts): Description | undef
     case 'overloaded':
       return { ...overload(facts, member, 'reads time out'), severity: 'critical' };
     case 'cut-off':
-      return {
-        check: 'member-cut-off',
-        problem: `${name} is cut off from the leader.${oneWayLink(facts, member) ?? ''}`,
-        advice: 'Check the firewalls, routes and certificates between the peer URLs, and read its log.',
-        command: atCluster(facts, ['member', 'list'], AS_TABLE),
-      };
+      return cutOff(facts, member);
     case 'working':
       return member.metrics && describeWorking(facts, member as RespondingMember);
     case 'disk-full':

@@ -1,7 +1,7 @@
 // The commands that findings suggest. None uses --cluster: advertised URLs such as localhost:2379 may lead to another
 // cluster from here, so a command names only URLs at which the examined members have identified themselves.
 import type { CommandOptions } from '../printed-command.ts';
-import { working } from './condition.ts';
+import { replicating, working } from './condition.ts';
 import { type ClusterFacts, etcdctl, isQuorate, type MemberFacts, responding } from './facts.ts';
 
 /** For requests that read or rewrite a whole store. */
@@ -25,7 +25,9 @@ export function atMembers(
 export function atCluster(facts: ClusterFacts, words: readonly string[], flags: Flags = {}): string {
   const given = facts.connection.flags.endpoints.split(',');
   const voters = working(facts).filter(({ isLearner }) => !isLearner);
-  const chosen = voters.find(({ url = '' }) => given.includes(url)) ?? voters[0];
+  const chosen =
+    voters.find(({ url = '' }) => given.includes(url)) ??
+    replicating(facts).find(({ isLearner }) => !isLearner);
   return atMembers(facts, chosen === undefined ? [] : [chosen], words, flags);
 }
 

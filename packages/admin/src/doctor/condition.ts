@@ -112,6 +112,15 @@ export function working(facts: ClusterFacts): RespondingMember[] {
     .sort((a, b) => Number(b === leader) - Number(a === leader));
 }
 
+/** The members that take maintenance commands: the working ones, and then those that lack only disk space. */
+export function replicating(facts: ClusterFacts): RespondingMember[] {
+  return [...working(facts), ...withFullDisk(facts).filter((member) => !hasFailedRead(member))];
+}
+
+export function withFullDisk(facts: ClusterFacts): RespondingMember[] {
+  return responding(facts).filter((member) => conditionOf(facts, member) === 'disk-full');
+}
+
 /** A member counts if it works, or if only its clients have trouble and it still replicates. */
 export function countsTowardsQuorum(facts: ClusterFacts, member: MemberFacts): boolean {
   const condition = conditionOf(facts, member);

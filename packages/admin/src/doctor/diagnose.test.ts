@@ -390,3 +390,56 @@ test('a lasting wait is shown with its reason, and with names for IDs', () => {
     /^The leadership transfer of a has waited for 45.*: member third does not/,
   );
 });
+
+test('a full store gets the mildest step that can work, and only settings that can be made', () => {
+  const full = {
+    ...QUORATE,
+    etcd_server_quota_backend_bytes: 1e8,
+    etcd_mvcc_db_total_size_in_use_in_bytes: 1e8,
+    'etcd_debugging_server_alarms{alarm_type="NOSPACE",server_id="a"}': 1,
+  };
+  const total = { name: '/a/', keys: 9, revisions: 9, liveBytes: 9e7, historyBytes: 0 };
+  const space = { revision: 1, total, prefixes: [total], quotas: [] };
+  const step = (values: Record<string, number>, ...others: MemberFacts[]): string => {
+    const [finding] = diagnose({
+      members: [member('a', { ...full, ...values }), ...others],
+      nowMs: 0,
+      connection,
+      space,
+    });
+    return `${finding?.advice} $ ${finding?.command}`;
+  };
+  const [loose, cramped] = [{ quorate_defrag_may_merge_pages: 1 }, { quorate_disk_free_bytes: 5e7 }];
+  assert.match(
+    step(loose, member('b', QUORATE, { isLearner: true })),
+    /^Defrag.*\$ [^,]* defrag && .* disarm$/,
+  );
+  assert.match(step({ ...loose, ...cramped }), /does not fit on the disk of a.* doctor$/);
+  assert.match(step({ etcd_mvcc_db_total_size_in_use_in_bytes: 9e7 }), /below its quota.* disarm$/);
+  assert.match(step({}), /delete keys.*, or raise --quota-backend-bytes.*--prefix-quota/);
+  assert.match(step(cramped), /add disk space and then raise/);
+  assert.doesNotMatch(step({}, member('b', GO)), /--prefix-quota/);
+});
+
+test('a full disk gets back what its store does not need', () => {
+  const command = (inUse: number, historyBytes: number): string => {
+    const full = member('a', {
+      ...QUORATE,
+      'quorate_member_sick{reason="disk-full"}': 1,
+      quorate_disk_free_bytes: 1e7,
+      etcd_debugging_mvcc_current_revision: 20_000,
+      etcd_debugging_mvcc_compact_revision: 0,
+      etcd_mvcc_db_total_size_in_bytes: 1e8,
+      etcd_mvcc_db_total_size_in_use_in_bytes: inUse,
+    });
+    const total = { name: 'total', keys: 1, revisions: 2, liveBytes: inUse - historyBytes, historyBytes };
+    const space = { revision: 1, total, prefixes: [], quotas: [] };
+    return diagnose({ members: [full], nowMs: 0, connection, space })
+      .map(({ command }) => command.split(' ').at(-1))
+      .join();
+  };
+  assert.deepEqual(
+    [command(1e6, 0), command(1e8, 9e7), command(5e7, 0)],
+    ['defrag,19000', '20000', 'doctor,19000'],
+  );
+});

@@ -6,6 +6,7 @@ import { conditionOf } from './condition.ts';
 import { type ClusterFacts, type Finding, type RespondingMember, responding } from './facts.ts';
 import { loadOf } from './load.ts';
 import { settingsOf } from './settings.ts';
+import { diskRemedy } from './space.ts';
 
 const FSYNC = 'etcd_disk_wal_fsync_duration_seconds';
 /** A disk is slow if this share of at least this many syncs does not finish within the time. */
@@ -67,28 +68,34 @@ function* checkLatency(facts: ClusterFacts, member: RespondingMember): Generator
   }
 }
 
-function* checkFreeSpace(facts: ClusterFacts, member: RespondingMember): Generator<Finding> {
+function describeShortage(
+  facts: ClusterFacts,
+  member: RespondingMember,
+): Pick<Finding, 'severity' | 'problem'> | undefined {
   const { name, metrics } = member;
   const [free, size] = [metrics.sum('quorate_disk_free_bytes'), metrics.sum('quorate_disk_size_bytes')];
   const store = metrics.sum('etcd_mvcc_db_total_size_in_bytes');
   const isFull = conditionOf(facts, member) === 'disk-full';
   // A defragmentation or a snapshot from the leader needs room for a second copy of the store.
-  if (!isFull && free >= Math.min(FREE_SHARE * size, Math.max(AMPLE_FREE_BYTES, 2 * store))) return;
+  if (!isFull && free >= Math.min(FREE_SHARE * size, Math.max(AMPLE_FREE_BYTES, 2 * store))) return undefined;
   const amounts = `${formatSize(free)} of ${formatSize(size)} are free, and the store takes ${formatSize(store)}`;
-  yield {
-    check: 'disk-space',
+  return {
     severity: isFull ? 'critical' : 'warning',
-    members: [name],
     problem: `The disk of ${name} is ${isFull ? 'full, so it refuses writes' : 'nearly full'}: ${amounts}.`,
-    advice:
-      'Enlarge the volume of the data directory, or remove other files from it. Never delete files under member/.',
-    command: checkAgain(facts),
   };
 }
 
 export function* checkDisks(facts: ClusterFacts): Generator<Finding> {
+  const remedy = diskRemedy(
+    facts,
+    responding(facts).filter((member) => describeShortage(facts, member)),
+  );
+  const advice = `${remedy ? `${remedy.advice} If that is not enough, enlarge` : 'Enlarge'} the volume of the data directory, or remove other files from it. Never delete files under member/.`;
+  const command = remedy?.command ?? checkAgain(facts);
   for (const member of responding(facts)) {
-    yield* checkFreeSpace(facts, member);
+    const shortage = describeShortage(facts, member);
+    if (shortage !== undefined)
+      yield { check: 'disk-space', ...shortage, members: [member.name], advice, command };
     yield* checkLatency(facts, member);
   }
 }

@@ -1,10 +1,11 @@
 // Findings about connections between members. Each member dials each other, and reports a peer that it cannot dial as
 // inactive. Raft keeps working over the other direction, so a one-way partition shows nowhere else.
-import { AS_TABLE, atCluster } from './commands.ts';
+import { AS_TABLE, atCluster, atMembers } from './commands.ts';
 import { seesPeer, working } from './condition.ts';
 import {
   type ClusterFacts,
   type Finding,
+  leaderOf,
   type MemberFacts,
   type RespondingMember,
   responding,
@@ -37,6 +38,16 @@ export function oneWayLink(facts: ClusterFacts, member: MemberFacts): string | u
     ([from, to]) => (from === member || to === member) && !cannotReach(to, from),
   );
   return link && ` ${describeLink(...link)}`;
+}
+
+/** Moves leadership to a voter that reaches every running member, if the leader has lost this one. */
+export function moveToConnected(facts: ClusterFacts, lost: MemberFacts): string | undefined {
+  const leader = leaderOf(facts);
+  if (leader === undefined || !cannotReach(leader, lost)) return undefined;
+  const reachesAll = (one: RespondingMember): boolean =>
+    responding(facts).every((other) => other === one || (seesPeer(one, other.id) && seesPeer(other, one.id)));
+  const target = working(facts).find((one) => !one.isLearner && reachesAll(one));
+  return target && atMembers(facts, [leader], ['move-leader', target.id]);
 }
 
 export function* checkPeerLinks(facts: ClusterFacts): Generator<Finding> {

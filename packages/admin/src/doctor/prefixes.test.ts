@@ -69,6 +69,7 @@ test('the flag escapes what the shell and the setting would misread', () => {
   assert.ok(
     describe([["/it's,a=1B\\xff$x/", 20]]).includes("--prefix-quota '/it'\\''s\\x2ca\\x3d1B\\xff$x/=20MiB' "),
   );
+  assert.ok(describe([[' a ', 20]]).includes("--prefix-quota '\\x20a\\x20=20MiB' "));
   assert.ok(describe([['"a/', 20]]).includes("--prefix-quota '\\x22a/=20MiB' "));
 });
 
@@ -87,6 +88,7 @@ test('no flag is printed that would not help, or that a member would refuse', ()
     isEnforced: true,
   };
   assert.match(describe([['/a/', 9]], [quota]), /data\. The quota on \/a\/b\/ overlaps \/a\//);
+  assert.match(describe([['/a/', 9]], [quota, { ...quota, name: '/a/c/' }]), /replace them all with one/);
   assert.match(describe([['/a/b/c/', 9]], [{ ...quota, isEnforced: false }]), /--prefix-quota-mode=enforce/);
 });
 

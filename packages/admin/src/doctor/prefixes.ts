@@ -58,12 +58,15 @@ function existingQuotaAdvice(quota: PrefixQuota, prefix: PrefixSpace): string {
 
 function capAdvice(prefix: PrefixSpace, { quotas }: Space): string {
   const bytes = unescapeBytes(prefix.name);
-  const existing = quotas.find(
+  const overlapping = quotas.filter(
     ({ name }) => bytes.startsWith(unescapeBytes(name)) || unescapeBytes(name).startsWith(bytes),
   );
+  const [existing] = overlapping;
+  if (overlapping.length > 1)
+    return `The quotas on ${overlapping.map(({ name }) => name).join(', ')} overlap ${prefix.name}; lower them in --prefix-quota, or replace them all with one.`;
   if (existing !== undefined)
     return `The quota on ${existing.name} ${existingQuotaAdvice(existing, prefix)}.`;
-  const escaped = prefix.name.replace(/^["']|[,=*\ufffd]/g, (character) =>
+  const escaped = prefix.name.replace(/^["' ]| $|[,=*\ufffd]/g, (character) =>
     Array.from(new TextEncoder().encode(character), (byte) => `\\x${byte.toString(16)}`).join(''),
   );
   const flag = shellCommand(['--prefix-quota', `${escaped}=${suggestedLimit(prefix)}`]);
@@ -71,7 +74,8 @@ function capAdvice(prefix: PrefixSpace, { quotas }: Space): string {
 }
 
 /** Sentences for a finding about a store that is filling up, each with a leading space. Empty if no prefix dominates. */
-export function describeDominantPrefix({ space }: ClusterFacts): Pick<Finding, 'problem' | 'advice'> {
+export function describeDominantPrefix(facts: ClusterFacts): Pick<Finding, 'problem' | 'advice'> {
+  const { space } = facts;
   const prefix = space && dominantPrefix(space);
   if (space === undefined || prefix === undefined) return { problem: '', advice: '' };
   const share = formatPercent(sizeOf(prefix) / sizeOf(space.total));
@@ -79,6 +83,8 @@ export function describeDominantPrefix({ space }: ClusterFacts): Pick<Finding, '
   // A prefix quota does not limit history.
   if (prefix.historyBytes > prefix.liveBytes)
     return { problem: `${problem}, mostly as history.`, advice: '' };
+  // Go etcd does not start with the flag.
+  if (!responding(facts).every(isQuorate)) return { problem: `${problem}.`, advice: '' };
   return { problem: `${problem}.`, advice: ` ${capAdvice(prefix, space)}` };
 }
 

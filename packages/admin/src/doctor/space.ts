@@ -1,38 +1,44 @@
-// Findings about the quota. A history that is never compacted, a store near its quota and the NOSPACE alarm are stages
+// Findings about the store's size. A history that is never compacted, a store near its quota and the NOSPACE alarm are stages
 // of one problem, so only the latest is reported.
 import { formatCount, formatSize } from '../format.ts';
 import { alarmed } from './alarms.ts';
-import { atCluster, atMembers, LONG_TIMEOUT, statusTable, topAt } from './commands.ts';
-import { conditionOf, working } from './condition.ts';
+import { atCluster, checkAgain, statusTable, topAt } from './commands.ts';
+import { conditionOf, replicating, withFullDisk } from './condition.ts';
 import {
   type ClusterFacts,
   type Finding,
   isQuorate,
+  type MemberFacts,
   namesOf,
   type RespondingMember,
   responding,
 } from './facts.ts';
 import { describeDominantPrefix } from './prefixes.ts';
+import {
+  compaction,
+  copyBytes,
+  defragmentation,
+  freeDiskBytes,
+  freePageBytes,
+  hasFreePages,
+  hasRoomForCopy,
+  mayMergePages,
+  usageOf,
+} from './reclaim.ts';
 import { settingsOf } from './settings.ts';
 
 /** The share of the quota from which members log a warning too. */
 const QUOTA_WARNING_SHARE = 0.8;
+/** The share below which a member disarms its alarm. */
+const QUOTA_CLEAR_SHARE = 0.95;
+/** Less is no reason to rewrite a store, or to discard its history, for the sake of the disk. */
+const WORTHWHILE_DISK_BYTES = { defragmentation: 2 ** 20, compaction: 8 * 2 ** 20 };
 /** A history this long has outlived the usual retention periods. */
 const UNCOMPACTED_REVISIONS = 10_000;
 /** How much of the history the suggested compaction keeps, for watchers that lag. */
 const KEPT_REVISIONS = 1000;
 /** A compaction makes undo impossible, so it is not suggested for a smaller share of the data. */
 const WORTHWHILE_HISTORY_SHARE = 0.01;
-
-function usageOf(member: RespondingMember): { quota: number; counted: number; inUse: number } {
-  const { metrics } = member;
-  const inUse = metrics.sum('etcd_mvcc_db_total_size_in_use_in_bytes');
-  // Go etcd counts the whole file against the quota, and Quorate up to 0.2 the pages in use.
-  const counted = isQuorate(member)
-    ? metrics.sum('quorate_quota_backend_used_bytes') || inUse
-    : metrics.sum('etcd_mvcc_db_total_size_in_bytes');
-  return { quota: metrics.sum('etcd_server_quota_backend_bytes'), counted, inUse };
-}
 
 function isNearQuota(member: RespondingMember): boolean {
   const { quota, counted } = usageOf(member);
@@ -41,20 +47,7 @@ function isNearQuota(member: RespondingMember): boolean {
 
 /** Whether a scan of the store would add to the findings. */
 export function isFillingUp(facts: ClusterFacts): boolean {
-  return responding(facts).some(isNearQuota);
-}
-
-/** It discards at least half of the history. Undefined if there is none, because the command would then fail. */
-function compaction(
-  facts: ClusterFacts,
-  { metrics }: RespondingMember,
-  keptRevisions: number,
-): string | undefined {
-  const revision = metrics.sum('etcd_debugging_mvcc_current_revision');
-  const history = revision - Math.max(1, metrics.sum('etcd_debugging_mvcc_compact_revision'));
-  if (history <= 0) return undefined;
-  const target = revision - Math.min(keptRevisions, Math.floor(history / 2));
-  return atCluster(facts, ['compaction', '--physical', `${target}`], LONG_TIMEOUT);
+  return responding(facts).some(isNearQuota) || withFullDisk(facts).length > 0;
 }
 
 function hasNegligibleHistory({ space }: ClusterFacts): boolean {
@@ -79,34 +72,91 @@ function preventionAdvice(facts: ClusterFacts): string {
   return ` Start the members with --auto-compaction-retention=1h, unless ${unless}.`;
 }
 
-function remedy(
-  facts: ClusterFacts,
-  witness: RespondingMember,
-  isAlarmed: boolean,
-): Pick<Finding, 'advice' | 'command'> {
+type Remedy = Pick<Finding, 'advice' | 'command'>;
+
+const chain = (...commands: (string | undefined)[]): string => commands.filter(Boolean).join(' && ');
+
+/** The mildest step that may still help. Deleting keys comes last. */
+function remedy(facts: ClusterFacts, witness: RespondingMember, isAlarmed: boolean): Remedy {
+  if (replicating(facts).length === 0)
+    return {
+      advice: 'No member can free space until the other problems are solved.',
+      command: checkAgain(facts),
+    };
   const full = responding(facts).filter(isNearQuota);
   const top = topSpace(facts);
-  const disarm = isAlarmed ? [atCluster(facts, ['alarm', 'disarm'])] : [];
-  const defragment = atMembers(facts, working(facts), ['defrag'], LONG_TIMEOUT);
+  const disarm = isAlarmed ? atCluster(facts, ['alarm', 'disarm']) : undefined;
+  const recovered = { advice: 'The store is below its quota now.', command: chain(disarm) };
   // The alarm also guards the v2 store, and outlives the shortage that raised it.
-  if (full.length === 0) return { advice: 'The store is below its quota now.', command: disarm.join() };
-  if (full.map(usageOf).every(({ counted, inUse }) => inUse < counted / 2)) {
-    const advice = 'Most of the store is free pages, which defragmentation returns.';
-    return { advice, command: [defragment, ...disarm].join(' && ') };
-  }
-  const compact = compaction(facts, witness, isAlarmed ? 0 : KEPT_REVISIONS);
-  const grow = 'delete keys that are not needed and run doctor again, or raise --quota-backend-bytes.';
+  if (full.length === 0) return recovered;
   const cap = describeDominantPrefix(facts).advice;
-  // Go etcd also counts free pages, which the defragmentation returns.
-  if (compact === undefined || (hasNegligibleHistory(facts) && full.every(isQuorate)))
+  const defragmentAll = defragmentation(facts, responding(facts));
+  // Only Go etcd counts free pages.
+  const loose = full.filter(
+    (member) => mayMergePages(member) || (!isQuorate(member) && hasFreePages(member)),
+  );
+  const compact = hasNegligibleHistory(facts)
+    ? undefined
+    : compaction(facts, witness, isAlarmed ? 0 : KEPT_REVISIONS);
+  const suffices = full.every(
+    (member) => copyBytes(facts, member) < QUOTA_WARNING_SHARE * usageOf(member).quota,
+  );
+  if ((suffices || compact === undefined) && defragmentation(facts, loose) !== undefined)
     return {
-      advice: `There is no history worth discarding, so ${grow}${cap}`,
-      command: top ?? statusTable(facts),
+      advice: `Defragmentation returns free pages and merges partly empty ones, and loses nothing. Run doctor again afterwards.${suffices ? '' : cap}`,
+      command: chain(defragmentAll, disarm),
     };
+  if (compact !== undefined)
+    return {
+      advice: `This command discards ${isAlarmed ? 'the' : 'old'} history for good, and frees its space. Run doctor again afterwards.${cap}${preventionAdvice(facts)}${top ? ` To see what fills the store, run: ${top}` : ''}`,
+      command: chain(compact, defragmentAll, disarm),
+    };
+  if (isAlarmed && full.map(usageOf).every(({ counted, quota }) => counted < QUOTA_CLEAR_SHARE * quota))
+    return recovered;
+  const cramped = loose.filter((member) => !hasRoomForCopy(facts, member));
+  if (cramped.length > 0)
+    return {
+      advice: `Defragmentation may free space, but its copy does not fit on the disk of ${namesOf(cramped).join(', ')}. Enlarge the volume, or remove other files from it.`,
+      command: checkAgain(facts),
+    };
+  const canGrow =
+    withFullDisk(facts).length === 0 && full.every((member) => freeDiskBytes(member) > usageOf(member).quota);
   return {
-    advice: `This command discards ${isAlarmed ? 'the' : 'old'} history for good, and frees its space. If that is not enough, ${grow}${cap}${preventionAdvice(facts)}${top ? ` To see what fills the store, run: ${top}` : ''}`,
-    command: [compact, defragment, ...disarm].join(' && '),
+    advice: `There is no history worth discarding, so delete keys that are not needed and run doctor again, or ${canGrow ? '' : 'add disk space and then '}raise --quota-backend-bytes.${cap}`,
+    command: top ?? statusTable(facts),
   };
+}
+
+/** A compaction can be run only once, so this one is left to the finding about the quota if there is one. */
+function compactionForDisk(facts: ClusterFacts): string | undefined {
+  const [witness] = replicating(facts);
+  if (witness === undefined || withFullDisk(facts).length === 0 || responding(facts).some(isNearQuota))
+    return undefined;
+  const isWorthwhile =
+    (facts.space?.total.historyBytes ?? 0) >= WORTHWHILE_DISK_BYTES.compaction &&
+    !hasNegligibleHistory(facts);
+  return isWorthwhile ? compaction(facts, witness, 0) : undefined;
+}
+
+/** What the stores can give back to the disks of these members, if anything. */
+export function diskRemedy(facts: ClusterFacts, members: readonly RespondingMember[]): Remedy | undefined {
+  const loose = members.filter((member) => {
+    const mergedBytes = usageOf(member).inUse - copyBytes(facts, member);
+    return (
+      (hasFreePages(member) ? freePageBytes(member) : 0) + mergedBytes >=
+      WORTHWHILE_DISK_BYTES.defragmentation
+    );
+  });
+  const defragment = defragmentation(facts, loose);
+  if (defragment !== undefined)
+    return {
+      advice: 'This command gives the unused space of the store back to the disk.',
+      command: defragment,
+    };
+  const command = compactionForDisk(facts);
+  return command === undefined
+    ? undefined
+    : { advice: 'This command discards the history for good, and frees its space.', command };
 }
 
 function* checkCompaction(facts: ClusterFacts, witness: RespondingMember): Generator<Finding> {
@@ -125,12 +175,17 @@ function* checkCompaction(facts: ClusterFacts, witness: RespondingMember): Gener
   };
 }
 
-export function* checkSpace(facts: ClusterFacts, witness: RespondingMember): Generator<Finding> {
+export function* checkSpace(all: ClusterFacts, witness: RespondingMember): Generator<Finding> {
+  // The size and alarms of a member that is cut off are out of date, and no command changes them.
+  const isStale = (member: MemberFacts): boolean => conditionOf(all, member) === 'cut-off';
+  const facts = {
+    ...all,
+    members: all.members.map((one) => (isStale(one) ? { ...one, metrics: undefined } : one)),
+  };
   const full = responding(facts).filter(isNearQuota);
   const members = alarmed(facts, 'NOSPACE');
-  const hasFullDisk = responding(facts).some((member) => conditionOf(facts, member) === 'disk-full');
   const culprit = describeDominantPrefix(facts).problem;
-  if (members !== undefined && (full.length > 0 || !hasFullDisk)) {
+  if (members !== undefined && (full.length > 0 || replicating(facts).length > 0)) {
     yield {
       check: 'alarm',
       severity: 'critical',
@@ -150,7 +205,7 @@ export function* checkSpace(facts: ClusterFacts, witness: RespondingMember): Gen
       problem: `${uses.join(' ')} Writes fail when it is full.${culprit}`,
       ...remedy(facts, witness, false),
     };
-  } else {
+  } else if (compactionForDisk(facts) === undefined) {
     yield* checkCompaction(facts, witness);
   }
 }

@@ -18,4 +18,6 @@ export interface Waits {
 /** Optional, because stand-ins for a member need not have it. */
 export interface HasUpkeep {
   readonly waits?: Waits;
+  /** Whether a compaction may have left partly empty pages that a defragmentation would merge now. */
+  readonly mayMergePages?: boolean;
 }

@@ -37,7 +37,7 @@ import { BUSY_STORE_BYTES } from './limits.ts';
 import { Listeners } from './listeners.ts';
 import type { MemberParts } from './member-parts.ts';
 import { Replica } from './replica.ts';
-import { defragment } from './upkeep/defragment.ts';
+import { type Defragmentation, defragment, mayMergePages } from './upkeep/defragment.ts';
 
 export class Member implements MemberApi {
   readonly name: string;
@@ -70,6 +70,7 @@ export class Member implements MemberApi {
   readonly #replica: Replica;
   readonly #alarmListeners = new Listeners<[]>();
   #quarantined = false;
+  #lastDefragmentation: Defragmentation | undefined;
 
   constructor(parts: MemberParts) {
     const { cluster } = parts;
@@ -269,8 +270,14 @@ export class Member implements MemberApi {
   async defragment(): Promise<void> {
     this.#parts.logger.info('defragmenting the store');
     this.defragmentations++;
-    await defragment(this.#replica.context).finally(() => this.defragmentations--);
+    this.#lastDefragmentation = await defragment(this.#replica.context).finally(
+      () => this.defragmentations--,
+    );
     this.#parts.logger.info('finished defragment');
+  }
+
+  get mayMergePages(): boolean {
+    return mayMergePages(this.#replica.context, this.#lastDefragmentation);
   }
 
   hash(): Promise<number> {

@@ -22,6 +22,21 @@ export interface Report {
 /** How the operator passes the connection settings: as flags, as exported variables, or as variables of one command. */
 export const SHELLS = ['flags', 'exported', 'inline'] as const;
 
+/** Runs a line in the operator's shell. The operator types the password whenever it is asked for. */
+export function paste(
+  line: string,
+  variables: Readonly<Record<string, string>> = {},
+): Promise<{ code: number | null; stdout: string; output: string }> {
+  const PATH = [dirname(command('etcdctl')), dirname(process.execPath), process.env['PATH']].join(delimiter);
+  const env = { PATH, ...variables };
+  return new Promise((resolve) => {
+    const child = execFile('bash', ['--norc', '-c', line], { env }, (_, stdout, stderr) =>
+      resolve({ code: child.exitCode, stdout, output: `$ ${line}\n${stdout}${stderr}` }),
+    );
+    child.stdin?.on('error', () => {}).end(`${PASSWORD}\n`.repeat(3));
+  });
+}
+
 export class Stage {
   readonly kind: 'ours' | 'go';
   readonly cluster: TestCluster;
@@ -121,18 +136,8 @@ export class Stage {
     });
   }
 
-  /** Runs a line in the operator's shell. The operator types the password whenever it is asked for. */
-  paste(line: string): Promise<{ code: number | null; stdout: string; output: string }> {
-    const PATH = [dirname(command('etcdctl')), dirname(process.execPath), process.env['PATH']].join(
-      delimiter,
-    );
-    const env = { PATH, ...(this.shell === 'exported' && this.#variables()) };
-    return new Promise((resolve) => {
-      const child = execFile('bash', ['--norc', '-c', line], { env }, (_, stdout, stderr) =>
-        resolve({ code: child.exitCode, stdout, output: `$ ${line}\n${stdout}${stderr}` }),
-      );
-      child.stdin?.on('error', () => {}).end(`${PASSWORD}\n`.repeat(3));
-    });
+  paste(line: string): ReturnType<typeof paste> {
+    return paste(line, this.shell === 'exported' ? this.#variables() : {});
   }
 
   /** Runs doctor until its report passes the check. */

@@ -9,7 +9,7 @@ const STALLED_AFTER_MS = 3000;
 const FIRST_WAIT_MS = 2000;
 const POLL_MS = 100;
 
-type Parts = Pick<MemberContext, 'backend' | 'kv' | 'clock' | 'lifecycle' | 'logger'>;
+type Parts = Pick<MemberContext, 'backend' | 'kv' | 'clock' | 'lifecycle' | 'logger' | 'alarms' | 'room'>;
 
 async function compactionEnds(
   { kv, clock, lifecycle }: Parts,
@@ -25,17 +25,40 @@ async function compactionEnds(
   return !kv.compacting;
 }
 
+export interface Defragmentation {
+  /** The compaction that had finished before it, or 0. */
+  readonly compactRevision: number;
+  /** Otherwise pages were merged only if that saved much. */
+  readonly mergesPages: boolean;
+}
+
+/** A few percent may then decide whether writes resume. */
+const refusesWrites = ({ alarms, room }: Parts): boolean => alarms.noSpace || room.isFull;
+
+export function mayMergePages(parts: Parts, last: Defragmentation | undefined): boolean {
+  const { compactRevision } = parts.kv;
+  if (compactRevision <= 0) return false;
+  return last?.compactRevision !== compactRevision || (refusesWrites(parts) && !last.mergesPages);
+}
+
+async function run(parts: Parts): Promise<Defragmentation> {
+  const compactRevision = parts.kv.compacting ? 0 : parts.kv.compactRevision;
+  const mergesPages = refusesWrites(parts);
+  await parts.backend.defragment({ mergesPages });
+  return { compactRevision, mergesPages };
+}
+
 /** If it fails during a compaction, it is repeated afterwards, when the copy needs less space. */
-export async function defragment(parts: Parts): Promise<void> {
+export async function defragment(parts: Parts): Promise<Defragmentation> {
   const wasCompacting = parts.kv.compacting && !(await compactionEnds(parts, FIRST_WAIT_MS));
   if (wasCompacting)
     parts.logger.warn(
       'defragmenting during a compaction; the values that it has yet to remove stay in the file until the next defragmentation',
     );
   try {
-    await parts.backend.defragment();
+    return await run(parts);
   } catch (error) {
     if (!wasCompacting || !(await compactionEnds(parts)) || !parts.lifecycle.isRunning) throw error;
-    await parts.backend.defragment();
+    return run(parts);
   }
 }

@@ -1,0 +1,83 @@
+// The steps that free space without deleting keys, and whether each can work on a member and would gain anything.
+import { atCluster, atMembers, LONG_TIMEOUT } from './commands.ts';
+import { replicating } from './condition.ts';
+import { type ClusterFacts, isQuorate, type RespondingMember } from './facts.ts';
+
+const MIB = 2 ** 20;
+/** A member wants this much beside its copy, because it goes on writing. */
+const COPY_SPARE = { share: 0.1, bytes: 4 * MIB };
+/** What the store adds to a record. Small records fill their pages, and larger ones at least half. */
+const RECORD = { overheadBytes: 32, smallBytes: 512, smallPadding: 1.2, largePadding: 2 };
+/** Fewer free pages than this share of the file are not worth a defragmentation. */
+const WORTHWHILE_FREE_SHARE = 0.05;
+
+export function usageOf(member: RespondingMember): { quota: number; counted: number; inUse: number } {
+  const { metrics } = member;
+  const inUse = metrics.sum('etcd_mvcc_db_total_size_in_use_in_bytes');
+  // Go etcd counts the whole file against the quota, and Quorate up to 0.2 the pages in use.
+  const counted = isQuorate(member)
+    ? metrics.sum('quorate_quota_backend_used_bytes') || inUse
+    : metrics.sum('etcd_mvcc_db_total_size_in_bytes');
+  return { quota: metrics.sum('etcd_server_quota_backend_bytes'), counted, inUse };
+}
+
+/** It discards at least half of the history. Undefined if there is none, because the command would then fail. */
+export function compaction(
+  facts: ClusterFacts,
+  { metrics }: RespondingMember,
+  keptRevisions: number,
+): string | undefined {
+  const revision = metrics.sum('etcd_debugging_mvcc_current_revision');
+  const history = revision - Math.max(1, metrics.sum('etcd_debugging_mvcc_compact_revision'));
+  if (history <= 0) return undefined;
+  const target = revision - Math.min(keptRevisions, Math.floor(history / 2));
+  return atCluster(facts, ['compaction', '--physical', `${target}`], LONG_TIMEOUT);
+}
+
+export function freePageBytes(member: RespondingMember): number {
+  return member.metrics.sum('etcd_mvcc_db_total_size_in_bytes') - usageOf(member).inUse;
+}
+
+export function hasFreePages(member: RespondingMember): boolean {
+  return freePageBytes(member) > WORTHWHILE_FREE_SHARE * (freePageBytes(member) + usageOf(member).inUse);
+}
+
+/** Infinite if the member does not report it. */
+export function freeDiskBytes({ metrics }: RespondingMember): number {
+  return metrics.samples('quorate_disk_free_bytes')[0]?.value ?? Infinity;
+}
+
+/** It is false after a defragmentation, so that the advice moves on. Other software tells only whether it has ever run one. */
+export function mayMergePages({ metrics }: RespondingMember): boolean {
+  const [reported] = metrics.samples('quorate_defrag_may_merge_pages');
+  if (reported !== undefined) return reported.value > 0;
+  const [runs] = metrics.samples('etcd_disk_backend_defrag_duration_seconds_count');
+  return runs?.value === 0 && metrics.sum('etcd_debugging_mvcc_compact_revision') > 0;
+}
+
+/** A high estimate of the store's size after a defragmentation. */
+export function copyBytes({ space }: ClusterFacts, member: RespondingMember): number {
+  const { inUse } = usageOf(member);
+  if (space === undefined || !mayMergePages(member)) return inUse;
+  const { liveBytes, historyBytes, revisions } = space.total;
+  const bytes = liveBytes + historyBytes + RECORD.overheadBytes * revisions;
+  return Math.min(
+    inUse,
+    bytes * (bytes < RECORD.smallBytes * revisions ? RECORD.smallPadding : RECORD.largePadding),
+  );
+}
+
+export function hasRoomForCopy(facts: ClusterFacts, member: RespondingMember): boolean {
+  return freeDiskBytes(member) >= (1 + COPY_SPARE.share) * copyBytes(facts, member) + COPY_SPARE.bytes;
+}
+
+/** It leaves out the members that would refuse, and is undefined if none remains. */
+export function defragmentation(
+  facts: ClusterFacts,
+  members: readonly RespondingMember[],
+): string | undefined {
+  const able = replicating(facts).filter(
+    (member) => members.includes(member) && !member.isLearner && hasRoomForCopy(facts, member),
+  );
+  return able.length > 0 ? atMembers(facts, able, ['defrag'], LONG_TIMEOUT) : undefined;
+}
