@@ -98,12 +98,22 @@ export function hexDump(bytes: Bytes): string {
   return lines.join('\n');
 }
 
+/** Moves an offset that lies inside a UTF-8 sequence back to its start. */
+function characterStart(bytes: Bytes, offset: number): number {
+  if (!/[\x80-\xbf]/.test(bytes.charAt(offset))) return offset;
+  const partial = /[\xc2-\xf4][\x80-\xbf]{0,2}$/.exec(bytes.slice(Math.max(0, offset - 3), offset));
+  return offset - (partial?.[0].length ?? 0);
+}
+
+/** A part of a value that cuts no character in half, with an ellipsis for each end that is left out. */
+export function excerptOf(bytes: Bytes, start: number, end: number, show = escapeBytes): string {
+  const [from, to] = [characterStart(bytes, start), characterStart(bytes, end)];
+  return `${from > 0 ? '…' : ''}${show(bytes.slice(from, to))}${to < bytes.length ? '…' : ''}`;
+}
+
 const PREVIEW_BYTES = 160;
 
 /** The start of a value on one line. */
 export function preview(bytes: Bytes): string {
-  return (
-    escapeBytes(bytes.slice(0, PREVIEW_BYTES).replace(/\n */g, ' ')) +
-    (bytes.length > PREVIEW_BYTES ? '…' : '')
-  );
+  return excerptOf(bytes, 0, PREVIEW_BYTES, (part) => escapeBytes(part.replace(/\n */g, ' ')));
 }

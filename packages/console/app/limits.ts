@@ -54,3 +54,7 @@ export const CHART_POINTS = 150;
 
 export const QUOTA_WARNING_SHARE = 0.8;
 export const CERTIFICATE_WARNING_SECONDS = 30 * 86_400;
+/** A search examines this many folders with a key that is named like a lock's. */
+export const MAX_CONTEST_CANDIDATES = 100;
+/** Before keys are created, this many of their folders are searched for a lock, each by this many keys. */
+export const LOCK_CHECK = { folders: 16, keys: 20 } as const;

@@ -79,9 +79,10 @@ export function link(page: string, api: Api = 'v3', keys: Readonly<Record<string
 
 /** True while an editor holds unsaved changes. Leaving then needs confirmation. */
 export const hasDraft = new Shared(false);
+export const confirmDiscard = (): boolean => confirm('Discard your unsaved changes?');
 
 addEventListener('hashchange', ({ oldURL }) => {
-  if (hasDraft.value && !confirm('Discard your unsaved changes?')) history.replaceState(null, '', oldURL);
+  if (hasDraft.value && !confirmDiscard()) history.replaceState(null, '', oldURL);
   else route.set(readRoute());
 });
 addEventListener('beforeunload', (event) => {

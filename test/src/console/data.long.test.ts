@@ -299,6 +299,63 @@ describe('data in the web console', { skip: withoutBrowser }, () => {
     assert.equal(await ui.page.locator('main .card').count(), 3);
   });
 
+  test("an edit of a lock's key says what it does, and whatever blocks a lock is listed", async () => {
+    for (const [name, value] of Object.entries({ rollout: '', primary: 'node-1' })) {
+      const { ID: lease } = await client.lease.grant(600);
+      const key = `${name}/${lease.toString(16)}`;
+      await client.kv.put(key, value, { lease });
+      await ui.go(`keys?prefix=${name}/`);
+      await ui.click('Delete prefix');
+      await ui.sees(`This affects the lock, election or semaphore ${name}`);
+      await ui.click('Cancel');
+      await ui.click('New key');
+      await ui.page.locator('dialog').waitFor();
+      await ui.page.keyboard.type('note\n');
+      await ui.sees(`${name}/note would block the lock`);
+      await ui.click('Cancel');
+      await open(key);
+      for (const verb of ['Delete', 'Rename', 'Change TTL']) {
+        await ui.click(verb);
+        await ui.sees('Its owner loses the lock');
+        if (verb !== 'Change TTL') await ui.click('Cancel');
+      }
+      await ui.capture('lock-ttl');
+      await ui.submit({ 'TTL in seconds': value && '3600' });
+      await client.lease.revoke(lease);
+    }
+    await put('orders/1234567890abcdef', 'an order');
+    await ui.go('locks');
+    for (const name of ['rollout', 'primary']) await cardShows(name, /Blocked.*Other key in the way/);
+    assert.equal(await card('orders').count(), 0);
+    await ui.capture('blocked');
+    await ui.fill('Look up by name or prefix', 'orders');
+    await cardShows('orders', /Blocked/);
+  });
+
+  test('typing replaces a prefilled field, and Escape asks before it discards text', async () => {
+    const dialog = ui.page.locator('dialog');
+    const pressEscape = (reply: 'accept' | 'dismiss'): Promise<unknown> =>
+      Promise.all([
+        ui.page.waitForEvent('dialog').then((question) => question[reply]()),
+        ui.page.keyboard.press('Escape'),
+      ]);
+    await put('draft', 'v');
+    await open('draft');
+    await ui.click('Rename');
+    await dialog.press('Escape');
+    await dialog.waitFor({ state: 'detached' });
+    await ui.click('Rename');
+    await dialog.waitFor();
+    await ui.page.keyboard.type('final');
+    for (let count = 0; count < 3; count++) await pressEscape('dismiss');
+    assert.equal(await dialog.getByRole('textbox').inputValue(), 'final');
+    await pressEscape('accept');
+    await ui.click('New key');
+    await ui.fill('Value', 'a long text');
+    await pressEscape('accept');
+    await dialog.waitFor({ state: 'detached' });
+  });
+
   test('a reader of one prefix sees only its recipes and counts, and can change nothing', async () => {
     await client.auth.roleAdd('reader');
     await client.auth.roleGrantPermission('reader', {
@@ -308,6 +365,7 @@ describe('data in the web console', { skip: withoutBrowser }, () => {
     });
     await client.auth.userAdd({ name: 'vera', password: 'pw' });
     await client.auth.userGrantRole('vera', 'reader');
+    await ui.go('locks');
     await ui.click('Sign out root');
     await ui.submit({ User: 'vera', Password: 'pw' });
     const isRefused = async (action: string, fields: Record<string, string> = {}): Promise<void> => {

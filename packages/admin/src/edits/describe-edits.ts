@@ -1,5 +1,5 @@
 // Edits and past changes as text. Invisible characters are escaped, so the text is safe on a terminal.
-import { type Bytes, escapeBytes, sharedLength } from '../bytes.ts';
+import { type Bytes, escapeBytes, excerptOf, sharedLength } from '../bytes.ts';
 import { plural } from '../format.ts';
 import type { Edit } from './key-space.ts';
 import type { PastChange } from './past-changes.ts';
@@ -12,8 +12,7 @@ const CONTEXT_BYTES = 40;
 function side(sign: string, lines: readonly Bytes[], skippedBytes: number): string[] {
   const shown = lines.slice(0, MAX_LINES_PER_SIDE).map((line, index) => {
     const start = index === 0 && line.length > MAX_LINE_BYTES ? skippedBytes : 0;
-    const end = start + MAX_LINE_BYTES;
-    return `    ${sign} ${start > 0 ? '…' : ''}${escapeBytes(line.slice(start, end))}${line.length > end ? '…' : ''}`;
+    return `    ${sign} ${excerptOf(line, start, start + MAX_LINE_BYTES)}`;
   });
   const hidden = lines.length - shown.length;
   return hidden > 0 ? [...shown, `    ${sign} … and ${plural(hidden, 'more line')}`] : shown;

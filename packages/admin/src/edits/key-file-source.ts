@@ -1,12 +1,12 @@
 // The text of a key file, and errors that name a line of it.
-import { type Bytes, escapeBytes, fromText } from '../bytes.ts';
+import { type Bytes, escapeBytes, excerptOf, fromText } from '../bytes.ts';
 
 const EXCERPT_LENGTH = 60;
 const MAX_QUOTED_BYTES = 200;
 
 /** Part of a file, escaped and shortened for an error message. */
 export function shorten(bytes: Bytes): string {
-  return escapeBytes(bytes.slice(0, MAX_QUOTED_BYTES)) + (bytes.length > MAX_QUOTED_BYTES ? '…' : '');
+  return excerptOf(bytes, 0, MAX_QUOTED_BYTES);
 }
 
 export class KeyFileError extends Error {

@@ -1,7 +1,9 @@
 // Finds locks, elections, semaphores, queues and schedules. Nothing lists them, so they are recognized by their keys.
 import { type Bytes, prefixRange } from '@quorate/admin';
-import { type Recipe, readTick, recipeOf } from '../../src/model/recipes.ts';
+import { contestNamedBy, hasLockValue, type Recipe, readTick, recipeOf } from '../../src/model/recipes.ts';
 import {
+  LOCK_CHECK,
+  MAX_CONTEST_CANDIDATES,
   MAX_LOCK_LEASES,
   MAX_RECIPE_SCAN_KEYS,
   MAX_SCHEDULE_CANDIDATES,
@@ -15,6 +17,8 @@ export interface Scan {
   readonly recipes: readonly Recipe[];
   readonly scanned: number;
   readonly isComplete: boolean;
+  /** The prefix names a folder that has keys. A lock of that name would wait for them. */
+  readonly isFolder?: boolean;
 }
 
 async function confirmSchedules(names: readonly Bytes[], signal: AbortSignal): Promise<Recipe[]> {
@@ -28,10 +32,51 @@ async function confirmSchedules(names: readonly Bytes[], signal: AbortSignal): P
     .map((name) => ({ type: 'schedule', name }));
 }
 
+/**
+ * The contests of keys that are named like a caller's, also if they have left their leases. Applications have such names too, so
+ * the lease, the value or the history must agree.
+ */
+async function confirmContests(keys: readonly Bytes[], signal: AbortSignal): Promise<Recipe[]> {
+  const wasCaller = async ({ key, version, created }: Entry): Promise<boolean> => {
+    if (version === 1) return false;
+    // The first version may have been compacted.
+    const [first] = await readKeys([key], { revision: created }, signal).catch(() => []);
+    return recipeOf(key, first?.lease) !== undefined;
+  };
+  const recipes: Recipe[] = [];
+  for (const entry of await readKeys(keys.slice(0, MAX_CONTEST_CANDIDATES), {}, signal))
+    if (entry && (recipeOf(entry.key, entry.lease) || hasLockValue(entry) || (await wasCaller(entry))))
+      recipes.push({ type: 'contest', name: contestNamedBy(entry.key)! });
+  return recipes;
+}
+
+/** A contest whose callers would wait for one of these keys. The nearest folders are searched first. */
+export async function findContestAbove(
+  keys: readonly Bytes[],
+  signal: AbortSignal,
+): Promise<Recipe | undefined> {
+  const names = new Set(
+    keys.flatMap((key) => Array.from(key.matchAll(/(?!^)\//g), ({ index }) => key.slice(0, index)).reverse()),
+  );
+  for (const name of [...names].slice(0, LOCK_CHECK.folders)) {
+    const options = { keys_only: true, limit: LOCK_CHECK.keys };
+    const page = await readRange(prefixRange(`${name}/`), options, signal).catch(unlessForbidden);
+    // A response with only keys has no leases.
+    const named = (page?.kvs ?? [])
+      .map((kv) => toEntry(kv).key)
+      .filter((key) => contestNamedBy(key) === name);
+    const [contest] = await confirmContests(named.slice(0, 1), signal);
+    if (contest !== undefined) return contest;
+  }
+  return undefined;
+}
+
 /** Reads the key names under a prefix. An idle queue or schedule has no lease by which it could be found. */
 export async function scanRecipes(prefix: Bytes, signal: AbortSignal): Promise<Scan> {
   const recipes: Recipe[] = [];
   const schedules: Bytes[] = [];
+  /** One key for each folder. */
+  const callers = new Map<Bytes, Bytes>();
   let scanned = 0;
   for (let { start, end } of readableParts(prefix)) {
     while (start < end && scanned < MAX_RECIPE_SCAN_KEYS) {
@@ -45,6 +90,8 @@ export async function scanRecipes(prefix: Bytes, signal: AbortSignal): Promise<S
         const [recipe, last] = [recipeOf(key, lease), recipes.at(-1)];
         if (recipe?.type === 'schedule') schedules.push(recipe.name);
         else if (recipe && (recipe.name !== last?.name || recipe.type !== last.type)) recipes.push(recipe);
+        const folder = recipe ? undefined : contestNamedBy(key);
+        if (folder !== undefined) callers.set(folder, key);
         // One job identifies its queue, so the next batch starts after the job's folder.
         start =
           recipe?.type === 'queue'
@@ -55,9 +102,15 @@ export async function scanRecipes(prefix: Bytes, signal: AbortSignal): Promise<S
     }
   }
   return {
-    recipes: recipes.concat(await confirmSchedules(schedules.slice(0, MAX_SCHEDULE_CANDIDATES), signal)),
+    recipes: recipes.concat(
+      await confirmSchedules(schedules.slice(0, MAX_SCHEDULE_CANDIDATES), signal),
+      await confirmContests([...callers.values()], signal),
+    ),
     scanned,
-    isComplete: scanned < MAX_RECIPE_SCAN_KEYS && schedules.length <= MAX_SCHEDULE_CANDIDATES,
+    isComplete:
+      scanned < MAX_RECIPE_SCAN_KEYS &&
+      schedules.length <= MAX_SCHEDULE_CANDIDATES &&
+      callers.size <= MAX_CONTEST_CANDIDATES,
   };
 }
 
@@ -90,6 +143,7 @@ export async function findByLeases(prefix: Bytes, signal: AbortSignal): Promise<
   const schedules = (await confirmSchedules([...led], signal).catch(unlessForbidden)) ?? [];
   return {
     recipes: [...recipes, ...schedules],
+    isFolder: Boolean(named?.kvs?.length),
     scanned: ids.length,
     isComplete: ids.length <= MAX_LOCK_LEASES,
   };

@@ -123,6 +123,8 @@ interface FieldProps {
   readonly name: string;
   readonly initial?: string;
   readonly placeholder?: string;
+  /** Typing continues the initial text instead of replacing it. */
+  readonly isPrefix?: boolean;
   readonly optional?: boolean;
   readonly autocomplete?: 'off' | 'username' | 'current-password' | 'new-password';
 }
@@ -131,6 +133,7 @@ export function Field({
   label,
   name,
   initial = '',
+  isPrefix,
   placeholder,
   optional,
   autocomplete = 'off',
@@ -140,6 +143,9 @@ export function Field({
     placeholder,
     autocomplete,
     defaultValue: initial,
+    onFocus({ currentTarget: input }: { readonly currentTarget: HTMLInputElement }): void {
+      if (input.value === initial) input.setSelectionRange(isPrefix ? initial.length : 0, initial.length);
+    },
     required: !optional,
     spellcheck: false,
   };

@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { isKind } from '../api/http.ts';
 import { useAction } from '../hooks.ts';
 import { TOAST_MS } from '../limits.ts';
-import { Shared, useShared } from '../state.ts';
+import { confirmDiscard, Shared, useShared } from '../state.ts';
 import { Button, Field } from './controls.tsx';
 import { Notice } from './layout.tsx';
 
@@ -31,6 +31,12 @@ export function ask(form: Form): void {
   openForm.set(form);
 }
 
+/** The value editor keeps its text in a hidden input. */
+function textIn(dialog: HTMLDialogElement | null): string {
+  const inputs = dialog?.querySelectorAll<HTMLInputElement>('[type=text], [type=password], [type=hidden]');
+  return JSON.stringify(Array.from(inputs ?? [], ({ value }) => value).filter(Boolean));
+}
+
 /** Without `onClose` the dialog cannot be dismissed. */
 export function Dialog({ form, onClose }: { readonly form: Form; readonly onClose?: () => void }): VNode {
   const dialog = useRef<HTMLDialogElement>(null);
@@ -40,6 +46,20 @@ export function Dialog({ form, onClose }: { readonly form: Form; readonly onClos
   const [lifetime] = useState(() => new AbortController());
   useLayoutEffect(() => {
     open();
+    const initial = textIn(dialog.current);
+    // Browsers do not let a page prevent the `cancel` event twice in a row, so the key itself is intercepted.
+    const guard = (event: KeyboardEvent): void => {
+      if (
+        event.key !== 'Escape' ||
+        event.defaultPrevented ||
+        event.isComposing ||
+        textIn(dialog.current) === initial
+      )
+        return;
+      event.preventDefault();
+      if (confirmDiscard()) close();
+    };
+    if (onClose) addEventListener('keydown', guard, { signal: lifetime.signal });
     return () => lifetime.abort();
   }, []);
   const submit = (event: Event): void => {

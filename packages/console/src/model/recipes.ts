@@ -26,6 +26,14 @@ export function recipeOf(key: Bytes, lease: string | undefined): Recipe | undefi
   return lease !== undefined && key.endsWith(`/${hexId(lease)}`) ? { type: 'contest', name } : undefined;
 }
 
+/** The contest that a key would belong to if it had the lease that its name suggests. Generated IDs are never short. */
+export function contestNamedBy(key: Bytes): Bytes | undefined {
+  return /^(.*)\/[1-9a-f][0-9a-f]{11,15}$/s.exec(key)?.[1];
+}
+
+/** Whether a lock or a semaphore could have written this value. */
+export const hasLockValue = (key: StoredKey): boolean => key.value === '' || permitsOf(key) > 0;
+
 /** Sorted, without duplicates, and without the contests that are part of a queue or a schedule. */
 export function distinctRecipes(found: readonly Recipe[]): Recipe[] {
   const recipes = new Map(found.map((recipe) => [`${recipe.name}\0${recipe.type}`, recipe]));

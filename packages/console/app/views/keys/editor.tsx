@@ -19,6 +19,7 @@ import { ActionError, ask, toast } from '../../ui/dialog.tsx';
 import { Badge, Notice } from '../../ui/layout.tsx';
 import { confirmSyntax } from './confirm-syntax.tsx';
 import { Diff } from './diff.tsx';
+import { KeyWarning } from './recipe-warning.tsx';
 import { textOf } from './tokens.tsx';
 import { readTtl, TtlField } from './ttl.tsx';
 
@@ -173,6 +174,7 @@ export function Editor({ store, original, onClose }: EditorProps): VNode {
 
   return (
     <div class={`stack padded ${hasConflict ? 'conflict' : ''}`}>
+      <KeyWarning entry={original} change="value" />
       {hasConflict && <Conflict original={original} stored={stored} mine={mine} merged={merged} />}
       {/* A new editor for each format, so that undo cannot bring hex digits back as text. */}
       <CodeEditor

@@ -10,6 +10,7 @@ import { ask, toast } from '../../ui/dialog.tsx';
 import { Badge } from '../../ui/layout.tsx';
 import { Show } from '../../ui/load-state.tsx';
 import { Diff } from './diff.tsx';
+import { KeyWarning } from './recipe-warning.tsx';
 
 function askToRollBack(current: Entry, target: Entry): void {
   ask({
@@ -17,6 +18,7 @@ function askToRollBack(current: Entry, target: Entry): void {
     body: (
       <>
         <p class="muted">The earlier value is written as a new version.</p>
+        <KeyWarning entry={current} change="value" />
         <Diff before={current.value} after={target.value} />
       </>
     ),

@@ -1,11 +1,13 @@
 // Copying, renaming and deleting a key, and changing its TTL. Each fails if the key has changed since its dialog opened.
 import { escapeBytes, hexId, recognizeKubernetes, unescapeBytes } from '@quorate/admin';
+import { consequenceOf } from '../../../src/model/consequences.ts';
 import { parentOf } from '../../../src/model/listing.ts';
 import type { Entry, KeyStore } from '../../api/key-store.ts';
 import { copyKey } from '../../api/v3-store.ts';
 import { link, separatorOf } from '../../state.ts';
 import { Field } from '../../ui/controls.tsx';
 import { ask, toast } from '../../ui/dialog.tsx';
+import { confirmNewKey, KeyWarning } from './recipe-warning.tsx';
 import { readTtl, TtlField } from './ttl.tsx';
 
 const CHANGED = 'The key has changed. Nothing was saved; cancel and review it.';
@@ -16,6 +18,7 @@ export function askToCopy(entry: Entry, verb: 'Copy' | 'Rename'): void {
     title: `${verb} this key`,
     body: (
       <>
+        {deletesSource && <KeyWarning entry={entry} change="rename" />}
         <Field label="New key" name="key" initial={escapeBytes(entry.key)} />
         <p class="muted">
           The history stays with the old name.
@@ -27,9 +30,10 @@ export function askToCopy(entry: Entry, verb: 'Copy' | 'Rename'): void {
       </>
     ),
     verb,
-    async submit(field) {
+    async submit(field, { signal }) {
       const key = unescapeBytes(field('key'));
       if (key === entry.key) throw new Error('Enter a name that differs from the current one.');
+      await confirmNewKey(key, signal);
       const outcome = await copyKey(entry, key, { deletesSource });
       if (outcome === 'changed') throw new Error(CHANGED);
       if (outcome === 'exists') throw new Error('A key with this name already exists. Nothing was saved.');
@@ -44,6 +48,7 @@ export function askForTtl(store: KeyStore, entry: Entry): void {
     title: 'Change the TTL',
     body: (
       <>
+        <KeyWarning entry={entry} change="ttl" />
         <TtlField initial={entry.ttlSeconds} />
         <p class="muted">
           The time starts now. Without a TTL the key is permanent.
@@ -53,6 +58,7 @@ export function askForTtl(store: KeyStore, entry: Entry): void {
       </>
     ),
     verb: 'Change TTL',
+    isDestructive: consequenceOf(entry, 'ttl') !== undefined,
     async submit(field) {
       const expiry = readTtl(field);
       if (!(await store.put(entry.key, entry.value, entry, expiry ?? 'never'))) throw new Error(CHANGED);
@@ -65,9 +71,12 @@ export function askToDelete(store: KeyStore, entry: Entry): void {
   ask({
     title: 'Delete this key?',
     body: (
-      <p>
-        <code>{escapeBytes(entry.key)}</code>
-      </p>
+      <>
+        <p>
+          <code>{escapeBytes(entry.key)}</code>
+        </p>
+        <KeyWarning entry={entry} change="delete" />
+      </>
     ),
     verb: 'Delete',
     isDestructive: true,

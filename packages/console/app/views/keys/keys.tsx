@@ -20,6 +20,7 @@ import { Page } from '../../ui/layout.tsx';
 import { askToImport } from './key-files.tsx';
 import { KeyPanel } from './key-panel.tsx';
 import { PrefixPanel } from './prefix-panel.tsx';
+import { confirmNewKey } from './recipe-warning.tsx';
 import { SearchResults } from './search.tsx';
 import { Splitter } from './splitter.tsx';
 import { Tree } from './tree.tsx';
@@ -58,14 +59,15 @@ function askForKey(store: KeyStore, prefix: Bytes): void {
     title: `New ${store.api} key`,
     body: (
       <>
-        <Field label="Key" name="key" initial={escapeBytes(prefix)} />
+        <Field label="Key" name="key" initial={escapeBytes(prefix)} isPrefix />
         <ValueField />
         <TtlField />
       </>
     ),
     verb: 'Create',
-    async submit(field) {
+    async submit(field, { signal }) {
       const key = unescapeBytes(store.api === 'v2' ? field('key').replace(/^\/?/, '/') : field('key'));
+      if (store.api === 'v3') await confirmNewKey(key, signal);
       if (!(await store.put(key, fromText(field('value')), null, readTtl(field))))
         throw new Error('This key already exists. Open it to change its value.');
       location.assign(link('keys', store.api, { key }));

@@ -14,6 +14,7 @@ import { Badge, Card, Empty } from '../../ui/layout.tsx';
 import { Show } from '../../ui/load-state.tsx';
 import { Breadcrumbs } from './breadcrumbs.tsx';
 import { askToExport } from './key-files.tsx';
+import { PrefixWarning } from './recipe-warning.tsx';
 import { SpaceUsed } from './space.tsx';
 import { askToUndo } from './undo.tsx';
 
@@ -27,12 +28,15 @@ async function askToDelete({ store, prefix }: PrefixProps): Promise<void> {
   ask({
     title: `Delete ${plural(count, 'key')}?`,
     body: (
-      <p>
-        This deletes everything under <code>{escapeBytes(prefix)}</code>.
-        {store.api === 'v3'
-          ? ' Keys without a lease can be undeleted until the history is compacted.'
-          : ' It cannot be undone. Hidden keys, whose names start with an underscore, are deleted too but cannot be counted.'}
-      </p>
+      <>
+        <p>
+          This deletes everything under <code>{escapeBytes(prefix)}</code>.
+          {store.api === 'v3'
+            ? ' Keys without a lease can be undeleted until the history is compacted.'
+            : ' It cannot be undone. Hidden keys, whose names start with an underscore, are deleted too but cannot be counted.'}
+        </p>
+        {store.api === 'v3' && <PrefixWarning prefix={prefix} />}
+      </>
     ),
     verb: `Delete ${plural(count, 'key')}`,
     isDestructive: true,

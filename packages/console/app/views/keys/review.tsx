@@ -22,6 +22,7 @@ import { Button, Checkbox } from '../../ui/controls.tsx';
 import { ask, toast } from '../../ui/dialog.tsx';
 import { Bar, Notice } from '../../ui/layout.tsx';
 import { Diff } from './diff.tsx';
+import { EditsWarning } from './recipe-warning.tsx';
 
 export interface Review {
   readonly title: string;
@@ -84,6 +85,7 @@ export async function reviewEdits(review: Review, signal: AbortSignal, interrupt
         </Notice>
       )}
       {notes}
+      <EditsWarning edits={edits} />
       <p>{edits.length === 0 ? 'No changes.' : `${summarizeEdits(edits)}.`}</p>
       {edits.length > 0 && <EditList edits={edits} />}
       {txns.length > 1 && (

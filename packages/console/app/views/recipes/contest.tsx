@@ -64,14 +64,18 @@ export function ContestCard({ name }: RecipeProps): VNode {
     name.endsWith('/idle') &&
     contest.kind === 'Semaphore' &&
     contest.permits.every((permits) => permits === IDLE_PERMITS);
-  const doubt = mayBeQueue
-    ? 'The keys do not tell the idle consumers of a queue without jobs from the callers of a semaphore.'
-    : doubtOf(contest);
+  const isBlocked =
+    contest.kind !== 'Semaphore' && recipeOf(entries[0]!.key, entries[0]!.lease)?.name !== name;
+  const doubt = isBlocked
+    ? 'The oldest key belongs to no caller. Nobody gets a lock of this name until that key is deleted or expires.'
+    : mayBeQueue
+      ? 'The keys do not tell the idle consumers of a queue without jobs from the callers of a semaphore.'
+      : doubtOf(contest);
   return (
     <RecipeCard
       name={name}
       kind={mayBeQueue ? 'Empty queue or semaphore' : contest.kind}
-      summary={mayBeQueue ? plural(count, 'client') : summaryOf(contest, count)}
+      summary={isBlocked ? 'Blocked' : mayBeQueue ? plural(count, 'client') : summaryOf(contest, count)}
     >
       <Show of={loaded}>
         {() => (

@@ -54,7 +54,8 @@ function Recipes({ prefix, onRestart }: { readonly prefix: Bytes; readonly onRes
   const limitation = scanned.data && leased.data && limitationOf(scanned.data, leased.data);
   const footer = (scan: Scan): VNode => (
     <>
-      {recipes.length === 0 && (
+      {recipes.length === 0 && leased.data?.isFolder && <ContestCard name={prefix} />}
+      {recipes.length === 0 && !leased.data?.isFolder && (
         <div class="card">
           <Empty icon="lock" title="No locks, queues or schedules found">
             Take a lock with <Command words={['lock', 'my-lock']} />.
