@@ -3,6 +3,7 @@ package main
 import (
 	"log"
 	"math/rand"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -12,7 +13,11 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-const keepAlivesPerSecond = 50
+const (
+	keepAlivesPerSecond = 50
+	// Those of gets, puts and keepalives.
+	schedules = 3
+)
 
 // runAtRandom is like runAtRate, but with exponential gaps: on a fixed schedule, reads would always meet the same phase of a sync.
 func runAtRandom(seed int64, perSecond float64, length time.Duration, send func(n int), latencies *recorder) {
@@ -41,6 +46,8 @@ func runAtRandom(seed int64, perSecond float64, length time.Duration, send func(
 
 // measureMix sends gets, puts and keepalives at steady rates while it watches the puts, and reports each kind by itself.
 func measureMix(j job, connections []*clientv3.Client) {
+	// A goroutine in Nanosleep keeps its processor for up to 20 ms, which would delay the responses.
+	runtime.GOMAXPROCS(runtime.NumCPU() + schedules)
 	var gets, puts, keepAlives, events recorder
 	var undelivered sync.WaitGroup
 	origin, padding := time.Now(), " "+j.value()
