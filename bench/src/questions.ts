@@ -30,14 +30,15 @@ connections × clients, and "first" means new members. A slow disk delays every 
   {
     title: 'Reads beside writes',
     text: `Does a read wait for the disk? Go clients send 1000 linearizable gets and puts a second to all members, at random times and without TLS,
-beside a watch and 50 keepalives a second. Busy writers put without a pause, beside 200 gets a second.`,
+beside a watch and 50 keepalives a second. Busy writers put without a pause, beside 200 gets a second. Each row is measured for only 1.5 s (\`--seconds 0.5\`),
+so a p99 rests on 75 to 2000 requests. The rows with 10 % reads run first, while Quorate is still compiling its code.`,
     render: workloadTable,
     figures: [['mixes', /: (get p50|\w+ p99)$/]],
   },
   {
     title: 'A cold page cache',
     text: `What happens when the store must come from the disk? Disk reads take 1 ms more, and the store has been rewritten and compacted six times.
-The measurement needs root, \`nbdkit\` and \`nbdfuse\`.`,
+Both systems hold the same 81 000 keys of 1 KiB, and a list has 5000. The measurement needs root, \`nbdkit\` and \`nbdfuse\`.`,
     render: figureTable,
     figures: [['cold-store', /./]],
   },
@@ -62,9 +63,13 @@ the requests of the row in flight on 8 connections. Both use the leader unless t
     text: `Will it carry Kubernetes? A Go client sends what kube-apiserver would, at 625 requests a second for 5000 nodes: updates of node leases and of
 pods of 1 to 8 KiB, events with a TTL, paged lists, watches and compactions. The watch delay runs from sending a write until its event arrives.
 Private memory is the median of four samples a second. On this machine, 50000 nodes overload Go etcd, and three Quorate members
-spend most of their pauses waiting for one of the two cores.`,
+spend most of their pauses waiting for one of the two cores. The other pauses above 10 ms are full garbage collections, the return of free memory,
+and a process's first compaction and first lease expiry, after which V8 compiles much of the write path again. The last row lasts 15 s (\`--seconds 1.5\`).`,
     render: workloadTable,
-    figures: [['kube-nodes', /: (CPU per request|p99\.9|watch delay p99|(peak )?private memory)$/]],
+    figures: ['kube-nodes', 'kube-warm'].map((id) => [
+      id,
+      /: (CPU per request|p99\.9|watch delay p99|(peak )?private memory)$/,
+    ]),
   },
   {
     title: 'CPU',
@@ -98,12 +103,14 @@ the last row: the Raft log, the record cache, the key index, dead buffers that a
   {
     title: 'Large stores',
     text: `What takes longer as the store grows? The 0.2 and 2.0 GB stores have 4 KiB values, and the millions of keys 32-byte values.
-A new member is timed from its start until it has all keys. The page cache is not controlled.`,
+A new member is timed from its start until it has all keys. The page cache is not controlled. The leases have no keys and are on three members.
+A follower restarts, and a leader change lasts from the leader's SIGKILL until both others have granted a lease.`,
     render: figureTable,
     figures: [
       ['large-store', /: new member$|^2\.0 GB: (restart|database|snapshot)$/],
       ['scale', /^5 M keys: (RSS|restart)$/],
       ['stalls', /^(watch catch-up|snapshot|compaction|defragment): get p99$/, '1 M revisions, during $'],
+      ['leases', /: (granted at|RSS of the leader|restart|leader change)$/],
     ],
   },
   {
