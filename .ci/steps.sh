@@ -160,6 +160,9 @@ runbooks() {
     TEST_EXHAUSTIVE=1 TEST_TIMEOUT_SECONDS=1200 npm test -- cluster/runbooks.long
 }
 
+# Every pair of the problems that doctor's advice must end.
+doctor_pairs() { TEST_EXHAUSTIVE=1 TEST_TIMEOUT_SECONDS=1800 npm test -- etcdctl/pairs; }
+
 mutations() { simulate --mutations; }
 
 robustness() {
