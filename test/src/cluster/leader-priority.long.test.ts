@@ -1,6 +1,7 @@
 // The flag and the peers' reports on real processes. The simulator's scenarios cover the rules.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { paste, type Report } from '../etcdctl/incidents/stage.ts';
 import { eventually, sleep, TestCluster } from '../harness/cluster.ts';
 
 test('a member with a higher priority takes over, but not after a move-leader', async (t) => {
@@ -19,4 +20,10 @@ test('a member with a higher priority takes over, but not after a move-leader', 
   // Its second probation lasts 20 s.
   await sleep(24_000);
   assert.equal((await cluster.leader()).name, low.name);
+  const { code, stdout } = await eventually('the report of the wait', 60_000, async () => {
+    const result = await paste(`etcdctl --endpoints ${low.clientURL} doctor -w json`);
+    return /higher priority, but move-leader/.test(result.stdout) ? result : undefined;
+  });
+  const { findings } = JSON.parse(stdout) as Report;
+  assert.equal(code, Number(findings.length > 1), `the wait alone is no problem: ${stdout}`);
 });

@@ -29,6 +29,8 @@ export async function doctor(invocation: Invocation): Promise<void> {
     throw error instanceof EndpointError ? badArgs(error.message) : error;
   });
   const findings = diagnose(facts);
+  // A wait may be the operator's own doing, as after move-leader, and a fault that causes one has its own finding.
+  const problems = findings.filter(({ check }) => check !== 'postponed');
   const { title, detail } = toleranceOf(facts);
   const isReachable = facts.members.some(({ metrics }) => metrics !== undefined);
   const summary = isReachable
@@ -47,7 +49,7 @@ export async function doctor(invocation: Invocation): Promise<void> {
       software: softwareOf(member),
     }));
     stdout.write(
-      `${JSON.stringify({ healthy: findings.length === 0, summary, members, findings, unchecked })}\n`,
+      `${JSON.stringify({ healthy: problems.length === 0, summary, members, findings, unchecked })}\n`,
     );
   } else {
     for (const { severity, problem, advice, command } of findings) {
@@ -57,9 +59,9 @@ export async function doctor(invocation: Invocation): Promise<void> {
     if (!findings.some(({ problem }) => problem.startsWith(summary))) printLine(summary);
     if (isReachable) printLine(softwareLine(facts));
     for (const reason of unchecked) printLine(`Not checked: ${reason}`);
-    printLine(`${findings.length === 0 ? 'No problems' : plural(findings.length, 'problem')} found.`);
+    printLine(`${problems.length === 0 ? 'No problems' : plural(problems.length, 'problem')} found.`);
   }
-  if (findings.length > 0) throw new ExitError(ExitCode.Error);
+  if (problems.length > 0) throw new ExitError(ExitCode.Error);
 }
 
 function softwareLine(facts: ClusterFacts): string {
