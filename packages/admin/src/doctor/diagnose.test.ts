@@ -443,3 +443,12 @@ test('a full disk gets back what its store does not need', () => {
     ['defrag,19000', '20000', 'doctor,19000'],
   );
 });
+
+test('beside v3 authentication, an open v2 port gets no command that would be refused', () => {
+  const command = (...kinds: ('v2' | 'v3')[]): string =>
+    report(member('a', {}, { openPorts: kinds.map((kind) => ({ kind, url: 'http://a:2379' })) })).find(
+      ({ check }) => check === 'open-v2-port',
+    )?.command ?? '';
+  assert.match(command('v2', 'v3'), /user add root$/);
+  assert.match(command('v2'), /doctor$/);
+});

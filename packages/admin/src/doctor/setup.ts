@@ -92,15 +92,20 @@ function* checkOpenPorts(facts: ClusterFacts): Generator<Finding> {
     const open = members.filter((member) => urlsOf(member).length > 0);
     if (open.length === 0) continue;
     const problem = `Anyone who reaches ${open.flatMap(urlsOf).join(', ')} can read and change ${exposed}.`;
+    // With v3 authentication, only a v3 root may add the first v2 user, so a person must supply both passwords.
+    const needsV3Root =
+      kind === 'v2' && !open.some(({ openPorts = [] }) => openPorts.some((port) => port.kind === 'v3'));
     yield {
       check: `open-${kind}-port`,
       severity: 'warning',
       members: namesOf(open),
       problem,
-      advice,
+      advice: needsV3Root
+        ? `${advice} Log in as the v3 root for both steps; see "The v2 API" in docs/AUTH.md.`
+        : advice,
       // Enabling authentication locks out the existing clients, so the command is only the harmless first step.
       command:
-        kind === 'peer'
+        kind === 'peer' || needsV3Root
           ? checkAgain(facts)
           : etcdctl(facts, ['user', 'add', 'root'], { api: kind === 'v2' ? 2 : 3 }),
     };

@@ -23,7 +23,7 @@ export function explainStay(
     if (gains === undefined) continue;
     const obstacle =
       unfitness(voter) ??
-      (isPinned ? PINNED : `it must be healthy, and have done so for ${connectivity.delayMs / 1000} s`);
+      (isPinned ? PINNED : `it must first stay healthy and connected for ${connectivity.delayMs / 1000} s`);
     return `${member(voter.id)} reaches ${member(gains)}, which the leader has lost, but ${obstacle}`;
   }
   const { preferredId } = priorities;
