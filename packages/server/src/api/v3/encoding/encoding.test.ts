@@ -92,7 +92,10 @@ const event = (n: number): WatchEvent => ({
 
 test('watch ids and control responses equal the generated encoding', () => {
   for (const watchId of [0, 1, 127, 128, 2 ** 31, 2 ** 40, -1, -5]) {
-    assert.deepEqual(Buffer.from(watchIdField(BigInt(watchId))), controlBody({ watchId: BigInt(watchId) }));
+    assert.deepEqual(
+      Buffer.from(watchIdField(BigInt(watchId)), 'latin1'),
+      controlBody({ watchId: BigInt(watchId) }),
+    );
   }
   const refused = WatchResponse.decode(
     controlBody({ watchId: noWatchId, created: true, canceled: true, cancelReason: 'no' }),
