@@ -101,7 +101,7 @@ export class Member implements MemberApi {
     const { digests } = replica.context;
     this.agreement = {
       history: () => parts.history.current,
-      isForeign: (id) => replica.historyWatch.isForeign(id),
+      isForeign: (id) => replica.historyWatch.seemsForeign(id),
       committed: () => replica.historyWatch.committed.position,
       digests: () => digests.status(),
       onDigestMismatch: (listener) => digests.mismatched.add(listener),

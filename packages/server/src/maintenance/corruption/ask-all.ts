@@ -22,7 +22,8 @@ export async function askAll(asking: Asking, revision: number): Promise<Map<bigi
     if (id === memberId || member.agreement?.isForeign(id) === true) return;
     const answer = await ask({ urls: peerURLs, clusterId, revision, timeoutMs, probe: false });
     if (answer.kind === 'hash') {
-      answers.set(id, answer.found);
+      // It may have turned out to have another history while it was hashing.
+      if (member.agreement?.isForeign(id) !== true) answers.set(id, answer.found);
       return;
     }
     logger.warn('a peer did not return its hash', {

@@ -1,7 +1,7 @@
 // Exchanges reports with the peers: keeps out those of another history, spreads the history's ID, passes on their
 // digests, and stops this member if it is on the wrong side.
 
-import { hex64 } from '@quorate/base';
+import { coverageMark, hex64 } from '@quorate/base';
 import { type Message, MessageType } from '@quorate/raft';
 import { compareHistories, historyHash } from '@quorate/storage';
 import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
@@ -48,6 +48,8 @@ interface Peer {
   response: Response | undefined;
   /** Its Raft messages are dropped, also on a stream that was admitted earlier. */
   isForeign: boolean;
+  /** The last request under its ID was rejected for its history. */
+  wasRejected?: boolean;
   isAsking: boolean;
   askedMs: number;
   dueMs: number;
@@ -156,6 +158,14 @@ export class HistoryWatch {
     return this.#peers.get(id)?.isForeign === true;
   }
 
+  /** A member with another history may exit, again and again, before it has responded. Its own requests are then all that is known. */
+  seemsForeign(id: bigint): boolean {
+    const { isForeign = false, wasRejected, response } = this.#peers.get(id) ?? {};
+    if (isForeign || wasRejected !== true || response !== undefined) return isForeign;
+    coverageMark('self-heal: a rejected peer has not responded');
+    return true;
+  }
+
   /** Whether a message may reach Raft now. If it must wait for a report, it is passed to `deliver` later. */
   screen(message: Message, deliver: (message: Message) => void): boolean {
     if (this.isForeign(message.from) || this.#held.holds(message, deliver)) return false;
@@ -178,6 +188,7 @@ export class HistoryWatch {
     const peer = this.#peers.get(sender.memberId);
     const rejection =
       rejectionOf(own, sender, this.#local) ?? (this.#isDuplicate(sender) ? 'duplicate' : undefined);
+    if (peer !== undefined) peer.wasRejected = rejection !== undefined && rejection !== 'duplicate';
     if (peer !== undefined && (rejection !== undefined) !== peer.isForeign) {
       peer.dueMs = Math.min(peer.dueMs, peer.askedMs + REPORT_RETRY_MS);
     }
@@ -247,7 +258,7 @@ export class HistoryWatch {
       const isOlder = software !== undefined && software.capabilities?.includes('history') !== true;
       if (isOlder && transport?.activeSinceMs(id) !== undefined) {
         peer.response = undefined;
-        peer.isForeign = false;
+        peer.isForeign = peer.wasRejected = false;
         digests.received(id, undefined);
         this.#copies.forget(id);
         this.#guard.forget(id);
