@@ -91,6 +91,8 @@ async function rollingUpgrade(
   await cluster.healthy();
   await a.v2('PUT', '/tree?value=kept');
   await whileOld?.(a);
+  // Members of 0.3 can briefly reject each other while they found a cluster, before this build has run.
+  for (const member of cluster.members) member.log = '';
   writer.start(cluster.members);
   await restartBehind(a, 'new');
   await b.end('SIGKILL');
