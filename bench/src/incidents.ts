@@ -7,10 +7,18 @@ import type { RunningServer } from './servers.ts';
 export const INCIDENT_SECONDS = Number(process.env['BENCH_INCIDENT_SECONDS'] ?? 20);
 const RESTART_GAP_MS = 2000;
 
-/** As bench/loadgen/incident prints it. Times are in seconds. */
-export interface IncidentResult {
+/** The incident whose failures are stored for each second. It has a section of its own, with the same name. */
+export const PLOTTED_INCIDENT = 'link-broken';
+
+interface Counts {
   readonly requests: number;
   readonly failed: number;
+}
+
+/** As bench/loadgen/incident prints it. Times are in seconds. */
+export interface IncidentResult extends Counts {
+  /** The requests by the second of the incident in which they began. */
+  readonly seconds: readonly Counts[];
   readonly lastFailure: number;
   readonly watchSilence: number;
   readonly leasesLost: number;
@@ -78,7 +86,7 @@ export const incidents: Readonly<Record<string, Incident>> = {
     row: 'the leader is cut off from its peers',
     run: ([leader]) => lasting(partition(leader)),
   },
-  'link-broken': {
+  [PLOTTED_INCIDENT]: {
     row: 'the link between the leader and one follower is down',
     run: ([{ peerHost: a }, { peerHost: b }]) =>
       lasting(dropPackets(`ip saddr ${a} ip daddr ${b}`, `ip saddr ${b} ip daddr ${a}`)),

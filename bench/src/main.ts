@@ -6,7 +6,8 @@ import { parseArgs } from 'node:util';
 import { find } from '../../test/dist/harness/tools.js';
 import { conditions, measureSteal } from './conditions.ts';
 import { incidents } from './incidents.ts';
-import { renderPage } from './page.ts';
+import { pictures, renderPage } from './page.ts';
+import { pathOf } from './plots/picture.ts';
 import { type Contender, goVersionOf, memberNode, programOf, root } from './programs.ts';
 import { renderReadme } from './readme.ts';
 import {
@@ -32,7 +33,7 @@ Those marked * run only when named. New rounds are added to the stored rounds of
 
   --seconds S, --rounds R   Length of a timed run (2), and number of rounds (${MIN_ROUNDS})
   --show                    Print every stored figure of the sections without measuring
-  --render                  Regenerate docs/reference/BENCHMARKS.md and the README's table without measuring
+  --render                  Regenerate docs/reference/BENCHMARKS.md, the plots and the README's table without measuring
   BENCH_GIGABYTES           Store size of huge-store (20), which needs 2.5 times that on disk, and of archive (2)
   BENCH_MILLIONS            Store sizes of scale, separated by commas (5)
   BENCH_PORT                First port (27100)
@@ -163,7 +164,9 @@ async function measureRound(
 
 function writePage(): void {
   const results = readResults();
-  writeFileSync(join(root, 'docs', 'reference', 'BENCHMARKS.md'), renderPage(results));
+  const reference = join(root, 'docs', 'reference');
+  writeFileSync(join(reference, 'BENCHMARKS.md'), renderPage(results));
+  for (const picture of pictures(results)) writeFileSync(join(reference, pathOf(picture)), picture.draw());
   const readme = join(root, 'README.md');
   writeFileSync(readme, renderReadme(readFileSync(readme, 'utf8'), results));
 }

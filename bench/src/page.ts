@@ -1,15 +1,18 @@
-// Generates docs/reference/BENCHMARKS.md. Every figure in its tables comes from the results.
+// Generates docs/reference/BENCHMARKS.md. Every figure in its plots and tables comes from the results.
 import { QUORATE_VERSION } from '@quorate/base';
+import { image, type Picture } from './plots/picture.ts';
+import { ratioPlot } from './plots/ratios.ts';
 import { type Question, questions } from './questions.ts';
-import { findSeries, type Results, roundsOf, type SectionResult } from './results.ts';
+import { summaryPlot } from './readme.ts';
+import { findSeries, type Results, roundsOf, type SectionResult, type Series } from './results.ts';
+import { figureTable, workloadTable } from './tables.ts';
 
-const SUMMARY = `# Benchmarks
-
-**A Quorate member handles requests on one core, while Go etcd uses all cores.** Here the members and the load generator
+const SUMMARY = `**A Quorate member handles requests on one core, while Go etcd uses all cores.** Here the members and the load generator
 share one machine, so throughput mostly reflects CPU cost. With many cores, Go etcd's keeps growing after Quorate's has stopped.
 
-Figures are medians of the rounds, with their range in parentheses. A ratio is Quorate ÷ Go etcd within one round. It is **bold** if
-Go etcd was better in every round. If the rounds disagree, it is "about equal" when its median is within 15 % of 1, and otherwise it "varies".
+Figures are medians of the rounds, with their range. The plots show how many times better one system was. In the tables, a ratio
+is Quorate ÷ Go etcd within one round. It is **bold** if Go etcd was better in every round.
+If the rounds disagree, it is "about equal" when its median is within 15 % of 1, and otherwise it "varies".
 Even under the same conditions, one round in three falls outside the range of five others.`;
 
 const METHOD = `## Method
@@ -27,7 +30,7 @@ of the release archives. Most sections take 3 to 30 minutes, \`incidents\` takes
 
 | Command, on Linux | Effect |
 |---|---|
-| \`npm run bench -- SECTION...\` | Measures, prints its own rounds, and regenerates this page and the README's table. On another machine than the one below, it saves only the rounds of changed code. |
+| \`npm run bench -- SECTION...\` | Measures, prints its own rounds, and regenerates this page, the plots and the README's table. On another machine than the one below, it saves only the rounds of changed code. |
 | \`npm run bench -- SECTION... --no-write\` | Measures, and saves nothing. |
 | \`npm run bench -- SECTION... --against PATH\` | Compares with another Quorate's \`bin/etcd\`, and saves nothing. |
 | \`npm run bench -- --show\` | Prints every stored figure, including those that this page omits. |
@@ -36,17 +39,36 @@ The lists below give each section's number of rounds in parentheses. Compare abs
 
 type Measured = readonly [id: string, SectionResult];
 
-function answer({ title, text, render, figures }: Question, results: Results): string[] {
-  const series = figures.flatMap(([id, pattern, label = '$']) =>
+function seriesOf({ figures }: Question, results: Results): Series[] {
+  return figures.flatMap(([id, pattern, label = '$']) =>
     findSeries(results, id, pattern).map((one) => ({ ...one, row: label.replace('$', one.row) })),
   );
+}
+
+function picturesOf(question: Question, results: Results): Picture[] {
+  const { title, layout, overview } = question;
+  const lines = seriesOf(question, results).map((series) =>
+    layout === 'workloads'
+      ? { series, label: series.row, column: series.name }
+      : { series, label: `${series.row}: ${series.name}` },
+  );
+  return [...(overview?.(results) ?? []), ...ratioPlot(title, lines)];
+}
+
+function answer(question: Question, results: Results): string[] {
+  const { title, text, layout, figures } = question;
+  const series = seriesOf(question, results);
   if (series.length === 0) return [];
-  const sources = figures.map(([id]) => {
-    const version = /^Quorate ([^,]+)/.exec(results[id]?.software ?? '')?.[1] ?? QUORATE_VERSION;
-    return `\`${id}\`${version === QUORATE_VERSION ? '' : ` (measured on Quorate ${version})`}`;
-  });
-  const origin = sources.length === 1 ? 'the section' : 'these sections, in order:';
-  return [`## ${title}`, text, render(series), `The rows come from ${origin} ${sources.join(', ')}.`];
+  const sources = figures
+    .filter(([id]) => id in results)
+    .map(([id]) => {
+      const version = /^Quorate ([^,]+)/.exec(results[id]?.software ?? '')?.[1] ?? QUORATE_VERSION;
+      return `\`${id}\`${version === QUORATE_VERSION ? '' : ` (measured on Quorate ${version})`}`;
+    });
+  const images = picturesOf(question, results).map((picture) => image(picture));
+  const table = layout === 'workloads' ? workloadTable(series) : figureTable(series);
+  const shown = images.length === 0 ? [table] : ['<details><summary>Table</summary>', table, '</details>'];
+  return [`## ${title}`, ...images, `${text}\nThe rows come from ${sources.join(', ')}.`, ...shown];
 }
 
 function sectionLabel([id, result]: Measured): string {
@@ -71,5 +93,11 @@ function conditions(measured: readonly Measured[]): string[] {
 
 export function renderPage(results: Results): string {
   const answers = questions.flatMap((question) => answer(question, results));
-  return `${[SUMMARY, ...answers, METHOD, ...conditions(Object.entries(results))].join('\n\n')}\n`;
+  const images = summaryPlot(results).map((picture) => image(picture));
+  return `${['# Benchmarks', ...images, SUMMARY, ...answers, METHOD, ...conditions(Object.entries(results))].join('\n\n')}\n`;
+}
+
+/** Every plot that the page shows. The README shows the first. */
+export function pictures(results: Results): Picture[] {
+  return [...summaryPlot(results), ...questions.flatMap((question) => picturesOf(question, results))];
 }

@@ -1,22 +1,30 @@
-// The tables of docs/reference/BENCHMARKS.md: one for each question that a user has.
-import type { Series } from './results.ts';
-import { figureTable, workloadTable } from './tables.ts';
+// The parts of docs/reference/BENCHMARKS.md: one for each question that a user has.
+import { PLOTTED_INCIDENT } from './incidents.ts';
+import { mixGrid } from './plots/mix-grid.ts';
+import type { Picture } from './plots/picture.ts';
+import { timeline } from './plots/timeline.ts';
+import { findSeries, type Results } from './results.ts';
 
 export interface Question {
   readonly title: string;
   /** The question, and the conditions of the measurement. */
   readonly text: string;
-  readonly render: (series: readonly Series[]) => string;
+  /** Whether a line is one figure, or a workload with a column for each of its figures. */
+  readonly layout: 'figures' | 'workloads';
+  /** What is shown before the plot of the ratios. */
+  readonly overview?: (results: Results) => Picture[];
   /** A section, a pattern for `row: figure`, and a new label for the row, in which `$` stands for the stored one. */
   readonly figures: readonly (readonly [string, RegExp, string?])[];
 }
+
+const MIX_FIGURES = /: (get p50|\w+ p99)$/;
 
 export const questions: readonly Question[] = [
   {
     title: 'Throughput and latency',
     text: `How fast is a cluster? Unless a row says otherwise, it has three members with mutual TLS, and reads are linearizable. Rows give
 connections × clients, and "first" means new members. A slow disk delays every sync by 5 ms, and its members use no TLS. The v2 API is compared with etcd 3.4.`,
-    render: workloadTable,
+    layout: 'workloads',
     figures: [
       ['production', /: (throughput|p99)$/],
       ['cold-start', /./, '$ to the leader (1 × 1)'],
@@ -32,14 +40,15 @@ connections × clients, and "first" means new members. A slow disk delays every 
     text: `Does a read wait for the disk? Go clients send 1000 linearizable gets and puts a second to all members, at random times and without TLS,
 beside a watch and 50 keepalives a second. Busy writers put without a pause, beside 200 gets a second. Each row is measured for only 1.5 s (\`--seconds 0.5\`),
 so a p99 rests on 75 to 2000 requests. The rows with 10 % reads run first, while Quorate is still compiling its code.`,
-    render: workloadTable,
-    figures: [['mixes', /: (get p50|\w+ p99)$/]],
+    layout: 'workloads',
+    overview: (results) => mixGrid(findSeries(results, 'mixes', MIX_FIGURES)),
+    figures: [['mixes', MIX_FIGURES]],
   },
   {
     title: 'A cold page cache',
     text: `What happens when the store must come from the disk? Disk reads take 1 ms more, and the store has been rewritten and compacted six times.
 Both systems hold the same 81 000 keys of 1 KiB, and a list has 5000. The measurement needs root, \`nbdkit\` and \`nbdfuse\`.`,
-    render: figureTable,
+    layout: 'figures',
     figures: [['cold-store', /./]],
   },
   {
@@ -48,14 +57,18 @@ Both systems hold the same 81 000 keys of 1 KiB, and a list has 5000. The measur
 half puts and half linearizable gets, with a 5 s deadline. Each has a watch that requires a leader, and a 5 s lease. A fault lasts 20 s, and the run is
 aborted if a read is stale, or a put is lost or applied twice. A frozen process costs the leases whose keepalive streams happen to use it.
 [Availability](../AVAILABILITY.md) describes what the members do.`,
-    render: workloadTable,
-    figures: [['incidents', /: (failed|p99|longest watch silence|leases lost)$/]],
+    layout: 'workloads',
+    overview: (results) => timeline(findSeries(results, PLOTTED_INCIDENT, /: failed in second/)),
+    figures: ['incidents', PLOTTED_INCIDENT].map((id) => [
+      id,
+      /: (failed|p99|longest watch silence|leases lost)$/,
+    ]),
   },
   {
     title: 'A noisy neighbour',
     text: `Can one client starve another? A quiet client sends 100 requests a second to three plaintext members, with a 5 s deadline. Another keeps
 the requests of the row in flight on 8 connections. Both use the leader unless the row says otherwise. [Isolation](../ISOLATION.md) describes what the members do.`,
-    render: workloadTable,
+    layout: 'workloads',
     figures: [['noisy-neighbour', /: (p50|p99|failed requests|flood)$/]],
   },
   {
@@ -65,7 +78,7 @@ pods of 1 to 8 KiB, events with a TTL, paged lists, watches and compactions. The
 Private memory is the median of four samples a second. On this machine, 50000 nodes overload Go etcd, and three Quorate members
 spend most of their pauses waiting for one of the two cores. The other pauses above 10 ms are full garbage collections, the return of free memory,
 and a process's first compaction and first lease expiry, after which V8 compiles much of the write path again. The last row lasts 15 s (\`--seconds 1.5\`).`,
-    render: workloadTable,
+    layout: 'workloads',
     figures: ['kube-nodes', 'kube-warm'].map((id) => [
       id,
       /: (CPU per request|p99\.9|watch delay p99|(peak )?private memory)$/,
@@ -76,7 +89,7 @@ and a process's first compaction and first lease expiry, after which V8 compiles
     text: `How much CPU does a member need? In the kube-apiserver row, 16 clients create, list, update and delete 3200 config maps without a pause.
 That favours Quorate, which spends more than Go etcd on starting and on compiling its code. In a shorter run, or one with restarts, Go etcd can need less.
 The ceiling is the inverse of the time that the leader's main thread spends on a request, with 1000 clients.`,
-    render: figureTable,
+    layout: 'figures',
     figures: [
       ['idle', /./],
       ['kubernetes', /: CPU$/, '$, 1 member'],
@@ -88,7 +101,7 @@ The ceiling is the inverse of the time that the leader's main thread spends on a
     title: 'Start-up',
     text: `How quickly does a member start? A restart runs from the start of the process until \`/health\` succeeds. Most of Go etcd's time
 is a wait for its election timer, so on a slow or throttled CPU it starts sooner than Quorate.`,
-    render: figureTable,
+    layout: 'figures',
     figures: [['single', /^empty member:/]],
   },
   {
@@ -96,8 +109,8 @@ is a wait for its election timer, so on a slow or throttled CPU it starts sooner
     text: `How much memory does a member need? This is one member 5 s after its start, after 20 s of the load of 5000 Kubernetes nodes, and 30 s later.
 Each figure is one sample. Under load it is often higher than the peak for 5000 nodes in the Kubernetes table, so plan with the higher figure.
 RSS includes mapped files, which the kernel can drop, so the private memory is what a container's limit must hold. It consists of V8's heaps and of
-the last row: the Raft log, the record cache, the key index, dead buffers that await a collection, and what Node.js, OpenSSL and LMDB allocate.`,
-    render: workloadTable,
+native memory: the Raft log, the record cache, the key index, dead buffers that await a collection, and what Node.js, OpenSSL and LMDB allocate.`,
+    layout: 'workloads',
     figures: [['memory', /^(RSS|private memory|buffers)/]],
   },
   {
@@ -105,7 +118,7 @@ the last row: the Raft log, the record cache, the key index, dead buffers that a
     text: `What takes longer as the store grows? The 0.2 and 2.0 GB stores have 4 KiB values, and the millions of keys 32-byte values.
 A new member is timed from its start until it has all keys. The page cache is not controlled. The leases have no keys and are on three members.
 A follower restarts, and a leader change lasts from the leader's SIGKILL until both others have granted a lease.`,
-    render: figureTable,
+    layout: 'figures',
     figures: [
       ['large-store', /: new member$|^2\.0 GB: (restart|database|snapshot)$/],
       ['scale', /^5 M keys: (RSS|restart)$/],
@@ -118,13 +131,13 @@ A follower restarts, and a leader change lasts from the leader's SIGKILL until b
     text: `How much does a light load write to flash storage? One member, alone on ext4, takes 20 puts a second of 256 bytes to 1000 keys. The loop device's own
 counter is read around a window of 20 s (\`--seconds 4\`), and scaled to a day. The store is new, and the window has no compaction. The section needs root.
 [Small devices](../operations/SMALL-DEVICES.md) explains the second row.`,
-    render: figureTable,
+    layout: 'figures',
     figures: [['wear', /: written$/]],
   },
   {
     title: 'The archive',
     text: 'What does a continuous backup cost? One member archives to its own disk, at the peak rate of small puts. A restore replays 500 entries per MB.',
-    render: figureTable,
+    layout: 'figures',
     figures: [['archive', /: (throughput lost|with entries)$/]],
   },
 ];

@@ -1,4 +1,6 @@
-// Generates the README's table, so that its figures come from the results too.
+// Generates the README's plot and table, so that its figures come from the results too.
+import { image, type Picture } from './plots/picture.ts';
+import { ratioPlot } from './plots/ratios.ts';
 import { findSeries, type Results, type Series } from './results.ts';
 import { brief, median } from './statistics.ts';
 import { markOfFewRounds, noteOnFewRounds, outcomeOf, table } from './tables.ts';
@@ -6,6 +8,7 @@ import { markOfFewRounds, noteOnFewRounds, outcomeOf, table } from './tables.ts'
 /** Label, section, and a pattern for `row: figure`. */
 const ROWS: readonly (readonly [string, string, RegExp])[] = [
   ['Small puts from 1000 clients', 'production', /^put 256 B \(100 .*: throughput$/],
+  ['The first 50 000 such puts on new members', 'production', /^first 50000 puts.*: throughput$/],
   ['4 KiB gets from 1000 clients', 'production', /^get 4 KiB \(100 .*: throughput$/],
   ['Small puts from one client, through a follower', 'production', /^put 256 B to a follower.*: throughput$/],
   ['Failed requests while the leader is cut off', 'incidents', /^the leader is cut off.*: failed$/],
@@ -25,12 +28,24 @@ function cells(label: string, series: Series | undefined): string[] {
   return [label + markOfFewRounds([series]), ...figures, outcomeOf(series)];
 }
 
+export function summaryPlot(results: Results): Picture[] {
+  return ratioPlot(
+    'Summary',
+    ROWS.flatMap(([label, id, pattern]) =>
+      findSeries(results, id, pattern)
+        .slice(0, 1)
+        .map((series) => ({ label, series })),
+    ),
+  );
+}
+
 /** The README with the measured figures between its markers. */
 export function renderReadme(readme: string, results: Results): string {
   if (!BETWEEN_MARKERS.test(readme)) throw new Error('README.md has no markers for the table of speed');
   const series = ROWS.map(([, id, pattern]) => findSeries(results, id, pattern)[0]);
   const rows = ROWS.map(([label], at) => cells(label, series[at]));
   const paragraphs = [
+    ...summaryPlot(results).map((picture) => image(picture, 'docs/reference/')),
     table(['', 'Quorate', 'Go etcd', 'Result'], rows),
     ...noteOnFewRounds(series.filter((one) => one !== undefined)),
   ];

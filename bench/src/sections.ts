@@ -1,5 +1,6 @@
 // The groups of workloads that are measured and stored together.
 
+import { PLOTTED_INCIDENT } from './incidents.ts';
 import type { Contender } from './programs.ts';
 import type { AnyWorkload } from './workload.ts';
 import { archive } from './workloads/archive.ts';
@@ -7,7 +8,7 @@ import { authV2, authV3 } from './workloads/auth.ts';
 import { clusterIdle, failover } from './workloads/cluster.ts';
 import { coldStore } from './workloads/cold-store.ts';
 import { hugeStores } from './workloads/huge-store.ts';
-import { incidentWorkloads } from './workloads/incidents.ts';
+import { incidentWorkloads, plottedIncident } from './workloads/incidents.ts';
 import { get, put, putLarge, putOneClient, range, txn } from './workloads/key-value.ts';
 import { kubeNodes, kubeNodes5k, kubeNodesWarm } from './workloads/kube-nodes.ts';
 import { kubernetes } from './workloads/kubernetes.ts';
@@ -45,6 +46,7 @@ const baseline = 'go-etcd';
 export const sections: readonly Section[] = [
   { id: 'production', baseline, needs: 'go', workloads: [production] },
   { id: 'incidents', baseline, needs: 'go', onDemand: true, workloads: incidentWorkloads },
+  { id: PLOTTED_INCIDENT, baseline, needs: 'go', onDemand: true, workloads: plottedIncident },
   { id: 'noisy-neighbour', baseline, needs: 'go', onDemand: true, workloads: noisyNeighbours },
   { id: 'slow-disk', baseline, needs: 'go', workloads: [slowDisk] },
   { id: 'mixes', baseline, needs: 'go', onDemand: true, workloads: mixes },

@@ -31,6 +31,18 @@ function ratiosOf({ quorate, go }: Series): number[] {
   return quorate.map((own, round) => (own === go[round] ? 1 : own / (go[round] as number)));
 }
 
+export function isPaired({ quorate, go }: Series): boolean {
+  return quorate.length > 0 && go.length === quorate.length;
+}
+
+/** How many times better Quorate was: the median ratio and its range, inverted where less is better. */
+export function advantageOf(series: Series): { low: number; middle: number; high: number } {
+  const ratios = ratiosOf(series);
+  const [low, middle, high] = [Math.min(...ratios), median(ratios), Math.max(...ratios)];
+  const isHigherBetter = series.unit.endsWith('/s') || series.unit === '% of anonymous';
+  return isHigherBetter ? { low, middle, high } : { low: 1 / high, middle: 1 / middle, high: 1 / low };
+}
+
 /** Quorate is better or worse only if it was in every round. */
 export function outcomeOf(series: Series): 'equal' | 'about equal' | 'varies' | 'better' | 'worse' {
   const ratios = ratiosOf(series);
@@ -39,13 +51,12 @@ export function outcomeOf(series: Series): 'equal' | 'about equal' | 'varies' | 
   const percent = ratios.map((ratio) => Math.round(100 * ratio));
   if (Math.min(...percent) <= 100 && Math.max(...percent) >= 100)
     return Math.abs(median(percent) - 100) <= ABOUT_EQUAL_PERCENT ? 'about equal' : 'varies';
-  const isHigherBetter = series.unit.endsWith('/s') || series.unit === '% of anonymous';
-  return median(ratios) > 1 === isHigherBetter ? 'better' : 'worse';
+  return advantageOf(series).middle > 1 ? 'better' : 'worse';
 }
 
 /** The median ratio and its range, in bold if Quorate is worse. */
 export function comparison(series: Series): string {
-  if (series.quorate.length === 0 || series.go.length !== series.quorate.length) return '–';
+  if (!isPaired(series)) return '–';
   const [ratios, outcome] = [ratiosOf(series), outcomeOf(series)];
   if (outcome === 'equal') return outcome;
   const text = `${formatRatio(median(ratios))}×${range(ratios, formatRatio)}`;

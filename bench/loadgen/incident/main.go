@@ -31,15 +31,21 @@ const (
 	prefix = "paced/"
 )
 
-type result struct {
+type counts struct {
 	Requests int `json:"requests"`
 	Failed   int `json:"failed"`
+}
+
+type result struct {
+	counts
 	// When the last failed request began, in seconds after the start of the incident.
 	LastFailure  float64        `json:"lastFailure"`
 	WatchSilence float64        `json:"watchSilence"`
 	LeasesLost   int            `json:"leasesLost"`
 	P99Ms        float64        `json:"p99Ms"`
 	Errors       map[string]int `json:"errors"`
+	// The requests by the second of the incident in which they began.
+	Seconds []counts `json:"seconds"`
 }
 
 var (
@@ -84,10 +90,17 @@ func request(kind string, send func(context.Context) (int64, error)) {
 	}
 	record(func() {
 		revision = max(revision, seen)
+		// A request that was in flight at the onset belongs to the first second.
+		second := max(0, int(began.Sub(onset).Seconds()))
+		for len(total.Seconds) <= second {
+			total.Seconds = append(total.Seconds, counts{})
+		}
 		total.Requests++
+		total.Seconds[second].Requests++
 		latencies = append(latencies, time.Since(began))
 		if err != nil {
 			total.Failed++
+			total.Seconds[second].Failed++
 			total.Errors[kind+": "+err.Error()]++
 			total.LastFailure = max(total.LastFailure, began.Sub(onset).Seconds())
 		}

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { measureSteal } from '../../../bench/dist/conditions.js';
-import { renderPage } from '../../../bench/dist/page.js';
+import { pictures, renderPage } from '../../../bench/dist/page.js';
+import { pathOf } from '../../../bench/dist/plots/picture.js';
 import { renderReadme } from '../../../bench/dist/readme.js';
 import { pool, readResults, type SectionResult, type Series } from '../../../bench/dist/results.js';
-import { comparison } from '../../../bench/dist/tables.js';
+import { advantageOf, comparison } from '../../../bench/dist/tables.js';
 
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
@@ -32,6 +33,32 @@ test('the benchmark page matches the recorded results', () => {
     renderPage(readResults()),
     'run: npm run bench -- --render',
   );
+});
+
+test('the plots match the recorded results, and none is left over', () => {
+  const all = pictures(readResults());
+  for (const picture of all)
+    assert.ok(
+      read(`docs/reference/${pathOf(picture)}`) === picture.draw(),
+      `${pathOf(picture)} is outdated; run: npm run bench -- --render`,
+    );
+  const files = readdirSync(new URL('../../../docs/reference/plots', import.meta.url));
+  assert.deepEqual(files.map((file) => `plots/${file}`).sort(), all.map(pathOf).sort());
+});
+
+test('a plot puts a loss on the left, whether it is a rate or a cost, and keeps ratios of zero and infinity', () => {
+  const cost = (quorate: number[], go: number[]): Series => ({ ...rate(quorate, go), unit: 'ms' });
+  assert.deepEqual(advantageOf(cost([1, 2, 8], [4, 4, 4])), { low: 0.5, middle: 2, high: 4 });
+  const rows = [cost([1], [0]), rate([1], [10]), cost([0], [0]), cost([1], [10]), cost([0], [1])];
+  const [picture] = pictures({ idle: run(...rows.map((one, at) => ({ ...one, row: `row ${at}` }))) });
+  const dots = /aria-label="dot".*?<\/g>/s.exec(picture?.draw() ?? '')?.[0] ?? '';
+  const positions = [...dots.matchAll(/<path [^>]*transform="translate\(([\d.]+)/g)].map(([, x]) =>
+    Number(x),
+  );
+  const [, , equal = 0, tenfold = 0] = positions;
+  assert.ok(equal < tenfold);
+  const factors = positions.map((x) => (10 ** ((x - equal) / (tenfold - equal))).toPrecision(2));
+  assert.deepEqual(factors, ['0.033', '0.10', '1.0', '10', '30']);
 });
 
 test("the README's figures match the recorded results, and new results replace them", () => {
