@@ -26,14 +26,7 @@ export class SimCrash extends Error {
 
 /** Kinds of mutating operations, for faults. */
 export type SimOperationKind =
-  | 'create'
-  | 'write'
-  | 'truncate'
-  | 'dataSync'
-  | 'mkdir'
-  | 'rename'
-  | 'remove'
-  | 'syncDirectory';
+  'create' | 'write' | 'truncate' | 'dataSync' | 'mkdir' | 'rename' | 'remove' | 'syncDirectory';
 
 export interface SimOperation {
   readonly kind: SimOperationKind;

@@ -5,14 +5,7 @@ import type { ExpireTime } from './expire-time.ts';
 
 /** etcd's action names. */
 export type V2Action =
-  | 'get'
-  | 'create'
-  | 'set'
-  | 'update'
-  | 'delete'
-  | 'compareAndSwap'
-  | 'compareAndDelete'
-  | 'expire';
+  'get' | 'create' | 'set' | 'update' | 'delete' | 'compareAndSwap' | 'compareAndDelete' | 'expire';
 
 /** A node as it was when the event was made. Immutable. */
 export class NodeView {

@@ -8,8 +8,7 @@ export interface SchemaIssue {
 }
 
 type SchemaResult<T> =
-  | { readonly value: T; readonly issues?: undefined }
-  | { readonly issues: readonly SchemaIssue[] };
+  { readonly value: T; readonly issues?: undefined } | { readonly issues: readonly SchemaIssue[] };
 
 /** The part of the Standard Schema interface that the client uses. Zod, Valibot and ArkType implement it. */
 export interface StandardSchema<T, Input = T> {

@@ -23,8 +23,7 @@ const State = { starting: 0, idle: 1, awaited: 2, detached: 3, failed: 4 } as co
 const Signal = { started: 0, written: 1 } as const;
 
 type Message =
-  | number
-  | { readonly isCall?: true; readonly failure?: WriteFailure; readonly result?: CallResult };
+  number | { readonly isCall?: true; readonly failure?: WriteFailure; readonly result?: CallResult };
 
 /** Inline, so that it survives an application's bundler. */
 const THREAD_SOURCE = `

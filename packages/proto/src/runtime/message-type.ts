@@ -6,15 +6,7 @@ import { lengths, type Writer } from './writer.ts';
 
 /** How a field's values look on the wire and in TypeScript. */
 export type FieldKind =
-  | 'int64'
-  | 'uint64'
-  | 'int32'
-  | 'uint32'
-  | 'bool'
-  | 'enum'
-  | 'string'
-  | 'bytes'
-  | 'message';
+  'int64' | 'uint64' | 'int32' | 'uint32' | 'bool' | 'enum' | 'string' | 'bytes' | 'message';
 
 /** An enum's names, for text forms. */
 export interface EnumInfo {

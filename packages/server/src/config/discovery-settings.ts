@@ -36,10 +36,7 @@ export interface SrvDiscoverySettings {
 }
 
 export type DiscoverySettings =
-  | { readonly kind: 'none' }
-  | V2DiscoverySettings
-  | V3DiscoverySettings
-  | SrvDiscoverySettings;
+  { readonly kind: 'none' } | V2DiscoverySettings | V3DiscoverySettings | SrvDiscoverySettings;
 
 const V3_ONLY = ['token', 'endpoints', 'cert', 'key', 'cacert', 'user', 'password'];
 

@@ -108,8 +108,7 @@ interface BranchLevel {
 
 /** Where a finished bucket is: a root page, or few enough bytes to sit in the parent's page. */
 export type FinishedBucket =
-  | { readonly kind: 'page'; readonly rootPage: number }
-  | { readonly kind: 'inline'; readonly value: Buffer };
+  { readonly kind: 'page'; readonly rootPage: number } | { readonly kind: 'inline'; readonly value: Buffer };
 
 export class PageBuilder {
   readonly #sink: PageSink;

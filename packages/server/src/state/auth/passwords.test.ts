@@ -22,6 +22,13 @@ test('a password over 72 bytes cannot be set, but one that etcd 3.4 accepted sti
   assert.equal(await passwords.verify(long, hash), true);
 });
 
+test('a committed password gets the hash that 0.6 gives it, so members of two releases store the same', () => {
+  assert.equal(
+    passwords.hashCommittedSync('pä\0ss', new Uint8Array(16).fill(7)),
+    '$2b$04$/uaF/uaF/uaF/uaF/uaF/uSH/kiLsoSR7RdC9CXpfLQeJ8E51EZn.',
+  );
+});
+
 test('the queue is bounded, skips cancelled requests and recovers', async () => {
   const request = { cancelled: false };
   const checks = Array.from({ length: MAX_RUNNING_HASHES + MAX_WAITING_HASHES + 1 }, () =>

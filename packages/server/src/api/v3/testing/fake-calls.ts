@@ -34,8 +34,7 @@ export interface FakeStatus {
 
 /** The outcome of a unary call. */
 export type FakeOutcome<T> =
-  | { readonly response: T; readonly error?: undefined }
-  | { readonly error: FakeStatus };
+  { readonly response: T; readonly error?: undefined } | { readonly error: FakeStatus };
 
 function join(message: MessageBytes): Buffer {
   // Copied, as the wire layer does: handlers may reuse their buffers.
