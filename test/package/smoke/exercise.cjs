@@ -28,7 +28,11 @@ exports.exercise = async ({ EtcdClient, RequestError }, { startMember }, { start
     await anonymous.auth.enable();
     await assert.rejects(anonymous.get('a'), RequestError);
     await root.withLock('lock', () => root.put('a', '1'));
+    await root.maintenance.defragment(endpoints[0]);
     assert.equal(await root.get('a'), '1');
+    const pieces = [];
+    for await (const { blob } of root.maintenance.snapshot()) pieces.push(blob);
+    assert.ok(Buffer.concat(pieces).includes('lock/'), 'the snapshot has the history');
   } finally {
     anonymous.close();
     root.close();

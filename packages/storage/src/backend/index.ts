@@ -11,4 +11,4 @@ export { clearDefragmentation, roomForCopy, storeFilePath, storePlacement } from
 export { currentStoreFormat, StoreDamageError, type StoreFormat, StoreFormatError } from './store-format.ts';
 export * from './types.ts';
 export { isWriterThreadInstalled } from './writer-thread.ts';
-export { isGone } from './written-file.ts';
+export { isGone, openSameFile } from './written-file.ts';

@@ -122,7 +122,7 @@ export class LmdbBackend implements Backend {
       commit: () => this.cut('due'),
     });
     this.writer = new WriterThread(
-      { ...this.settings, ownerDescriptor: this.openFile.descriptor },
+      { ...this.settings, ownerInode: this.openFile.inode },
       (error) => this.fail(error),
       (detail) => this.reportDamage(detail),
     );

@@ -140,6 +140,7 @@ class RevisionScanner {
 /** The data file of an open environment. Every thread of the process can read it, whatever has become of its path. */
 export interface OpenStoreFile {
   readonly descriptor: number;
+  readonly inode: bigint;
   readonly path: string;
   readonly format: StoreFormat;
 }
@@ -203,7 +204,9 @@ export class LmdbEnvironment {
     this.databases = databases as Record<BucketName, LmdbDatabase>;
     this.scanner = new RevisionScanner(this);
     this.revisions = new RevisionReader(this);
-    this.openFile = { descriptor: openSync(this.file, 'r+'), path: this.file, format: this.format };
+    const descriptor = openSync(this.file, 'r+');
+    const inode = fstatSync(descriptor, { bigint: true }).ino;
+    this.openFile = { descriptor, inode, path: this.file, format: this.format };
   }
 
   /** Reads the marker. In a new store it is the first thing written. */

@@ -7,8 +7,8 @@ import type { BackendSize, HashRevisionsQuery } from './types.ts';
 export interface WriterSettings {
   readonly directory: string;
   readonly mapSizeBytes: number;
-  /** The descriptor of the file that the main thread has opened. */
-  readonly ownerDescriptor?: number;
+  /** The inode of the file that the main thread has opened. */
+  readonly ownerInode?: bigint;
 }
 
 /** One transaction. Its arrays share one buffer, which the reply returns. */

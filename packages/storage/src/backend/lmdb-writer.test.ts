@@ -1,6 +1,6 @@
 // The writer without its thread, so that requests come exactly when they are to.
 import assert from 'node:assert/strict';
-import { closeSync, cpSync, existsSync, openSync, renameSync } from 'node:fs';
+import { cpSync, existsSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { systemClock } from '@quorate/base';
@@ -83,10 +83,9 @@ test(
   async (t) => {
     const directory = join(testDirectory(t), 'db.lmdb');
     await new LmdbBackend({ clock: systemClock, onError: assert.ifError, directory }).close();
-    const ownerDescriptor = openSync(join(directory, 'data.mdb'), 'r');
-    t.after(() => closeSync(ownerDescriptor));
+    const ownerInode = statSync(join(directory, 'data.mdb'), { bigint: true }).ino;
     const start = () =>
-      new LmdbWriter({ directory, mapSizeBytes: defaultMapSizeBytes, ownerDescriptor }, () => {});
+      new LmdbWriter({ directory, mapSizeBytes: defaultMapSizeBytes, ownerInode }, () => {});
     renameSync(directory, `${directory}.moved`);
     assert.throws(start, /deleted or replaced/);
     assert.equal(existsSync(directory), false);

@@ -1,6 +1,6 @@
 // The work of the writer thread; see lmdb-worker.ts.
 
-import { fdatasyncSync, fstatSync, ftruncateSync } from 'node:fs';
+import { closeSync, fdatasyncSync, fstatSync, ftruncateSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { assert, FatalError } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
@@ -29,7 +29,7 @@ import { encodeRevisionKey, tombstoneKeyBytes, writeRevisionKey } from './revisi
 import { checkRoomForCopy, storeFilePath } from './store-directory.ts';
 import { StoreDamageError } from './store-format.ts';
 import { type BackendSize, type BucketName, bucketNames, closedText } from './types.ts';
-import { expectSameFile, WrittenFile } from './written-file.ts';
+import { openSameFile, WrittenFile } from './written-file.ts';
 
 function endsWaiting(request: WriterRequest): boolean {
   return request.kind === 'adopt' || request.kind === 'release' || request.kind === 'reopen';
@@ -61,8 +61,9 @@ export class LmdbWriter {
   constructor(settings: WriterSettings, reply: (reply: WriterReply, memory: ArrayBuffer[]) => void) {
     this.settings = settings;
     this.reply = reply;
-    if (settings.ownerDescriptor !== undefined)
-      expectSameFile(storeFilePath(settings.directory), settings.ownerDescriptor);
+    // The writer starts a moment after the store is opened, and must not create or write to another one.
+    if (settings.ownerInode !== undefined)
+      closeSync(openSameFile(storeFilePath(settings.directory), settings.ownerInode));
     this.environment = new LmdbEnvironment(settings.directory, settings.mapSizeBytes);
     this.environment.beginFreePages();
     this.file = this.openFile();

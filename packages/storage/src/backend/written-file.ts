@@ -12,13 +12,12 @@ export function isGone(error: unknown): boolean {
   );
 }
 
-/** The writer starts a moment after the store is opened, and must not create or write to another one. @throws FatalError */
-export function expectSameFile(path: string, descriptor: number): void {
+/** Opens for reading the file that another thread has open, because Deno's threads share no descriptors. @throws FatalError */
+export function openSameFile(path: string, inode: bigint): number {
   if (existsSync(path)) {
     const named = openSync(path, 'r');
-    const [one, other] = [named, descriptor].map((file) => fstatSync(file, { bigint: true }).ino);
+    if (fstatSync(named, { bigint: true }).ino === inode) return named;
     closeSync(named);
-    if (one === other) return;
   }
   throw new FatalError(`${path} was deleted or replaced while it was being opened`);
 }

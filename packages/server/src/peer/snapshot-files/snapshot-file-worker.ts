@@ -1,6 +1,7 @@
 // Worker thread that serializes the store. It reads the file that the member has open,
 // computes the file layout and returns the file in pieces.
 import { createHash } from 'node:crypto';
+import { closeSync } from 'node:fs';
 import { assert } from '@quorate/base';
 import { serveTasks } from '@quorate/host';
 import {
@@ -8,6 +9,7 @@ import {
   type ExtraMeta,
   FileView,
   type OpenStoreFile,
+  openSameFile,
   type PagePacker,
   pieceBytes,
   planStoreFile,
@@ -20,6 +22,7 @@ import { transferChecksum } from './transfer-checksum.ts';
 export type FilePiece = { readonly bytes: Uint8Array } | { readonly digest: Uint8Array };
 
 let view: FileView | undefined;
+let ownDescriptor: number | undefined;
 let chunks: Iterator<Uint8Array, void> | undefined;
 const digest = createHash('sha256');
 /** Buffers of sent pieces, returned for reuse. */
@@ -46,7 +49,8 @@ function* digested(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void> {
 const tasks = {
   /** Pins the latest committed state, which the file will contain. */
   pin(file: OpenStoreFile): StorePosition {
-    view ??= new FileView(file);
+    if ('deno' in process.versions) ownDescriptor ??= openSameFile(file.path, file.inode);
+    view ??= new FileView({ ...file, descriptor: ownDescriptor ?? file.descriptor });
     return view.pin();
   },
 
@@ -78,6 +82,8 @@ const tasks = {
   close(): void {
     chunks = undefined;
     view = undefined;
+    if (ownDescriptor !== undefined) closeSync(ownDescriptor);
+    ownDescriptor = undefined;
   },
 };
 
