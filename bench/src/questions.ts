@@ -7,7 +7,7 @@ import { findSeries, type Results } from './results.ts';
 
 export interface Question {
   readonly title: string;
-  /** The question, and the conditions of the measurement. */
+  /** The conditions of the measurement. */
   readonly text: string;
   /** Whether a line is one figure, or a workload with a column for each of its figures. */
   readonly layout: 'figures' | 'workloads';
@@ -22,7 +22,7 @@ const MIX_FIGURES = /: (get p50|\w+ p99)$/;
 export const questions: readonly Question[] = [
   {
     title: 'Throughput and latency',
-    text: `How fast is a cluster? Unless a row says otherwise, it has three members with mutual TLS, and reads are linearizable. Rows give
+    text: `Unless a row says otherwise, a cluster has three members with mutual TLS, and reads are linearizable. Rows give
 connections × clients, and "first" means new members. A slow disk delays every sync by 5 ms, and its members use no TLS. The v2 API is compared with etcd 3.4.`,
     layout: 'workloads',
     figures: [
@@ -37,7 +37,7 @@ connections × clients, and "first" means new members. A slow disk delays every 
   },
   {
     title: 'Reads beside writes',
-    text: `Does a read wait for the disk? Go clients send 1000 linearizable gets and puts a second to all members, at random times and without TLS,
+    text: `Go clients send 1000 linearizable gets and puts a second to all members, at random times and without TLS,
 beside a watch and 50 keepalives a second. Busy writers put without a pause, beside 200 gets a second. Each row is measured for only 1.5 s (\`--seconds 0.5\`),
 so a p99 rests on 75 to 2000 requests. The rows with 10 % reads run first, while Quorate is still compiling its code.`,
     layout: 'workloads',
@@ -46,14 +46,14 @@ so a p99 rests on 75 to 2000 requests. The rows with 10 % reads run first, while
   },
   {
     title: 'A cold page cache',
-    text: `What happens when the store must come from the disk? Disk reads take 1 ms more, and the store has been rewritten and compacted six times.
+    text: `Disk reads take 1 ms more, and the store has been rewritten and compacted six times.
 Both systems hold the same 81 000 keys of 1 KiB, and a list has 5000. The measurement needs root, \`nbdkit\` and \`nbdfuse\`.`,
     layout: 'figures',
     figures: [['cold-store', /./]],
   },
   {
     title: 'Incidents',
-    text: `What do clients notice when a member is sick? Nine Go clients with all three endpoints and default settings send 100 requests a second,
+    text: `Nine Go clients with all three endpoints and default settings send 100 requests a second,
 half puts and half linearizable gets, with a 5 s deadline. Each has a watch that requires a leader, and a 5 s lease. A fault lasts 20 s, and the run is
 aborted if a read is stale, or a put is lost or applied twice. A frozen process costs the leases whose keepalive streams happen to use it.
 [Availability](../AVAILABILITY.md) describes what the members do.`,
@@ -66,14 +66,14 @@ aborted if a read is stale, or a put is lost or applied twice. A frozen process 
   },
   {
     title: 'A noisy neighbour',
-    text: `Can one client starve another? A quiet client sends 100 requests a second to three plaintext members, with a 5 s deadline. Another keeps
+    text: `A quiet client sends 100 requests a second to three plaintext members, with a 5 s deadline. Another keeps
 the requests of the row in flight on 8 connections. Both use the leader unless the row says otherwise. [Isolation](../ISOLATION.md) describes what the members do.`,
     layout: 'workloads',
     figures: [['noisy-neighbour', /: (p50|p99|failed requests|flood)$/]],
   },
   {
     title: 'The load of a large Kubernetes cluster',
-    text: `Will it carry Kubernetes? A Go client sends what kube-apiserver would, at 625 requests a second for 5000 nodes: updates of node leases and of
+    text: `A Go client sends what kube-apiserver would, at 625 requests a second for 5000 nodes: updates of node leases and of
 pods of 1 to 8 KiB, events with a TTL, paged lists, watches and compactions. The watch delay runs from sending a write until its event arrives.
 Private memory is the median of four samples a second. On this machine, 50000 nodes overload Go etcd, and three Quorate members
 spend most of their pauses waiting for one of the two cores. The other pauses above 10 ms are full garbage collections, the return of free memory,
@@ -86,7 +86,7 @@ and a process's first compaction and first lease expiry, after which V8 compiles
   },
   {
     title: 'CPU',
-    text: `How much CPU does a member need? In the kube-apiserver row, 16 clients create, list, update and delete 3200 config maps without a pause.
+    text: `In the kube-apiserver row, 16 clients create, list, update and delete 3200 config maps without a pause.
 That favours Quorate, which spends more than Go etcd on starting and on compiling its code. In a shorter run, or one with restarts, Go etcd can need less.
 The ceiling is the inverse of the time that the leader's main thread spends on a request, with 1000 clients.`,
     layout: 'figures',
@@ -99,14 +99,14 @@ The ceiling is the inverse of the time that the leader's main thread spends on a
   },
   {
     title: 'Start-up',
-    text: `How quickly does a member start? A restart runs from the start of the process until \`/health\` succeeds. Most of Go etcd's time
+    text: `A restart runs from the start of the process until \`/health\` succeeds. Most of Go etcd's time
 is a wait for its election timer, so on a slow or throttled CPU it starts sooner than Quorate.`,
     layout: 'figures',
     figures: [['single', /^empty member:/]],
   },
   {
     title: 'What the memory consists of',
-    text: `How much memory does a member need? This is one member 5 s after its start, after 20 s of the load of 5000 Kubernetes nodes, and 30 s later.
+    text: `This is one member 5 s after its start, after 20 s of the load of 5000 Kubernetes nodes, and 30 s later.
 Each figure is one sample. Under load it is often higher than the peak for 5000 nodes in the Kubernetes table, so plan with the higher figure.
 RSS includes mapped files, which the kernel can drop, so the private memory is what a container's limit must hold. It consists of V8's heaps and of
 native memory: the Raft log, the record cache, the key index, dead buffers that await a collection, and what Node.js, OpenSSL and LMDB allocate.`,
@@ -115,7 +115,7 @@ native memory: the Raft log, the record cache, the key index, dead buffers that 
   },
   {
     title: 'Large stores',
-    text: `What takes longer as the store grows? The 0.2 and 2.0 GB stores have 4 KiB values, and the millions of keys 32-byte values.
+    text: `The 0.2 and 2.0 GB stores have 4 KiB values, and the millions of keys 32-byte values.
 A new member is timed from its start until it has all keys. The page cache is not controlled. The leases have no keys and are on three members.
 A follower restarts, and a leader change lasts from the leader's SIGKILL until both others have granted a lease.`,
     layout: 'figures',
@@ -128,7 +128,7 @@ A follower restarts, and a leader change lasts from the leader's SIGKILL until b
   },
   {
     title: 'Disk wear',
-    text: `How much does a light load write to flash storage? One member, alone on ext4, takes 20 puts a second of 256 bytes to 1000 keys. The loop device's own
+    text: `One member, alone on ext4, takes 20 puts a second of 256 bytes to 1000 keys. The loop device's own
 counter is read around a window of 20 s (\`--seconds 4\`), and scaled to a day. The store is new, and the window has no compaction. The section needs root.
 [Small devices](../operations/SMALL-DEVICES.md) explains the second row.`,
     layout: 'figures',
@@ -136,7 +136,7 @@ counter is read around a window of 20 s (\`--seconds 4\`), and scaled to a day. 
   },
   {
     title: 'The archive',
-    text: 'What does a continuous backup cost? One member archives to its own disk, at the peak rate of small puts. A restore replays 500 entries per MB.',
+    text: 'One member archives to its own disk, at the peak rate of small puts. A restore replays 500 entries per MB.',
     layout: 'figures',
     figures: [['archive', /: (throughput lost|with entries)$/]],
   },

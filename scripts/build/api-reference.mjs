@@ -3,7 +3,8 @@ import { publicDeclarations, resolve } from './declaration-files.mjs';
 
 /** Of `quorate/server`, only what `startMember` needs. The rest follows the member's internals. */
 const ENTRY_POINTS = {
-  client: () => true,
+  // An application leaves its `Connection` to `EtcdClient`.
+  client: ({ name }) => name !== 'Connection',
   server: ({ file, name }) =>
     /[\\/]embed[\\/](start-member|member-settings)\./.test(file) || name === 'SettingsError',
   testing: () => true,
@@ -42,10 +43,18 @@ function prose(comment) {
     .replace(/^@throws /gm, '\nThrows ');
 }
 
+/** A constructor that takes one of the client's own parts, which an application does not have. */
+const INTERNAL_CONSTRUCTOR = /^( +\/\*\*.*\*\/\n)? +constructor\((caller|scope|hub|http): .*\n/gm;
+/** The `name` of an error repeats that of its class. */
+const ERROR_NAME = /^ +readonly name = "\w+Error";\n/gm;
+
 /** Members with a computed name other than a well-known symbol are internal. */
 function listing({ code }) {
   return `${code}\n`
     .replace(/^ +((get )?\[[A-Z_]+\].*[^{]|(get )?\[[A-Z_]+\].*\{\n(?: {8}.*\n)* {4}\}.*)\n/gm, '')
+    .replace(INTERNAL_CONSTRUCTOR, '')
+    .replace(ERROR_NAME, '')
+    .replace(/^( +readonly \w+\?: .*) \| undefined;$/gm, '$1;')
     .replace(/^( {4})+/gm, (indent) => ' '.repeat(indent.length / 2));
 }
 
@@ -75,7 +84,8 @@ export function apiReference() {
   const parts = [
     '# API reference',
     "`npm run generate` writes this page from the package's type declarations. The guides are [Client](../CLIENT.md),\n" +
-      '[Recipes](../RECIPES.md) and [Embedding and testing](../EMBEDDING.md). Of `quorate/server`, it covers `startMember`.',
+      '[Recipes](../RECIPES.md) and [Embedding and testing](../EMBEDDING.md). Of `quorate/server`, it covers `startMember`.\n' +
+      'The declarations also have the class `Connection`, and the constructors that only the client calls.',
     ...Object.entries(ENTRY_POINTS).flatMap(([name, isListed]) => entryPoint(name, isListed)),
   ];
   return `${parts.join('\n\n')}\n`;

@@ -1,4 +1,4 @@
-// Buffers that are used again instead of being left to the garbage collector. The rules are in docs/reference/MEMORY.md.
+// Buffers that are used again instead of being left to the garbage collector. The rules are in packages/server/DESIGN.md.
 
 /** Invalid as a protobuf tag, a varint and UTF-8. */
 const RELEASED_BYTE = 0xff;
