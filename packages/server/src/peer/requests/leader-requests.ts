@@ -100,6 +100,7 @@ export async function leaseTimeToLive(
     maxAnswerBytes: MAX_LEASE_ANSWER_BYTES,
   });
   if (reply.status === 404) return undefined;
+  if (reply.status === 507) throw new EtcdError(GrpcCode.ResourceExhausted, textOf(reply));
   if (reply.status !== 200) throw new Error(`lease: unknown error(${textOf(reply)})`);
   const decoded = decodeLeaseResponse(reply.body);
   if (decoded?.response.ID !== leaseId) throw new Error('lease: time to live id mismatch');

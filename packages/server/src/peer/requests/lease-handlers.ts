@@ -1,4 +1,5 @@
 // Serves the lease renewals and TTL requests that followers forward to the leader.
+import { GrpcCode } from '@quorate/base';
 import {
   DecodeError,
   LeaseInternalRequest,
@@ -88,6 +89,8 @@ function timeToLive(member: MemberApi, body: Buffer, response: HttpResponse): vo
     cancelled: false,
     answered: (TTL, grantedTTL, keys) => answeredEncoded(TTL, grantedTTL, keyFieldsOf(keys)),
     answeredEncoded,
-    failed: () => fail(response, 408, LEASE_TIMEOUT),
+    // A follower retries after any other failure, and its client would see only a timeout.
+    failed: ({ code, message }) =>
+      code === GrpcCode.ResourceExhausted ? fail(response, 507, message) : fail(response, 408, LEASE_TIMEOUT),
   });
 }
