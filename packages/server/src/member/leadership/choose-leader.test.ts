@@ -14,7 +14,7 @@ const VOTER = {
   isProven: true,
   reach: 1,
   losesMember: false,
-  hasProvenLinks: true,
+  probationLeftMs: 0,
   regainsVoter: false,
 };
 const LEADER = {
@@ -30,8 +30,9 @@ const LEADER = {
 const SLOW = { lagMs: 900 };
 const FULL = { isDiskFull: true };
 const HIGH = { priority: 1 };
+const SOON = { priority: 2, probationLeftMs: 10_000 };
 const DOWN = { connectedSinceMs: undefined, isResponding: false, lagMs: 60_000 };
-const APART = { reach: 0, losesMember: true, hasProvenLinks: false };
+const APART = { reach: 0, losesMember: true, probationLeftMs: 10_000 };
 const HUB = { regainsVoter: true };
 const STALLED = { stalledMs: 1000 };
 
@@ -56,7 +57,15 @@ const CASES: [rule: string, leader: Partial<Situation>, others: Partial<Voter>[]
   ['a leaving leader prefers room to priority', { isLeaving: true }, [{ ...FULL, ...HIGH }, {}], 'leaving 2'],
   ['a leaving leader takes any connected voter', { isLeaving: true }, [DOWN, FULL], 'leaving 2'],
   ['the highest priority takes over', {}, [HIGH, { priority: 2 }], 'priority 2'],
-  ['an unproven member does not take over', {}, [{ ...HIGH, isProven: false }, {}], 'stay'],
+  [
+    'an unproven member does not take over',
+    {},
+    [{ ...HIGH, isProven: false, probationLeftMs: 1 }, {}],
+    'stay',
+  ],
+  ['a higher priority that is due soon is awaited', {}, [HIGH, SOON], 'stay'],
+  ['that wait is bounded', {}, [{ ...HIGH, probationLeftMs: -5001 }, SOON], 'priority 1'],
+  ['a member with a broken link is not awaited', {}, [HIGH, { ...SOON, ...APART }], 'priority 1'],
   ['a pinned leader ignores priorities', { isPinned: true }, [HIGH, {}], 'stay'],
   ['a priority cuts nobody off', {}, [{ ...HIGH, ...APART }, APART], 'stay'],
   ['a slow leader cuts nobody off', { syncMs: 300 }, [APART, APART], 'stay'],

@@ -1,6 +1,6 @@
 // The one function that decides who should lead. It is pure: succession.ts gathers its input and acts on the result.
 // An election costs at least two syncs, so leadership moves only on evidence that the other member would do better.
-import { LEADER_CHOICE } from '../limits.ts';
+import { LEADER_CHOICE, PRIORITY } from '../limits.ts';
 
 /** What a leader knows about another voter. */
 export interface Voter {
@@ -22,8 +22,8 @@ export interface Voter {
   readonly reach: number;
   /** It does not reach a member that the leader reaches. */
   readonly losesMember: boolean;
-  /** It has lost no such member for long enough that it may depose a healthy leader. */
-  readonly hasProvenLinks: boolean;
+  /** How much longer it must stay healthy and lose no such member to depose a healthy leader. Negative once that has passed. */
+  readonly probationLeftMs: number;
   /** It is healthy, and for a while it has reached the leader's voters and one that the leader has lost. */
   readonly regainsVoter: boolean;
 }
@@ -88,10 +88,16 @@ export function chooseLeader(situation: Situation): Choice {
     return transfer('disk-slow', (voter) => isFaster(voter) && !voter.losesMember);
 
   if (situation.isPinned) return { action: 'stay' };
+  const preferred = others.filter(
+    (voter) => canWrite(voter) && !voter.losesMember && voter.priority > situation.priority,
+  );
+  const givesWay = ({ priority, probationLeftMs }: Voter): boolean =>
+    preferred.some(
+      (other) => other.priority > priority && other.probationLeftMs <= probationLeftMs + PRIORITY.giveWayMs,
+    );
   return transfer(
     'priority',
-    (voter) =>
-      canWrite(voter) && voter.isProven && voter.hasProvenLinks && voter.priority > situation.priority,
+    (voter) => preferred.includes(voter) && voter.probationLeftMs <= 0 && !givesWay(voter),
   );
 }
 

@@ -72,8 +72,9 @@ export class Priorities {
     return nowMs - (this.#peers.get(id)?.readySinceMs ?? nowMs) >= this.probationMs(id);
   }
 
-  hasProvenLinks(id: bigint, nowMs: number): boolean {
-    return nowMs - (this.#peers.get(id)?.lostMemberMs ?? nowMs) >= this.probationMs(id);
+  probationLeftMs(id: bigint, nowMs: number): number {
+    const { readySinceMs = Infinity, lostMemberMs = nowMs } = this.#peers.get(id) ?? {};
+    return Math.max(readySinceMs, lostMemberMs) + this.probationMs(id) - nowMs;
   }
 
   /** Called at a leader's every tick, with the other voters and the duration of its own syncs. */

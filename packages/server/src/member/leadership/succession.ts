@@ -153,7 +153,7 @@ export class Succession {
       isProven: this.priorities.isProven(id, nowMs),
       reach: reach.voters,
       losesMember: reach.loses !== undefined,
-      hasProvenLinks: this.priorities.hasProvenLinks(id, nowMs),
+      probationLeftMs: this.priorities.probationLeftMs(id, nowMs),
       regainsVoter: this.#connectivity.hasLastingGain(id, nowMs) && isFit(this.#context, voter, report),
     };
   }

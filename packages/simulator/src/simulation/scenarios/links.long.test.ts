@@ -119,6 +119,19 @@ test('a preferred leader with a flapping link returns ever later, but always lea
     }
   }));
 
+test('after a link has healed, leadership returns in one transfer', () =>
+  runScenario({ flags: PREFERRED }, async (scenario) => {
+    const [preferred, second, hub] = scenario.world.nodes as [SimNode, SimNode, SimNode];
+    await leads(scenario, preferred, 25_000);
+    const repair = disconnect(scenario, preferred, second);
+    await leads(scenario, hub, 10_000);
+    await scenario.sleep(5000);
+    const { term } = scenario;
+    repair();
+    await leads(scenario, preferred, 60_000);
+    assert.equal(scenario.term, term + 1);
+  }));
+
 test('move-leader holds for ten minutes, although it cuts a member off', () =>
   runScenario({}, async (scenario) => {
     const { leader, followers } = scenario;
