@@ -10,8 +10,9 @@ export { type Condition, conditionOf, toleranceOf } from './doctor/condition.ts'
 export { diagnose } from './doctor/diagnose.ts';
 export { hasTooFewSlowSyncs } from './doctor/disks.ts';
 export * from './doctor/facts.ts';
+export { roomForCopy } from './doctor/reclaim.ts';
 export { settingsOf } from './doctor/settings.ts';
-export { isFillingUp } from './doctor/space.ts';
+export { isFillingUp, QUOTA_CLEAR_SHARE } from './doctor/space.ts';
 export * from './edits/commit-edits.ts';
 export * from './edits/describe-edits.ts';
 export { KeyFileError } from './edits/key-file-source.ts';

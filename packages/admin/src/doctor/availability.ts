@@ -4,6 +4,7 @@ import { AS_TABLE, atCluster, checkAgain, statusTable, topAt } from './commands.
 import {
   type Condition,
   conditionOf,
+  conditionsOf,
   countsTowardsQuorum,
   spaceShortageOf,
   toleranceOf,
@@ -127,16 +128,20 @@ function cutOff(facts: ClusterFacts, member: MemberFacts): Description {
 }
 
 /** Undefined if the member has no problem of its own, or if another check describes it. */
-function describe(facts: ClusterFacts, member: MemberFacts): Description | undefined {
+function describe(facts: ClusterFacts, member: MemberFacts, condition: Condition): Description | undefined {
   const { id, name, url, error = 'no response' } = member;
   const where = name === url ? '' : `${url}: `;
-  switch (conditionOf(facts, member)) {
+  switch (condition) {
     case 'unstarted':
       return {
         check: 'member-down',
         problem: `${name} was added but has never started.`,
-        advice: 'Start it. If it was added by mistake, this command removes it.',
-        ...(toleranceOf(facts).tone !== 'bad' && { command: atCluster(facts, ['member', 'remove', id]) }),
+        ...(toleranceOf(facts).tone === 'bad'
+          ? { advice: 'Start it.' }
+          : {
+              advice: 'Start it. If it was added by mistake, this command removes it.',
+              command: atCluster(facts, ['member', 'remove', id]),
+            }),
       };
     case 'down':
       if (id === '' && member.peerPort === 'serving') {
@@ -229,7 +234,11 @@ function recoveryAdvice(facts: ClusterFacts): string {
 /** One finding for the outage and the absent members that cause it. */
 function outage(facts: ClusterFacts, absent: readonly MemberFacts[]): Finding {
   const { title, detail } = toleranceOf(facts);
-  const causes = absent.map((member) => describe(facts, member)?.problem);
+  const causes = absent.map((member) => describe(facts, member, conditionOf(facts, member))?.problem);
+  const haveOthersQuorum = 2 * absent.length < facts.members.filter(({ isLearner }) => !isLearner).length;
+  const otherwise = haveOthersQuorum
+    ? 'The others are enough for a quorum once they work and reach each other.'
+    : recoveryAdvice(facts);
   return {
     check: 'quorum',
     severity: 'critical',
@@ -237,7 +246,7 @@ function outage(facts: ClusterFacts, absent: readonly MemberFacts[]): Finding {
     problem: [`${title}.`, detail, ...causes].join(' '),
     advice:
       absent.length > 0
-        ? `Bring these members back, and read their logs. ${recoveryAdvice(facts)}`
+        ? `Bring these members back, and read their logs. ${otherwise}`
         : "No member is known to be down, so check the members' logs, and the network and certificates between their peer URLs.",
     command: checkAgain(facts),
   };
@@ -269,18 +278,20 @@ export function* checkAvailability(facts: ClusterFacts): Generator<Finding> {
       : [];
   if (!isOutage) yield* checkSize(facts);
   else if (absent.length > 0 || failed.length === 0) yield outage(facts, absent);
-  for (const member of facts.members) {
-    const description = absent.includes(member) ? undefined : describe(facts, member);
-    if (description === undefined) continue;
-    const { check, problem, advice, command = checkAgain(facts), severity = 'warning' } = description;
-    const isCause = isOutage && failed.includes(member);
-    yield {
-      check,
-      severity: isCause ? 'critical' : severity,
-      members: [member.name],
-      problem,
-      advice,
-      command,
-    };
+  for (const member of facts.members.filter((one) => !absent.includes(one))) {
+    for (const condition of conditionsOf(facts, member)) {
+      const description = describe(facts, member, condition);
+      if (description === undefined) continue;
+      const { check, problem, advice, command = checkAgain(facts), severity = 'warning' } = description;
+      const isCause = isOutage && failed.includes(member);
+      yield {
+        check,
+        severity: isCause ? 'critical' : severity,
+        members: [member.name],
+        problem,
+        advice,
+        command,
+      };
+    }
   }
 }

@@ -43,7 +43,7 @@ function isConnected(facts: ClusterFacts, { id }: MemberFacts): boolean {
   return (leader === undefined ? responding(facts) : [leader]).some((peer) => seesPeer(peer, id));
 }
 
-function hasLeader(facts: ClusterFacts): boolean {
+export function hasLeader(facts: ClusterFacts): boolean {
   return responding(facts).some(({ metrics }) => metrics.sum('etcd_server_has_leader') > 0);
 }
 
@@ -81,19 +81,24 @@ function conditionOfSilent(facts: ClusterFacts, member: MemberFacts): Condition 
   return url === undefined ? 'unstarted' : 'down';
 }
 
+function isSick({ metrics }: RespondingMember, reason: string): boolean {
+  return metrics.sum('quorate_member_sick', (labels) => labels['reason'] === reason) > 0;
+}
+
+function hasLostLeader(facts: ClusterFacts, member: RespondingMember): boolean {
+  if (member.metrics.sum('etcd_server_has_leader') === 0) return hasLeader(facts);
+  const leader = leaderOf(facts) ?? member;
+  if (leader === member || !hasFailedRead(member) || !servesReads(facts)) return false;
+  return !(seesPeer(leader, member.id) && seesPeer(member, leader.id));
+}
+
 function conditionOfResponding(facts: ClusterFacts, member: RespondingMember): Condition {
-  const { metrics } = member;
-  const isSick = (reason: string): boolean =>
-    metrics.sum('quorate_member_sick', (labels) => labels['reason'] === reason) > 0;
-  if (isSick('disk-full')) return 'disk-full';
-  if (isSick('disk-stalled') || isSick('apply-stalled')) return 'stalled';
-  if (metrics.sum('etcd_server_has_leader') === 0) return hasLeader(facts) ? 'cut-off' : 'blocked';
+  if (isSick(member, 'disk-full')) return 'disk-full';
+  if (isSick(member, 'disk-stalled') || isSick(member, 'apply-stalled')) return 'stalled';
+  if (hasLostLeader(facts, member)) return 'cut-off';
+  if (member.metrics.sum('etcd_server_has_leader') === 0) return 'blocked';
   if (!hasFailedRead(member)) return isOutOfConnections(member) ? 'out-of-connections' : 'working';
-  const leader = leaderOf(facts);
-  const isLeader = leader === member;
-  if (!isLeader && !servesReads(facts)) return 'blocked';
-  if (!isLeader && leader !== undefined && !(seesPeer(leader, member.id) && seesPeer(member, leader.id)))
-    return 'cut-off';
+  if (leaderOf(facts) !== member && !servesReads(facts)) return 'blocked';
   return loadOf(member) === undefined ? 'stalled' : 'overloaded';
 }
 
@@ -102,6 +107,22 @@ export function conditionOf(facts: ClusterFacts, member: MemberFacts): Condition
   return member.metrics === undefined
     ? conditionOfSilent(facts, member)
     : conditionOfResponding(facts, member as RespondingMember);
+}
+
+/** The member's condition, followed by those that hold too and that the first does not explain. */
+export function conditionsOf(facts: ClusterFacts, member: MemberFacts): Condition[] {
+  const first = conditionOf(facts, member);
+  if (member.metrics === undefined || first === 'waiting') return [first];
+  const running = member as RespondingMember;
+  const conditions = new Set<Condition>([first]);
+  if (isSick(running, 'disk-stalled')) conditions.add('stalled');
+  if (!conditions.has('stalled') && hasLostLeader(facts, running)) conditions.add('cut-off');
+  if (isOutOfConnections(running)) conditions.add('out-of-connections');
+  return [...conditions];
+}
+
+export function isCutOff(facts: ClusterFacts, member: MemberFacts): boolean {
+  return conditionsOf(facts, member).includes('cut-off');
 }
 
 /** The members that serve clients, the leader first. */

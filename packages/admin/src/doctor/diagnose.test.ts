@@ -1,48 +1,10 @@
 // Thresholds and advice. test/src/etcdctl checks the findings on clusters that have the faults.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Metrics } from '../metrics.ts';
 import { toleranceOf } from './condition.ts';
 import { diagnose } from './diagnose.ts';
 import { describeSoftware, type MemberFacts } from './facts.ts';
-
-const connection = { program: 'etcdctl', flags: { endpoints: 'http://a' } };
-
-function member(
-  name: string,
-  values: Record<string, number> = {},
-  facts: Partial<MemberFacts> = {},
-): MemberFacts {
-  const all = {
-    etcd_server_has_leader: 1,
-    etcd_server_is_leader: Number(name === 'a'),
-    etcd_server_proposals_committed_total: 5000,
-    etcd_server_proposals_applied_total: 5000,
-    ...Object.fromEntries(['a', 'b', 'c'].map((id) => [`etcd_network_active_peers{Remote="${id}"}`, 1])),
-    ...values,
-  };
-  const metrics = new Metrics(
-    Object.entries(all)
-      .map((pair) => pair.join(' '))
-      .join('\n'),
-  );
-  const hash = { scope: '0', value: 1 };
-  return {
-    id: name,
-    name,
-    isLearner: false,
-    url: `http://${name}`,
-    metrics,
-    earlierMetrics: metrics,
-    hash,
-    ...facts,
-  };
-}
-
-const QUORATE = { 'etcd_server_go_version{server_go_version="node20"}': 1 };
-const lacks = (id: string) => ({ [`etcd_network_active_peers{Remote="${id}"}`]: 0 });
-const report = (...members: MemberFacts[]) => diagnose({ members, nowMs: 0, connection });
-const TIMED_OUT = { read: { error: 'context deadline exceeded' } };
+import { connection, lacks, member, QUORATE, report, TIMED_OUT } from './testing/members.ts';
 
 const findings = (third: MemberFacts, leader = member('a')) =>
   diagnose({ members: [leader, member('b'), third], nowMs: 0, connection }).map(
@@ -414,7 +376,10 @@ test('a full store gets the mildest step that can work, and only settings that c
     step(loose, member('b', QUORATE, { isLearner: true })),
     /^Defrag.*\$ [^,]* defrag && .* disarm$/,
   );
-  assert.match(step({ ...loose, ...cramped }), /does not fit on the disk of a.* doctor$/);
+  assert.match(
+    step({ ...loose, ...cramped }),
+    /does not fit on the disk of a \(62 MiB are missing\).* doctor$/,
+  );
   assert.match(step({ etcd_mvcc_db_total_size_in_use_in_bytes: 9e7 }), /below its quota.* disarm$/);
   assert.match(step({}), /delete keys.*, or raise --quota-backend-bytes.*--prefix-quota/);
   assert.match(step(cramped), /add disk space and then raise/);
@@ -451,4 +416,18 @@ test('beside v3 authentication, an open v2 port gets no command that would be re
     )?.command ?? '';
   assert.match(command('v2', 'v3'), /user add root$/);
   assert.match(command('v2'), /doctor$/);
+});
+
+test('a disk that is short of space comes with the amount to free, rounded up', () => {
+  const problem = (values: Record<string, number>): string => {
+    const disk = { quorate_disk_free_bytes: 30 * 2 ** 20, quorate_disk_size_bytes: 400 * 2 ** 20 };
+    return report(member('a', { ...disk, ...values }))[0]?.problem ?? '';
+  };
+  const full = { 'quorate_member_sick{reason="disk-full"}': 1 };
+  const missing = (directory: string): string =>
+    problem({ ...full, [`quorate_disk_missing_bytes{directory="${directory}"}`]: 20 * 2 ** 20 + 1 });
+  assert.match(problem({}), /nearly full.* Free at least 10 MiB\.$/);
+  assert.match(missing('data'), /accepts writes again once 21 MiB more are free\.$/);
+  assert.match(missing('wal'), /21 MiB more are free in its --wal-dir\.$/);
+  assert.match(problem(full), /the store takes 0 B\.$/);
 });

@@ -5,6 +5,7 @@ import { checkAgain, topAt } from './commands.ts';
 import { conditionOf } from './condition.ts';
 import { type ClusterFacts, type Finding, type RespondingMember, responding } from './facts.ts';
 import { loadOf } from './load.ts';
+import { formatMissing } from './reclaim.ts';
 import { settingsOf } from './settings.ts';
 import { diskRemedy } from './space.ts';
 
@@ -68,6 +69,18 @@ function* checkLatency(facts: ClusterFacts, member: RespondingMember): Generator
   }
 }
 
+/** A sentence with a leading space. Quorate 0.6 and earlier only log the amount. */
+function describeMissing({ metrics }: RespondingMember): string {
+  const amounts = metrics
+    .samples('quorate_disk_missing_bytes')
+    .filter(({ value }) => value > 0)
+    .map(
+      ({ labels, value }) =>
+        `${formatMissing(value)} more are free${labels['directory'] === 'wal' ? ' in its --wal-dir' : ''}`,
+    );
+  return amounts.length > 0 ? ` It accepts writes again once ${amounts.join(', and ')}.` : '';
+}
+
 function describeShortage(
   facts: ClusterFacts,
   member: RespondingMember,
@@ -77,11 +90,13 @@ function describeShortage(
   const store = metrics.sum('etcd_mvcc_db_total_size_in_bytes');
   const isFull = conditionOf(facts, member) === 'disk-full';
   // A defragmentation or a snapshot from the leader needs room for a second copy of the store.
-  if (!isFull && free >= Math.min(FREE_SHARE * size, Math.max(AMPLE_FREE_BYTES, 2 * store))) return undefined;
+  const wanted = Math.min(FREE_SHARE * size, Math.max(AMPLE_FREE_BYTES, 2 * store));
+  if (!isFull && free >= wanted) return undefined;
+  const missing = isFull ? describeMissing(member) : ` Free at least ${formatMissing(wanted - free)}.`;
   const amounts = `${formatSize(free)} of ${formatSize(size)} are free, and the store takes ${formatSize(store)}`;
   return {
     severity: isFull ? 'critical' : 'warning',
-    problem: `The disk of ${name} is ${isFull ? 'full, so it refuses writes' : 'nearly full'}: ${amounts}.`,
+    problem: `The disk of ${name} is ${isFull ? 'full, so it refuses writes' : 'nearly full'}: ${amounts}.${missing}`,
   };
 }
 

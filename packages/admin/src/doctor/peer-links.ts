@@ -1,7 +1,7 @@
 // Findings about connections between members. Each member dials each other, and reports a peer that it cannot dial as
 // inactive. Raft keeps working over the other direction, so a one-way partition shows nowhere else.
-import { AS_TABLE, atCluster, atMembers } from './commands.ts';
-import { seesPeer, working } from './condition.ts';
+import { AS_TABLE, atCluster, atMembers, checkAgain } from './commands.ts';
+import { hasLeader, isCutOff, seesPeer, working } from './condition.ts';
 import {
   type ClusterFacts,
   type Finding,
@@ -40,26 +40,31 @@ export function oneWayLink(facts: ClusterFacts, member: MemberFacts): string | u
   return link && ` ${describeLink(...link)}`;
 }
 
-/** Moves leadership to a voter that reaches every running member, if the leader has lost this one. */
+/** Moves leadership to a voter that reaches this member, which the leader has lost, and all that the leader still reaches. */
 export function moveToConnected(facts: ClusterFacts, lost: MemberFacts): string | undefined {
   const leader = leaderOf(facts);
   if (leader === undefined || !cannotReach(leader, lost)) return undefined;
+  const wanted = responding(facts).filter((one) => one === lost || !cannotReach(leader, one));
   const reachesAll = (one: RespondingMember): boolean =>
-    responding(facts).every((other) => other === one || (seesPeer(one, other.id) && seesPeer(other, one.id)));
+    wanted.every((other) => other === one || (seesPeer(one, other.id) && seesPeer(other, one.id)));
   const target = working(facts).find((one) => !one.isLearner && reachesAll(one));
   return target && atMembers(facts, [leader], ['move-leader', target.id]);
 }
 
 export function* checkPeerLinks(facts: ClusterFacts): Generator<Finding> {
-  const links = brokenLinks(working(facts).sort((a, b) => a.name.localeCompare(b.name)));
+  // A member that is cut off has a finding of its own, and one that waits connects to nobody.
+  const members = responding(facts).filter((one) => one.waiting === undefined && !isCutOff(facts, one));
+  const links = brokenLinks(members.sort((a, b) => a.name.localeCompare(b.name)));
   if (links.length === 0) return;
+  const effect = hasLeader(facts)
+    ? 'An election or a snapshot may fail.'
+    : 'An election needs a quorum of members that reach each other.';
   yield {
     check: 'peer-link',
-    severity: 'warning',
+    severity: hasLeader(facts) ? 'warning' : 'critical',
     members: [...new Set(links.flat().map(({ name }) => name))].sort(),
     problem: [...new Set(links.map((link) => describeLink(...link)))].join(' '),
-    advice:
-      'The cluster works now, but an election or a snapshot may fail. Check the firewalls, routes and certificates between the peer URLs.',
-    command: atCluster(facts, ['member', 'list'], AS_TABLE),
+    advice: `${effect} Check the firewalls, routes and certificates between the peer URLs.`,
+    command: hasLeader(facts) ? atCluster(facts, ['member', 'list'], AS_TABLE) : checkAgain(facts),
   };
 }

@@ -67,8 +67,18 @@ export function copyBytes({ space }: ClusterFacts, member: RespondingMember): nu
   );
 }
 
-export function hasRoomForCopy(facts: ClusterFacts, member: RespondingMember): boolean {
-  return freeDiskBytes(member) >= (1 + COPY_SPARE.share) * copyBytes(facts, member) + COPY_SPARE.bytes;
+export function roomForCopy(bytes: number): number {
+  return bytes + Math.ceil(COPY_SPARE.share * bytes) + COPY_SPARE.bytes;
+}
+
+/** The disk space to free before the member can defragment, or 0. */
+export function missingForCopy(facts: ClusterFacts, member: RespondingMember): number {
+  return Math.max(0, roomForCopy(copyBytes(facts, member)) - freeDiskBytes(member));
+}
+
+/** Rounded up, so that freeing this much is enough. */
+export function formatMissing(bytes: number): string {
+  return `${Math.ceil(bytes / MIB)} MiB`;
 }
 
 /** It leaves out the members that would refuse, and is undefined if none remains. */
@@ -77,7 +87,7 @@ export function defragmentation(
   members: readonly RespondingMember[],
 ): string | undefined {
   const able = replicating(facts).filter(
-    (member) => members.includes(member) && !member.isLearner && hasRoomForCopy(facts, member),
+    (member) => members.includes(member) && !member.isLearner && missingForCopy(facts, member) === 0,
   );
   return able.length > 0 ? atMembers(facts, able, ['defrag'], LONG_TIMEOUT) : undefined;
 }

@@ -1,6 +1,7 @@
 // Findings about how the members are set up: clocks, certificates, versions and open ports.
 import { formatDuration } from '../format.ts';
 import { checkAgain, statusTable } from './commands.ts';
+import { toleranceOf } from './condition.ts';
 import {
   type ClusterFacts,
   etcdctl,
@@ -105,7 +106,7 @@ function* checkOpenPorts(facts: ClusterFacts): Generator<Finding> {
         : advice,
       // Enabling authentication locks out the existing clients, so the command is only the harmless first step.
       command:
-        kind === 'peer' || needsV3Root
+        kind === 'peer' || needsV3Root || toleranceOf(facts).tone === 'bad'
           ? checkAgain(facts)
           : etcdctl(facts, ['user', 'add', 'root'], { api: kind === 'v2' ? 2 : 3 }),
     };

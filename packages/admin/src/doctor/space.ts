@@ -3,12 +3,11 @@
 import { formatCount, formatSize } from '../format.ts';
 import { alarmed } from './alarms.ts';
 import { atCluster, checkAgain, statusTable, topAt } from './commands.ts';
-import { conditionOf, replicating, withFullDisk } from './condition.ts';
+import { isCutOff, replicating, withFullDisk } from './condition.ts';
 import {
   type ClusterFacts,
   type Finding,
   isQuorate,
-  type MemberFacts,
   namesOf,
   type RespondingMember,
   responding,
@@ -18,11 +17,12 @@ import {
   compaction,
   copyBytes,
   defragmentation,
+  formatMissing,
   freeDiskBytes,
   freePageBytes,
   hasFreePages,
-  hasRoomForCopy,
   mayMergePages,
+  missingForCopy,
   usageOf,
 } from './reclaim.ts';
 import { settingsOf } from './settings.ts';
@@ -30,7 +30,7 @@ import { settingsOf } from './settings.ts';
 /** The share of the quota from which members log a warning too. */
 const QUOTA_WARNING_SHARE = 0.8;
 /** The share below which a member disarms its alarm. */
-const QUOTA_CLEAR_SHARE = 0.95;
+export const QUOTA_CLEAR_SHARE = 0.95;
 /** Less is no reason to rewrite a store, or to discard its history, for the sake of the disk. */
 const WORTHWHILE_DISK_BYTES = { defragmentation: 2 ** 20, compaction: 8 * 2 ** 20 };
 /** A history this long has outlived the usual retention periods. */
@@ -76,13 +76,16 @@ type Remedy = Pick<Finding, 'advice' | 'command'>;
 
 const chain = (...commands: (string | undefined)[]): string => commands.filter(Boolean).join(' && ');
 
+function blocked(facts: ClusterFacts): Remedy {
+  return {
+    advice: 'No member can free space until the other problems are solved.',
+    command: checkAgain(facts),
+  };
+}
+
 /** The mildest step that may still help. Deleting keys comes last. */
 function remedy(facts: ClusterFacts, witness: RespondingMember, isAlarmed: boolean): Remedy {
-  if (replicating(facts).length === 0)
-    return {
-      advice: 'No member can free space until the other problems are solved.',
-      command: checkAgain(facts),
-    };
+  if (replicating(facts).length === 0) return blocked(facts);
   const full = responding(facts).filter(isNearQuota);
   const top = topSpace(facts);
   const disarm = isAlarmed ? atCluster(facts, ['alarm', 'disarm']) : undefined;
@@ -113,10 +116,13 @@ function remedy(facts: ClusterFacts, witness: RespondingMember, isAlarmed: boole
     };
   if (isAlarmed && full.map(usageOf).every(({ counted, quota }) => counted < QUOTA_CLEAR_SHARE * quota))
     return recovered;
-  const cramped = loose.filter((member) => !hasRoomForCopy(facts, member));
+  const cramped = loose.flatMap((member) => {
+    const bytes = missingForCopy(facts, member);
+    return bytes > 0 ? `${member.name} (${formatMissing(bytes)} are missing)` : [];
+  });
   if (cramped.length > 0)
     return {
-      advice: `Defragmentation may free space, but its copy does not fit on the disk of ${namesOf(cramped).join(', ')}. Enlarge the volume, or remove other files from it.`,
+      advice: `Defragmentation may free space, but its copy does not fit on the disk of ${cramped.join(', ')}. Enlarge the volume, or remove other files from it.`,
       command: checkAgain(facts),
     };
   const canGrow =
@@ -170,17 +176,20 @@ function* checkCompaction(facts: ClusterFacts, witness: RespondingMember): Gener
     severity: 'warning',
     members: [],
     problem: `The history of ${formatCount(revision)} revisions has never been compacted, and grows with every write.`,
-    advice: `This command discards all but the last ${formatCount(KEPT_REVISIONS)} for good.${preventionAdvice(facts)}`,
-    command: compaction(facts, witness, KEPT_REVISIONS) as string,
+    ...(replicating(facts).length === 0
+      ? blocked(facts)
+      : {
+          advice: `This command discards all but the last ${formatCount(KEPT_REVISIONS)} for good.${preventionAdvice(facts)}`,
+          command: compaction(facts, witness, KEPT_REVISIONS) as string,
+        }),
   };
 }
 
 export function* checkSpace(all: ClusterFacts, witness: RespondingMember): Generator<Finding> {
   // The size and alarms of a member that is cut off are out of date, and no command changes them.
-  const isStale = (member: MemberFacts): boolean => conditionOf(all, member) === 'cut-off';
   const facts = {
     ...all,
-    members: all.members.map((one) => (isStale(one) ? { ...one, metrics: undefined } : one)),
+    members: all.members.map((one) => (isCutOff(all, one) ? { ...one, metrics: undefined } : one)),
   };
   const full = responding(facts).filter(isNearQuota);
   const members = alarmed(facts, 'NOSPACE');

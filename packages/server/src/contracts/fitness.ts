@@ -34,6 +34,8 @@ export interface Fitness {
   readonly isOutOfTouch: boolean;
   /** The file system of the data directory, as last measured. */
   readonly space: DiskSpace | undefined;
+  /** While the disk is full, the bytes to free in the data directory, and then in a separate WAL directory. */
+  readonly missingBytes?: readonly number[];
   /** Its files were deleted or replaced. `SickReason` is a released type and cannot grow, so the reason is then `disk-stalled`. */
   readonly hasLostFiles?: boolean;
   /** The member is silent or behind, so it proposes nothing for now. */

@@ -85,7 +85,7 @@ export const PROBLEMS: Readonly<Record<string, Problem>> = {
       await untilMetric(site.members[1], 'quorate_member_sick', 1);
     },
     person: {
-      asked: /disk of m2 is full.*Enlarge the volume/,
+      asked: /disk of m2 is full.*once \d+ MiB more are free.*Enlarge the volume/,
       supply: async (site) => rmSync(fillerOf(site)),
     },
     disables: 1,

@@ -45,6 +45,8 @@ export class DiskRoom {
   space: DiskSpace | undefined;
   /** Writes that add data are refused. */
   isFull = false;
+  /** For each reserve, the space to free before writes are accepted again. It is 0 while that is unknown. */
+  readonly missingBytes: number[] = [];
   /** The reserve is used up too, so the log must not grow at all. Implies `isFull`. */
   isExhausted = false;
   /**
@@ -173,6 +175,7 @@ export class DiskRoom {
     this.#unclaimedBytes = Number.POSITIVE_INFINITY;
     for (const [at, reserve] of reserves.entries()) {
       const space = spaces[at];
+      this.missingBytes[at] = 0;
       if (space === undefined || space.totalBytes === 0) continue;
       if (reserve === reserves[0]) this.space = space;
       // A separate WAL directory may be on the same file system.
@@ -194,8 +197,10 @@ export class DiskRoom {
           RECOVERED_ABOVE_RESERVES * sizeBytes - freePageBytes,
           WAL_ROOM_RESERVES * sizeBytes,
         );
-        if (!wasReleasing && !reserve.isReleasing)
+        if (!wasReleasing && !reserve.isReleasing) {
+          this.missingBytes[at] = Math.max(0, neededBytes - freeBytes);
           this.#reportShortage(reserve, neededBytes - freeBytes, nowMs);
+        }
       } else if (
         !this.isFull &&
         space.freeBytes >= RECOVERED_ABOVE_RESERVES * sizeBytes &&

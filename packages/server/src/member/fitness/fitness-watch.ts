@@ -63,6 +63,10 @@ export class FitnessWatch implements Fitness {
     context.room.filled.add(() => this.#judge());
   }
 
+  get missingBytes(): readonly number[] {
+    return this.#context.room.missingBytes;
+  }
+
   get space(): DiskSpace | undefined {
     return this.#context.room.space;
   }
