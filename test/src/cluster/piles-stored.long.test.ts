@@ -10,7 +10,7 @@ import { call, grow, type Pile, piles, start, TIMEOUT_MS } from './piles.ts';
 const { Auth, KV, Lease } = services;
 const key = Buffer.from('/sessions/0');
 
-for (const name of ['users', 'roles', 'permissions'] as const) {
+for (const name of ['users', 'roles'] as const) {
   test(`${name} are refused while there is still room to load and use them`, async (t) => {
     const { member, restart } = await start(t);
     const { refusal, count } = await grow(member, piles[name], 1e6);
@@ -27,6 +27,26 @@ for (const name of ['users', 'roles', 'permissions'] as const) {
     await piles.tokens(channel)();
   });
 }
+
+test('more permissions than 0.6 could hold fit, and are refused while there is still room to load and use them', async (t) => {
+  const { member, restart } = await start(t);
+  // 0.6 runs out of heap at about 3,850 of these roles. Empty ones fill the rest sooner.
+  assert.equal((await grow(member, piles.permissions, 4200)).refusal, undefined);
+  const after =
+    (first: number, pile: Pile): Pile =>
+    (channel, stop) =>
+    (number) =>
+      pile(channel, stop)(first + number);
+  const { count } = await grow(member, after(4200, piles.roles), 1e6);
+  const { refusal } = await grow(member, after(4200 + count, piles.permissions), 1e6);
+  assert.match(String(refusal), /not enough memory for more users, roles or permissions/);
+  const restarted = await restart();
+  assert.ok((await call(restarted, Auth.RoleList, {})).roles.length > 4200 + 0.9 * count);
+  assert.equal((await call(restarted, Auth.RoleGet, { role: 'role-4199' })).perm.length, 50);
+  // This computes the key ranges of root.
+  await call(restarted, Auth.AuthEnable, {});
+  await piles.tokens(restarted)();
+});
 
 test('a full table of tokens fits', async (t) => {
   const { member, channel, restart } = await start(t);

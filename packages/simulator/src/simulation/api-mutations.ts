@@ -40,7 +40,7 @@ export const API_MUTATIONS: readonly Mutation[] = [
   {
     name: 'API: a permission for the first key covers a whole range',
     file: 'server/dist/state/auth/key-ranges.js',
-    find: 'endOf(rangeEnd) <= interval.end',
+    find: '!isInfinite(rangeEnd) && this.#bounds.isAtOrAfter(next, rangeEnd)',
     replace: 'true',
     profile: 'auth',
   },

@@ -5,8 +5,20 @@ import { type Permission, PermissionType, Role, User } from '@quorate/proto';
 import { compareUtf8 } from '@quorate/v2store';
 import { ASSURED_BYTES, heapRoom } from '../../contracts/memory.ts';
 import { BoundedCache } from './bounded-cache.ts';
-import { type Interval, type KeyRange, KeyRanges, toInterval } from './key-ranges.ts';
-import { DECODED_RECORD_BYTES, ENCODED_RECORD_BYTES, MAX_AUTH_BYTES, RANGE_BYTES } from './limits.ts';
+import { type KeyRange, KeyRanges } from './key-ranges.ts';
+import {
+  AUTH_CACHE_BYTES,
+  CACHED_RANGES_BYTES,
+  DECODED_ITEM_BYTES,
+  ENCODED_RECORD_BYTES,
+  GRANTS_BYTES,
+  MAX_AUTH_BYTES,
+  MAX_RANGES_BYTES,
+  RANGE_BYTES,
+  SORTED_RANGE_BYTES,
+  UNPACKED_RANGE_BYTES,
+} from './limits.ts';
+import { RangeTable } from './range-table.ts';
 import { type AuthBackend, Records } from './records.ts';
 
 /** The name of both the superuser and the role that permits everything. */
@@ -37,8 +49,8 @@ export class AuthStore {
 
   constructor(backend: AuthBackend) {
     this.#backend = backend;
-    this.#users = new Records(backend, 'authUsers', User, ({ roles }) => roles);
-    this.#roles = new Records(backend, 'authRoles', Role, ({ keyPermission }) => keyPermission);
+    this.#users = new Records(backend, 'authUsers', User, roleNameBytes);
+    this.#roles = new Records(backend, 'authRoles', Role, permissionBytes);
     this.#enabled = backend.get('auth', ENABLED_KEY)?.[0] === 1;
     const stored = backend.get('auth', REVISION_KEY);
     const revision = stored?.length === 8 ? Number(asBuffer(stored).readBigUInt64BE()) : 0;
@@ -56,18 +68,21 @@ export class AuthStore {
 
   /**
    * Whether this member has the memory for more users, roles and permissions. The heap must also hold a second copy of the records
-   * while a snapshot is installed, the largest role decoded, and the key ranges of any one user. Apply must not use this.
+   * while a snapshot is installed, the largest user and role decoded, and the sorting of any one user's key ranges.
+   * Apply must not use this.
    */
   hasRoom(): boolean {
     const [users, roles] = [this.#users, this.#roles];
-    const bytesOfRoles = (count: number): number =>
-      RANGE_BYTES * Math.min(roles.items, count * roles.maxItems) +
-      2 * Math.min(roles.encodedBytes, count * roles.maxEncodedBytes);
-    const encodedBytes = users.encodedBytes + roles.encodedBytes;
+    const ranges = Math.min(roles.fields, users.maxFields * roles.maxFields);
+    const rangesBytes =
+      RANGE_BYTES * ranges + Math.min(roles.encodedBytes, users.maxFields * roles.maxEncodedBytes);
+    const totalBytes = users.encodedBytes + roles.encodedBytes + rangesBytes;
     const spareBytes =
-      ENCODED_RECORD_BYTES * (users.size + roles.size) + 2 * bytesOfRoles(1) + bytesOfRoles(users.maxItems);
-    if (encodedBytes + spareBytes < ASSURED_BYTES) return true;
-    return encodedBytes < MAX_AUTH_BYTES && heapRoom.fits(spareBytes);
+      ENCODED_RECORD_BYTES * (users.size + roles.size) +
+      users.maxDecodedBytes +
+      Math.max(roles.maxDecodedBytes, SORTED_RANGE_BYTES * ranges);
+    if (totalBytes + spareBytes < ASSURED_BYTES) return true;
+    return totalBytes < MAX_AUTH_BYTES && rangesBytes < MAX_RANGES_BYTES && heapRoom.fits(spareBytes);
   }
 
   findUser(name: string): User | undefined {
@@ -235,24 +250,40 @@ export class AuthStore {
   #compileGrants(name: string): Grants | undefined {
     const user = this.#users.get(name);
     if (user === undefined) return undefined;
-    const [read, write]: [Interval[], Interval[]] = [[], []];
-    let bytes = DECODED_RECORD_BYTES + name.length;
-    for (const role of user.roles) {
-      for (const permission of this.#roles.get(role)?.keyPermission ?? []) {
-        const { permType, key, rangeEnd } = permission;
-        const interval = toInterval(permission);
-        if (permType === PermissionType.READ || permType === PermissionType.READWRITE) read.push(interval);
-        if (permType === PermissionType.WRITE || permType === PermissionType.READWRITE) write.push(interval);
-        bytes += RANGE_BYTES + 2 * key.length + rangeEnd.length;
-      }
-    }
+    const { fields, encodedBytes } = this.#roles.measure(user.roles);
+    const table = new RangeTable(fields, encodedBytes);
+    for (const role of user.roles) this.#addRanges(table, role);
+    // As strings, a single key is a start and an end, for both reads and writes.
+    const unpackedBytes = 4 * encodedBytes + UNPACKED_RANGE_BYTES * fields;
+    const packedShare = (encodedBytes + RANGE_BYTES * fields) / CACHED_RANGES_BYTES;
+    const unpacks = this.#grants.bytes + unpackedBytes <= AUTH_CACHE_BYTES / 2;
+    const rangesOf = (type: PermissionType): KeyRanges => {
+      const bounds = table.union([type, PermissionType.READWRITE]);
+      return new KeyRanges(unpacks ? bounds.unpack() : bounds);
+    };
     const grants = {
       isRoot: user.roles.includes(ROOT),
-      read: new KeyRanges(read),
-      write: new KeyRanges(write),
+      read: rangesOf(PermissionType.READ),
+      write: rangesOf(PermissionType.WRITE),
     };
-    return this.#grants.add(name, grants, bytes);
+    const rangesBytes = unpacks ? unpackedBytes : packedShare * AUTH_CACHE_BYTES;
+    return this.#grants.add(name, grants, GRANTS_BYTES + name.length + rangesBytes);
   }
+
+  /** A call of its own, so that the decoded role is garbage before the next is decoded. */
+  #addRanges(table: RangeTable, role: string): void {
+    for (const permission of this.#roles.get(role)?.keyPermission ?? [])
+      table.add(permission, permission.permType);
+  }
+}
+
+function roleNameBytes({ roles }: User): number {
+  return roles.reduce((sum, name) => sum + DECODED_ITEM_BYTES.roleName + name.length, 0);
+}
+
+function permissionBytes({ keyPermission }: Role): number {
+  const { key, range } = DECODED_ITEM_BYTES;
+  return keyPermission.reduce((sum, { rangeEnd }) => sum + (rangeEnd.length === 0 ? key : range), 0);
 }
 
 function withoutRole(user: User, role: string): User {

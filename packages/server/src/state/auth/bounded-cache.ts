@@ -6,6 +6,10 @@ export class BoundedCache<T> {
   readonly #entries = new Map<string, { readonly value: T; readonly bytes: number }>();
   #bytes = 0;
 
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   get(name: string): T | undefined {
     return this.#entries.get(name)?.value;
   }

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { latin1Key } from '@quorate/base';
 import fc from 'fast-check';
-import { isValidRange, type KeyRange, KeyRanges, toInterval } from './key-ranges.ts';
+import { isValidRange, type KeyRange, KeyRanges } from './key-ranges.ts';
+import { unionOf } from './range-table.ts';
 
 const ALPHABET = [0, 1, 2, 255];
 const key = fc.array(fc.constantFrom(...ALPHABET), { maxLength: 2 }).map((bytes) => Uint8Array.from(bytes));
@@ -26,9 +28,29 @@ test('a range is covered exactly if each of its keys is in some permission', () 
       const expected = universe.every(
         (one) => !contains(asked, one) || held.some((grant) => contains(grant, one)),
       );
-      for (const ranges of [held, held.map(toInterval)])
-        assert.equal(new KeyRanges(ranges).covers(asked.key, asked.rangeEnd), expected);
+      for (const ranges of [new KeyRanges(held), new KeyRanges(unionOf(held))]) {
+        assert.equal(ranges.covers(asked.key, asked.rangeEnd), expected);
+        if (asked.rangeEnd.length === 0) assert.equal(ranges.has(latin1Key(asked.key)), expected);
+      }
     }),
     { numRuns: 3000 },
+  );
+});
+
+test('a long common prefix changes nothing', () => {
+  const prefixed = (bytes: Uint8Array): Buffer => Buffer.concat([Buffer.alloc(62, 1), bytes, bytes]);
+  const long = range.map(({ key, rangeEnd }) => ({
+    key: prefixed(key),
+    rangeEnd: rangeEnd.length === 2 ? prefixed(rangeEnd) : Buffer.alloc(0),
+  }));
+  fc.assert(
+    fc.property(fc.array(long, { maxLength: 30, size: 'max' }), (held) => {
+      const ranges = new KeyRanges(unionOf(held));
+      for (const one of universe.map(prefixed))
+        assert.equal(
+          ranges.has(latin1Key(one)),
+          held.some((grant) => contains(grant, one)),
+        );
+    }),
   );
 });

@@ -4,16 +4,25 @@ import { memoryShare, RAM_BYTES } from '../../contracts/memory.ts';
 /** bbolt's key limit: a longer user or role name would crash a Go member. */
 export const MAX_NAME_BYTES = 32_768;
 
-/** The encoded users and roles together. A member holds them twice while it installs a snapshot. */
+/** The encoded users and roles together, and one user's key ranges. A member holds them twice while it installs a snapshot. */
 export const MAX_AUTH_BYTES = RAM_BYTES / 3;
 /** For each of the caches: decoded users, decoded roles, and users' key ranges. */
 export const AUTH_CACHE_BYTES = memoryShare(1 / 128);
-/** Estimates of the heap that a record takes while it is encoded and once decoded, and that each of its permissions or roles adds. */
+/** The cached key ranges may take this much outside the heap instead. */
+export const CACHED_RANGES_BYTES = RAM_BYTES / 32;
+/** One user's key ranges have 32-bit offsets. This leaves a margin for the grants that are in flight. */
+export const MAX_RANGES_BYTES = 2 ** 31;
+
+/** Estimates of the heap that a record takes while it is encoded and once decoded, and that a user's key ranges take. */
 export const ENCODED_RECORD_BYTES = 120;
 export const DECODED_RECORD_BYTES = 700;
-export const DECODED_ITEM_BYTES = 200;
-/** The same for a permission among a user's key ranges, besides its keys. */
-export const RANGE_BYTES = 130;
+export const GRANTS_BYTES = 900;
+/** The same for the items of a decoded record, with the copies of their list that a change makes. */
+export const DECODED_ITEM_BYTES = { roleName: 56, key: 184, range: 280 } as const;
+/** A permission among a user's key ranges, besides its keys: outside the heap, on it while they are sorted, and as strings. */
+export const RANGE_BYTES = 32;
+export const SORTED_RANGE_BYTES = 16;
+export const UNPACKED_RANGE_BYTES = 112;
 
 /** bcrypt ignores everything after this many bytes. */
 export const MAX_PASSWORD_BYTES = 72;

@@ -49,7 +49,9 @@ export function registerAuth(dispatcher: Dispatcher, context: V3Context<'revisio
   ): void {
     dispatcher.unary(method, async (call, request, caller) => {
       try {
-        const response = codec.create(await respond(request, call, caller));
+        const result = respond(request, call, caller);
+        // Awaiting every result would keep the decoded records of concurrent queries on the heap together.
+        const response = codec.create(result instanceof Promise ? await result : result);
         replyWith(context, call, member.revision(), codec.encode(response));
       } catch (thrown) {
         failWithThrown(call, thrown);
