@@ -431,3 +431,8 @@ test('a disk that is short of space comes with the amount to free, rounded up', 
   assert.match(missing('wal'), /21 MiB more are free in its --wal-dir\.$/);
   assert.match(problem(full), /the store takes 0 B\.$/);
 });
+
+test('a one-way partition is no reason to move leadership', () => {
+  const [finding] = report(member('a', lacks('c')), member('b'), member('c', {}, TIMED_OUT));
+  assert.match(`${finding?.problem} ${finding?.command}`, /cut off.*one-way partition.* member list$/);
+});

@@ -44,6 +44,8 @@ export function oneWayLink(facts: ClusterFacts, member: MemberFacts): string | u
 export function moveToConnected(facts: ClusterFacts, lost: MemberFacts): string | undefined {
   const leader = leaderOf(facts);
   if (leader === undefined || !cannotReach(leader, lost)) return undefined;
+  // Raft recovers over the other direction, and the other members may be about to lose this one too.
+  if (responding(facts).some((one) => one === lost && seesPeer(one, leader.id))) return undefined;
   const wanted = responding(facts).filter((one) => one === lost || !cannotReach(leader, one));
   const reachesAll = (one: RespondingMember): boolean =>
     wanted.every((other) => other === one || (seesPeer(one, other.id) && seesPeer(other, one.id)));
