@@ -3,14 +3,14 @@
 //   ID …        these mutants, judged again                --scope S   core (the default) or operations
 //   --count N   how many to draw (default 100)             --skip N    leave out the first N of the draw
 //   --seed S    the draw (default 1)                       --jobs N    processes (default: one per core)
-//   --tests N   the most test files in one stage (12)      --seeds N   simulator seeds for a mutant that passes them (4)
-//   --area A,B  of the draw, only the mutants in these areas of the scope
+//   --tests N   the most quick test files (12)             --seeds N   simulator seeds for a mutant that passes them (4)
+//   --long N    the most long test files after that (3)    --area A,B  of the draw, only the mutants in these areas
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { root, setUp } from '../setup.mjs';
 import { SCOPES } from './mutate/scopes.mjs';
 
-const defaults = { count: 100, skip: 0, seed: 1, jobs: availableParallelism(), tests: 12, seeds: 4 };
+const defaults = { count: 100, skip: 0, seed: 1, jobs: availableParallelism(), tests: 12, seeds: 4, long: 3 };
 const { values, positionals: ids } = parseArgs({
   allowPositionals: true,
   options: Object.fromEntries(

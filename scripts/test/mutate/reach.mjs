@@ -1,5 +1,5 @@
-// Which mutants a test file reaches, by V8's block coverage.
-import { readFileSync, rmSync } from 'node:fs';
+// Which mutants a check reaches. Probes report that at once, because V8's coverage is lost when a test kills a member.
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { filesUnder, root } from '../../setup.mjs';
 
@@ -12,19 +12,25 @@ export const testFiles = () =>
     .map((path) => relative(root, path))
     .filter((file) => file.endsWith('.test.js'));
 
-/** A process that a test kills, or runs with a file size limit, leaves an incomplete report. */
-function scriptsIn(report) {
-  try {
-    return JSON.parse(readFileSync(report, 'utf8')).result;
-  } catch (error) {
-    if (error instanceof SyntaxError) return [];
-    throw error;
-  }
+/** The edits that make the code append a mutant's position in `mutants` to `report`, once in each process. */
+function probes(mutants, report) {
+  const header = `import { appendFileSync as $append } from 'node:fs';
+    var $seen;
+    function $reach(at) {
+      if (($seen ??= new Uint8Array(${mutants.length}))[at]) return;
+      $seen[at] = 1;
+      try { $append(${JSON.stringify(report)}, at + ' '); } catch {}
+    }`;
+  const insert = (file, start, replacement) => ({ file, start, end: start, replacement });
+  return [
+    ...Array.from(new Set(mutants.map(({ file }) => file)), (file) => insert(file, 0, header)),
+    ...mutants.flatMap(({ file, start, end, replacement }, at) =>
+      replacement === ';'
+        ? [insert(file, start, `$reach(${at}), `)]
+        : [insert(file, start, `($reach(${at}), `), insert(file, end, ')')],
+    ),
+  ];
 }
-
-/** V8 lists a range after those that enclose it. */
-const isReached = (ranges, { start }) =>
-  ranges.findLast(({ startOffset, endOffset }) => startOffset <= start && start < endOffset)?.count > 0;
 
 /**
  * @typedef {object} Reach
@@ -47,27 +53,15 @@ export const reaches = ({ ids, versions }, { id, file, version }) =>
  * @returns {Promise<Reach | undefined>} undefined if the test fails without a mutation
  */
 export async function recordReach(sandbox, check, mutants) {
-  const reports = join(sandbox.path, 'coverage');
-  rmSync(reports, { recursive: true, force: true });
+  const report = join(sandbox.path, 'reached');
+  writeFileSync(report, '');
   const startedMs = performance.now();
-  // Cached code has no block coverage.
-  const env = check.usesCommands ? {} : { NODE_V8_COVERAGE: reports, NODE_COMPILE_CACHE: undefined };
-  if ((await sandbox.run(check, TIMEOUT_MS, env)) !== 'passed') return undefined;
-  const durationMs = performance.now() - startedMs;
-  const ids = new Set();
-  for (const report of filesUnder(reports)) {
-    const scripts = new Map(
-      scriptsIn(report).map(({ url, functions }) => [
-        url.slice(url.lastIndexOf('packages/')),
-        functions.flatMap(({ ranges }) => ranges),
-      ]),
-    );
-    for (const mutant of mutants) if (isReached(scripts.get(mutant.file) ?? [], mutant)) ids.add(mutant.id);
-  }
-  const reached = mutants.filter(({ id }) => ids.has(id));
+  const outcome = await sandbox.edited(probes(mutants, report), () => sandbox.run(check, TIMEOUT_MS));
+  if (outcome !== 'passed') return undefined;
+  const reached = Array.from(new Set(readFileSync(report, 'utf8').match(/\d+/g)), (at) => mutants[at]);
   return {
-    durationMs,
-    ids: [...ids],
+    durationMs: performance.now() - startedMs,
+    ids: reached.map(({ id }) => id),
     versions: Object.fromEntries(reached.map(({ file, version }) => [file, version])),
   };
 }

@@ -19,14 +19,19 @@ import { digest } from './candidates.mjs';
 const CONTENTS = ['bin', 'deploy', 'dist', 'docs', 'package.json', 'packages', 'scripts', 'test'];
 
 const LAUNCHER = 'dist/commands/run.js';
-/** The commands normally run from bundles, which lack the mutation. */
-const UNBUNDLED_LAUNCHER = `module.exports = (name) =>
-  import('../../packages/' + (name === 'etcd' ? 'cli/dist/main.js' : 'ctl/dist/' + name + '-main.js'));`;
+/** The commands normally run from bundles, which lack the mutation. Tests use `etcdctl` only as a client, so it keeps its own. */
+const UNBUNDLING = `
+  const runBundle = module.exports;
+  const MAINS = { etcd: 'cli/dist/main.js', etcdutl: 'ctl/dist/etcdutl-main.js' };
+  module.exports = (name) => (name in MAINS ? import('../../packages/' + MAINS[name]) : runBundle(name));`;
+
+/** @typedef {Pick<import('./candidates.mjs').Mutant, 'file' | 'start' | 'end' | 'replacement'>} Edit */
 
 /**
  * @typedef {object} Check
  * @property {string[]} args of Node.js
  * @property {boolean} [usesCommands] whether the commands that it starts must have the mutation too
+ * @property {boolean} [usesWorkers] the same for its worker threads
  */
 
 /** Linux schedules each session as a group of its own, so a detached process would otherwise escape `nice`. */
@@ -41,7 +46,7 @@ function inheritNiceness(pid) {
 export class Sandbox {
   path = mkdtempSync(join(tmpdir(), 'mutate-'));
   #child;
-  #launcher = readFileSync(join(root, LAUNCHER));
+  #launcher = readFileSync(join(root, LAUNCHER), 'utf8');
 
   constructor() {
     process.on('exit', () => {
@@ -66,21 +71,28 @@ export class Sandbox {
     return digest(readFileSync(join(this.path, file)));
   }
 
-  /** @type {<T>(mutant: import('./candidates.mjs').Mutant, work: () => Promise<T>) => Promise<T>} */
-  async mutated({ file, start, end, replacement }, work) {
-    const path = join(this.path, file);
-    const text = readFileSync(path, 'utf8');
-    writeFileSync(path, text.slice(0, start) + replacement + text.slice(end));
-    return work().finally(() => writeFileSync(path, text));
+  /** @type {<T>(edits: Edit[], work: () => Promise<T>) => Promise<T>} */
+  async edited(edits, work) {
+    const files = new Set(edits.map(({ file }) => file));
+    const originals = new Map([...files].map((file) => [file, readFileSync(join(this.path, file), 'utf8')]));
+    const edited = new Map(originals);
+    for (const { file, start, end, replacement } of edits.toSorted((a, b) => b.start - a.start))
+      edited.set(file, edited.get(file).slice(0, start) + replacement + edited.get(file).slice(end));
+    const write = (texts) => {
+      for (const [file, text] of texts) writeFileSync(join(this.path, file), text);
+    };
+    write(edited);
+    return work().finally(() => write(originals));
   }
 
   /**
    * Runs Node.js until its first failed test.
-   * @type {(check: Check, timeoutMs: number, env?: object) => Promise<'passed' | 'failed' | 'hung'>}
+   * @type {(check: Check, timeoutMs: number) => Promise<'passed' | 'failed' | 'hung'>}
    */
-  async run({ args, usesCommands }, timeoutMs, env) {
-    writeFileSync(join(this.path, LAUNCHER), usesCommands ? UNBUNDLED_LAUNCHER : this.#launcher);
-    this.#child = spawn(process.execPath, ['--test-reporter=tap', ...args], {
+  async run({ args, usesCommands, usesWorkers }, timeoutMs) {
+    writeFileSync(join(this.path, LAUNCHER), this.#launcher + (usesCommands ? UNBUNDLING : ''));
+    const preloads = usesWorkers ? [] : ['--require=./scripts/test/workers.cjs'];
+    this.#child = spawn(process.execPath, ['--test-reporter=tap', ...preloads, ...args], {
       cwd: this.path,
       detached: true,
       stdio: ['ignore', 'pipe', 'ignore'],
@@ -93,7 +105,6 @@ export class Sandbox {
         QUORATE_OVERWRITE_RELEASED: '1',
         QUORATE_TOOLS: process.env.QUORATE_TOOLS ?? join(root, '.cache/tools'),
         TMPDIR: join(this.path, 'tmp'),
-        ...env,
       },
     });
     inheritNiceness(this.#child.pid);

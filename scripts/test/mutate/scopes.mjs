@@ -34,22 +34,34 @@ export const SCOPES = {
   operations: {
     evidence: {
       code: paths('server/datadir/evidence/'),
-      tests: paths('server/(datadir/evidence|lifecycle/(join|recover)|member/history)/', CLUSTERS),
+      tests: paths('server/(datadir/evidence|lifecycle|member/history)/', CLUSTERS),
       simulations: HEALING,
     },
     lifecycle: {
       code: paths('server/lifecycle/'),
-      tests: paths('server/(lifecycle/|embed/|member/(member|failure))', CLUSTERS),
+      tests: paths(
+        'server/(lifecycle/|embed/|member/(member|failure))',
+        'test/cluster/(addresses|peer-tls|snapshot-clients|start-without-quorum)',
+        'test/storage/damage',
+        CLUSTERS,
+      ),
       simulations: HEALING,
     },
     history: {
       code: paths('server/member/history/'),
-      tests: paths('server/member/history/', 'test/cluster/(evidence|histories)'),
+      tests: paths(
+        'server/(member/history|lifecycle/(bootstrap|recover))/',
+        'test/cluster/(evidence|histories)',
+      ),
       simulations: HEALING,
     },
     leadership: {
       code: paths('server/member/leadership/'),
-      tests: paths('server/member/(leadership|fitness)/', 'test/cluster/leader-priority'),
+      tests: paths(
+        'server/member/(leadership/|fitness/|member)',
+        'simulator/simulation/scenarios/(links|priority|slowness)',
+        'test/cluster/leader-priority',
+      ),
       simulations: [{}],
     },
     archive: {
@@ -59,7 +71,7 @@ export const SCOPES = {
     },
     backups: {
       code: paths('server/maintenance/backup/'),
-      tests: paths('server/maintenance/backup/', 'test/docs/backup'),
+      tests: paths('server/maintenance/backup/', 'test/(docs|snapshot)/backup'),
       simulations: [],
     },
     repair: {
