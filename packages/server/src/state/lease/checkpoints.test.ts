@@ -142,3 +142,39 @@ test('remaining times of an earlier epoch are not given to the log', () => {
   lessor.promote(0);
   assert.equal(lessor.isCheckpointDue(records), false);
 });
+
+/** The leader has proposed that lease 1 has 700 s left. */
+function withProposedCheckpoint() {
+  const world = setUp({ checkpoints: 'made' });
+  world.lessor.promote(0);
+  world.lessor.grant(1n, 1000);
+  world.clock.skip(300_000);
+  world.lessor.tick();
+  return world;
+}
+
+test("the outcome of an earlier term's reset does not end the wait for a later one", () => {
+  for (const isApplied of [true, false]) {
+    const { lessor, checkpoints, applyCheckpoint } = withProposedCheckpoint();
+    applyCheckpoint(0);
+    renew(lessor, 1n);
+    lessor.promote(0);
+    const renewal = renew(lessor, 1n);
+    lessor.checkpointEnded(checkpoints[1]!, isApplied);
+    assert.equal(renewal.text, 'waiting');
+    applyCheckpoint(2);
+    assert.equal(renewal.text, 'renewed 1000');
+  }
+});
+
+test('a checkpoint that is applied after its ID was granted again is taken back', async () => {
+  const { lessor, clock, applyCheckpoint } = withProposedCheckpoint();
+  lessor.revoke(1n, () => {});
+  lessor.grant(1n, 5000);
+  applyCheckpoint(0);
+  assert.equal(lessor.get(1n)?.remainingTtlSeconds, 700, 'it is applied as on every other member');
+  await clock.turns(1);
+  applyCheckpoint(1);
+  lessor.promote(0);
+  assert.equal(lessor.remainingSeconds(lessor.get(1n)!), 5000);
+});

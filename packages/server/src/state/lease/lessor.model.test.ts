@@ -78,7 +78,7 @@ function run(seed: number, rule: CheckpointRule, trace: string[]): void {
   }
 
   function revoke(id: bigint): void {
-    // The log applies earlier proposals first.
+    // A checkpoint that follows the revocation in the log is in checkpoints.test.ts.
     endProposals();
     compare();
     const lease = leases.get(id);

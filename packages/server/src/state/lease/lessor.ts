@@ -152,7 +152,12 @@ export class Lessor {
     if (remainingTtlSeconds > 0) this.#countdown.start(lease.row, remainingTtlSeconds);
     else this.#countdown.cancel(lease.row);
     if (persist || isReset) this.#save(lease);
-    if (this.#primary) this.#scheduleCheckpoint(lease);
+    if (!this.#primary) return;
+    this.#scheduleCheckpoint(lease);
+    // This checkpoint was proposed for an earlier lease with the same ID, whose revocation was already in the log. Only the
+    // leader can tell that, so every member applies it, and the leader takes it back with another entry.
+    if (remainingTtlSeconds > 0 && !lease.shortening && lease.inherited === undefined)
+      this.#clock.defer(() => this.#proposeReset(id));
   }
 
   /**
@@ -264,10 +269,7 @@ export class Lessor {
       // Checkpoints, applied or in flight, must be reset before the client may rely on the full TTL.
       this.#refresh(lease);
       this.#wait(lease, sink);
-      if (lease.reset !== undefined) return;
-      const records = [{ id, remainingTtlSeconds: 0 }];
-      lease.reset = records;
-      this.#effects.checkpoint(records);
+      this.#proposeReset(id);
       return;
     }
     this.#refresh(lease);
@@ -338,6 +340,14 @@ export class Lessor {
       if (records.length > 0) this.#effects.checkpoint(records);
       if (records.length < LEASE_CHECKPOINTS_PER_ENTRY) break;
     }
+  }
+
+  #proposeReset(id: bigint): void {
+    const lease = this.get(id);
+    if (!this.#primary || lease === undefined || lease.reset !== undefined) return;
+    const records = [{ id, remainingTtlSeconds: 0 }];
+    lease.reset = records;
+    this.#effects.checkpoint(records);
   }
 
   /** Resets checkpoints. Each tick scans one batch of leases, and the scan restarts when it reaches the end. */
