@@ -163,3 +163,31 @@ test('a web identity token is exchanged once, and again when the session ends', 
   await assert.rejects(withRole(''), /AWS_ROLE_ARN is not/);
   await assert.rejects(withRole('arn:other'), /cannot assume the role arn:other at .*AccessDenied$/);
 });
+
+test('a listing follows its pages, and an incomplete one is an error', async (t) => {
+  const page = (key: string, isTruncated: boolean, token = ''): string =>
+    `<Key>${key}</Key><IsTruncated>${isTruncated}</IsTruncated><NextContinuationToken>${token}</NextContinuationToken></ListBucketResult>`;
+  const pages = [
+    page('a&amp;&#x62;', true, 'x y'),
+    page('c', false),
+    page('d', true),
+    page('e', false).slice(0, -1),
+  ];
+  const requests: string[] = [];
+  const store = storeAt(
+    await serve(t, ({ method, url }, response) => {
+      requests.push(`${method} ${url?.replace('list-type=2&', '')}`);
+      return pages.length > 0 ? response.end(pages.shift()) : refuse(response, 404, 'NoSuchKey');
+    }),
+  );
+  const names: string[] = [];
+  for await (const some of store.list('f')) names.push(...some);
+  assert.deepEqual(names, ['a&b', 'c']);
+  while (pages.length > 0) await assert.rejects(store.list().next(), /not a complete S3 listing/);
+  await store.delete('a');
+  assert.deepEqual(
+    [...new Set(requests)],
+    ['GET /b/?prefix=f%2F', 'GET /b/?prefix=f%2F&continuation-token=x%20y', 'GET /b/?prefix=', 'DELETE /b/a'],
+  );
+  await assert.rejects(store.put('a', Buffer.alloc(0)), /NoSuchKey$/);
+});

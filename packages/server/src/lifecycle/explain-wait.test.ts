@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeWait } from './explain-wait.ts';
+import type { ClusterMember } from '@quorate/storage';
+import { describeWait, explainWait } from './explain-wait.ts';
+import { EXPLAIN_INTERVAL_MS, QUIET_WAIT_MS, REMINDER_INTERVAL_MS } from './limits.ts';
+import { memberOf, testProcess } from './testing/fixtures.ts';
 
 function reasonWith(foreign: bigint[]): string {
   const member = {
@@ -15,4 +18,33 @@ function reasonWith(foreign: bigint[]): string {
 test('a member that was restored alone names both ways out, once a majority has another history', () => {
   assert.match(reasonWith([2n, 3n]), /restore the other members.*move its data directory aside/);
   assert.doesNotMatch(reasonWith([2n]), /aside/);
+});
+
+test('a waiting member names whom it waits for, and logs that only when it lasts', async (t) => {
+  const own = testProcess(t);
+  const [stored, remotes, connected]: [ClusterMember[], ClusterMember[], bigint[]] = [[], [], []];
+  let leaderId = 0n;
+  const waiter = { memberId: 1n, leaderId: () => leaderId, membership: { members: () => stored } };
+  const end = explainWait(own, waiter as never, { remotes, isConnected: (id) => connected.includes(id) });
+  const expectReason = async (reason: string): Promise<void> => {
+    await own.pass(EXPLAIN_INTERVAL_MS);
+    assert.equal(own.state.reason.replace(/ \(.*?\)/g, ''), reason);
+  };
+  await expectReason('waiting for a leader to connect to this member');
+  remotes.push(memberOf(1), memberOf(2), memberOf(3, { name: '' }), memberOf(4, { isLearner: true }));
+  await expectReason('waiting for a quorum of 2 of the 3 voters; m2 is not connected; 3 is not connected');
+  connected.push(2n);
+  await expectReason('waiting for the election of a leader; 3 is not connected');
+  leaderId = 5n;
+  await expectReason('catching up with the leader 5');
+  stored.push(memberOf(5));
+  await expectReason('catching up with the leader m5');
+  for (const [count, ms] of [QUIET_WAIT_MS - 5 * EXPLAIN_INTERVAL_MS, REMINDER_INTERVAL_MS].entries()) {
+    await own.pass(ms - 1);
+    assert.equal(own.logged(/does not serve/), count);
+    await own.pass(1);
+    assert.equal(own.logged(/does not serve/), count + 1);
+  }
+  end();
+  assert.equal(own.clock.pendingTimers, 0);
 });

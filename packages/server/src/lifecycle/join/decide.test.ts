@@ -325,3 +325,10 @@ test('a recovered copy that dials this member, or that its source lists by mista
     }
   }
 });
+
+test('no invitation makes a member with data, or of another plan, a founder', () => {
+  const inviting = (fields: Partial<MemberStanding> = {}) => member({ foundedWith: ['a'], ...fields });
+  assert.equal(outcome(seeing(inviting(), silent, { unusable: damaged })), REPLACES_A);
+  assert.equal(outcome(seeing(inviting({ clusterId: 7n }), silent)), REPLACES_A);
+  assert.equal(outcome(seeing(inviting({ members: named('b', 'c') }), silent)), 'join, replacing []');
+});

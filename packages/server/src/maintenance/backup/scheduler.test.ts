@@ -6,6 +6,7 @@ import { systemClock } from '@quorate/base';
 import { combinations, needsUnix, subsets, testDirectory } from '@quorate/base/testing';
 import { MemoryBackend } from '@quorate/storage';
 import { silentLogger } from '../../contracts/logger.ts';
+import { TestClock } from '../../member/testing/test-clock.ts';
 import { type StoreFile, storeSource } from '../../peer/snapshot-files/store-source.ts';
 import { BackupDirectory } from './backup-directory.ts';
 import { RETRY_MS } from './limits.ts';
@@ -92,5 +93,20 @@ test('in every small directory, rotation keeps the newest backups and all other 
     const kept = newestFirst.slice(0, keep || undefined).map(named);
     assert.deepEqual(readdirSync(directory).sort(), [...kept, ...others].sort());
     for (const name of kept) rmSync(join(directory, name));
+  }
+});
+
+test('a scheduler waits as long as each run says, until it is stopped', async (t) => {
+  for (const isRunning of [false, true]) {
+    const clock = new TestClock();
+    const scheduler = new BackupScheduler({ clock } as never);
+    const run = t.mock.method(scheduler, 'run', async () => HOUR_MS);
+    scheduler.start();
+    await clock.advance(2 * HOUR_MS - 1);
+    assert.equal(run.mock.callCount(), 2);
+    if (isRunning) clock.step(Infinity);
+    scheduler.stop();
+    await clock.turns(1);
+    assert.equal(clock.pendingTimers, 0);
   }
 });

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ArchiveError } from '../archive-error.ts';
+import type { Head } from '../format/heads.ts';
 import { MemoryStore } from '../stores/memory-store.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
-import { ArchiveReader } from './archive-reader.ts';
+import { ArchiveReader, type ReadSpan } from './archive-reader.ts';
 import { planRestore, type Target } from './plan.ts';
 
 interface Founding {
@@ -101,4 +103,94 @@ test('a plan tells whether the archive has reached the time', async () => {
   const endsEarly = (wallMs: number): boolean | undefined =>
     planRestore(spans, { kind: 'time', wallMs }, cluster.wallMs()).endsEarly;
   assert.deepEqual([endsEarly(spans[0]!.end.wallMs), endsEarly(spans[0]!.end.wallMs + 1)], [false, true]);
+});
+
+/** A span with a log object for each index after its first base. An entry's revision and time are its index, plus any offsets. */
+function spanOf(
+  id: string,
+  bases: number[],
+  last: number,
+  {
+    revisionOffset = 0,
+    offsetMs = 0,
+    ...fields
+  }: Partial<ReadSpan & Head> & { revisionOffset?: number; offsetMs?: number } = {},
+): ReadSpan {
+  const mark = (index: number) => ({
+    index,
+    firstIndex: index,
+    revision: index + revisionOffset,
+    wallMs: index + offsetMs,
+  });
+  const [start = last] = bases;
+  return {
+    id,
+    clusterId: 7n,
+    history: 'a',
+    bases: bases.map((index) => ({ ...mark(index), manifest: { part: 0 }, parts: [] })),
+    logs: Array.from({ length: last - start }, (_, at) => mark(start + at + 1)),
+    end: mark(last),
+    head: { point: mark(last), ancestors: fields.ancestors },
+    ...fields,
+  } as unknown as ReadSpan;
+}
+
+test('a plan names the span and its bases, the nearest first, or says why there is none', () => {
+  const old = spanOf('old', [2, 4, 6], 8);
+  const next = (start: number, fields = {}) => [
+    old,
+    spanOf('new', [start], start + 2, { history: 'b', offsetMs: 20, ...fields }),
+  ];
+  const headless = { ...old, head: new ArchiveError('MISSING', 'no head') };
+  const setBack = {
+    ...old,
+    logs: old.logs.map((log) => (log.index === 3 ? { ...log, wallMs: 90_000 } : log)),
+  };
+  const newest = { kind: 'newest' } as const;
+  const revision = (at: number): Target => ({ kind: 'revision', revision: at });
+  const time = (wallMs: number): Target => ({ kind: 'time', wallMs });
+  const cases: [ReadSpan[], Target, string | RegExp][] = [
+    [[], newest, /is empty/],
+    [[old], revision(2), 'old 2'],
+    [[old], revision(6), 'old 4,2,6'],
+    [[{ ...old, logs: old.logs.slice(0, 3) }], revision(6), 'old 6,4,2'],
+    [[{ ...old, logs: old.logs.slice(0, 4) }], revision(6), 'old 4,2,6'],
+    [[old], revision(9), /not in the archive/],
+    [[{ ...old, end: { ...old.end, revision: 0 } }], revision(9), 'old 6,4,2'],
+    [[old, spanOf('new', [7], 9)], revision(7), 'old 6,4,2'],
+    [[old, spanOf('new', [7], 9)], revision(8), 'new 7'],
+    [[old], time(2), 'old 2'],
+    [[old], time(4), 'old 4,2'],
+    [[headless], time(8), 'old 6,4,2'],
+    [[headless], time(9), /no head/],
+    [[setBack], time(5), /clock was set back/],
+    [[setBack], time(2), 'old 2'],
+    [next(8, { history: 'a' }), time(10), 'old 6,4,2'],
+    [next(9, { history: 'a' }), time(10), /in a gap/],
+    [next(9), time(10), 'old 6,4,2'],
+    [[old, spanOf('new', [7], 7)], newest, 'old 6,4,2'],
+    [[old, spanOf('new', [8], 8)], newest, 'new 8'],
+    [[old, spanOf('new', [], 8)], newest, 'old 6,4,2'],
+    [[spanOf('old', [], 8), spanOf('new', [7], 7)], newest, 'new 7'],
+    [[spanOf('old', [], 8), next(1)[1]!], newest, 'new 1'],
+    [[spanOf('old', [2], 8, { offsetMs: 1e9 }), next(1, { ancestors: ['a'] })[1]!], newest, 'new 1'],
+    [next(1, { revisionOffset: 1 }), newest, 'new 1'],
+    [next(9, { revisionOffset: -1 }), newest, 'new 9'],
+    [next(9, { revisionOffset: -2 }), newest, /started empty/],
+    [next(9, { ancestors: [] }), newest, /started empty/],
+    [next(8), newest, /started empty/],
+    [next(8, { history: '0' }), newest, 'new 8'],
+    [next(8, { history: '0', revisionOffset: -1 }), newest, /started empty/],
+    [next(7, { history: '0', offsetMs: 1 }), newest, 'new 7'],
+    [next(1, { clusterId: 8n, revisionOffset: 8 }), newest, 'new 1'],
+    [next(1, { clusterId: 8n, revisionOffset: 7 }), newest, /several clusters/],
+    [next(9, { clusterId: 8n, history: 'a' }), newest, /several clusters/],
+    [next(9, { clusterId: 8n, ancestors: ['c'] }), newest, /several clusters/],
+  ];
+  for (const [at, [spans, target, expected]] of cases.entries()) {
+    const plan = () => planRestore(spans, target, 100_000);
+    if (typeof expected === 'string')
+      assert.equal(`${plan().span.id} ${plan().bases.map(({ index }) => index)}`, expected, `case ${at}`);
+    else assert.throws(plan, expected, `case ${at}`);
+  }
 });

@@ -1,10 +1,17 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
+import { EntryType } from '@quorate/raft';
+import { ArchiveError } from '../archive-error.ts';
 import { seal, unseal } from '../format/envelope.ts';
 import { HeadFile } from '../format/heads.ts';
-import { parseObjectName } from '../format/names.ts';
+import { type LogObject, parseObjectName } from '../format/names.ts';
+import { decodeLogBody, RECORD_HEADER_BYTES, readRecords, writeRecord } from '../format/records.ts';
 import { MemoryStore } from '../stores/memory-store.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
+import { ArchiveReader } from './archive-reader.ts';
+import type { Decrypt } from './decryption.ts';
+import { planRestore } from './plan.ts';
+import { Playback } from './playback.ts';
 
 async function archived(retentionMs = 0, skippedEntries = 0): Promise<FakeCluster> {
   const cluster = new FakeCluster();
@@ -100,4 +107,86 @@ test('without its head, the newest state is refused and revisions still restore'
   cluster.objects.delete(cluster.names(/^heads/)[0]!);
   await assert.rejects(cluster.restore(), /heads.* is missing.*last restorable point is revision 25 /);
   assert.deepEqual(await cluster.restore({ kind: 'revision', revision: 25 }), cluster.texts);
+});
+
+test('neither an outage nor a missing key passes for a bad base, and a replay must reach the archived revisions', async () => {
+  const cluster = await archived(16_000);
+  const reader = await ArchiveReader.open(new MemoryStore(cluster.objects));
+  const plan = planRestore(reader.spans, { kind: 'newest' }, cluster.wallMs());
+  for (const error of [
+    new Error('own'),
+    ...(['UNAVAILABLE', 'KEY', 'DAMAGED'] as const).map((code) => new ArchiveError(code, code)),
+  ]) {
+    const onBadBase = mock.fn();
+    await assert.rejects(
+      Playback.open(reader, plan, { onBadBase, load: () => Promise.reject(error) }),
+      /KEY|DAMAGED/.test(error.message) ? /no restorable point/ : error,
+    );
+    assert.equal(onBadBase.mock.callCount(), error.message === 'DAMAGED' ? plan.bases.length - 1 : 0);
+  }
+  const state = { revision: 1, apply() {}, drain: mock.fn(async () => {}) };
+  const playback = await Playback.open(
+    reader,
+    { ...plan, bases: plan.bases.slice(-1) },
+    { onBadBase() {}, load: async () => state },
+  );
+  await assert.rejects(playback.advance(plan), /in the cluster, but to 1 in the replay/);
+  assert.equal(state.drain.mock.callCount(), 1);
+});
+
+test('an encrypted object tells a missing or wrong key from damage', async () => {
+  const store = new MemoryStore(new Map([['a.age', seal('a.age', [Buffer.from('body')]).reverse()]]));
+  const read = async (decrypt?: Decrypt) => (await ArchiveReader.open(store, decrypt)).read('a.age');
+  assert.equal(String(await read(async (bytes) => bytes.toReversed())), 'body');
+  await assert.rejects(read(), { code: 'KEY' });
+  await assert.rejects(
+    read(async () => assert.fail('no identity matched')),
+    { code: 'KEY' },
+  );
+  await assert.rejects(
+    read(async () => assert.fail('invalid tag')),
+    { code: 'DAMAGED' },
+  );
+});
+
+test('a head or a log with a valid checksum is still refused if it is malformed', async () => {
+  const point = { index: 1, term: 1, revision: 0, fingerprint: 0, wallMs: 0 };
+  const read = (fields: object) => {
+    const object = seal('heads/a', [Buffer.from(JSON.stringify({ point, uploader: 'a', ...fields }))]);
+    return new HeadFile(new MemoryStore(new Map([['heads/a', object]])), 'a').read();
+  };
+  assert.equal((await read({}))?.uploader, 10n);
+  const points = [{ index: -1 }, { term: 0.5 }, { wallMs: '2030' }, { wallMs: 1e30 }].map((fields) => ({
+    point: { ...point, ...fields },
+  }));
+  for (const fields of [
+    ...points,
+    { uploader: 'A' },
+    { uploader: 1 },
+    { object: 1 },
+    { recipients: 1 },
+    { ancestors: 'a' },
+    { ancestors: [1] },
+  ])
+    await assert.rejects(read(fields), /malformed/);
+
+  const record = {
+    index: 5,
+    type: EntryType.EntryConfChange,
+    term: 0x010203040506,
+    revision: 0x060504030201,
+    wallMs: 7,
+    data: Buffer.alloc(0),
+  };
+  const body = Buffer.alloc(4 + RECORD_HEADER_BYTES + 1, 0xff);
+  const end = writeRecord(body, 4, record, record.revision, record.wallMs);
+  const decode = (length: number, index: number) =>
+    readRecords(decodeLogBody(body.subarray(0, length), { name: '', firstIndex: 5, index } as LogObject));
+  assert.deepEqual(decode(end, 5), [record]);
+  for (const [length, index] of [
+    [end + 1, 5],
+    [end, 6],
+    [4, 4],
+  ] as const)
+    assert.throws(() => decode(length, index), /malformed/);
 });

@@ -29,6 +29,8 @@ export class FakeCluster {
   readonly readsWaitFor = new Map<bigint, Promise<void>>();
   /** The history ID that each member has learned. */
   readonly histories = new Map<bigint, string>();
+  readonly suspects = new Set<bigint>();
+  readonly logged: string[] = [];
   members: FakeMember[] = [];
   /** Entry n has the text `texts[n - 1]` and leads to revision n. */
   texts: string[] = [];
@@ -68,7 +70,7 @@ export class FakeCluster {
         settings: { maxLearners: 1, heartbeatIntervalMs: 100, electionTimeoutMs: 1000 },
         history: () => this.histories.get(memberId) ?? '0',
         leaderId: () => this.leaderId,
-        isSuspect: () => false,
+        isSuspect: () => this.suspects.has(memberId),
         catchUp: async () => {},
         openState: async (pinning) => {
           pinning();
@@ -93,7 +95,11 @@ export class FakeCluster {
       counters,
       clock,
       random: this.#random,
-      logger: silentLogger,
+      logger: {
+        ...silentLogger,
+        info: (line) => this.logged.push(line),
+        error: (line) => this.logged.push(line),
+      },
     });
     const member = { buffer, uploader, counters };
     this.members.push(member);

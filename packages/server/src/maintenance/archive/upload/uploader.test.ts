@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
+import { emptyBytes } from '@quorate/base';
 import { seal, unseal } from '../format/envelope.ts';
+import { FINAL_UPLOAD_MS } from '../limits.ts';
+import { MemoryStore } from '../stores/memory-store.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 
 const uploaders = ({ members }: FakeCluster): boolean[] =>
@@ -232,5 +235,73 @@ test('a span with the head of Quorate 0.3 is continued, unless it is to be encry
     cluster.recipients = recipients;
     cluster.start(1n, member.buffer.pointAt(member.buffer.lastIndex));
     await expectWhole(cluster, recipients === '' ? 1 : 2);
+  }
+});
+
+/** How many requests of each of these kinds the members make in some seconds. */
+async function countIn(cluster: FakeCluster, seconds: number, ...kinds: RegExp[]): Promise<number[]> {
+  cluster.operations.length = 0;
+  await cluster.run(seconds);
+  return kinds.map((kind) => cluster.operations.filter((operation) => kind.test(operation)).length);
+}
+
+test('entries are collected for a second, and only an uploading follower looks for other spans', async () => {
+  const cluster = await trio();
+  const kinds = [/^put .*log-/, /^list heads/, /^list $/, /^put .*base-/];
+  assert.deepEqual(await countIn(cluster, 15, ...kinds), [10, 0, 0, 0]);
+  cluster.leaderId = 9n;
+  assert.deepEqual(await countIn(cluster, 9, ...kinds), [6, 1, 0, 0]);
+  assert.deepEqual(cluster.logged, [
+    'uploading to the archive',
+    'began a new span of the archive',
+    'archived a base',
+  ]);
+});
+
+test('an outage is retried once a second and logged once, and a last upload does not wait for ever', async () => {
+  const cluster = new FakeCluster();
+  const { counters, uploader } = cluster.start(1n);
+  await cluster.run(3);
+  for (let outage = 0; outage < 2; outage++) {
+    counters.failures = cluster.logged.length = 0;
+    cluster.fails = () => true;
+    await cluster.run(5);
+    assert.ok(counters.failures >= 4 && counters.failures <= 5 && !counters.isUploading);
+    cluster.fails = () => false;
+    await cluster.run(3);
+    assert.deepEqual(cluster.logged, [
+      'cannot upload to the archive',
+      'uploading to the archive',
+      'the archive is available again',
+    ]);
+  }
+  cluster.write();
+  const put = mock.method(MemoryStore.prototype, 'put', () => new Promise(() => {}));
+  await Promise.all([uploader.finish(), cluster.clock.advance(FINAL_UPLOAD_MS)]).finally(() =>
+    put.mock.restore(),
+  );
+  uploader.start();
+  assert.deepEqual([cluster.logged.at(-1), cluster.clock.pendingTimers], ['cannot upload to the archive', 0]);
+});
+
+test('a member with a CORRUPT alarm leaves uploads and repairs to the others', async () => {
+  const cluster = await trio();
+  cluster.suspects.add(1n);
+  await cluster.run(10);
+  assert.deepEqual(uploaders(cluster), [false, true, false]);
+  for (const name of cluster.names(/base-/)) cluster.objects.delete(name);
+  await cluster.run(20);
+  await expectWhole(cluster, 1);
+  assert.deepEqual(cluster.names(/base-.*Z-[13]-/), []);
+});
+
+test('a head that a slower member has set back is continued, and a damaged one is not', async () => {
+  const cluster = await trio();
+  const [name = ''] = cluster.names(/^heads/);
+  for (const [at, head] of [cluster.objects.get(name)!, emptyBytes].entries()) {
+    await cluster.run(8);
+    cluster.objects.set(name, head);
+    await cluster.run(3);
+    await expectWhole(cluster, at + 1);
   }
 });

@@ -1,0 +1,298 @@
+// An instance on a platform without sockets or threads: what it opens, wires and closes.
+
+import assert from 'node:assert/strict';
+import { request as httpRequest } from 'node:http';
+import { type TestContext, test } from 'node:test';
+import { API_LEVEL, FatalError } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
+import { type BackendOptions, MemoryBackend, StoreDamageError } from '@quorate/storage';
+import { V2Store } from '@quorate/v2store';
+import type { HttpHandler } from '@quorate/wire';
+import { createMetrics } from '../../api/ops/metrics.ts';
+import { readCatalog, restorableRanges } from '../../maintenance/archive/catalog.ts';
+import { MemoryStore } from '../../maintenance/archive/stores/memory-store.ts';
+import { BackupDirectory } from '../../maintenance/backup/backup-directory.ts';
+import { BackupScheduler } from '../../maintenance/backup/scheduler.ts';
+import { noPeers, putOp, request } from '../../member/testing/fixtures.ts';
+import type { StoreFile } from '../../peer/snapshot-files/store-source.ts';
+import { Cluster } from '../../state/membership/cluster.ts';
+import type { ReadyStoreOptions } from '../resync/ready-store.ts';
+import { configOf, memberOf, outcomeOf, peerUrlsOf, testProcess } from '../testing/fixtures.ts';
+import { banner } from './banner.ts';
+import { createClientServer } from './client-server.ts';
+import { refusalLog } from './connection-limits.ts';
+import { RunningInstance } from './instance.ts';
+import { warnAboutMembership } from './membership-warning.ts';
+import { warnAboutOpenApi } from './open-api-warning.ts';
+import { announcedVersion } from './peer-network.ts';
+import type { Platform } from './platform.ts';
+import { createShared } from './shared.ts';
+
+function setUp(t: TestContext, ...flags: string[]) {
+  const own = testProcess(t);
+  const config = configOf(
+    `--data-dir=${own.paths.dataDir}`,
+    '--initial-advertise-peer-urls=http://127.0.0.1:2380',
+    ...flags,
+  );
+  const steps: string[] = [];
+  const step = (name: string) => (): void => void steps.push(name);
+  const objects = new MemoryStore();
+  const wired = {} as {
+    peers: HttpHandler;
+    http: HttpHandler;
+    backend?: MemoryBackend;
+    onDamage(error: Error): void;
+    ready: ReadyStoreOptions;
+  };
+  const store = {
+    ready: async (ready: ReadyStoreOptions): Promise<void> => void Object.assign(wired, { ready }),
+    open: (_directory: string, options: BackendOptions, onDamage: () => void) =>
+      Object.assign(wired, { onDamage, backend: wired.backend?.crash(options) ?? new MemoryBackend(options) })
+        .backend,
+  };
+  const platform = {
+    ...own,
+    store,
+    sizes: { member: { walSegmentBytes: 2 ** 16 } },
+    openObjectStore: () => objects,
+    createPorts: () => ({
+      clientServers: [],
+      open: async (peers: HttpHandler) => Object.assign(wired, { peers }),
+      openToClients: async (http: HttpHandler) =>
+        Object.assign(wired, { http }) && [{ host: 'host', port: 1, serves: 'all', acceptsPlaintext: true }],
+      drainClients: async (ms: number) => steps.push(`drain ${ms}`),
+      close: step('close ports'),
+    }),
+    createNetwork: () => ({
+      createTransport: () => noPeers,
+      links: { remotes: [], isConnected: () => false },
+      peers: () => [],
+      ...Object.fromEntries(
+        ['handler', 'open', 'close', 'expectStore', 'expectNoStore'].map((name) => [name, step(name)]),
+      ),
+    }),
+  } as unknown as Platform;
+  const parts = {
+    ...createShared({ ...own, platform, metrics: createMetrics(), requestObserver: undefined }),
+    config,
+  };
+  const open = () =>
+    RunningInstance.open(
+      parts,
+      { signal: t.signal, onReplaced: step('replaced'), onFatal: step('fatal') },
+      undefined,
+    );
+  async function finish<T>(work: Promise<T>): Promise<T> {
+    for (const outcome = outcomeOf(work); !outcome.isSettled; ) await own.pass(10);
+    return work;
+  }
+  async function serve(): Promise<RunningInstance> {
+    const instance = await open();
+    assert.equal(await finish(instance.serve(t.signal)), true);
+    return instance;
+  }
+  return { ...own, steps, store, wired, objects, parts, open, serve, finish };
+}
+
+test('an instance locks its directory and runs its services, and leaves neither a lock nor a timer', async (t) => {
+  const backups = ['start', 'stop'].map((name) =>
+    t.mock.method(BackupScheduler.prototype, name as 'start', () => {}),
+  );
+  const { serve, open, finish, pass, steps, objects, clock, file, logged, wired } = setUp(
+    t,
+    '--archive-url=file:///unused',
+    '--backup-dir=/unused',
+    '--auto-compaction-retention=1s',
+    '--auto-defrag',
+  );
+  const instance = await serve();
+  const { member } = instance;
+  await assert.rejects(open(), /in use/);
+  assert.deepEqual(steps.splice(0), [
+    'open',
+    'expectNoStore',
+    'drain 0',
+    'close ports',
+    'close ports',
+    'close',
+  ]);
+  assert.deepEqual(
+    [/insecurely.* grpc\+http host:1/, /traffic securely/, /set initial cluster version/, /auth is/].map(
+      logged,
+    ),
+    [1, 0, 1, 0],
+  );
+  assert.equal(wired.ready.lacksStore, false);
+  await finish(request(member, putOp('a', '1')));
+  await pass(3000);
+  assert.equal(member.kv.compactRevision, 2);
+  await finish(instance.changePeerUrls(peerUrlsOf(4)));
+  await finish(instance.stop());
+  assert.deepEqual(
+    [steps, clock.pendingTimers, backups.map(({ mock }) => mock.callCount())],
+    [['expectNoStore', 'drain 5000', 'drain 5000', 'close ports', 'close ports'], 0, [1, 1]],
+  );
+  const [span] = (await readCatalog(objects)).spans;
+  assert.deepEqual(
+    [restorableRanges(span!).at(-1)?.last.index, file('archive-point').exists()],
+    [member.appliedIndex(), true],
+  );
+  await finish((await serve()).stop());
+  assert.deepEqual(
+    [/stored peer URLs of this member differ/, /names members that the stored cluster lacks/].map(logged),
+    [1, 1],
+  );
+});
+
+test('damage raises the alarm, after which nothing is archived or backed up', async (t) => {
+  const scheduled = t.mock.method(BackupScheduler.prototype, 'start', () => {});
+  const added = t.mock.method(BackupDirectory.prototype, 'add', async (snapshot: StoreFile) =>
+    snapshot.close(),
+  );
+  const { serve, finish, pass, wired, logged } = setUp(
+    t,
+    '--archive-url=file:///unused',
+    `--backup-dir=${testDirectory(t)}`,
+  );
+  const instance = await serve();
+  const backUp = () => (scheduled.mock.calls[0]!.this as BackupScheduler).run();
+  await backUp();
+  wired.onDamage(Object.assign(wired.backend!, { damage: new StoreDamageError('path', 'detail') }).damage);
+  await pass(2000);
+  await backUp();
+  assert.deepEqual(
+    [
+      added.mock.callCount(),
+      ...[/backup failed.*CORRUPT/, /cannot upload.*CORRUPT/, /quarantined/].map(logged),
+    ],
+    [1, 1, 1, 1],
+  );
+  await finish(instance.stop());
+});
+
+test('a start that fails releases the directory, and only a joining member expects a store', async (t) => {
+  const { open, store, steps, disk, paths } = setUp(t, '--initial-cluster-state=existing');
+  store.ready = () => assert.fail('unreadable');
+  disk.removeTree(paths.walDir);
+  for (const isEmpty of [true, false]) {
+    await assert.rejects(open(), /unreadable/);
+    assert.equal(steps.splice(0).includes('expectStore'), isEmpty);
+    disk.makeDirectory(paths.walDir);
+  }
+});
+
+test('a member without a quorum notes who dials it, and waits until it is cancelled or fails', async (t) => {
+  const { open, finish, wired, steps } = setUp(
+    t,
+    `--initial-cluster=default=${peerUrlsOf(1)},b=${peerUrlsOf(2)}`,
+  );
+  const instance = await open();
+  for (const url of ['/version', '/raft/stream/message/a']) {
+    assert.equal(instance.wasDialled(), false);
+    wired.peers({ url, headers: { 'x-server-from': 'a' } } as never, {} as never);
+  }
+  assert.deepEqual(
+    [instance.wasDialled(), instance.wasDialledBy(10n), instance.wasDialledBy(2n)],
+    [true, true, false],
+  );
+  assert.equal(await instance.serve(AbortSignal.abort()), false);
+  const serving = instance.serve(t.signal);
+  instance.member.reportFailure(new FatalError('broken'));
+  await assert.rejects(finish(serving), /broken/);
+  assert.deepEqual(
+    [steps.filter((step) => /handler|fatal/.test(step)), wired.http],
+    [['handler', 'handler', 'fatal'], undefined],
+  );
+  await finish(instance.stop());
+});
+
+test('the client port serves the pages that are enabled, behind the guard', async (t) => {
+  const cases: [string[], string][] = [
+    [['--enable-v2'], '200,200,200,200,404'],
+    [['--enable-v2', '--cors=http://a.test', '--enable-ui=false'], '200,200,200,404,404'],
+    [['--enable-v2=false', '--enable-grpc-gateway=false'], '404,200,404,404,404'],
+    [['--enable-v2', '--host-whitelist=a.test'], '421,421,421,421,421'],
+  ];
+  for (const [flags, expected] of cases) {
+    const { serve, finish, wired, parts } = setUp(t, ...flags);
+    const instance = await serve();
+    const server = createClientServer(parts.config, wired.http, undefined, parts.logger);
+    const { port } = await server.listen({ host: '127.0.0.1', port: 0 });
+    t.after(() => server.destroy());
+    const statuses = ['/v2/keys', '/version', '/v3/maintenance/status', '/ui/', '/other'].map(
+      (path) =>
+        new Promise((resolve) =>
+          httpRequest(
+            `http://127.0.0.1:${port}${path}`,
+            { method: path.startsWith('/v3') ? 'POST' : 'GET' },
+            (response) => resolve(response.resume().statusCode),
+          ).end(),
+        ),
+    );
+    assert.equal(String(await Promise.all(statuses)), expected);
+    await finish(instance.stop());
+  }
+});
+
+test('auth for only one of the two APIs is reported each time that it begins', async (t) => {
+  const { clock, logger, logged, pass } = testProcess(t);
+  const member = {
+    auth: { enabled: false },
+    v2: { index: 0, valueAt: () => 'false' },
+    isStopping: () => false,
+    onStopping() {},
+  };
+  warnAboutOpenApi(member as never, clock, logger);
+  for (const [v2, v3] of [
+    [false, true],
+    [true, true],
+    [false, true],
+    [true, false],
+  ] as const) {
+    Object.assign(member.v2, { index: member.v2.index + 1, valueAt: () => `${v2}` });
+    member.auth.enabled = v3;
+    await pass(2000);
+  }
+  assert.deepEqual([/^v3 auth is enabled/, /^v2 auth is enabled/, /^/].map(logged), [2, 1, 3]);
+});
+
+test('flags that contradict the stored membership are reported, unless that is to be expected', async (t) => {
+  const { clock, logger, logged } = testProcess(t);
+  const backend = new MemoryBackend({ clock, onError: assert.ifError });
+  const cluster = new Cluster({ localId: 1n, clusterId: 9n, v2: new V2Store(), backend });
+  const config = {
+    initialAdvertisePeerUrls: peerUrlsOf(1),
+    initialCluster: `a=${peerUrlsOf(1)},b=${peerUrlsOf(2)}`,
+  };
+  const check = (fields = {}) =>
+    warnAboutMembership({ ...config, ...fields }, { memberId: 1n, backend }, logger);
+  await check();
+  for (const id of [1, 2]) cluster.addMember(memberOf(id), true);
+  await check();
+  await check({ selfHeal: {}, initialAdvertisePeerUrls: peerUrlsOf(4), initialCluster: 'invalid' });
+  cluster.removeMember(2n, true);
+  await check();
+  assert.deepEqual([/outdated and ignored b /, /^/].map(logged), [1, 1]);
+});
+
+test('the banner names the console where a browser finds it, and peers are told the version limit', () => {
+  const listening = ['--listen-client-urls=http://0.0.0.0:1', '--advertise-client-urls=http://a:1'];
+  assert.match(banner(configOf(...listening, '--enable-v2')), /v3 and v2.*console {2}http:..localhost:1.ui/s);
+  assert.match(
+    banner(configOf(...listening, '--enable-v2=false', '--listen-client-http-urls=http://127.0.0.1:2')),
+    /no v2.*console {2}\S+:2.ui/s,
+  );
+  assert.doesNotMatch(banner(configOf('--enable-ui=false')), /console/);
+  assert.deepEqual(['', '3.4', '9.0'].map(announcedVersion), [API_LEVEL, '3.4.0', API_LEVEL]);
+});
+
+test('refused connections are counted, and logged at intervals', (t) => {
+  const { clock, logger, logged } = testProcess(t);
+  const refused = refusalLog(logger, clock);
+  for (const ms of [0, 9999, 1]) {
+    clock.skip(ms);
+    refused();
+  }
+  assert.deepEqual([/ 1$/, / 2$/, / 3$/].map(logged), [1, 0, 1]);
+});
