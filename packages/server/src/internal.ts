@@ -95,7 +95,7 @@ export {
 } from './state/membership/cluster.ts';
 export { parseMemberContext } from './state/membership/cluster-member.ts';
 export { REMOVED_TEXT, removedFromCluster } from './state/membership/removed.ts';
-export { rolesOf } from './state/membership/roles.ts';
+export { addedMembers, rolesOf } from './state/membership/roles.ts';
 export { parseInitialCluster } from './state/membership/urls.ts';
 export type { Version } from './state/membership/version.ts';
 export {

@@ -1,5 +1,6 @@
 /** Finds where a snapshot file belongs in a damaged member's log. See "Placing a backup" in DESIGN.md. */
 import { hex64 } from '@quorate/base';
+import { addedMembers } from '@quorate/server/internal';
 import {
   authRecordKey,
   bucketNames,
@@ -18,7 +19,7 @@ import { encodeV2Store } from '../restore/v2-tree.ts';
 import { loadStore } from '../store/load.ts';
 import { type Base, foreign, unprovenHistory } from './bases.ts';
 import type { Copy } from './copies.ts';
-import { addedMembers, fitsLog, type MemberRemains, Refusal } from './member-remains.ts';
+import { fitsLog, type MemberRemains, Refusal } from './member-remains.ts';
 import { putsOf } from './rewind.ts';
 
 /** No file records the --bump-revision of a restore, but the history's origin confirms a right guess. */

@@ -1,8 +1,9 @@
 /** What is left of a stopped member, read without changing its files. See DESIGN.md. */
 import { FatalError, isBadSector, systemClock, utf8Text } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
-import { ConfChange, ConfChangeType, type Entry, type RaftSnapshot, WalMetadata } from '@quorate/proto';
+import { type Entry, type RaftSnapshot, WalMetadata } from '@quorate/proto';
 import {
+  addedMembers,
   Cluster,
   type ClusterMember,
   type DataPaths,
@@ -161,16 +162,6 @@ export function mergeMembers(records: readonly ClusterMember[]): ClusterMember[]
     members.set(record.id, { ...first, isLearner: first.isLearner && record.isLearner });
   }
   return [...members.values()];
-}
-
-export function addedMembers(confChanges: readonly Entry[]): ClusterMember[] {
-  return confChanges.flatMap(({ data }) => {
-    const { type, context } = ConfChange.decode(data);
-    if (type !== ConfChangeType.ConfChangeAddNode && type !== ConfChangeType.ConfChangeAddLearnerNode)
-      return [];
-    const { member, isPromote } = parseMemberContext(utf8Text(context));
-    return isPromote ? [] : [member];
-  });
 }
 
 /** Ends the repair, because no other base would make it safe. */

@@ -2,13 +2,26 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type Disk, seededRandom, systemClock } from '@quorate/base';
+import { type Disk, emptyBytes, seededRandom, systemClock } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
-import { type History, historyHash } from '@quorate/storage';
+import { AlarmAction, AlarmMember, AlarmType, Entry, InternalRaftRequest } from '@quorate/proto';
+import {
+  type Backend,
+  foundingEntries,
+  type History,
+  historyHash,
+  MemoryBackend,
+  readMemberLog,
+  writeConsistentIndex,
+} from '@quorate/storage';
 import { silentLogger } from '../../contracts/logger.ts';
+import { dataPaths } from '../../datadir/data-dir.ts';
+import { readRecoveryRecord } from '../../datadir/recovery-record.ts';
 import { noPeers, putOp, rangeOf, request, TestPlace, whenReady } from '../../member/testing/fixtures.ts';
+import { memberOf, peerUrlsOf, testProcess } from '../testing/fixtures.ts';
 import { recoverMember } from './recover.ts';
 import { chooseSurvivor, type Survivor, surveyMember } from './survey.ts';
+import { survivorPosition } from './survivor-position.ts';
 
 const SETTINGS = { createTransport: () => noPeers, walSegmentBytes: 2 ** 16 };
 
@@ -79,6 +92,15 @@ test('a recovery keeps every entry, bumps the revision once, and can be repeated
     const dataDir = join(place.directory, 'before-recover-1');
     assert.deepEqual(surveyMember(nodeDisk, dataDir), { ...before, dataDir });
 
+    const { last, peers, contents, hasStarted } = survivorPosition(
+      nodeDisk,
+      dataPaths(place.directory, undefined),
+    )!;
+    assert.deepEqual(
+      [last.index, peers.length, contents?.split(' ')[0], hasStarted],
+      [before.lastIndex, 2, '1003', false],
+    );
+
     const member = await place.start(SETTINGS);
     await whenReady(member);
     assert.deepEqual([member.revision(), member.kv.compactRevision], [1003, 1003]);
@@ -126,9 +148,61 @@ test('the survivor with the newest history and then the most up-to-date log is c
   const versus = (more: Partial<Survivor>) =>
     chooseSurvivor([survivor('a', {}), survivor('b', more)]).dataDir;
   assert.equal(versus({ lastIndex: 11 }), 'b');
+  assert.equal(versus({ lastIndex: 9 }), 'a');
+  assert.equal(versus({ lastIndex: 9, lastTerm: 3, standing: 'learner' }), 'b');
+  assert.equal(versus({ lastIndex: 9, isRecovering: true }), 'b');
+  assert.throws(() => chooseSurvivor([survivor('a', { standing: 'joining' })]), /cannot be recovered/);
   assert.equal(versus({ lastIndex: 11, lastTerm: 1 }), 'a');
   assert.equal(versus({ lastIndex: 11, standing: 'removed' }), 'a');
   assert.equal(versus({ lastIndex: 3, history: history('second', 'first') }), 'b');
   assert.throws(() => versus({ history: history('other') }), /unrelated histories/);
   assert.throws(() => versus({ clusterId: 8n, history: undefined }), /unrelated histories/);
+});
+
+test("a recovery records the last write, drops the others' alarms and a refusal, and refuses a log that has lost entries", async (t) => {
+  const own = testProcess(t);
+  const { disk, paths, clock, file } = own;
+  const alarms = [1n, 2n].map((memberID) =>
+    InternalRaftRequest.encode(
+      InternalRaftRequest.create({
+        alarm: { action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE, memberID },
+      }),
+    ),
+  );
+  own.writeWal(1n, [
+    ...foundingEntries([memberOf(1), memberOf(2)]),
+    ...[...alarms, emptyBytes].map((data, at) => Entry.create({ index: 3 + at, term: 2, data })),
+  ]);
+  file('superseded').write('');
+  async function recoverAt(applied: number, bumpRevision: number): Promise<Backend> {
+    const backend = new MemoryBackend({ clock, onError: assert.ifError });
+    const closes = t.mock.method(backend, 'close');
+    writeConsistentIndex(backend, applied, 0);
+    await recoverMember({ ...own, dataDir: paths.dataDir, bumpRevision, openBackend: () => backend }).finally(
+      () => assert.equal(closes.mock.callCount(), 1),
+    );
+    return backend.crash();
+  }
+  await assert.rejects(recoverAt(6, 0), /the log has lost entries/);
+  await assert.rejects(recoverAt(0, Number.MAX_SAFE_INTEGER), /too large/);
+  const backend = await recoverAt(0, 0);
+  const { last, lastWrite, peers } = survivorPosition(disk, paths)!;
+  assert.deepEqual(peers, [1, 2].flatMap(peerUrlsOf), 'only the WAL had them');
+  assert.deepEqual(
+    [
+      last.index,
+      lastWrite.index,
+      backend.range('key', emptyBytes, undefined, 0),
+      readRecoveryRecord(disk, paths),
+    ],
+    [5, 4, [], undefined],
+  );
+  assert.deepEqual(
+    backend.range('alarm', emptyBytes, undefined, 0).map(({ key }) => AlarmMember.decode(key).memberID),
+    [1n],
+  );
+  assert.deepEqual(
+    [readMemberLog(disk, paths.walDir, paths.snapDir).snapshot?.metadata.index, disk.list(paths.dataDir)],
+    [6, ['before-recover-1', 'before-recover-2', 'member']],
+  );
 });

@@ -21,6 +21,7 @@ import { factsOf } from '../../datadir/store-facts.ts';
 import type { MemberOptions } from '../../member/options.ts';
 import { withV2Snapshot } from '../../peer/snapshot-files/rebuild-v2.ts';
 import { storedMembers } from '../../state/membership/cluster.ts';
+import { addedMembers } from '../../state/membership/roles.ts';
 import { forceNewCluster } from '../bootstrap/force-new-cluster.ts';
 import { openHistory } from '../bootstrap/open-history.ts';
 import type { OpenedLog } from '../bootstrap/open-log.ts';
@@ -123,7 +124,9 @@ async function rewrite(
     const last = positionOf(entries.at(-1));
     const history = openHistory({ options, paths }, found);
     writeRecoveryRecord(disk, paths, record);
-    recordFormerPeers(disk, paths, storedMembers(backend));
+    // The store lags behind the WAL, and a member that only the WAL has may be running too.
+    const unapplied = entries.filter(({ index }) => index > applied);
+    recordFormerPeers(disk, paths, [...storedMembers(backend), ...addedMembers(unapplied)]);
     if ((history.current?.id ?? '') === record.from) history.recover(storedMembers(backend));
     const lastWrite = positionOf(entries.findLast(({ data }) => data.length > 0));
     recordRecovery(disk, paths, {

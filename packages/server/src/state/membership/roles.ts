@@ -1,6 +1,9 @@
 // The membership that a log describes, without applying it.
+import { utf8Text } from '@quorate/base';
 import { ConfChange } from '@quorate/proto';
 import { ConfChangeType, type ConfState, type Entry, EntryType } from '@quorate/raft';
+import type { ClusterMember } from '@quorate/storage';
+import { parseMemberContext } from './cluster-member.ts';
 
 type Role = 'voter' | 'learner' | 'removed';
 
@@ -19,4 +22,16 @@ export function rolesOf(confState: ConfState | undefined, entries: readonly Entr
   }
   roles.delete(0n);
   return roles;
+}
+
+/** The members that these entries would add. Apply may refuse some. */
+export function addedMembers(entries: readonly Entry[]): ClusterMember[] {
+  return entries.flatMap((entry) => {
+    if (entry.type !== EntryType.EntryConfChange) return [];
+    const { type, context } = ConfChange.decode(entry.data);
+    if (type !== ConfChangeType.ConfChangeAddNode && type !== ConfChangeType.ConfChangeAddLearnerNode)
+      return [];
+    const { member, isPromote } = parseMemberContext(utf8Text(context));
+    return isPromote ? [] : [member];
+  });
 }
