@@ -8,9 +8,11 @@ import { root } from '../setup.mjs';
 
 /** A file that changes or measures its process keeps one of its own. */
 const USES_PROCESS =
-  /process\.(?!platform|execPath|pid|nextTick|env\['TEST_)|globalThis|node:v8|\/proc\/self/;
+  /process\.(?!platform|execPath|argv|p?pid|nextTick|env\['TEST_)|globalThis|node:v8|\/proc\/self/;
 /** A larger package has several groups, which run in parallel. */
-const MAX_GROUP_FILES = 40;
+const MAX_GROUP_FILES = 60;
+/** The recipes' tests replace the timers, so they share a process only with each other. The fuzzer measures its process's coverage. */
+const GROUP_NAME = /^packages\/client\/dist\/(recipes)\/|^packages\/([^/]+)|^(test)\/dist\/(?!fuzz\/)/;
 
 /** Replaces the files of each group with a module in `directory` that runs them. */
 export function inGroups(files, directory) {
@@ -34,7 +36,7 @@ export function inGroups(files, directory) {
 function sharedPackageOf(file) {
   if (file.endsWith('.long.test.js') || USES_PROCESS.test(readFileSync(join(root, file), 'utf8')))
     return undefined;
-  return /^packages[\\/]([^\\/]+)/.exec(file)?.[1];
+  return GROUP_NAME.exec(file.replaceAll('\\', '/'))?.findLast(Boolean);
 }
 
 function writeGroup(path, files) {

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bufio"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -17,6 +18,8 @@ import (
 	"go.etcd.io/etcd/wal/walpb"
 	"go.uber.org/zap"
 )
+
+var dump = bufio.NewWriterSize(os.Stdout, 1<<16)
 
 func check(err error) {
 	if err != nil {
@@ -128,18 +131,19 @@ func snapWrite(dir string) {
 func printBucket(b *bolt.Bucket, indent string) {
 	check(b.ForEach(func(k, v []byte) error {
 		if v == nil {
-			fmt.Printf("%sbucket %x\n", indent, k)
+			fmt.Fprintf(dump, "%sbucket %x\n", indent, k)
 			printBucket(b.Bucket(k), indent+" ")
 			return nil
 		}
 		sum := sha256.Sum256(v)
-		fmt.Printf("%s%x %d %x\n", indent, k, len(v), sum[:4])
+		fmt.Fprintf(dump, "%s%x %d %x\n", indent, k, len(v), sum[:4])
 		return nil
 	}))
 }
 
 // Checks a file as bbolt does and prints all of it.
 func boltDump(path string) {
+	defer dump.Flush()
 	db, err := bolt.Open(path, 0600, &bolt.Options{ReadOnly: true})
 	check(err)
 	check(db.View(func(tx *bolt.Tx) error {
@@ -147,7 +151,7 @@ func boltDump(path string) {
 			return err
 		}
 		return tx.ForEach(func(name []byte, b *bolt.Bucket) error {
-			fmt.Printf("bucket %x\n", name)
+			fmt.Fprintf(dump, "bucket %x\n", name)
 			printBucket(b, " ")
 			return nil
 		})

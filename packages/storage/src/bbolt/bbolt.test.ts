@@ -28,7 +28,7 @@ function source(tree: Tree, sequence = 0): BboltBucketSource {
   return {
     sequence,
     *entries() {
-      const reused = Buffer.alloc(40_000); // entries need not stay valid
+      const reused = Buffer.alloc(keys.reduce((most, { length }) => Math.max(most, length), 0)); // entries need not stay valid
       for (const key of keys) {
         reused.set(key);
         const value = tree.get(key.toString('latin1')) as Uint8Array | Tree;
@@ -134,16 +134,18 @@ const shapes: Record<string, Tree> = {
 };
 
 for (const [name, tree] of Object.entries(shapes)) {
+  let result: { bytes: Buffer; expected: string[] } | undefined;
+  const written = () => (result ??= { bytes: write(tree), expected: lines(tree) });
+
   test(`written and read again: ${name}`, () => {
-    const file = checked(write(tree));
-    assert.deepEqual(dump(file.root), lines(tree));
+    const { bytes, expected } = written();
+    assert.deepEqual(dump(checked(bytes).root), expected);
   });
 
   test(`Go checks, reads and rewrites it: ${name}`, needsGo(tool), () => {
     const at = path.join(root, `${name}.db`);
-    const bytes = write(tree);
+    const { bytes, expected } = written();
     fs.writeFileSync(at, bytes);
-    const expected = dump(checked(bytes).root);
     assert.deepEqual(go.run('bolt-dump', at).trimEnd().split('\n'), expected.length > 0 ? expected : ['']);
     go.run('bolt-modify', at);
     const modified = fs.readFileSync(at);
@@ -280,7 +282,7 @@ function inRuns(tree: Map<string, Uint8Array>, most: () => number): BboltBucketS
         const data = Buffer.concat(some.flatMap(([key, value]) => (pass === 'bytes' ? [key, value] : [key])));
         bytes.set(data);
         yield { count: some.length, sizes, bytes: bytes.subarray(0, data.length) };
-        bytes.fill(0xee);
+        bytes.fill(0xee, 0, data.length);
         from += some.length;
       }
     },

@@ -12,7 +12,7 @@ export interface Interference {
   space?: DiskSpace;
 }
 
-/** The node's file system with the test's hands in the log's files. */
+/** The node's file system with the test's hands in the log's files. They need not survive the machine, so they are not synced. */
 export function interferingDisk(interference: Interference): Disk {
   const wrap = (file: DiskFile): DiskFile => ({
     path: file.path,
@@ -22,10 +22,7 @@ export function interferingDisk(interference: Interference): Disk {
       file.write(from, start, length, position);
     },
     writeAsync: (from, start, length, position, done) => file.writeAsync(from, start, length, position, done),
-    dataSync() {
-      interference.sync?.();
-      file.dataSync();
-    },
+    dataSync: () => interference.sync?.(),
     dataSyncAsync(done) {
       if (interference.syncAsync !== undefined) return interference.syncAsync(done);
       interference.sync?.();
@@ -46,6 +43,7 @@ export function interferingDisk(interference: Interference): Disk {
         };
       }
       if (name === 'openAsync' || name === 'spaceAsync') return undefined;
+      if (name === 'syncDirectory') return () => {};
       if (name === 'space') return (path: string) => interference.space ?? target.space(path);
       const value: unknown = Reflect.get(target, name);
       return typeof value === 'function' ? value.bind(target) : value;
