@@ -191,3 +191,26 @@ test('a listing follows its pages, and an incomplete one is an error', async (t)
   );
   await assert.rejects(store.put('a', Buffer.alloc(0)), /NoSuchKey$/);
 });
+
+test('credentials come from the variables or else from the chosen profile, with their session token', async (t) => {
+  const endpoint = await serve(t, ({ headers }, response) =>
+    response.end(
+      `${/Credential=(\w+)\/\d+\/([\w-]+)/.exec(String(headers.authorization))?.slice(1)},${headers['x-amz-security-token']}`,
+    ),
+  );
+  const file = join(scratch(t), 'credentials');
+  writeFileSync(
+    file,
+    ['default', 'other']
+      .map((name) => `[${name}]\naws_access_key_id = ${name}\naws_secret_access_key = s\n`)
+      .join(''),
+  );
+  const sentWith = async (variables: object) =>
+    String(
+      await storeAt(endpoint, { environment: { AWS_SHARED_CREDENTIALS_FILE: file, ...variables } }).get('a'),
+    );
+  assert.equal(await sentWith({ ...KEYS, AWS_SESSION_TOKEN: 'token', AWS_REGION: 'a' }), 'test,a,token');
+  assert.equal(await sentWith({ AWS_ACCESS_KEY_ID: 'half', AWS_DEFAULT_REGION: 'b' }), 'default,b,undefined');
+  assert.equal(await sentWith({ AWS_PROFILE: 'other' }), 'other,us-east-1,undefined');
+  await assert.rejects(sentWith({ AWS_PROFILE: 'absent' }), /no S3 credentials/);
+});

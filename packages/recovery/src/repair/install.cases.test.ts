@@ -28,7 +28,7 @@ import { UnusableBase } from './scratch-store.ts';
 const LOG = logOf(put('a'), put('b'));
 const ALARM_ENTRY = { ...LOG[1]!, index: 4 };
 
-/** Fails one of its renames and removals, and leaves out the syncs of directories. */
+/** Fails one of its renames and removals, and leaves out the syncs. */
 function failingDisk(failsAt: number): Disk {
   const failing = (name: 'rename' | 'remove') => (path: string, to: string) => {
     if (failsAt-- === 0) throw new DiskError('EIO', name, path);
@@ -38,6 +38,7 @@ function failingDisk(failsAt: number): Disk {
     rename: failing('rename'),
     remove: failing('remove'),
     syncDirectory() {},
+    open: (...args: Parameters<Disk['open']>) => Object.assign(nodeDisk.open(...args), { dataSync() {} }),
   });
 }
 

@@ -155,7 +155,9 @@ test('a stop returns a running job, and a drain finishes even one that is just b
 test('only the first idle clients and the newest look at the queue, and they stand in for those that froze', async (t) => {
   const { cluster, queue, consume, handledIn, surveyors } = queues(t);
   const tasks = [...'abcde'].map((name) => consume(name));
-  await cluster.pass(1000);
+  await cluster.pass();
+  surveyors();
+  assert.deepEqual([await handledIn(1000), surveyors()], ['', 'e']);
   tasks.push(consume('f'));
   await cluster.pass(1000);
   surveyors();

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { combinations } from '@quorate/base/testing';
 import { type History, historyHash } from '@quorate/storage';
 import { type PeerReport, stoppedReport } from '../../contracts/peer-report.ts';
 import { encodeReport, parseReport } from '../../peer/requests/report.ts';
@@ -192,4 +193,52 @@ test('a follower is not counted with a forked leader that has never known it', (
       member(2n, first, position),
     );
   assert.deepEqual([verdictIf([1n]), verdictIf([1n, 2n, 3n])], [undefined, 'forked']);
+});
+
+test('a member that has applied nothing, or only compacted entries of the current term, shows no fork', () => {
+  const [running, empty] = [
+    member(1n, first, { appliedIndex: 20, appliedTerm: 2 }),
+    member(2n, first, { appliedTerm: 3 }),
+  ];
+  const compacted = member(2n, first, { appliedIndex: 5, appliedTerm: 2 });
+  for (const peer of [empty, compacted])
+    assert.deepEqual(
+      [rejectionOf(running, peer, local), rejectionOf(peer, running, local)],
+      [undefined, undefined],
+    );
+});
+
+test('only a member that has started in a history of its own making takes others for strangers', () => {
+  const rows = [
+    [first, [1n], 'stranger'],
+    [first, [2n], undefined],
+    [first, [1n, 3n], undefined],
+    [{ ...first, kind: 'adopted' }, [1n], undefined],
+    [undefined, [1n], undefined],
+  ] as const;
+  for (const [own, started, expected] of rows)
+    assert.equal(rejectionOf(member(1n, own, { started }), member(3n, undefined), local), expected);
+});
+
+test('half of the voters, or a history that is older or has no leader, replace nobody', () => {
+  const own = member(1n, first);
+  const ofFour = (...peers: PeerReport[]) =>
+    verdictOf(
+      own,
+      4,
+      new Map(
+        peers.map((report) => [report.memberId, { report, rejection: rejectionOf(own, report, local) }]),
+      ),
+    )?.reason;
+  assert.equal(ofFour(member(2n, refounded), member(3n, refounded)), undefined);
+  assert.equal(ofFour(member(2n, restored, { started: [2n, 3n] })), undefined);
+  for (const { kind, beganMs, leaderId } of combinations({
+    kind: ['founded', 'recovered'],
+    beganMs: [1000, 1001],
+    leaderId: [0n, 2n],
+  }))
+    assert.equal(
+      ofFour(member(2n, { ...refounded, kind, beganMs }, { leaderId })),
+      kind === 'recovered' && beganMs > 1000 && leaderId !== 0n ? 'superseded' : undefined,
+    );
 });

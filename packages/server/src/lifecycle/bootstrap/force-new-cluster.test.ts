@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { emptyBytes } from '@quorate/base';
 import { ConfChange, WalMetadata } from '@quorate/proto';
 import { ConfChangeType, type Entry, EntryType } from '@quorate/raft';
+import { foundingEntries } from '@quorate/storage';
 import { silentLogger } from '../../contracts/logger.ts';
 import type { MemberOptions } from '../../member/options.ts';
 import { parseMemberContext } from '../../state/membership/cluster-member.ts';
+import { memberOf } from '../testing/fixtures.ts';
 import { forceNewCluster } from './force-new-cluster.ts';
 import type { OpenedLog } from './open-log.ts';
 
@@ -65,4 +68,38 @@ test('a removed member founds no cluster, and its log stays as it was', () => {
   assert.throws(() => alone([], true), /has been removed from its cluster/);
   const removal = ConfChange.create({ type: ConfChangeRemoveNode, nodeID: 3n });
   assert.throws(() => alone([removal]), /has been removed from its cluster/);
+});
+
+test('a member that has not seen its own addition adds itself, in place of the uncommitted entries and durably', () => {
+  const steps: string[] = [];
+  const log = {
+    memberId: 3n,
+    clusterId: 9n,
+    contents: {
+      metadata,
+      hardState: { term: 2, vote: 0n, commit: 1 },
+      entries: [
+        ...foundingEntries([memberOf(1), memberOf(2)]),
+        { type: EntryType.EntryNormal, index: 3, term: 2, data: emptyBytes },
+      ],
+    },
+    wal: { save: () => steps.push('save'), sync: () => steps.push('sync') },
+  };
+  const logger = {
+    ...silentLogger,
+    info: (_message: string, fields = {}) => steps.push(String(Object.values(fields))),
+  };
+  const { contents } = forceNewCluster({ name: 'c', peerURLs: ['url'], logger }, log as never, 2, false, () =>
+    steps.push('history'),
+  );
+  assert.deepEqual(steps, ['2,1', 'history', 'save', 'sync', '9,3,6']);
+  assert.deepEqual(
+    contents.entries.slice(2).map(({ index, data }) => [index, ...told(ConfChange.decode(data))]),
+    [
+      [3, ConfChangeAddNode, 3n],
+      [4, ConfChangeRemoveNode, 1n],
+      [5, ConfChangeRemoveNode, 2n],
+      [6, ConfChangeType.ConfChangeUpdateNode, 3n],
+    ],
+  );
 });

@@ -4,27 +4,34 @@ import assert from 'node:assert/strict';
 import { request as httpRequest } from 'node:http';
 import { type TestContext, test } from 'node:test';
 import { API_LEVEL, FatalError } from '@quorate/base';
-import { testDirectory } from '@quorate/base/testing';
-import { type BackendOptions, MemoryBackend, StoreDamageError } from '@quorate/storage';
-import { V2Store } from '@quorate/v2store';
+import { combinations, testDirectory } from '@quorate/base/testing';
+import { type BackendOptions, foundingEntries, MemoryBackend, StoreDamageError } from '@quorate/storage';
+import { permanent, V2Store } from '@quorate/v2store';
 import type { HttpHandler } from '@quorate/wire';
 import { createMetrics } from '../../api/ops/metrics.ts';
+import type { ServerConfig } from '../../config/server-config.ts';
 import { readCatalog, restorableRanges } from '../../maintenance/archive/catalog.ts';
 import { MemoryStore } from '../../maintenance/archive/stores/memory-store.ts';
 import { BackupDirectory } from '../../maintenance/backup/backup-directory.ts';
 import { BackupScheduler } from '../../maintenance/backup/scheduler.ts';
 import { noPeers, putOp, request } from '../../member/testing/fixtures.ts';
+import { PeerPort } from '../../peer/peer-port.ts';
 import type { StoreFile } from '../../peer/snapshot-files/store-source.ts';
+import { readAll } from '../../peer/snapshot-files/testing/fixtures.ts';
+import { SnapshotReceiveCounters } from '../../peer/snapshot-transfer/receive-counters.ts';
+import { EtcdTransport } from '../../peer/transport.ts';
 import { Cluster } from '../../state/membership/cluster.ts';
+import { recordFormerPeers } from '../recover/running-quorum.ts';
 import type { ReadyStoreOptions } from '../resync/ready-store.ts';
 import { configOf, memberOf, outcomeOf, peerUrlsOf, testProcess } from '../testing/fixtures.ts';
 import { banner } from './banner.ts';
 import { createClientServer } from './client-server.ts';
 import { refusalLog } from './connection-limits.ts';
 import { RunningInstance } from './instance.ts';
+import { memberOptions } from './member-options.ts';
 import { warnAboutMembership } from './membership-warning.ts';
 import { warnAboutOpenApi } from './open-api-warning.ts';
-import { announcedVersion } from './peer-network.ts';
+import { announcedVersion, PeerNetwork } from './peer-network.ts';
 import type { Platform } from './platform.ts';
 import { createShared } from './shared.ts';
 
@@ -99,7 +106,7 @@ test('an instance locks its directory and runs its services, and leaves neither 
   const backups = ['start', 'stop'].map((name) =>
     t.mock.method(BackupScheduler.prototype, name as 'start', () => {}),
   );
-  const { serve, open, finish, pass, steps, objects, clock, file, logged, wired } = setUp(
+  const { serve, open, finish, pass, steps, objects, clock, file, logged, wired, parts } = setUp(
     t,
     '--archive-url=file:///unused',
     '--backup-dir=/unused',
@@ -127,6 +134,8 @@ test('an instance locks its directory and runs its services, and leaves neither 
   await finish(request(member, putOp('a', '1')));
   await pass(3000);
   assert.equal(member.kv.compactRevision, 2);
+  for (const name of ['disk_wal_fsync_duration_seconds_count', 'server_has_leader'])
+    assert.match((await parts.metrics.render()).body, new RegExp(`^etcd_${name} [1-9]`, 'm'));
   await finish(instance.changePeerUrls(peerUrlsOf(4)));
   await finish(instance.stop());
   assert.deepEqual(
@@ -147,8 +156,8 @@ test('an instance locks its directory and runs its services, and leaves neither 
 
 test('damage raises the alarm, after which nothing is archived or backed up', async (t) => {
   const scheduled = t.mock.method(BackupScheduler.prototype, 'start', () => {});
-  const added = t.mock.method(BackupDirectory.prototype, 'add', async (snapshot: StoreFile) =>
-    snapshot.close(),
+  const added = t.mock.method(BackupDirectory.prototype, 'add', (snapshot: StoreFile) =>
+    readAll(snapshot).finally(() => snapshot.close()),
   );
   const { serve, finish, pass, wired, logged } = setUp(
     t,
@@ -157,7 +166,9 @@ test('damage raises the alarm, after which nothing is archived or backed up', as
   );
   const instance = await serve();
   const backUp = () => (scheduled.mock.calls[0]!.this as BackupScheduler).run();
+  instance.member.v2.set('/1/a', false, 'v2 value', permanent, 0);
   await backUp();
+  assert.ok((await added.mock.calls[0]!.result)?.includes('v2 value'), 'a backup has the v2 data');
   wired.onDamage(Object.assign(wired.backend!, { damage: new StoreDamageError('path', 'detail') }).damage);
   await pass(2000);
   await backUp();
@@ -295,4 +306,64 @@ test('refused connections are counted, and logged at intervals', (t) => {
     refused();
   }
   assert.deepEqual([/ 1$/, / 2$/, / 3$/].map(logged), [1, 0, 1]);
+});
+
+test('the flags of a server reach its member', () => {
+  const brief = (...flags: string[]) => {
+    const { walDir, clusterVersionLimit, leaseCheckpoints, hashCompactions, reservesSpace, boundsSyncs } =
+      memberOptions(configOf(...flags));
+    assert.ok(hashCompactions && reservesSpace && boundsSyncs);
+    return [walDir, clusterVersionLimit, leaseCheckpoints];
+  };
+  assert.deepEqual(brief(), [undefined, undefined, true]);
+  assert.deepEqual(
+    brief('--wal-dir=wal', '--cluster-version-limit=3.4', '--feature-gates=LeaseCheckpoint=false'),
+    ['wal', '3.4', false],
+  );
+});
+
+test('a recovered member does not start beside a running majority of its former cluster', async (t) => {
+  const { open, parts, disk, paths, writeWal } = setUp(t);
+  const members = [1, 2, 3].map((id) => memberOf(id));
+  const network = parts.platform.createNetwork(parts.config, parts.logger);
+  parts.platform.createNetwork = () => ({
+    ...network,
+    inquirer: { members: async () => ({ clusterId: 9n, members }) } as never,
+  });
+  writeWal(1n, foundingEntries(members.slice(0, 1)));
+  recordFormerPeers(disk, paths, members);
+  await assert.rejects(open(), { reason: 'refused' });
+});
+
+test('the peer port takes membership changes only with client certificates on all its URLs', (t) => {
+  const { clock, logger, paths } = testProcess(t);
+  const opened = t.mock.method(PeerPort.prototype, 'open', () => {});
+  const dialled = t.mock.method(EtcdTransport.prototype, 'addPeer', () => {});
+  for (const { scheme, trustedCaFile } of combinations({
+    scheme: ['http', 'https'],
+    trustedCaFile: ['', 'ca.pem'],
+  })) {
+    const config: ServerConfig = configOf(
+      `--data-dir=${paths.dataDir}`,
+      '--peer-auto-tls',
+      `--listen-peer-urls=https://127.0.0.1:1,${scheme}://127.0.0.1:2`,
+    );
+    const network = new PeerNetwork(
+      { ...config, peerTls: { ...config.peerTls, trustedCaFile } },
+      undefined,
+      clock,
+      logger,
+    );
+    network.createTransport({} as never, { memberId: 1n, clusterId: 9n, remotes: [memberOf(2)] });
+    network.open({} as never, new SnapshotReceiveCounters());
+    assert.equal(
+      opened.mock.calls.at(-1)?.arguments[0]?.healing?.acceptsChanges,
+      scheme === 'https' && trustedCaFile !== '',
+    );
+    assert.deepEqual(
+      [dialled.mock.callCount(), network.links.isConnected(2n)],
+      [opened.mock.callCount(), false],
+    );
+    network.close();
+  }
 });

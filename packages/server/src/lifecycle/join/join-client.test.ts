@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { errors } from '@quorate/base';
+import { freePort } from '@quorate/base/testing';
 import { clientTls } from '@quorate/tls';
 import type { JoinCredentials } from '../../config/join-settings.ts';
+import type { WaitingStanding } from '../../contracts/healing.ts';
+import { lockDataDir } from '../../datadir/data-dir.ts';
 import { RegistryUnavailable } from '../../peer/discovery/failures.ts';
 import { V3Client } from '../../peer/discovery/v3-client.ts';
 import { PeerHttpClient } from '../../peer/http/client.ts';
-import { memberOf, peerUrlsOf, standingOf } from '../testing/fixtures.ts';
+import type { Reception } from '../parts.ts';
+import { configOf, memberOf, peerUrlsOf, standingOf, testProcess } from '../testing/fixtures.ts';
 import { NotYet } from './engine.ts';
 import { RealHealNetwork } from './heal-network.ts';
 import { JoinClient } from './join-client.ts';
@@ -30,9 +34,11 @@ function setUp(t: TestContext, failures: Error[] = [], probe = (): object => ({ 
 
 test('a joining member reads the membership linearizably, and adds itself without a vote', async (t) => {
   const { client, calls } = setUp(t);
+  const closes = t.mock.method(V3Client.prototype, 'close');
   assert.deepEqual(await client.list(), { clusterId: 9n, members: [{ id: 2n }] });
   await client.change({ kind: 'addLearner', peerURLs: ['url'] });
   for (const kind of ['promote', 'remove'] as const) await client.change({ kind, id: 7n });
+  assert.equal(closes.mock.callCount(), calls.length);
   assert.deepEqual(calls, [
     ['MemberList', { linearizable: true }],
     ['MemberAdd', { peerURLs: ['url'], isLearner: true }],
@@ -113,4 +119,36 @@ test('--self-heal changes no other cluster through a client URL, and sends no pa
     calls.map(([name]) => name),
     ['MemberList', 'MemberList', 'MemberRemove', 'MemberList', 'MemberRemove'],
   );
+});
+
+test('a waiting process holds its directory and its peer port, tells its standing, and notes who dials it', async (t) => {
+  const own = testProcess(t);
+  const [url, clientUrl] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
+  const config = configOf(
+    `--data-dir=${own.paths.dataDir}`,
+    `--listen-peer-urls=${url}`,
+    `--listen-client-urls=${clientUrl}`,
+    `--advertise-client-urls=${clientUrl}`,
+  );
+  const network = new RealHealNetwork({ ...own, config, tls: {}, metrics: {} } as never, CREDENTIALS);
+  const client = new PeerHttpClient(undefined);
+  t.after(() => [client.close(), network.disconnect()]);
+  const callers: unknown[] = [];
+  const reception: Reception = {
+    standing: () => ({ kind: 'waiting', token: 'abc', founds: 9n }),
+    dialled: (...caller) => callers.push(caller),
+  };
+  const lock = lockDataDir(own.disk, own.paths);
+  await assert.rejects(network.listen(reception), /in use/);
+  lock.release();
+  (await network.listen(reception))();
+  t.after(await network.listen(reception));
+  assert.equal(((await network.ask([url])) as WaitingStanding).token, 'abc');
+  const [cluster, sender] = [{ 'x-etcd-cluster-id': '9' }, { 'x-server-from': '2', 'x-peerurls': 'url' }];
+  for (const headers of [cluster, sender, { ...cluster, ...sender }])
+    assert.equal(
+      (await client.fetch({ method: 'GET', url, path: '/raft', headers, timeoutMs: 60_000 })).status,
+      503,
+    );
+  assert.deepEqual(callers, [[9n, ['url']]]);
 });

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { encodeMember } from '@quorate/storage';
 import type { RemoteCluster } from '../../contracts/remote-cluster.ts';
-import { runningQuorum } from './running-quorum.ts';
+import { PeerHttpClient } from '../../peer/http/client.ts';
+import { memberOf, peerUrlsOf } from '../testing/fixtures.ts';
+import { expectNoQuorum, runningQuorum } from './running-quorum.ts';
 
 /** Each letter is a member and its peer URL; a capital is a learner. */
 function cluster(letters: string, clusterId = 9n): RemoteCluster {
@@ -38,4 +41,30 @@ test('one lost request does not hide a running majority', async () => {
   const lost = new Set(['c']);
   const members = async ([url = '']: readonly string[]) => (lost.delete(url) ? undefined : cluster);
   assert.deepEqual(await runningQuorum({ members } as never, ['a'], ['b', 'c']), ['b', 'c']);
+});
+
+test('an offline recovery is refused beside a majority, and names the peers that may be running', async (t) => {
+  const members = [1, 2, 3].map((id) => memberOf(id));
+  const list = {
+    status: 200,
+    headers: { 'x-etcd-cluster-id': '9' },
+    body: Buffer.from(`[${members.map(encodeMember)}]`),
+  };
+  let failures: Record<string, string> = {};
+  t.mock.method(PeerHttpClient.prototype, 'fetch', async ({ url, path }: { url: string; path: string }) => {
+    const code = failures[url];
+    if (code !== undefined) throw Object.assign(new Error(code), { code });
+    return path === '/members' ? list : { ...list, status: 404 };
+  });
+  await assert.rejects(
+    expectNoQuorum(1n, members, 'Advice'),
+    /quorum is not lost.*0\.2:2380.*0\.3:2380.*Advice/,
+  );
+  for (const code of ['ECONNREFUSED', 'ETIMEDOUT']) {
+    failures = { [String(peerUrlsOf(3))]: code };
+    assert.deepEqual(
+      await expectNoQuorum(1n, members, ''),
+      code === 'ETIMEDOUT' ? [`${peerUrlsOf(3)} (${code})`] : [],
+    );
+  }
 });

@@ -135,3 +135,19 @@ test('a single member, one of two, and one whose resyncs did not help leave the 
     quarantine.stop();
   }
 });
+
+test('a damaged store keeps its alarm although its hash matches, and each quarantine is checked by one timer', async (t) => {
+  const { cluster, clock, settled, quarantine } = await watch(3);
+  t.after(() => cluster.close());
+  const { member, asking } = cluster;
+  for (const stops of [false, true]) {
+    Object.assign(member.backend, { damage: new Error('damaged') });
+    for (const id of [1n, 2n]) raiseCorruptAlarm(member, id, asking.logger);
+    await settled();
+    assert.deepEqual([alarmed(cluster).includes(1n), clock.pendingTimers], [true, 1]);
+    Object.assign(member.backend, { damage: undefined });
+    if (stops) quarantine.stop();
+    for (let round = 0; round < 2; round++) await clock.advance(QUARANTINE_INTERVAL_MS).then(settled);
+    assert.deepEqual([alarmed(cluster).includes(1n), clock.pendingTimers], [stops, 0]);
+  }
+});

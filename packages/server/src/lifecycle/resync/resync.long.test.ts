@@ -1,21 +1,33 @@
 // Resyncs, with a crash after every step.
+
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, renameSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, truncateSync } from 'node:fs';
 import { afterEach, beforeEach, test } from 'node:test';
 import { DiskError, FatalError, seededRandom, systemClock } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
-import { RaftMessage, WalMetadata } from '@quorate/proto';
+import { ConfState, Entry, RaftMessage, WalMetadata } from '@quorate/proto';
 import { type Message, MessageType } from '@quorate/raft';
-import { LmdbBackend, openMvccStore, Snapshotter, Wal } from '@quorate/storage';
+import {
+  foundingEntries,
+  LmdbBackend,
+  openMvccStore,
+  Snapshotter,
+  storeFilePath,
+  Wal,
+} from '@quorate/storage';
+import { V2Store } from '@quorate/v2store';
 import { silentLogger } from '../../contracts/logger.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { readLog } from '../../datadir/read-log.ts';
+import { writeRecoveryRecord } from '../../datadir/recovery-record.ts';
 import { interferingDisk } from '../../member/testing/interfering-disk.ts';
 import type { HashAnswer } from '../../peer/requests/hash.ts';
 import { buildStore } from '../../peer/snapshot-files/build.ts';
 import { prepareStore } from '../../peer/snapshot-files/index.ts';
 import { CORRUPT_SUFFIX, storedPosition } from '../../peer/snapshot-files/install.ts';
 import { describeStore, makeFile, makeStore, scratch } from '../../peer/snapshot-files/testing/fixtures.ts';
+import { memberOf, testProcess } from '../testing/fixtures.ts';
+import { type ReadyStoreOptions, readyStore } from './ready-store.ts';
 import { type ResyncOptions, type ResyncStep, resyncIfOrdered } from './resync.ts';
 import { orderPath, type ResyncOrder, readOrder, writeOrder } from './resync-order.ts';
 
@@ -298,4 +310,61 @@ test('a snapshot that is older than the one the log begins with is not taken', a
   });
   assert.equal(await resyncIfOrdered(optionsFor(paths, { index: 11 })), false);
   assert.equal((await found(paths)).snapshot, 12);
+});
+
+test('a start resyncs a lost store only if it may and has a peer, and opens no damaged one', async (t) => {
+  const cases: [
+    store: string,
+    peers: number,
+    settings: Partial<ReadyStoreOptions>,
+    outcome: number | RegExp,
+  ][] = [
+    ['whole', 1, {}, 3],
+    ['missing', 1, {}, 0],
+    ['damaged', 1, {}, 18],
+    ['damaged', 0, {}, /etcdutl recover/],
+    ['damaged', 1, { resyncs: false }, /etcdutl recover/],
+    ['damaged, beside an unfinished install', 1, {}, 18],
+    ['whole, beside an unfinished install', 1, {}, 3],
+    ['whole, behind its snapshot', 0, {}, /has applied index 3/],
+    ['whole, without a WAL', 1, {}, /there is no WAL/],
+    ['whole, in a recovery', 1, {}, /interrupted/],
+  ];
+  for (const [store, peers, settings, outcome] of cases) {
+    const { disk, paths, writeWal, logger, logged } = testProcess(t);
+    const founders = foundingEntries([memberOf(1), memberOf(2, { peerURLs: ['two'] })].slice(0, 1 + peers));
+    if (!store.includes('WAL'))
+      writeWal(
+        1n,
+        [1, 2, 3, 4].map((index) => founders[index - 1] ?? Entry.create({ index, term: 2 })),
+      );
+    if (store !== 'missing') await makeStore(paths.backendDir, 3, 10, 'old');
+    if (store.includes('damaged')) truncateSync(storeFilePath(paths.backendDir), 5000);
+    if (store.includes('install')) mkdirSync(`${paths.backendDir}.building`);
+    if (store.includes('recovery')) writeRecoveryRecord(disk, paths, { copy: 'before-recover-1', from: '' });
+    if (store.includes('snapshot')) {
+      const snapshotter = new Snapshotter(disk, paths.snapDir);
+      const metadata = { index: 4, term: 2, confState: ConfState.create({ voters: [1n] }) };
+      const { wal } = readLog(disk, paths.walDir, snapshotter, { clock: systemClock });
+      snapshotter.save({ data: new V2Store().save(), metadata });
+      wal.saveSnapshot(metadata);
+      wal.close();
+    }
+    const defaults = { logger, resyncs: true, lacksStore: false, defragThresholdBytes: 0, onProgress() {} };
+    const starting = readyStore(
+      { ...optionsFor(paths, { index: 18, matching: [] }), ...defaults, ...settings },
+      undefined,
+    );
+    if (typeof outcome === 'number') assert.equal((await starting).position.index, outcome, store);
+    else await assert.rejects(starting, outcome, store);
+    assert.deepEqual(
+      [
+        existsSync(paths.backendDir + CORRUPT_SUFFIX),
+        existsSync(`${paths.backendDir}.building`),
+        logged(/directory is a/),
+      ],
+      [outcome === 18, false, 0],
+      store,
+    );
+  }
 });

@@ -1,7 +1,8 @@
 // From a member's flags to its TLS. Verification itself is tested in test/src/tls.
+
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { testDirectory } from '@quorate/base/testing';
@@ -66,4 +67,27 @@ test("without a CA file the system's roots verify peers, which may name only the
     /valid for cluster.example, not 127.0.0.1/,
   );
   await assert.rejects(statusWith(), /valid for cluster.example, not 127.0.0.1/);
+});
+
+test('generated certificates name this host, and a peer may use one from the address of any of its names', async () => {
+  const tls = await tlsOf(
+    `--data-dir=${path('data')}`,
+    '--peer-auto-tls',
+    '--listen-peer-urls=https://0.0.0.0:1,https://127.0.0.7:2',
+  );
+  const [[{ file }, expiry] = assert.fail()] = tls.expiries();
+  const leaf = new X509Certificate(readFileSync(file));
+  assert.deepEqual(
+    [tls.clients, tls.expiries().length, expiry * 1000],
+    [undefined, 1, Date.parse(leaf.validTo)],
+  );
+  assert.deepEqual(
+    [leaf.checkIP('127.0.0.7'), leaf.checkIP('0.0.0.0'), sourceMismatch(leaf, {})],
+    ['127.0.0.7', undefined, undefined],
+  );
+  const named = await testKeyPair(path('named'), ['*.example', 'localhost']);
+  assert.equal(
+    await sourceMismatch(new X509Certificate(named.cert), { remoteAddress: '127.0.0.1' }),
+    undefined,
+  );
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import { silentLogger } from '../../contracts/logger.ts';
 import { stoppedReport } from '../../contracts/peer-report.ts';
 import { DIGEST_ENTRIES } from '../limits.ts';
@@ -65,4 +65,27 @@ test('a member is in doubt without a majority, and outvoted only by peers that a
   assert.deepEqual([alone.isInDoubt, alone.isV2Disputed, alone.outvotedBy], [true, true, []]);
   assert.deepEqual(hears(3n, 10, { v2: 9 }).outvotedBy, [2n, 3n]);
   assert.deepEqual(hears(2n, 10, { v2: 11 }).outvotedBy, []);
+});
+
+test('a difference counts from the first index on, once for each report, until its peer agrees, restarts or is silent', () => {
+  const { digests, applyTo, hears } = member(5);
+  const mismatched = mock.fn();
+  digests.mismatched.add(mismatched);
+  assert.equal(digests.report(), undefined);
+  applyTo(6);
+  assert.deepEqual(
+    [5, -1, 5, -1, -1].map((v3) => hears(2n, 5, { v3 }).isInDoubt),
+    [false, false, false, false, true],
+  );
+  digests.compare();
+  assert.deepEqual([mismatched.mock.callCount(), digests.status().isV2Disputed], [3, false]);
+  hears(3n, 6);
+  assert.deepEqual(digests.report(), { index: 6, v3: 6, v2: 7, agreesWith: [3n] });
+  digests.received(2n, {
+    ...stoppedReport(2n, 9n, undefined),
+    instance: 'new',
+    digest: { index: 7, v3: 7, v2: 7, agreesWith: [] },
+  });
+  digests.received(3n, undefined);
+  assert.deepEqual([digests.status().equal, digests.status().different], [[], []]);
 });

@@ -1,136 +1,26 @@
 // What a member does with its peers' reports. The rules that judge a single report are tested in datadir/evidence.
 
 import assert from 'node:assert/strict';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { emptyBytes } from '@quorate/base';
 import { combinations } from '@quorate/base/testing';
 import { Entry } from '@quorate/proto';
-import { EntryType, type Message, MessageType } from '@quorate/raft';
-import { historyHash, MemoryBackend, readHistory } from '@quorate/storage';
-import { V2Store } from '@quorate/v2store';
-import type { LogPosition, PeerReport } from '../../contracts/peer-report.ts';
+import { EntryType, MessageType } from '@quorate/raft';
+import { historyHash, readHistory } from '@quorate/storage';
+import type { PeerReport } from '../../contracts/peer-report.ts';
 import { survivorHash } from '../../datadir/evidence/history-rules.ts';
 import { fingerprintOf } from '../../datadir/evidence/log-position.ts';
 import { sideFile } from '../../datadir/side-files.ts';
-import { historyOf, memberOf, peerUrlsOf, testProcess } from '../../lifecycle/testing/fixtures.ts';
-import { Cluster } from '../../state/membership/cluster.ts';
-import type { WrongHistoryError } from '../../state/membership/wrong-history.ts';
+import { historyOf, memberOf, peerUrlsOf } from '../../lifecycle/testing/fixtures.ts';
 import {
   DUPLICATE_EXIT_MS,
   REJECTION_REPORT_INTERVAL_MS,
   REPORT_POLL_MS,
   REPORT_RETRY_MS,
 } from '../limits.ts';
-import type { ApplyLoop } from '../log/apply-loop.ts';
-import type { MemberContext } from '../member-parts.ts';
-import { HistoryWatch } from './history-watch.ts';
-import { OwnHistory } from './own-history.ts';
+import { at, HISTORY, setUp } from './testing/watched-peers.ts';
 
-const HISTORY = historyOf(1);
 const { MsgApp, MsgAppResp, MsgSnap, MsgVote } = MessageType;
-const at = (index: number): LogPosition => ({ index, term: 2 });
-
-/** Member 1 of three. It follows member 2 in term 2, and has committed four entries of five. The fourth has no request. */
-function setUp(t: TestContext, { isNamed = true, hasRun = true, snapshotIndex = 0 } = {}) {
-  const own = testProcess(t);
-  const stored = { memberId: 1n, clusterId: 9n, history: HISTORY, originIndex: 0 };
-  const history = new OwnHistory({ ...own, ...stored, stored: isNamed ? stored : undefined });
-  const backend = new MemoryBackend({ clock: own.clock, onError: assert.ifError });
-  const cluster = new Cluster({ localId: 1n, clusterId: 9n, v2: new V2Store(), backend });
-  for (const id of [1, 2, 3])
-    cluster.addMember(memberOf(id, hasRun || id > 1 ? {} : { clientURLs: [] }), true);
-  const entries = [1, 2, 3, 4, 5].map((index) =>
-    Entry.create({ index, term: Math.min(index, 2), data: index === 4 ? emptyBytes : Uint8Array.of(index) }),
-  );
-  const log = {
-    first: snapshotIndex + 1,
-    last: 5,
-    handed: 5,
-    committed: 4,
-    end: at(5),
-    termAt: (index: number) => entries[index - 1]?.term,
-    entryAt: (index: number) => entries[index - 1],
-  };
-  const node = {
-    log,
-    leader: 2n,
-    term: 2,
-    isLeader: false,
-    mayElect: (_last: LogPosition) => true,
-    setEligibility: (rule: object): unknown => Object.assign(node, rule),
-  };
-  const requests: { id: bigint; done(report?: PeerReport): void }[] = [];
-  const link = { capabilities: ['history'], sinceMs: 0 as number | undefined };
-  const compared = new Set<bigint>();
-  const lifecycle = { isRunning: true, isReady: true };
-  const loop = { appliedIndex: 4, appliedTerm: 2 };
-  const failures: string[] = [];
-  const context = {
-    ...own,
-    backend,
-    history,
-    cluster,
-    node,
-    lifecycle,
-    snapshotIndex,
-    snapshotTerm: log.termAt(snapshotIndex) ?? 0,
-    digests: {
-      report() {},
-      compare: t.mock.fn(),
-      received: (id: bigint, report?: PeerReport) => (report ? compared.add(id) : compared.delete(id)),
-    },
-    transport: {
-      softwareOf: () => link,
-      activeSinceMs: () => link.sinceMs,
-      askReport: (id: bigint, _timeoutMs: number, done: () => void) => requests.push({ id, done }),
-    },
-  };
-  const watch = new HistoryWatch(context as unknown as MemberContext, loop as ApplyLoop, (error) => {
-    failures.push((error as WrongHistoryError).reason);
-    lifecycle.isRunning = false;
-  });
-  const template = watch.report();
-  const reportOf = (memberId: bigint, fields: Partial<PeerReport> = {}): PeerReport => ({
-    ...template,
-    memberId,
-    instance: 'first',
-    ...fields,
-  });
-  /** @returns the peers that have yet to respond */
-  function tick(ms = REPORT_POLL_MS): bigint[] {
-    own.clock.skip(ms);
-    watch.tick(own.clock.nowMs());
-    return requests.map(({ id }) => id);
-  }
-  /** Takes how the reports of the members 2 and 3 differ from this member's. Undefined is silence. */
-  function respond(...responses: (Partial<PeerReport> | undefined)[]): void {
-    for (const { id, done } of requests.splice(0))
-      done(responses[Number(id) - 2] && reportOf(id, responses[Number(id) - 2]));
-  }
-  const poll: typeof respond = (...responses) => {
-    tick();
-    respond(...responses);
-  };
-  const delivered: number[] = [];
-  const passes = (type: MessageType, from = 2n): boolean =>
-    watch.screen({ type, from } as Message, () => delivered.push(type));
-  const admit = (id: bigint, fields?: Partial<PeerReport>) => watch.admit(reportOf(id, fields));
-  return {
-    ...context,
-    watch,
-    link,
-    loop,
-    compared,
-    failures,
-    delivered,
-    reportOf,
-    tick,
-    respond,
-    poll,
-    passes,
-    admit,
-  };
-}
 
 test('a report shows what is committed, also before the replay has reached it', (t) => {
   const { watch, loop, tick, reportOf } = setUp(t);

@@ -2,14 +2,17 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { DiskError } from '@quorate/base';
 import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
+import { Entry } from '@quorate/proto';
 import { EntryType } from '@quorate/raft';
 import { silentLogger } from '../../contracts/logger.ts';
 import { type PeerReport, stoppedReport } from '../../contracts/peer-report.ts';
 import { rejectionOf } from '../../datadir/evidence/history-rules.ts';
+import { testProcess } from '../../lifecycle/testing/fixtures.ts';
 import { encodeReport, parseReport } from '../../peer/requests/report.ts';
-import { TermStarts } from './term-starts.ts';
+import { MAX_TERM_STARTS, TermStarts } from './term-starts.ts';
 
 /** Each entry is its term and a letter for its data. */
 function memberWith(log: string, directory = '') {
@@ -89,4 +92,44 @@ test('a member that has received a snapshot takes the earlier starts from a peer
   const earlier = memberWith(MAJORITY).terms.before(wanted);
   assert.deepEqual([late.learn(wanted, earlier), late.learn(wanted, earlier)], [true, false]);
   assert.deepEqual([late.termAt(4), late.termAt(8), late.wantedBefore], [2, undefined, undefined]);
+});
+
+test('each change is saved once, a failed save is repeated, and a log that is older than the file is reported', async (t) => {
+  const { disk, paths, logger, logged } = testProcess(t);
+  const terms = new TermStarts(disk, paths.memberDir, logger);
+  const renames = t.mock.method(disk, 'rename');
+  const failure = (): never => assert.fail(new DiskError('EIO', 'open', ''));
+  const saves: number[] = [];
+  for (const [index, term] of [
+    [1, 1],
+    [2, 1],
+    [3, 2],
+    [2, 1],
+    [4, 2],
+    [5, 2],
+  ] as const) {
+    terms.committed(Entry.create({ index, term }));
+    if (index === 3) t.mock.method(disk, 'open', failure, { times: 1 });
+    for (const historyId of [undefined, 'own']) await terms.save(historyId);
+    saves.push(renames.mock.callCount());
+  }
+  assert.deepEqual(saves, [1, 1, 1, 2, 3, 3]);
+  assert.deepEqual(
+    [terms.termAt(3), terms.termAt(5), terms.before(6).length, terms.before(7).length],
+    [2, 2, 2, 0],
+  );
+  for (const index of [2, 3]) terms.load('own', { index, term: 2 }, index);
+  assert.deepEqual([terms.all.length, logged(/older than this file/)], [2, 1]);
+  t.mock.method(disk, 'open', failure);
+  terms.load('own', { index: 3, term: 2 });
+  assert.deepEqual([terms.all, terms.wantedBefore], [[], 4]);
+  assert.deepEqual(
+    [[], [{ index: 4, term: 2 }], [{ index: 1, term: 1 }]].map((earlier) => terms.learn(4, earlier)),
+    [false, false, false],
+  );
+  terms.committed(Entry.create({ index: 4, term: 3 }));
+  assert.equal(terms.learn(4, [{ index: 3, term: 2 }]), true);
+  for (let index = 5; index < 5 + MAX_TERM_STARTS; index++)
+    terms.committed(Entry.create({ index, term: index }));
+  assert.deepEqual([terms.all.length, terms.wantedBefore], [MAX_TERM_STARTS, undefined]);
 });

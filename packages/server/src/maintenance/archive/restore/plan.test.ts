@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { emptyBytes } from '@quorate/base';
 import { ArchiveError } from '../archive-error.ts';
+import { lastMark, logsAfter, readCatalog, restorableRanges } from '../catalog.ts';
 import type { Head } from '../format/heads.ts';
+import { headName, listHeads } from '../format/heads.ts';
+import { baseObjectName, baseStem, logName, spanFolder } from '../format/names.ts';
 import { MemoryStore } from '../stores/memory-store.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 import { ArchiveReader, type ReadSpan } from './archive-reader.ts';
@@ -192,5 +196,42 @@ test('a plan names the span and its bases, the nearest first, or says why there 
     if (typeof expected === 'string')
       assert.equal(`${plan().span.id} ${plan().bases.map(({ index }) => index)}`, expected, `case ${at}`);
     else assert.throws(plan, expected, `case ${at}`);
+  }
+});
+
+test('a catalog does not depend on the order of the listing or on clocks, and prefers the longer of overlapping logs', async () => {
+  const [earlier, folder] = [1, 2].map((number) => spanFolder(number, 0, 7n, 'a')) as [string, string];
+  const mark = (index: number) => ({ index, revision: index, wallMs: 100 - index });
+  const names = [
+    'notes',
+    headName(earlier),
+    ...[0, 2, 10].map((generation) => headName(folder, generation)),
+    ...[1, 5, 7].map((index) => baseObjectName(baseStem(folder, mark(index), 1n, 0), 'manifest', 0)),
+    ...(
+      [
+        [2, 3],
+        [2, 4],
+        [4, 4],
+        [4, 5],
+        [7, 8],
+      ] as const
+    ).map(([from, to]) => logName(folder, from, mark(to), 1)),
+  ];
+  for (const listing of [names, names.toReversed()]) {
+    const store = new MemoryStore(new Map(listing.map((name) => [name, emptyBytes])));
+    const { spans, unknown } = await readCatalog(store);
+    const span = spans[1]!;
+    assert.deepEqual(
+      [unknown, span.headGenerations, logsAfter(span, 1).map(({ index }) => index), lastMark(span)?.index],
+      [['notes'], [0, 2, 10], [4, 5], 8],
+    );
+    assert.deepEqual(
+      restorableRanges(span).map((range) => `${range.first.index}-${range.last.index}`),
+      ['1-5', '7-8'],
+    );
+    assert.deepEqual(
+      (await listHeads(store)).map(({ generation }) => generation),
+      [0, 10],
+    );
   }
 });

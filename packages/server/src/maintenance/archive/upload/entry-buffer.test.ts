@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededRandom, systemClock } from '@quorate/base';
-import { readRecords, splitRun } from '../format/records.ts';
+import { RECORD_HEADER_BYTES, readRecords, splitRun } from '../format/records.ts';
+import { CLOCK_TOLERANCE_MS, OBJECT_BYTES } from '../limits.ts';
 import { EntryBuffer } from './entry-buffer.ts';
 
 test('records and points do not depend on segment boundaries or on reused memory', () => {
@@ -23,5 +24,32 @@ test('records and points do not depend on segment boundaries or on reused memory
     assert.deepEqual(Buffer.concat(small.after(released)?.records ?? []), expected.bytes);
     released += random.nextUint32() % (index - released);
     small.release(released);
+  }
+});
+
+test('a batch ends at the size of an object or at a lost entry, and its time goes back only with a corrected clock', () => {
+  let wallMs = 1e6;
+  const segmentBytes = OBJECT_BYTES / 2;
+  const buffer = new EntryBuffer(
+    { ...systemClock, wallMs: () => wallMs },
+    { segmentBytes, limitBytes: 3 * segmentBytes },
+  );
+  const data = Buffer.alloc(segmentBytes - RECORD_HEADER_BYTES);
+  const times = [0, -CLOCK_TOLERANCE_MS, -1, 1].map((stepMs, at) => {
+    wallMs += stepMs;
+    buffer.add({ type: 0, term: 1, index: at + 1, data }, 0);
+    return buffer.pointAt(at + 1)!.wallMs - 1e6;
+  });
+  assert.deepEqual(times, [0, 0, -CLOCK_TOLERANCE_MS - 1, -CLOCK_TOLERANCE_MS]);
+  assert.deepEqual(
+    [0, 1, 3, 4].map((index) => buffer.after(index)?.last.index),
+    [undefined, 3, 4, undefined],
+  );
+  for (const [index, segments] of [
+    [2, 2],
+    [4, 1],
+  ] as const) {
+    buffer.release(index);
+    assert.equal(buffer.sizeBytes, segments * segmentBytes);
   }
 });
