@@ -100,10 +100,6 @@ export class SyncThread {
   readonly #bytes = Buffer.from(new SharedArrayBuffer(MAX_THREAD_WRITE_BYTES));
   readonly #callText = Buffer.from(new SharedArrayBuffer(MAX_CALL_TEXT_BYTES));
   #checkedRequests = 0;
-  #hasReceivedInTurn = false;
-  readonly #endTurn = (): void => {
-    this.#hasReceivedInTurn = false;
-  };
   readonly #onChange: () => void;
   /** Undefined if it could not start, or has failed. */
   #worker: Worker | undefined;
@@ -139,15 +135,9 @@ export class SyncThread {
     } catch {
       return;
     }
-    this.#worker.on('message', (message: Message) => {
-      // Node.js empties a port before it polls the sockets again, so a chain of quick syncs would starve them.
-      if (this.#hasReceivedInTurn) setImmediate(() => this.#receive(message));
-      else {
-        this.#hasReceivedInTurn = true;
-        setImmediate(this.#endTurn);
-        this.#receive(message);
-      }
-    });
+    // After the sockets have been read, so that their requests join the next batch. Node.js also empties a port before it polls
+    // again, so a chain of quick syncs would starve them.
+    this.#worker.on('message', (message: Message) => setImmediate(() => this.#receive(message)));
     this.#worker.on('error', (failure: Error) => {
       this.#worker = undefined;
       this.#receive({ failure });
