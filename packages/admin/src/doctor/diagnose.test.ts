@@ -255,18 +255,20 @@ test('a failed TLS handshake is not taken for a member that is down, and a total
 });
 
 test('a suggested compaction discards history, and is never one that would fail', () => {
-  const commands = (revision: number, compacted: number, alarm = 0) => {
+  const commands = (revision: number, compacted: number, alarm = 0, inUse = 100) => {
     const full = member('a', {
       etcd_debugging_mvcc_current_revision: revision,
       etcd_debugging_mvcc_compact_revision: compacted,
       etcd_server_quota_backend_bytes: 100,
       etcd_mvcc_db_total_size_in_bytes: 100,
-      etcd_mvcc_db_total_size_in_use_in_bytes: 100,
+      etcd_mvcc_db_total_size_in_use_in_bytes: inUse,
       'etcd_debugging_server_alarms{alarm_type="NOSPACE",server_id="a"}': alarm,
     });
     return report(full).map(({ command }) => command.replace(/etcdctl --endpoints \S+ (--\S+ \S+ )?/g, ''));
   };
   assert.deepEqual(commands(301, 0, 1), ['compaction --physical 301 && defrag && alarm disarm']);
+  assert.deepEqual(commands(301, 0, 1, 75), ['compaction --physical 301 && defrag && alarm disarm']);
+  assert.deepEqual(commands(301, 200, 1, 75), ['defrag && alarm disarm']);
   assert.deepEqual(commands(301, 0), ['compaction --physical 151 && defrag']);
   assert.deepEqual(commands(5100, 5000), ['compaction --physical 5050 && defrag']);
   assert.deepEqual(commands(9000, 5000), ['compaction --physical 8000 && defrag']);

@@ -47,12 +47,17 @@ export function freeDiskBytes({ metrics }: RespondingMember): number {
   return metrics.samples('quorate_disk_free_bytes')[0]?.value ?? Infinity;
 }
 
+export function hasCompacted({ metrics }: RespondingMember): boolean {
+  return metrics.sum('etcd_debugging_mvcc_compact_revision') > 0;
+}
+
 /** It is false after a defragmentation, so that the advice moves on. Other software tells only whether it has ever run one. */
-export function mayMergePages({ metrics }: RespondingMember): boolean {
+export function mayMergePages(member: RespondingMember): boolean {
+  const { metrics } = member;
   const [reported] = metrics.samples('quorate_defrag_may_merge_pages');
   if (reported !== undefined) return reported.value > 0;
   const [runs] = metrics.samples('etcd_disk_backend_defrag_duration_seconds_count');
-  return runs?.value === 0 && metrics.sum('etcd_debugging_mvcc_compact_revision') > 0;
+  return runs?.value === 0 && hasCompacted(member);
 }
 
 /** A high estimate of the store's size after a defragmentation. */

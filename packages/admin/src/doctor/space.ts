@@ -20,6 +20,7 @@ import {
   formatMissing,
   freeDiskBytes,
   freePageBytes,
+  hasCompacted,
   hasFreePages,
   mayMergePages,
   missingForCopy,
@@ -101,8 +102,10 @@ function remedy(facts: ClusterFacts, witness: RespondingMember, isAlarmed: boole
   const compact = hasNegligibleHistory(facts)
     ? undefined
     : compaction(facts, witness, isAlarmed ? 0 : KEPT_REVISIONS);
+  // A history that was never compacted would soon fill the few pages that a defragmentation frees.
   const suffices = full.every(
-    (member) => copyBytes(facts, member) < QUOTA_WARNING_SHARE * usageOf(member).quota,
+    (member) =>
+      hasCompacted(member) && copyBytes(facts, member) < QUOTA_WARNING_SHARE * usageOf(member).quota,
   );
   if ((suffices || compact === undefined) && defragmentation(facts, loose) !== undefined)
     return {
