@@ -12,6 +12,11 @@ const CALLS_BEFORE_MAGLEV = 100;
 
 /** How far the heap may grow between full collections before Node.js 26. V8 itself chooses up to 300. */
 const HEAP_GROWTH_PERCENT = 200;
+/**
+ * The same on Node.js 26, where buffers count too. V8's own choice swings with the load: too high after a burst, which keeps
+ * dead buffers resident, and too low under large values, which then cause constant collections.
+ */
+const HEAP_AND_BUFFER_GROWTH_PERCENT = 45;
 /** With a lower heap limit, as in a small container, the collector keeps its defaults. */
 const MIN_HEAP_LIMIT_BYTES = 2 ** 30;
 
@@ -35,6 +40,7 @@ function collectorFlags(version: number): string[] {
   if (version === V8_OF_NODE_26) {
     return [
       '--external-memory-accounted-in-global-limit',
+      `--heap-growing-percent=${HEAP_AND_BUFFER_GROWTH_PERCENT}`,
       // Free pages of the heap stay resident for this many seconds, in place of 8.
       '--memory-pool-timeout=1',
     ];
