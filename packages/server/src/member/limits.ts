@@ -42,8 +42,8 @@ export const PRIORITY = {
   /** A member takes over after it has been healthy for this long. The time doubles with each failure, up to the maximum. */
   probationMs: 10_000,
   maxProbationMs: 3_600_000,
-  /** A member gives way to one with a higher priority whose probation ends up to this much later, which saves an election. */
-  giveWayMs: 15_000,
+  /** A member waits for one with a higher priority whose probation ends up to this much later, which saves an election. */
+  waitForHigherMs: 15_000,
   /** Losing leadership sooner is a failure, and keeping it for this long clears the failures. */
   stableMs: 1_800_000,
   /** Priorities and broken links do not undo a `move-leader` for this long. */

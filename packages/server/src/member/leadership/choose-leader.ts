@@ -91,13 +91,14 @@ export function chooseLeader(situation: Situation): Choice {
   const preferred = others.filter(
     (voter) => canWrite(voter) && !voter.losesMember && voter.priority > situation.priority,
   );
-  const givesWay = ({ priority, probationLeftMs }: Voter): boolean =>
+  const waitsForHigher = ({ priority, probationLeftMs }: Voter): boolean =>
     preferred.some(
-      (other) => other.priority > priority && other.probationLeftMs <= probationLeftMs + PRIORITY.giveWayMs,
+      (other) =>
+        other.priority > priority && other.probationLeftMs <= probationLeftMs + PRIORITY.waitForHigherMs,
     );
   return transfer(
     'priority',
-    (voter) => preferred.includes(voter) && voter.probationLeftMs <= 0 && !givesWay(voter),
+    (voter) => preferred.includes(voter) && voter.probationLeftMs <= 0 && !waitsForHigher(voter),
   );
 }
 
