@@ -38,6 +38,13 @@ export function seesPeer({ metrics }: Pick<RespondingMember, 'metrics'>, id: str
   return metrics.sum('etcd_network_active_peers', (labels) => labels['Remote'] === id) > 0;
 }
 
+/** Both scrapes must agree, because a connection is briefly inactive after a restart. */
+export function cannotReach(from: RespondingMember, to: MemberFacts): boolean {
+  const { metrics, earlierMetrics } = from;
+  if (from === to || earlierMetrics === undefined) return false;
+  return ![metrics, earlierMetrics].some((one) => seesPeer({ metrics: one }, to.id));
+}
+
 function isConnected(facts: ClusterFacts, { id }: MemberFacts): boolean {
   const leader = leaderOf(facts);
   return (leader === undefined ? responding(facts) : [leader]).some((peer) => seesPeer(peer, id));
@@ -171,13 +178,22 @@ export function spaceShortageOf(facts: ClusterFacts): Verdict | undefined {
   return { tone: 'bad', title, detail: countOf(withFull) };
 }
 
+/** Raft works over one direction of a link, so both must have failed. */
+function hasSeparatedVoters(facts: ClusterFacts): boolean {
+  const voters = responding(facts).filter((one) => !one.isLearner && countsTowardsQuorum(facts, one));
+  return voters.some((one) => voters.some((other) => cannotReach(one, other) && cannotReach(other, one)));
+}
+
 /** How many failures the cluster can survive. */
 export function toleranceOf(facts: ClusterFacts): Verdict {
   const verdict = assess(facts, (member) => countsTowardsQuorum(facts, member));
   if (!hasLeader(facts)) return verdict;
   const count = countOf(verdict);
   if (!servesReads(facts)) return { tone: 'bad', title: 'The cluster serves no reads', detail: count };
-  if (verdict.tone !== 'bad') return verdict;
+  if (verdict.tone !== 'bad') {
+    const title = 'The cluster may not survive a member failure while a link is broken';
+    return hasSeparatedVoters(facts) ? { tone: 'warn', title, detail: count } : verdict;
+  }
   const shortage = spaceShortageOf(facts);
   if (shortage !== undefined) return shortage;
   // A leader proves a quorum, so some of the unlisted members must be learners.

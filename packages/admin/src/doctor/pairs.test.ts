@@ -1,8 +1,9 @@
 // One problem must neither hide another nor make its advice untrue.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Finding } from './facts.ts';
-import { lacks, member, QUORATE, report, TIMED_OUT } from './testing/members.ts';
+import { toleranceOf } from './condition.ts';
+import type { Finding, MemberFacts } from './facts.ts';
+import { connection, lacks, member, QUORATE, report, TIMED_OUT } from './testing/members.ts';
 
 const FULL = { ...QUORATE, 'quorate_member_sick{reason="disk-full"}': 1 };
 const STALLED = { 'quorate_member_sick{reason="disk-stalled"}': 1 };
@@ -66,4 +67,12 @@ test('without a quorum, no command that needs one is printed or promised', () =>
     assert.match(command, / doctor$/);
     assert.doesNotMatch(advice, /this command/i);
   }
+});
+
+test('no failure is said to be survivable while two voters cannot reach each other', () => {
+  const titleOf = (...members: MemberFacts[]) => toleranceOf({ members, nowMs: 0, connection }).title;
+  const [a, b, c] = [member('a'), member('b', lacks('c')), member('c', lacks('b'))];
+  assert.match(titleOf(a, b, c), /may not survive a member failure/);
+  assert.match(titleOf(a, b, member('c')), /can survive 1/);
+  assert.match(titleOf(a, b, member('c'), member('d', lacks('b'), { isLearner: true })), /can survive 1/);
 });

@@ -1,7 +1,7 @@
 // Findings about connections between members. Each member dials each other, and reports a peer that it cannot dial as
 // inactive. Raft keeps working over the other direction, so a one-way partition shows nowhere else.
 import { AS_TABLE, atCluster, atMembers, checkAgain } from './commands.ts';
-import { hasLeader, isCutOff, seesPeer, working } from './condition.ts';
+import { cannotReach, hasLeader, isCutOff, seesPeer, working } from './condition.ts';
 import {
   type ClusterFacts,
   type Finding,
@@ -10,13 +10,6 @@ import {
   type RespondingMember,
   responding,
 } from './facts.ts';
-
-/** Both scrapes must agree, because a connection is briefly inactive after a restart. */
-function cannotReach(from: RespondingMember, to: MemberFacts): boolean {
-  const { metrics, earlierMetrics } = from;
-  if (from === to || earlierMetrics === undefined) return false;
-  return ![metrics, earlierMetrics].some((one) => seesPeer({ metrics: one }, to.id));
-}
 
 function describeLink(from: RespondingMember, to: RespondingMember): string {
   return cannotReach(to, from)
