@@ -408,6 +408,7 @@ test('the doubt about a log ends when the member is ready and has committed what
   history.doubt.raise(6);
   lifecycle.isReady = true;
   for (const id of [2n, 3n]) cluster.removeMember(id, true);
+  node.log.committed = 5;
   tick();
   assert.deepEqual([history.doubt.index, node.mayElect(at(5))], [6, true]);
   node.log.committed = 6;
