@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, utimesSync, writeFileSync } from 'node:fs';
+import files from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
@@ -43,4 +45,18 @@ test('a directory holds data once it has a whole base, and only old temporary fi
     /would be left free/,
   );
   assert.deepEqual(readdirSync(uploads), ['recent']);
+});
+
+test('an empty directory that cannot be written may be a mount point, and does not permit a new cluster', async (t) => {
+  // File modes do not restrict root.
+  const access = t.mock.method(files, 'access', () => Promise.reject({ code: 'EROFS' }));
+  syncBuiltinESMExports();
+  t.after(() => {
+    access.mock.restore();
+    syncBuiltinESMExports();
+  });
+  await assert.rejects(
+    inspectBeforeFounding(pathToFileURL(scratch(t)).href, t.signal),
+    /EROFS.*Mount its volume/,
+  );
 });

@@ -42,7 +42,7 @@ import { placeBackup } from './backup.ts';
 import { pastBadSectors } from './bad-sectors.ts';
 import { type Base, basesOf } from './bases.ts';
 import { chooseCandidate, surveyInspected } from './inspect.ts';
-import { type Damage, type MemberRemains, readRemains } from './member-remains.ts';
+import { type Damage, findDamage, type MemberRemains, readRemains } from './member-remains.ts';
 
 const {
   ConfChangeAddNode: ADD,
@@ -259,6 +259,7 @@ test('a backup is trusted only where its history proves its place, and refused w
     [other, as('adopted', { restoredAt: 3 }), 'index 3, revision 3, unproven'],
     [source, as('adopted', { restoredAt: 1 }), 'index 1, revision 4, unproven'],
     [other, as('recovered', { offlineChangeAt: 5 }), 'index 4, revision 3, unproven'],
+    [other, { history: { ...HISTORY, kind: 'recovered' } }, /another cluster/],
     [other, as('recovered', { offlineChangeAt: 4 }), /another cluster/],
     [other, as('recovered', { offlineChangeAt: 1, restoredAt: 1 }), 'index 4, revision 3, unproven'],
     [source, restored(0), 'index 1, revision 4'],
@@ -306,4 +307,20 @@ test('the base that leaves the least in doubt comes first, and one without the s
     basesOf(remains, ordered.toReversed(), []).map(({ name }) => name),
     [...ordered.map(({ name }) => name), 'the start of the log'],
   );
+});
+
+test('a bad sector that only the search past the end of the log meets is damage, and no other error is', async (t) => {
+  const paths = await writeMember(t, { log: logOf(put('a')) });
+  const open = t.mock.method(nodeDisk, 'open');
+  assert.equal(await findDamage(paths), undefined);
+  const last = open.mock.callCount() - 1;
+  const failingLast = (code: string) => {
+    open.mock.mockImplementationOnce(
+      () => assert.fail(new DiskError(code, 'read', '')),
+      open.mock.callCount() + last,
+    );
+    return findDamage(paths);
+  };
+  assert.match(String((await failingLast('EIO'))?.log), /EIO/);
+  await assert.rejects(failingLast('EACCES'), /EACCES/);
 });

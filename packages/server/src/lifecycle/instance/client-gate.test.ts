@@ -3,7 +3,7 @@ import { mock, test } from 'node:test';
 import { type EtcdError, errors } from '@quorate/base';
 import { FakeClock } from '@quorate/base/testing';
 import { type MethodInfo, services } from '@quorate/proto';
-import { GrpcRouter, type UnaryCall } from '@quorate/wire';
+import { GrpcRouter, type HttpHandler, type UnaryCall } from '@quorate/wire';
 import { tryElsewhere } from '../../api/dispatch/shedding.ts';
 import { FakeStream, startRaw } from '../../api/v3/testing/fake-calls.ts';
 import { Listeners } from '../../member/listeners.ts';
@@ -164,4 +164,16 @@ test('streams pause until the next member takes them, except for keep-alives tha
   await gate.close(0);
   gate.carry(open, undefined);
   assert.equal(open.status?.message, errors.stopped.message);
+});
+
+test('an HTTP request waits for the next member too, but a probe does not', async () => {
+  const { old, ports, resume } = await setUp();
+  const http = ports.openToClients.mock.calls[0]!.arguments[0] as HttpHandler;
+  const get = (url: string) => {
+    const response = { on() {}, setHeader() {}, writeHead: () => response, end: mock.fn() };
+    http({ method: 'GET', url, headers: {}, resume() {} } as never, response as never);
+    return response.end.mock.callCount();
+  };
+  old.halt();
+  assert.deepEqual([get('/v2/keys'), get('/livez'), old.seen, await resume()], [0, 1, [], ['http']]);
 });

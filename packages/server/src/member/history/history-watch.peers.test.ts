@@ -416,3 +416,10 @@ test('the doubt about a log ends when the member is ready and has committed what
   await history.settled();
   assert.equal(file('catch-up').exists(), false);
 });
+
+test('an error while a response is judged stops the member, instead of leaving the verdict out', (t) => {
+  const { watch, poll, lifecycle } = setUp(t);
+  watch.peerDiskFilled.add(() => assert.fail('broken'));
+  poll({ isDiskFull: true });
+  assert.equal(lifecycle.isRunning, false);
+});

@@ -74,3 +74,11 @@ test('a second running cluster is reported, and a predecessor is not', async () 
   await cluster.settle();
   assert.equal(counters.otherClusters, 0);
 });
+
+test('an idle cluster replaces a head that is there but damaged', async () => {
+  const cluster = await idlePair();
+  for (const name of cluster.names(/^heads/)) cluster.objects.set(name, Buffer.from('damaged'));
+  await assert.rejects(cluster.restore());
+  await cluster.clock.advance(INTERVAL_MS + 5000);
+  assert.deepEqual(await cluster.restore(), cluster.texts);
+});
