@@ -114,19 +114,19 @@ test('a time selects its history, and says how far the undated entries after it 
 test('events are reported once each, up to the first gap', async (t) => {
   const eventsOf = async (plans: SpanPlan[], first: number, range = ALL): Promise<KeyEvent[]> => {
     const events: KeyEvent[] = [];
-    await (await historyOf(t, plans)).events(range, first, 9, (event) => events.push(event));
+    await (await historyOf(t, plans, { liveFrom: 8 })).events(range, first, 9, (event) => events.push(event));
     return events;
   };
   const cases: [SpanPlan[], number, string][] = [
     [[upTo(6, 2), upTo(7, 5), upTo(9, 7)], 2, '2,3,4,5,6,7,8,9'],
     [[upTo(5, 2), upTo(9, 7)], 3, '3,4'],
-    [[upTo(5, 3)], 2, '9'],
+    [[upTo(5, 3)], 2, '8,9'],
     [[WHOLE, RESTORED], 7, '7,8'],
   ];
   for (const [plans, first, expected] of cases)
     assert.equal(String((await eventsOf(plans, first)).map(({ revision }) => revision)), expected);
   const described = async (start: string) =>
-    (await eventsOf([upTo(8, 2)], 2, { start, end: 'c' })).map(
+    (await eventsOf([upTo(7, 2)], 2, { start, end: 'c' })).map(
       ({ kind, key, isLeased }) => `${kind} ${key}${isLeased ? ', leased' : ''}`,
     );
   assert.deepEqual(await described('a'), ['create a', 'create b, leased', 'overwrite a', 'delete b, leased']);

@@ -134,7 +134,7 @@ test('an instance locks its directory and runs its services, and leaves neither 
   await finish(request(member, putOp('a', '1')));
   await pass(3000);
   assert.equal(member.kv.compactRevision, 2);
-  for (const name of ['disk_wal_fsync_duration_seconds_count', 'server_has_leader'])
+  for (const name of ['disk_wal_write_bytes_total', 'server_has_leader'])
     assert.match((await parts.metrics.render()).body, new RegExp(`^etcd_${name} [1-9]`, 'm'));
   await finish(instance.changePeerUrls(peerUrlsOf(4)));
   await finish(instance.stop());

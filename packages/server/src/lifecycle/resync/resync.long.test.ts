@@ -24,7 +24,7 @@ import { interferingDisk } from '../../member/testing/interfering-disk.ts';
 import type { HashAnswer } from '../../peer/requests/hash.ts';
 import { buildStore } from '../../peer/snapshot-files/build.ts';
 import { prepareStore } from '../../peer/snapshot-files/index.ts';
-import { CORRUPT_SUFFIX, storedPosition } from '../../peer/snapshot-files/install.ts';
+import { CORRUPT_SUFFIX, stagedPath, storedPosition } from '../../peer/snapshot-files/install.ts';
 import { describeStore, makeFile, makeStore, scratch } from '../../peer/snapshot-files/testing/fixtures.ts';
 import { memberOf, testProcess } from '../testing/fixtures.ts';
 import { type ReadyStoreOptions, readyStore } from './ready-store.ts';
@@ -341,6 +341,7 @@ test('a start resyncs a lost store only if it may and has a peer, and opens no d
     if (store !== 'missing') await makeStore(paths.backendDir, 3, 10, 'old');
     if (store.includes('damaged')) truncateSync(storeFilePath(paths.backendDir), 5000);
     if (store.includes('install')) mkdirSync(`${paths.backendDir}.building`);
+    if (store.includes('install')) await makeStore(stagedPath(paths.backendDir), 9, 10, 'staged');
     if (store.includes('recovery')) writeRecoveryRecord(disk, paths, { copy: 'before-recover-1', from: '' });
     if (store.includes('snapshot')) {
       const snapshotter = new Snapshotter(disk, paths.snapDir);
