@@ -23,6 +23,8 @@ test('a checkpointed lease with an owner takes a leader at most 64 bytes, almost
     for (let left = count; left > 0; left--) {
       const lease = lessor.grant(BigInt(lessor.size + 1) << 20n, 9_000_000_000);
       lease.owner = `client ${left % 10}`;
+      // As for any checkpoint that this leader has proposed. It would take another one back.
+      lease.shortening = true;
       lessor.checkpoint(lease.id, 86_400 + left, false);
     }
     return usage();
