@@ -31,6 +31,7 @@ test('a directory holds data once it has a whole base, and only old temporary fi
   assert.equal(await inspectBeforeFounding(url, t.signal), false);
   const uploads = join(root, '.uploads');
   mkdirSync(uploads);
+  writeFileSync(join(root, 'notes'), '');
   for (const name of ['old', 'recent']) writeFileSync(join(uploads, name), '');
   utimesSync(join(uploads, 'old'), 0, 0);
   for (const kind of ['part', 'manifest']) {

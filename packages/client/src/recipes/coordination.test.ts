@@ -13,6 +13,7 @@ import { refusal, setUp } from '../testing/memory-cluster.ts';
 import type { ClaimOptions } from './acquire.ts';
 import { type Claim, ClaimLostError } from './claim.ts';
 import { campaign, holding, observeLeader, register, tryLock } from './coordination.ts';
+import { RegisteredValue } from './registered-value.ts';
 import { Semaphore } from './semaphore.ts';
 import { keepRegistered, lead } from './standing-claim.ts';
 
@@ -240,4 +241,19 @@ test('an observer sees each change of the leader or its value once, also across 
   await observing;
   assert.deepEqual(seen, [undefined, 'first', 'changed', 'second', true, 'third', false, true]);
   assert.deepEqual([reports(), cluster.warnings], [String(refusal('permissionDenied')), []]);
+});
+
+test('a refused value falls back to the one that was last registered, and not to an older one', async (t) => {
+  const value = new RegisteredValue('first', () => {});
+  const registered: string[] = [];
+  const publish = () =>
+    value.publish(t.signal, async (given) => {
+      if (given === 'large') throw refusal('requestTooLarge');
+      registered.push(given);
+      return { update: () => Promise.reject(refusal('noLeader')) } as unknown as Claim<string>;
+    });
+  for (const next of ['second', 'large']) await assert.rejects((await publish())!.update(next));
+  assert.equal(await publish(), undefined);
+  await publish();
+  assert.deepEqual(registered, ['first', 'second', 'second']);
 });

@@ -150,6 +150,8 @@ test('beside a running majority, a recovery names the copy that undoes it, and a
     );
     for (const number of [9, 10, 11])
       own.disk.makeDirectory(join(own.paths.dataDir, `before-recover-${number}`));
+    const list = own.disk.list.bind(own.disk);
+    if (hasSeparateWal) own.disk.list = (path) => list(path).toReversed();
     await assert.rejects(
       own.start(running),
       hasSeparateWal ? /-11.member in its place, and exchange/ : /-11.member in its place\./,

@@ -308,8 +308,11 @@ test('a snapshot that is older than the one the log begins with is not taken', a
       { id: 3n, urls: ['three-a'], isSource: true },
     ],
   });
+  const order = readOrder(orderPath(paths.memberDir))!;
   assert.equal(await resyncIfOrdered(optionsFor(paths, { index: 11 })), false);
   assert.equal((await found(paths)).snapshot, 12);
+  writeOrder(orderPath(paths.memberDir), order);
+  assert.equal(await resyncIfOrdered(optionsFor(paths, { index: 12 })), true, 'one of the same age is');
 });
 
 test('a start resyncs a lost store only if it may and has a peer, and opens no damaged one', async (t) => {

@@ -7,12 +7,12 @@ import type { MemberParts } from '../member-parts.ts';
 import { Digests } from './digests.ts';
 
 /** Member 1 of three. Its v3 digest after an entry is the entry's index, and its v2 digest is 7. */
-function member(storeIndex = 0) {
+function member(storeIndex = 0, v2: { digest?: number } = { digest: 7 }) {
   const kv = { consistentIndex: storeIndex, digest: 0, revision: 0 };
   const cluster = { members: () => [1, 2, 3], member: () => ({}) };
   const digests = new Digests({
     kv,
-    v2: { digest: 7 },
+    v2,
     cluster,
     logger: silentLogger,
   } as unknown as MemberParts);
@@ -88,4 +88,10 @@ test('a difference counts from the first index on, once for each report, until i
   });
   digests.received(3n, undefined);
   assert.deepEqual([digests.status().equal, digests.status().different], [[], []]);
+});
+
+test('a v2 digest that is not known yet differs from none', () => {
+  const { applyTo, hears } = member(0, {});
+  applyTo(1);
+  assert.deepEqual(hears(2n, 1).different, []);
 });

@@ -4,7 +4,14 @@ import { EntryType } from '@quorate/raft';
 import { ArchiveError } from '../archive-error.ts';
 import { seal, unseal } from '../format/envelope.ts';
 import { HeadFile } from '../format/heads.ts';
-import { type LogObject, parseObjectName } from '../format/names.ts';
+import {
+  baseObjectName,
+  baseStem,
+  type LogObject,
+  logName,
+  parseObjectName,
+  spanFolder,
+} from '../format/names.ts';
 import { decodeLogBody, RECORD_HEADER_BYTES, readRecords, writeRecord } from '../format/records.ts';
 import { MemoryStore } from '../stores/memory-store.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
@@ -189,4 +196,25 @@ test('a head or a log with a valid checksum is still refused if it is malformed'
     [4, 4],
   ] as const)
     assert.throws(() => decode(length, index), /malformed/);
+});
+
+test('a reader follows a head into the generations after the one that it knew', async () => {
+  const store = new MemoryStore(new Map());
+  for (const index of [0, 1, 2]) {
+    const point = { index, term: 1, revision: 0, fingerprint: 0, wallMs: 0 };
+    await new HeadFile(store, 'a', index).write({ point, uploader: 1n });
+  }
+  assert.equal((await new HeadFile(store, 'a').read())?.point.index, 2);
+});
+
+test('an earlier span without a head is left out only if it has no base either', async () => {
+  const [earlier, later] = [1, 2].map((number) => spanFolder(number, 0, 7n, 'a')) as [string, string];
+  const mark = { index: 2, revision: 2, wallMs: 0 };
+  const base = (folder: string) => baseObjectName(baseStem(folder, mark, 1n, 0), 'manifest', 0);
+  const foldersWith = async (name: string): Promise<string[]> => {
+    const store = new MemoryStore(new Map([name, base(later)].map((one) => [one, Buffer.alloc(0)])));
+    return (await ArchiveReader.open(store)).spans.map(({ folder }) => folder);
+  };
+  assert.deepEqual(await foldersWith(base(earlier)), [earlier, later]);
+  assert.deepEqual(await foldersWith(logName(earlier, 2, mark, 1)), [later]);
 });
