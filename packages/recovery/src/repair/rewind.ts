@@ -3,8 +3,8 @@ import { emptyBytes } from '@quorate/base';
 import {
   type Entry,
   EntryType,
-  InternalRaftRequest,
-  LeaseGrantRequest,
+  type InternalRaftRequest,
+  Lease,
   type PutRequest,
   type TxnRequest,
 } from '@quorate/proto';
@@ -60,7 +60,7 @@ interface Rewound {
   readonly revision: number;
   readonly keptRecords: number;
   /** They lead from that revision to the store's last one. */
-  readonly requests: readonly Iterable<Uint8Array>[];
+  readonly requests: Iterable<Uint8Array>;
   /** Puts back everything but the revisions. */
   restore(backend: Backend): void;
 }
@@ -86,12 +86,13 @@ function rewind(backend: Backend, log: UsableLog, { doubtful, foundRevisions }: 
   for (const { bucket, key } of stored)
     if (bucket === 'alarm' || leases.get(Buffer.from(key).readBigInt64BE()) === 'granted')
       backend.delete(bucket, key);
+  // Older keys are attached only to the leases that exist when the store opens.
+  for (const [id, first] of leases) if (first === 'revoked') putLease(backend, id);
   writeConsistentIndex(backend, 0, 0);
-  const grants = [...leases].flatMap(([id, first]) => (first === 'revoked' ? [grantOf(id)] : []));
   return {
     revision: anchor.revision,
     keptRecords,
-    requests: [grants, writesOf(log.entries(anchor.index, consistentIndex))],
+    requests: writesOf(log.entries(anchor.index, consistentIndex)),
     restore(replayed) {
       for (const { bucket, key } of leasesAndAlarms(replayed)) replayed.delete(bucket, key);
       for (const { bucket, key, value } of stored) replayed.put(bucket, key, value);
@@ -135,8 +136,7 @@ function findAnchor(
 
 function* numbered(requests: Rewound['requests']): Generator<Entry> {
   let index = 0;
-  for (const part of requests)
-    for (const data of part) yield { type: EntryType.EntryNormal, index: ++index, term: 1, data };
+  for (const data of requests) yield { type: EntryType.EntryNormal, index: ++index, term: 1, data };
 }
 
 /** The requests that can lead to a revision. */
@@ -176,8 +176,8 @@ function putsIn(txn: TxnRequest | undefined): PutRequest[] {
   return txn ? [...txn.success, ...txn.failure].flatMap((op) => op.requestPut ?? putsIn(op.requestTxn)) : [];
 }
 
-function grantOf(id: bigint): Uint8Array {
-  return InternalRaftRequest.encode(
-    InternalRaftRequest.create({ leaseGrant: LeaseGrantRequest.create({ ID: id, TTL: 1 }) }),
-  );
+function putLease(backend: Backend, id: bigint): void {
+  const key = Buffer.alloc(8);
+  key.writeBigInt64BE(id);
+  backend.put('lease', key, Lease.encode(Lease.create({ ID: id, TTL: 1 })));
 }

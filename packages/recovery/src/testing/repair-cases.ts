@@ -104,6 +104,18 @@ export const CASES: Record<string, Case> = {
     purgedTo: 3,
     inStore: ['value of d'],
   },
+  'the same, across the end of an older lease': {
+    log: logOf(grant(1n), put('a', 'a', 1n), put('b'), put('d'), put('c', 'c', 1n), revoke(1n)),
+    purgedTo: 3,
+    inStore: ['value of d'],
+  },
+  'the same, if a lost user could change the replay': {
+    log: logOf(...USERS, ...WRITES),
+    purgedTo: 6,
+    inStore: ['value of d', 'alice'],
+    doubts: [/in doubt: 5\. /, /"d"/, /Users may be missing/],
+    leaves: 'abce xy 106',
+  },
   'the same, across a change of users': {
     log: logOf(...WRITES, user('bob')),
     purgedTo: 3,
