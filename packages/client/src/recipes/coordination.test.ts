@@ -13,8 +13,10 @@ import { refusal, setUp } from '../testing/memory-cluster.ts';
 import type { ClaimOptions } from './acquire.ts';
 import { type Claim, ClaimLostError } from './claim.ts';
 import { campaign, holding, observeLeader, register, tryLock } from './coordination.ts';
+import { Election } from './election.ts';
 import { RegisteredValue } from './registered-value.ts';
 import { Semaphore } from './semaphore.ts';
+import { Session } from './session.ts';
 import { keepRegistered, lead } from './standing-claim.ts';
 
 test('a claim ends as soon as it may be lost, and leaves its lease to run out', async (t) => {
@@ -243,17 +245,41 @@ test('an observer sees each change of the leader or its value once, also across 
   assert.deepEqual([reports(), cluster.warnings], [String(refusal('permissionDenied')), []]);
 });
 
-test('a refused value falls back to the one that was last registered, and not to an older one', async (t) => {
-  const value = new RegisteredValue('first', () => {});
-  const registered: string[] = [];
-  const publish = () =>
-    value.publish(t.signal, async (given) => {
-      if (given === 'large') throw refusal('requestTooLarge');
-      registered.push(given);
-      return { update: () => Promise.reject(refusal('noLeader')) } as unknown as Claim<string>;
-    });
-  for (const next of ['second', 'large']) await assert.rejects((await publish())!.update(next));
-  assert.equal(await publish(), undefined);
-  await publish();
-  assert.deepEqual(registered, ['first', 'second', 'second']);
+test("an election's observer continues after a compaction, and fails if it may not watch", async (t) => {
+  const { cluster, scope } = setUp(t);
+  const seen: string[] = [];
+  cluster.write('e/a', 'first');
+  cluster.write('e/b', 'second');
+  const election = new Election(await Session.open(scope.client), 'e');
+  election.observe(({ kvs }) => seen.push(String(kvs[0]!.value))).catch((error) => seen.push(String(error)));
+  for (const name of ['compacted', 'permissionDenied'] as const) {
+    await cluster.pass();
+    [...cluster.watches][0]!.fail(refusal(name));
+    cluster.write('e/a');
+  }
+  await cluster.pass();
+  assert.deepEqual(seen, ['first', 'second', String(refusal('permissionDenied'))]);
+});
+
+test('a refused value falls back to the one that was last accepted, and not to an older one', async (t) => {
+  for (const acceptsUpdate of [false, true]) {
+    const value = new RegisteredValue('first', () => {});
+    const registered: string[] = [];
+    const update = async (given: string) => {
+      if (given !== 'third') throw refusal('noLeader');
+    };
+    const publish = () =>
+      value.publish(t.signal, async (given) => {
+        if (given === 'large') throw refusal('requestTooLarge');
+        registered.push(given);
+        return { update } as unknown as Claim<string>;
+      });
+    await assert.rejects((await publish())!.update('second'));
+    const claim = (await publish())!;
+    if (acceptsUpdate) await claim.update('third');
+    await assert.rejects(claim.update('large'));
+    assert.equal(await publish(), undefined);
+    await publish();
+    assert.deepEqual(registered, ['first', 'second', acceptsUpdate ? 'third' : 'second']);
+  }
 });
