@@ -238,7 +238,11 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
   }
 
   async outcome(): Promise<Outcome> {
-    const views = await this.#views();
+    // A learner is judged too, because its host may be a voter in the other run. No step has waited for it.
+    for (const host of this.#learners)
+      if (this.#running.has(host))
+        await this.#site.settle(async () => (await this.#site.read(host)) !== undefined);
+    const views = await this.#views([...this.#running]);
     const idle = [...this.#running].filter((host) => !views.has(host));
     return {
       views,
@@ -278,8 +282,9 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
     }
   }
 
-  async #views(): Promise<Map<number, View>> {
-    const hosts = [...this.#running].filter((host) => !this.#learners.has(host));
+  async #views(
+    hosts: readonly number[] = [...this.#running].filter((host) => !this.#learners.has(host)),
+  ): Promise<Map<number, View>> {
     const read = await Promise.all(hosts.map((host) => this.#site.read(host)));
     const views = new Map(read.flatMap((view, at) => (view ? [[hosts[at]!, view] as const] : [])));
     for (const host of OWN_HOSTS)
