@@ -123,6 +123,8 @@ export const patroni: Scenario = {
         '--force',
       ]);
       await assertReplicates(second, first, 'switched');
+      // Patroni never applies a change of the configuration that arrives while it takes the server to be starting.
+      await whenOk(`${first.restUrl}/replica`);
       await assertHoldsLeaderKey(cluster, api, second);
     });
 
@@ -134,8 +136,10 @@ export const patroni: Scenario = {
       await retry(async () =>
         assert.ok((await fetch(`${second.restUrl}/config`, { method: 'PATCH', body })).ok),
       );
-      for (const server of [first, second])
+      for (const server of [first, second]) {
+        await retry(async () => assert.match(await whenOk(`${server.restUrl}/config`), /7MB/));
         await retry(async () => assert.equal(await sql(server, 'show work_mem'), '7MB'));
+      }
       await assertHoldsLeaderKey(cluster, api, second);
     });
 
