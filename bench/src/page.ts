@@ -1,10 +1,15 @@
-// Generates docs/reference/BENCHMARKS.md. Every figure in its plots and tables comes from the results.
-import { QUORATE_VERSION } from '@quorate/base';
 import { image, type Picture } from './plots/picture.ts';
 import { ratioPlot } from './plots/ratios.ts';
 import { type Question, questions } from './questions.ts';
 import { summaryPlot } from './readme.ts';
-import { findSeries, type Results, roundsOf, type SectionResult, type Series } from './results.ts';
+import {
+  findSeries,
+  markOfEarlierVersion,
+  type Results,
+  roundsOf,
+  type SectionResult,
+  type Series,
+} from './results.ts';
 import { figureTable, workloadTable } from './tables.ts';
 
 const SUMMARY = `**A Quorate member handles requests on one core, while Go etcd uses all cores.** Here the members and the load generator
@@ -61,10 +66,7 @@ function answer(question: Question, results: Results): string[] {
   if (series.length === 0) return [];
   const sources = figures
     .filter(([id]) => id in results)
-    .map(([id]) => {
-      const version = /^Quorate ([^,]+)/.exec(results[id]?.software ?? '')?.[1] ?? QUORATE_VERSION;
-      return `\`${id}\`${version === QUORATE_VERSION ? '' : ` (measured on Quorate ${version})`}`;
-    });
+    .map(([id]) => `\`${id}\`${markOfEarlierVersion(results[id])}`);
   const images = picturesOf(question, results).map((picture) => image(picture));
   const table = layout === 'workloads' ? workloadTable(series) : figureTable(series);
   const shown = images.length === 0 ? [table] : ['<details><summary>Table</summary>', table, '</details>'];

@@ -1,7 +1,7 @@
 // Generates the README's plot and table, so that its figures come from the results too.
 import { image, type Picture } from './plots/picture.ts';
 import { ratioPlot } from './plots/ratios.ts';
-import { findSeries, type Results, type Series } from './results.ts';
+import { findSeries, markOfEarlierVersion, type Results, type Series } from './results.ts';
 import { brief, median } from './statistics.ts';
 import { markOfFewRounds, noteOnFewRounds, outcomeOf, table } from './tables.ts';
 
@@ -43,7 +43,7 @@ export function summaryPlot(results: Results): Picture[] {
 export function renderReadme(readme: string, results: Results): string {
   if (!BETWEEN_MARKERS.test(readme)) throw new Error('README.md has no markers for the table of speed');
   const series = ROWS.map(([, id, pattern]) => findSeries(results, id, pattern)[0]);
-  const rows = ROWS.map(([label], at) => cells(label, series[at]));
+  const rows = ROWS.map(([label, id], at) => cells(label + markOfEarlierVersion(results[id]), series[at]));
   const paragraphs = [
     ...summaryPlot(results).map((picture) => image(picture, 'docs/reference/')),
     table(['', 'Quorate', 'Go etcd', 'Result'], rows),

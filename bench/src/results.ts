@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { QUORATE_VERSION } from '@quorate/base';
 import { root } from './programs.ts';
 
 /** One figure, with a value for each round. */
@@ -41,6 +42,11 @@ export function readResults(): Results {
 
 export function roundsOf(result: SectionResult | undefined): number {
   return Math.max(0, ...(result?.series.map(({ quorate }) => quorate.length) ?? []));
+}
+
+export function markOfEarlierVersion(result: SectionResult | undefined): string {
+  const version = /^Quorate ([^,]+)/.exec(result?.software ?? '')?.[1] ?? QUORATE_VERSION;
+  return version === QUORATE_VERSION ? '' : ` (measured on ${version})`;
 }
 
 /** Joins the rounds of equal figures, in order. */

@@ -73,8 +73,13 @@ test("the README's figures match the recorded results, and new results replace t
       go: [30.4, 30, 31],
     }),
     production: run({ ...rate([704], [1000]), row: 'put 256 B to a follower (1 × 1)' }),
+    single: {
+      ...run({ ...rate([1], [1]), row: 'empty member', name: 'restart' }),
+      software: 'Quorate 0.1.0, Go etcd 3.7.5',
+    },
   });
   for (const row of [
+    'one empty member (measured on 0.1.0) † |',
     'through a follower † | 704/s | 1000/s | worse |',
     "the leader's disk hangs † | 0.0996 % | 30.4 % | better |",
     'the leader is cut off | not measured |',
