@@ -2,6 +2,7 @@
 // so that programs that call none (the client) need no native addon.
 import { constants, fstatSync, readdirSync, statSync } from 'node:fs';
 import { getSystemErrorName } from 'node:util';
+import { FatalError } from '@quorate/base';
 import { loadAddon } from './addon.ts';
 
 type CFunction = (...parameters: unknown[]) => number;
@@ -79,9 +80,19 @@ export function isCLibraryLoaded(): boolean {
   return library !== undefined;
 }
 
+function bind(prototype: string): CFunction {
+  try {
+    return cLibrary().func(prototype);
+  } catch (cause) {
+    // `koffi` generates code for a variadic function, which a flag of Node.js can forbid.
+    if (!(cause instanceof EvalError)) throw cause;
+    throw new FatalError(`cannot call the C library: ${cause.message}`, { cause });
+  }
+}
+
 /** The function with this C prototype, such as `int close(int)`. */
 export function cFunction(prototype: string): CFunction {
-  const found = functions.get(prototype) ?? cLibrary().func(prototype);
+  const found = functions.get(prototype) ?? bind(prototype);
   functions.set(prototype, found);
   return found;
 }
