@@ -87,6 +87,7 @@ export { hasUnfinishedInstall } from './peer/snapshot-files/install.ts';
 export { BACKUP_SUFFIX, databaseIndex } from './peer/snapshot-files/prepare.ts';
 export { canonicalEntry } from './state/apply/canonical-entry.ts';
 export { concernsBackendOnly, decodeEntry } from './state/apply/entry-decode.ts';
+export { leaseKey } from './state/lease/lessor.ts';
 export {
   CLUSTER_VERSION_PATH,
   Cluster,

@@ -8,7 +8,7 @@ import {
   type PutRequest,
   type TxnRequest,
 } from '@quorate/proto';
-import { decodeEntry } from '@quorate/server/internal';
+import { decodeEntry, leaseKey } from '@quorate/server/internal';
 import {
   type Backend,
   type BackendEntry,
@@ -177,7 +177,5 @@ function putsIn(txn: TxnRequest | undefined): PutRequest[] {
 }
 
 function putLease(backend: Backend, id: bigint): void {
-  const key = Buffer.alloc(8);
-  key.writeBigInt64BE(id);
-  backend.put('lease', key, Lease.encode(Lease.create({ ID: id, TTL: 1 })));
+  backend.put('lease', leaseKey(id), Lease.encode(Lease.create({ ID: id, TTL: 1 })));
 }
