@@ -1,3 +1,5 @@
+// Generates docs/reference/BENCHMARKS.md. Every figure in its plots and tables comes from the results.
+
 import { image, type Picture } from './plots/picture.ts';
 import { ratioPlot } from './plots/ratios.ts';
 import { type Question, questions } from './questions.ts';
