@@ -1,12 +1,16 @@
 // Compiles an archive's scripts with the archive's own Node.js: V8 rejects a cache from another architecture.
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { filesUnder } from '../setup.mjs';
 import { makePortable } from './portable.mjs';
 import { run } from './tools.mjs';
 
-/** Without these, the bytes depend on the hash seed and on when the collector ran. A command still draws its own seed. */
+/** Without these, the bytes depend on the hash seed. A command still draws its own seed. */
 const REPRODUCIBLE = ['--predictable', '--random-seed=1'];
+/** Enough MiB to compile everything without a garbage collection. */
+const LARGE_HEAP = ['--initial-old-space-size=512', '--min-semi-space-size=128', '--max-semi-space-size=128'];
+const COMPILER = fileURLToPath(new URL('compile-without-gc.cjs', import.meta.url));
 
 const MACHINES = { x64: { qemu: 'x86_64', debian: 'amd64' }, arm64: { qemu: 'aarch64', debian: 'arm64' } };
 
@@ -29,7 +33,7 @@ export async function codeCaches(lib, cpu) {
   const node = join(lib, 'portable-node');
   const commands = join(lib, 'dist', 'commands');
   writeFileSync(node, makePortable(readFileSync(join(lib, 'node')), cpu), { mode: 0o755 });
-  await runOn(cpu, node, [...REPRODUCIBLE, 'compile.js'], commands);
+  await runOn(cpu, node, [...REPRODUCIBLE, ...LARGE_HEAP, COMPILER], commands);
   const caches = filesUnder(join(commands, 'cache'))
     .sort()
     .map((file) => {
