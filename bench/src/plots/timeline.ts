@@ -16,7 +16,9 @@ function draw(seconds: readonly Series[]): string {
     }));
     return [
       Plot.areaY(points, { x: 'time', y1: 'low', y2: 'high', fill: COLORS[system], fillOpacity: 0.25 }),
-      Plot.line(points, { x: 'time', y: 'middle', stroke: COLORS[system], strokeWidth: 2, marker: 'dot' }),
+      Plot.line(points, { x: 'time', y: 'middle', stroke: COLORS[system], strokeWidth: 2 }),
+      // A line's own markers would get new IDs each time that the plot is drawn.
+      Plot.dot(points, { x: 'time', y: 'middle', fill: COLORS[system] }),
     ];
   });
   const caption = [
