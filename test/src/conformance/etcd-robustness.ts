@@ -31,6 +31,20 @@ const SCENARIOS = [
  */
 const NEEDS_LASTING_PARTITION = /Issue(15271|20221)$/;
 
+/** These stop members that are behind the suite's peer proxies. */
+const RESTARTS_BEHIND_PROXY = /ClusterOfSize3$/;
+
+/**
+ * A proxy stops accepting for good once its member has refused 17 connections, because nothing reads its queue of errors.
+ * This rule drops the refusals of the peer ports, so that the proxy waits for the member instead.
+ */
+const DROP_REFUSALS = `table ip peers {
+  chain refusals {
+    type filter hook output priority 0;
+    tcp sport { 20001, 20006, 20011 } tcp flags rst tcp sequence 0 drop;
+  };
+}`;
+
 /** The suite panics on a lease checkpoint in the WAL, and cannot pass on a variable whose value contains `=`. */
 const LAUNCHER = `#!/bin/sh
 export ETCD_FEATURE_GATES=LeaseCheckpoint=false
@@ -40,7 +54,11 @@ exec node --require "$0-preload.cjs" "$0-quorate" "$@"
 async function runScenario(root: string, name: string): Promise<CheckResult> {
   const pattern = name.split('/').map((part) => `^${part}$`);
   const flags = ['-test.v', `-test.run=${pattern.join('/')}`, `-test.timeout=${TIMEOUT_SECONDS}s`];
-  const { code, stdout, stderr } = await runCommand(...isolated(join(BINARIES, 'robustness'), flags), {
+  const suite = join(BINARIES, 'robustness');
+  const command = RESTARTS_BEHIND_PROXY.test(name)
+    ? isolated('sh', ['-c', 'nft "$0" && exec "$@"', DROP_REFUSALS, suite, ...flags])
+    : isolated(suite, flags);
+  const { code, stdout, stderr } = await runCommand(...command, {
     cwd: join(root, 'tests', 'robustness'),
     env: {
       RESULTS_DIR: join(LOGS, 'robustness-results'),
@@ -57,7 +75,8 @@ async function runScenario(root: string, name: string): Promise<CheckResult> {
 
 /** Runs the selected scenarios one at a time, because each demands a minimum throughput. */
 export async function etcdRobustness(only: RegExp): Promise<SuiteResult> {
-  const skipped = isInstalled('go') ? noIsolation : 'Go is not installed';
+  const missing = ['go', 'nft'].find((program) => !isInstalled(program));
+  const skipped = missing === undefined ? noIsolation : `${missing} is not installed`;
   if (skipped !== false) return { suite: SUITE, checks: [], skipped };
   buildMissing(['robustness'], []);
   mkdirSync(LOGS, { recursive: true });
