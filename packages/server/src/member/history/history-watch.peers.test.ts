@@ -423,3 +423,39 @@ test('an error while a response is judged stops the member, instead of leaving t
   poll({ isDiskFull: true });
   assert.equal(lifecycle.isRunning, false);
 });
+
+test('a joining member takes no reports from the memberships that precede its own addition', (t) => {
+  for (const response of [{ history: HISTORY }, { rejection: 'forked' as const }]) {
+    const joiner = setUp(t, { isNamed: false, hasRun: false, isAdded: false });
+    const learn = t.mock.method(joiner.history, 'learn', async () => {});
+    joiner.poll(response, response);
+    assert.deepEqual([joiner.failures, learn.mock.callCount(), joiner.passes(MsgApp)], [[], 0, true]);
+    joiner.cluster.addMember(memberOf(1, { clientURLs: [] }), true);
+    assert.deepEqual(joiner.tick(1), [2n, 3n]);
+  }
+});
+
+test("a response from a peer's former URL is discarded, and the peer is asked again", (t) => {
+  for (const response of [{ history: HISTORY }, { rejection: 'forked' as const }]) {
+    const { cluster, history, failures, tick, respond, passes } = setUp(t, { isNamed: false });
+    const learn = t.mock.method(history, 'learn', async () => {});
+    tick(1);
+    for (const id of [2, 3])
+      cluster.updateRaftAttributes(BigInt(id), { peerURLs: peerUrlsOf(id + 2), isLearner: false }, true);
+    respond(response, response);
+    assert.deepEqual([failures, learn.mock.callCount(), passes(MsgApp)], [[], 0, false]);
+    respond({}, {});
+    assert.ok(passes(MsgApp));
+  }
+});
+
+test("earlier terms that first arrive together with the history's ID are saved", async (t) => {
+  const { history, poll, disk } = setUp(t, { isNamed: false, hasRun: false, snapshotIndex: 2 });
+  const [learn, save] = [t.mock.method(history, 'learn'), t.mock.method(history, 'saveTerms')];
+  const earlierTerms = [{ index: 1, term: 1 }, at(2)];
+  for (let n = 0; n < 2; n++) {
+    poll({ history: HISTORY, earlierTerms });
+    await Promise.all([...learn.mock.calls, ...save.mock.calls].map(({ result }) => result));
+  }
+  assert.equal(sideFile(disk, history.paths, 'terms').lines()[1], JSON.stringify(earlierTerms));
+});

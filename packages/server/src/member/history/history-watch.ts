@@ -250,7 +250,7 @@ export class HistoryWatch {
       // The removed member may have passed on an ID since the others reported.
       for (const peer of this.#peers.values()) peer.response = undefined;
     }
-    for (const { id } of cluster.members()) {
+    for (const { id } of this.#isBeforeOwnAddition() ? [] : cluster.members()) {
       if (id === cluster.localId) continue;
       const peer = this.#peerOf(id);
       if (peer.isAsking || nowMs < peer.dueMs) continue;
@@ -268,6 +268,13 @@ export class HistoryWatch {
     this.#held.tick(nowMs);
     this.#guard.tick();
     this.#adoptIfUnnamed();
+  }
+
+  /** A joining member first replays past memberships, whose URLs may lead to the cluster from which this one was copied. */
+  #isBeforeOwnAddition(): boolean {
+    const { cluster } = this.#context;
+    const { localId } = cluster;
+    return !this.#hasDataAtStake && cluster.member(localId) === undefined && !cluster.isRemoved(localId);
   }
 
   #peerOf(id: bigint): Peer {
@@ -301,6 +308,9 @@ export class HistoryWatch {
     transport.askReport(id, REPORT_POLL_MS, (report) => {
       peer.isAsking = false;
       if (!lifecycle.isRunning || this.#peers.get(id) !== peer) return;
+      // The process at a member's former URLs does not speak for it.
+      const urls = cluster.member(id)?.peerURLs ?? askedUrls;
+      if (urls.join() !== askedUrls.join()) return this.#ask(id, peer, this.#context.clock.nowMs());
       if (report?.rejection === 'duplicate') peer.duplicateSinceMs ??= nowMs;
       else peer.duplicateSinceMs = undefined;
       const isCopy = report?.memberId === id && isRecoveredCopy(history.current, report.history, askedUrls);
@@ -399,6 +409,8 @@ export class HistoryWatch {
     const { earlierTerms = [], leaderId, term } = report;
     if (wantsTermsBefore === undefined || !lifecycle.isReady || report.rejection !== undefined) return;
     if (leaderId === 0n || leaderId !== own.leaderId || term !== own.term) return;
+    // They are saved under the history's ID, so they wait until that is recorded.
+    if (own.history?.id === undefined && report.history?.id !== undefined) return;
     if (history.terms.learn(wantsTermsBefore, earlierTerms)) void history.saveTerms();
   }
 

@@ -22,13 +22,16 @@ export const HISTORY = historyOf(1);
 export const at = (index: number): LogPosition => ({ index, term: 2 });
 
 /** Member 1 of three. It follows member 2 in term 2, and has committed four entries of five. The fourth has no request. */
-export function setUp(t: TestContext, { isNamed = true, hasRun = true, snapshotIndex = 0 } = {}) {
+export function setUp(
+  t: TestContext,
+  { isNamed = true, hasRun = true, isAdded = true, snapshotIndex = 0 } = {},
+) {
   const own = testProcess(t);
   const stored = { memberId: 1n, clusterId: 9n, history: HISTORY, originIndex: 0 };
   const history = new OwnHistory({ ...own, ...stored, stored: isNamed ? stored : undefined });
   const backend = new MemoryBackend({ clock: own.clock, onError: assert.ifError });
   const cluster = new Cluster({ localId: 1n, clusterId: 9n, v2: new V2Store(), backend });
-  for (const id of [1, 2, 3])
+  for (const id of isAdded ? [1, 2, 3] : [2, 3])
     cluster.addMember(memberOf(id, hasRun || id > 1 ? {} : { clientURLs: [] }), true);
   const entries = [1, 2, 3, 4, 5].map((index) =>
     Entry.create({ index, term: Math.min(index, 2), data: index === 4 ? emptyBytes : Uint8Array.of(index) }),
