@@ -121,6 +121,7 @@ test('a copy at another address runs only once the cluster lists it there', () =
     outcome(seeing(peer, silent, copy, [{ role: 'learned', urls: url('old'), standing: old }]));
   const listing = member({ members: [...others, source] });
   assert.match(seen(listing, silent), /^wait.*"etcdctl member update \w+ --peer-urls=http:\/\/a:2380"/);
+  assert.match(seen(listing, silent), /separate cluster.*--force-new-cluster/);
   assert.match(seen({ ...listing, hasQuorum: false }, silent), /^wait.*delete \/data\/member\/home/);
   assert.match(seen(listing, listing), /^wait.*is running/);
   assert.equal(seen(listing, empty('a')), 'restart');
@@ -230,7 +231,10 @@ test('a restored minority is not joined when a member of the old cluster falls s
     return outcome({ ...seen, peers });
   };
   const survivor = member({ history: old, hasQuorum: false });
-  assert.match(after(survivor), /^wait: http:..c:2380 was restored from a backup.*restart this member/);
+  assert.match(
+    after(survivor),
+    /^wait: http:..c:2380 was restored from a backup.*restore the other members.*restart this member/,
+  );
   assert.equal(after(empty('b')), 'join, replacing []');
   assert.equal(after(survivor, restored('b', 'c')), 'join, replacing []');
   assert.equal(after(survivor, member({ history: next, members: named('c') })), 'join, replacing []');

@@ -30,6 +30,7 @@ import { vacancyIn, vacancyWithoutQuorum } from './vacancy.ts';
 const DEFAULT_NAME = 'default';
 export const UNRELATED =
   'The running cluster does not continue the history of this data, so --self-heal leaves it alone. It may be the only copy of its writes. To join that cluster, move the data directory aside';
+const SECOND_CLUSTER = 'To make a separate cluster from a copy, start it with --force-new-cluster instead';
 const AGAIN: Decision = { action: 'survey again' };
 
 const wait = (reason: string): Decision => ({ action: 'wait', reason });
@@ -137,15 +138,15 @@ function relocate(
   if (!seen.hasListened) return AGAIN;
   if (asked.some(({ standing }) => standing.kind === 'member' && (standing.memberId ?? id) === id))
     return wait(
-      `member ${hex64(id)} is running at ${listed.peerURLs}, and this data directory is a copy of its own. To add a member, change --name`,
+      `member ${hex64(id)} is running at ${listed.peerURLs}, and this data directory is a copy of its own. To add a member, change --name. ${SECOND_CLUSTER}`,
     );
   const ownUrls = shellWord(String(seen.peers.find(({ role }) => role === 'own')?.urls));
   const remedy =
     quorate.length > 0
       ? `run "etcdctl member update ${hex64(id)} --peer-urls=${ownUrls}"`
-      : `delete ${seen.homePath} and restart this member, because the others have no quorum to record the move`;
+      : `delete ${seen.homePath} and restart this member, because it has found no quorum to record the move`;
   return wait(
-    `${objection}. If it has moved here, make sure that it never starts at ${listed.peerURLs} again, and ${remedy}`,
+    `${objection}. If it has moved here, make sure that it never starts at ${listed.peerURLs} again, and ${remedy}. ${SECOND_CLUSTER}`,
   );
 }
 
