@@ -67,6 +67,12 @@ export class PeerPort {
       return;
     }
     const path = (request.url ?? '').split('?', 1)[0] as string;
+    // The store is closed after the transport. The member list is in memory, and may keep a peer from overruling a running quorum.
+    if (this.#parts.transport.isStopped && path !== MEMBERS_PATH) {
+      fail(response, 503, 'the member is stopping');
+      request.resume();
+      return;
+    }
     const route = EXACT_ROUTES.get(path) ?? PREFIX_ROUTES.find(([prefix]) => path.startsWith(prefix))?.[1];
     if (route === undefined) fail(response, 404, '404 page not found');
     else route(this.#parts, request, response, path);

@@ -181,6 +181,10 @@ export class EtcdTransport implements PeerTransport {
     );
   }
 
+  get isStopped(): boolean {
+    return this.#stopped;
+  }
+
   stop(): Promise<void> {
     this.#stopped = true;
     this.#sweeper?.cancel();

@@ -17,7 +17,7 @@ test('a joining member learns of a downgrade even if the quorum depends on its v
     membership: { downgradeInfo: () => ({ enabled: true }) },
     readBarrier: (sink: ReadSink) => void sinks.push(sink),
   };
-  port.open({ member, clock, logger: silentLogger } as unknown as PeerPortParts);
+  port.open({ member, transport: {}, clock, logger: silentLogger } as unknown as PeerPortParts);
   const answers: unknown[] = [];
   const ask = (): void => {
     const response = { setHeader() {}, end: (body: unknown) => void answers.push(body) };

@@ -1,7 +1,7 @@
 // Both sides of the peer routes of --self-heal: `GET /self-heal` reports a process's standing, and `POST` changes the membership.
 
 import { hex64, parseHex64 } from '@quorate/base';
-import { parseHistory } from '@quorate/storage';
+import { parseHistory, StoreDamageError } from '@quorate/storage';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type {
@@ -41,7 +41,14 @@ export function serveHealing(parts: PeerPortParts, request: HttpRequest, respons
     return;
   }
   if (request.method === 'GET') {
-    void standingOf(healing, clock).then((standing) => respondWithStanding(response, standing));
+    standingOf(healing, clock).then(
+      (standing) => respondWithStanding(response, standing),
+      (error: unknown) => {
+        // The backend has reported the damage, and the member raises its alarm.
+        if (!(error instanceof StoreDamageError)) throw error;
+        fail(response, 503, 'the store is damaged');
+      },
+    );
     return;
   }
   if (!requireMethod(request, response, 'POST')) return;
