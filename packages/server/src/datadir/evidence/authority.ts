@@ -44,6 +44,7 @@ export function isRestoredMinority(other: ClusterView, urls: readonly string[], 
 export function restoredMinorityAdvice(urls: readonly string[]): string {
   return (
     `${urls} was restored from a backup, but a restored minority does not replace its cluster. To keep the cluster's data, ` +
-    "move that member's data directory aside. To go back to the backup, restore the other members from the same file"
+    "move that member's data directory aside. To go back to the backup, stop every member, that one too, and restore " +
+    'each from the same file with the full --initial-cluster'
   );
 }

@@ -233,7 +233,7 @@ test('a restored minority is not joined when a member of the old cluster falls s
   const survivor = member({ history: old, hasQuorum: false });
   assert.match(
     after(survivor),
-    /^wait: http:..c:2380 was restored from a backup.*restore the other members.*restart this member/,
+    /^wait: http:..c:2380 was restored from a backup.*restore each from the same file.*restart this member/,
   );
   assert.equal(after(empty('b')), 'join, replacing []');
   assert.equal(after(survivor, restored('b', 'c')), 'join, replacing []');
