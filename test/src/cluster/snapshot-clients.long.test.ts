@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { prefixRangeEnd, utf8Bytes, utf8Text } from '@quorate/base';
+import { GrpcCode, prefixRangeEnd, utf8Bytes, utf8Text } from '@quorate/base';
 import { type MethodInfo, services, WatchCreateRequest } from '@quorate/proto';
-import { connectGrpc } from '@quorate/wire';
+import { type CallStatus, connectGrpc } from '@quorate/wire';
 import { FaultyCluster } from '../faults/faulty-cluster.ts';
 import { eventually, type TestMember } from '../harness/cluster.ts';
 import { temporaryDirectory } from '../harness/process.ts';
@@ -147,4 +147,35 @@ test('connections, logins, streams and waiting requests survive the installation
       [true, 0],
     ],
   );
+});
+
+test('a slowly read range stream ends with UNAVAILABLE when its store is replaced', async (t) => {
+  const faulty = new FaultyCluster(['--snapshot-count=60', '--snapshot-catchup-entries=2']);
+  t.after(() => faulty.dispose());
+  await faulty.create();
+  const leader = await faulty.cluster.leader();
+  const member = faulty.members.find((one) => one !== leader) as TestMember;
+  for (let at = 0; at < 200; at++) await member.put(`k${at}`, 'v'.repeat(100_000));
+  const channel = await connectGrpc({ host: '127.0.0.1', port: member.clientPort });
+  t.after(() => channel.close({ force: true }));
+  const { path, request } = KV.RangeStream;
+  const stream = channel.stream(path);
+  const ended = new Promise<CallStatus>((resolve) => (stream.onEnd = resolve));
+  stream.send(request.encode(request.create({ key: utf8Bytes('k'), rangeEnd: utf8Bytes('l') })));
+  stream.halfClose();
+  await new Promise((resolve) => (stream.onMessage = resolve));
+  stream.pause();
+  // Old values are not in the record cache.
+  await member.call('kv/deleterange', { key: btoa('k'), range_end: btoa('l') });
+
+  await faulty.partition(member);
+  member.log = '';
+  for (let at = 0; at < 10; at++) await leader.put('other', 'v');
+  leader.log = '';
+  while (!leader.log.includes('compacted Raft logs')) await leader.put('other', 'v');
+  faulty.heal();
+  await until('the installation', () => /another member.*ready to serve/s.test(member.log));
+  stream.resume();
+  const { code, message } = await ended;
+  assert.deepEqual([code, message], [GrpcCode.Unavailable, 'etcdserver: server stopped']);
 });

@@ -492,3 +492,11 @@ test('LMDB: a defragmentation fills half-empty pages, and keeps what is committe
   assert.equal(hash, await model.hashAll());
   assert.ok(bytesInUse < fullBytes - (0.9 * 4000 * 600) / 2, `${bytesInUse} of ${fullBytes}`);
 });
+
+test('LMDB: no snapshot is opened during or after a close', async (t) => {
+  const subject = lmdbSubject();
+  t.after(subject.dispose);
+  const backend = subject.open();
+  await Promise.all([backend.close(), assert.rejects(backend.snapshot(), /the backend is closed/)]);
+  await assert.rejects(backend.snapshot(), /the backend is closed/);
+});

@@ -38,6 +38,7 @@ import {
   type BackendSize,
   type BackendSnapshot,
   type BucketName,
+  closedText,
   type FetchRequest,
   type HashRevisionsQuery,
   type RevisionEntry,
@@ -93,6 +94,7 @@ export class LmdbBackend implements Backend {
   private readonly pageBytes: number;
   private observer: BackendObserver | undefined;
   private abandoned = false;
+  private isClosing = false;
   private closed = false;
   private lastMain = -1;
   private lastSub = -1;
@@ -351,7 +353,7 @@ export class LmdbBackend implements Backend {
   }
 
   snapshot(): Promise<BackendSnapshot> {
-    return this.exchange.snapshot();
+    return this.isClosing ? Promise.reject(new Error(closedText)) : this.exchange.snapshot();
   }
 
   releaseMemory(): Promise<void> {
@@ -365,6 +367,7 @@ export class LmdbBackend implements Backend {
 
   async close(): Promise<void> {
     if (this.closed) return;
+    this.isClosing = true;
     this.setWaitsForSpace(false);
     for (const end of this.readerThreads) await end();
     await this.exchange.defragmenting?.catch(() => {});

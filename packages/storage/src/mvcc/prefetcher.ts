@@ -48,6 +48,7 @@ export class StorePrefetcher implements Prefetcher {
   }
 
   *steps(spans: Iterable<ReadSpan>, onCold: OnCold): Generator<void, void> {
+    this.#checkOpen();
     const revisions: number[] = [];
     let visited = 0;
     for (const span of spans) {
@@ -65,6 +66,10 @@ export class StorePrefetcher implements Prefetcher {
 
   *#pause(): Generator<void, void> {
     yield;
+    this.#checkOpen();
+  }
+
+  #checkOpen(): void {
     if (this.#parts.isClosed()) throw new MvccError(MvccErrorKind.closed);
   }
 

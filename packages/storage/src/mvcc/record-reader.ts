@@ -6,10 +6,13 @@ import type { Backend } from '../backend/index.ts';
 import type { PendingRevisions } from '../backend/pending-revisions.ts';
 import type { KeyIndex } from './key-index.ts';
 import type { RecordArena } from './record-arena.ts';
+import { MvccError, MvccErrorKind } from './types.ts';
 
 export class RecordReader {
   /** Records of the open sliced txn, which the backend does not have yet. */
   staged: PendingRevisions | undefined;
+  /** A request may outlive its store. What it then needs from the backend throws MvccError closed. */
+  isClosed = false;
   private readonly backend: Backend;
   private readonly index: KeyIndex;
   private readonly arena: RecordArena;
@@ -49,6 +52,7 @@ export class RecordReader {
 
   /** Like `stored` for each pair (main, sub) of `revisions`. */
   storedAll(revisions: readonly number[], memory?: Allocator): Uint8Array[] {
+    if (this.isClosed) throw new MvccError(MvccErrorKind.closed);
     const records = this.backend.getPuts?.(revisions, memory) ?? [];
     for (let at = 0; at < revisions.length / 2; at++) {
       records[at] ??= this.stored(revisions[2 * at] as number, revisions[2 * at + 1] as number, memory);
@@ -62,6 +66,7 @@ export class RecordReader {
       const at = this.staged.find(main, sub << 1);
       if (at >= 0) return copyBytes(this.staged.view(at), memory);
     }
+    if (this.isClosed) throw new MvccError(MvccErrorKind.closed);
     const record = this.backend.getRevision(main, sub, false, memory);
     if (record !== undefined) return record;
     const detail = `revision ${main}/${sub} is in the index but not in the backend`;

@@ -360,6 +360,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
     // An unfinished sliced txn has left nothing in the backend.
     assert(!this.txn.open || this.txn.sliced, 'no txn is open');
     this.closed = true;
+    this.records.isClosed = true;
     this.hub.close();
     this.compaction.close(new MvccError(MvccErrorKind.closed));
   }

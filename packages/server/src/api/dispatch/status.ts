@@ -6,7 +6,7 @@
 
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
-import { StoreDamageError } from '@quorate/storage';
+import { MvccError, MvccErrorKind, StoreDamageError } from '@quorate/storage';
 import { PrefixQuotaError } from '../../contracts/prefix-quota.ts';
 
 /** The part of a call that can be ended with a failure; unary calls and streams differ in the method's name only. */
@@ -30,6 +30,7 @@ export function failWithThrown(call: Failable, thrown: unknown): void {
 export function requestFailure(thrown: unknown): EtcdError | undefined {
   // The backend has reported the damage, and the member raises its alarm.
   if (thrown instanceof StoreDamageError) return errors.corrupt;
+  if (thrown instanceof MvccError && thrown.kind === MvccErrorKind.closed) return errors.stopped;
   return thrown instanceof EtcdError ? thrown : undefined;
 }
 

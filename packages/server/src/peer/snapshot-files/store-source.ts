@@ -76,7 +76,7 @@ class ThreadSource implements StoreSource {
         throw new Error('the snapshot is closed');
       }
       this.#hold = hold;
-    } else {
+    } else if (this.#ended === undefined) {
       await this.#backend.forceCommit();
     }
     return this.#call('pin', [this.#backend.openFile]);

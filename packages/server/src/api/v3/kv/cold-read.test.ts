@@ -155,3 +155,21 @@ test('an entry does not count as applied during its fetch, and does not wait for
   await deleted;
   assert.deepEqual([member.kv.consistentIndex, member.kv.keyCount], [member.appliedIndex(), 0]);
 });
+
+test('a read that outlives its store fails as stopped, and leaves the backend alone', async (t) => {
+  const { router, member } = await setUp(t);
+  const stream = new FakeStream(router, services.KV.RangeStream);
+  const { mock } = t.mock.method(member.backend, 'getRevision');
+  member.kv.close();
+  stream.write(RangeRequest.from(ALL));
+  const stopped = { message: `${errors.stopped.code}: ${errors.stopped.message}` };
+  for (const range of [{ key: 'k300' }, FEW, ALL]) {
+    const compare = [{ ...range, target: CompareTarget.VALUE, result: CompareResult.NOT_EQUAL, value: 'x' }];
+    await assert.rejects(call(router, services.KV.Range, RangeRequest.from(range)), stopped);
+    for (const txn of [{ compare }, { success: [{ requestRange: range }] }])
+      await assert.rejects(call(router, services.KV.Txn, TxnRequest.from(txn)), stopped);
+  }
+  const span = { key: Buffer.from(ALL.key), rangeEnd: Buffer.from(ALL.rangeEnd) };
+  assert.throws(() => member.kv.prefetcher?.steps([span], () => {}).next(), { kind: 'closed' });
+  assert.deepEqual([stream.status?.message, mock.callCount()], [errors.stopped.message, 0]);
+});
