@@ -68,7 +68,8 @@ function restoreSeconds(url: string, dataDir: string, revision: number): number 
 async function measureRestore(server: RunningServer, url: string, gigabytes: number): Promise<Figure[]> {
   await fill(server, url, Math.ceil((gigabytes * 1e9) / BASE_VALUE.length), BASE_VALUE);
   // An emptied archive gets a new base, so the small entries are all that is replayed.
-  rmSync(new URL(url), { recursive: true, maxRetries: 10 });
+  // A running member may still be uploading a base, or the entries that a base covers.
+  await server.restart(async () => rmSync(new URL(url), { recursive: true }));
   const { first } = await fill(server, url, 0, SMALL_VALUE);
   const { last } = await fill(server, url, Math.ceil(gigabytes * ENTRIES_PER_GB), SMALL_VALUE);
   await server.kill();
