@@ -1,7 +1,8 @@
 export { hasSyncThread, writeInPool, writeWithin } from './disk/bounded-write.ts';
-export * from './disk/disk-node.ts';
+export { nodeDisk } from './disk/disk-node.ts';
 export { measureSpace } from './disk/disk-space.ts';
 export * from './disk/durable-file.ts';
+export { moveDirectory, renameOrLinkDirectory } from './disk/move-directory.ts';
 export * from './disk/scratch-directory.ts';
 export { MAX_THREAD_WRITE_BYTES, type WriteFailure } from './disk/sync-thread.ts';
 export * from './native/addon.ts';

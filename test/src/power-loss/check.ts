@@ -10,8 +10,6 @@ import { encodeNumber, metaKeys, recordSum } from './ledger.ts';
 import { LmdbFile } from './lmdb-file.ts';
 
 const STORE = 'db.lmdb/data.mdb';
-/** In its place between the two renamings that end a defragmentation. */
-const COPY = 'db.lmdb.defrag/data.mdb';
 
 /** The power goes after one in so many operations, */
 const OPERATIONS_A_LOSS = 6;
@@ -49,7 +47,7 @@ export async function checkPowerLosses(
     const files = disk.afterPowerLoss(random);
     report.losses++;
     try {
-      const store = files.get(STORE) ?? files.get(COPY);
+      const store = files.get(STORE);
       assert(store !== undefined, 'there is a store');
       const index = checkStore(store);
       assert(index >= forced, `commit ${forced} was forced, the store has ${index}`);

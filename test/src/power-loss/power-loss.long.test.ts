@@ -58,7 +58,7 @@ const mistakes: Record<string, (operations: Operation[]) => Operation[]> = {
       return next?.kind !== 'rename';
     }),
   'the flush of the names after a defragmentation': (operations) =>
-    operations.filter((operation) => !isSync(operation, '')),
+    operations.filter((operation) => !isSync(operation, 'db.lmdb')),
 };
 
 for (const [name, leaveOut] of Object.entries(mistakes)) {

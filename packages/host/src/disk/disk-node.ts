@@ -56,7 +56,7 @@ function makeTree(path: string): void {
 }
 
 /** Runs a system call, turning its failure into a DiskError. */
-function attempt<T>(operation: string, path: string, call: () => T): T {
+export function attempt<T>(operation: string, path: string, call: () => T): T {
   try {
     return call();
   } catch (error) {

@@ -4,7 +4,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { FatalError, systemClock } from '@quorate/base';
-import { nodeDisk, renameDurably } from '@quorate/host';
+import { moveDirectory, nodeDisk, renameDurably } from '@quorate/host';
 import { ConfState } from '@quorate/proto';
 import { type Entry, EntryType } from '@quorate/raft';
 import {
@@ -66,6 +66,13 @@ export async function switchBack(options: SwitchOptions): Promise<Switched> {
   if (new LogDoubt(nodeDisk, paths.memberDir).index !== undefined) {
     refuse('the WAL may lack entries that the member has acknowledged. Start it and let it catch up');
   }
+  // An interrupted move of the store may have left its directory without the data file.
+  if (
+    existsSync(paths.backendDir + RETIRED_SUFFIX) &&
+    existsSync(paths.boltPath) &&
+    !existsSync(storeFilePath(paths.backendDir))
+  )
+    nodeDisk.removeTree(paths.backendDir);
   const own = existsSync(paths.backendDir) ? await inspectStore(paths) : undefined;
   const plan = own?.plan ?? (await inspectDatabase(paths, target));
   const reason = obstacle(plan, target);
@@ -155,7 +162,7 @@ async function convert(
     const copy = join(paths.dataDir, `${COPY_NAME}-${number}`);
     renameDurably(nodeDisk, unfinished, copy);
     nodeDisk.removeTree(paths.backendDir + RETIRED_SUFFIX);
-    renameDurably(nodeDisk, paths.backendDir, paths.backendDir + RETIRED_SUFFIX);
+    moveDirectory(nodeDisk, paths.backendDir, paths.backendDir + RETIRED_SUFFIX);
     step?.('retired');
     return copy;
   } finally {

@@ -1,5 +1,6 @@
 // What a member finds on its own disk, and how it sets unusable data aside.
 import { type Disk, DiskError, FatalError, joinPath, makeDirectoryDurable } from '@quorate/base';
+import { moveDirectory } from '@quorate/host';
 import { StoreDamageError, storeFilePath, Wal, WalError } from '@quorate/storage';
 import { UnusableData } from '../contracts/healing.ts';
 import { type DataPaths, hasSeparateWal } from '../datadir/data-dir.ts';
@@ -53,12 +54,12 @@ export function asUnusable(error: unknown): UnusableData | undefined {
 }
 
 /**
- * Renames the member's files. A separate WAL goes first, oldest segment first, so that what a crash leaves cannot start.
+ * Renames the member's files. If that takes several steps, the WAL goes first, oldest segment first, so that what a crash leaves cannot start.
  * @returns the new name of the `member` directory
  * @throws FatalError
  */
 export function setAside(disk: Disk, paths: DataPaths, wallMs: number): string {
-  const { dataDir, memberDir, walDir } = paths;
+  const { memberDir, walDir } = paths;
   const time = new Date(wallMs).toISOString().replace(/[-:]|\.\d+/g, '');
   try {
     let suffix = `set-aside-${time}`;
@@ -75,8 +76,7 @@ export function setAside(disk: Disk, paths: DataPaths, wallMs: number): string {
         disk.syncDirectory(walDir);
       }
     }
-    disk.rename(memberDir, `${memberDir}.${suffix}`);
-    disk.syncDirectory(dataDir);
+    moveDirectory(disk, memberDir, `${memberDir}.${suffix}`, ['wal', 'snap']);
     return `${memberDir}.${suffix}`;
   } catch (cause) {
     if (!(cause instanceof DiskError)) throw cause;

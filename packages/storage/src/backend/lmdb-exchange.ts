@@ -1,12 +1,11 @@
 // Replaces the environment of an open store, to defragment or to remap it. Snapshots pin an environment, so they are opened here too.
 import { renameSync } from 'node:fs';
-import { rename, rm } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { type FileHandle, open, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { assert, type Clock, sleep } from '@quorate/base';
-import { nodeDisk, syncDirectoryAsync } from '@quorate/host';
 import { defragmentPollMs } from './limits.ts';
 import type { LmdbEnvironment } from './lmdb-environment.ts';
-import { COPY_SUFFIX, checkRoomForCopy, OLD_SUFFIX, storePlacement } from './store-directory.ts';
+import { checkRoomForCopy, copyDirectory, storeFilePath, storePlacement } from './store-directory.ts';
 import type { BackendObserver, BackendSize, BackendSnapshot } from './types.ts';
 import type { WriterThread } from './writer-thread.ts';
 
@@ -62,16 +61,16 @@ export class LmdbExchange {
     environment.refresh();
     const transaction = environment.root.useReadTransaction();
     const openedMs = this.store.clock.nowMs();
-    let open = true;
+    let isOpen = true;
     return {
       read(bucket, afterKey, maxBytes) {
-        assert(open, 'the snapshot is open');
+        assert(isOpen, 'the snapshot is open');
         const start = afterKey === undefined ? undefined : Buffer.concat([afterKey, Buffer.alloc(1)]);
         return environment.read(bucket, start, undefined, 0, maxBytes, transaction);
       },
       close: () => {
-        if (!open) return;
-        open = false;
+        if (!isOpen) return;
+        isOpen = false;
         transaction.done();
         this.openSnapshots--;
         this.store.observer()?.snapshotClosed(this.store.clock.nowMs() - openedMs);
@@ -104,8 +103,7 @@ export class LmdbExchange {
         `cannot defragment ${this.store.directory}: it is a mount point; mount its parent directory instead`,
       );
     }
-    const copy = this.store.directory + COPY_SUFFIX;
-    const old = this.store.directory + OLD_SUFFIX;
+    const copy = copyDirectory(this.store.directory);
     await rm(copy, { recursive: true, force: true });
     const { writer, directory, defragmentSpareBytes: spareBytes } = this.store;
     // The writer checks the room once it knows the merged size, but it holds all requests while a commit waits for space.
@@ -119,43 +117,78 @@ export class LmdbExchange {
       await sleep(this.store.clock, defragmentPollMs);
     }
     const over = this.beginExchange();
+    const held: FileHandle[] = [];
     try {
-      try {
-        await this.store.writer.ask({ kind: 'finishDefragment' });
-      } catch (error) {
-        // The copy is gone, the environment as it was.
-        await this.store.writer.ask({ kind: 'reopen' });
-        throw error;
-      }
-      await this.takeOver(copy, old);
+      await (process.platform === 'win32' ? this.replaceClosed(copy) : this.replaceOpen(copy, held));
     } finally {
       over();
+      // The next defragmentation or start removes whatever remains.
+      await Promise.allSettled([rm(copy, { recursive: true, force: true })]);
+      await Promise.allSettled(held.map((handle) => handle.close()));
     }
-    // Freeing a large file takes the kernel a while: not on this thread.
-    await rm(old, { recursive: true, force: true });
   }
 
-  /** Both threads go over to the copy: first the readers here, at once; then the writer, with what waits there. */
-  private async takeOver(copy: string, old: string): Promise<void> {
-    // Windows cannot rename a directory with open files. Elsewhere the writer unmaps the old file, off this thread.
-    const mustClose = process.platform === 'win32';
+  /**
+   * One rename of the data file replaces the store. Whatever needs a descriptor or disk space comes before it, where a failure
+   * leaves the old store in use.
+   * @param held receives the handles that the caller must close
+   */
+  private async replaceOpen(copy: string, held: FileHandle[]): Promise<void> {
+    const { writer, directory, layers } = this.store;
+    let names: FileHandle;
+    let next: LmdbEnvironment | undefined;
     try {
-      if (mustClose) await this.store.writer.ask({ kind: 'release' });
-      const before = this.store.layers.environment;
-      if (!mustClose) this.store.layers.environment = this.store.openEnvironment(copy);
+      // The last close frees the old file, which takes too long for this thread or the writer.
+      held.push(await open(storeFilePath(directory)));
+      names = await open(directory);
+      held.push(names);
+      await writer.ask({ kind: 'finishDefragment' });
+      next = this.store.openEnvironment(copy);
+      await rename(storeFilePath(copy), storeFilePath(directory));
+    } catch (error) {
+      void next?.close();
+      await this.orFail(() => this.resumeWriter('reopen'));
+      throw error;
+    }
+    const before = layers.environment;
+    layers.environment = next;
+    await this.orFail(async () => {
       void before.close();
-      if (mustClose) {
-        renameSync(this.store.directory, old);
-        renameSync(copy, this.store.directory);
-        this.store.layers.environment = this.store.openEnvironment();
-      } else {
-        await rename(this.store.directory, old);
-        await rename(copy, this.store.directory);
-      }
       // The writer commits nothing to the copy before its name is durable.
-      await syncDirectoryAsync(nodeDisk, dirname(this.store.directory));
-      const reply = await this.store.writer.ask({ kind: mustClose ? 'reopen' : 'adopt' });
-      if (reply.size !== undefined) this.store.resized(reply.size);
+      await names.sync().catch((cause: Error) => {
+        throw new Error(`cannot sync ${directory}: ${cause.message}`, { cause });
+      });
+      await this.resumeWriter('adopt');
+    });
+    // Either reader table will do for the next start, but NFS cannot remove a directory that holds an open file.
+    await rename(join(copy, 'lock.mdb'), join(directory, 'lock.mdb')).catch(() => {});
+  }
+
+  /** Windows cannot replace an open file, so both threads close the store, and open whichever file then has its name. */
+  private async replaceClosed(copy: string): Promise<void> {
+    const { writer, directory, layers } = this.store;
+    try {
+      await writer.ask({ kind: 'finishDefragment' });
+      await writer.ask({ kind: 'release' });
+      void layers.environment.close();
+      renameSync(storeFilePath(copy), storeFilePath(directory));
+    } finally {
+      await this.orFail(() => {
+        if (!layers.environment.isOpen) layers.environment = this.store.openEnvironment();
+        return this.resumeWriter('reopen');
+      });
+    }
+  }
+
+  private async resumeWriter(kind: 'adopt' | 'reopen'): Promise<void> {
+    const { size } = await this.store.writer.ask({ kind });
+    if (size !== undefined) this.store.resized(size);
+  }
+
+  /** For steps without which the store cannot go on. */
+  private async orFail(steps: () => Promise<void>): Promise<void> {
+    try {
+      await steps();
     } catch (error) {
       this.store.fail(error as Error);
       throw error;

@@ -47,7 +47,7 @@ export type WriterRequest =
   | { readonly kind: 'adopt'; readonly id: number }
   /** Lets go of the environment. From here on requests wait in the writer until `reopen`. */
   | { readonly kind: 'release'; readonly id: number }
-  /** Opens the environment again if it was let go, and works off what waits. */
+  /** Abandons any copy, opens the environment again if it was let go, and works off what waits. */
   | { readonly kind: 'reopen'; readonly id: number }
   /** See Backend.setWaitsForSpace. It overtakes the requests that wait. */
   | { readonly kind: 'waitForSpace'; readonly id: number; readonly waits: boolean }

@@ -388,6 +388,8 @@ export class LmdbWriter {
   }
 
   private reopen(): void {
+    void this.copy?.environment.close();
+    this.copy = undefined;
     if (!this.released) return;
     this.environment = new LmdbEnvironment(this.settings.directory, this.settings.mapSizeBytes);
     this.environment.beginFreePages();

@@ -1,30 +1,35 @@
 // The directory of a store, and the copies that are made beside it.
-import { existsSync, lstatSync, renameSync, rmSync, statSync } from 'node:fs';
+import { existsSync, lstatSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { nodeDisk } from '@quorate/host';
+import { moveDirectory, nodeDisk } from '@quorate/host';
 import { defragmentSpareBytes, defragmentSpareShare } from './limits.ts';
 import { dataFileName } from './lmdb-environment.ts';
 
-export const COPY_SUFFIX = '.defrag';
-export const OLD_SUFFIX = '.old';
+const COPY_SUFFIX = '.defrag';
+const OLD_SUFFIX = '.old';
 
 /** The one file that holds the data of the store in `directory`. */
 export function storeFilePath(directory: string): string {
   return join(directory, dataFileName);
 }
 
+/** Where a defragmentation builds its copy, which must be on the store's file system. */
+export function copyDirectory(directory: string): string {
+  return storePlacement(directory) === 'directory' ? directory + COPY_SUFFIX : join(directory, COPY_SUFFIX);
+}
+
 /**
- * Cleans up after an interrupted defragmentation. The copy replaces the store in two renames, and only when it is
- * complete and flushed, so a copy without a store beside it is the store.
+ * Cleans up after an interrupted defragmentation. Up to 0.7, the complete copy replaced the store's directory in two renames,
+ * so a copy without a store beside it is the store.
  */
 export function clearDefragmentation(directory: string): void {
   const copy = directory + COPY_SUFFIX;
-  if (!existsSync(directory) && existsSync(copy)) renameSync(copy, directory);
-  rmSync(copy, { recursive: true, force: true });
-  rmSync(directory + OLD_SUFFIX, { recursive: true, force: true });
+  if (!existsSync(directory) && existsSync(copy)) moveDirectory(nodeDisk, copy, directory);
+  for (const path of new Set([copy, copyDirectory(directory), directory + OLD_SUFFIX]))
+    rmSync(path, { recursive: true, force: true });
 }
 
-/** Whether the operator has put the store directory itself elsewhere. Replacing the store renames that directory. */
+/** Whether the operator has put the store directory itself elsewhere. Installing a snapshot renames that directory. */
 export function storePlacement(directory: string): 'directory' | 'symbolic link' | 'mount point' {
   const own = lstatSync(directory, { throwIfNoEntry: false });
   if (own === undefined) return 'directory';

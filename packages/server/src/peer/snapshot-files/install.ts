@@ -15,13 +15,20 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { FatalError, systemClock } from '@quorate/base';
-import { nodeDisk, renameDurably, renameDurablyAsync } from '@quorate/host';
+import {
+  moveDirectory,
+  nodeDisk,
+  renameDurably,
+  renameDurablyAsync,
+  renameOrLinkDirectory,
+} from '@quorate/host';
 import {
   LmdbBackend,
   type LoadedFile,
   type StorePosition,
   StoreView,
   snapDatabaseName,
+  storeFilePath,
 } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
 import { type BuildOptions, buildStore } from './build.ts';
@@ -109,10 +116,16 @@ export function switchStore(storeDirectory: string, hooks: SwitchOptions = {}): 
   const replaced = storeDirectory + REPLACED;
   if (existsSync(storeDirectory)) {
     rmSync(replaced, { recursive: true, force: true });
-    renameDurably(nodeDisk, storeDirectory, replaced);
+    renameOrLinkDirectory(nodeDisk, storeDirectory, replaced);
     hooks.step?.('moved-away');
   }
-  renameDurably(nodeDisk, storeDirectory + READY, storeDirectory);
+  const ready = storeDirectory + READY;
+  if (existsSync(storeDirectory)) {
+    // The directory cannot be renamed, so its file is replaced. It must not share a reader table with the old store.
+    rmSync(join(storeDirectory, 'lock.mdb'), { force: true });
+    renameDurably(nodeDisk, storeFilePath(ready), storeFilePath(storeDirectory));
+    rmSync(ready, { recursive: true, force: true });
+  } else moveDirectory(nodeDisk, ready, storeDirectory);
   hooks.step?.('switched');
   if (hooks.keepOldAs !== undefined) keepReplacedStore(storeDirectory, hooks.keepOldAs);
   rmSync(replaced, { recursive: true, force: true });
@@ -123,12 +136,12 @@ export function switchStore(storeDirectory: string, hooks: SwitchOptions = {}): 
 export function keepReplacedStore(storeDirectory: string, suffix: string): void {
   const replaced = storeDirectory + REPLACED;
   if (existsSync(storeDirectory) && existsSync(replaced))
-    renameDurably(nodeDisk, replaced, storeDirectory + suffix);
+    moveDirectory(nodeDisk, replaced, storeDirectory + suffix);
 }
 
 /** Where the store in a directory stands; undefined when there is none. */
 export async function storedPosition(storeDirectory: string): Promise<StorePosition | undefined> {
-  if (!existsSync(storeDirectory)) return undefined;
+  if (!existsSync(storeFilePath(storeDirectory))) return undefined;
   const view = new StoreView(storeDirectory);
   try {
     return view.pin();
@@ -167,7 +180,7 @@ export async function recoverStore(
       logger.info('finishing an interrupted replacement of the key-value store', { path: storeDirectory });
       switchStore(storeDirectory, hooks);
     } else if (wasSwitching) {
-      renameDurably(nodeDisk, storeDirectory + REPLACED, storeDirectory);
+      moveDirectory(nodeDisk, storeDirectory + REPLACED, storeDirectory);
     } else if (existsSync(ready)) {
       await settleDefragmentation(storeDirectory);
     }

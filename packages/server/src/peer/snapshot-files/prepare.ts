@@ -2,6 +2,7 @@
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Disk, emptyBytes, FatalError, systemClock } from '@quorate/base';
+import { nodeDisk, renameOrLinkDirectory } from '@quorate/host';
 import type { Snapshot } from '@quorate/raft';
 import {
   LmdbBackend,
@@ -202,7 +203,7 @@ function setAside(backendDir: string, logger: Logger): void {
     path: aside,
   });
   rmSync(aside, { recursive: true, force: true });
-  renameSync(backendDir, aside);
+  renameOrLinkDirectory(nodeDisk, backendDir, aside);
 }
 
 /** The database stays beside the store, out of a Go etcd's sight, for whoever wants to go back. */

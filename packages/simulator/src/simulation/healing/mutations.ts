@@ -67,7 +67,7 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   mutation(
     'old data is deleted',
     'local-data',
-    'disk.rename(memberDir, ',
+    'moveDirectory(disk, memberDir, ',
     'disk.removeTree(memberDir, ',
     'damage',
   ),
