@@ -14,7 +14,7 @@ process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
 
 /** The assertions of these files would catch some mutations first, and so hide whether a checker does. */
 const ASSERTED =
-  /packages.(raft.dist.(leader|follower|feed)|server.dist.member.log.(log-driver|write-rules))\.js$/;
+  /packages.(raft.dist.(leader|follower|feed)|server.dist.member.log.(log-driver|state-machine|write-rules))\.js$/;
 const withoutAssertions = (path, text) => ({
   contents: ASSERTED.test(path) ? text.replace(/\bassert\(/g, 'void (') : text,
 });

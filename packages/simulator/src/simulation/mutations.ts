@@ -50,8 +50,8 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   {
     name: 'a commit claims a sliced delete that has not ended',
     file: 'server/dist/member/log/state-machine.js',
-    find: 'this.#kv.setConsistentIndex(consistentIndex, consistentTerm);',
-    replace: '{}',
+    find: 'this.#unfinished = {',
+    replace: 'this.#advance(entry); this.#unfinished = {',
     profile: 'store',
   },
   {

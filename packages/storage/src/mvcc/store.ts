@@ -78,6 +78,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
   private appliedIndex = 0;
   private appliedTerm = 0;
   private indexChanged = false;
+  private commitCheck: (() => void) | undefined;
   private closed = false;
   private observer: MvccObserver | undefined;
 
@@ -289,12 +290,17 @@ class Store implements MvccStore, ScanSource, WatchSource {
     writeConsistentIndex(this.backend, index, term);
   }
 
+  setCommitCheck(check: () => void): void {
+    this.commitCheck = check;
+  }
+
   compact(revision: number): Promise<void> {
     if (revision <= this.compactedRevision) {
       throw new MvccError(MvccErrorKind.compacted, this.compactedRevision);
     }
     if (revision > this.currentRevision) throw new MvccError(MvccErrorKind.futureRevision);
-    // Write this first: hashing may trigger a commit, which includes the consistent index.
+    // A commit whose consistent index covers this entry must hold this record, and hashing may force one. After a crash the entry is
+    // not replayed, so without the record this member alone would still serve the compacted revisions.
     writeScheduledCompact(this.backend, revision);
     // Start the hash before anything is deleted. Skip revision 0, which HashKV takes to mean the current revision.
     if (revision > 0) this.compactionHashes?.keep(revision, this.hashAt(revision, 'compaction'));
@@ -385,6 +391,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
   }
 
   private writeMeta(): void {
+    this.commitCheck?.();
     if (!this.indexChanged) return;
     this.indexChanged = false;
     writeConsistentIndex(this.backend, this.appliedIndex, this.appliedTerm);

@@ -430,6 +430,8 @@ export interface MvccStore {
    * the entry is applied, before or after its writes.
    */
   setConsistentIndex(index: number, term: number): void;
+  /** `check` runs before each commit of the backend, and prevents it by throwing. */
+  setCommitCheck?(check: () => void): void;
   /** The last value passed to `setConsistentIndex`. Initially it is the persisted value, or 0. */
   readonly consistentIndex: number;
   readonly consistentTerm: number;

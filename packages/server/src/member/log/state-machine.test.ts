@@ -10,7 +10,7 @@ import { StateMachine, type StateMachineOptions } from './state-machine.ts';
 function apply(
   entry: Partial<Entry>,
   op: object,
-  { outcome = {}, cluster = {}, hasSpace = false, cancelled = false },
+  { outcome = {}, isLarge = false, cluster = {}, hasSpace = false, cancelled = false },
 ) {
   const effects: string[] = [];
   const listing = (...names: string[]) =>
@@ -18,7 +18,7 @@ function apply(
   const kv = { consistentIndex: 4, setConsistentIndex: (index: number) => (kv.consistentIndex = index) };
   const machine = new StateMachine({
     kv,
-    applier: { apply: () => outcome },
+    applier: { apply: () => outcome, applyInSteps: () => outcome, isLarge: () => isLarge },
     backend: listing('forceCommit'),
     listener: listing('memberAdded', 'memberUpdated', 'memberPromoted', 'memberRemoved'),
     cluster: {
@@ -81,9 +81,9 @@ test('an entry with several steps counts as applied when it succeeds or is refus
     const work = function* () {
       yield;
       if (error !== undefined) throw error;
-      return {};
+      return { kind: 'done', result: {} };
     };
-    const { effects, steps, kv } = apply({}, { kind: 'txn' }, { outcome: { kind: 'steps', steps: work() } });
+    const { effects, steps, kv } = apply({}, { kind: 'txn' }, { outcome: work(), isLarge: true });
     steps?.next();
     assert.equal(kv.consistentIndex, 4);
     if (error instanceof FatalError) assert.throws(() => steps?.next(), error);

@@ -1,7 +1,12 @@
 // Applies one committed entry to the replicated state, and responds to the request that proposed it. Entries at or below the
 // backend's consistent index are replayed only to the v2 store and the membership.
+//
+// Invariant: every commit of the store holds all effects of the entries up to its consistent index, and none of a later entry.
+// Commits continue while an entry is paused, so the index advances only in the step in which the entry takes effect. Suppose that
+// entry 8 deletes a million keys, and the member commits and crashes halfway. The commit has index 7 and no tombstones, so the
+// restart applies entry 8 from the WAL. With index 8 it would skip the entry, and keep keys that its peers have deleted.
 
-import { coverageMark, EtcdError, errors, FatalError, hex64, utf8Text } from '@quorate/base';
+import { assert, coverageMark, EtcdError, errors, FatalError, hex64, utf8Text } from '@quorate/base';
 import { ConfChange, type V2Request } from '@quorate/proto';
 import { ConfChangeType, type ConfState, type Entry, EntryType } from '@quorate/raft';
 import type { Backend, MvccStore } from '@quorate/storage';
@@ -9,7 +14,7 @@ import type { V2Store } from '@quorate/v2store';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { ApplyResult, MembershipResult, RaftOp, ResultSink } from '../../contracts/member-api.ts';
 import type { V2Applied } from '../../contracts/v2-applied.ts';
-import type { Applier, ApplyOutcome } from '../../state/apply/applier.ts';
+import type { Applier, ApplyOutcome, KeyOp } from '../../state/apply/applier.ts';
 import { concernsBackendOnly, decodeEntry } from '../../state/apply/entry-decode.ts';
 import { type InternalOp, type LogOp, toLogOp } from '../../state/apply/internal-op.ts';
 import type { Steps } from '../../state/apply/large-deletes.ts';
@@ -57,7 +62,15 @@ export interface StateMachineOptions {
   readonly hooks: StateMachineHooks;
 }
 
-type Outcome<Kind> = Extract<ApplyOutcome, { kind: Kind }>;
+/** A refused request has no effect, but its entry counts as applied. */
+type Outcome = ApplyOutcome | EtcdError;
+
+/** An entry that is paused, or whose steps were abandoned. Nothing of it has reached the backend. */
+interface UnfinishedEntry {
+  readonly index: number;
+  /** The store's revision before the entry. */
+  readonly revision: number;
+}
 
 export class StateMachine {
   readonly #kv: MvccStore;
@@ -70,6 +83,7 @@ export class StateMachine {
   readonly #seenMembership: V2Membership;
   readonly #listener: MembershipListener;
   readonly #hooks: StateMachineHooks;
+  #unfinished: UnfinishedEntry | undefined;
 
   constructor(options: StateMachineOptions) {
     this.#kv = options.kv;
@@ -81,64 +95,115 @@ export class StateMachine {
     this.#seenMembership = membershipFor(options.cluster, false);
     this.#listener = options.listener;
     this.#hooks = options.hooks;
+    options.kv.setCommitCheck?.(() => this.#checkCommit());
   }
 
   /**
    * Applies an entry; `proposal` is the request of this member that the entry holds.
-   * @returns for a large delete or after a fetch, the steps that apply it; the entry takes effect in the last one
+   * @returns the steps of an entry that pauses for a fetch or covers many keys; it takes effect in the last one
    * @throws FatalError
    */
   apply(entry: Entry, proposal: Ticket | undefined): Steps | undefined {
-    const { consistentIndex, consistentTerm } = this.#kv;
-    const rest = this.#applyEntry(entry, proposal);
-    // Backend commits continue between the steps, and must not record this entry as applied.
-    if (rest !== undefined) this.#kv.setConsistentIndex(consistentIndex, consistentTerm);
-    return rest;
-  }
-
-  #applyEntry(entry: Entry, proposal: Ticket | undefined): Steps | undefined {
+    assert(this.#unfinished === undefined, 'no entry begins while another is unfinished');
     const isNew = entry.index > this.#kv.consistentIndex;
-    if (isNew) this.#kv.setConsistentIndex(entry.index, entry.term);
-    switch (entry.type) {
-      case EntryType.EntryNormal:
-        if (entry.data.length === 0) {
-          this.#hooks.termBegan(entry.term);
-          return;
-        }
-        if (proposal === undefined) return this.#applyBytes(entry, isNew);
-        return this.#applyOp(proposal.op, entry, proposal, isNew);
-      case EntryType.EntryConfChange:
-        this.#applyConfChange(entry, proposal, isNew);
-        return;
-      default:
-        throw new FatalError(
-          `log entry ${entry.index} has a type that this version does not support (${entry.type})`,
-        );
+    const isRequest = entry.type === EntryType.EntryNormal && entry.data.length > 0;
+    let owner = proposal;
+    let op = isRequest ? proposal?.op : undefined;
+    let v2: V2Request | undefined;
+    if (isRequest && proposal === undefined) {
+      if (!isNew && concernsBackendOnly(entry.data)) return;
+      const decoded = decodeEntry(entry.data, entry.index);
+      const { v3 } = decoded;
+      v2 = decoded.v2;
+      op = v3 && toLogOp(v3, entry.index);
+      if (v3 !== undefined && op !== undefined) owner = this.#hooks.takeForwarded(v3.header?.ID ?? v3.ID);
+    }
+    if (isNew) {
+      const steps = op !== undefined && isKeyOp(op) ? this.#stepsFor(op, entry, owner?.sink) : undefined;
+      if (steps !== undefined) return steps;
+      this.#advance(entry);
+    }
+    if (op !== undefined) this.#applyOp(op, entry, owner, isNew);
+    else if (v2 !== undefined) this.#applyDecodedV2(v2, entry, isNew);
+    else if (!isRequest) this.#applyRaftEntry(entry, owner, isNew);
+    return;
+  }
+
+  /**
+   * Only this moves the consistent index, and only once the entry can no longer pause. It precedes whatever can force a commit within
+   * the step, such as a compaction's hash or the receiver of a response.
+   */
+  #advance(entry: Entry): void {
+    assert(entry.index > this.#kv.consistentIndex, 'the consistent index advances once for each entry');
+    this.#unfinished = undefined;
+    this.#kv.setConsistentIndex(entry.index, entry.term);
+  }
+
+  #checkCommit(): void {
+    const entry = this.#unfinished;
+    if (entry === undefined) return;
+    assert(this.#kv.consistentIndex < entry.index, "a commit's index covers no unfinished entry");
+    assert(this.#kv.revision === entry.revision, 'a commit holds no write of an unfinished entry');
+  }
+
+  /** @returns undefined if the entry can be applied without a pause */
+  #stepsFor(op: KeyOp, entry: Entry, sink: ResultSink | undefined): Steps | undefined {
+    const prefetch = this.#hooks.prefetch?.(op, entry.index, isWaiting(sink));
+    if (prefetch === undefined && !this.#applier.isLarge(op)) return;
+    this.#unfinished = { index: entry.index, revision: this.#kv.revision };
+    return this.#applyInSteps(op, entry, sink, prefetch);
+  }
+
+  *#applyInSteps(op: KeyOp, entry: Entry, sink: ResultSink | undefined, prefetch: Steps | undefined): Steps {
+    let outcome: Outcome | undefined;
+    try {
+      if (prefetch !== undefined) {
+        coverageMark('an entry waits for a fetch');
+        // The first step of the prefetch has just run.
+        yield;
+        yield* prefetch;
+      }
+      if (prefetch === undefined || this.#applier.isLarge(op)) outcome = yield* this.#applyLarge(op, sink);
+      this.#advance(entry);
+    } finally {
+      if (this.#unfinished !== undefined) fail(sink, errors.stopped);
+    }
+    this.#respond(op, outcome ?? this.#applyAtOnce(op, entry, sink), sink);
+  }
+
+  *#applyLarge(op: KeyOp, sink: ResultSink | undefined): Steps<Outcome> {
+    try {
+      return yield* this.#applier.applyInSteps(op, isWaiting(sink));
+    } catch (error) {
+      return asRefusal(error);
     }
   }
 
-  #applyBytes(entry: Entry, isNew: boolean): Steps | undefined {
-    if (!isNew && concernsBackendOnly(entry.data)) return;
-    const { v2, v3 } = decodeEntry(entry.data, entry.index);
-    if (v2 !== undefined) {
-      const applied = this.#applyV2Request(v2, entry.index, isNew);
-      const proposal = this.#hooks.takeForwarded(v2.ID);
-      if (proposal !== undefined) this.#respondV2(proposal, applied);
-      return;
+  #applyAtOnce(op: LogOp, entry: Entry, sink: ResultSink | undefined): Outcome {
+    try {
+      return this.#applier.apply(op, entry.index, isWaiting(sink));
+    } catch (error) {
+      return asRefusal(error);
     }
-    if (v3 === undefined) return;
-    const op = toLogOp(v3, entry.index);
-    if (op === undefined) return;
-    const proposal = this.#hooks.takeForwarded(v3.header?.ID ?? v3.ID);
-    return this.#applyOp(op, entry, proposal, isNew);
   }
 
-  #applyOp(
-    op: RaftOp | InternalOp,
-    entry: Entry,
-    proposal: Ticket | undefined,
-    isNew: boolean,
-  ): Steps | undefined {
+  /** Applies an entry that holds no request. */
+  #applyRaftEntry(entry: Entry, proposal: Ticket | undefined, isNew: boolean): void {
+    if (entry.type === EntryType.EntryNormal) this.#hooks.termBegan(entry.term);
+    else if (entry.type === EntryType.EntryConfChange) this.#applyConfChange(entry, proposal, isNew);
+    else
+      throw new FatalError(
+        `log entry ${entry.index} has a type that this version does not support (${entry.type})`,
+      );
+  }
+
+  #applyDecodedV2(request: V2Request, entry: Entry, isNew: boolean): void {
+    const applied = this.#applyV2Request(request, entry.index, isNew);
+    const proposal = this.#hooks.takeForwarded(request.ID);
+    if (proposal !== undefined) this.#respondV2(proposal, applied);
+  }
+
+  #applyOp(op: RaftOp | InternalOp, entry: Entry, proposal: Ticket | undefined, isNew: boolean): void {
     switch (op.kind) {
       case 'v2': {
         const applied = this.#applyV2Request(op.request, entry.index, isNew);
@@ -159,79 +224,20 @@ export class StateMachine {
         return;
       }
       default:
-        return isNew ? this.#applyLogOp(op, entry, proposal?.sink) : undefined;
+        if (isNew) this.#respond(op, this.#applyAtOnce(op, entry, proposal?.sink), proposal?.sink);
     }
   }
 
-  #applyLogOp(op: LogOp, entry: Entry, sink: ResultSink | undefined): Steps | undefined {
-    const prefetch = this.#hooks.prefetch?.(op, entry.index, sink !== undefined && !sink.cancelled);
-    if (prefetch === undefined) return this.#applyFetched(op, entry, sink);
-    coverageMark('an entry waits for a fetch');
-    return this.#applyAfter(prefetch, op, entry, sink);
-  }
-
-  *#applyAfter(prefetch: Steps, op: LogOp, entry: Entry, sink: ResultSink | undefined): Steps {
-    let isFetched = false;
-    try {
-      // The first step of the prefetch has just run.
-      yield;
-      yield* prefetch;
-      isFetched = true;
-    } finally {
-      if (!isFetched) fail(sink, errors.stopped);
-    }
-    const { consistentIndex: previousIndex, consistentTerm: previousTerm } = this.#kv;
-    this.#kv.setConsistentIndex(entry.index, entry.term);
-    const rest = this.#applyFetched(op, entry, sink);
-    if (rest === undefined) return;
-    this.#kv.setConsistentIndex(previousIndex, previousTerm);
-    yield* rest;
-  }
-
-  #applyFetched(op: LogOp, entry: Entry, sink: ResultSink | undefined): Steps | undefined {
-    const wantResult = sink !== undefined && !sink.cancelled;
-    let outcome: ApplyOutcome;
-    try {
-      outcome = this.#applier.apply(op, entry.index, wantResult);
-    } catch (error) {
-      if (!(error instanceof EtcdError)) throw error;
-      fail(sink, error);
-      return;
-    }
-    if (outcome.kind === 'steps') return this.#applyInSteps(outcome, entry, sink);
-    if (outcome.kind === 'done') this.#respond(sink, outcome.result, outcome.exceededQuota);
-    else this.#followCompaction(outcome, op.kind === 'compaction' && op.request.physical, sink);
-    return;
-  }
-
-  *#applyInSteps(
-    { steps, exceededQuota }: Outcome<'steps'>,
-    entry: Entry,
-    sink: ResultSink | undefined,
-  ): Steps {
-    let isApplied = false;
-    try {
-      const result = yield* steps;
-      this.#kv.setConsistentIndex(entry.index, entry.term);
-      isApplied = true;
-      this.#respond(sink, result, exceededQuota);
-    } catch (error) {
-      if (isApplied || !(error instanceof EtcdError)) throw error;
-      this.#kv.setConsistentIndex(entry.index, entry.term);
-      isApplied = true;
-      fail(sink, error);
-    } finally {
-      if (!isApplied) fail(sink, errors.stopped);
-    }
-  }
-
-  #respond(sink: ResultSink | undefined, result: ApplyResult | undefined, exceededQuota: boolean): void {
-    if (exceededQuota && !this.#hooks.requestSpace()) this.#hooks.quotaExceeded(sink);
-    else if (result !== undefined) done(sink, result);
+  #respond(op: LogOp, outcome: Outcome, sink: ResultSink | undefined): void {
+    if (outcome instanceof EtcdError) fail(sink, outcome);
+    else if (outcome.kind === 'compaction')
+      this.#followCompaction(outcome, op.kind === 'compaction' && op.request.physical, sink);
+    else if (outcome.exceededQuota && !this.#hooks.requestSpace()) this.#hooks.quotaExceeded(sink);
+    else if (outcome.result !== undefined) done(sink, outcome.result);
   }
 
   #followCompaction(
-    compaction: Outcome<'compaction'>,
+    compaction: Extract<ApplyOutcome, { kind: 'compaction' }>,
     physical: boolean,
     sink: ResultSink | undefined,
   ): void {
@@ -332,6 +338,16 @@ export class StateMachine {
   }
 }
 
+function isKeyOp(op: RaftOp | InternalOp): op is KeyOp {
+  const { kind } = op;
+  return kind === 'put' || kind === 'txn' || kind === 'deleteRange' || kind === 'leaseRevoke';
+}
+
+function asRefusal(error: unknown): EtcdError {
+  if (error instanceof EtcdError) return error;
+  throw error;
+}
+
 function membershipFor(cluster: Cluster, toBackend: boolean): V2Membership {
   return {
     updateAttributes: (id, attributes) => cluster.updateAttributes(id, attributes, toBackend),
@@ -371,10 +387,14 @@ function membershipKind(kind: string): MembershipResult['kind'] {
   }
 }
 
+function isWaiting(sink: ResultSink | undefined): sink is ResultSink {
+  return sink !== undefined && !sink.cancelled;
+}
+
 function done(sink: ResultSink | undefined, result: ApplyResult): void {
-  if (sink !== undefined && !sink.cancelled) sink.done(result);
+  if (isWaiting(sink)) sink.done(result);
 }
 
 function fail(sink: ResultSink | undefined, error: EtcdError): void {
-  if (sink !== undefined && !sink.cancelled) sink.failed(error);
+  if (isWaiting(sink)) sink.failed(error);
 }

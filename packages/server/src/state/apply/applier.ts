@@ -1,7 +1,7 @@
 // Applies requests of the log to the key-value store, leases, alarms and cluster attributes. Everything here is replicated:
 // the outcome may depend on nothing but the log and the state made from it.
 
-import { AssertionError, EtcdError, errors, GrpcCode } from '@quorate/base';
+import { AssertionError, assert, EtcdError, errors, GrpcCode } from '@quorate/base';
 import {
   AlarmAction,
   type AlarmMember,
@@ -20,7 +20,6 @@ import type {
   PlainResult,
   Requester,
 } from '../../contracts/member-api.ts';
-import type { Lease } from '../lease/lease.ts';
 import type { Lessor } from '../lease/lessor.ts';
 import type { Cluster } from '../membership/cluster.ts';
 import type { GoRelease } from '../membership/go-release.ts';
@@ -57,6 +56,9 @@ export interface ApplierOptions {
   readonly onAlarm: (alarm: AlarmMember, raised: boolean) => void;
 }
 
+/** The requests that write keys. Only they can pause. */
+export type KeyOp = Extract<LogOp, { kind: 'put' | 'deleteRange' | 'txn' | 'leaseRevoke' }>;
+
 /** What applying a request produced. */
 export type ApplyOutcome =
   | {
@@ -64,12 +66,6 @@ export type ApplyOutcome =
       /** Undefined or incomplete unless it was wanted. */
       readonly result: ApplyResult | undefined;
       /** The write is applied on every member, but its client should get noSpace. */
-      readonly exceededQuota: boolean;
-    }
-  | {
-      /** A request that covers many keys. Its steps must finish before the next request, and may throw an EtcdError, without effect. */
-      readonly kind: 'steps';
-      readonly steps: Steps<ApplyResult>;
       readonly exceededQuota: boolean;
     }
   | {
@@ -81,10 +77,6 @@ export type ApplyOutcome =
 
 function done(result: ApplyResult | undefined, exceededQuota = false): ApplyOutcome {
   return { kind: 'done', result, exceededQuota };
-}
-
-function inSteps(steps: Steps<ApplyResult>, exceededQuota = false): ApplyOutcome {
-  return { kind: 'steps', steps, exceededQuota };
 }
 
 export class Applier {
@@ -113,7 +105,7 @@ export class Applier {
   }
 
   /**
-   * Applies one request. With `wantResult` false nobody waits for the result, and reads may be skipped.
+   * Applies one request without a pause. With `wantResult` false nobody waits for the result, and reads may be skipped.
    * @throws EtcdError the request's failure, without effect; FatalError
    */
   apply(op: LogOp, index: number, wantResult: boolean): ApplyOutcome {
@@ -137,13 +129,9 @@ export class Applier {
           exceededQuota,
         );
       }
-      case 'leaseRevoke': {
+      case 'leaseRevoke':
         this.#refuseWhenCorrupt();
-        const lease = this.#lessor.get(op.request.ID);
-        if (lease === undefined || !this.#largeDeletes.isLargeLease(lease))
-          return done(this.#revoke(op.request.ID));
-        return inSteps(this.#revokeInSteps(lease));
-      }
+        return done(this.#revoke(op.request.ID));
       case 'leaseCheckpoint': {
         const persist = this.#keepsCheckpoints();
         for (const { ID, remainingTTL } of op.request.checkpoints) {
@@ -161,6 +149,39 @@ export class Applier {
       default:
         return done(this.#auth.apply(op, index));
     }
+  }
+
+  /** Whether a request covers so many keys that it should be applied in steps. */
+  isLarge(op: KeyOp): boolean {
+    switch (op.kind) {
+      case 'put':
+        return false;
+      case 'deleteRange':
+        return this.#largeDeletes.isLargeRange(op.request);
+      case 'txn':
+        return this.#largeDeletes.isLargeTxn(op.request);
+      case 'leaseRevoke': {
+        const lease = this.#lessor.get(op.request.ID);
+        return lease !== undefined && this.#largeDeletes.isLargeLease(lease);
+      }
+    }
+  }
+
+  /** Like `apply`, for a large request. Only the last step writes to the backend, and no other request may be applied before it. */
+  *applyInSteps(op: KeyOp, wantResult: boolean): Steps<ApplyOutcome> {
+    this.#auth.check(op, op.requester);
+    this.#refuseWhenCorrupt();
+    const deletes = this.#largeDeletes;
+    const maxBytes = wantResult ? MAX_ANSWER_BYTES : -1;
+    if (op.kind === 'deleteRange') return done(yield* deletes.deleteRange(op.request, maxBytes));
+    if (op.kind === 'txn') {
+      const exceededQuota = this.#chargeTxn(op.request);
+      return done(yield* runLargeTxn(this.#kv, this.#lessor, op.request, deletes, maxBytes), exceededQuota);
+    }
+    const lease = op.kind === 'leaseRevoke' ? this.#lessor.get(op.request.ID) : undefined;
+    assert(lease !== undefined, 'only a large request is applied in steps');
+    yield* deletes.deleteKeysOf(lease);
+    return done(this.#revoke(lease.id));
   }
 
   /** Applies a request about the cluster itself; needed by the v2 store even when the backend has seen the entry. */
@@ -185,17 +206,9 @@ export class Applier {
 
   #txn(request: TxnRequest, wantResult: boolean): ApplyOutcome {
     this.#refuseWhenCorrupt();
-    if (this.#alarms.noSpace && isCapped(request, this.#goRelease.rules)) throw errors.noSpace;
-    const exceededQuota = this.#charge(txnCost(request));
+    const exceededQuota = this.#chargeTxn(request);
     try {
-      if (!this.#largeDeletes.isLargeTxn(request)) {
-        return done(runWriteTxn(this.#kv, this.#lessor, request, wantResult), exceededQuota);
-      }
-      const maxBytes = wantResult ? MAX_ANSWER_BYTES : -1;
-      return inSteps(
-        runLargeTxn(this.#kv, this.#lessor, request, this.#largeDeletes, maxBytes),
-        exceededQuota,
-      );
+      return done(runWriteTxn(this.#kv, this.#lessor, request, wantResult), exceededQuota);
     } catch (error) {
       throw error instanceof EtcdError ? error : toEtcdError(error);
     }
@@ -215,9 +228,6 @@ export class Applier {
 
   #deleteRange(request: DeleteRangeRequest, wantResult: boolean): ApplyOutcome {
     this.#refuseWhenCorrupt();
-    if (this.#largeDeletes.isLargeRange(request)) {
-      return inSteps(this.#largeDeletes.deleteRange(request, wantResult ? MAX_ANSWER_BYTES : -1));
-    }
     const write = this.#kv.beginWrite();
     const wantPrev = request.prevKv && wantResult;
     const { deleted, prevKvs } = write.deleteRange(request.key, request.rangeEnd, wantPrev, MAX_ANSWER_BYTES);
@@ -233,11 +243,6 @@ export class Applier {
     } catch (error) {
       throw toEtcdError(error);
     }
-  }
-
-  *#revokeInSteps(lease: Lease): Steps<ApplyResult> {
-    yield* this.#largeDeletes.deleteKeysOf(lease);
-    return this.#revoke(lease.id);
   }
 
   #revoke(id: bigint): ApplyResult {
@@ -290,6 +295,11 @@ export class Applier {
     const fits = this.#quota.fits(cost);
     this.#quota.charge(cost);
     return !fits;
+  }
+
+  #chargeTxn(request: TxnRequest): boolean {
+    if (this.#alarms.noSpace && isCapped(request, this.#goRelease.rules)) throw errors.noSpace;
+    return this.#charge(txnCost(request));
   }
 
   #keepsCheckpoints(): boolean {

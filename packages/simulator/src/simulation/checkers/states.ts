@@ -45,12 +45,16 @@ export class StateChecker {
     assert(member !== undefined && backend !== undefined, 'the member is up');
     const [stored, tree] = [new StoredHash(backend), new TreeHash(member.v2)];
     this.#lives.set(node, { member, stored, tree, index: 0, revision: 0, term: 0 });
-    // The member tells of whole runs of entries. Within one, each entry begins with this call, when the one before is done.
-    const begin = member.kv.setConsistentIndex.bind(member.kv);
-    member.kv.setConsistentIndex = (index, term) => {
-      if (!node.disk.crashed) this.applied(node);
-      begin(index, term);
-    };
+    // The member reports whole runs of entries. Within a run, each entry makes one of these calls before it changes anything.
+    const { kv } = member;
+    const observing =
+      <Parameters extends unknown[], Result>(call: (...parameters: Parameters) => Result) =>
+      (...parameters: Parameters): Result => {
+        if (!node.disk.crashed) this.applied(node);
+        return call.apply(kv, parameters);
+      };
+    kv.setConsistentIndex = observing(kv.setConsistentIndex);
+    if (kv.beginSlicedWrite !== undefined) kv.beginSlicedWrite = observing(kv.beginSlicedWrite);
   }
 
   applied(node: SimNode): void {
