@@ -1,6 +1,7 @@
 // What a member's files hold and what they lack. A start, a resync and the offline tools all get their verdict here, and it
-// changes no file. docs/reference/STORAGE.md lists the verdicts, and the losses that no file can reveal.
-import { type Disk, FatalError, hex64, joinPath } from '@quorate/base';
+// changes no file. verdict.ts decides. docs/reference/STORAGE.md lists the verdicts, and the losses that no file can reveal.
+
+import { assert, type Disk, FatalError, hex64, joinPath } from '@quorate/base';
 import { ConfChange, EntryType, WalMetadata } from '@quorate/proto';
 import {
   findNewestSnapshot,
@@ -19,6 +20,7 @@ import { explainUnreadableLog, LOST_WAL_ADVICE, repairAdvice } from './loss-advi
 import { type HeldLog, peekLog } from './read-log.ts';
 import { sideFile, sidePath } from './side-files.ts';
 import type { StoreFacts } from './store-facts.ts';
+import { judgeDirectory, type LogFacts, type LogFault, requiredIndex } from './verdict.ts';
 
 export interface Loss {
   /** What is wrong, for a report. */
@@ -53,26 +55,43 @@ export function takeInventory(
 ): Inventory {
   const isDamaged = store instanceof StoreDamageError;
   const damage = isDamaged ? storeLoss(paths, store.detail) : undefined;
-  const applied = isDamaged ? 0 : store.position.index;
-  if (!Wal.exists(disk, paths.walDir))
-    return { lostStore: damage, lostLog: isDamaged || applied > 0 ? missingWal(paths) : undefined };
+  const position = isDamaged ? 'damaged' : store.position;
+  if (!Wal.exists(disk, paths.walDir)) {
+    const verdict = judgeDirectory({ store: position, log: 'missing' });
+    return { lostStore: verdict.store && damage, lostLog: verdict.log && missingWal(paths) };
+  }
   let log: HeldLog;
   try {
     log = read();
   } catch (cause) {
     const error = explainUnreadableLog(disk, paths, cause);
-    const lostStore =
-      damage ?? (applied === 0 ? storeLoss(paths, 'the file is missing or empty') : undefined);
-    return { lostStore, lostLog: { detail: (cause as Error).message, error } };
+    const verdict = judgeDirectory({ store: position, log: 'unreadable' });
+    return {
+      lostStore: verdict.store && (damage ?? storeLoss(paths, 'the file is missing or empty')),
+      lostLog: verdict.log && { detail: (cause as Error).message, error },
+    };
   }
 
   const { restore, recovery } = offlineChanges(disk, paths, log);
-  const lostStore = damage ?? storeBehind(paths, applied, log, recovery ?? restore);
-  const lostLog = restore ? restoredSnapshotLoss(paths, restore) : snapshotAhead(disk, paths, log, applied);
-  if (isDamaged || lostStore !== undefined || lostLog !== undefined) return { log, lostStore, lostLog };
-  if (applied > endOf(log).index)
-    return { log, lostLog: storeAhead(paths, log, applied), continuesFromStore: canContinue(log, store) };
-  return { log, lostLog: foreignStore(paths, log, store), rebuildableSnapshot: recovery };
+  const facts: LogFacts = {
+    snapshotIndex: log.snapshot?.metadata.index ?? 0,
+    end: endOf(log),
+    restoreIndex: restore?.index ?? 0,
+    recoveryIndex: recovery?.index ?? 0,
+    ownSnapshotIndex: ownSnapshotAhead(disk, paths, log),
+    isAlone: !isDamaged && isAlone(log, store),
+    isStoreForeign: !isDamaged && isForeign(log, store),
+  };
+  const verdict = judgeDirectory({ store: position, log: facts });
+  assert(isDamaged === (verdict.store === 'damaged'), 'a damaged store is a loss');
+  const applied = isDamaged ? 0 : store.position.index;
+  return {
+    log,
+    lostStore: verdict.store && (damage ?? storeBehind(paths, applied, facts)),
+    lostLog: verdict.log && describeLogFault(verdict.log, paths, applied, facts, memberIdOf(log)),
+    continuesFromStore: verdict.remedy === 'continue from store',
+    rebuildableSnapshot: verdict.remedy === 'rebuild snapshot' ? recovery : undefined,
+  };
 }
 
 /** @throws FatalError */
@@ -152,60 +171,62 @@ function offlineChanges(
   };
 }
 
-function storeBehind(
+function storeBehind(paths: DataPaths, applied: number, facts: LogFacts): Loss {
+  const state = applied === 0 ? 'the key-value store is missing or empty' : `it has applied index ${applied}`;
+  const origin =
+    facts.recoveryIndex > 0 ? 'a recovery' : facts.restoreIndex > 0 ? 'a restore' : 'the snapshot';
+  return storeLoss(paths, `${state}, but the WAL continues from ${origin} at index ${requiredIndex(facts)}`);
+}
+
+function describeLogFault(
+  fault: LogFault,
   paths: DataPaths,
   applied: number,
-  { snapshot }: HeldLog,
-  offline: WalPosition | undefined,
-): Loss | undefined {
-  const { index = 0 } = offline ?? snapshot?.metadata ?? {};
-  if (applied >= index) return undefined;
-  const state = applied === 0 ? 'the key-value store is missing or empty' : `it has applied index ${applied}`;
-  const origin = offline === undefined ? 'the snapshot' : offline.term === 1 ? 'a restore' : 'a recovery';
-  return storeLoss(paths, `${state}, but the WAL continues from ${origin} at index ${index}`);
+  facts: LogFacts,
+  memberId: bigint,
+): Loss {
+  assert(fault !== 'missing' && fault !== 'unreadable', 'the log was read');
+  switch (fault) {
+    case 'lacks restored v2 data':
+      return logLoss(
+        `the WAL continues from a restore at index ${facts.restoreIndex}, but ${paths.snapDir} has no usable snapshot file with the restored v2 keys and users`,
+        repairAdvice(paths),
+      );
+    case 'behind snapshot':
+      return logLoss(
+        `${paths.snapDir} has a snapshot at index ${facts.ownSnapshotIndex}, but the WAL and the store end at ${Math.max(applied, facts.end.index)}: the log has lost entries`,
+        repairAdvice(paths),
+      );
+    case 'behind store':
+      return logLoss(
+        `the key-value store has applied index ${applied}, but the log ends at ${facts.end.index}: the log has lost entries or belongs to another store`,
+        `Check that ${paths.walDir} is this member's WAL. ${repairAdvice(paths)}, or with --skip-hash-check on the store file`,
+      );
+    case 'foreign': {
+      const detail = `the key-value store and the WAL are from different clusters: the store has no member ${hex64(memberId)}`;
+      return { detail, error: new FatalError(`${detail}. Check that ${paths.walDir} is this member's WAL`) };
+    }
+  }
 }
 
-function restoredSnapshotLoss(paths: DataPaths, { index }: WalPosition): Loss {
-  return logLoss(
-    `the WAL continues from a restore at index ${index}, but ${paths.snapDir} has no usable snapshot file with the restored v2 keys and users`,
-    repairAdvice(paths),
-  );
+function ownSnapshotAhead(disk: Disk, { snapDir }: DataPaths, log: HeldLog): number {
+  const end = endOf(log).index;
+  if (disk.stat(snapDir) === undefined || !disk.list(snapDir).some((name) => snapFileIndex(name) > end))
+    return 0;
+  const { index = 0, confState } = findNewestSnapshot(disk, snapDir)?.metadata ?? {};
+  return index > end && String(confState?.voters) === `${memberIdOf(log)}` ? index : 0;
 }
 
-/** A crash can leave a leader's snapshot ahead of the log. A sole voter's snapshots are its own, and follow their entries. */
-function snapshotAhead(disk: Disk, paths: DataPaths, log: HeldLog, applied: number): Loss | undefined {
-  const reached = Math.max(applied, endOf(log).index);
-  if (!disk.list(paths.snapDir).some((name) => snapFileIndex(name) > reached)) return undefined;
-  const { index = 0, confState } = findNewestSnapshot(disk, paths.snapDir)?.metadata ?? {};
-  if (index <= reached || String(confState?.voters) !== `${memberIdOf(log)}`) return undefined;
-  return logLoss(
-    `${paths.snapDir} has a snapshot at index ${index}, but the WAL and the store end at ${reached}: the log has lost entries`,
-    repairAdvice(paths),
-  );
-}
-
-function storeAhead(paths: DataPaths, log: HeldLog, applied: number): Loss {
-  return logLoss(
-    `the key-value store has applied index ${applied}, but the log ends at ${endOf(log).index}: the log has lost entries or belongs to another store`,
-    `Check that ${paths.walDir} is this member's WAL. ${repairAdvice(paths)}, or with --skip-hash-check on the store file`,
-  );
-}
-
-/** No other member can hold anything that the store lacks. */
-function canContinue(log: HeldLog, { position, members }: StoreFacts): boolean {
-  const [own, end] = [memberIdOf(log), endOf(log)];
+function isAlone(log: HeldLog, { members }: StoreFacts): boolean {
+  const own = memberIdOf(log);
+  if (String(members) !== hex64(own)) return false;
   const roles = rolesOf(log.snapshot?.metadata.confState, log.contents.entries);
-  const logged = [...roles].flatMap(([id, role]) => (role === 'removed' ? [] : [id]));
-  return position.term >= end.term && String(logged) === `${own}` && String(members) === hex64(own);
+  return String([...roles].flatMap(([id, role]) => (role === 'removed' ? [] : [id]))) === `${own}`;
 }
 
-function foreignStore({ walDir }: DataPaths, log: HeldLog, store: StoreFacts): Loss | undefined {
-  const { position, members, removed } = store;
-  const own = hex64(memberIdOf(log));
-  if (members.length === 0 || [...members, ...removed].includes(own) || !wasAddedBy(log, position.index))
-    return undefined;
-  const detail = `the key-value store and the WAL are from different clusters: the store has no member ${own}`;
-  return { detail, error: new FatalError(`${detail}. Check that ${walDir} is this member's WAL`) };
+function isForeign(log: HeldLog, { position, members, removed }: StoreFacts): boolean {
+  const isListed = [...members, ...removed].includes(hex64(memberIdOf(log)));
+  return members.length > 0 && !isListed && wasAddedBy(log, position.index);
 }
 
 /** A joining member first receives the entries from before its addition. */
