@@ -1,20 +1,21 @@
 // An operator's mistakes on real processes with mutual TLS and auth: none may cost an acknowledged write or a member's place.
 // TEST_SEED chooses their order and their victims.
+
 import assert from 'node:assert/strict';
 import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { seededRandom } from '@quorate/base';
+import { commitSeed } from '@quorate/base/testing';
 import { services } from '@quorate/proto';
 import { passwordOf, prefix } from '../auth/session.ts';
 import { Child } from '../harness/child.ts';
 import { eventually, type TestMember } from '../harness/cluster.ts';
 import { freePort, projectRoot } from '../harness/process.ts';
-import { seedOr } from '../harness/settings.ts';
 import { utl } from '../snapshot/tools.ts';
 import { enableAuth, JOINED, logs, READY, setUp } from './healing-cluster.ts';
 
-const SEED = seedOr(1);
+const SEED = commitSeed();
 
 type Incident = (a: TestMember, b: TestMember, c: TestMember) => Promise<void>;
 

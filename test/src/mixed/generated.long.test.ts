@@ -1,8 +1,10 @@
 // Sends generated requests through every member of a mixed cluster, in every state that changes how they are applied, and compares
 // the members. test/DESIGN.md lists the variables that select releases, seeds and states.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededRandom } from '@quorate/base';
+import { commitSeed } from '@quorate/base/testing';
 import {
   AlarmAction,
   AlarmType,
@@ -14,14 +16,14 @@ import {
   toJson,
 } from '@quorate/proto';
 import { eventually, type TestMember } from '../harness/cluster.ts';
-import { isSelected, roundsOr, seedOr } from '../harness/settings.ts';
+import { isSelected, roundsOr } from '../harness/settings.ts';
 import { needs } from '../harness/tools.ts';
 import { GO_PROGRAMS, MixedCluster } from './mixed-cluster.ts';
 import { draw, pick, toJsonValue, toProtobuf } from './requests.ts';
 
 const { KV, Lease, Auth, Maintenance } = services;
 const { NOSPACE, CORRUPT } = AlarmType;
-const SEED = seedOr(1);
+const SEED = commitSeed();
 const REQUESTS = roundsOr(100);
 
 const AUTH_CHANGES = Object.values(Auth).filter(({ path }) => /Add|Delete|Grant|Revoke|Change/.test(path));

@@ -1,16 +1,18 @@
 // A member on a small tmpfs, in a mount namespace of its own.
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { type TestContext, test } from 'node:test';
 import { seededRandom } from '@quorate/base';
+import { commitSeed } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { PutRequest, RequestOp, services, TxnRequest, TxnResponse } from '@quorate/proto';
 import { connectGrpc } from '@quorate/wire';
 import { Child } from '../harness/child.ts';
 import { eventually, programOf, TestCluster } from '../harness/cluster.ts';
-import { isExhaustive, roundsOr, seedOr } from '../harness/settings.ts';
+import { isExhaustive, roundsOr } from '../harness/settings.ts';
 
 const MIB = 2 ** 20;
 const PATIENCE_MS = 120_000;
@@ -223,7 +225,8 @@ test('a commit that finds the disk full waits for space', { skip }, async (t) =>
   await subject.check();
 });
 
-for (let seed = seedOr(1); seed < seedOr(1) + roundsOr(1); seed++) {
+const firstSeed = commitSeed();
+for (let seed = firstSeed; seed < firstSeed + roundsOr(1); seed++) {
   test(`a member survives any sequence of requests on a nearly full disk: seed ${seed}`, {
     skip,
   }, async (t) => {

@@ -1,4 +1,5 @@
 // `@quorate/base/testing`: what the tests of all packages share.
+export { commitSeed } from './commit-seed.ts';
 export { FakeClock } from './fake-clock.ts';
 export { fillThreadPool } from './fill-thread-pool.ts';
 export { freePort } from './free-port.ts';

@@ -1,10 +1,11 @@
 // What a repair takes from a backup that the WAL does not continue, or that has another history ID.
+
 import assert from 'node:assert/strict';
 import { cpSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { seededRandom } from '@quorate/base';
-import { testDirectory } from '@quorate/base/testing';
+import { commitSeed, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { AuthUserAddRequest, CompactionRequest, DeleteRangeRequest } from '@quorate/proto';
 import { findRestoreTarget, restoreSnapshot } from '@quorate/recovery';
@@ -28,7 +29,7 @@ import {
   writeAtRandom,
 } from './testing/single-member.ts';
 
-const SEED = Number(process.env['TEST_SEED'] ?? 1);
+const SEED = commitSeed();
 const ROUNDS = Number(process.env['TEST_ROUNDS'] ?? 6);
 const ACCEPT = '--accept-data-loss';
 const directory = testDirectory();

@@ -1,10 +1,11 @@
 // Damages a member's files at random, and compares the repaired member and the report with the undamaged one.
+
 import assert from 'node:assert/strict';
 import { cpSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { type Random, seededRandom } from '@quorate/base';
-import { testDirectory } from '@quorate/base/testing';
+import { commitSeed, testDirectory } from '@quorate/base/testing';
 import { rewriteStore, scanStoreFile } from '@quorate/storage';
 import {
   type Contents,
@@ -20,7 +21,7 @@ import {
   writeAtRandom,
 } from './testing/single-member.ts';
 
-const SEED = Number(process.env['TEST_SEED'] ?? 1);
+const SEED = commitSeed();
 const ROUNDS = Number(process.env['TEST_ROUNDS'] ?? 8);
 
 /** @param earlier the file before its last commit @returns what it did */

@@ -1,13 +1,14 @@
 // A member that has lost files serves all that it had, or says what is lost, or refuses and names a command that works.
 // TEST_ROUNDS is the number of losses drawn for each member; 300 tries them all. TEST_ONLY selects among them by name.
+
 import assert from 'node:assert/strict';
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { FatalError, seededRandom } from '@quorate/base';
-import { testDirectory } from '@quorate/base/testing';
+import { commitSeed, testDirectory } from '@quorate/base/testing';
 import { TestMember } from '../../harness/member.ts';
-import { isSelected, roundsOr, seedOr } from '../../harness/settings.ts';
+import { isSelected, roundsOr } from '../../harness/settings.ts';
 import { GO_ETCD, needs } from '../../harness/tools.ts';
 import { utl } from '../../snapshot/tools.ts';
 import { filesOf, type Image, lossesOf, readImage, STORE, writeImage } from './losses.ts';
@@ -17,7 +18,8 @@ import { type Contents, ORIGINS, Site } from './site.ts';
 const ALWAYS =
   /: (delete member\/snap|delete the .snap files|delete member\/snap and delete the WAL|revert the WAL and revert the store|empty the WAL and delete the side files)$/;
 
-const random = seededRandom(seedOr(1));
+const SEED = commitSeed();
+const random = seededRandom(SEED);
 
 interface Moment {
   readonly image: Image;
@@ -85,7 +87,7 @@ async function check(site: Site, left: Image, now: Moment, earlier: Moment): Pro
 for (const [origin, begin] of Object.entries(ORIGINS)) {
   for (const age of ['young', 'old']) {
     test(
-      `${origin}, ${age}: no loss of files is served in silence`,
+      `${origin}, ${age}: no loss of files is served in silence (TEST_SEED=${SEED})`,
       origin === 'imported' ? needs(GO_ETCD) : {},
       async (t) => {
         const site = new Site(await TestMember.create('m', 'ours', join(testDirectory(), 'm')));
