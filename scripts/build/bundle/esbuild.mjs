@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { build } from 'esbuild';
 import { filesUnder, root } from '../../setup.mjs';
+import { inlineThread } from './inline-thread.mjs';
 import { externalLibraries } from './libraries.mjs';
 
 export const dist = join(root, 'dist');
@@ -31,7 +32,7 @@ export function bundle(entryPoints, options) {
     logLevel: 'warning',
     write: false,
     metafile: true,
-    plugins: [externalLibraries],
     ...options,
+    plugins: [inlineThread, ...(options?.plugins ?? [externalLibraries])],
   });
 }

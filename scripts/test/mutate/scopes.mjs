@@ -22,7 +22,7 @@ export const SCOPES = {
         'raft/',
         'storage/(wal|mvcc)/',
         'server/(state/(apply|lease|auth)|member/(admission|log)|api/v3)/',
-        String.raw`(base|host)/(\w+/)?(disk(?!-lock-windows|/)|durable-file|file-lock|sync-thread|bounded-write)`,
+        String.raw`(base|host)/(\w+/)?(disk(?!-lock-windows|/)|durable-file|file-lock|sync-|bounded-write)`,
       ),
       tests: paths(
         String.raw`(base|raft|storage|server|simulator)/(?!.*\.long\.)`,

@@ -1,4 +1,4 @@
-// The commands after the build of an image or an application has minified or bundled them.
+// The package after the build of an image or an application has minified or bundled it.
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -62,3 +62,44 @@ test('the commands work when they are minified or bundled', async (t) => {
     assert.equal(await output(outfile, endpoints, 'get', 'a'), 'a\n1\n');
   }
 });
+
+/** A member works without its sync thread too, so this writes until that thread has reported a write. */
+const SYNC_PROBE = `async function probe({ startTestMember }) {
+  let hasSynced = false;
+  process.on('worker', (worker) => {
+    worker.on('message', (message) => (hasSynced ||= message === 1));
+    worker.on('error', (error) => { throw error; });
+  });
+  const member = await startTestMember({ thread: false });
+  while (!hasSynced) await member.client.kv.put({ key: 'a', value: '1' });
+  await member.stop();
+  console.log('synced');
+}`;
+
+for (const [format, entry, extension] of [
+  ['esm', 'dist/testing.js', 'mjs'],
+  ['cjs', 'dist/cjs/testing.js', 'cjs'],
+] as const)
+  test(`the sync thread runs in an application that is bundled and minified as ${format}`, async (t) => {
+    const directory = testDirectory(t);
+    symlinkSync(join(projectRoot, 'node_modules'), join(directory, 'node_modules'), 'junction');
+    cpSync(join(projectRoot, 'package.json'), join(directory, 'package.json'));
+    for (const name of readdirSync(join(projectRoot, 'dist')).filter((file) => file.endsWith('-worker.js')))
+      cpSync(join(projectRoot, 'dist', name), join(directory, 'dist', name));
+    const outfile = join(directory, `${entry}.${extension}`);
+    await build({
+      stdin: {
+        contents: `import * as testing from './${entry}'; ${SYNC_PROBE} probe(testing);`,
+        resolveDir: projectRoot,
+      },
+      outfile,
+      format,
+      bundle: true,
+      packages: 'external',
+      platform: 'node',
+      minify: true,
+      keepNames: true,
+      logLevel: 'error',
+    });
+    assert.equal(await output(outfile), 'synced\n');
+  });

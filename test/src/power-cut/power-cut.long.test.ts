@@ -40,7 +40,7 @@ test('the settings for small devices lose no acknowledged write', options, async
   t.diagnostic(await runPowerCuts({ members: 1, speed: 'fast syncs', cuts, flags }));
 });
 
-const SYNC = 'fdatasyncSync(descriptor);\n  } catch ({ code, message, syscall })';
+const SYNC = 'files.fdatasyncSync(descriptor);';
 
 /** Copies the build, and makes the sync of the WAL's thread depend on a condition. @returns its `bin/etcd` */
 function buildThatSyncsIf(condition: string, directory: string): string {
@@ -50,7 +50,7 @@ function buildThatSyncsIf(condition: string, directory: string): string {
   const files = readdirSync(join(directory, 'dist', 'commands'))
     .map((name) => join(directory, 'dist', 'commands', name))
     .filter((file) => file.endsWith('.js') && readFileSync(file, 'utf8').includes(SYNC));
-  assert.notEqual(files.length, 0, 'sync-thread.ts has changed; update SYNC in this test');
+  assert.notEqual(files.length, 0, 'sync-server.ts has changed; update SYNC in this test');
   for (const file of files)
     writeFileSync(file, readFileSync(file, 'utf8').replace(SYNC, `if (${condition}) ${SYNC}`));
   return join(directory, 'bin', 'etcd');

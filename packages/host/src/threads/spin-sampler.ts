@@ -1,0 +1,93 @@
+// The half of spin-watchdog.ts that runs on the sync thread. It adds up the main thread's CPU time since the last beat.
+import { constants, openSync, readFileSync, readlinkSync, write } from 'node:fs';
+
+export const INTERVAL_MS = 1000;
+/** USER_HZ is 100 on every architecture that Node.js runs on. */
+const MS_PER_TICK = 10;
+const LOG_WAIT_MS = 500;
+
+/** Indexes into the shared words. The order's length is 0 while nothing is watched. */
+export const Word = { beats: 0, exemptions: 1, orderBytes: 2 } as const;
+
+export interface SpinOrder {
+  readonly limitMs: number;
+  /** The last line for each descriptor or path of the log. `{time}` stands for an ISO time, and `{clock}` for its time of day. */
+  readonly lines: readonly { readonly output: number | string; readonly text: string }[];
+}
+
+export interface WatchdogMemory {
+  readonly words: Int32Array;
+  /** A `SpinOrder` as JSON. */
+  readonly order: Uint8Array;
+}
+
+export class SpinSampler {
+  readonly #memory: WatchdogMemory;
+  #dueSeconds = 0;
+  #lastBeats = -1;
+  #lastCpuMs: number | undefined;
+  #spentMs = 0;
+
+  constructor(memory: WatchdogMemory) {
+    this.#memory = memory;
+  }
+
+  /** Takes a sample if one is due. @returns the longest time until the next call */
+  check(): number {
+    if (process.uptime() < this.#dueSeconds) return INTERVAL_MS;
+    this.#dueSeconds = process.uptime() + INTERVAL_MS / 1000;
+    try {
+      this.#sample();
+    } catch {
+      // The thread must go on syncing where /proc is unreadable.
+    }
+    return INTERVAL_MS;
+  }
+
+  #sample(): void {
+    const { words, order } = this.#memory;
+    const beats = Atomics.load(words, Word.beats);
+    const orderBytes = Atomics.load(words, Word.orderBytes);
+    const isExempt = orderBytes === 0 || Atomics.load(words, Word.exemptions) > 0;
+    if (beats !== this.#lastBeats || isExempt || /TracerPid:\s*[1-9]/.test(readMainThread('status'))) {
+      this.#lastBeats = beats;
+      this.#lastCpuMs = undefined;
+      this.#spentMs = 0;
+      return;
+    }
+    const cpuMs = mainThreadCpuMs();
+    // A hypervisor's pause can be charged to the thread that was running, so one sample counts for at most two intervals.
+    this.#spentMs += Math.min(cpuMs - (this.#lastCpuMs ?? cpuMs), 2 * INTERVAL_MS);
+    this.#lastCpuMs = cpuMs;
+    const { limitMs, lines }: SpinOrder = JSON.parse(Buffer.from(order.buffer, 0, orderBytes).toString());
+    // Of several sync threads, only the one that takes the order logs it.
+    if (this.#spentMs >= limitMs && Atomics.exchange(words, Word.orderBytes, 0) > 0) this.#endProcess(lines);
+  }
+
+  #endProcess(lines: SpinOrder['lines']): void {
+    const time = new Date().toISOString();
+    const flags = constants.O_WRONLY | constants.O_APPEND | constants.O_NONBLOCK;
+    for (const { output, text } of lines) {
+      try {
+        const descriptor = typeof output === 'number' ? output : openSync(output, flags);
+        // In the thread pool, because the log may be blocked.
+        write(descriptor, text.replace('{time}', time).replace('{clock}', time.slice(11, 23)), () => {});
+      } catch {
+        // The other outputs still get their lines.
+      }
+    }
+    Atomics.wait(this.#memory.words, Word.orderBytes, 0, LOG_WAIT_MS);
+    // The kernel drops a SIGKILL that pid 1 sends to itself, but `exitOnSignalsAsPid1` has given SIGQUIT a handler in C.
+    process.kill(process.pid, process.pid === 1 ? 'SIGQUIT' : 'SIGKILL');
+  }
+}
+
+function readMainThread(file: 'stat' | 'status'): string {
+  return readFileSync(`/proc/self/task/${readlinkSync('/proc/self')}/${file}`, 'latin1');
+}
+
+function mainThreadCpuMs(): number {
+  const afterName = readMainThread('stat').split(') ').pop() as string;
+  const [userTicks, systemTicks] = afterName.split(' ').slice(11, 13);
+  return (Number(userTicks) + Number(systemTicks)) * MS_PER_TICK;
+}
