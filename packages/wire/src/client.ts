@@ -103,6 +103,10 @@ class Channel implements GrpcChannel {
     return this.#connection.openCalls;
   }
 
+  get isNearlyExhausted(): boolean {
+    return this.#connection.isNearlyExhausted;
+  }
+
   get bytesReceived(): number {
     return this.#socket.bytesRead;
   }
@@ -202,6 +206,7 @@ class Channel implements GrpcChannel {
       this.#connectTimers.push(clock.setTimer(Math.max(1, connectDeadlineMs - clock.nowMs()), expire));
     socket.on(options.tls === undefined ? 'connect' : 'secureConnect', () => {
       this.#connected = true;
+      connection.connectedAtMs = clock.nowMs();
     });
     socket.on('data', (chunk: Buffer) => connection.receive(chunk));
     socket.on('error', (error) => {

@@ -2,6 +2,7 @@
 
 export { systemRoots } from '@quorate/tls';
 export { callBack } from './client/callbacks.ts';
+export { isUnprocessed } from './client/unprocessed.ts';
 export { ADDRESS_ATTEMPT_MS, connectGrpc, type Target } from './client.ts';
 export { addressesOf, lookupHost, resolveHost } from './dns/host-lookup.ts';
 export { namesInHostsFile } from './dns/hosts-file.ts';
@@ -24,6 +25,7 @@ export {
   Http1Pool,
 } from './http1/client-pool.ts';
 export { exchange, openRequest } from './http1/node-client.ts';
+export { packetPadding } from './http1/packet-padding.ts';
 export { ResponseError, type ResponseEvents, ResponseReader } from './http1/response-reader.ts';
 export { DEFAULT_CLIENT_LIMITS, DEFAULT_LIMITS, isFragmented, type WireLimits } from './limits.ts';
 export { setPausableTimeout } from './pausable-timeout.ts';

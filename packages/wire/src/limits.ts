@@ -113,6 +113,8 @@ export const DEFAULT_LIMITS: WireLimits = Object.freeze({
 export const DEFAULT_CLIENT_LIMITS: WireLimits = Object.freeze({
   ...DEFAULT_LIMITS,
   maxReceiveMessageBytes: 0x7fffffff,
+  // The streams' windows bound the memory. Half of this one may be used up, and the rest must hold a grown stream window.
+  connectionWindowBytes: 64 * MIB,
   maxBufferedBytes: Number.POSITIVE_INFINITY,
   keepaliveIntervalMs: Number.POSITIVE_INFINITY,
   // grpc-go servers ping once a round trip to measure the bandwidth: thousands a second on loopback.
@@ -172,6 +174,14 @@ export const IDLE_PING_INTERVAL_MS = 2 * 3600 * 1000;
 /** Where keepalive policy is not enforced, only a flood ends a connection: this many pings in a row, this close together. */
 export const PING_FLOOD_COUNT = 1_000;
 export const PING_FLOOD_GAP_MS = 10;
+/** A client's stream window grows to what its reader takes in this many round trips, */
+export const WINDOW_ROUND_TRIPS = 4;
+/** up to this multiple of `streamWindowBytes`. */
+export const MAX_WINDOW_GROWTH = 16;
+/** The reader's rate is measured whenever it has taken this much. */
+export const WINDOW_SAMPLE_BYTES = 128 * KIB;
+/** A channel asks to be replaced after this share of its stream IDs. The rest last for years of health checks. */
+export const NEARLY_EXHAUSTED_SHARE = 0.75;
 /** Calls a client channel holds back while the server's stream limit is reached. */
 export const CLIENT_WAITING_CALLS = 100_000;
 /** Time between the two GOAWAY frames of a graceful shutdown when the peer does not answer our ping. */

@@ -331,6 +331,8 @@ export type UnaryCallback = (error: GrpcError | null, message: Uint8Array | null
 /** One HTTP/2 connection to a gRPC server. Does not reconnect: make a new channel after onClose. */
 export interface GrpcChannel {
   readonly state: ChannelState;
+  /** Most of the stream IDs are used. The channel drains after the last one, so it is time to open another. */
+  readonly isNearlyExhausted?: boolean;
   /** Called once, when no further calls are possible on this channel. */
   onClose: ((reason: GrpcError) => void) | undefined;
   /** Resolves when the server's SETTINGS arrived; rejects with the GrpcError that ended the attempt. */

@@ -6,6 +6,7 @@ import {
   type ClientStream,
   type GrpcChannel,
   GrpcError,
+  isUnprocessed,
   setPausableTimeout,
 } from '@quorate/wire';
 import {
@@ -176,6 +177,7 @@ export class Caller {
         if (!(error instanceof GrpcError)) throw error;
         if (isAbandoned && !hasYielded) continue;
         this.streamEnded(stream, error);
+        if (needsAnotherChannel(error) && attempt < MAX_ATTEMPTS) continue;
         if (hasYielded || attempt >= MAX_LOGINS || !this.#tokens.isStale(error))
           throw new NotAppliedError(error);
       } finally {
@@ -299,8 +301,12 @@ export class Caller {
           return method.response.decode(response);
         } catch (error) {
           if (!(error instanceof GrpcError)) throw error;
-          mayBeApplied ||= !readOnly && !isRejection(error);
-          if (!this.#mayRetry(error, attempt, { ...settings, repeatable, mayMove }, route)) throw error;
+          mayBeApplied ||= !readOnly && !isRejection(error) && !isUnprocessed(error);
+          const isTurnedAway = dedicated === undefined && needsAnotherChannel(error);
+          const retry = { ...settings, repeatable: repeatable || isTurnedAway, mayMove };
+          if (!this.#mayRetry(error, attempt, retry, route)) throw error;
+          // A random pause would reorder the calls that move together.
+          if (isTurnedAway && attempt === 1) continue;
         }
         await pause();
       }
@@ -477,6 +483,10 @@ function offeringRetry({ channel, metadata }: Route): Route {
   const offer = retryOffers.get(metadata) ?? Object.freeze({ ...metadata, 'quorate-retries': 'true' });
   retryOffers.set(metadata, offer);
   return { channel, metadata: offer };
+}
+
+function needsAnotherChannel(error: GrpcError): boolean {
+  return error.code === GrpcCode.Unavailable && isUnprocessed(error);
 }
 
 function remainingMs(deadlineMs: number): number | undefined {

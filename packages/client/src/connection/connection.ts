@@ -69,9 +69,9 @@ export interface ConnectionOptions {
 /**
  * `any` starts at the last address, and `others` excludes it. `healthy` accepts only a member that passes a health check,
  * and tries the last address last: a load balancer there may choose another member. `home` accepts only the first
- * member, and only if it is healthy.
+ * member, and `same` only the last one, if it is healthy.
  */
-type Candidates = 'any' | 'others' | 'healthy' | 'home';
+type Candidates = 'any' | 'others' | 'healthy' | 'home' | 'same';
 
 interface Waiter {
   readonly resolve: (channel: GrpcChannel) => void;
@@ -93,7 +93,7 @@ export class Connection {
   /** The address of the first channel. Returning to it restores the spread that clients had before a restart or an outage. */
   #home: Address | undefined;
   #returnTimer: Timer | undefined;
-  /** Called after such a return, so that all streams can follow. Without it, the connection stays where it is. */
+  /** Called after such a return, or the replacement of a channel, so that all streams can follow. Without it, there is no return. */
   onReturn: (() => void) | undefined;
   readonly #health = new WeakMap<GrpcChannel, ChannelHealth>();
   /** All that were opened and have not closed: also those that take no new calls, until their last one ends. */
@@ -110,6 +110,8 @@ export class Connection {
   #leaving = false;
   /** Runs while calls wait for that member rather than use the one that is left. */
   #failoverWait: Timer | undefined;
+  /** True while #replace runs. */
+  #replacing = false;
   #closed = false;
   #lastError: string | undefined;
   readonly #waiters = new Set<Waiter>();
@@ -279,12 +281,12 @@ export class Connection {
       if (index === -1) return all;
       const last = all.slice(index, index + 1);
       const others = [...all.slice(index + 1), ...all.slice(0, index)];
-      return { any: [...last, ...others], others, healthy: [...others, ...last] }[candidates];
+      return { any: [...last, ...others], same: last, others, healthy: [...others, ...last] }[candidates];
     };
     return dialAny({
       addresses,
       open: (address) => this.#openTo(address, Number.POSITIVE_INFINITY),
-      verify: candidates === 'healthy' || candidates === 'home' ? checkHealth : undefined,
+      verify: candidates === 'any' || candidates === 'others' ? undefined : checkHealth,
       onFailure: ({ endpoint }, error) => {
         this.#lastError = `${endpoint.text}: ${describeError(error)}`;
       },
@@ -359,7 +361,10 @@ export class Connection {
       return;
     }
     const left = this.#channel;
-    if (left !== undefined) this.#report('disconnected', this.#health.get(left)?.failure ?? 'failover');
+    const failure = left && this.#health.get(left)?.failure;
+    const isReplacement =
+      left?.isNearlyExhausted === true && failure === undefined && isSameAddress(address, this.#address);
+    if (left !== undefined && !isReplacement) this.#report('disconnected', failure ?? 'failover');
     this.#channel = channel;
     this.#address = address;
     this.#home ??= address;
@@ -367,7 +372,7 @@ export class Connection {
     this.#monitor(channel);
     noteOpening(channel);
     this.#settle((waiter) => waiter.resolve(channel));
-    this.#report('connected');
+    if (!isReplacement) this.#report('connected');
     if (left === undefined) return;
     // Calls that were given the channel in this turn still have to be made.
     setImmediate(() => {
@@ -392,17 +397,28 @@ export class Connection {
     this.#returnTimer = systemClock.setTimer(delayMs, () => void this.#returnHome());
   }
 
-  /** Calls do not wait for this, and those under way finish where they are. */
   async #returnHome(): Promise<void> {
+    if (!(await this.#moveTo('home'))) this.#planReturn();
+  }
+
+  /** Replaces a channel while it still has stream IDs, because the calls that remain on it need its health checks. */
+  async #replace(): Promise<void> {
+    this.#replacing = true;
+    await this.#moveTo('same');
+    this.#replacing = false;
+  }
+
+  /** Calls do not wait for this, and those under way finish where they are. Returns whether it has moved. */
+  async #moveTo(candidates: Candidates): Promise<boolean> {
     const from = this.current;
-    const dialed = from === undefined ? undefined : await this.#search('home');
+    const dialed = from === undefined ? undefined : await this.#search(candidates);
     if (dialed === undefined || this.current !== from || this.#leaving) {
       dialed?.channel.close();
-      this.#planReturn();
-      return;
+      return false;
     }
     this.#adopt(dialed);
     setImmediate(() => this.onReturn?.());
+    return true;
   }
 
   #monitor(channel: GrpcChannel): void {
@@ -418,6 +434,7 @@ export class Connection {
       if (isHealthy !== wasHealthy) this.#report(isHealthy ? 'healthy' : 'unhealthy', health.failure);
       wasHealthy = isHealthy;
       if (!isHealthy && !this.#leaving) void this.#exchange(channel, 'healthy');
+      if (isHealthy && channel.isNearlyExhausted === true && !this.#replacing) void this.#replace();
     });
     this.#health.set(channel, health);
   }

@@ -1,7 +1,7 @@
-// Forwards unary calls. Reads are retried when a member fails; a write is sent at most once.
+// Forwards unary calls. Reads are retried when a member fails; a write is processed at most once.
 import { GrpcCode, systemClock, type Timer } from '@quorate/base';
 import { type AnyMethodInfo, CompactionResponse, RangeRequest, services } from '@quorate/proto';
-import { type GrpcChannel, GrpcError, type UnaryCall, type UnaryHandler } from '@quorate/wire';
+import { type GrpcChannel, GrpcError, isUnprocessed, type UnaryCall, type UnaryHandler } from '@quorate/wire';
 import {
   ABANDONED_WRITE_GRACE_MS,
   MAX_PENDING_REQUEST_BYTES,
@@ -128,14 +128,16 @@ export class UnaryForwarder {
     }
   }
 
-  #onError(forwarded: Forwarded, channel: GrpcChannel, { code, message }: GrpcError): void {
+  #onError(forwarded: Forwarded, channel: GrpcChannel, error: GrpcError): void {
+    const { code, message } = error;
     const { call, isRead } = forwarded;
     const unavailable = code === GrpcCode.Unavailable;
     // A learner has not applied the request, so a write can be sent again too.
     const isLearner = message === 'etcdserver: rpc not supported for learner';
     if (isLearner) this.#upstream.connection.leave(channel);
     if (unavailable || call.cancelled || code === GrpcCode.DeadlineExceeded) this.#upstream.suspect();
-    if ((isLearner || (unavailable && isRead)) && ++forwarded.attempts < READ_ATTEMPTS) this.#send(forwarded);
+    const mayRepeat = isLearner || (unavailable && (isRead || isUnprocessed(error)));
+    if (mayRepeat && ++forwarded.attempts < READ_ATTEMPTS) this.#send(forwarded);
     else call.fail(code, message);
   }
 

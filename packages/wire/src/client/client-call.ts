@@ -5,11 +5,12 @@ import { addAbortListener, concatBytes, GrpcCode, removeAbortListener } from '@q
 import type { DeadlineEntry } from '../grpc/deadline-wheel.ts';
 import { MessageReader, unknownEncoding } from '../grpc/message-reader.ts';
 import { codeOfHttpStatus, codeOfReset, textOfHttpStatus, textOfReset } from '../grpc/status.ts';
+import { writeWindowUpdate } from '../h2/control-frames.ts';
 import { ErrorCode } from '../h2/frame.ts';
 import type { ResponseHead } from '../h2/heads.ts';
 import { messageLength, Prefix } from '../h2/message-queue.ts';
 import { Http2Stream } from '../h2/stream.ts';
-import { GZIP_MIN_BYTES } from '../limits.ts';
+import { GZIP_MIN_BYTES, WINDOW_SAMPLE_BYTES } from '../limits.ts';
 import {
   type CallStatus,
   type ClientCallHandle,
@@ -21,6 +22,8 @@ import {
 } from '../types.ts';
 import { callBack } from './callbacks.ts';
 import type { ClientConnection } from './client-connection.ts';
+import { UNPROCESSED } from './unprocessed.ts';
+import { WindowGrowth } from './window-growth.ts';
 
 const NO_METADATA: ReadonlyMap<string, string> = new Map();
 
@@ -43,6 +46,12 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
   #reader: MessageReader | undefined = undefined;
   #head: ResponseHead | undefined = undefined;
   #halfClosed = false;
+  /** The stream was opened, but its request cannot have reached a handler. */
+  #isRefused = false;
+  /** The size of the receive window, which is the most that a paused reader buffers. */
+  #windowBytes: number;
+  #unmeasuredBytes = 0;
+  #growth: WindowGrowth | undefined = undefined;
   /** The status, while messages before it are held back by a pause. */
   #statusDue: CallStatus | undefined = undefined;
   #signal: AbortSignal | undefined = undefined;
@@ -62,6 +71,11 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
     this.metadata = metadata;
     this.deadlineMs = deadlineMs;
     this.#callback = callback;
+    this.#windowBytes = this.receiveWindow;
+  }
+
+  get isUnary(): boolean {
+    return this.#callback !== undefined;
   }
 
   get bufferedBytes(): number {
@@ -82,6 +96,7 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
     const size = messageLength(message);
     if (size > limits.maxSendMessageBytes) {
       this.#halfClosed = true;
+      this.#isRefused = this.isUnary;
       const text = `trying to send message larger than max (${size} vs. ${limits.maxSendMessageBytes})`;
       // In a later turn, like every other end of a call.
       process.nextTick(() => this.abort(GrpcCode.ResourceExhausted, text));
@@ -120,7 +135,19 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
   abort(code: number, message: string): void {
     if (this.ended) return;
     this.connection.abandon(this);
-    this.#end({ code, message, metadata: NO_METADATA });
+    this.#endWithoutStatus(code, message);
+  }
+
+  /** Ends a call whose stream the server has declared unprocessed. */
+  refuse(reason: string): void {
+    this.#isRefused = true;
+    this.abort(GrpcCode.Unavailable, reason);
+  }
+
+  /** Response headers prove that a handler ran, whatever the server says later. */
+  #endWithoutStatus(code: number, message: string): void {
+    const isUnprocessed = this.id === 0 || (this.#isRefused && this.#head === undefined);
+    this.#end({ code, message, metadata: isUnprocessed ? UNPROCESSED : NO_METADATA });
   }
 
   /** Ends the call when the signal fires, which it has not yet. */
@@ -251,6 +278,27 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
     }
   }
 
+  override consumed(bytes: number): void {
+    super.consumed(bytes);
+    this.#unmeasuredBytes += bytes;
+    if (this.#unmeasuredBytes < WINDOW_SAMPLE_BYTES) return;
+    const { connection } = this;
+    const { limits, clock, roundTripMs } = connection;
+    this.#growth ??= new WindowGrowth(limits.streamWindowBytes);
+    this.growWindow(this.#growth.measure(this.#unmeasuredBytes, clock.nowMs(), roundTripMs));
+    this.#unmeasuredBytes = 0;
+    if (this.isUnary) connection.unaryWindowBytes = Math.max(connection.unaryWindowBytes, this.#windowBytes);
+  }
+
+  /** Raises the receive window to this size, if it is smaller. */
+  growWindow(sizeBytes: number): void {
+    const moreBytes = sizeBytes - this.#windowBytes;
+    if (moreBytes <= 0 || this.remoteClosed) return;
+    this.#windowBytes = sizeBytes;
+    this.receiveWindow += moreBytes;
+    writeWindowUpdate(this.connection.sender, this.id, moreBytes);
+  }
+
   onReaderMessage(message: Uint8Array): void {
     if (this.ended) return;
     if (this.#callback === undefined) callBack(this.onMessage, message);
@@ -300,12 +348,13 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
     // A reset after the trailers takes nothing back.
     if (this.#statusDue !== undefined) return;
     if (code === undefined) {
-      this.#end({ code: GrpcCode.Unavailable, message: reason, metadata: NO_METADATA });
+      this.#endWithoutStatus(GrpcCode.Unavailable, reason);
     } else if (code === ErrorCode.cancel && this.connection.clock.nowMs() >= this.deadlineMs) {
       // A server may reset a call at its deadline, and its timer may fire first.
       this.#end(DEADLINE_EXCEEDED);
     } else {
-      this.#end({ code: codeOfReset(code), message: textOfReset(code), metadata: NO_METADATA });
+      this.#isRefused ||= code === ErrorCode.refusedStream;
+      this.#endWithoutStatus(codeOfReset(code), textOfReset(code));
     }
   }
 }

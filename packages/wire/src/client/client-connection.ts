@@ -14,7 +14,7 @@ import { SharedBudget } from '../h2/shared-budget.ts';
 import { Template } from '../h2/template.ts';
 import { Indexing } from '../hpack/encoder.ts';
 import type { HeaderField } from '../hpack/header-field.ts';
-import { CLIENT_WAITING_CALLS, type WireLimits } from '../limits.ts';
+import { CLIENT_WAITING_CALLS, NEARLY_EXHAUSTED_SHARE, type WireLimits } from '../limits.ts';
 import type { Metadata } from '../types.ts';
 import type { ClientCall } from './client-call.ts';
 
@@ -46,6 +46,12 @@ export class ClientConnection extends Http2Connection {
   readonly gzip: boolean;
   /** No new calls: the server said GOAWAY, or the owner closed the channel. */
   draining = false;
+  /** When the socket connected, and our SETTINGS left. */
+  connectedAtMs: number | undefined;
+  /** The time until they were acknowledged, which includes any TCP proxies. */
+  roundTripMs = 0;
+  /** The largest window that a unary call has needed. The next one starts with it, since it buffers its response anyway. */
+  unaryWindowBytes = 0;
   readonly #options: ClientConnectionOptions;
   readonly #heads = new HeaderCache<ResponseHead>();
   readonly #requests = new Map<string, RequestTemplate>();
@@ -73,6 +79,10 @@ export class ClientConnection extends Http2Connection {
 
   get openCalls(): number {
     return this.streams.size + this.#waiting.size;
+  }
+
+  get isNearlyExhausted(): boolean {
+    return this.#nextStreamId > this.limits.lastStreamId * NEARLY_EXHAUSTED_SHARE;
   }
 
   /** Opens a stream for a call, now or when the server has room. False: too many are waiting already. */
@@ -110,6 +120,7 @@ export class ClientConnection extends Http2Connection {
     call.sendWindow = this.sender.initialWindowBytes;
     this.streams.add(call);
     this.#writeHead(call);
+    if (call.isUnary) call.growWindow(this.unaryWindowBytes);
     this.sender.opened(call);
     if (this.#nextStreamId > this.limits.lastStreamId) this.#drain(DRAINING);
   }
@@ -232,6 +243,11 @@ export class ClientConnection extends Http2Connection {
     if (this.#waiting.size > 0) this.#openWaiting();
   }
 
+  onSettingsAck(): void {
+    const nowMs = this.clock.nowMs();
+    this.roundTripMs ||= nowMs - (this.connectedAtMs ?? nowMs);
+  }
+
   override onPing(payload: Buffer): void {
     this.floods.countControl('pings');
     writePingAck(this.sender, payload);
@@ -245,7 +261,7 @@ export class ClientConnection extends Http2Connection {
         : `closing transport due to: connection error: received GOAWAY ${errorCodeName(code)}, debug data: ${JSON.stringify(debug)}`;
     this.#drain(this.#goAwayText);
     for (const stream of [...this.streams.values()]) {
-      if (stream.id > lastStreamId) (stream as ClientCall).abort(GrpcCode.Unavailable, this.#goAwayText);
+      if (stream.id > lastStreamId) (stream as ClientCall).refuse(this.#goAwayText);
     }
     if (this.openCalls === 0) this.#finish();
   }

@@ -29,6 +29,7 @@ export interface FrameRole {
   onPingAck(payload: Buffer): void;
   onGoAway(lastStreamId: number, code: number, debug: string): void;
   onPeerSettings(): void;
+  onSettingsAck?(): void;
 }
 
 export interface FrameRulesOptions {
@@ -91,6 +92,7 @@ export class FrameRules implements FrameSink {
         return;
       case FrameType.settings:
         if (this.#settings.onFrame(bytes, flags, id, start, end)) this.#role.onPeerSettings();
+        else this.#role.onSettingsAck?.();
         return;
       case FrameType.ping:
         this.#onPing(bytes, flags, id, start, end);
