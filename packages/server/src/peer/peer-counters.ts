@@ -10,6 +10,7 @@ export class PeerCounters {
   snapshotsSent = 0;
   snapshotSendFailures = 0;
   snapshotsSending = 0;
+  dropsLargePackets = false;
   readonly snapshotSends = new Histogram(exponentialBounds(0.1, 2, 10));
   readonly roundTrips = new Histogram(exponentialBounds(0.0001, 2, 16));
 }

@@ -13,6 +13,8 @@ export class PeerStatus {
   #lastReason = '';
   /** How often the peer became inactive. */
   disconnections = 0;
+  /** How often a stream from the peer was lost, or could not be dialed. */
+  streamFailures = 0;
   /** When a stream from the peer last ended. A peer that is back by the next dial never becomes inactive. */
   streamEndedMs: number | undefined;
 

@@ -7,6 +7,7 @@ import type { Identity } from './http/headers.ts';
 import type { StreamKind } from './http/paths.ts';
 import { UrlPicker } from './http/url-picker.ts';
 import { REPORT_INTERVAL_MS, STREAM_TIMEOUT_MS } from './limits.ts';
+import { PacketSizeCheck } from './packet-size-check.ts';
 import { PeerCounters } from './peer-counters.ts';
 import { PeerStatus } from './peer-status.ts';
 import { Prober } from './prober.ts';
@@ -59,6 +60,7 @@ export class Peer {
   readonly #fields: Readonly<Record<string, string>>;
   readonly #writers: Readonly<Record<StreamKind, StreamWriter>>;
   readonly #readers: Readonly<Record<StreamKind, StreamReader>>;
+  readonly #packetSizes: PacketSizeCheck;
   readonly #pipeline: Pipeline;
   #nextDropReportMs = 0;
 
@@ -132,6 +134,7 @@ export class Peer {
     });
     const measured = (rttMs: number): void => this.#counters.roundTrips.observeMs(rttMs);
     this.prober = new Prober({ peerId: id, client, picker, clock, logger, measured });
+    this.#packetSizes = new PacketSizeCheck({ peerId: id, client, picker, logger });
   }
 
   /** The live counters. Per-connection totals are summed on each access. */
@@ -142,6 +145,7 @@ export class Peer {
     counters.bytesReceived = readers.msgapp.bytesReceived + readers.message.bytesReceived;
     counters.receiveFailures = readers.msgapp.failures + readers.message.failures;
     counters.disconnections = this.status.disconnections;
+    counters.dropsLargePackets = this.#packetSizes.dropsLargePackets;
     return counters;
   }
 
@@ -158,6 +162,7 @@ export class Peer {
     this.#writers.message.stop();
     this.#pipeline.stop();
     this.prober.stop();
+    this.#packetSizes.stop();
     this.#logger.info('closed the connections to a peer', { 'remote-peer-id': hex64(this.id) });
   }
 
@@ -211,6 +216,7 @@ export class Peer {
     this.#writers.msgapp.sweep(nowMs);
     this.#writers.message.sweep(nowMs);
     this.prober.sweep(nowMs);
+    this.#packetSizes.sweep(nowMs, this.status.streamFailures + this.#counters.sendFailures);
   }
 
   #dropped(message: Message): void {

@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import dns from 'node:dns';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
+import { createServer as createTcpServer } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { GrpcCode } from '@quorate/base';
 import { LeaseInternalResponse, LeaseTimeToLiveResponse } from '@quorate/proto';
-import { MAX_ANSWER_BYTES } from '../limits.ts';
+import { DIAL_TIMEOUT_MS, MAX_ANSWER_BYTES } from '../limits.ts';
 import { leaseTimeToLive } from '../requests/leader-requests.ts';
 import { PeerHttpClient } from './client.ts';
 import { UrlPicker } from './url-picker.ts';
@@ -145,4 +146,23 @@ test('requests and streams originate from the local address', {
     client.stream(request, { answered: () => {}, received: () => {}, ended, failed }),
   );
   assert.deepEqual(sources, ['127.0.0.2', '127.0.0.2']);
+});
+
+test('an unanswered TLS handshake fails after the dial timeout, and an open connection outlasts it', async (t) => {
+  const server = createTcpServer((socket) => socket.once('data', () => server.emit('heard')).resume());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close());
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  for (const scheme of ['https', 'http']) {
+    const url = `${scheme}://127.0.0.1:${(server.address() as { port: number }).port}`;
+    const call = new PeerHttpClient().open(
+      { method: 'POST', url, path: '/' },
+      { answered() {}, failed() {} },
+    );
+    t.after(() => call.destroy());
+    call.write('snapshot');
+    await once(server, 'heard');
+    t.mock.timers.tick(DIAL_TIMEOUT_MS);
+    assert.equal(call.destroyed, scheme === 'https');
+  }
 });

@@ -1,11 +1,11 @@
 // HTTP/1.1 requests to peers, plain or over TLS. Nothing here throws: peer URLs come from the Raft log, and an unusable
 // URL must not crash the members that apply it.
 import type { ClientRequest, IncomingMessage } from 'node:http';
-import { EtcdError, GrpcCode } from '@quorate/base';
+import { EtcdError, GrpcCode, isTlsSocket } from '@quorate/base';
 import { deliveredBytes } from '@quorate/host';
 import type { ClientTlsOptions } from '@quorate/tls';
 import { type BufferedResponse, callHttp1, type Http1Callback, Http1Pool, openRequest } from '@quorate/wire';
-import { IDLE_CONNECTION_MS, MAX_ANSWER_BYTES, MAX_IDLE_CONNECTIONS } from '../limits.ts';
+import { DIAL_TIMEOUT_MS, IDLE_CONNECTION_MS, MAX_ANSWER_BYTES, MAX_IDLE_CONNECTIONS } from '../limits.ts';
 import { StreamCall, type StreamCallEvents, type StreamRequest } from '../raft/stream-call.ts';
 import { addressOf, dial, tcpTarget } from './address.ts';
 
@@ -21,6 +21,14 @@ export interface PeerRequest {
   readonly maxAnswerBytes?: number;
   /** Disables the retry on a stale connection, for requests that are not idempotent. */
   readonly atMostOnce?: boolean;
+}
+
+/** A request on a dedicated connection. */
+export interface OpenedRequest extends Omit<PeerRequest, 'body' | 'timeoutMs'> {
+  /** The time for the response headers. Connecting is limited to DIAL_TIMEOUT_MS in any case. */
+  readonly timeoutMs?: number;
+  /** Speaks plain text even to a TLS port, for a probe that carries no data. */
+  readonly withoutTls?: boolean;
 }
 
 export type PeerAnswer = BufferedResponse;
@@ -89,21 +97,21 @@ export class PeerHttpClient {
   }
 
   /** Starts a request on a dedicated connection. The caller ends the request and reads the response. */
-  open(
-    request: Omit<PeerRequest, 'body' | 'timeoutMs'> & { readonly timeoutMs?: number },
-    events: StreamEvents,
-  ): ClientRequest {
+  open(request: OpenedRequest, events: StreamEvents): ClientRequest {
     const call = this.#createRequest(request);
-    const timer =
-      request.timeoutMs === undefined
-        ? undefined
-        : setTimeout(
-            () => call.destroy(new Error(`no response within ${request.timeoutMs} ms`)),
-            request.timeoutMs,
-          );
+    const expect = (what: string, timeoutMs: number): NodeJS.Timeout =>
+      setTimeout(() => {
+        call.destroy(Object.assign(new Error(`no ${what} within ${timeoutMs} ms`), { code: 'ETIMEDOUT' }));
+      }, timeoutMs);
+    const timer = request.timeoutMs === undefined ? undefined : expect('response', request.timeoutMs);
+    const dialTimer = expect('connection', DIAL_TIMEOUT_MS);
+    call.once('socket', (socket) => {
+      socket.once(isTlsSocket(socket) ? 'secureConnect' : 'connect', () => clearTimeout(dialTimer));
+    });
     let settled = false;
     const fail = (error: Error): void => {
       clearTimeout(timer);
+      clearTimeout(dialTimer);
       if (settled) return;
       settled = true;
       events.failed(error);
@@ -137,12 +145,18 @@ export class PeerHttpClient {
     return pool;
   }
 
-  #createRequest({ method, url, path, headers }: Omit<PeerRequest, 'body' | 'timeoutMs'>): ClientRequest {
+  #createRequest({ method, url, path, headers, withoutTls }: OpenedRequest): ClientRequest {
     const { secure, host, port, socketPath } = addressOf(this.#route(url));
     const target =
       socketPath === undefined ? tcpTarget(host, port, this.#localAddress) : { host, socketPath };
     try {
-      return openRequest({ method, path, headers, ...target, tls: secure ? { ...this.#tls } : undefined });
+      return openRequest({
+        method,
+        path,
+        headers,
+        ...target,
+        tls: secure && !withoutTls ? { ...this.#tls } : undefined,
+      });
     } catch (error) {
       return failedRequest(error);
     }

@@ -178,6 +178,7 @@ export class StreamReader {
     this.#call?.destroy();
     this.#call = undefined;
     if (this.#stopped) return;
+    status.streamFailures++;
     if (this.#established) {
       this.#established = false;
       this.failures++;

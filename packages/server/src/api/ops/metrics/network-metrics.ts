@@ -94,6 +94,11 @@ export function addNetworkMetrics(page: Exposition, network: NetworkView): void 
     'Total failed peer streams.',
     by('From', (counters) => counters.receiveFailures, false),
   );
+  page.gauges(
+    'quorate_peer_drops_large_packets',
+    'Whether small packets reach the peer while large ones do not.',
+    by('To', (counters) => Number(counters.dropsLargePackets), true),
+  );
   page.histograms('etcd_network_peer_round_trip_time_seconds', 'Peer round-trip time in seconds.', () =>
     network.peers().map((peer) => [{ To: hex64(peer.id) }, peer.counters.roundTrips] as const),
   );
