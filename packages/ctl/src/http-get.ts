@@ -15,6 +15,9 @@ export interface GetSettings {
   readonly timeoutMs: number;
   /** Called when the connection is accepted, which may be before a TLS handshake. */
   readonly onConnect?: () => void;
+  /** Called when the TLS handshake is complete. */
+  readonly onSecure?: () => void;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 export interface Page {
@@ -28,7 +31,7 @@ export interface Page {
 export async function httpGet(
   endpoint: string,
   path: string,
-  { tls, timeoutMs, onConnect }: GetSettings,
+  { tls, timeoutMs, onConnect, onSecure, headers: requestHeaders }: GetSettings,
 ): Promise<Page> {
   const url = endpoint.replace(USER_INFO, '');
   const { target, host, secure = tls !== undefined } = parseEndpoint(url);
@@ -37,6 +40,7 @@ export async function httpGet(
     const socket = dialHttp1(target, secure ? { ...tls } : undefined, onread);
     if (onConnect !== undefined) socket.once('connect', onConnect);
     return socket.once('secureConnect', () => {
+      onSecure?.();
       if (isTlsSocket(socket)) certificateExpiryMs = Date.parse(socket.getPeerCertificate().valid_to);
     });
   };
@@ -47,7 +51,7 @@ export async function httpGet(
   const sentAtMs = Date.now();
   const { status, headers, body } = await fetchHttp1(
     pool,
-    { method: 'GET', path, headers: { Authorization } },
+    { method: 'GET', path, headers: { ...requestHeaders, Authorization } },
     {
       timeoutMs: timeoutMs > 0 ? timeoutMs : undefined,
       timeoutMessage: `Get ${JSON.stringify(url + path)}: i/o timeout`,

@@ -79,6 +79,24 @@ test('members that are down are named, also through a proxy, with auth, without 
   );
 });
 
+test('a member that responds later than the dial timeout is asked again, and is healthy', async (t) => {
+  const { members } = await start(t, { kinds: ['ours'], args: FAST });
+  const relay = await Relay.start(members[0].clientPort, {
+    onConnection(socket) {
+      socket.pause();
+      setTimeout(() => socket.resume(), 1100);
+    },
+  });
+  t.after(() => relay.stop());
+  const { code, stdout } = await run(
+    'etcdctl',
+    `--endpoints=${relay.endpoint}`,
+    '--dial-timeout=1s',
+    'doctor',
+  );
+  assert.equal(code, 0, stdout);
+});
+
 test('a member is named if its backups fail, or if it is cut off or differs', async (t) => {
   const faulty = new FaultyCluster(FAST);
   t.after(() => faulty.dispose());

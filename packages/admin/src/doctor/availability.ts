@@ -20,13 +20,14 @@ import {
   type RespondingMember,
   responding,
 } from './facts.ts';
-import { isSaturated, loadOf } from './load.ts';
+import { MTU_ADVICE } from './large-packets.ts';
+import { isSaturated, loadOf, travelMs } from './load.ts';
 import { moveToConnected, oneWayLink } from './peer-links.ts';
 import { settingsOf } from './settings.ts';
 
 /** A member lags if it has not applied this many entries that were committed at the earlier scrape. */
 const LAG_ENTRIES = 1000;
-/** Under heavy load, a read that takes this long is a problem. */
+/** Under heavy load, a read that takes this much longer than its round trips is a problem. */
 const SLOW_READ_MS = 200;
 /** Members in these conditions may never return, so a quorum that lacks them may need a recovery. */
 const ABSENT: readonly Condition[] = ['down', 'unstarted', 'waiting', 'hung'];
@@ -117,6 +118,31 @@ function connectionLimit({ name, metrics, error }: MemberFacts): Description {
   };
 }
 
+function unreachable({ name, url, clientPort, error = 'no response' }: MemberFacts): Description {
+  const check = 'member-unreachable';
+  const patience = 'It may be far away or busy: run doctor nearer to it, or with a longer --dial-timeout.';
+  if (clientPort === 'small-only')
+    return {
+      check: 'mtu',
+      problem: `The link between this host and ${name} passes small packets and drops large ones.`,
+      advice: MTU_ADVICE,
+    };
+  if (clientPort === 'slow')
+    return {
+      check,
+      problem: `${name} serves small pages, but its metrics do not arrive (${error}).`,
+      advice: `${patience} If they never arrive, check its log, and the MTU of the link from it.`,
+    };
+  return {
+    check,
+    problem: `${name} does not respond at ${url ?? 'a known URL'} (${error}), although its peers are connected to it.`,
+    advice:
+      clientPort === 'silent'
+        ? `${patience} If it stays silent, check its limit of open files.`
+        : 'A firewall or its --advertise-client-urls may keep clients from it.',
+  };
+}
+
 function cutOff(facts: ClusterFacts, member: MemberFacts): Description {
   const move = moveToConnected(facts, member);
   return {
@@ -166,11 +192,7 @@ function describe(facts: ClusterFacts, member: MemberFacts, condition: Condition
         advice: "The member may be healthy. Check --cacert, --cert and --key, and the member's certificate.",
       };
     case 'unreachable':
-      return {
-        check: 'member-unreachable',
-        problem: `${name} does not respond at ${url ?? 'a known URL'} (${error}), although its peers are connected to it.`,
-        advice: 'A firewall or its --advertise-client-urls may keep clients from it.',
-      };
+      return unreachable(member);
     case 'hung':
       return {
         check: 'member-hung',
@@ -200,7 +222,12 @@ function describeWorking(facts: ClusterFacts, member: RespondingMember): Descrip
   const leader = leaderOf(facts);
   const committed = leader?.earlierMetrics?.sum('etcd_server_proposals_committed_total') ?? 0;
   const behind = committed - metrics.sum('etcd_server_proposals_applied_total');
-  if (read !== undefined && 'ms' in read && read.ms >= SLOW_READ_MS && loadOf(member) !== undefined)
+  if (
+    read !== undefined &&
+    'ms' in read &&
+    read.ms - travelMs(member) >= SLOW_READ_MS &&
+    loadOf(member) !== undefined
+  )
     return overload(facts, member, `a read takes ${formatCount(read.ms)} ms`);
   if (isSaturated(member)) return overload(facts, member, 'it is never idle');
   if (behind >= LAG_ENTRIES) {

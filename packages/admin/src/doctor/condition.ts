@@ -9,7 +9,7 @@ export type Condition =
   /** Added to the cluster, but never started. */
   | 'unstarted'
   | 'down'
-  /** The observer cannot reach it, but its peers can. */
+  /** The observer cannot examine it, but it runs: its peers reach it, or it reacts to small requests. */
   | 'unreachable'
   | 'tls-failure'
   /** The process accepts connections, and responds to nothing. */
@@ -31,7 +31,7 @@ export type Condition =
 const TLS_FAILURE = /\btls: /;
 /** Go etcd and Quorate both keep this many descriptors from their clients, or half if there are few. */
 const RESERVED_DESCRIPTORS = 150;
-const VOTING: readonly Condition[] = ['working', 'unreachable', 'blocked'];
+const VOTING: readonly Condition[] = ['working', 'blocked'];
 
 /** Whether `from` has a working connection to the peer with this ID. */
 export function seesPeer({ metrics }: Pick<RespondingMember, 'metrics'>, id: string): boolean {
@@ -50,11 +50,25 @@ function isConnected(facts: ClusterFacts, { id }: MemberFacts): boolean {
   return (leader === undefined ? responding(facts) : [leader]).some((peer) => seesPeer(peer, id));
 }
 
+/** What a member received from the peer with this ID between the two scrapes. */
+export function bytesPerSecondFrom(member: RespondingMember, id: string): number {
+  const { metrics, earlierMetrics = metrics, intervalSeconds } = member;
+  const bytes = increase([[earlierMetrics, metrics]], (one) =>
+    one.sum('etcd_network_peer_received_bytes_total', (labels) => labels['From'] === id),
+  );
+  return bytes / (intervalSeconds || 1);
+}
+
+/** A connection outlasts a suspended process by seconds, so only new data proves that the member runs. */
+function isHeard(facts: ClusterFacts, { id }: MemberFacts): boolean {
+  return responding(facts).some((peer) => bytesPerSecondFrom(peer, id) > 0);
+}
+
 export function hasLeader(facts: ClusterFacts): boolean {
   return responding(facts).some(({ metrics }) => metrics.sum('etcd_server_has_leader') > 0);
 }
 
-const hasFailedRead = ({ read }: MemberFacts): boolean => read !== undefined && 'error' in read;
+export const hasFailedRead = ({ read }: MemberFacts): boolean => read !== undefined && 'error' in read;
 
 /** False only if reads were tried and all failed. */
 function servesReads(facts: ClusterFacts): boolean {
@@ -81,14 +95,16 @@ function conditionOfSilent(facts: ClusterFacts, member: MemberFacts): Condition 
   if (TLS_FAILURE.test(error)) return 'tls-failure';
   // At its limit, Quorate closes a new connection, and Go etcd leaves it in the backlog.
   if (clientPort === 'closes' && (connected || member.id === '')) return 'out-of-connections';
-  if (clientPort === 'silent' && peerPort === undefined) return 'hung';
+  if (clientPort === 'slow' || clientPort === 'small-only') return 'unreachable';
+  if (clientPort === 'silent' && peerPort === undefined)
+    return isHeard(facts, member) ? 'unreachable' : 'hung';
   if (connected && hasLeader(facts)) return clientPort === 'silent' ? 'out-of-connections' : 'unreachable';
   if (peerPort === 'responds') return 'waiting';
   if (connected) return 'unreachable';
   return url === undefined ? 'unstarted' : 'down';
 }
 
-function isSick({ metrics }: RespondingMember, reason: string): boolean {
+export function isSick({ metrics }: RespondingMember, reason: string): boolean {
   return metrics.sum('quorate_member_sick', (labels) => labels['reason'] === reason) > 0;
 }
 
@@ -154,6 +170,7 @@ export function countsTowardsQuorum(facts: ClusterFacts, member: MemberFacts): b
   const condition = conditionOf(facts, member);
   if (condition === 'tls-failure' || condition === 'out-of-connections')
     return member.metrics !== undefined || isConnected(facts, member);
+  if (condition === 'unreachable') return isConnected(facts, member) || isHeard(facts, member);
   return VOTING.includes(condition);
 }
 

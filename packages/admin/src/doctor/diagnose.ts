@@ -1,9 +1,11 @@
 // Turns the facts about a cluster into findings: one for each cause, the worst first.
 import { checkAvailability } from './availability.ts';
 import { checkBackups } from './backups.ts';
+import { isSick } from './condition.ts';
 import { checkClusters, checkData } from './data.ts';
 import { checkDisks } from './disks.ts';
 import { type ClusterFacts, type Finding, leaderOf, responding } from './facts.ts';
+import { checkLargePackets } from './large-packets.ts';
 import { checkMemory } from './memory.ts';
 import { checkPeerLinks } from './peer-links.ts';
 import { checkPostponed } from './postponed.ts';
@@ -15,6 +17,7 @@ import { checkSpace } from './space.ts';
 const WORST_FIRST = [
   'members-differ',
   'member-files',
+  'mtu',
   'quorum',
   'alarm',
   'member-stalled',
@@ -35,12 +38,28 @@ const EXPLAINED_BY: Readonly<Record<string, readonly string[]>> = {
   'slow-disk': ['member-stalled'],
 };
 
+const MTU_SYMPTOMS = ['quorum', 'member-down', 'member-stalled', 'member-cut-off', 'peer-link', 'lag'];
+
 /** These are about one member's own state. Other checks tend to fail on all members for one reason. */
 const isPerMember = ({ check }: Finding): boolean => /^(member-|alarm$|learner$)/.test(check);
 
 function isExplained({ check, members }: Finding, findings: readonly Finding[]): boolean {
   const causes = findings.filter((cause) => EXPLAINED_BY[check]?.includes(cause.check));
   return causes.some((cause) => members.every((name) => cause.members.includes(name)));
+}
+
+/** Dropped packets explain the symptoms of the members at both ends, except a stall that a member has traced to its disk. */
+function withoutMtuSymptoms(
+  facts: ClusterFacts,
+  findings: readonly Finding[],
+  links: readonly Finding[],
+): readonly Finding[] {
+  if (links.length === 0) return findings;
+  const affected = new Set(links.flatMap(({ members }) => members));
+  for (const member of responding(facts)) if (isSick(member, 'disk-stalled')) affected.delete(member.name);
+  return findings.filter(
+    ({ check, members }) => !(MTU_SYMPTOMS.includes(check) && members.every((name) => affected.has(name))),
+  );
 }
 
 function merge(findings: readonly Finding[]): Finding[] {
@@ -70,9 +89,10 @@ export function diagnose(facts: ClusterFacts): Finding[] {
   const mixed = [...checkClusters(facts)];
   if (mixed.length > 0) return mixed;
   const witness = leaderOf(facts) ?? responding(facts)[0];
+  const links = [...checkLargePackets(facts)];
   const findings = [
-    ...checkAvailability(facts),
-    ...checkPeerLinks(facts),
+    ...links,
+    ...withoutMtuSymptoms(facts, [...checkAvailability(facts), ...checkPeerLinks(facts)], links),
     ...checkData(facts),
     ...(witness === undefined ? [] : checkSpace(facts, witness)),
     ...checkPrefixQuotas(facts),

@@ -23,8 +23,13 @@ export interface MemberFacts {
   readonly intervalSeconds?: number | undefined;
   /** Why there are no metrics. */
   readonly error?: string | undefined;
-  /** What the client port did with a connection that it accepted, if there are no metrics. */
-  readonly clientPort?: 'silent' | 'closes' | undefined;
+  /**
+   * What the client port did with a connection that it accepted, if there are no metrics. `slow`: it serves other pages.
+   * `small-only`: it reacts to a request that fits in a small packet, and to no larger one.
+   */
+  readonly clientPort?: 'silent' | 'closes' | 'slow' | 'small-only' | undefined;
+  /** The time that the observer took to connect, which is one round trip. */
+  readonly connectMs?: number | undefined;
   /** Set if a peer URL responds, which is tried only if there are no metrics. `serving`: the member says so there. */
   readonly peerPort?: 'responds' | 'serving' | undefined;
   /** The member's lifecycle state, unless it is serving. */

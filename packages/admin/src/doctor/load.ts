@@ -48,3 +48,17 @@ export function loadOf(member: MemberFacts): string | undefined {
 export function isSaturated(member: MemberFacts): boolean {
   return threadShare(member) >= SATURATED_SHARE && loadOf(member) !== undefined;
 }
+
+/**
+ * The time that distance can add to a read: a round trip to the member, and four between members, which a busy follower of
+ * Go etcd takes. Load delays a peer's probes too, so only its fastest one counts, at the middle of its bucket.
+ */
+export function travelMs({ metrics, connectMs = 0 }: MemberFacts): number {
+  const fastest = new Map<string | undefined, number>();
+  for (const { labels, value } of metrics?.samples('etcd_network_peer_round_trip_time_seconds_bucket') ??
+    []) {
+    // The buckets ascend, and each is twice the one before.
+    if (value > 0 && !fastest.has(labels['To'])) fastest.set(labels['To'], 750 * Number(labels['le']) || 0);
+  }
+  return connectMs + 4 * Math.max(0, ...fastest.values());
+}

@@ -1,11 +1,11 @@
 /** Connections that carry no password. */
 import { type ClientTlsOptions, EtcdClient, parseEndpoint } from '@quorate/client';
 import { describeTlsError } from '@quorate/tls';
-import { httpGet } from '../http-get.ts';
+import { type GetSettings, httpGet } from '../http-get.ts';
 import { loadTls } from '../v3/client-factory.ts';
 
-export const anonymousClient = (url: string, tls: ClientTlsOptions | undefined): EtcdClient =>
-  new EtcdClient({ endpoints: [url], tls });
+export const anonymousClient = (url: string, { tls, timeoutMs }: GetSettings): EtcdClient =>
+  new EtcdClient({ endpoints: [url], tls, dialTimeoutMs: timeoutMs });
 
 /** For probes that send no secret, so that the server's certificate does not matter. Peers often have a CA of their own. */
 export function unverifiedTls(): ClientTlsOptions | undefined {

@@ -69,8 +69,9 @@ export async function findMembers(
   // A member that is cut off may have an outdated list. A proxy may have no metrics, but pass the request on.
   const source =
     responded.find(({ metrics }) => metrics?.sum('etcd_server_has_leader')) ?? responded[0] ?? given[0];
-  const url = (source as Scrape).url;
-  const listed = await listMembers(await clientAt(url), url, settings).catch((error: Error) => {
+  const { url, clientPort } = source as Scrape;
+  const listing = clientPort === 'silent' ? undefined : listMembers(await clientAt(url), url, settings);
+  const listed = await listing?.catch((error: Error) => {
     if (responded.length > 0)
       note(`the other members, because the member list is unavailable: ${error.message}`);
     return undefined;

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type ClusterFacts,
+  conditionOf,
   hasTooFewSlowSyncs,
   isFillingUp,
   isQuorate,
@@ -14,12 +15,13 @@ import {
 import { describeError, type EtcdClient, parseEndpoint } from '@quorate/client';
 import { SpaceResponse, toJson } from '@quorate/proto';
 import { connectionOf } from '../cli/advice.ts';
+import { stderr } from '../cli/output.ts';
 import { openClient } from '../v3/client-factory.ts';
 import type { CommandContext } from '../v3/context.ts';
 import { anonymousClient } from './anonymous.ts';
 import { type FoundMember, findMembers } from './find-members.ts';
 import { findOpenPorts } from './open-ports.ts';
-import { probePeerPort, probeRead, probeUsualPorts, readCommandLine } from './probes.ts';
+import { probePeerPort, probeRead, probeSilentPort, probeUsualPorts, readCommandLine } from './probes.ts';
 import { type Scrape, scrapeMember } from './scrape.ts';
 
 /** The time between the two scrapes, in which a healthy member applies what the leader had committed. */
@@ -29,26 +31,60 @@ const MAX_EXTRA_SCRAPES = 8;
 /** For the scan of a store that is filling up, unless --command-timeout is given. */
 const SCAN_TIMEOUT_MS = 30_000;
 
+/** The second examination has this multiple of the dial timeout. */
+const PATIENCE = 3;
+const TIMED_OUT = /no response within|i\/o timeout|deadline exceeded|no connection/;
+
 export interface Examination {
   readonly facts: ClusterFacts;
   /** The checks that could not be made, each with its reason. */
   readonly unchecked: readonly string[];
 }
 
+/** Whether a member would be blamed for a timeout that distance or a busy host can explain as well. */
+function restsOnTimeout({ facts, unchecked }: Examination): boolean {
+  const isUnexplained = (member: MemberFacts): boolean =>
+    member.metrics === undefined
+      ? member.waiting === undefined && TIMED_OUT.test(member.error ?? '')
+      : conditionOf(facts, member) === 'stalled' && member.metrics.sum('quorate_member_sick') === 0;
+  // Without a quorum, logins and lists time out however long one waits.
+  const serves = facts.members.some(({ read }) => read !== undefined && 'ms' in read);
+  const lacksList = facts.members.some(({ isUnlisted }) => isUnlisted);
+  return (
+    facts.members.some(isUnexplained) ||
+    (serves && lacksList && unchecked.some((text) => TIMED_OUT.test(text)))
+  );
+}
+
+/** Examines the cluster, and once more with longer timeouts if the verdict would rest on one. */
 export async function gatherFacts(context: CommandContext): Promise<Examination> {
+  const timeoutMs = context.flags.durationMs('dial-timeout') || 2000;
+  const first = await examineCluster(context, timeoutMs, 0);
+  if (!restsOnTimeout(first)) return first;
+  if (process.stderr.isTTY)
+    stderr.write('A member did not respond in time. Asking again with longer timeouts.\n');
+  return examineCluster(context, timeoutMs, (PATIENCE - 1) * timeoutMs);
+}
+
+/** @param extraMs is added to the timeouts of connections and reads */
+async function examineCluster(
+  context: CommandContext,
+  timeoutMs: number,
+  extraMs: number,
+): Promise<Examination> {
   const { flags } = context;
   const endpoints = await context.endpoints();
   const credentials = await context.credentials();
-  const settings = { tls: context.tls(), timeoutMs: flags.durationMs('dial-timeout') || 2000 };
+  const settings = { tls: context.tls(), timeoutMs: timeoutMs + extraMs };
   const unchecked = new Set<string>();
   const clients = new Map<string, Promise<EtcdClient>>();
   const isSecure = (url: string): boolean => parseEndpoint(url).secure ?? settings.tls !== undefined;
 
   const open = async (url: string): Promise<EtcdClient> => {
-    const anonymous = (): EtcdClient => anonymousClient(url, settings.tls);
+    const anonymous = (): EtcdClient => anonymousClient(url, settings);
     // Credentials that were given for TLS endpoints are never sent to a plain-text URL that a member advertises.
     if (!isSecure(url) && endpoints.every(isSecure)) return anonymous();
-    const client = openClient([url], settings.tls, credentials, flags);
+    const client = openClient([url], settings.tls, credentials, flags, settings.timeoutMs);
     if (credentials === undefined) return client;
     try {
       await client.authenticate({ timeoutMs: settings.timeoutMs });
@@ -103,7 +139,7 @@ export async function gatherFacts(context: CommandContext): Promise<Examination>
     if (url === undefined || earlierMetrics === undefined) return member;
     const readSettings = {
       ...settings,
-      timeoutMs: flags.durationMs('command-timeout') || settings.timeoutMs,
+      timeoutMs: (flags.durationMs('command-timeout') || timeoutMs) + extraMs,
     };
     const [read] = await Promise.all([probeRead(await clientAt(url), url, readSettings), sleep(SETTLE_MS)]);
     if (read === undefined)
@@ -121,6 +157,18 @@ export async function gatherFacts(context: CommandContext): Promise<Examination>
     return { ...member, metrics, earlierMetrics, intervalSeconds, error, clientPort, waiting, read };
   };
 
+  const examineAbsent = async (member: FoundMember): Promise<MemberFacts> => {
+    const { id, url, peerURLs } = member;
+    const isSilent = url !== undefined && member.clientPort === 'silent';
+    // The second examination follows in any case.
+    if (isSilent && extraMs === 0) return member;
+    const [otherPorts, clientPort] = await Promise.all([
+      id === '' && url !== undefined ? probeUsualPorts(url, settings) : probePeerPort(peerURLs, settings),
+      isSilent ? probeSilentPort(url, settings) : member.clientPort,
+    ]);
+    return { ...member, ...otherPorts, clientPort };
+  };
+
   try {
     const found = await findMembers(endpoints, settings, clientAt, (text) => unchecked.add(text));
     const observed = await Promise.all(found.map(observe));
@@ -131,11 +179,8 @@ export async function gatherFacts(context: CommandContext): Promise<Examination>
       .filter(isComparable)
       .flatMap(({ earlierMetrics }) => earlierMetrics?.sum('etcd_debugging_mvcc_current_revision') ?? []);
     const examine = async (member: FoundMember): Promise<MemberFacts> => {
-      const { url, metrics, peerURLs } = member;
-      if (member.id === '' && url !== undefined && metrics === undefined)
-        return { ...member, ...(await probeUsualPorts(url, settings)) };
-      if (url === undefined || metrics === undefined)
-        return { ...member, ...(await probePeerPort(peerURLs, settings)) };
+      const { url, metrics } = member;
+      if (url === undefined || metrics === undefined) return examineAbsent(member);
       const [status, hash, openPorts, commandLine] = await Promise.all([
         statusAt(url),
         revisions.length > 1 && isComparable(member) ? hashAt(url, Math.min(...revisions)) : undefined,

@@ -34,7 +34,7 @@ export async function findOpenPorts(
   if ((await get(url, '/version')) === undefined) return ports;
 
   const remoteUrl = [url, ...member.clientURLs].find((one) => !isLocal(one));
-  const client = anonymousClient(url, settingsFor(url).tls);
+  const client = anonymousClient(url, settingsFor(url));
   const hasAuth = await client.kv
     .range({ key: 'health', serializable: true, countOnly: true }, { timeoutMs })
     .then(

@@ -1,6 +1,7 @@
 /** Requests that find out whether a member works. They only read, and never reject. */
 import type { MemberFacts, Metrics } from '@quorate/admin';
-import { describeError, type EtcdClient, GrpcCode, hasCode } from '@quorate/client';
+import { describeError, type EtcdClient, GrpcCode, hasCode, parseEndpoint } from '@quorate/client';
+import { packetPadding } from '@quorate/wire';
 import { type GetSettings, httpGet } from '../http-get.ts';
 import { responds } from './anonymous.ts';
 import { readLifecycle } from './scrape.ts';
@@ -38,6 +39,39 @@ export async function probeRead(client: EtcdClient, url: string, settings: GetSe
   const first = await timeRead(client, url, settings);
   // The first one includes the time to connect.
   return first !== undefined && 'ms' in first ? timeRead(client, url, settings) : first;
+}
+
+/** Tells a silent process from a link that is slow or drops large packets, at a port whose metrics did not arrive. */
+export async function probeSilentPort(
+  url: string,
+  settings: GetSettings,
+): Promise<MemberFacts['clientPort']> {
+  if (url.startsWith('unix')) return 'silent';
+  const reacts = async (to: string, more: Partial<GetSettings> = {}): Promise<boolean> => {
+    let isAccepted = false;
+    const onConnect = (): void => {
+      isAccepted = true;
+    };
+    return httpGet(to, '/version', { ...settings, ...more, onConnect }).then(
+      // A proxy sends a server error in place of a member that does not respond.
+      ({ status }) => status < 500,
+      (error: NodeJS.ErrnoException) => isAccepted && error.code !== 'ETIMEDOUT',
+    );
+  };
+  let hasHandshake = false;
+  const onSecure = (): void => {
+    hasHandshake = true;
+  };
+  // A TLS handshake is large itself. If it hangs, the port can still react to plain text, by rejecting it.
+  const address = url.replace(/^\w+:\/\/([^/]*@)?/, '');
+  const { secure = settings.tls !== undefined } = parseEndpoint(url);
+  const [large, small, plain] = await Promise.all([
+    reacts(url, { headers: packetPadding() }),
+    reacts(url, { onSecure }),
+    secure && reacts(`http://${address}`),
+  ]);
+  if (small) return large ? 'slow' : 'small-only';
+  return plain && !hasHandshake ? 'small-only' : 'silent';
 }
 
 /** A waiting member keeps its client port closed, so that clients fail over, and gives its state on the peer port. */

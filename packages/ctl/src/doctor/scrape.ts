@@ -7,7 +7,14 @@ import { responds } from './anonymous.ts';
 
 export type Scrape = Pick<
   MemberFacts,
-  'metrics' | 'error' | 'clientPort' | 'peerPort' | 'waiting' | 'clockOffsetMs' | 'certificateExpiryMs'
+  | 'metrics'
+  | 'error'
+  | 'clientPort'
+  | 'connectMs'
+  | 'peerPort'
+  | 'waiting'
+  | 'clockOffsetMs'
+  | 'certificateExpiryMs'
 > & {
   readonly url: string;
   /** The ID of the member that responded, in hex. */
@@ -68,9 +75,10 @@ async function explainStatus(url: string, status: number, settings: GetSettings)
 
 /** Never rejects. */
 export async function scrape(url: string, settings: GetSettings): Promise<Scrape> {
-  let isAccepted = false;
+  const startedMs = performance.now();
+  let connectMs: number | undefined;
   const onConnect = (): void => {
-    isAccepted = true;
+    connectMs = performance.now() - startedMs;
   };
   try {
     const { status, text, ...observed } = await httpGet(url, '/metrics', { ...settings, onConnect });
@@ -79,10 +87,11 @@ export async function scrape(url: string, settings: GetSettings): Promise<Scrape
     const metrics = new Metrics(text);
     const id = metrics.label('etcd_server_id', 'server_id');
     const waiting = await waitingFor(url, metrics, settings);
-    if (id !== undefined) return { url, id, metrics, waiting, atMs, ...observed };
+    if (id !== undefined) return { url, id, metrics, waiting, atMs, connectMs, ...observed };
     return { url, waiting, error: 'its /metrics are not those of a member' };
   } catch (error) {
     const { message } = error as Error;
+    const isAccepted = connectMs !== undefined;
     const mismatch = isAccepted && CLOSED.test(message) ? await explainClosing(url, settings) : undefined;
     if (mismatch !== undefined) return { url, error: mismatch };
     const behaviour = message.endsWith('i/o timeout')

@@ -30,13 +30,14 @@ export function openClient(
   tls: ClientTlsOptions | undefined,
   credentials: UserAndPassword | undefined,
   flags: Flags,
+  dialTimeoutMs: number = flags.durationMs('dial-timeout'),
 ): EtcdClient {
   const options: ClientOptions = {
     endpoints,
     // Without options the client would trust only the roots of Node.js, not the system's.
     tls:
       tls ?? (endpoints.every((endpoint) => endpoint.includes('://')) ? commandTls({}, badArgs) : undefined),
-    dialTimeoutMs: flags.durationMs('dial-timeout'),
+    dialTimeoutMs,
     keepaliveTimeMs: flags.durationMs('keepalive-time'),
     keepaliveTimeoutMs: flags.durationMs('keepalive-timeout') || undefined,
     username: credentials?.username,

@@ -66,6 +66,20 @@ async function addMember(
   return [member, added.member?.ID as bigint];
 }
 
+async function filterPackets(rules: string): Promise<Staged> {
+  await run(
+    'nft',
+    ['-f', '-'],
+    `table ip incident { chain input { type filter hook input priority 0; ${rules}; }; }`,
+  );
+  return { repair: () => run('nft', ['delete', 'table', 'ip', 'incident']) };
+}
+
+const dropLarge = (...ports: number[]): Promise<Staged> =>
+  filterPackets(
+    ['sport', 'dport'].map((end) => `tcp ${end} { ${ports} } meta length > 1000 drop`).join('; '),
+  );
+
 export const INCIDENTS: readonly Incident[] = [
   {
     name: 'a member is killed',
@@ -152,13 +166,7 @@ export const INCIDENTS: readonly Incident[] = [
     name: 'a firewall blocks one direction',
     alsoOnGo: true,
     async stage({ members: [, , { peerPort }] }) {
-      const rule = `tcp dport ${peerPort} reject with tcp reset`;
-      await run(
-        'nft',
-        ['-f', '-'],
-        `table ip incident { chain input { type filter hook input priority 0; ${rule}; }; }`,
-      );
-      return { repair: () => run('nft', ['delete', 'table', 'ip', 'incident']) };
+      return filterPackets(`tcp dport ${peerPort} reject with tcp reset`);
     },
     // Raft can use the other direction, but only once m3 has noticed that its old connections are dead.
     finding:
@@ -166,6 +174,27 @@ export const INCIDENTS: readonly Incident[] = [
     summary: /voting members/,
     command: / member list$/,
     prints: /m1.*m3|m3.*m1/s,
+  },
+  {
+    name: 'large packets to a client port are dropped',
+    alsoOnGo: true,
+    stage: ({ members }) => dropLarge(members[2].clientPort),
+    finding: /^mtu:m3: The link between this host and m3 passes small packets/,
+    summary: INTACT,
+    command: RECHECK,
+  },
+  {
+    name: 'large packets between the members are dropped',
+    async stage(stage) {
+      const staged = await dropLarge(...stage.members.map(({ peerPort }) => peerPort));
+      await stage
+        .using(stage.members[0], ({ kv }) => kv.put('k', 'v'.repeat(5000), {}, { timeoutMs: 1000 }))
+        .catch(() => {});
+      return staged;
+    },
+    finding: /^mtu:.* passes small packets and drops large ones/,
+    summary: /voting members/,
+    command: RECHECK,
   },
   {
     name: 'a client leaks connections',
