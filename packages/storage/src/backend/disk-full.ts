@@ -1,4 +1,4 @@
-// What the store does about a disk that is full, or nearly so.
+// What the store does about a disk that is full, or nearly so, and how much space a compaction may take.
 import { constants } from 'node:os';
 import { DiskError } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
@@ -7,9 +7,14 @@ import {
   maxFreePagesFactor,
   minPinnedRemovalSpaceBytes,
   minRemovalSpaceBytes,
+  minRemovalsPerCommit,
   pagesPerRemoval,
+  removalFileShare,
+  removalFreePagesShare,
   removalSpaceShare,
+  removalsPerAppend,
 } from './limits.ts';
+import type { BackendSize } from './types.ts';
 
 /** ERROR_HANDLE_DISK_FULL, ERROR_DISK_FULL and ERROR_DISK_QUOTA_EXCEEDED. LMDB passes on Win32's codes. */
 const WINDOWS_DISK_FULL = [39, 112, 1295];
@@ -49,4 +54,18 @@ export function removalsThatFit(
   if (diskBytes < (longReaders > 0 ? minPinnedRemovalSpaceBytes : minRemovalSpaceBytes)) return 0;
   const reusableBytes = longReaders > 0 ? 0 : Math.min(storeBytes, maxFreePagesFactor * diskBytes);
   return Math.ceil((removalSpaceShare * (diskBytes + reusableBytes)) / (pagesPerRemoval * pageBytes));
+}
+
+/** The number of removals at which a commit is due. The pages that it copies enlarge the file, unless they fit into free ones. */
+export function removalsPerCommit(
+  { bytes, bytesInUse }: BackendSize,
+  pageBytes: number,
+  appends: number,
+): number {
+  const copiedBytes = removalFileShare * bytes + removalFreePagesShare * (bytes - bytesInUse);
+  return Math.max(
+    minRemovalsPerCommit,
+    copiedBytes / (pagesPerRemoval * pageBytes),
+    removalsPerAppend * appends,
+  );
 }

@@ -64,6 +64,14 @@ export const removalSpaceShare = 1 / 16;
 export const maxFreePagesFactor = 3;
 /** A removal copies its leaf page, and perhaps a neighbour or a branch. */
 export const pagesPerRemoval = 2;
+/** The pages that the removals of one commit copy may take this share of the store's file, */
+export const removalFileShare = 1 / 32;
+/** plus this share of its free pages. */
+export const removalFreePagesShare = 1 / 4;
+/** A commit may always have this many removals, */
+export const minRemovalsPerCommit = 250;
+/** or this many for each new revision in it, so that a compaction outpaces the writes on a slow disk. */
+export const removalsPerAppend = 2;
 /** With less free disk space nothing is removed, */
 export const minRemovalSpaceBytes = 2 ** 20;
 /** or with less than this while a reader keeps freed pages from being reused. */

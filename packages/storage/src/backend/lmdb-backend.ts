@@ -10,7 +10,7 @@ import { checkStoreFile } from '../pages/scan.ts';
 import { ColdReads } from './cold-reads.ts';
 import { CommitMemory } from './commit-memory.ts';
 import { CommitScheduler } from './commit-scheduler.ts';
-import { removalsThatFit } from './disk-full.ts';
+import { removalsPerCommit, removalsThatFit } from './disk-full.ts';
 import { FetchThread } from './fetch-thread.ts';
 import type { IndexPortion } from './index-portion.ts';
 import {
@@ -91,6 +91,7 @@ export class LmdbBackend implements Backend {
   /** As of the last `prepareRemovals`. */
   private freeDiskBytes = 0;
   private runningHashes = 0;
+  private mayPaceHashes = false;
   private readonly pageBytes: number;
   private observer: BackendObserver | undefined;
   private abandoned = false;
@@ -282,6 +283,12 @@ export class LmdbBackend implements Backend {
   }
 
   removalAllowance(): number {
+    const open = this.layers.current;
+    if (open.removed.size >= removalsPerCommit(this.lastSize, this.pageBytes, open.revisions.count)) {
+      this.cut('due');
+      // No commit is cut while the writer is behind.
+      if (this.layers.current === open) return 0;
+    }
     const { current, inFlight } = this.layers;
     const longReaders =
       this.exchange.openSnapshots + this.runningHashes + (this.exchange.defragmenting === undefined ? 0 : 1);
@@ -317,7 +324,15 @@ export class LmdbBackend implements Backend {
 
   async hashRevisions(query: HashRevisionsQuery): Promise<number> {
     this.cut('now');
+    this.mayPaceHashes = true;
     return await this.hash({ kind: 'hashRevisions', query });
+  }
+
+  expediteHashes(): void {
+    if (!this.mayPaceHashes) return;
+    this.mayPaceHashes = false;
+    // A writer that has failed is reported through `onError`.
+    this.writer.ask({ kind: 'expediteHashes' }).catch(() => {});
   }
 
   async hashAll(): Promise<number> {

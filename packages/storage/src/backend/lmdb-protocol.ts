@@ -51,6 +51,7 @@ export type WriterRequest =
   | { readonly kind: 'reopen'; readonly id: number }
   /** See Backend.setWaitsForSpace. It overtakes the requests that wait. */
   | { readonly kind: 'waitForSpace'; readonly id: number; readonly waits: boolean }
+  | { readonly kind: 'expediteHashes'; readonly id: number }
   | { readonly kind: 'close'; readonly id: number };
 
 export type WriterReply =

@@ -41,27 +41,31 @@ function startWriter(directory: string): (request: WriterRequest) => Promise<num
   };
 }
 
-test('a hash in the background has short slices, until too much has been committed meanwhile', async (t) => {
-  const ask = startWriter(testDirectory(t));
-  const longReads = t.mock.method(PageFile.prototype, 'readLong').mock;
-  t.mock.method(performance, 'now', () => 0);
-  try {
-    await ask(commitOf(1, [2, 3, 4, 5, 6, 7], pacedHashSliceBytes));
-    const query = { revision: 7, compactRevision: 0, skip: new Float64Array(0) };
-    const hash = ask({ kind: 'hashRevisions', id: 2, query: { ...query, inBackground: true } });
-    const nextSlice = async (): Promise<number> => {
-      longReads.resetCalls();
-      while (longReads.callCount() === 0) await nextTurn();
-      return longReads.callCount();
-    };
-    assert.deepEqual([await nextSlice(), await nextSlice()], [1, 1]);
-    await ask(commitOf(3, [8], maxPacedHashCommitBytes));
-    assert.equal(await nextSlice(), hashSliceBytes / pacedHashSliceBytes);
-    assert.equal(await hash, await ask({ kind: 'hashRevisions', id: 4, query }));
-  } finally {
-    await ask({ kind: 'close', id: 5 });
-  }
-});
+for (const [event, request] of [
+  ['too much has been committed meanwhile', commitOf(3, [8], maxPacedHashCommitBytes)],
+  ['it is expedited', { kind: 'expediteHashes', id: 3 }],
+] as const)
+  test(`a hash in the background has short slices, until ${event}`, async (t) => {
+    const ask = startWriter(testDirectory(t));
+    const longReads = t.mock.method(PageFile.prototype, 'readLong').mock;
+    t.mock.method(performance, 'now', () => 0);
+    try {
+      await ask(commitOf(1, [2, 3, 4, 5, 6, 7], pacedHashSliceBytes));
+      const query = { revision: 7, compactRevision: 0, skip: new Float64Array(0) };
+      const hash = ask({ kind: 'hashRevisions', id: 2, query: { ...query, inBackground: true } });
+      const nextSlice = async (): Promise<number> => {
+        longReads.resetCalls();
+        while (longReads.callCount() === 0) await nextTurn();
+        return longReads.callCount();
+      };
+      assert.deepEqual([await nextSlice(), await nextSlice()], [1, 1]);
+      await ask(request);
+      assert.equal(await nextSlice(), hashSliceBytes / pacedHashSliceBytes);
+      assert.equal(await hash, await ask({ kind: 'hashRevisions', id: 4, query }));
+    } finally {
+      await ask({ kind: 'close', id: 5 });
+    }
+  });
 
 test('large records are hashed and carried over a few at a time', async (t) => {
   const directory = testDirectory();

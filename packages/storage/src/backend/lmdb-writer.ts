@@ -54,6 +54,7 @@ export class LmdbWriter {
   private readonly hashes = new Set<Promise<number>>();
   private closing = false;
   private committedBytes = 0;
+  private expediteRequests = 0;
   /** Where the next portion for the index begins. */
   private indexNext: Uint8Array = encodeRevisionKey(0, 0, false);
   private readonly revisionKey = Buffer.alloc(tombstoneKeyBytes);
@@ -111,6 +112,10 @@ export class LmdbWriter {
             done,
             failed,
           );
+          break;
+        case 'expediteHashes':
+          this.expediteRequests++;
+          done();
           break;
         case 'hashAll':
           this.keepOpenFor(this.hash(hashAllSteps)).then(done, failed);
@@ -300,7 +305,7 @@ export class LmdbWriter {
     stepsOf: (read: BucketReader) => Iterator<number, number>,
     { inBackground = false } = {},
   ): Promise<number> {
-    const { environment } = this;
+    const { environment, expediteRequests } = this;
     const { path, descriptor } = this.file;
     environment.refresh();
     const transaction = environment.root.useReadTransaction();
@@ -315,6 +320,7 @@ export class LmdbWriter {
         await this.nextTurn();
         const isPaced =
           inBackground &&
+          this.expediteRequests === expediteRequests &&
           performance.now() < untilMs &&
           this.committedBytes < untilBytes &&
           this.copy === undefined;

@@ -208,6 +208,8 @@ export interface Backend {
   releaseMemory(): Promise<void>;
   /** CRC-32C over "key" and every revision asked for, on the cut made by this call; made off the loop. */
   hashRevisions(query: HashRevisionsQuery): Promise<number>;
+  /** The hashes that are running in the background continue at full speed. */
+  expediteHashes?(): void;
   /** CRC-32C over all buckets but meta's consistent_index, term and storageVersion, on the cut made by this call. */
   hashAll(): Promise<number>;
   /** Commits, then gives a view of everything written so far. */

@@ -72,3 +72,33 @@ test('a failure of the backend during a compaction is reported', async () => {
     assert.deepEqual([failures, rejections], [[error], outcome]);
   }
 });
+
+test('only the first batch goes while the hash pins pages, and a waiting request expedites the hash', async (t) => {
+  const { clock, backend, store, put } = await smallStore({ compactionBatchLimit: 2, hashCompactions: true });
+  const hashes: { resolve(hash: number): void; reject(error: Error): void }[] = [];
+  const expediteHashes = t.mock.fn();
+  const hashRevisions = () => new Promise((resolve, reject) => hashes.push({ resolve, reject }));
+  Object.assign(backend, { hashRevisions, expediteHashes });
+  const progress = async (): Promise<unknown[]> => {
+    expediteHashes.mock.resetCalls();
+    await clock.advance(10 * SLEEP_MS);
+    return [store.counters.compactedRevisions, store.preparesCompaction, expediteHashes.mock.callCount() > 0];
+  };
+  for (let n = 0; n < 4; n++) put('abcde');
+  store.expediteCompaction?.();
+  const finished = [store.compact(3), store.compact(4)];
+  assert.deepEqual(await progress(), [2, true, false]);
+  hashes[0]?.resolve(1);
+  assert.deepEqual(
+    await progress(),
+    [5 + 2, true, false],
+    'a later hash does not delay the first compaction',
+  );
+  store.expediteCompaction?.();
+  assert.deepEqual(await progress(), [5 + 2, true, true]);
+  hashes[1]?.reject(new Error('damaged'));
+  assert.deepEqual(await progress(), [10, false, false]);
+  await clock.until(Promise.all(finished));
+  void store.compact(5);
+  assert.deepEqual(await progress(), [10 + 2, true, false]);
+});

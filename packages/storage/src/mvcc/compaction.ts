@@ -1,11 +1,20 @@
-// Physical compaction: scans the index for obsolete revisions and deletes them from the backend, in batches with
-// pauses. A key's oldest revisions are deleted first, so that a crash never makes an overwritten or deleted value look
-// current.
+// Physical compaction: deletes obsolete revisions from the backend, in batches with pauses. They go in revision order,
+// which is the order of the backend's pages, so that each page is rewritten about once.
+//
+// Invariant: in every commit, the stored revisions of each key are a suffix of its history. `scheduledCompactRev` is
+// committed no later than the first deletion, and `finishedCompactRev` no earlier than the last. Recovery depends on
+// nothing else: no position is stored, and the order among different keys is free.
+//
+// Example: key a is put at revision 2 and deleted at 4, key b is put at 3 and 5, and the store is compacted at 5. The
+// deletions are 2, 3 and 4, and the process crashes when only the first is committed. At the restart, a has just its
+// tombstone, so it is still deleted; had 4 gone before 2, a would exist again. Reads below `scheduledCompactRev` fail,
+// so no client sees the partial history. The compaction runs again on the rebuilt index, and deletes 3 and 4.
 import { type Clock, clearTimer, coverageMark, type Timer } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import { DroppedRevisions, type KeyIndex } from './key-index.ts';
-import { indexSliceKeys, sliceMs } from './limits.ts';
+import { indexSliceKeys, maxCompactionPassKeys, sliceMs } from './limits.ts';
 import { writeFinishedCompact } from './meta.ts';
+import { ObsoleteRevisions } from './obsolete-revisions.ts';
 import type { MvccCounters, MvccObserver } from './types.ts';
 
 export interface CompactionOptions {
@@ -27,8 +36,8 @@ interface Waiter {
   readonly reject: (error: Error) => void;
 }
 
-/** How many slots are visited between checks of the time budget. */
-const CLOCK_SLOTS = 256;
+/** How many steps are taken between checks of the time budget. */
+const CLOCK_STEPS = 256;
 
 export class Compaction {
   private readonly options: CompactionOptions;
@@ -36,7 +45,12 @@ export class Compaction {
   /** The revision being worked on; 0: none. */
   private working = 0;
   private requested = 0;
-  private nextSlot = 0;
+  /** Undefined once the index has none left. */
+  private obsolete: ObsoleteRevisions | undefined;
+  /** The compact revisions whose hashes are being computed, in ascending order. */
+  private readonly hashing = new Set<number>();
+  private hasRemoved = false;
+  private isUrgent = false;
   private dropped = new DroppedRevisions();
   private droppedAt = 0;
   private timer: Timer | undefined;
@@ -54,8 +68,32 @@ export class Compaction {
     return this.working !== 0;
   }
 
+  /**
+   * A hash pins the pages that deletions free, so all batches but the first wait for it. They do not wait for the hashes of
+   * later compactions, which could follow each other without end.
+   */
+  private get awaitsHash(): boolean {
+    const [oldest = Number.POSITIVE_INFINITY] = this.hashing;
+    return this.hasRemoved && oldest <= this.working;
+  }
+
+  /** The compaction is working, although it deletes nothing: it scans the index, or its hash runs. */
+  get isPreparing(): boolean {
+    return this.awaitsHash || (this.obsolete !== undefined && this.dropped.mains.length === 0);
+  }
+
+  /** Until all requested compactions are complete, a hash that delays one runs at full speed. */
+  expedite(): void {
+    this.isUrgent = this.active;
+  }
+
   /** Works towards `revision`. Resolves when everything below has been removed and that is committed. */
-  request(revision: number): Promise<void> {
+  request(revision: number, hash?: Promise<unknown>): Promise<void> {
+    if (hash !== undefined) {
+      const settled = (): boolean => this.hashing.delete(revision);
+      this.hashing.add(revision);
+      hash.then(settled, settled);
+    }
     this.requested = Math.max(this.requested, revision);
     return new Promise((resolve, reject) => {
       this.waiters.push({ revision, resolve, reject });
@@ -93,7 +131,8 @@ export class Compaction {
 
   private begin(): void {
     this.working = this.requested;
-    this.nextSlot = 0;
+    this.obsolete = new ObsoleteRevisions(this.options.index, this.working, maxCompactionPassKeys);
+    this.hasRemoved = false;
     this.dropped = new DroppedRevisions();
     this.droppedAt = 0;
     this.begunMs = this.options.clock.nowMs();
@@ -119,37 +158,40 @@ export class Compaction {
   }
 
   private slice(): void {
-    const { clock, scansBelow, index } = this.options;
-    if (this.pauses > 0 || scansBelow(this.working, clock.nowMs() - this.waitingSinceMs)) {
+    const { backend, clock, scansBelow } = this.options;
+    const { awaitsHash } = this;
+    if (awaitsHash && this.isUrgent) backend.expediteHashes?.();
+    if (this.pauses > 0 || awaitsHash || scansBelow(this.working, clock.nowMs() - this.waitingSinceMs)) {
       this.schedule();
       return;
     }
-    if (this.droppedAt === this.dropped.mains.length) {
-      const startedMs = clock.nowMs();
-      this.walk();
-      this.observer?.indexSlice(clock.nowMs() - startedMs);
-      if (this.fetchDropped()) return;
-    }
+    if (this.prepareBatch()) return;
     const startedMs = clock.nowMs();
-    this.remove();
+    const removed = this.remove();
     this.observer?.removalSlice(clock.nowMs() - startedMs);
-    if (this.nextSlot < index.slots.capacity || this.droppedAt < this.dropped.mains.length) this.schedule();
+    // Preparing the next batch now saves a cold store a second pause for each one.
+    if (removed > 0 && this.prepareBatch()) return;
+    if (this.obsolete !== undefined || this.droppedAt < this.dropped.mains.length) this.schedule();
     else this.finish();
   }
 
-  /** Continues the index scan until it has a batch of revisions to delete, or the slice ends. */
-  private walk(): void {
-    const { clock, index, batchLimit } = this.options;
-    const untilMs = clock.nowMs() + sliceMs;
+  /** Takes the next batch from the index, once the last is deleted. @returns whether a fetch schedules the next slice */
+  private prepareBatch(): boolean {
+    const { clock, batchLimit } = this.options;
+    const { obsolete } = this;
+    if (obsolete === undefined || this.droppedAt < this.dropped.mains.length) return false;
+    const startedMs = clock.nowMs();
     this.dropped = new DroppedRevisions();
     this.droppedAt = 0;
-    const end = Math.min(index.slots.capacity, this.nextSlot + indexSliceKeys);
-    while (this.nextSlot < end && this.dropped.mains.length < batchLimit) {
-      const slot = this.nextSlot;
-      if (index.slots.isFree(slot) || index.compact(slot, this.working, batchLimit, this.dropped))
-        this.nextSlot++;
-      if (slot % CLOCK_SLOTS === 0 && clock.nowMs() >= untilMs) break;
+    const { mains } = this.dropped;
+    for (let steps = 1; !obsolete.isDone && mains.length < batchLimit; steps++) {
+      obsolete.step(this.dropped);
+      if (steps - mains.length >= indexSliceKeys) break;
+      if (steps % CLOCK_STEPS === 0 && clock.nowMs() - startedMs >= sliceMs) break;
     }
+    if (obsolete.isDone) this.obsolete = undefined;
+    this.observer?.indexSlice(clock.nowMs() - startedMs);
+    return mains.length > 0 && this.fetchDropped();
   }
 
   /** Otherwise the writer would wait for these pages, and every commit with it. @returns whether the removal waits for a fetch */
@@ -164,16 +206,20 @@ export class Compaction {
     return fetch !== undefined;
   }
 
-  private remove(): void {
+  /** @returns the number of revisions deleted */
+  private remove(): number {
     const { backend, batchLimit } = this.options;
     const { mains, subMarks } = this.dropped;
     const allowance = Math.min(batchLimit, backend.removalAllowance?.() ?? batchLimit);
     const end = Math.min(mains.length, this.droppedAt + allowance);
-    this.options.counters.compactedRevisions += end - this.droppedAt;
+    const count = end - this.droppedAt;
+    this.options.counters.compactedRevisions += count;
+    this.hasRemoved ||= count > 0;
     for (; this.droppedAt < end; this.droppedAt++) {
       const subMark = subMarks[this.droppedAt] as number;
       backend.deleteRevision(mains[this.droppedAt] as number, subMark >> 1, (subMark & 1) === 1);
     }
+    return count;
   }
 
   private finish(): void {
@@ -197,5 +243,6 @@ export class Compaction {
       },
     );
     if (this.requested > revision) this.begin();
+    else this.isUrgent = false;
   }
 }

@@ -79,7 +79,7 @@ test('a compacted key leaves its slot, bytes and history entries to the next one
     slots.setRecord(slot, 1, 1);
     index.tombstone(slot, main + 1, 0);
     assert.deepEqual([slots.historyHead(slot), history.size, slots.size], [0, 1, 1]);
-    index.compact(slot, main + 2, 1, new DroppedRevisions());
+    index.compact(slot, main + 2, 2, new DroppedRevisions());
     assert.deepEqual([history.size, slots.size, slots.isFree(slot), slots.segment(slot)], [0, 0, true, none]);
   }
   const parts = [slots.bytes, history.bytes, keys.bytes, tree.bytes];

@@ -202,7 +202,7 @@ export class KeyIndex {
    * Drops the revisions of a key that reads at or after `revision` do not need. The newest revision at or below
    * `revision` is kept, unless it is a tombstone below it. As in newer etcd, a tombstone at exactly `revision` stays
    * until the next compaction. A key with no revisions left is removed.
-   * @param limit the maximum number of history entries to drop in one call, oldest first
+   * @param limit the maximum number of revisions to drop in one call, oldest first
    * @returns false if the key needs another call
    */
   compact(slot: number, revision: number, limit: number, dropped: DroppedRevisions): boolean {
@@ -210,8 +210,10 @@ export class KeyIndex {
     const head = slots.historyHead(slot);
     const main = slots.modMain(slot);
     if (main <= revision) {
+      const maxCount = dropped.mains.length + limit;
       if (head !== none && !this.dropHistory(slot, none, limit, dropped)) return false;
       if (slots.isDead(slot) && main < revision) {
+        if (dropped.mains.length === maxCount) return false;
         dropped.add(main, slots.subMark(slot));
         this.removeKey(slot);
       }
@@ -225,6 +227,27 @@ export class KeyIndex {
       kept = history.findOldestAbove(head, floor, revision);
     }
     return this.dropHistory(slot, kept, limit, dropped);
+  }
+
+  /**
+   * Finds the key's oldest revision; it is left in foundMain and foundSubMark.
+   * @returns whether `compact` at `revision` would drop it
+   */
+  locateObsolete(slot: number, revision: number): boolean {
+    const { slots, history } = this;
+    const head = slots.historyHead(slot);
+    if (head === none) {
+      this.foundMain = slots.modMain(slot);
+      this.foundSubMark = slots.subMark(slot);
+    } else {
+      const floor = slots.historyFloor(slot);
+      const successor = history.depth(head) === floor ? none : history.atDepth(head, (floor + 1) | 0);
+      const oldest = successor === none ? head : history.older(successor);
+      this.foundMain = history.main(oldest);
+      this.foundSubMark = history.subMark(oldest);
+      if ((successor === none ? slots.modMain(slot) : history.main(successor)) <= revision) return true;
+    }
+    return (this.foundSubMark & 1) === 1 && this.foundMain < revision;
   }
 
   /**

@@ -20,6 +20,8 @@ export const maxCachedRangeKeys = 1_000;
 export const defaultCompactionBatchLimit = 1_000;
 /** Pause between slices of a compaction, as etcd's compaction-sleep-interval. */
 export const defaultCompactionSleepIntervalMs = 10;
+/** Keys whose obsolete revisions a compaction merges in one pass over the store. Each takes 16 bytes meanwhile. */
+export const maxCompactionPassKeys = 2 ** 21;
 /** Keys looked at in one slice of a walk over the whole index. */
 export const indexSliceKeys = 20_000;
 /** Sliced work yields to the event loop after this time. */

@@ -199,6 +199,9 @@ class Store implements MvccStore, ScanSource, WatchSource {
   get compacting(): boolean {
     return this.compaction.active;
   }
+  get preparesCompaction(): boolean {
+    return this.compaction.isPreparing;
+  }
   get memory(): MvccMemory {
     const { index } = this;
     return { indexBytes: index.bytes, keys: index.slots.size, historyEntries: index.history.size };
@@ -305,7 +308,11 @@ class Store implements MvccStore, ScanSource, WatchSource {
     // Start the hash before anything is deleted. Skip revision 0, which HashKV takes to mean the current revision.
     if (revision > 0) this.compactionHashes?.keep(revision, this.hashAt(revision, 'compaction'));
     this.compactedRevision = revision;
-    return this.compaction.request(revision);
+    return this.compaction.request(revision, this.compactionHashes?.find(revision));
+  }
+
+  expediteCompaction(): void {
+    this.compaction.expedite();
   }
 
   async hashByRevision(asked: number): Promise<RevisionHash> {

@@ -444,6 +444,10 @@ export interface MvccStore {
   compact(revision: number): Promise<void>;
   /** Whether a compaction is still removing revisions. */
   readonly compacting: boolean;
+  /** Whether its removals wait for a scan of the index or for its hash. */
+  readonly preparesCompaction?: boolean;
+  /** Tells a running compaction that a request waits for it, so that its hash stops pausing. */
+  expediteCompaction?(): void;
   /**
    * HashKV at a revision (0: current). With `hashCompactions`, the revision of a recent compaction yields the hash from
    * before that compaction, as in etcd.

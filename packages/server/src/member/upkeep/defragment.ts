@@ -12,15 +12,17 @@ const POLL_MS = 100;
 type Parts = Pick<MemberContext, 'backend' | 'kv' | 'clock' | 'lifecycle' | 'logger' | 'alarms' | 'room'>;
 
 async function compactionEnds(
-  { kv, clock, lifecycle }: Parts,
+  { backend, kv, clock, lifecycle }: Parts,
   limitMs = Number.POSITIVE_INFINITY,
 ): Promise<boolean> {
   const untilMs = clock.nowMs() + limitMs;
   let stalledMs = 0;
+  kv.expediteCompaction?.();
   while (kv.compacting && lifecycle.isRunning && stalledMs < STALLED_AFTER_MS && clock.nowMs() < untilMs) {
     const removed = kv.counters.compactedRevisions;
     await sleep(clock, POLL_MS);
-    stalledMs = kv.counters.compactedRevisions === removed ? stalledMs + POLL_MS : 0;
+    const isPreparing = kv.preparesCompaction === true && backend.isOutOfSpace !== true;
+    stalledMs = kv.counters.compactedRevisions === removed && !isPreparing ? stalledMs + POLL_MS : 0;
   }
   return !kv.compacting;
 }

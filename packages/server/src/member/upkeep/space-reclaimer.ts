@@ -49,6 +49,7 @@ export class SpaceReclaimer {
       HIGH_SHARE * quota.limitBytes
     )
       this.#warn(usedBytes, nowMs);
+    if (usedBytes >= HIGH_SHARE * quota.limitBytes || this.#wantedBytes > 0) kv.expediteCompaction?.();
     if (!settings.compactsForSpace || this.#isBusy || kv.compacting) return;
     if (kv.compactRevision !== this.#settledRevision) {
       this.#settle();

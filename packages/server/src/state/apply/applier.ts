@@ -8,6 +8,7 @@ import {
   type AlarmRequest,
   AlarmType,
   type ClusterMemberAttrSetRequest,
+  type CompactionRequest,
   type DeleteRangeRequest,
   type PutRequest,
   type TxnRequest,
@@ -118,7 +119,7 @@ export class Applier {
       case 'txn':
         return this.#txn(op.request, wantResult);
       case 'compaction':
-        return this.#compact(op.request.revision);
+        return this.#compact(op.request);
       case 'leaseGrant': {
         this.#refuseWhenCorrupt();
         this.#refuseWhenCapped();
@@ -235,10 +236,11 @@ export class Applier {
     return done(wantResult ? { kind: 'deleteRange', revision, deleted, prevKvs } : undefined);
   }
 
-  #compact(revision: number): ApplyOutcome {
+  #compact({ revision, physical }: CompactionRequest): ApplyOutcome {
     this.#refuseWhenCorrupt();
     try {
       const finished = this.#kv.compact(revision);
+      if (physical) this.#kv.expediteCompaction?.();
       return { kind: 'compaction', result: { kind: 'compaction', revision: this.#kv.revision }, finished };
     } catch (error) {
       throw toEtcdError(error);
