@@ -4,7 +4,7 @@ import { LmdbBackend } from '@quorate/storage';
 import type { ServerConfig } from '../config/index.ts';
 import type { Logger as PlainLogger } from '../contracts/logger.ts';
 import { type Logger, silentLogger } from '../logging/logger.ts';
-import { startServer } from './server.ts';
+import { type EmbeddedServer, startServer } from './server.ts';
 
 export interface LaunchOptions {
   readonly config: ServerConfig;
@@ -24,9 +24,21 @@ export async function launch({ config, logger, onFatal, signal }: LaunchOptions)
   // Once the store's writer has answered, it has the file open, and the application cannot delete it too early.
   const { backend } = server.member;
   if (backend instanceof LmdbBackend) await backend.isFileLost();
+  return handleOf(server);
+}
+
+/** An application may keep the handle after `stop`, so it then lets go of the server. */
+function handleOf(started: EmbeddedServer): LaunchedServer {
+  let server: EmbeddedServer | undefined = started;
   return {
-    isLeader: () => !server.isBetweenMembers && server.member.leaderId() === server.member.memberId,
-    stop: () => server.stop(),
+    isLeader: () => server?.isBetweenMembers === false && server.member.leaderId() === server.member.memberId,
+    async stop() {
+      try {
+        await server?.stop();
+      } finally {
+        server = undefined;
+      }
+    },
   };
 }
 

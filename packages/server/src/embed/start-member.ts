@@ -88,6 +88,8 @@ async function run(config: ServerConfig, options: StartOptions): Promise<Running
   });
   const stopped = Promise.allSettled([closed]).then(async () => {
     const failure = await ending;
+    // Until it is formatted, a stack trace refers to the objects in its frames, and so to the whole member.
+    for (let error: unknown = failure; error instanceof Error; error = error.cause) void error.stack;
     if (failure !== undefined) throw nameOptionsIn(failure, options.flags);
   });
   const stop = (): Promise<void> => {

@@ -83,14 +83,15 @@ export class Supervisor<I extends Instance> {
       const cancel = (): void => outcome.abort(ending.reason);
       ending.addEventListener('abort', cancel);
       let attempt: Attempt | undefined;
+      const context = {
+        failure,
+        hasServed: this.#hasServed,
+        signal: outcome.signal,
+        fail: (error: unknown) => outcome.abort(error),
+        instance: () => this.#tenure?.instance,
+      };
       try {
-        attempt = await this.#options.route.next({
-          failure,
-          hasServed: this.#hasServed,
-          signal: outcome.signal,
-          fail: (error) => outcome.abort(error),
-          instance: () => this.#tenure?.instance,
-        });
+        attempt = await this.#options.route.next(context);
         return await this.#carryOut(attempt, outcome);
       } catch (error) {
         ending.throwIfAborted();
@@ -98,6 +99,8 @@ export class Supervisor<I extends Instance> {
         if (attempt === undefined) throw error;
         failure = error;
       } finally {
+        // The route may keep the context, and an error's stack trace refers to the member that has failed.
+        context.failure = undefined;
         attempt?.end?.();
         ending.removeEventListener('abort', cancel);
       }

@@ -11,6 +11,7 @@ import { readNewestMeta } from '../pages/packer.ts';
 import type { ChecksumChain } from './checksum-chain.ts';
 import { mapHeadroomBytes, maxChainedRecordBytes, maxLmdbDatabases, maxLmdbReaders } from './limits.ts';
 import {
+  closeLmdb,
   type LmdbDatabase,
   type LmdbRangeOptions,
   type LmdbRoot,
@@ -189,7 +190,7 @@ export class LmdbEnvironment {
     try {
       this.format = this.settleFormat();
     } catch (error) {
-      void this.root.close();
+      void closeLmdb(this.root);
       throw error;
     }
     const databases: Partial<Record<BucketName, LmdbDatabase>> = {};
@@ -386,6 +387,6 @@ export class LmdbEnvironment {
 
   close(): Promise<void> {
     if (this.isOpen) closeSync(this.openFile.descriptor);
-    return this.root.close();
+    return closeLmdb(this.root);
   }
 }

@@ -49,6 +49,8 @@ export interface LmdbDatabase {
 
 export interface LmdbRoot extends LmdbDatabase {
   readonly status: string;
+  /** The native handle, which its databases share. */
+  readonly env?: unknown;
   openDB(name: string, options: Record<string, unknown>): LmdbDatabase;
   /** Runs `action` in one transaction and commits it; aborts and throws when it throws or the commit fails. */
   transactionSync<T>(action: () => T): T;
@@ -58,6 +60,8 @@ export interface LmdbRoot extends LmdbDatabase {
 }
 
 interface LmdbModule {
+  /** The last database that was opened under each name. lmdb never reads or removes them. */
+  readonly allDbs: Map<string, Pick<LmdbRoot, 'env'>>;
   open(options: Record<string, unknown>): LmdbRoot;
 }
 
@@ -68,4 +72,10 @@ export function openLmdb(dataFile: string, options: Record<string, unknown>): Lm
   loaded ??= loadAddon('lmdb') as LmdbModule;
   const { open } = loaded;
   return openCloseOnExec(dataFile, () => open(options));
+}
+
+/** Closes an environment and unregisters its databases, whose callbacks would keep its owner in memory. */
+export function closeLmdb(root: LmdbRoot): Promise<void> {
+  for (const [name, { env }] of loaded?.allDbs ?? []) if (env === root.env) loaded?.allDbs.delete(name);
+  return root.close();
 }

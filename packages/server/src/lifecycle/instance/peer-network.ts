@@ -202,7 +202,8 @@ export class PeerNetwork {
           place: async () => {
             this.#stagedIndex = undefined;
             await taken.place();
-            this.#stagedIndex = taken;
+            // The next member keeps this object, and the methods of `taken` refer to the present one.
+            this.#stagedIndex = { position: taken.position, index: taken.index };
           },
           drop: () => taken.drop(),
         };

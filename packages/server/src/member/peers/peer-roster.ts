@@ -8,6 +8,7 @@ import { removedFromCluster } from '../../state/membership/removed.ts';
 import type { Elections } from '../leadership/elections.ts';
 import { REMOVED_EXIT_TIMEOUT_MS } from '../limits.ts';
 import type { MembershipListener } from '../log/state-machine.ts';
+import type { MemberContext } from '../member-parts.ts';
 import type { MemberSettings } from '../settings.ts';
 import type { Shutdown } from '../shutdown.ts';
 import type { Statistics } from '../statistics.ts';
@@ -18,6 +19,7 @@ export interface PeerRosterOptions {
   readonly statistics: Statistics;
   readonly elections: Elections;
   readonly shutdown: Shutdown;
+  readonly lifecycle: MemberContext['lifecycle'];
   readonly clock: Clock;
   readonly logger: Logger;
   readonly settings: MemberSettings;
@@ -68,7 +70,8 @@ export class PeerRoster implements MembershipListener {
     clock.setTimer(2 * settings.heartbeatIntervalMs, () => elections.resign());
     // Normally a peer reports the removal once it has applied it. Until then the peers may need this member's vote: in a
     // cluster of two, the remaining member cannot otherwise learn that the removal is committed.
-    clock.setTimer(REMOVED_EXIT_TIMEOUT_MS, () => shutdown.fail(removedFromCluster()));
+    const exit = clock.setTimer(REMOVED_EXIT_TIMEOUT_MS, () => shutdown.fail(removedFromCluster()));
+    this.#options.lifecycle.onStopping(() => exit.cancel());
   }
 
   #connect(member: ClusterMember): void {
