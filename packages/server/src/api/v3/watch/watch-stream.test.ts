@@ -178,6 +178,44 @@ test('a stream continues after a snapshot with its options, unless it was blocke
   );
 });
 
+test('every field of a watch has the same effect with and without a snapshot', async (t) => {
+  // A new field of the request does not compile without a row.
+  const fields = {
+    key: ['b', ''],
+    rangeEnd: ['', '\0'],
+    startRevision: [2, 4],
+    progressNotify: [true],
+    filters: [[FilterType.NOPUT], [FilterType.NODELETE]],
+    prevKv: [true],
+    watchId: [7],
+    fragment: [true],
+  } satisfies Record<keyof WatchCreateRequest, unknown[]>;
+  const requests = [
+    {},
+    ...Object.entries(fields).flatMap(([name, values]) => values.map((value) => ({ [name]: value }))),
+  ];
+  const run = async ({ hasSnapshot }: { hasSnapshot: boolean }): Promise<string[]> => {
+    const options = { maxRequestBytes: 1, watchProgressIntervalMs: 1000 };
+    const { router, member, clock, put, replace, settle } = await startApi(t, options);
+    await put('ab');
+    const clients = requests.map((more) => new Client(router).watch('a', { rangeEnd: 'c', ...more }));
+    await clock.advance(100);
+    // These events come from history, and the later ones are live.
+    await (hasSnapshot ? replace(() => put('0abc')) : put('0abc'));
+    await clock.advance(100);
+    await put('ab', 'x'.repeat(300_000));
+    const write = member.kv.beginWrite();
+    write.deleteRange(Buffer.from('a'), Buffer.from('c'), false);
+    write.end();
+    await settle();
+    await clock.advance(2300);
+    return clients.map((client) => client.read().join('; '));
+  };
+  const expected = await run({ hasSnapshot: false });
+  assert.equal(new Set(expected).size, requests.length, 'each value has an effect of its own');
+  assert.deepEqual(await run({ hasSnapshot: true }), expected);
+});
+
 test('a stream may move only if its client can resume every watch after the compaction', async (t) => {
   const { router, server, put } = await startApi(t);
   new Client(router);
