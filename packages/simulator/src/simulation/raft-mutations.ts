@@ -48,6 +48,13 @@ export const RAFT_MUTATIONS: readonly Mutation[] = [
     profile: 'replication',
   },
   {
+    name: 'thesis 3.8: a commit index is saved before its entry',
+    file: 'server/dist/member/log/log-driver.js',
+    find: 'Math.min(log.committed, log.durable)',
+    replace: 'log.committed',
+    profile: 'snapshots',
+  },
+  {
     name: 'thesis 3.8: a vote is not synced unless the term changes too',
     file: 'raft/dist/journal.js',
     find: '&& this.synced.vote === this.vote',

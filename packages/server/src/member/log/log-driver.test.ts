@@ -130,6 +130,46 @@ test('a snapshot of entries that were committed during a sync follows their comm
   ]);
 });
 
+test('in any order of events, the commit index in the WAL names an entry that the WAL holds', () => {
+  const names = ['append', 'overwrite', 'commit', 'endSync', 'recordSnapshot', 'flushCommit'] as const;
+  let orders: (typeof names)[number][][] = [['append']];
+  for (let count = 0; count < 4; count++)
+    orders = orders.flatMap((order) => names.map((name) => [...order, name]));
+  for (const order of orders) {
+    const { wal, endSync } = slowWal();
+    const savedTerms = [0, 1];
+    const save = ({ commit }: { commit: number }, saved: Entry[]): void => {
+      for (const { index, term } of saved) savedTerms.splice(index, savedTerms.length, term);
+      assert.equal(savedTerms[commit], node.log.termAt(commit), order.join());
+    };
+    const { node, driver, receive } = follower({ ...wal, save }, {});
+    let term = 2;
+    const appendAfter = (index: number): void =>
+      receive(MessageType.MsgApp, {
+        term,
+        index,
+        logTerm: node.log.termAt(index)!,
+        entries: entries(index + 1, index + 1, term),
+      });
+    const events = {
+      append: () => appendAfter(node.log.end.index),
+      overwrite: () => {
+        term++;
+        appendAfter(node.log.committed);
+      },
+      commit: () => {
+        const { index, term: logTerm } = node.log.end;
+        receive(MessageType.MsgApp, { term, index, logTerm, commit: index });
+      },
+      endSync: () => driver.isSyncing && endSync(),
+      recordSnapshot: () => driver.recordSnapshot({ index: 1, term: 1, confState }, assert.ok),
+      flushCommit: () => driver.flushCommit(),
+    };
+    for (const name of order) events[name]();
+    while (driver.isSyncing) endSync();
+  }
+});
+
 test('a received snapshot is saved, recorded and committed in that order, with no other write in between', () => {
   const { wal, records, endSync } = slowWal();
   let saved = (): void => {};

@@ -32,6 +32,9 @@ export function checkWrite(view: MemberView, before: LogState): void {
     );
   if (written.commit < before.commit)
     view.reportOfWal('commit', `lowers its commit index from ${before.commit} to ${written.commit}`);
+  // A restart refuses such a WAL as corrupt, even if the entry is committed on a quorum.
+  if (written.commit > written.log.index)
+    view.reportOfWal('commit', `records the commit index ${written.commit} before that entry`);
   if (!tree.contains(tree.committed, tree.prefix(written.log, written.commit)))
     view.reportOfWal('commit', `commits an entry ${written.commit} that is not in the committed log`);
 }
