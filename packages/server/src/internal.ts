@@ -51,7 +51,7 @@ export { Supervisor } from './lifecycle/supervisor.ts';
 export { memberTls } from './lifecycle/tls/tls.ts';
 export { fatalLines } from './logging/logger.ts';
 export { ArchiveError } from './maintenance/archive/archive-error.ts';
-export { isSameHistory, restorableRanges, uploadedBases } from './maintenance/archive/catalog.ts';
+export { isSameHistory, logMarks, restorableRanges, uploadedBases } from './maintenance/archive/catalog.ts';
 export { describeMark, type Mark } from './maintenance/archive/format/names.ts';
 export { archiveHoldsData } from './maintenance/archive/holds-data.ts';
 export { RESTORE_RETRY_MS } from './maintenance/archive/limits.ts';

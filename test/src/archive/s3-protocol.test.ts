@@ -192,6 +192,26 @@ test('a listing follows its pages, and an incomplete one is an error', async (t)
   await assert.rejects(store.put('a', Buffer.alloc(0)), /NoSuchKey$/);
 });
 
+test('a listing skips ahead only in order, and repeats no name if the server ignores that', async (t) => {
+  for (const [keys, heedsStart, expected] of [
+    ['abcdefgh', true, 'ab gh'],
+    ['abcdefgh', false, 'ab    gh'],
+    ['bacdefgh', true, 'ba cd ef gh'],
+  ] as const) {
+    const endpoint = await serve(t, ({ url }, response) => {
+      const query = new URLSearchParams(url?.split('?')[1]);
+      const after = heedsStart ? query.get('start-after') : null;
+      const from = after === null ? Number(query.get('continuation-token')) : keys.indexOf(after) + 1;
+      const rows = [...keys.slice(from, from + 2)].map((key) => `<Key>${key}</Key>`).join('');
+      const next = `<IsTruncated>${from + 2 < keys.length}</IsTruncated><NextContinuationToken>${from + 2}</NextContinuationToken>`;
+      response.end(`<ListBucketResult>${next}${rows}</ListBucketResult>`);
+    });
+    const pages: string[] = [];
+    for await (const page of storeAt(endpoint).list(undefined, () => 'f')) pages.push(page.join(''));
+    assert.equal(pages.join(' '), expected);
+  }
+});
+
 test('credentials come from the variables or else from the chosen profile, with their session token', async (t) => {
   const endpoint = await serve(t, ({ headers }, response) =>
     response.end(

@@ -111,7 +111,7 @@ describe('MinIO, with Object Lock and a limit on versions', {
   });
   after(() => s3?.stop());
 
-  test('the S3 store complies', () => checkStore(openObjectStore(s3.url('a b+c&d/é', 'direct')), 40));
+  test('the S3 store complies', () => checkStore(openObjectStore(s3.url('a b+c&d/é', 'direct')), 1020));
 
   test('a member stays archived beyond the limit, and a restore waits for a throttling server', async (t) => {
     const url = s3.url('cluster', 'direct');

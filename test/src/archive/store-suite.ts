@@ -5,13 +5,13 @@ import type { openObjectStore } from '@quorate/server/internal';
 
 type Store = ReturnType<typeof openObjectStore>;
 
-async function names(store: Store, folder?: string): Promise<string[]> {
+async function names(store: Store, ...query: Parameters<Store['list']>): Promise<string[]> {
   const all: string[] = [];
-  for await (const page of store.list(folder)) all.push(...page);
+  for await (const page of store.list(...query)) all.push(...page);
   return all.sort();
 }
 
-/** @param store empty; it is left with the `count` objects of a folder `many` */
+/** @param store empty @param count how many objects to list */
 export async function checkStore(store: Store, count: number): Promise<void> {
   assert.deepEqual(await names(store), []);
   assert.deepEqual(await names(store, 'a'), []);
@@ -39,4 +39,23 @@ export async function checkStore(store: Store, count: number): Promise<void> {
     await Promise.all(many.slice(at, at + 20).map((name) => store.put(name, Buffer.from(name))));
   }
   assert.deepEqual(await names(store), many);
+
+  // A skip may lead to a name that does not exist, or past the end of a folder.
+  await store.put('next/one', Buffer.alloc(1));
+  for (const folder of [undefined, 'many']) {
+    for (const target of [`${many.at(-9)}-`, 'many/m']) {
+      let skippedFrom = target;
+      const listed = await names(store, folder, (last) => {
+        if (last < skippedFrom) skippedFrom = last;
+        return target;
+      });
+      const all = folder === undefined ? [...many, 'next/one'] : many;
+      assert.deepEqual(
+        listed,
+        all.filter((name) => name <= skippedFrom || name > target),
+      );
+    }
+  }
+  for await (const page of store.list()) await Promise.all(page.map((name) => store.delete(name)));
+  assert.deepEqual(await names(store), [], 'a listing goes on after its objects were deleted');
 }

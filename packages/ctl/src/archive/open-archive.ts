@@ -8,11 +8,14 @@ import {
   decryptWith,
   describeChoices,
   openObjectStore,
+  planRestore,
   RESTORE_RETRY_MS,
+  type Target,
 } from '@quorate/server/internal';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
+import { Progress } from '../cli/progress.ts';
 import { logWarning } from '../etcdutl/log.ts';
 
 const RETRY_WARNING_INTERVAL_MS = 10_000;
@@ -34,15 +37,37 @@ export async function reportingErrors<Result>(work: () => Promise<Result>): Prom
   }
 }
 
-/** @param flags with --identity and --span, which the commands that replay the archive have */
-export async function openArchive(url: string, flags?: Flags): Promise<OpenArchive> {
+/**
+ * @param flags with --identity and --span, which the commands that replay the archive have
+ * @param target if it is left out, the archive serves any target but a time
+ */
+export async function openArchive(url: string, flags?: Flags, target?: Target): Promise<OpenArchive> {
   const wanted = flags?.string('span') ?? '';
   const identities = (flags?.list('identity') ?? []).map(readIdentity);
   const decrypt = identities.length === 0 ? undefined : await decryptWith(identities.join('\n'));
-  const reader = await ArchiveReader.open(
-    flags === undefined ? openObjectStore(url) : retryingStore(url),
-    decrypt,
-  );
+  const store = flags === undefined ? openObjectStore(url) : retryingStore(url);
+  const time = target?.kind === 'time' ? { wallMs: target.wallMs, nowMs: Date.now() } : undefined;
+  const open = async (logs: 'newest' | 'all'): Promise<OpenArchive> => {
+    const progress = new Progress('Listing the archive', (count) => `${count} names`);
+    const opening = ArchiveReader.open(store, decrypt, {
+      logs,
+      time,
+      onProgress: (listed) => progress.update(listed),
+    });
+    return selectSpans(await opening.finally(() => progress.clear()), wanted, url);
+  };
+  if (target?.kind !== 'newest') return open('all');
+  const archive = await open('newest');
+  try {
+    planRestore(archive.spans, target, Date.now());
+    return archive;
+  } catch (error) {
+    // Unless the choice is ambiguous, the refusal describes what can be restored instead, which takes the whole log.
+    return error instanceof ArchiveError && error.code === 'NOT_ARCHIVED' ? archive : open('all');
+  }
+}
+
+function selectSpans(reader: ArchiveReader, wanted: string, url: string): OpenArchive {
   if (reader.spans.length === 0) throw new ExitError(ExitCode.Error, `there is no archive at ${url}`);
   const spans = reader.spans.filter(({ id, number }) => ['', id, String(number)].includes(wanted));
   if (spans.length === 0)

@@ -27,7 +27,7 @@ export function restoreArchive(invocation: Invocation): Promise<void> {
   const destination = member?.target.dataDir ?? output;
   const hasPeers = member !== undefined && member.cluster.members.length > 1;
   return reportingErrors(async () => {
-    const archive = await openArchive(url, flags);
+    const archive = await openArchive(url, flags, target);
     const bump = givenBump === 0 || flags.changed('bump-revision') ? givenBump : undefined;
     const into = member === undefined ? output : { ...sourceOptionsOf(givenFlags), ...member };
     const restored = await replayArchive(archive, { target, bump, into, observer: terminal });

@@ -9,18 +9,23 @@ import type { Flags } from '../cli/flag-set.ts';
 import { terminal } from '../etcdutl/terminal.ts';
 import { openArchive, reportingErrors } from './open-archive.ts';
 
-/** Another cluster's spans are used only if --span names one. */
+/**
+ * Another cluster's spans are used only if --span names one.
+ * @param wallMs the only time that `use` may ask the history for
+ */
 export function withArchiveHistory<Result>(
   flags: Flags,
   live: KeyHistory,
   clusterId: bigint,
   use: (history: ArchiveHistory) => Promise<Result>,
+  wallMs?: number,
 ): Promise<Result> {
   return reportingErrors(async () => {
     // A gRPC proxy lists no cluster ID. With a namespace, its keys are not those of the archive.
     if (clusterId === 0n)
       throw new ExitError(ExitCode.Error, "--archive-url needs a member's endpoint, not a gRPC proxy's");
-    const archive = await openArchive(flags.string('archive-url'), flags);
+    const target = wallMs === undefined ? undefined : ({ kind: 'time', wallMs } as const);
+    const archive = await openArchive(flags.string('archive-url'), flags, target);
     const spans = archive.spans.filter((span) => flags.changed('span') || span.clusterId === clusterId);
     if (spans.length === 0)
       throw new ExitError(ExitCode.Error, `the archive holds nothing of cluster ${hex64(clusterId)}`);

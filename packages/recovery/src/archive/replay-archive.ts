@@ -7,6 +7,7 @@ import {
   describeChoices,
   describeMark,
   isRestorable,
+  logMarks,
   planRestore,
   type ReadSpan,
   type RestorePlan,
@@ -125,7 +126,7 @@ function chooseBump(
 ): number {
   if (given === 0) return 0;
   const highest = spans
-    .flatMap(({ end, bases, logs }) => [end, ...bases, ...logs])
+    .flatMap((span) => [span.end, ...span.bases, ...logMarks(span)])
     .reduce((most, mark) => Math.max(most, mark.revision), 0);
   if (given === undefined) {
     const bump = defaultBump(revision, highest);

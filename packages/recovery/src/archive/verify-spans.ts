@@ -5,6 +5,7 @@ import {
   ArchiveError,
   type ArchiveReader,
   describeMark,
+  logMarks,
   planRestore,
   type ReadSpan,
   uploadedBases,
@@ -17,7 +18,7 @@ import { type Playback, Workspace } from './workspace.ts';
 export async function verifySpans({ reader, spans }: OpenArchive, observer: Observer): Promise<string[]> {
   if (reader.unknown.length > 0) {
     observer.warn('ignoring unknown objects', {
-      count: reader.unknown.length,
+      count: reader.unknownCount ?? reader.unknown.length,
       first: reader.unknown.slice(0, 5),
     });
   }
@@ -49,7 +50,7 @@ async function verifySpan(
   const loggedIndex =
     span.head instanceof ArchiveError
       ? span.end.index
-      : span.logs.reduce((last, { index }) => Math.max(last, index), span.head.point.index);
+      : logMarks(span).reduce((last, { index }) => Math.max(last, index), span.head.point.index);
   let replayed: { readonly index: number; readonly summary: string } | undefined;
   for (const [at, base] of bases.entries()) {
     await attempt(async () => {

@@ -67,8 +67,12 @@ export async function undo(invocation: Invocation): Promise<void> {
     if (wallMs === undefined) return withArchiveHistory(flags, live, clusterId, run);
     for (const deadlineMs = performance.now() + ARCHIVE_WAIT_MS; ; await sleep(ARCHIVE_POLL_MS)) {
       const mayWait = performance.now() < deadlineMs;
-      const found = await withArchiveHistory(flags, live, clusterId, (archive) =>
-        planForTime(job, archive, { wallMs, mayWait }),
+      const found = await withArchiveHistory(
+        flags,
+        live,
+        clusterId,
+        (archive) => planForTime(job, archive, { wallMs, mayWait }),
+        wallMs,
       );
       if (found !== undefined) return found;
     }
@@ -119,20 +123,22 @@ async function listRecentChanges({ live, prefix, matches }: Undo): Promise<void>
 }
 
 async function listArchivedChanges({ prefix, matches }: Undo, archive: ArchiveHistory): Promise<void> {
-  const found = new Map<Searched, PastChanges>();
+  const found = new Map<Searched, PastChange[]>();
+  // Only the largest changes outlive their stretch, so that memory does not grow with the archive's gaps.
+  let endStretch = (): void => {};
   const skipped: string[] = [];
   await archive.search(prefixRange(prefix), {
     begin(searched) {
+      endStretch();
       const changes = new PastChanges();
-      found.set(searched, changes);
+      endStretch = () => void found.set(searched, changes.largest(LISTED_PAST_CHANGES));
       return (event) => void (matches(event.key) && changes.add(event));
     },
     skip: (reason) => void skipped.push(reason),
   });
+  endStretch();
   const candidates = [...found].flatMap(([{ span }, changes]) =>
-    changes
-      .largest(LISTED_PAST_CHANGES)
-      .map((change) => ({ ...change, spanId: span && archive.spanFor(change.firstRevision - 1, span) })),
+    changes.map((change) => ({ ...change, spanId: span && archive.spanFor(change.firstRevision - 1, span) })),
   );
   const largest = largestChanges(candidates, LISTED_PAST_CHANGES);
   printHeading(largest, [...found.keys()]);

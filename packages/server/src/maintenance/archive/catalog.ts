@@ -8,6 +8,7 @@ import {
   parseSpanName,
   type SpanName,
 } from './format/names.ts';
+import { CLOCK_TOLERANCE_MS } from './limits.ts';
 import type { ObjectStore } from './stores/object-store.ts';
 
 export interface Base extends Mark {
@@ -15,17 +16,42 @@ export interface Base extends Mark {
   readonly uploader: bigint;
   /** Undefined while the base is uploaded, and if that was interrupted. */
   manifest: BaseObject | undefined;
+  /** Empty in an outline, which has `partCount`. */
   readonly parts: BaseObject[];
+  readonly partCount?: number;
+}
+
+/** One log object or, in an outline, consecutive ones. Those have the last one's mark, and no name or size. */
+export interface LogRun extends LogObject {
+  readonly highestRevision?: number;
+}
+
+/** What an outline (`listing/outline.ts`) keeps in place of a span's log objects. */
+export interface LogOutline {
+  /** Those of the first object, of the highest revision, of the objects that decide `plannedWallMs`, and of the last object. */
+  readonly marks: readonly Mark[];
+  readonly plannedWallMs: number | undefined;
+  /** The lowest index at which an object ends. */
+  readonly lowestIndex: number;
+  /** These two cover the part of the log that was asked for. */
+  readonly objectCount: number;
+  readonly sizeBytes: number;
+}
+
+export interface RestoreTime {
+  readonly wallMs: number;
+  readonly nowMs: number;
 }
 
 export interface Span extends SpanName {
   hasHead: boolean;
-  /** Ascending. The last one is the current head. */
+  /** Ascending. The last one is the current head. An outline has only the first and the last three. */
   readonly headGenerations: number[];
   /** By index. */
   readonly bases: Base[];
   /** By first index. They may overlap. */
-  readonly logs: LogObject[];
+  readonly logs: LogRun[];
+  readonly outline?: LogOutline;
 }
 
 export interface Catalog {
@@ -41,6 +67,12 @@ export interface RestorableRange {
   last: Mark;
 }
 
+export const byBaseOrder = (a: Base, b: Base): number => a.index - b.index || (a.stem < b.stem ? -1 : 1);
+
+export const byLogOrder = (a: LogObject, b: LogObject): number =>
+  a.firstIndex - b.firstIndex || b.index - a.index || a.wallMs - b.wallMs;
+
+/** Holds every name, as the deprecated `archiveSupport` promises. Members and commands use `readOutline`. */
 export async function readCatalog(store: ObjectStore): Promise<Catalog> {
   const spans = new Map<string, Span>();
   const bases = new Map<string, Base>();
@@ -78,8 +110,8 @@ export async function readCatalog(store: ObjectStore): Promise<Catalog> {
   for (const span of spans.values()) {
     span.hasHead = span.headGenerations.length > 0;
     span.headGenerations.sort((a, b) => a - b);
-    span.bases.sort((a, b) => a.index - b.index || (a.stem < b.stem ? -1 : 1));
-    span.logs.sort((a, b) => a.firstIndex - b.firstIndex || b.index - a.index || a.wallMs - b.wallMs);
+    span.bases.sort(byBaseOrder);
+    span.logs.sort(byLogOrder);
   }
   return { spans: [...spans.values()].sort((a, b) => (a.folder < b.folder ? -1 : 1)), unknown };
 }
@@ -88,14 +120,16 @@ export async function readCatalog(store: ObjectStore): Promise<Catalog> {
 export const uploadedBases = (span: Span): Base[] =>
   span.bases.filter(({ manifest }) => manifest !== undefined);
 
-export const isComplete = (base: Base): boolean => base.manifest?.part === base.parts.length;
+export const countParts = ({ partCount, parts }: Base): number => partCount ?? parts.length;
+
+export const isComplete = (base: Base): boolean => base.manifest?.part === countParts(base);
 
 export const isSameHistory = (a: SpanName, b: SpanName): boolean =>
   a.clusterId === b.clusterId && a.history === b.history;
 
 /** The log objects that continue from `index`, up to the first hole. */
-export function logsAfter({ logs }: Span, index: number): LogObject[] {
-  const chain: LogObject[] = [];
+export function logsAfter({ logs }: Span, index: number): LogRun[] {
+  const chain: LogRun[] = [];
   let reached = index;
   for (const log of logs) {
     if (log.firstIndex > reached + 1) break;
@@ -116,11 +150,18 @@ export function restorableRanges(span: Span): RestorableRange[] {
   return ranges;
 }
 
+/** Marks of log objects. They include the first, the last and the one with the highest revision. */
+export const logMarks = ({ outline, logs }: Span): readonly Mark[] => outline?.marks ?? logs;
+
+/** Whether a mark is clearly later than the time, and not dated in the future. */
+export const isDatedAfter = (mark: Mark, { wallMs, nowMs }: RestoreTime): boolean =>
+  mark.wallMs > wallMs + CLOCK_TOLERANCE_MS && mark.wallMs <= nowMs;
+
 /** The oldest point that an object of the span is named after. */
-export const firstMark = ({ bases, logs }: Span): Mark | undefined => bases[0] ?? logs[0];
+export const firstMark = (span: Span): Mark | undefined => span.bases[0] ?? logMarks(span)[0];
 
 /** The newest entry that an object of the span mentions. */
-export function lastMark({ bases, logs }: Span): Mark | undefined {
+export function lastMark(span: Span): Mark | undefined {
   const later = (a: Mark | undefined, b: Mark): Mark => (a === undefined || b.index >= a.index ? b : a);
-  return logs.reduce(later, bases.at(-1));
+  return logMarks(span).reduce(later, span.bases.at(-1));
 }

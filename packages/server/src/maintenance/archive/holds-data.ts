@@ -1,6 +1,7 @@
 import { access, constants } from 'node:fs/promises';
 import { parseArchiveUrl } from '../../config/archive-settings.ts';
-import { isComplete, readCatalog } from './catalog.ts';
+import { isComplete } from './catalog.ts';
+import { readOutline } from './listing/outline.ts';
 import { makeDirectory } from './stores/directory-store.ts';
 import { openObjectStore } from './stores/open-store.ts';
 
@@ -9,7 +10,7 @@ import { openObjectStore } from './stores/open-store.ts';
  * @throws ArchiveError (rejects) if the archive cannot be listed, which does not mean that it is empty
  */
 export async function archiveHoldsData(url: string, signal?: AbortSignal): Promise<boolean> {
-  const { spans } = await readCatalog(openObjectStore(url, signal));
+  const { spans } = await readOutline(openObjectStore(url, signal), { logs: 'none' });
   return spans.some(({ bases }) => bases.some(isComplete));
 }
 

@@ -37,7 +37,7 @@ export const MAX_UPKEEP_INTERVAL_MS = 3_600_000;
 export const MAX_UPKEEP_RETRY_MS = 600_000;
 /** A head gets a new name after this many writes. Versioned buckets allow 1000 versions of an object, or more. */
 export const MAX_HEAD_WRITES = 100;
-/** The uploader checks the archive at an interval that grows with its size. For other members it grows faster. */
+/** The uploader checks the archive at an interval that grows with the names listed. For other members it grows faster. */
 export const MIN_INSPECTION_INTERVAL_MS = 30_000;
 export const MAX_INSPECTION_INTERVAL_MS = 900_000;
 export const INSPECTION_MS_PER_OBJECT = 3;
@@ -59,7 +59,19 @@ export const RESTORE_RETRY_MS = 15 * 60_000;
 export const S3_STALL_MS = 30_000;
 /** Temporary credentials are renewed this long before they expire. */
 export const CREDENTIAL_RENEWAL_MS = 300_000;
+export const S3_PARALLEL_DELETES = 8;
 export const LIST_PAGE_NAMES = 1000;
+/** No log object has more entries, since a record takes over 20 bytes. */
+export const MAX_OBJECT_ENTRIES = Math.ceil((OBJECT_BYTES + SEGMENT_BYTES) / 20);
+/** A member's routine listings resume this many entries before the newest base. */
+export const LOOKBACK_ENTRIES = 1000;
+/** Runs of log objects that a command, or a member, holds. One pass over a directory covers four times as many objects. */
+export const MAX_LOG_RUNS = 2 ** 17;
+export const MAX_MEMBER_LOG_RUNS = 2 ** 14;
+/** A replay lists this many log objects ahead. */
+export const LOG_WINDOW_OBJECTS = 40_000;
+/** Names of other formats that a listing keeps as examples. */
+export const MAX_UNKNOWN_NAMES = 5;
 /** A directory archive leaves this much free, which is room for two WAL segments if the disk is shared. */
 export const SPARE_DISK_BYTES = 128_000_000;
 /** A temporary file of this age was left by a crash. */

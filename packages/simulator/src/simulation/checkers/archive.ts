@@ -66,7 +66,9 @@ export class ArchiveChecker {
   }
 
   async #restore(lastIndex: number, clock: Clock): Promise<void> {
-    const reader = await ArchiveReader.open(new MemoryStore(new Map(this.#objects)));
+    const reader = await ArchiveReader.open(new MemoryStore(new Map(this.#objects)), undefined, {
+      logs: 'all',
+    });
     let reached = 0;
     for (const span of reader.spans) {
       for (const { first, last } of restorableRanges(span)) {

@@ -10,7 +10,7 @@ import { isCount, malformed, parseJsonBody, seal, unseal } from './envelope.ts';
 import { parseSpanName, type SpanName } from './names.ts';
 import { isPoint, type Point } from './records.ts';
 
-const HEADS = 'heads';
+export const HEADS = 'heads';
 const HEAD_NAME = new RegExp(String.raw`^${HEADS}/([^.]+)(?:\.([1-9]\d{0,14}))?$`);
 
 export interface Head {

@@ -59,10 +59,8 @@ function markText({ index, revision, wallMs }: Mark): string {
   return `${padded(index, 16)}-r${revision}-${new Date(wallMs).toISOString().replaceAll(':', '')}`;
 }
 
-function parseMark([index, revision, time = '']: readonly string[]): Mark {
-  const wallMs = Date.parse(time.replace(/T(\d\d)(\d\d)/, 'T$1:$2:'));
-  return { index: Number(index), revision: Number(revision), wallMs };
-}
+const parseTime = (time = ''): number =>
+  Date.parse(`${time.slice(0, 13)}:${time.slice(13, 15)}:${time.slice(15)}`);
 
 /** @param tag 32 random bits */
 export function spanFolder(number: number, tag: number, clusterId: bigint, history: string): string {
@@ -77,7 +75,35 @@ export function parseSpanName(folder: string): SpanName | undefined {
 }
 
 export function logName(folder: string, firstIndex: number, last: Mark, sizeBytes: number): string {
-  return `${folder}/log-${padded(firstIndex, 16)}-${markText(last)}-${sizeBytes}`;
+  return `${logPrefix(folder, firstIndex)}${markText(last)}-${sizeBytes}`;
+}
+
+export const logPrefix = (folder: string, firstIndex: number): string =>
+  `${folder}/log-${padded(firstIndex, 16)}-`;
+
+/** Sorts after every object of the folder. */
+export const folderEnd = (folder: string): string => `${folder}/m`;
+
+/** Whether the name has the form of a log object's. Its date may still be invalid. */
+export const isLogName = (name: string): boolean => LOG.test(name);
+
+/** These two read an index from a log object's name without parsing the rest. They return NaN for a base's. */
+export const firstIndexOf = (name: string): number => indexAt(name, '/log-'.length);
+export const lastIndexOf = (name: string): number => indexAt(name, '/log-'.length + 17);
+
+function indexAt(name: string, offset: number): number {
+  const start = name.indexOf('/') + offset;
+  let index = 0;
+  for (let at = start; at < start + 16; at++) {
+    const digit = name.charCodeAt(at) - 0x30;
+    index = digit >= 0 && digit <= 9 ? 10 * index + digit : Number.NaN;
+  }
+  return index;
+}
+
+export function parseLogName(name: string): LogObject | undefined {
+  const object = parseObjectName(name);
+  return object?.kind === 'log' ? object : undefined;
 }
 
 export function baseStem(folder: string, mark: Mark, uploader: bigint, tag: number): string {
@@ -101,7 +127,9 @@ function matchObjectName(name: string): LogObject | BaseObject | undefined {
       name,
       firstIndex: Number(log[1]),
       sizeBytes: Number(log[5]),
-      ...parseMark(log.slice(2)),
+      index: Number(log[2]),
+      revision: Number(log[3]),
+      wallMs: parseTime(log[4]),
     };
   }
   const base = BASE.exec(name);
@@ -112,7 +140,9 @@ function matchObjectName(name: string): LogObject | BaseObject | undefined {
     stem: base[1] as string,
     uploader: BigInt(`0x${base[5]}`),
     part: Number(base[7]),
-    ...parseMark(base.slice(2)),
+    index: Number(base[2]),
+    revision: Number(base[3]),
+    wallMs: parseTime(base[4]),
   };
 }
 

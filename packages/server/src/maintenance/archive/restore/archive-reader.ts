@@ -1,12 +1,14 @@
 // Reads bases and log records, and checks every object on the way.
 import { ArchiveError, damaged, unlessUnavailable } from '../archive-error.ts';
-import { type Base, lastMark, logsAfter, readCatalog, type Span, uploadedBases } from '../catalog.ts';
+import { type Base, lastMark, readCatalog, type Span, uploadedBases } from '../catalog.ts';
 import { unseal } from '../format/envelope.ts';
 import { type Head, HeadFile, headName, listHeads } from '../format/heads.ts';
 import { type Manifest, parseManifest } from '../format/manifest.ts';
-import { baseObjectName, ENCRYPTED, type Mark } from '../format/names.ts';
+import { baseObjectName, ENCRYPTED, logPrefix, type Mark } from '../format/names.ts';
 import { decodeLogBody, type LogRecord, type Point, readRecords, splitRun } from '../format/records.ts';
 import { READ_AHEAD_OBJECTS } from '../limits.ts';
+import { LogWindow } from '../listing/log-window.ts';
+import { type OutlineOptions, readOutline } from '../listing/outline.ts';
 import type { ObjectStore } from '../stores/object-store.ts';
 import type { Decrypt } from './decryption.ts';
 
@@ -20,6 +22,9 @@ export class ArchiveReader {
   /** By number. What an interrupted deletion left of a span is not included. */
   readonly spans: readonly ReadSpan[];
   readonly unknown: readonly string[];
+  /** Set if `unknown` has only the first few names. */
+  readonly unknownCount?: number | undefined;
+  readonly #logs: LogWindow;
   readonly #store: ObjectStore;
   readonly #decrypt: Decrypt | undefined;
 
@@ -27,22 +32,28 @@ export class ArchiveReader {
     store: ObjectStore,
     decrypt: Decrypt | undefined,
     spans: ReadSpan[],
-    unknown: readonly string[],
+    { unknown, unknownCount }: Pick<ArchiveReader, 'unknown' | 'unknownCount'>,
   ) {
     this.#store = store;
     this.#decrypt = decrypt;
     this.spans = spans;
     this.unknown = unknown;
+    this.unknownCount = unknownCount;
+    this.#logs = new LogWindow(store);
   }
 
-  /** @throws ArchiveError (rejects) */
-  static async open(store: ObjectStore, decrypt?: Decrypt): Promise<ArchiveReader> {
+  /**
+   * @param outline without it, the spans hold every object's name
+   * @throws ArchiveError (rejects)
+   */
+  static async open(store: ObjectStore, decrypt?: Decrypt, outline?: OutlineOptions): Promise<ArchiveReader> {
     // Heads first: while the cluster uploads, they must not be newer than the listing.
     const heads = new Map<string, Head | ArchiveError | undefined>();
     for (const { folder, generation } of await listHeads(store)) {
       heads.set(folder, await new HeadFile(store, folder, generation).read().catch(unlessUnavailable));
     }
-    const { spans, unknown } = await readCatalog(store);
+    const catalog = await (outline === undefined ? readCatalog(store) : readOutline(store, outline));
+    const { spans } = catalog;
     const read = spans.flatMap((span): ReadSpan[] => {
       const head = heads.get(span.folder) ?? missing(headName(span.folder));
       // An interrupted base can be ahead of the log. It counts only where no head tells how far the log went.
@@ -55,7 +66,7 @@ export class ArchiveReader {
       const isLeftover = !span.hasHead && span !== spans.at(-1) && uploadedBases(span).length === 0;
       return end === undefined || isLeftover ? [] : [{ ...span, end, head }];
     });
-    return new ArchiveReader(store, decrypt, read, unknown);
+    return new ArchiveReader(store, decrypt, read, catalog);
   }
 
   async manifest({ manifest, stem }: Base): Promise<Manifest> {
@@ -64,19 +75,23 @@ export class ArchiveReader {
   }
 
   /** The v2 store and then the bbolt file. No part holds some of both. */
-  parts({ stem, manifest }: Base): AsyncGenerator<Buffer> {
+  async *parts({ stem, manifest }: Base): AsyncGenerator<Buffer> {
     const suffix = manifest?.name.endsWith(ENCRYPTED) ? ENCRYPTED : '';
     const length = manifest?.part ?? 0;
-    return this.#readAll(Array.from({ length }, (_, at) => baseObjectName(stem, 'part', at + 1) + suffix));
+    const parts = Array.from({ length }, (_, at) => ({
+      name: baseObjectName(stem, 'part', at + 1) + suffix,
+    }));
+    for await (const [, body] of this.#readAll(parts)) yield body;
   }
 
   /** The records after a point, an object at a time. @throws ArchiveError where they end before the span does */
   async *records(span: ReadSpan, from: Point): AsyncGenerator<readonly LogRecord[]> {
-    const logs = logsAfter(span, from.index);
+    let lastMissing = span.end.index;
+    const logs = this.#logs.after(span.folder, from.index, span.end.index, (nextIndex) => {
+      lastMissing = nextIndex - 1;
+    });
     let reached = from;
-    let at = 0;
-    for await (const body of this.#readAll(logs.map(({ name }) => name))) {
-      const log = logs[at++] as (typeof logs)[number];
+    for await (const [log, body] of this.#readAll(logs)) {
       const { name, firstIndex, index } = log;
       const whole = decodeLogBody(body, log);
       const run = firstIndex > reached.index ? whole : splitRun(whole, reached.index);
@@ -86,7 +101,7 @@ export class ArchiveReader {
       reached = splitRun(run, index).after;
       yield readRecords(run);
     }
-    if (reached.index < span.end.index) throw missingAfter(span, reached.index);
+    if (reached.index < span.end.index) throw missingAfter(span, reached.index, lastMissing);
   }
 
   /** @returns the object's body @throws ArchiveError (rejects) */
@@ -108,12 +123,14 @@ export class ArchiveReader {
     return unseal(name, plain);
   }
 
-  async *#readAll(names: readonly string[]): AsyncGenerator<Buffer> {
-    const ahead: Promise<Buffer>[] = [];
-    for (const name of names) {
-      const body = this.read(name);
+  async *#readAll<Named extends { readonly name: string }>(
+    objects: Iterable<Named> | AsyncIterable<Named>,
+  ): AsyncGenerator<[Named, Buffer]> {
+    const ahead: Promise<[Named, Buffer]>[] = [];
+    for await (const object of objects) {
+      const body = this.read(object.name).then((bytes): [Named, Buffer] => [object, bytes]);
       body.catch(() => {}); // reported in its turn, if the reader gets that far
-      if (ahead.push(body) === READ_AHEAD_OBJECTS) yield await (ahead.shift() as Promise<Buffer>);
+      if (ahead.push(body) === READ_AHEAD_OBJECTS) yield await (ahead.shift() as typeof body);
     }
     for (const body of ahead) yield await body;
   }
@@ -124,10 +141,8 @@ function missing(name: string): ArchiveError {
 }
 
 /** Names the object that should follow `index`, as far as its neighbours tell. */
-export function missingAfter({ folder, logs, head, end }: ReadSpan, index: number): ArchiveError {
-  const next = logs.find(({ firstIndex }) => firstIndex > index);
-  const first = `${folder}/log-${String(index + 1).padStart(16, '0')}-`;
+function missingAfter({ folder, head }: ReadSpan, index: number, lastIndex: number): ArchiveError {
+  const first = logPrefix(folder, index + 1);
   const named = head instanceof ArchiveError || !head.object?.startsWith(first) ? undefined : head.object;
-  const lastIndex = next === undefined ? end.index : next.firstIndex - 1;
   return missing(`${named ?? `${first}*`} (entries ${index + 1} to ${lastIndex})`);
 }

@@ -1,6 +1,15 @@
 // Chooses the span and the base for a requested point. Where the archive cannot tell, it refuses instead of guessing.
+import { assert } from '@quorate/base';
 import { ArchiveError } from '../archive-error.ts';
-import { type Base, isSameHistory, logsAfter, restorableRanges, uploadedBases } from '../catalog.ts';
+import {
+  type Base,
+  isDatedAfter,
+  isSameHistory,
+  logMarks,
+  logsAfter,
+  restorableRanges,
+  uploadedBases,
+} from '../catalog.ts';
 import { describeMark, type Mark } from '../format/names.ts';
 import { CLOCK_TOLERANCE_MS } from '../limits.ts';
 import type { ReadSpan } from './archive-reader.ts';
@@ -102,8 +111,10 @@ function planRevision(spans: readonly ReadSpan[], revision: number): RestorePlan
   const before = uploadedBases(span).filter((base) => base.revision < revision);
   const at = uploadedBases(span).filter((base) => base.revision === revision);
   const nearest = before.at(-1);
-  const isLogged =
-    nearest !== undefined && logsAfter(span, nearest.index).some((log) => log.revision >= revision);
+  const loggedIndex = (nearest && logsAfter(span, nearest.index).at(-1)?.index) ?? -1;
+  const isLogged = span.logs.some(
+    (log) => log.index <= loggedIndex && (log.highestRevision ?? log.revision) >= revision,
+  );
   const bases = isLogged ? [...before.reverse(), ...at] : [...at, ...before.reverse()];
   return { span, bases, isReached: (mark) => mark.revision >= revision, isBeyond: never };
 }
@@ -122,13 +133,16 @@ function planTime(spans: readonly ReadSpan[], wallMs: number, nowMs: number): Re
       timelinesOf([span, next]).length === 1 && (next.bases[0] ?? next.end).index > span.end.index;
     if (later.some(wentOn)) throw refusal(`${time} is in a gap of the archive`, [span]);
   }
-  const marks: Mark[] = [...uploadedBases(span), ...span.logs];
+  assert(
+    span.outline === undefined || span.outline.plannedWallMs === wallMs,
+    'an outline is read for the time to restore',
+  );
+  const marks: Mark[] = [...uploadedBases(span), ...logMarks(span)];
   const floor = marks.reduce(
     (index, mark) => (mark.wallMs <= wallMs ? Math.max(index, mark.index) : index),
     0,
   );
-  const isLater = (mark: Mark): boolean => mark.wallMs > wallMs + CLOCK_TOLERANCE_MS && mark.wallMs <= nowMs;
-  if (marks.some((mark) => mark.index < floor && isLater(mark))) {
+  if (marks.some((mark) => mark.index < floor && isDatedAfter(mark, { wallMs, nowMs }))) {
     throw refusal(`${time} is ambiguous, because the uploader's clock was set back; use a revision`, [span]);
   }
   const bases = uploadedBases(span).filter(({ index }) => index <= floor);

@@ -1,6 +1,6 @@
 // An archive in a directory, which several members may share. All I/O is asynchronous.
 import { randomUUID } from 'node:crypto';
-import { mkdir, opendir, readdir, readFile, rm, rmdir, stat, writeFile } from 'node:fs/promises';
+import { mkdir, opendir, readdir, readFile, rm, rmdir, stat, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { measureSpace, nodeDisk, renameDurablyAsync, syncDirectoryAsync } from '@quorate/host';
 import { ArchiveError } from '../archive-error.ts';
@@ -11,10 +11,13 @@ const UPLOADS = '.uploads';
 
 export class DirectoryStore implements ObjectStore {
   readonly #root: string;
+  readonly #signal: AbortSignal | undefined;
   #sweptAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(root: string) {
+  /** @param signal aborts listings */
+  constructor(root: string, signal?: AbortSignal) {
     this.#root = root;
+    this.#signal = signal;
   }
 
   async put(name: string, bytes: Uint8Array): Promise<void> {
@@ -48,6 +51,7 @@ export class DirectoryStore implements ObjectStore {
           if (page.push(`${name}/${entry.name}`) < LIST_PAGE_NAMES) continue;
           yield page;
           page = [];
+          this.#signal?.throwIfAborted();
         }
       } catch (error) {
         this.#unlessMissing(error);
@@ -58,7 +62,7 @@ export class DirectoryStore implements ObjectStore {
 
   async delete(name: string): Promise<void> {
     const path = join(this.#root, name);
-    await rm(path, { force: true }).catch((error: unknown) => this.#unlessMissing(error));
+    await unlink(path).catch((error: unknown) => this.#unlessMissing(error));
     await rmdir(dirname(path)).catch(() => {}); // succeeds only for the folder's last object
   }
 

@@ -1,14 +1,16 @@
 // An archive in memory, for tests and the simulator.
 import type { ObjectStore } from './object-store.ts';
 
+type Operation = 'put' | 'get' | 'list' | 'delete';
+
 export class MemoryStore implements ObjectStore {
   readonly objects: Map<string, Uint8Array>;
-  readonly #before: (operation: keyof ObjectStore, name: string) => Promise<void> | void;
+  readonly #before: (operation: Operation, name: string) => Promise<void> | void;
 
   /** @param before may delay an operation, or fail it by throwing */
   constructor(
     objects = new Map<string, Uint8Array>(),
-    before: (operation: keyof ObjectStore, name: string) => Promise<void> | void = () => {},
+    before: (operation: Operation, name: string) => Promise<void> | void = () => {},
   ) {
     this.objects = objects;
     this.#before = before;

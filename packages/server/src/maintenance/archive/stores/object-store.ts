@@ -1,11 +1,19 @@
+/** Receives the last name of a page, and may return a later name up to which the caller needs none. */
+export type Skip = (last: string) => string | undefined;
+
 /** Where an archive lives. Names have the form `folder/file`. Every method rejects with ArchiveError UNAVAILABLE. */
 export interface ObjectStore {
   /** Creates or replaces an object, atomically and durably. Once that has succeeded, the caller may reuse `bytes`. */
   put(name: string, bytes: Uint8Array): Promise<void>;
   /** Undefined if there is no such object. */
   get(name: string): Promise<Uint8Array | undefined>;
-  /** The names in one folder or in all, in pages and in no particular order. */
-  list(folder?: string): AsyncIterable<readonly string[]>;
+  /**
+   * The names in one folder or in all, in pages and in no particular order. Listed objects may be deleted meanwhile.
+   * @param skip called between pages, and only by a store that lists in ascending order
+   */
+  list(folder?: string, skip?: Skip): AsyncIterable<readonly string[]>;
   /** Succeeds if there is no such object. */
   delete(name: string): Promise<void>;
+  /** How many deletions may run at once. Default: 1. */
+  readonly parallelDeletes?: number;
 }

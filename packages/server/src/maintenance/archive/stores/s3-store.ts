@@ -6,7 +6,7 @@ import { Backoff } from '@quorate/base';
 import type { BufferedResponse } from '@quorate/wire';
 import type { S3Location } from '../../../config/archive-settings.ts';
 import { ArchiveError } from '../archive-error.ts';
-import { S3_ATTEMPTS, S3_MAX_RETRY_MS, S3_RETRY_MS } from '../limits.ts';
+import { S3_ATTEMPTS, S3_MAX_RETRY_MS, S3_PARALLEL_DELETES, S3_RETRY_MS } from '../limits.ts';
 import {
   awsRequest,
   type Environment,
@@ -15,7 +15,7 @@ import {
   PermanentError,
 } from './aws-request.ts';
 import { awsEndpoint, errorCodeOf, responseError, xmlTexts } from './aws-response.ts';
-import type { ObjectStore } from './object-store.ts';
+import type { ObjectStore, Skip } from './object-store.ts';
 import { findCredentials } from './s3-credentials.ts';
 import { WebIdentity } from './web-identity.ts';
 
@@ -32,6 +32,7 @@ export interface S3Options extends HttpOptions {
 }
 
 export class S3Store implements ObjectStore {
+  readonly parallelDeletes: number = S3_PARALLEL_DELETES;
   readonly #options: S3Options;
   readonly #prefix: string;
   readonly #region: string;
@@ -64,22 +65,38 @@ export class S3Store implements ObjectStore {
     await this.#request({ method: 'DELETE', url: this.#objectUrl(name) });
   }
 
-  async *list(folder?: string): AsyncGenerator<readonly string[]> {
+  async *list(folder?: string, skip?: Skip): AsyncGenerator<readonly string[]> {
     const prefix = this.#prefix + (folder === undefined ? '' : `${folder}/`);
-    let token: string | undefined;
-    do {
-      const next = token === undefined ? '' : `&continuation-token=${encode(token)}`;
-      const url = `${this.#bucketUrl}/?list-type=2&prefix=${encode(prefix)}${next}`;
-      const xml = String(await this.#request({ method: 'GET', url }));
-      [token] = xmlTexts(xml, 'NextContinuationToken');
-      const isLast = xmlTexts(xml, 'IsTruncated')[0] === 'false';
-      // A partial listing would pass for an older archive.
-      if (!xml.includes('</ListBucketResult>') || (!isLast && !token)) {
-        throw new ArchiveError('UNAVAILABLE', `GET ${url}: the response is not a complete S3 listing`);
+    let [position, last, skippedTo] = ['', '', ''];
+    // A server that lists out of order, or ignores start-after, is read to the end.
+    let isOrdered = true;
+    for (;;) {
+      const { names, token } = await this.#listPage(`prefix=${encode(prefix)}${position}`);
+      for (const name of names) {
+        isOrdered &&= name >= last;
+        last = name;
       }
-      if (isLast) token = undefined;
-      yield xmlTexts(xml, 'Key').map((key) => key.slice(this.#prefix.length));
-    } while (token !== undefined);
+      yield skippedTo === '' ? names : names.filter((name) => name > skippedTo);
+      if (token === undefined) return;
+      const target = isOrdered && names.length > 0 ? skip?.(last) : undefined;
+      if (target === undefined || target <= last) position = `&continuation-token=${encode(token)}`;
+      else [position, last, skippedTo] = [`&start-after=${encode(this.#prefix + target)}`, target, target];
+    }
+  }
+
+  async #listPage(query: string): Promise<{ names: string[]; token: string | undefined }> {
+    const url = `${this.#bucketUrl}/?list-type=2&${query}`;
+    const xml = String(await this.#request({ method: 'GET', url }));
+    const [token] = xmlTexts(xml, 'NextContinuationToken');
+    const isLast = xmlTexts(xml, 'IsTruncated')[0] === 'false';
+    // A partial listing would pass for an older archive.
+    if (!xml.includes('</ListBucketResult>') || (!isLast && !token)) {
+      throw new ArchiveError('UNAVAILABLE', `GET ${url}: the response is not a complete S3 listing`);
+    }
+    return {
+      names: xmlTexts(xml, 'Key').map((key) => key.slice(this.#prefix.length)),
+      token: isLast ? undefined : token,
+    };
   }
 
   #objectUrl(name: string): string {

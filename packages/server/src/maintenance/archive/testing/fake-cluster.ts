@@ -140,7 +140,8 @@ export class FakeCluster {
   }
 
   async restore(target: Target = { kind: 'newest' }, spanNumber?: number): Promise<string[]> {
-    const reader = await ArchiveReader.open(new MemoryStore(this.objects));
+    const time = target.kind === 'time' ? { wallMs: target.wallMs, nowMs: this.wallMs() } : undefined;
+    const reader = await ArchiveReader.open(new MemoryStore(this.objects), undefined, { logs: 'all', time });
     const spans = reader.spans.filter(({ number }) => number === (spanNumber ?? number));
     const plan = planRestore(spans, target, this.wallMs());
     const playback = await Playback.open(reader, plan, {

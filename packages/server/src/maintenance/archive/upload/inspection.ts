@@ -1,19 +1,30 @@
 // Checks that what was uploaded is still there. Every member does so, also while it is idle, because a lifecycle rule or a
-// person can empty an archive at any time. It lists names and reads the head; `etcdutl archive verify` reads the rest.
+// person can empty an archive at any time. It lists the names from the newest base onwards, and reads the head.
+// `etcdutl archive verify` reads the rest.
 
 import { unlessUnavailable } from '../archive-error.ts';
-import { type Catalog, firstMark, lastMark, readCatalog, restorableRanges, type Span } from '../catalog.ts';
+import {
+  type Catalog,
+  countParts,
+  firstMark,
+  isComplete,
+  lastMark,
+  restorableRanges,
+  type Span,
+} from '../catalog.ts';
 import { HeadFile } from '../format/heads.ts';
 import { NO_HISTORY, parseSpanName, type SpanName } from '../format/names.ts';
 import {
   CLOCK_TOLERANCE_MS,
   INSPECTION_MS_PER_OBJECT,
+  LOOKBACK_ENTRIES,
   MAX_INSPECTION_INTERVAL_MS,
   MIN_INSPECTION_INTERVAL_MS,
   OTHER_CLUSTER_MS,
   RETRY_MS,
   STANDBY_INSPECTION_FACTOR,
 } from '../limits.ts';
+import { type Outline, readOutline } from '../listing/outline.ts';
 import { baseIntervalMs } from './upkeep.ts';
 import type { UploadContext } from './upload-context.ts';
 
@@ -22,6 +33,12 @@ export interface Defect {
   readonly lacks: 'head' | 'base';
   /** No member has added anything to the span for a while, so nobody is repairing it. */
   readonly isUnattended: boolean;
+}
+
+interface Finding {
+  readonly catalog: Outline;
+  readonly span: Span | undefined;
+  readonly lacks: Defect['lacks'] | undefined;
 }
 
 export class Inspection {
@@ -33,7 +50,9 @@ export class Inspection {
   #folder: string | undefined;
   #dueAtMs = 0;
   #retryMs = 0;
-  #objectCount = 0;
+  #listedCount = 0;
+  /** The stem of the newest complete base in the last listing. */
+  #newestBase: string | undefined;
   /** When the archive was last listed, or else when the member started. */
   #listedAtMs: number;
   #lastError: string | undefined;
@@ -98,24 +117,26 @@ export class Inspection {
       });
   }
 
-  /** S3 charges for each page of a listing, so a large archive is listed less often. */
+  /** S3 charges for each page of a listing, so a long listing is repeated less often. */
   get #intervalMs(): number {
     const { counters, retentionMs } = this.#context;
-    const forSizeMs = Math.min(this.#objectCount * INSPECTION_MS_PER_OBJECT, MAX_INSPECTION_INTERVAL_MS);
+    const forSizeMs = Math.min(this.#listedCount * INSPECTION_MS_PER_OBJECT, MAX_INSPECTION_INTERVAL_MS);
     const factor = counters.isUploading ? 1 : STANDBY_INSPECTION_FACTOR;
     const intervalMs = Math.max(forSizeMs * factor, MIN_INSPECTION_INTERVAL_MS);
     return Math.max(Math.min(intervalMs, baseIntervalMs(retentionMs)), RETRY_MS);
   }
 
   async #run(own: SpanName, archivedIndex: number): Promise<void> {
-    const { store, clock, counters, logger } = this.#context;
-    const catalog = await readCatalog(store);
-    const span = catalog.spans.find(({ folder }) => folder === own.folder);
-    const lacks = await this.#findDefect(span, archivedIndex);
+    const { clock, counters, logger } = this.#context;
+    const quick =
+      this.unrestorableSinceMs === undefined ? await this.#check(own, archivedIndex, 'quick') : undefined;
+    const isIntact = quick !== undefined && quick.lacks === undefined;
+    const { catalog, span, lacks } = isIntact ? quick : await this.#check(own, archivedIndex, 'thorough');
     const nowMs = clock.nowMs();
     this.#listedAtMs = nowMs;
     this.#lastError = undefined;
-    this.#objectCount = catalog.spans.reduce((sum, one) => sum + countObjects(one), catalog.unknown.length);
+    this.#listedCount = catalog.listedCount;
+    this.#newestBase = span?.bases.findLast(isComplete)?.stem;
     this.#reportOtherClusters(catalog, own);
     if (lacks === undefined) {
       this.#intactFolder = own.folder;
@@ -126,14 +147,34 @@ export class Inspection {
       counters.failures++;
       logger.error('objects have disappeared from the archive, so it needs a new base', { span: own.id });
     }
-    const ranges = catalog.spans.filter((one) => !isOtherCluster(one, own)).flatMap(restorableRanges);
-    this.#restorableWallMs = Math.max(...ranges.map(({ last }) => last.wallMs));
+    const ranges = catalog.spans
+      .filter((one) => !isOtherCluster(one, own))
+      .flatMap((one) => restorableRanges(one).slice(-1));
+    this.#restorableWallMs = ranges.reduce(
+      (most, { last }) => Math.max(most, last.wallMs),
+      Number.NEGATIVE_INFINITY,
+    );
     const objects = span === undefined ? 0 : countObjects(span);
     if (this.unrestorableSinceMs === undefined || objects !== this.#progress.objects)
       this.#progress = { objects, atMs: nowMs };
     this.#intactFolder = undefined;
     this.unrestorableSinceMs ??= nowMs;
     this.#onDefect({ lacks, isUnattended: nowMs - this.#progress.atMs >= 2 * MIN_INSPECTION_INTERVAL_MS });
+  }
+
+  /** A quick check skips this cluster's earlier bases and spans. They matter only if the newest point cannot be restored. */
+  async #check(own: SpanName, archivedIndex: number, depth: 'quick' | 'thorough'): Promise<Finding> {
+    const quick = {
+      wants: (span: SpanName): boolean => span.folder === own.folder || isOtherCluster(span, own),
+      fromBase: this.#newestBase,
+      lookbackEntries: LOOKBACK_ENTRIES,
+    };
+    const catalog = await readOutline(this.#context.store, {
+      logs: 'newest',
+      ...(depth === 'quick' && quick),
+    });
+    const span = catalog.spans.find(({ folder }) => folder === own.folder);
+    return { catalog, span, lacks: await this.#findDefect(span, archivedIndex) };
   }
 
   async #findDefect(span: Span | undefined, archivedIndex: number): Promise<Defect['lacks'] | undefined> {
@@ -170,6 +211,6 @@ function isOtherCluster(span: SpanName, own: SpanName): boolean {
   return span.history !== own.history && span.history !== NO_HISTORY && own.history !== NO_HISTORY;
 }
 
-function countObjects({ bases, logs }: Span): number {
-  return bases.reduce((sum, { parts }) => sum + parts.length, logs.length);
+function countObjects({ bases, outline }: Span): number {
+  return bases.reduce((sum, base) => sum + countParts(base), outline?.objectCount ?? 0);
 }

@@ -2,12 +2,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { combinations, sequences, subsets } from '@quorate/base/testing';
-import { readCatalog, type Span } from '../catalog.ts';
+import type { Span } from '../catalog.ts';
 import { headName } from '../format/heads.ts';
 import { baseObjectName, baseStem, logName, NO_HISTORY, spanFolder } from '../format/names.ts';
 import { ABANDONED_BASE_MS } from '../limits.ts';
+import { readOutline } from '../listing/outline.ts';
 import { MemoryStore } from '../stores/memory-store.ts';
-import { assertSafeToDelete, expiredObjects, isOvertaken, retentionCutoffMs } from './retention.ts';
+import { expiredNames } from './expiry.ts';
+import { assertSafeToDelete, type Expired, interruptedBases, isOvertaken, planExpiry } from './retention.ts';
+import { UploadTimes } from './upload-times.ts';
 
 const [OWN, OTHER] = [1n, 2n];
 const FOLDER = spanFolder(1, 0, OWN, 'a');
@@ -47,9 +50,12 @@ function log(folder: string, first: number, index: number): Piece {
 
 const namesOf = (pieces: readonly Piece[]): string[] => pieces.flatMap(({ stored }) => stored);
 
-async function spansOf(names: readonly string[]): Promise<readonly Span[]> {
+type Spans = readonly Span[] & { readonly store: MemoryStore };
+
+async function spansOf(names: readonly string[]): Promise<Spans> {
   const empty = new Uint8Array();
-  return (await readCatalog(new MemoryStore(new Map(names.map((name) => [name, empty]))))).spans;
+  const store = new MemoryStore(new Map(names.map((name) => [name, empty])));
+  return Object.assign((await readOutline(store, { logs: 'newest' })).spans, { store });
 }
 
 /** The entries of one span that have a base, or follow a restorable entry and are in a log object. */
@@ -66,10 +72,12 @@ function restorable(pieces: readonly Piece[], deleted: readonly string[] = []): 
   return found;
 }
 
-function expire(spans: readonly Span[], cutoffMs: number, live = spans[0]!): string[] {
-  const rule = { cutoffMs, live, memberId: OWN };
-  const expired = expiredObjects(spans, rule);
-  assertSafeToDelete(spans, expired, rule);
+async function expire(spans: Spans, cutoffMs: number, live = spans[0]!): Promise<string[]> {
+  const rule = { cutoffMs, live, interrupted: interruptedBases(spans, OWN) };
+  const plan = planExpiry(spans, rule);
+  assertSafeToDelete(spans, plan, rule);
+  const expired: string[] = [];
+  for await (const names of expiredNames(spans.store, plan)) expired.push(...names);
   return expired;
 }
 
@@ -82,7 +90,7 @@ test('in every small span, the newest state and every moment since the cutoff st
     const before = restorable(pieces);
     for (let cutoffMs = 0; cutoffMs <= 4; cutoffMs++) {
       const where = `bases ${states}; logs ${logs.map(({ first, index }) => `${first}-${index}`)}; cutoff ${cutoffMs}`;
-      const expired = expire(spans, cutoffMs);
+      const expired = await expire(spans, cutoffMs);
       const after = restorable(pieces, expired);
       assert.equal(after.at(-1), before.at(-1), where);
       assert.ok(
@@ -123,7 +131,7 @@ test('of any three spans, each history keeps its newest state and its recent ent
     const spans = await spansOf(archive.flatMap(({ names }) => names));
     for (const cutoffMs of [2, 3, 4]) {
       const where = JSON.stringify({ owners, forms, liveAt, cutoffMs });
-      const expired = expire(spans, cutoffMs, spans[liveAt]);
+      const expired = await expire(spans, cutoffMs, spans[liveAt]);
       for (const [at, { owner, pieces, names }] of archive.entries()) {
         const gone = names.filter((name) => expired.includes(name)).length;
         if (owner === 'foreign' || at === liveAt || pieces.some(({ index }) => index > cutoffMs))
@@ -149,7 +157,7 @@ test('a span expires once a later one reaches as far or, without history IDs, ha
     const later = base(spanFolder(2, 0, OWN, history), index, 'whole', wallMs);
     const spans = await spansOf(namesOf([earlier, later]));
     const isReplaced = index >= 2 || (history === NO_HISTORY && wallMs > 2);
-    assert.deepEqual(expire(spans, 2, spans[1]).sort(), isReplaced ? earlier.stored.toSorted() : []);
+    assert.deepEqual((await expire(spans, 2, spans[1])).sort(), isReplaced ? earlier.stored.toSorted() : []);
   }
 });
 
@@ -157,8 +165,8 @@ test('an unfinished base is deleted by its uploader at once, and by others a day
   for (const whole of ['absent', 'whole'] as const) {
     const [own, other] = [base(FOLDER, 2, 'interrupted'), base(FOLDER, 2, 'being uploaded')];
     const spans = await spansOf(namesOf([base(FOLDER, 2, whole, 1), own, other]));
-    assert.deepEqual(expire(spans, ABANDONED_BASE_MS + 1), own.stored);
-    assert.deepEqual(expire(spans, ABANDONED_BASE_MS + 2), namesOf([own, other]));
+    assert.deepEqual(await expire(spans, ABANDONED_BASE_MS + 1), own.stored);
+    assert.deepEqual(await expire(spans, ABANDONED_BASE_MS + 2), namesOf([own, other]));
   }
 });
 
@@ -173,7 +181,7 @@ test("an upload is overtaken exactly if another member's retention deletes its p
     const { stem } = spans[0]!.bases.find(({ uploader }) => uploader === OTHER)!;
     assert.equal(
       isOvertaken(spans[0], stem, 2, cutoffMs),
-      expire(spans, cutoffMs).includes(upload.stored[0]!),
+      (await expire(spans, cutoffMs)).includes(upload.stored[0]!),
     );
     assert.ok(isOvertaken(spans[0], stem, 3, cutoffMs) && isOvertaken(undefined, stem, 2, cutoffMs));
   }
@@ -182,18 +190,20 @@ test("an upload is overtaken exactly if another member's retention deletes its p
 test('the first head and the last two are kept', async () => {
   for (const generations of subsets([1, 2, 9, 10])) {
     const heads = [0, ...generations].map((generation) => headName(FOLDER, generation));
-    const expired = expire(await spansOf(heads.toSorted()), 0);
+    const expired = await expire(await spansOf(heads.toSorted()), 0);
     for (const [at, name] of heads.entries())
       assert.equal(expired.includes(name), at > 0 && at < heads.length - 2);
   }
 });
 
-test('the cutoff is at least the retention ago, and exactly so if no pause was long', async () => {
+test('the cutoff is at least the retention ago, and exactly so if no pause was long', () => {
   for (const times of subsets([1, 2, 3, 4, 5, 7])) {
-    const spans = await spansOf(namesOf(times.map((at) => log(FOLDER, at, at))));
     for (const retentionMs of [1, 2, 3, 4]) {
-      const cutoff = (maxGapMs: number): number =>
-        retentionCutoffMs(spans, { nowMs: 6, retentionMs, maxGapMs });
+      const cutoff = (maxGapMs: number): number => {
+        const uploads = new UploadTimes({ nowMs: 6, retentionMs, maxGapMs });
+        for (const at of times) uploads.add(at);
+        return uploads.cutoffMs();
+      };
       assert.equal(cutoff(6), 6 - retentionMs);
       assert.ok(cutoff(1) <= 6 - retentionMs);
       const past = times.filter((at) => at < 6);
@@ -206,10 +216,15 @@ test('a deletion that would lose a promised state is a bug', async () => {
   const pieces = [base(FOLDER, 1, 'whole'), log(FOLDER, 2, 2), base(FOLDER, 2, 'whole')];
   const foreign = base(spanFolder(2, 0, OTHER, 'a'), 1, 'interrupted');
   const spans = await spansOf([headName(FOLDER), ...namesOf([...pieces, foreign])]);
-  const deleting = (names: readonly string[], cutoffMs: number) => () =>
-    assertSafeToDelete(spans, names, { cutoffMs, live: spans[0]!, memberId: OWN });
-  assert.throws(deleting(foreign.stored, 9), /another cluster/);
-  assert.throws(deleting([headName(FOLDER)], 9), /current head/);
-  assert.throws(deleting(pieces[0]!.stored, 1), /since the cutoff/);
-  assert.throws(deleting(namesOf(pieces.slice(1)), 9), /newest state/);
+  const [live, other] = spans as readonly Span[] as [Span, Span];
+  const deleting = (expired: Partial<Expired>, cutoffMs: number) => () =>
+    assertSafeToDelete(spans, [{ span: live, heads: [], bases: [], logsThrough: -1, ...expired }], {
+      cutoffMs,
+      live,
+      interrupted: new Set(),
+    });
+  assert.throws(deleting({ span: other, bases: other.bases }, 9), /another cluster/);
+  assert.throws(deleting({ heads: [0] }, 9), /current head/);
+  assert.throws(deleting({ bases: live.bases.slice(0, 1) }, 1), /since the cutoff/);
+  assert.throws(deleting({ bases: live.bases.slice(1), logsThrough: 2 }, 9), /newest state/);
 });

@@ -4,8 +4,15 @@
 // For example, with bases from 01:00, 07:00 and 13:00 and the cutoff at 09:00, it deletes the first base and the log up to 07:00.
 // If the base of 07:00 has lost a part, it deletes nothing, because a restore to 09:00 must then start from 01:00.
 import { assert } from '@quorate/base';
-import { type Base, isComplete, isSameHistory, lastMark, restorableRanges, type Span } from '../catalog.ts';
-import { headName } from '../format/heads.ts';
+import {
+  type Base,
+  countParts,
+  isComplete,
+  isSameHistory,
+  lastMark,
+  logsAfter,
+  type Span,
+} from '../catalog.ts';
 import { type Mark, NO_HISTORY } from '../format/names.ts';
 import { ABANDONED_BASE_MS } from '../limits.ts';
 
@@ -14,19 +21,33 @@ export interface RetentionRule {
   readonly cutoffMs: number;
   /** The span that the member uploads to. */
   readonly live: Span;
-  /** The member, which has no base upload in progress. */
-  readonly memberId: bigint;
+  /** The result of `interruptedBases`. */
+  readonly interrupted: ReadonlySet<string>;
 }
 
-/**
- * Other clusters' spans are left alone. Each earlier history of this cluster keeps its last base and the log after it.
- * A manifest is listed before its parts, and a base before its log, so the deletions can be interrupted anywhere.
- */
-export function expiredObjects(spans: readonly Span[], rule: RetentionRule): string[] {
+/** What to delete of one span. */
+export interface Expired {
+  readonly span: Span;
+  /** Generations. Earlier ones that the outline has left out go with them. */
+  readonly heads: readonly number[];
+  readonly bases: readonly Base[];
+  /** The log objects that end at this index or before; -1 if there are none. */
+  readonly logsThrough: number;
+}
+
+/** The stems of a member's unfinished bases. @param spans listed while it had no base upload in progress */
+export function interruptedBases(spans: readonly Span[], memberId: bigint): Set<string> {
+  const isInterrupted = ({ manifest, uploader }: Base): boolean =>
+    manifest === undefined && uploader === memberId;
+  return new Set(spans.flatMap(({ bases }) => bases.filter(isInterrupted).map(({ stem }) => stem)));
+}
+
+/** Other clusters' spans are left alone. Each earlier history of this cluster keeps its last base and the log after it. */
+export function planExpiry(spans: readonly Span[], rule: RetentionRule): Expired[] {
   const { cutoffMs, live } = rule;
   const own = spans.filter(({ clusterId }) => clusterId === live.clusterId);
   const restorable = own.filter(({ bases }) => bases.some(isComplete));
-  return own.flatMap((span) => {
+  return own.map((span) => {
     const kept =
       isSameHistory(span, live) && restorable.includes(live)
         ? live
@@ -34,33 +55,29 @@ export function expiredObjects(spans: readonly Span[], rule: RetentionRule): str
     // A later span may end sooner: a member began it, and gave it up while the earlier one went on.
     const isReplaced = span !== live && kept !== undefined && span !== kept && reachesAsFar(kept, span);
     const hasEnded = (lastMark(span)?.wallMs ?? 0) <= cutoffMs;
-    const heads = span.headGenerations.map((generation) => headName(span.folder, generation));
+    const { headGenerations: heads, bases } = span;
     // Quorate 0.3 needs the first head, and other members may still be reading the last but one.
-    if (!isReplaced || !hasEnded) return [...heads.slice(1, -2), ...expiredWithin(span, rule)];
-    return [...heads, ...span.bases.flatMap(objectsOf), ...span.logs.map(({ name }) => name)];
+    if (!isReplaced || !hasEnded) return { span, heads: heads.slice(1, -2), ...expiredWithin(span, rule) };
+    return { span, heads, bases, logsThrough: ifAnyLog(span, lastMark(span)?.index ?? -1) };
   });
 }
 
-/** Checks the archive that would remain after deleting `names`, however they were chosen. @throws AssertionError */
+/** Checks the archive that would remain after a plan, however it was made. @throws AssertionError */
 export function assertSafeToDelete(
   spans: readonly Span[],
-  names: readonly string[],
+  plan: readonly Expired[],
   { cutoffMs, live }: RetentionRule,
 ): void {
-  const deleted = new Set(names);
-  const remaining = spans.map((span) => ({
-    ...span,
-    bases: span.bases.filter((base) => !objectsOf(base).some((name) => deleted.has(name))),
-    logs: span.logs.filter(({ name }) => !deleted.has(name)),
-  }));
+  const expired = new Map(plan.map((one) => [one.span, one]));
+  const remaining = spans.map((span) => remainderOf(span, expired.get(span)));
   assert(
-    !deleted.has(headName(live.folder, live.headGenerations.at(-1))),
+    !expired.get(live)?.heads.includes(live.headGenerations.at(-1) ?? 0),
     'retention keeps the current head',
   );
   const keepTheirEnd = spans.filter((span, at) => endOf(span)?.index === endOf(remaining[at] as Span)?.index);
   for (const [at, span] of spans.entries()) {
     const left = remaining[at] as Span;
-    if (left.bases.length === span.bases.length && left.logs.length === span.logs.length) continue;
+    if (left === span) continue;
     assert(span.clusterId === live.clusterId, 'retention deletes nothing of another cluster');
     // The last copy is never deleted, however old it is.
     assert(
@@ -76,7 +93,20 @@ export function assertSafeToDelete(
   }
 }
 
-const endOf = (span: Span): Mark | undefined => restorableRanges(span).at(-1)?.last;
+function remainderOf(span: Span, expired: Expired | undefined): Span {
+  const { bases = [], logsThrough = -1 } = expired ?? {};
+  if (bases.length === 0 && logsThrough < 0) return span;
+  const deleted = new Set(bases);
+  const logs = span.logs
+    .filter(({ index }) => index > logsThrough)
+    .map((run) => ({ ...run, firstIndex: Math.max(run.firstIndex, logsThrough + 1) }));
+  return { ...span, bases: span.bases.filter((base) => !deleted.has(base)), logs };
+}
+
+function endOf(span: Span): Mark | undefined {
+  const base = span.bases.findLast(isComplete);
+  return base && (logsAfter(span, base.index).at(-1) ?? base);
+}
 
 /** Whether the newest state that `span` restores is at least as new as that of `other`, a span of the same history. */
 function reachesAsFar(span: Span, other: Span): boolean {
@@ -87,52 +117,31 @@ function reachesAsFar(span: Span, other: Span): boolean {
 }
 
 /**
- * The cutoff is `retentionMs` before `nowMs`, but a period without uploads counts as `maxGapMs` at most. Otherwise a member that
- * starts with its clock a year ahead would find the whole archive expired.
- */
-export function retentionCutoffMs(
-  spans: readonly Span[],
-  { nowMs, retentionMs, maxGapMs }: { nowMs: number; retentionMs: number; maxGapMs: number },
-): number {
-  const marks = spans.flatMap(({ bases, logs }): Mark[] => [...bases, ...logs]);
-  const times = Float64Array.from(marks, ({ wallMs }) => Math.min(wallMs, nowMs));
-  let atMs = nowMs;
-  let leftMs = retentionMs;
-  for (const wallMs of times.sort().reverse()) {
-    const countedMs = Math.min(atMs - wallMs, maxGapMs);
-    if (countedMs >= leftMs) break;
-    leftMs -= countedMs;
-    atMs = wallMs;
-  }
-  return atMs - leftMs;
-}
-
-/**
  * Whether an unfinished base is useless, because retention has deleted its parts or the log after it, or is about to. That
  * happens when another member took over and the upload outlasts the retention.
  */
 export function isOvertaken(span: Span | undefined, stem: string, parts: number, cutoffMs: number): boolean {
   const base = span?.bases.find((candidate) => candidate.stem === stem);
-  if (span === undefined || base?.parts.length !== parts) return true;
+  if (span === undefined || base === undefined || countParts(base) !== parts) return true;
   return span.bases.some(
     (later) => later.index > base.index && isComplete(later) && later.wallMs <= cutoffMs,
   );
 }
 
-function expiredWithin(span: Span, { cutoffMs, memberId }: RetentionRule): string[] {
-  const abandoned = span.bases.filter(
-    (base) =>
-      base.manifest === undefined &&
-      (base.uploader === memberId || base.wallMs <= cutoffMs - ABANDONED_BASE_MS),
-  );
+function expiredWithin(
+  span: Span,
+  { cutoffMs, interrupted }: RetentionRule,
+): Pick<Expired, 'bases' | 'logsThrough'> {
+  const isAbandoned = ({ manifest, stem, wallMs }: Base): boolean =>
+    manifest === undefined && (interrupted.has(stem) || wallMs <= cutoffMs - ABANDONED_BASE_MS);
   // Bases are ordered by index, so one with a date in the future neither displaces others nor outlives its successors.
   const oldest = span.bases.findLast((base) => isComplete(base) && base.wallMs <= cutoffMs);
-  if (oldest === undefined) return abandoned.flatMap(objectsOf);
-  const bases = span.bases.filter((base) => base.index < oldest.index || abandoned.includes(base));
-  const logs = span.logs.filter(({ index }) => index <= oldest.index);
-  return [...bases.flatMap(objectsOf), ...logs.map(({ name }) => name)];
+  const index = oldest?.index ?? -1;
+  return {
+    bases: span.bases.filter((base) => base.index < index || isAbandoned(base)),
+    logsThrough: ifAnyLog(span, index),
+  };
 }
 
-function objectsOf({ manifest, parts }: Base): string[] {
-  return [...(manifest === undefined ? [] : [manifest]), ...parts].map(({ name }) => name);
-}
+const ifAnyLog = ({ outline }: Span, through: number): number =>
+  (outline?.lowestIndex ?? 0) <= through ? through : -1;

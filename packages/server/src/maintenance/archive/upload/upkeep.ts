@@ -1,11 +1,12 @@
 // The uploading member's slow work, beside the log: it lists the archive, deletes what has expired and takes a base when
 // one is due. In an idle cluster it runs only when an inspection finds objects missing.
 import { Backoff } from '@quorate/base';
-import { isComplete, logsAfter, readCatalog, type Span } from '../catalog.ts';
+import { countParts, isComplete, logsAfter, type Span } from '../catalog.ts';
 import { ENCRYPTED } from '../format/names.ts';
 import {
   BASES_PER_RETENTION,
   CLOCK_TOLERANCE_MS,
+  LOOKBACK_ENTRIES,
   MAX_BASE_INTERVAL_MS,
   MAX_UPKEEP_INTERVAL_MS,
   MAX_UPKEEP_RETRY_MS,
@@ -13,8 +14,11 @@ import {
   OBJECT_BYTES,
   RETRY_MS,
 } from '../limits.ts';
-import { assertSafeToDelete, expiredObjects, isOvertaken, retentionCutoffMs } from './retention.ts';
+import { readOutline } from '../listing/outline.ts';
+import { Expiry, spanIn } from './expiry.ts';
+import { isOvertaken } from './retention.ts';
 import type { UploadContext } from './upload-context.ts';
+import type { CutoffRule } from './upload-times.ts';
 import { writeBase } from './write-base.ts';
 
 export const baseIntervalMs = (retentionMs: number): number =>
@@ -32,6 +36,10 @@ export class Upkeep {
   #ranAtMs = 0;
   readonly #backoff = new Backoff(RETRY_MS, MAX_UPKEEP_RETRY_MS);
   #retryMs = 0;
+  readonly #expiry: Expiry;
+  #isExpiring = false;
+  readonly #expiryBackoff = new Backoff(RETRY_MS, MAX_UPKEEP_RETRY_MS);
+  #expiryRetryAtMs = Number.POSITIVE_INFINITY;
   #clockOffsetMs: number;
   #deletesFromMs = 0;
   /** Since when the span has had no base from which its newest entry can be reached. */
@@ -43,6 +51,7 @@ export class Upkeep {
     this.#context = context;
     this.#baseIntervalMs = baseIntervalMs(retentionMs);
     this.#onRepaired = onRepaired;
+    this.#expiry = new Expiry(context.store, context.member.memberId, this.#stopping.signal);
     this.#clockOffsetMs = clock.wallMs() - clock.nowMs();
   }
 
@@ -60,10 +69,11 @@ export class Upkeep {
 
   /** @param archivedIndex the span's newest entry */
   startIfDue(folder: string, archivedIndex: number): void {
-    const { clock, counters, logger } = this.#context;
+    const { clock } = this.#context;
     const elapsedMs = clock.nowMs() - this.#ranAtMs;
     const isDue =
       this.#isRequested ||
+      clock.nowMs() >= this.#expiryRetryAtMs ||
       this.#uploadedBytes >= MIN_LOG_BYTES_PER_BASE ||
       (this.#uploadedBytes > 0 && elapsedMs >= Math.min(this.#baseIntervalMs, MAX_UPKEEP_INTERVAL_MS));
     if (!isDue || this.#isRunning || elapsedMs < this.#retryMs || this.#stopping.signal.aborted) return;
@@ -76,11 +86,9 @@ export class Upkeep {
         this.#retryMs = 0;
       })
       .catch((error: Error) => {
-        if (this.#stopping.signal.aborted) return;
         this.#isRequested = true;
         this.#retryMs = this.#backoff.nextMs();
-        counters.failures++;
-        logger.error('archive base or retention failed', { error: error.message });
+        this.#failed(error);
       })
       .finally(() => {
         this.#ranAtMs = clock.nowMs();
@@ -89,14 +97,14 @@ export class Upkeep {
   }
 
   async #run(folder: string, archivedIndex: number): Promise<void> {
-    const { store, member, clock, logger } = this.#context;
-    const { signal } = this.#stopping;
-    const { spans } = await readCatalog(store);
-    const live = spans.find((span) => span.folder === folder);
-    if (live === undefined) throw new Error(`span ${folder} is missing from the archive's listing`);
-    const cutoffMs = this.#cutoffMs(spans.filter(({ clusterId }) => clusterId === live.clusterId));
-    const rule = { cutoffMs, live, memberId: member.memberId };
-    const expired = expiredObjects(spans, rule);
+    const { store, member, clock } = this.#context;
+    const { spans } = await readOutline(store, {
+      logs: 'newest',
+      wants: (span) => span.folder === folder || span.clusterId === member.clusterId,
+      lookbackEntries: LOOKBACK_ENTRIES,
+    });
+    const live = spanIn(spans, folder);
+    const cutoff = this.#cutoffRule();
     const need = this.#needForBase(live, archivedIndex);
     if (need === 'urgent') this.unrestorableSinceMs ??= clock.nowMs();
     try {
@@ -105,10 +113,31 @@ export class Upkeep {
       this.unrestorableSinceMs = undefined;
     } finally {
       // Also after a failure, which may be for lack of space.
-      assertSafeToDelete(spans, expired, rule);
-      for (const name of expired) if (!signal.aborted) await store.delete(name);
+      void this.#expire(spans, live, cutoff);
     }
-    if (expired.length > 0) logger.info('deleted expired archive objects', { count: expired.length });
+  }
+
+  /** After the retention was shortened, this can take hours, so bases do not wait for it. Never rejects. */
+  async #expire(spans: readonly Span[], live: Span, cutoff: CutoffRule | undefined): Promise<void> {
+    const { clock, logger } = this.#context;
+    if (this.#isExpiring || this.#stopping.signal.aborted) return;
+    this.#isExpiring = true;
+    this.#expiryRetryAtMs = Number.POSITIVE_INFINITY;
+    try {
+      const count = await this.#expiry.run(spans, live, cutoff);
+      if (count > 0) logger.info('deleted expired archive objects', { count });
+      this.#expiryBackoff.reset();
+    } catch (error) {
+      this.#expiryRetryAtMs = clock.nowMs() + this.#expiryBackoff.nextMs();
+      this.#failed(error as Error);
+    }
+    this.#isExpiring = false;
+  }
+
+  #failed({ message }: Error): void {
+    if (this.#stopping.signal.aborted) return;
+    this.#context.counters.failures++;
+    this.#context.logger.error('archive base or retention failed', { error: message });
   }
 
   async #takeBase({ folder, id }: Span): Promise<void> {
@@ -117,7 +146,8 @@ export class Upkeep {
     signal.throwIfAborted();
     const base = await writeBase(this.#context, folder, signal, async (stem, parts) => {
       if (retentionMs === 0) return false;
-      const span = (await readCatalog(store)).spans.find((candidate) => candidate.folder === folder);
+      const wants = (span: Pick<Span, 'folder'>): boolean => span.folder === folder;
+      const span = (await readOutline(store, { logs: 'none', wants, fromBase: stem })).spans.find(wants);
       // Half of the retention is the margin for writing the manifest.
       return isOvertaken(span, stem, parts, clock.wallMs() - retentionMs / 2);
     });
@@ -132,22 +162,22 @@ export class Upkeep {
     const logs = logsAfter(span, base.index);
     if ((logs.at(-1) ?? base).index < archivedIndex) return 'urgent';
     const ageMs = this.#context.clock.wallMs() - base.wallMs;
-    const logBytes = logs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    const logBytes = span.outline?.sizeBytes ?? 0;
     const isDue =
       ageMs >= this.#baseIntervalMs ||
       ageMs < -CLOCK_TOLERANCE_MS ||
-      logBytes >= Math.max(MIN_LOG_BYTES_PER_BASE, base.parts.length * OBJECT_BYTES);
+      logBytes >= Math.max(MIN_LOG_BYTES_PER_BASE, countParts(base) * OBJECT_BYTES);
     return isDue && logs.length > 0 ? 'due' : 'none';
   }
 
   /** A clock that jumps ahead makes everything look expired, so nothing expires for one retention period after that. */
-  #cutoffMs(spans: readonly Span[]): number {
+  #cutoffRule(): CutoffRule | undefined {
     const { clock, retentionMs } = this.#context;
     const offsetMs = clock.wallMs() - clock.nowMs();
     if (offsetMs - this.#clockOffsetMs > CLOCK_TOLERANCE_MS)
       this.#deletesFromMs = clock.nowMs() + retentionMs;
     this.#clockOffsetMs = offsetMs;
-    if (retentionMs === 0 || clock.nowMs() < this.#deletesFromMs) return -1;
-    return retentionCutoffMs(spans, { nowMs: clock.wallMs(), retentionMs, maxGapMs: this.#baseIntervalMs });
+    if (retentionMs === 0 || clock.nowMs() < this.#deletesFromMs) return undefined;
+    return { nowMs: clock.wallMs(), retentionMs, maxGapMs: this.#baseIntervalMs };
   }
 }

@@ -2,7 +2,6 @@
 // so a lone follower or learner in a Go cluster works like a leader. DESIGN.md has the rules.
 import { assert, type Timer } from '@quorate/base';
 import { unlessUnavailable } from '../archive-error.ts';
-import { readCatalog } from '../catalog.ts';
 import { type Head, HeadFile, listHeads } from '../format/heads.ts';
 import { logName, NO_HISTORY, parseSpanName, spanFolder } from '../format/names.ts';
 import { encodeLogBody, type Point } from '../format/records.ts';
@@ -16,6 +15,7 @@ import {
   TICK_MS,
   UPLOAD_DELAY_MS,
 } from '../limits.ts';
+import { readOutline } from '../listing/outline.ts';
 import { type Defect, Inspection } from './inspection.ts';
 import { PendingAges } from './pending-ages.ts';
 import { hasRecipients } from './recipients.ts';
@@ -244,7 +244,8 @@ export class Uploader {
   async #beginSpan(): Promise<void> {
     const { store, buffer, member, clock, random, logger } = this.#context;
     // Spans that have lost their heads count too, or a restore would take one of them for the newest.
-    const number = ((await readCatalog(store)).spans.at(-1)?.number ?? 0) + 1;
+    const { spans } = await readOutline(store, { logs: 'none', wants: () => false });
+    const number = (spans.at(-1)?.number ?? 0) + 1;
     const point = buffer.pointAt(buffer.lastIndex) as Point;
     const folder = spanFolder(number, random.nextUint32(), member.clusterId, member.history());
     const head = new HeadFile(store, folder);
