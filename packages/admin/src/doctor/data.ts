@@ -104,6 +104,21 @@ export function* checkClusters(facts: ClusterFacts): Generator<Finding> {
   };
 }
 
+function* checkSurvivors(facts: ClusterFacts): Generator<Finding> {
+  const samples = responding(facts).flatMap(({ metrics }) => metrics.samples('quorate_history_survivor'));
+  const urls = [...new Set(samples.flatMap(({ labels }) => labels['peer_url'] ?? []))];
+  if (urls.length === 0) return;
+  yield {
+    check: 'restore-survivor',
+    severity: 'critical',
+    members: urls,
+    problem: `The cluster was restored from a backup without ${urls.join(', ')}, whose data may be the only copy of newer writes.`,
+    advice:
+      "To keep those writes, stop every member, move the restored cluster's data aside, and run etcdutl recover on the survivor. To go on from the backup, move the survivor's data aside instead. Its log has the commands.",
+    command: checkAgain(facts),
+  };
+}
+
 function hashTable(facts: ClusterFacts): string {
   const voters = responding(facts).filter(({ isLearner }) => !isLearner);
   return atMembers(facts, voters, ['endpoint', 'hashkv'], { ...AS_TABLE, ...LONG_TIMEOUT });
@@ -165,6 +180,7 @@ function* checkFiles(facts: ClusterFacts): Generator<Finding> {
 export function* checkData(facts: ClusterFacts): Generator<Finding> {
   yield* checkFiles(facts);
   yield* checkHistories(facts);
+  yield* checkSurvivors(facts);
   yield* checkGoMembers(facts);
   const members = alarmed(facts, 'CORRUPT');
   // The alarm is the cluster's own report of a difference.

@@ -10,7 +10,7 @@ function reasonWith(foreign: bigint[]): string {
     memberId: 1n,
     leaderId: () => 0n,
     membership: { members: () => [1n, 2n, 3n].map((id) => ({ id, name: `m${id}`, peerURLs: [] })) },
-    agreement: { isForeign: (id: bigint) => foreign.includes(id) },
+    agreement: { isForeign: (id: bigint) => foreign.includes(id), history: () => undefined },
   };
   return describeWait(member as never, { remotes: [], isConnected: () => false });
 }

@@ -39,7 +39,9 @@ export function describeWait(member: Waiter, { remotes, isConnected }: PeerLinks
       ? `a quorum of ${quorum} of the ${voters.length} voters`
       : 'the election of a leader';
   const foreign = voters.filter(({ id }) => member.agreement?.isForeign(id)).length;
-  return [`waiting for ${what}`, ...absent].join('; ') + (foreign >= quorum ? OUTVOTED_ADVICE : '');
+  // A history that has an ID has had a quorum, so this member is not the one that was just restored.
+  const isOutvoted = foreign >= quorum && member.agreement?.history()?.id === undefined;
+  return [`waiting for ${what}`, ...absent].join('; ') + (isOutvoted ? OUTVOTED_ADVICE : '');
 }
 
 /** @returns the function that ends it */

@@ -17,7 +17,7 @@ export function simPlatform(
   world: NodeWorld,
   node: SimNode,
   sizes: ProcessSettings['sizes'],
-  askStanding: AskStanding = notSimulated('a survey of the peers'),
+  askStanding: AskStanding = async () => ({ kind: 'silent', reason: 'this run does not simulate surveys' }),
 ): Platform {
   const { clock, disk } = node;
   return {

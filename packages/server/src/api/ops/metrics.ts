@@ -56,6 +56,8 @@ export interface Metrics {
   bindSettings(config: ServerConfig): void;
   /** Shows the calls of all methods registered by now. `extensive`: with their durations. */
   bindGrpc(router: GrpcRouter, extensive: boolean): void;
+  /** Shows the peer URLs of the members that still run on the data from before this cluster's restore. */
+  survivorsFound(urls: readonly string[]): void;
   render(): Promise<{ readonly contentType: string; readonly body: string }>;
 }
 
@@ -124,6 +126,10 @@ export function createMetrics(
   );
   let backups: BackupCounters | undefined;
   let archive: ArchiveCounters | undefined;
+  let survivors: readonly string[] = [];
+  page.gauges('quorate_history_survivor', 'A member that still runs on the data from before a restore.', () =>
+    survivors.map((url) => [{ peer_url: url }, 1]),
+  );
   let promotions = 0;
   page.counter(
     'etcd_server_learner_promote_successes',
@@ -186,6 +192,9 @@ export function createMetrics(
       ),
     bindSettings: (config) => addSettingsMetrics(page, config),
     bindGrpc: (router, extensive) => addGrpcMetrics(page, router, extensive),
+    survivorsFound: (urls) => {
+      survivors = urls;
+    },
     render: async () => {
       let body = memberPart.render();
       // Each part takes some milliseconds, so requests are served in between.

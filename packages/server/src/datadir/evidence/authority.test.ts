@@ -2,9 +2,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { combinations, sequences } from '@quorate/base/testing';
-import type { History } from '@quorate/storage';
+import { computeClusterId, type History } from '@quorate/storage';
 import { type PeerReport, stoppedReport } from '../../contracts/peer-report.ts';
-import { type ClusterView, displaces, isRestoredMinority, overrules } from './authority.ts';
+import {
+  type ClusterView,
+  displaces,
+  fewFounders,
+  isGrownMinority,
+  isRestoredMinority,
+  overrules,
+} from './authority.ts';
 import { rejectionOf, verdictOf } from './history-rules.ts';
 
 /** The number of voters, and the fewest that are a majority. */
@@ -79,6 +86,50 @@ test('only a recovery of this cluster, or a successor that runs in place of most
     assert.equal(isRestoredMinority(other, ['0'], own), name.startsWith('restored') && !isMajority, where);
     assert.equal(isRestoredMinority(other, ['elsewhere'], own), false, where);
   }
+});
+
+test('members that have joined a restore count only if a majority was restored', () => {
+  const local = { termAt: () => 2, isVouchedFor: () => false };
+  // The restore names the first members, and is run on the first of those. All but the last member then run in it.
+  for (const [voters, named, restored, isOrdered] of [
+    [3, 1, 1, false],
+    [3, 2, 2, true],
+    [3, 3, 2, true],
+    [4, 2, 2, false],
+    [5, 1, 1, false],
+    [5, 2, 2, false],
+    [5, 3, 2, false],
+    [5, 3, 3, true],
+    [5, 5, 3, true],
+  ] as const) {
+    const where = `${restored} of ${named} in place of ${voters}`;
+    const ids = Array.from({ length: voters }, (_, at) => BigInt(at + 1));
+    const clusterId = computeClusterId(ids.slice(0, named));
+    const started = ids.slice(0, -1).map((id, at) => (at < restored ? id : id + 100n));
+    const membersOf = (all: bigint[]) => all.map((id, at) => member(`${at}`, { id }));
+    const own = { clusterId, history: HISTORIES.same, members: membersOf(ids) };
+    const other = {
+      clusterId,
+      history: HISTORIES.restored,
+      members: membersOf(started),
+      removed: ids.slice(restored, named),
+    };
+    assert.deepEqual([overrules(other, own), isGrownMinority(other, own)], [isOrdered, !isOrdered], where);
+    assert.equal(isRestoredMinority(other, ['0'], own), false, 'empty members go on joining');
+
+    const last = { ...stoppedReport(BigInt(voters), clusterId, own.history), isFresh: false, started: ids };
+    const responses = started.map((memberId, at) => {
+      const report = { ...last, memberId, history: other.history, started };
+      return [ids[at]!, { report, rejection: rejectionOf(last, report, local) }] as const;
+    });
+    assert.equal(
+      verdictOf(last, voters, new Map(responses))?.reason,
+      isOrdered ? 'superseded' : undefined,
+      where,
+    );
+  }
+  const many = Array.from({ length: 100 }, (_, at) => BigInt(at));
+  assert.deepEqual(fewFounders(1n, many, 7), [], 'an abandoned search proves nothing');
 });
 
 test('a member without a history is never overruled, and does not take its own cluster for a restored minority', () => {

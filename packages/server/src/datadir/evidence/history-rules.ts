@@ -10,6 +10,7 @@ import {
   superseded,
   type WrongHistoryError,
 } from '../../state/membership/wrong-history.ts';
+import { fewFounders } from './authority.ts';
 
 /** What the rules need of this member beyond its report. */
 export interface LocalView {
@@ -81,12 +82,14 @@ function isStranger(own: PeerReport, peer: PeerReport): boolean {
  * test copy can send them.
  * @param responses by the ID of the voter that was asked; only those of this cluster ID
  * @param rescue says how to save the writes that only this member has
+ * @param knownIds of the members that this cluster has or has had
  */
 export function verdictOf(
   own: PeerReport,
   voters: number,
   responses: ReadonlyMap<bigint, { readonly report: PeerReport; readonly rejection: Rejection | undefined }>,
   rescue: () => string = () => '',
+  knownIds: () => readonly bigint[] = () => own.started,
 ): WrongHistoryError | undefined {
   const against: bigint[] = [];
   let isFork = false;
@@ -97,6 +100,11 @@ export function verdictOf(
       const exists = rejection === 'own-data-lost' || (rejection === 'unrelated' && isNamed);
       if (exists && own.history?.kind === 'founded') return lostData(own.memberId);
       continue;
+    }
+    if (rejection === 'successor' && report.history?.kind === 'restored') {
+      // Members that have joined a restored minority give it no authority.
+      const founders = fewFounders(own.clusterId, [...report.started, ...knownIds()], voters);
+      if (founders && 2 * founders.filter((one) => report.started.includes(one)).length <= voters) continue;
     }
     if (isNamed && report.memberId === id && replaces(report, own, voters)) return superseded(id);
     const isOther = isNamed && (rejection === 'unrelated' || rejection === 'successor');

@@ -1,5 +1,5 @@
 // The background work beside a running member: backups, compaction, defragmentation, corruption checks, the quarantine, and the
-// search for other recovered survivors.
+// search for the survivors of a recovery or a restore.
 
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { sideFile } from '../../datadir/side-files.ts';
@@ -11,6 +11,7 @@ import { GoDisputes } from '../../maintenance/corruption/go-disputes.ts';
 import type { Member } from '../../member/member.ts';
 import { requestTimeoutMs } from '../../member/settings.ts';
 import { watchSiblings } from '../recover/sibling-watch.ts';
+import { watchSurvivors } from '../recover/survivor-watch.ts';
 import { Quarantine } from '../resync/quarantine.ts';
 import { orderPath } from '../resync/resync-order.ts';
 import { listedUrls } from './membership-warning.ts';
@@ -69,20 +70,20 @@ export function startServices(
         },
       })
     : undefined;
-  const stopWatch = watchSiblings(
-    {
-      disk,
-      clock,
-      logger: logger.named('server/lifecycle'),
-      paths,
-      peerURLs: config.initialAdvertisePeerUrls,
-      listed: listedUrls(config.initialCluster),
-      ask: (urls) => network.askStanding(urls),
-    },
-    member,
-  );
+  const watching = {
+    disk,
+    clock,
+    logger: logger.named('server/lifecycle'),
+    paths,
+    peerURLs: config.initialAdvertisePeerUrls,
+    listed: listedUrls(config.initialCluster),
+    ask: (urls: readonly string[]) => network.askStanding(urls),
+  };
+  const stopSiblingWatch = watchSiblings(watching, member);
+  const stopSurvivorWatch = watchSurvivors(watching, member, metrics.survivorsFound);
   return () => {
-    stopWatch();
+    stopSiblingWatch();
+    stopSurvivorWatch();
     compactor?.stop();
     defrag?.stop();
     stopChecks();

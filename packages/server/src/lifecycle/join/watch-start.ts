@@ -3,9 +3,14 @@
 
 import { readHistory } from '@quorate/storage';
 import type { OpenedIdentity } from '../../contracts/healing.ts';
-import { isRestoredMinority, restoredMinorityAdvice } from '../../datadir/evidence/authority.ts';
+import {
+  isGrownMinority,
+  isRestoredMinority,
+  restoredMinorityAdvice,
+} from '../../datadir/evidence/authority.ts';
 import { START_WATCH_INTERVAL_MS } from '../limits.ts';
 import type { HealParts } from '../parts.ts';
+import { survivorAdvice } from '../recover/survivor-watch.ts';
 import type { AttemptContext, Instance } from '../route.ts';
 import { judgeStart } from './judge-start.ts';
 
@@ -35,7 +40,8 @@ export function watchStart(parts: HealParts, { fail, instance }: AttemptContext<
       const standing = standings[at];
       return standing?.kind === 'member' && isRestoredMinority(standing, urls, own);
     });
-    parts.state.advise(stray && restoredMinorityAdvice(stray));
+    const grown = others[standings.findIndex((one) => one.kind === 'member' && isGrownMinority(one, own))];
+    parts.state.advise(grown ? survivorAdvice(paths, own, grown) : stray && restoredMinorityAdvice(stray));
   };
   const lookLater = (identity: OpenedIdentity): void => {
     clock.setTimer(START_WATCH_INTERVAL_MS, () => {

@@ -372,7 +372,8 @@ export class HistoryWatch {
       if (clock.nowMs() - duplicateSinceMs >= DUPLICATE_EXIT_MS) duplicates++;
     }
     if (duplicates > 0 && 2 * duplicates >= others) return duplicate(own.memberId);
-    return verdictOf(own, voters.length, responses, () => rescueAdvice(history.paths));
+    const knownIds = (): bigint[] => [...cluster.members().map(({ id }) => id), ...cluster.removedIds()];
+    return verdictOf(own, voters.length, responses, () => rescueAdvice(history.paths), knownIds);
   }
 
   /** Whether another process responded at the sender's peer URL, and has been connected ever since. */

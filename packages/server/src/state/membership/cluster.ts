@@ -189,6 +189,10 @@ export class Cluster {
     return this.#removed.has(id);
   }
 
+  removedIds(): Iterable<bigint> {
+    return this.#removed;
+  }
+
   isLocalLearner(): boolean {
     return this.#members.get(this.localId)?.isLearner ?? false;
   }

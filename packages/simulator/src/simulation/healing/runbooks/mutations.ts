@@ -17,8 +17,8 @@ export const RUNBOOK_MUTATIONS: readonly Mutation[] = [
   mutation(
     'one restored member rolls the cluster back',
     'datadir/evidence/authority',
-    'export function displaces(other, own) {',
-    'export function displaces(other, own) { return true;',
+    'function isRestoredMajority(other, own) {',
+    'function isRestoredMajority(other, own) { return true;',
     'found 0,1,2; restore 2 bare-offline',
   ),
   mutation(

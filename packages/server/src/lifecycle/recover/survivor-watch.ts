@@ -1,0 +1,75 @@
+// A restored minority that empty members have joined serves apart from the old cluster's survivors. Raft connects neither side to
+// the other, so both look for the other side and report it. Only a person can choose between them.
+import type { Timer } from '@quorate/base';
+import { compareHistories } from '@quorate/storage';
+import type { HasAgreement } from '../../contracts/agreement.ts';
+import type { MemberApi } from '../../contracts/member-api.ts';
+import { type DataPaths, hasSeparateWal } from '../../datadir/data-dir.ts';
+import { type ClusterView, isGrownMinority, lists } from '../../datadir/evidence/authority.ts';
+import { shellWord } from '../../state/membership/replacement.ts';
+import { REMINDER_INTERVAL_MS, SIBLING_WATCH_INTERVAL_MS } from '../limits.ts';
+import type { FirstStartParts } from './first-start.ts';
+
+type Parts = Omit<FirstStartParts, 'inquirer' | 'signal' | 'disk'>;
+type Watched = Pick<MemberApi, 'clusterId' | 'membership' | 'leaderId'> & HasAgreement;
+
+/** @param urls of a member of the restored cluster */
+export function survivorAdvice(paths: DataPaths, { history }: ClusterView, urls: readonly string[]): string {
+  const [member, aside] = [paths.memberDir, `${paths.memberDir}.set-aside-${history?.id}`].map(shellWord);
+  const wal = hasSeparateWal(paths) ? ` --wal-dir ${shellWord(paths.walDir)}` : '';
+  return (
+    `${urls} belongs to a restored minority that other members have joined. This member keeps its data, which may be the only copy of ` +
+    'writes that are newer than the backup. To keep them, stop every member, move the data directories of the restored cluster aside, ' +
+    `run "etcdutl recover --data-dir ${shellWord(paths.dataDir)}${wal}", and start this member first. ` +
+    `To go on from the backup instead, stop this member, run "mv ${member} ${aside}", and start it with --self-heal`
+  );
+}
+
+/**
+ * @param report receives the peer URLs at which members still run on the data that this cluster's restore has replaced
+ * @returns the function that ends it
+ */
+export function watchSurvivors(parts: Parts, member: Watched, report: (urls: string[]) => void): () => void {
+  const { clock, logger, paths, peerURLs } = parts;
+  let timer: Timer | undefined;
+  let isOver = false;
+  let warnedMs = Number.NEGATIVE_INFINITY;
+  const warn = (message: string): void => {
+    if (clock.nowMs() - warnedMs < REMINDER_INTERVAL_MS) return;
+    warnedMs = clock.nowMs();
+    logger.warn(message);
+  };
+
+  const look = async (): Promise<void> => {
+    const history = member.agreement?.history();
+    const own = { clusterId: member.clusterId, history, members: member.membership.members() };
+    if (history?.id === undefined) return;
+    const unlisted = history.kind === 'restored' ? parts.listed.filter((url) => !lists(own, [url])) : [];
+    const absent = member.leaderId() === 0n ? own.members.flatMap((one) => one.peerURLs) : [];
+    const urls = [...unlisted, ...absent].filter((url) => !peerURLs.includes(url));
+    const peers = await Promise.all(urls.map(async (url) => ({ url, other: await parts.ask([url]) })));
+    if (isOver) return;
+    const survivors: string[] = [];
+    for (const { url, other } of peers) {
+      if (other.kind !== 'member') continue;
+      if (isGrownMinority(other, own)) warn(survivorAdvice(paths, own, [url]));
+      const isOlder = compareHistories(history, other.history) === 'predecessor';
+      if (isOlder && unlisted.includes(url) && lists(other, peerURLs)) survivors.push(url);
+    }
+    report(survivors);
+    if (survivors.length > 0)
+      warn(
+        `this cluster was restored without ${survivors}, which may have newer writes; its log says how to choose`,
+      );
+  };
+
+  const lookLater = (): void => {
+    if (!isOver) timer = clock.setTimer(SIBLING_WATCH_INTERVAL_MS, () => void look().then(lookLater));
+  };
+  lookLater();
+  return () => {
+    isOver = true;
+    timer?.cancel();
+    report([]);
+  };
+}
