@@ -401,7 +401,12 @@ export class LmdbBackend implements Backend {
       damaged: (detail) => this.reportDamage(detail),
     });
     // Every read transaction writes to LMDB's reader table. No other process needs it: the owner has locked the data directory.
-    makeMappingPrivate(join(directory, 'lock.mdb'));
+    try {
+      makeMappingPrivate(join(this.directory, 'lock.mdb'));
+    } catch (error) {
+      void environment.close();
+      throw error;
+    }
     return environment;
   }
 

@@ -73,6 +73,14 @@ function makePrivate(file: number): void {
   }
 }
 
+function release(descriptor: number): void {
+  try {
+    closeSync(descriptor);
+  } catch {
+    // The descriptor is closed all the same, and whatever had to be durable was synced.
+  }
+}
+
 function pagesOf(stats: LmdbTreeStats): number {
   return stats.treeBranchPageCount + stats.treeLeafPageCount + stats.overflowPages;
 }
@@ -187,27 +195,29 @@ export class LmdbEnvironment {
       noMetaSync: process.platform !== 'win32',
       overlappingSync: false,
     });
+    let descriptor: number | undefined;
     try {
       this.format = this.settleFormat();
+      const databases: Partial<Record<BucketName, LmdbDatabase>> = {};
+      for (const name of bucketNames) {
+        databases[name] = this.root.openDB(databaseName(name, this.format), {
+          encoding: 'binary',
+          keyEncoding: 'binary',
+          useVersions: false,
+          cache: false,
+        });
+      }
+      this.databases = databases as Record<BucketName, LmdbDatabase>;
+      this.scanner = new RevisionScanner(this);
+      this.revisions = new RevisionReader(this);
+      descriptor = openSync(this.file, 'r+');
+      const inode = fstatSync(descriptor, { bigint: true }).ino;
+      this.openFile = { descriptor, inode, path: this.file, format: this.format };
     } catch (error) {
+      if (descriptor !== undefined) release(descriptor);
       void closeLmdb(this.root);
       throw error;
     }
-    const databases: Partial<Record<BucketName, LmdbDatabase>> = {};
-    for (const name of bucketNames) {
-      databases[name] = this.root.openDB(databaseName(name, this.format), {
-        encoding: 'binary',
-        keyEncoding: 'binary',
-        useVersions: false,
-        cache: false,
-      });
-    }
-    this.databases = databases as Record<BucketName, LmdbDatabase>;
-    this.scanner = new RevisionScanner(this);
-    this.revisions = new RevisionReader(this);
-    const descriptor = openSync(this.file, 'r+');
-    const inode = fstatSync(descriptor, { bigint: true }).ino;
-    this.openFile = { descriptor, inode, path: this.file, format: this.format };
   }
 
   /** Reads the marker. In a new store it is the first thing written. */
@@ -386,7 +396,7 @@ export class LmdbEnvironment {
   }
 
   close(): Promise<void> {
-    if (this.isOpen) closeSync(this.openFile.descriptor);
+    if (this.isOpen) release(this.openFile.descriptor);
     return closeLmdb(this.root);
   }
 }

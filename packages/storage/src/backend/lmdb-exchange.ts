@@ -1,5 +1,5 @@
 // Replaces the environment of an open store, to defragment or to remap it. Snapshots pin an environment, so they are opened here too.
-import { renameSync } from 'node:fs';
+import { existsSync, renameSync } from 'node:fs';
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { assert, type Clock, sleep } from '@quorate/base';
@@ -143,7 +143,11 @@ export class LmdbExchange {
       names = await open(directory);
       held.push(names);
       await writer.ask({ kind: 'finishDefragment' });
+      // The reader table holds no data, so the old store can do with the copy's, too.
+      await rename(join(copy, 'lock.mdb'), join(directory, 'lock.mdb'));
       next = this.store.openEnvironment(copy);
+      // If its first open of the file fails, lmdb goes on with a new table, in which the writer would not see the readers.
+      if (existsSync(join(copy, 'lock.mdb'))) throw new Error(`cannot share ${copy} with the writer thread`);
       await rename(storeFilePath(copy), storeFilePath(directory));
     } catch (error) {
       void next?.close();
@@ -160,8 +164,6 @@ export class LmdbExchange {
       });
       await this.resumeWriter('adopt');
     });
-    // Either reader table will do for the next start, but NFS cannot remove a directory that holds an open file.
-    await rename(join(copy, 'lock.mdb'), join(directory, 'lock.mdb')).catch(() => {});
   }
 
   /** Windows cannot replace an open file, so both threads close the store, and open whichever file then has its name. */

@@ -32,7 +32,12 @@ export class WrittenFile {
   constructor(path: string, descriptor: number) {
     this.path = path;
     this.descriptor = descriptor;
-    this.#hasIdentity = this.#isAtPath();
+    try {
+      this.#hasIdentity = this.#isAtPath();
+    } catch (error) {
+      if (isGone(error)) throw error;
+      this.#hasIdentity = true;
+    }
     this.committed();
   }
 

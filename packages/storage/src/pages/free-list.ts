@@ -1,7 +1,6 @@
 // Checks LMDB's list of free pages. It holds no data, but LMDB crashes on a malformed list, and overwrites data if the
 // list names a page that is in use. A record is a count and that many 64-bit entries: a page number, zero for an empty
 // slot, or the negated length of a run, followed by the run's first page.
-import { readSync } from 'node:fs';
 import { PageError } from './errors.ts';
 import {
   branchPage,
@@ -20,6 +19,7 @@ import {
 } from './format.ts';
 import { maxDepth } from './limits.ts';
 import { nodeOf } from './packer.ts';
+import { readAt } from './read-at.ts';
 
 /** What a page of the file is used for; 0 if for nothing. */
 export const DATA_PAGE = 1;
@@ -99,7 +99,7 @@ export class FreeListChecker {
       throw new PageError(`page ${first} is used twice`);
     this.#used.fill(LIST_PAGE, first, first + pages);
     const bytes = Buffer.alloc(pages * pageBytes);
-    readSync(this.#file, bytes, 0, bytes.length, first * pageBytes);
+    readAt(this.#file, bytes, 0, bytes.length, first * pageBytes);
     return bytes;
   }
 

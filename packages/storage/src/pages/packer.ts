@@ -4,7 +4,6 @@
 //
 // The order: both meta pages, the one leaf of the main tree, then the tree of each bucket. In a tree a page comes after
 // those below it; the long values of a leaf come right behind it.
-import { readSync } from 'node:fs';
 import { PageError } from './errors.ts';
 import {
   branchPage,
@@ -33,6 +32,7 @@ import {
 } from './format.ts';
 import { maxDepth, maxPinTries, pieceBytes } from './limits.ts';
 import { PageFile } from './page-file.ts';
+import { readAt } from './read-at.ts';
 
 /** Meta pages and the leaf of the main tree. */
 const frontPages = 3;
@@ -42,10 +42,10 @@ const unusedHeadOffset = 16;
 /** The newest state that a file's meta pages name. @throws PageError */
 export function readNewestMeta(file: number): Meta {
   const first = Buffer.alloc(metaBytes);
-  readSync(file, first, 0, metaBytes, 0);
+  readAt(file, first, 0, metaBytes, 0);
   const one = readMeta(first);
   const second = Buffer.alloc(metaBytes);
-  if (one !== undefined) readSync(file, second, 0, metaBytes, one.pageBytes);
+  if (one !== undefined) readAt(file, second, 0, metaBytes, one.pageBytes);
   const other = readMeta(second);
   if (one === undefined || other === undefined)
     throw new PageError('the file is not an LMDB version 2 file: a meta page is missing or invalid');

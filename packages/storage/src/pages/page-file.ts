@@ -1,10 +1,10 @@
 // Reads the pages of one committed state with plain file reads, and checks that each belongs to it.
 
-import { readSync } from 'node:fs';
 import { PageError } from './errors.ts';
 import { ExtentLoader } from './extent-loader.ts';
 import { longPage, type Meta, readCount, readUint16 } from './format.ts';
 import { pagesAhead } from './limits.ts';
+import { readAt } from './read-at.ts';
 
 export class PageFile {
   readonly #file: number;
@@ -62,7 +62,7 @@ export class PageFile {
     const isConsecutive = number === this.#nextInOrder && 2 * (end - number) <= pagesAhead;
     this.#nextInOrder = end;
     if (isConsecutive && (number < ahead.from || end > ahead.to)) {
-      const read = readSync(this.#file, ahead.pages, 0, ahead.pages.length, number * pageBytes);
+      const read = readAt(this.#file, ahead.pages, 0, ahead.pages.length, number * pageBytes);
       ahead.from = number;
       ahead.to = number + Math.floor(read / pageBytes);
     }
@@ -78,7 +78,7 @@ export class PageFile {
     const startedMs = performance.now();
     let at = 0;
     while (at < target.length) {
-      const read = readSync(this.#file, target, at, target.length - at, number * this.#pageBytes + at);
+      const read = readAt(this.#file, target, at, target.length - at, number * this.#pageBytes + at);
       if (read === 0) throw new PageError(`the file is truncated before page ${number}`);
       at += read;
     }
