@@ -116,6 +116,13 @@ groups:
           summary: "Less than 10% of the disk of {{ $labels.instance }} is free."
           description: Free space or enlarge the volume. A member with a full disk refuses writes.
 
+      - alert: QuorateMemoryLimitReached
+        expr: increase(quorate_memory_refusals_total{job=~"quorate.*"}[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses clients at its memory limit for {{ $labels.limit }}."
+          description: Its log says what was refused. Find the client with etcdctl top, or give the member more memory.
+
       - alert: QuorateMemberSick
         expr: quorate_member_sick{job=~"quorate.*", reason!="no-leader"} == 1
         for: 1m

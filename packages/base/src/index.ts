@@ -16,6 +16,7 @@ export * from './go-bool.ts';
 export * from './heap.ts';
 export * from './host-port.ts';
 export * from './json-string.ts';
+export * from './memory-limits.ts';
 export * from './probes.ts';
 export * from './queue.ts';
 export * from './random.ts';

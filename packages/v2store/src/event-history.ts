@@ -1,7 +1,7 @@
 // The last 1000 events, fewer if their values are long, for watchers that name an index in the past. Every index has
 // exactly one event, so an event is found by its distance from the oldest one.
 
-import { assert } from '@quorate/base';
+import { assert, countRefusal } from '@quorate/base';
 import { V2Error, V2ErrorCode } from './errors.ts';
 import type { NodeView, V2Event } from './event.ts';
 import { eventHistoryCapacity, eventHistoryChars, shortKeyChars } from './limits.ts';
@@ -12,6 +12,7 @@ import { textBytes } from './size.ts';
 export class EventHistory {
   readonly capacity: number;
   #maxBytes: number;
+  #wasShortened = false;
   readonly #events: (V2Event | undefined)[];
   /** The size of the event in each slot, and their sum. */
   readonly #slotBytes: number[];
@@ -94,6 +95,7 @@ export class EventHistory {
       for (let at = 0; at < this.#size; at++) this.#measure((this.#front + at) % this.capacity);
     this.#isMeasured = true;
     while (this.#bytes > maxBytes && this.#size > 1) {
+      this.#wasShortened = true;
       this.#dropOldest();
       this.#startIndex = (this.#events[this.#front] as V2Event).node.modifiedIndex;
     }
@@ -126,6 +128,9 @@ export class EventHistory {
    */
   scan(key: string, recursive: boolean, index: number, storeIndex: number): V2Event | V2Error | undefined {
     if (index < this.#startIndex) {
+      // Without the limit on its bytes, the history would reach back this far.
+      if (this.#wasShortened && index >= this.#startIndex - (this.capacity - this.#size))
+        countRefusal('v2-events');
       return new V2Error(
         V2ErrorCode.eventIndexCleared,
         `the requested history has been cleared [${this.#startIndex}/${index}]`,

@@ -1,6 +1,7 @@
 // Who waits for what: watchers by path, told of each change as it is applied. A watcher that cannot keep up loses
 // its place rather than memory.
 
+import { countRefusal } from '@quorate/base';
 import { V2Error, V2ErrorCode } from './errors.ts';
 import type { V2Event } from './event.ts';
 import { EventHistory } from './event-history.ts';
@@ -79,6 +80,7 @@ export class V2Watcher {
   evictUpTo(index: number, storeIndex: number): void {
     const oldest = this.#buffer[0]?.node.modifiedIndex;
     if (oldest === undefined || oldest > index) return;
+    countRefusal('v2-events');
     this.#buffer = [];
     this.#lagging?.delete(this);
     this.error = new V2Error(
@@ -101,6 +103,7 @@ export class V2Watcher {
   /** @internal Puts an event in the buffer; one too many ends the watch instead. */
   push(event: V2Event): void {
     if (this.buffered >= watcherBufferCapacity) {
+      countRefusal('v2-events');
       this.end(undefined);
       return;
     }

@@ -5,7 +5,7 @@ import { eventually } from '@quorate/base/testing';
 import { EtcdClient } from '@quorate/client';
 import { services } from '@quorate/proto';
 import { needs, released } from '../harness/tools.ts';
-import { call, grow, type Pile, piles, start, TIMEOUT_MS } from './piles.ts';
+import { assertReported, call, grow, type Pile, piles, start, TIMEOUT_MS } from './piles.ts';
 
 const { Auth, KV, Lease } = services;
 const key = Buffer.from('/sessions/0');
@@ -16,6 +16,7 @@ for (const name of ['users', 'roles'] as const) {
     const { refusal, count } = await grow(member, piles[name], 1e6);
     t.diagnostic(`${count} items`);
     assert.match(String(refusal), /not enough memory for more users, roles or permissions/);
+    await assertReported(member, 'auth');
     const channel = await restart();
     const [{ users }, { roles }] = [
       await call(channel, Auth.UserList, {}),
@@ -76,6 +77,7 @@ test('leases are refused at a quarter of the memory, while renewals and revocati
   });
   const grants: Pile = (channel) => (number) => call(channel, Lease.LeaseGrant, { TTL: 3600 + number });
   assert.match(String((await grow(member, grants, 200_000, 32)).refusal), /too many leases.* 131072;/);
+  await assertReported(member, 'leases');
   const channel = await restart();
   await renew();
   await using etcd = new EtcdClient({ endpoints: [member.clientURL] });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually } from '@quorate/base/testing';
 import { services } from '@quorate/proto';
-import { call, grow, piles, start, TIMEOUT_MS } from './piles.ts';
+import { assertReported, call, grow, piles, start, TIMEOUT_MS } from './piles.ts';
 
 const { Auth, KV, Lock } = services;
 const key = Buffer.from('/sessions/0');
@@ -21,6 +21,7 @@ for (const name of [
     const { member, channel, restart, renew } = await start(t);
     const { refusal, disconnect } = await grow(member, piles[name], 1e6);
     assert.match(String(refusal), /not enough memory for another/);
+    await assertReported(member, /^(watch|observers)/.test(name) ? 'watches' : name.replace(' ', '-'));
     await call(channel, KV.Put, { key });
     // The observers see this holder come and go.
     const held = await call(channel, Lock.Lock, { name: Buffer.from('e') });

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
+import { until } from '@quorate/base/testing';
 import {
   type MessageType,
   Permission,
@@ -32,6 +33,13 @@ export async function call<Request, Response>(
   fields: Partial<Request>,
 ): Promise<Response> {
   return response.decode(await channel.unary(path, request.encode(request.create(fields))));
+}
+
+/** Asserts that the member's metrics and its log both show refusals at this memory limit. */
+export async function assertReported(member: TestMember, limit: string): Promise<void> {
+  const page = await (await fetch(`${member.clientURL}/metrics`)).text();
+  assert.match(page, new RegExp(`^quorate_memory_refusals_total\\{limit="${limit}"\\} [1-9]`, 'm'));
+  await until(() => member.log.includes(`"limit":"${limit}"`), TIMEOUT_MS);
 }
 
 type Add = (number: number) => Promise<unknown>;

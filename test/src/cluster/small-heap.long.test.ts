@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { assertReported } from './piles.ts';
 
 process.env['NODE_OPTIONS'] = '--max-old-space-size=128';
 const value = 'v'.repeat(1_000_000);
@@ -23,6 +24,7 @@ test('a member that was filled and rewritten refuses more, restarts, and accepts
   let stored = 0;
   while ((await put(stored)) === 201) stored++;
   assert.equal(stored, 33);
+  await assertReported(member, 'v2-store');
   for (let write = 0; write < 120; write++) assert.equal(await put(0), 200);
 
   await member.end('SIGKILL');

@@ -1,5 +1,6 @@
 // Counts partly received HTTP requests, WebSocket messages and long request heads in the budget that gRPC uses. HTTP/1.1
 // has no flow control to slow one client down, so when memory runs short the request that has waited longest is evicted.
+import { countRefusal } from '@quorate/base';
 import type { SharedBudget } from '../h2/shared-budget.ts';
 import { USUAL_HEAD_BYTES } from '../limits.ts';
 import type { MemoryShare, RequestMemory } from '../types.ts';
@@ -35,6 +36,7 @@ export class HttpRequestMemory implements RequestMemory {
     for (const oldest of this.#holdings) {
       if (this.#heldBytes <= this.#budget.shareBytes) break;
       this.#set(oldest, 0);
+      countRefusal('request-buffer');
       oldest.evict();
     }
   }

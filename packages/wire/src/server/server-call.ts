@@ -1,7 +1,7 @@
 // A gRPC call on the server: one object that is the HTTP/2 stream, the unary call and the server stream, because
 // it is made for every request. Status and texts for protocol violations follow grpc-go.
 
-import { GrpcCode } from '@quorate/base';
+import { countRefusal, GrpcCode } from '@quorate/base';
 import type { DeadlineEntry } from '../grpc/deadline-wheel.ts';
 import { type MessageError, MessageReader, unknownEncoding } from '../grpc/message-reader.ts';
 import { type MetadataPair, metadataPair } from '../grpc/metadata.ts';
@@ -357,6 +357,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     }
     connection.receiveWindow.hold(change);
     if (connection.receiveWindow.holdsTooMuch && !this.#ended) {
+      countRefusal('request-buffer');
       this.endNow(GrpcCode.ResourceExhausted, 'grpc: connection holds too many incomplete messages');
     }
   }

@@ -2,7 +2,7 @@
 // policy, drains.
 
 import type { Socket } from 'node:net';
-import { GrpcCode, isTlsSocket } from '@quorate/base';
+import { countRefusal, GrpcCode, isTlsSocket } from '@quorate/base';
 import { verifiedCommonName } from '@quorate/tls';
 import { Http2Connection } from '../h2/connection.ts';
 import { writeGoAway, writePing, writeReset } from '../h2/control-frames.ts';
@@ -148,6 +148,7 @@ export class ServerConnection extends Http2Connection {
       return;
     }
     if (head.heldBytes > 0 && this.receiveWindow.holdsTooMuch) {
+      countRefusal('request-buffer');
       this.streams.fail(id, ErrorCode.enhanceYourCalm, 'request header buffer limit exceeded');
       return;
     }
@@ -405,6 +406,7 @@ export class ServerConnection extends Http2Connection {
     const isBehind = this.held.behind || this.#isWriterWaiting;
     const untakenMs = this.#answerStall.stalledMs(isBehind, this.sender.answerBytesTaken, nowMs);
     if (untakenMs > this.limits.writeStallTimeoutMs) {
+      if (this.held.behind) countRefusal('response-buffer');
       this.fail(ErrorCode.enhanceYourCalm, 'client is not reading responses');
       return;
     }

@@ -56,6 +56,7 @@ const CASES: Readonly<Record<string, readonly Series[]>> = {
     ['quorate_disk_free_bytes', '20', '5'],
     ['quorate_disk_size_bytes', '100', '100'],
   ],
+  QuorateMemoryLimitReached: [['quorate_memory_refusals_total', '3', '0+1', 'limit="watches"']],
   QuorateMemberSick: [['quorate_member_sick', '0', '1', 'reason="disk-full"']],
   QuorateSlowDisk: [
     ['etcd_disk_wal_fsync_duration_seconds_bucket', '0+100', '0+90', 'le="0.128"'],

@@ -1,5 +1,5 @@
 // Applies a v2 route's row: wait for a read index where needed, identify the caller, authorize.
-import { EtcdError, errors, GrpcCode } from '@quorate/base';
+import { EtcdError, errors, GrpcCode, refusedBy } from '@quorate/base';
 import type { ReadSink } from '../../contracts/member-api.ts';
 import type { FairQueues } from '../../member/admission/queues.ts';
 import { WaitingRoom } from '../../member/admission/waiting-room.ts';
@@ -96,7 +96,7 @@ export class V2Policy {
     const bytes =
       2 * (call.bodyBytes + (call.request.url?.length ?? 0) + (call.header('authorization')?.length ?? 0));
     if (!this.#waitingRoom.hasRoomFor(bytes)) {
-      decide(tooManyWaiting);
+      decide(refusedBy('waiting-requests', tooManyWaiting));
       return undefined;
     }
     call.isWaiting = true;

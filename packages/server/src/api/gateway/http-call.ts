@@ -1,5 +1,5 @@
 // Adapts HTTP requests with JSON bodies to the calls that gRPC handlers expect.
-import { type Clock, GrpcCode } from '@quorate/base';
+import { type Clock, countRefusal, GrpcCode } from '@quorate/base';
 import type { AnyMethodInfo, MessageType } from '@quorate/proto';
 import { toJson } from '@quorate/proto';
 import {
@@ -271,6 +271,7 @@ export class HttpServerStream extends HttpCall implements ServerStream {
     const length = messageLength(message);
     const isSliced = length > JSON_AT_ONCE_BYTES || !this.#writer.isIdle;
     if (isSliced && !this.#work.memory.tryTake(length)) {
+      countRefusal('response-buffer');
       this.reject(responseBufferFull.code, responseBufferFull.message);
       return true;
     }

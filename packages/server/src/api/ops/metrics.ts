@@ -2,7 +2,7 @@
 // metrics there are, and DESIGN.md for those that have no meaning here.
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { QUORATE_VERSION } from '@quorate/base';
+import { memoryRefusals, QUORATE_VERSION } from '@quorate/base';
 import type { GrpcRouter } from '@quorate/wire';
 import type { ServerConfig } from '../../config/index.ts';
 import type { HasAgreement } from '../../contracts/agreement.ts';
@@ -108,6 +108,11 @@ export function createMetrics(
     'quorate_audit_records_dropped_total',
     'Audit records that could not be written.',
     () => audit.dropped,
+  );
+  page.counters(
+    'quorate_memory_refusals_total',
+    'Requests and clients that a limit on memory has refused or dropped.',
+    () => Array.from(memoryRefusals(), ([limit, count]) => [{ limit }, count]),
   );
   const v2Keys = new KeyCounters();
   addV2HttpMetrics(page, v2Keys);

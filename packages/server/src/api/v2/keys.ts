@@ -1,6 +1,6 @@
 // /v2/keys: reads from the local store, writes and quorum reads through the log, watches as long polls and streams.
 
-import { type EtcdError, errors, hex64 } from '@quorate/base';
+import { type EtcdError, errors, hex64, refusedBy } from '@quorate/base';
 import {
   eventJson,
   inlineListingNodes,
@@ -89,7 +89,7 @@ export class KeysApi {
       this.#transfers.bodyReceived(call.response);
       const problem = error ?? (body === undefined ? 'http: POST too large' : undefined);
       if (fits && !wasEvicted) this.#parse(call, query, body?.toString('latin1') ?? '', problem, next);
-      else this.sendFailure(call.response, transfersFull);
+      else this.sendFailure(call.response, refusedBy('v2-transfers', transfersFull));
     };
     readBody(request, maxFormBytes, parse, admits);
   }
@@ -128,7 +128,7 @@ export class KeysApi {
       request.method === 'GET' &&
       !hasRoomToWait(this.#needs.store.watcherCount, request.path.length)
     ) {
-      this.sendFailure(response, noRoomForWatch);
+      this.sendFailure(response, refusedBy('watches', noRoomForWatch));
     } else if (request.method === 'GET') {
       const watcher = this.#needs.store.watch(request.path, request.recursive, request.stream, request.since);
       if (watcher instanceof V2Watcher) {
@@ -214,7 +214,7 @@ export class KeysApi {
   /** Refuses a read whose response does not fit. */
   #hasRoom(response: V2Response, bytes: number): boolean {
     const fits = this.#transfers.makeRoom(bytes);
-    if (!fits) this.sendFailure(response, transfersFull);
+    if (!fits) this.sendFailure(response, refusedBy('v2-transfers', transfersFull));
     return fits;
   }
 

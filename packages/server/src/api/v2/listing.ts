@@ -1,5 +1,6 @@
 // Streams a large listing with backpressure, one slice per event loop turn.
 
+import { countRefusal } from '@quorate/base';
 import { inlineListingNodes, type ListingJob } from '@quorate/v2store';
 import type { V2Response } from '../dispatch/v2-call.ts';
 import { maxTransferBytes } from './limits.ts';
@@ -47,6 +48,7 @@ export class Listings {
   #disconnectOutdated(): void {
     for (const [response, releasedBytes] of this.#open) {
       if (this.#needs.store.releasedBytes - releasedBytes <= maxTransferBytes) return;
+      countRefusal('v2-transfers');
       response.destroy?.();
     }
   }

@@ -1,6 +1,6 @@
 // Bounds the memory of large v2 request bodies and responses. When it runs short, stalled clients are disconnected; if
 // that is not enough, large requests are refused. Small requests, deletes and responses to applied writes always pass.
-import { EtcdError, GrpcCode } from '@quorate/base';
+import { countRefusal, EtcdError, GrpcCode } from '@quorate/base';
 import type { V2Response } from '../dispatch/v2-call.ts';
 import { maxTransferBytes, stalledTransferMs, transferPieceBytes } from './limits.ts';
 
@@ -35,6 +35,7 @@ export class Transfers {
       if (sinceMs === undefined) continue;
       if (this.#nowMs() - sinceMs < stalledTransferMs) return false;
       this.release(response);
+      countRefusal('v2-transfers');
       response.destroy?.();
     }
     return this.#heldBytes === 0 || this.#heldBytes + bytes <= this.#maxBytes;

@@ -3,6 +3,7 @@
 
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { sideFile } from '../../datadir/side-files.ts';
+import { warnAboutMemoryLimits } from '../../logging/memory-warnings.ts';
 import { AutoDefrag } from '../../maintenance/compactor/auto-defrag.ts';
 import type { Asking } from '../../maintenance/corruption/ask-all.ts';
 import { startChecks } from '../../maintenance/corruption/checks.ts';
@@ -81,7 +82,9 @@ export function startServices(
   };
   const stopSiblingWatch = watchSiblings(watching, member);
   const stopSurvivorWatch = watchSurvivors(watching, member, metrics.survivorsFound);
+  const stopWarnings = warnAboutMemoryLimits(clock, logger.named('server/memory'));
   return () => {
+    stopWarnings();
     stopSiblingWatch();
     stopSurvivorWatch();
     compactor?.stop();

@@ -1,6 +1,6 @@
 // The one place where a write waits until it is proposed, and to which it returns if it certainly had no effect. It is fair among
 // callers, in order within a connection, and bounded. checks.ts has the reasons to wait or to refuse.
-import { assert, type Clock, type EtcdError, errors, type Timer, tunable } from '@quorate/base';
+import { assert, type Clock, type EtcdError, errors, refusedBy, type Timer, tunable } from '@quorate/base';
 import type { Sickness } from '../../contracts/fitness.ts';
 import type { RaftOp, ReadSink, ResultSink } from '../../contracts/member-api.ts';
 import type { InternalOp } from '../../state/apply/internal-op.ts';
@@ -103,7 +103,7 @@ export class Backlog {
       if (this.#takeRoom(ticket)) this.#addToNext(ticket);
       else this.#wait(ticket);
     } else if (this.#next.length < maxNextWrites) this.#addToNext(ticket);
-    else this.reject(sink, errors.tooManyRequests);
+    else this.reject(sink, refusedBy('waiting-requests', errors.tooManyRequests));
     const turnMs = this.#member.scheduleFlush();
     if (caller === undefined || ticket.pool !== undefined) ticket.startedMs = turnMs;
   }

@@ -1,5 +1,5 @@
 // The reasons for which a write waits in the backlog or is refused. It has not been proposed, so a retry is safe.
-import { coverageMark, EtcdError, errors, GrpcCode } from '@quorate/base';
+import { coverageMark, EtcdError, errors, GrpcCode, refusedBy } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import { sickText } from '../../contracts/fitness.ts';
 import type { ResultSink } from '../../contracts/member-api.ts';
@@ -129,7 +129,9 @@ const tooManyLeases = new EtcdError(
 
 /** Grants in flight may exceed the limit, by at most the write window. */
 function leaseMemory({ op }: Ticket, { lessor }: Conditions): Verdict {
-  return op.kind === 'leaseGrant' && lessor.size >= MAX_LEASES ? tooManyLeases : undefined;
+  return op.kind === 'leaseGrant' && lessor.size >= MAX_LEASES
+    ? refusedBy('leases', tooManyLeases)
+    : undefined;
 }
 
 const noRoomForAuth = new MemoryFullError('more users, roles or permissions');
@@ -140,7 +142,7 @@ function authMemory({ op: { kind } }: Ticket, { auth }: Conditions): Verdict {
     kind === 'authRoleAdd' ||
     kind === 'authUserGrantRole' ||
     kind === 'authRoleGrantPermission';
-  return grows && !auth.hasRoom() ? noRoomForAuth : undefined;
+  return grows && !auth.hasRoom() ? refusedBy('auth', noRoomForAuth) : undefined;
 }
 
 function v2Quota(ticket: Ticket, { v2Memory }: Conditions): Verdict {

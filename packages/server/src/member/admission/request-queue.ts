@@ -1,6 +1,6 @@
 // A fair queue of requests with a capacity. It refuses the heaviest caller when it is full, and reports who waits.
 
-import { type Clock, coverageMark } from '@quorate/base';
+import { type Clock, countRefusal, coverageMark } from '@quorate/base';
 import { userOf } from './caller-names.ts';
 import { FairQueue } from './fair-queue.ts';
 import type { HeldBack, HeldBackConnection, QueuedCaller, QueueName } from './held-back.ts';
@@ -68,6 +68,7 @@ export class RequestQueue<Request> {
     while (entries.length > capacity || (entries.size > maxQueuedBytes && entries.length > 1)) {
       coverageMark('a full queue refuses its heaviest caller');
       const evicted = entries.evict() as Entry<Request>;
+      countRefusal('waiting-requests');
       heldBack.refused(evicted.counts);
       this.#options.refuse(this.#leave(evicted, sinceMs));
     }

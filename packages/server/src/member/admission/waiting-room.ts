@@ -1,6 +1,6 @@
 // The one way in which a call waits for an event: within a count and a memory budget, and only until it is cancelled. Every front
 // end cancels a call at its deadline. DESIGN.md lists the waits.
-import { type Clock, type EtcdError, errors, type Timer, tunable } from '@quorate/base';
+import { type Clock, type EtcdError, errors, refusedBy, type Timer, tunable } from '@quorate/base';
 import type { CallContext } from '@quorate/wire';
 import type { Sickness } from '../../contracts/fitness.ts';
 import type { ReadSink } from '../../contracts/member-api.ts';
@@ -77,7 +77,8 @@ export class WaitingRoom<Held extends Waiter = Waiter> {
 
   /** @returns undefined if there is no room. The waiter has then failed with `tooManyRequests`. */
   hold(waiter: Held, bytes = 0): Place<Held> | undefined {
-    if (!this.hasRoomFor(bytes)) return void waiter.failed(errors.tooManyRequests);
+    if (!this.hasRoomFor(bytes))
+      return void waiter.failed(refusedBy('waiting-requests', errors.tooManyRequests));
     const { call } = waiter;
     const { onCancel } = call;
     const countedBytes = bytes > usualRequestBytes ? bytes : 0;

@@ -1,6 +1,6 @@
 // Accepts requests. Those of one event loop turn are handled together, in one flush at its end.
 
-import { type Clock, EtcdError, errors } from '@quorate/base';
+import { type Clock, EtcdError, errors, refusedBy } from '@quorate/base';
 import type { Consensus } from '@quorate/raft';
 import type { MvccStore } from '@quorate/storage';
 import type {
@@ -92,7 +92,8 @@ export class Requests {
   readBarrier(sink: ReadSink): void {
     this.scheduleFlush();
     if (!this.#lifecycle.isRunning) this.#backlog.reject(sink, errors.stopped);
-    else if (!this.#reads.add(sink)) this.#backlog.reject(sink, errors.tooManyRequests);
+    else if (!this.#reads.add(sink))
+      this.#backlog.reject(sink, refusedBy('waiting-requests', errors.tooManyRequests));
   }
 
   /** Schedules a flush for the end of this turn. @returns when the first request of this turn came */

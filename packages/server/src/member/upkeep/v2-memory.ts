@@ -1,7 +1,7 @@
 // Keeps the v2 tree within its quota. Writes are refused before they are proposed: whatever is in the log is applied by
 // every member, so replicas stay identical whatever their limits.
 
-import type { Clock, EtcdError } from '@quorate/base';
+import { type Clock, type EtcdError, refusedBy } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import { textBytes, type V2Store } from '@quorate/v2store';
 import { V2SpaceError } from '../../contracts/memory.ts';
@@ -34,7 +34,7 @@ export class V2Memory {
     const growth = this.#growthOf(request);
     if (growth <= 0) return 0;
     const refusal = this.#refusal(request, growth);
-    if (refusal !== undefined) return new V2SpaceError(refusal);
+    if (refusal !== undefined) return refusedBy('v2-store', new V2SpaceError(refusal));
     this.#reservedBytes += growth;
     return growth;
   }

@@ -1,5 +1,13 @@
 // Election.Observe: streams the current leader, every later leader, and each proclamation.
-import { type EtcdError, emptyBytes, errors, keyFromLatin1, latin1Key, prefixRangeEnd } from '@quorate/base';
+import {
+  countRefusal,
+  type EtcdError,
+  emptyBytes,
+  errors,
+  keyFromLatin1,
+  latin1Key,
+  prefixRangeEnd,
+} from '@quorate/base';
 import { KeyValue, LeaderRequest, LeaderResponse } from '@quorate/proto';
 import { EventType, type WatchEvent, type Watcher, type WatchSink } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
@@ -18,9 +26,10 @@ import { oldestUnder, type SessionContext, waitersPrefix } from './session.ts';
 /** Registers Election.Observe. */
 export function registerObserve(dispatcher: Dispatcher, context: SessionContext): void {
   dispatcher.serverStream(methods.Election.Observe, (stream, request, caller) => {
-    if (!hasRoomToWait(context.waits.size, request.name.length))
+    if (!hasRoomToWait(context.waits.size, request.name.length)) {
+      countRefusal('watches');
       stream.end(noRoomForWatch.code, noRoomForWatch.message);
-    else new ObserveStream(context, stream, caller, request).findLeader();
+    } else new ObserveStream(context, stream, caller, request).findLeader();
   });
 }
 

@@ -1,7 +1,7 @@
 // The store operations of the Lock and Election services, as cancellable async steps on behalf of one caller. These
 // calls are rare and long-lived, so the cost of promises does not matter.
 
-import { assert, EtcdError, errors, prefixRangeEnd, utf8Bytes } from '@quorate/base';
+import { assert, EtcdError, errors, prefixRangeEnd, refusedBy, utf8Bytes } from '@quorate/base';
 import {
   Compare,
   CompareResult,
@@ -113,7 +113,7 @@ export class Session {
     const op: UserWrite = { kind: 'txn', request, raw: undefined, requester: this.#caller.identity };
     const result = await (options?.whileWanted ? this.#proposeUnlessCancelled(op) : this.#propose(op));
     const { revision, succeeded, responses } = result as TxnResult;
-    if (responses === undefined) throw answerTooLarge;
+    if (responses === undefined) throw refusedBy('response-size', answerTooLarge);
     return { revision, succeeded, responses: TxnResponse.decode(responses).responses };
   }
 

@@ -3,7 +3,7 @@
 // A lease that enqueues again keeps its position, so a client can retry after a lost connection or a timeout. The
 // cleanup of its cancelled call may still be in flight, possibly on another member, and must not delete the key. So
 // every enqueue writes the key, and the cleanup deletes it only if it has not been written since.
-import { errors } from '@quorate/base';
+import { errors, refusedBy } from '@quorate/base';
 import { PutRequest, RangeRequest, RequestOp, TxnRequest } from '@quorate/proto';
 import type { UnaryCall } from '@quorate/wire';
 import { hasRoomToWait, MemoryFullError } from '../../../contracts/memory.ts';
@@ -53,7 +53,7 @@ export async function takeTurn(
     !hasRoomToWait(session.waitingCalls, key.length) &&
     session.wouldWait(prefix, key)
   )
-    throw noRoomForWaiter;
+    throw refusedBy('lock-waiters', noRoomForWaiter);
   try {
     // A store that is older than the key might not show its predecessors.
     if (entry === undefined || session.revision < entry.enqueueRevision)

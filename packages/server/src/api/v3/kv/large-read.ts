@@ -1,5 +1,5 @@
 // Runs a large range or txn in time slices, within the response memory, so that the event loop keeps running.
-import { type EtcdError, errors } from '@quorate/base';
+import { countRefusal, type EtcdError, errors, refusedBy } from '@quorate/base';
 import type { UnaryCall } from '@quorate/wire';
 import { answerTooLarge } from '../../../state/apply/range.ts';
 import type { Caller } from '../../dispatch/caller.ts';
@@ -75,7 +75,7 @@ class LargeRead implements SlicedTask {
       return this.#readFailed(refusalOf(thrown));
     }
     const attempt = this.#attempt;
-    if (attempt.size > options.maxAnswerBytes) return this.#fail(answerTooLarge);
+    if (attempt.size > options.maxAnswerBytes) return this.#fail(refusedBy('response-size', answerTooLarge));
     if (hasMore) return true;
     rangeQueue.leave(this);
     this.#call.reply(attempt.parts(), () => attempt.release());
@@ -92,7 +92,7 @@ class LargeRead implements SlicedTask {
 
   #waitForMemory(): false {
     const { answers, rangeQueue, options } = this.#context;
-    if (!answers.mayHold(this.#heldBytes)) return this.#fail(answerTooLarge);
+    if (!answers.mayHold(this.#heldBytes)) return this.#fail(refusedBy('response-size', answerTooLarge));
     const nowMs = options.clock.nowMs();
     this.#fullSinceMs ??= nowMs;
     if (rangeQueue.isFirst(this)) {
@@ -100,7 +100,7 @@ class LargeRead implements SlicedTask {
       const isFinal =
         nowMs - this.#fullSinceMs > responseMemoryTimeoutMs &&
         nowMs - this.#firstSinceMs > responseMemoryGraceMs;
-      if (isFinal) return this.#fail(responseBufferFull);
+      if (isFinal) return this.#fail(refusedBy('response-buffer', responseBufferFull));
     } else {
       this.#abandonAttempt();
     }
@@ -111,6 +111,7 @@ class LargeRead implements SlicedTask {
   /** If a compaction overtakes a read of the current revision, the read restarts at the newer revision. */
   #readFailed(error: EtcdError): boolean {
     const { mayRestart, lastResort } = this.#plan;
+    if (error === answerTooLarge) countRefusal('response-size');
     if (error !== errors.compacted || this.#attempt === undefined || !mayRestart) return this.#fail(error);
     this.#abandonAttempt();
     if (lastResort === undefined || this.#restarts++ < maxRangeRestarts) return true;

@@ -1,6 +1,7 @@
 // A txn that holds only ranges. A small one is read in one step. A large one is read in time slices, with its comparisons and all
 // its ranges at the revision at which it began, while writes go on.
 
+import { refusedBy } from '@quorate/base';
 import type { TxnRequest } from '@quorate/proto';
 import type { MvccStore, Prefetcher } from '@quorate/storage';
 import type { UnaryCall } from '@quorate/wire';
@@ -30,7 +31,7 @@ const succeededTrue = Uint8Array.of(varintTag(2), 1);
 export function respondToTxn({ headers, answers }: V3Context, call: UnaryCall, result: TxnResult): void {
   const { revision, succeeded, responses } = result;
   if (responses === undefined) {
-    failWith(call, answerTooLarge);
+    failWith(call, refusedBy('response-size', answerTooLarge));
     return;
   }
   const header = headers.field(revision);
@@ -58,7 +59,9 @@ export function serveReadTxn(
         begin: () => new TxnAttempt(context, request),
         // A range at a revision that is compacted by then fails when the next attempt checks it.
         mayRestart: true,
-        lastResort: () => readAtOnce(context, call, request) === 'done' || failWith(call, answerTooLarge),
+        lastResort: () =>
+          readAtOnce(context, call, request) === 'done' ||
+          failWith(call, refusedBy('response-size', answerTooLarge)),
       });
     }
   };
@@ -83,7 +86,7 @@ function readAtOnce(
   if (result === null) return 'cold';
   if (result.responses === undefined) return 'large';
   if (context.answers.hasRoomFor(result.responses.length)) respondToTxn(context, call, result);
-  else failWith(call, responseBufferFull);
+  else failWith(call, refusedBy('response-buffer', responseBufferFull));
   return 'done';
 }
 

@@ -1,6 +1,7 @@
 // KV.Put, DeleteRange, Txn and Compact. A request is decoded once, validated, and proposed with its original bytes. The
 // response is assembled from encoded parts.
 
+import { refusedBy } from '@quorate/base';
 import { varintSize, writeVarint } from '@quorate/proto';
 import type { UnaryCall } from '@quorate/wire';
 import type {
@@ -47,7 +48,7 @@ export function registerKvWrites(
   const respondToDelete = (call: UnaryCall, result: DeleteRangeResult): void => {
     const { revision, deleted, prevKvFields } = result;
     const prevKvs = prevKvFields === undefined ? result.prevKvs : [];
-    if (prevKvs === undefined) failWith(call, answerTooLarge);
+    if (prevKvs === undefined) failWith(call, refusedBy('response-size', answerTooLarge));
     else
       answers.reply(
         call,

@@ -1,5 +1,6 @@
 // Responds to LeaseLeases. Millions of leases are listed in time slices, and one list at a time: calls that arrive meanwhile
 // share the next one.
+import { countRefusal } from '@quorate/base';
 import { LeaseLeasesResponse } from '@quorate/proto';
 import { messageLength, type UnaryCall } from '@quorate/wire';
 import type { V3Context } from '../context.ts';
@@ -49,7 +50,10 @@ export class LeaseList implements SlicedTask {
       }
       for (const call of this.#calls.splice(0, served)) {
         if (answers.hasRoomFor(messageLength(parts))) answers.reply(call, parts);
-        else call.fail(responseBufferFull.code, responseBufferFull.message);
+        else {
+          countRefusal('response-buffer');
+          call.fail(responseBufferFull.code, responseBufferFull.message);
+        }
       }
     }
   }

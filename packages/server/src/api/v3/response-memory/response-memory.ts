@@ -3,7 +3,7 @@
 //
 // The response to a write is never rejected, because clients would conclude that the write was not applied. Far over
 // budget it is dropped with UNAVAILABLE, which tells the client that the outcome is unknown.
-import { EtcdError, GrpcCode } from '@quorate/base';
+import { countRefusal, EtcdError, GrpcCode } from '@quorate/base';
 import type { UnaryCall } from '@quorate/wire';
 import { countedResponseBytes, rangeAtOnceBytes, smallRangesShare, writeResponsesShare } from '../limits.ts';
 
@@ -80,6 +80,7 @@ export class ResponseMemory {
       return;
     }
     if (this.#heldBytes + bytes > this.#maxBytes * writeResponsesShare) {
+      countRefusal('response-buffer');
       call.fail(responseDropped.code, responseDropped.message);
       return;
     }

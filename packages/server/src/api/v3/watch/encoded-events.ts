@@ -1,5 +1,5 @@
 // `repeated Event events = 11` of a WatchResponse, encoded once for all watchers that receive the same events.
-import { type Allocator, emptyBytes, Scratch } from '@quorate/base';
+import { type Allocator, emptyBytes, refusedBy, Scratch } from '@quorate/base';
 import { eventFieldSize, type WatchEvent, writeEventField } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
 import { answerTooLarge } from '../../../state/apply/range.ts';
@@ -16,7 +16,7 @@ export function layOutEvents(
   let size = 0;
   for (let i = from; i < to; i++) {
     size += eventFieldSize(events[i]!, withPrev);
-    if (size > maxBytes) throw answerTooLarge;
+    if (size > maxBytes) throw refusedBy('response-size', answerTooLarge);
   }
   const out = memory?.take(size) ?? Buffer.allocUnsafe(size);
   for (let i = from, at = 0; i < to; i++) at = writeEventField(events[i]!, withPrev, out, at);
@@ -85,7 +85,7 @@ export class EventsPartCache {
   /** The same bytes as `get`, but runs are not copied: a large revision may take gigabytes. @throws EtcdError answerTooLarge */
   getParts(events: readonly WatchEvent[], withPrev: boolean): Uint8Array[] {
     if (!events.some(isRun)) return [this.get(events, withPrev)];
-    if (takeAtLeast(events, withPrev, this.#maxBytes + 1)) throw answerTooLarge;
+    if (takeAtLeast(events, withPrev, this.#maxBytes + 1)) throw refusedBy('response-size', answerTooLarge);
     return events.map((event, at) => {
       if (!isRun(event)) return layOutEvents(events, withPrev, at, at + 1);
       return withPrev ? event.encodedWithPrev : event.encoded;

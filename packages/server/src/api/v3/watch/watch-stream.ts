@@ -1,5 +1,5 @@
 // One Watch stream: its requests, its watchers and their progress. `WatchSender` writes the responses.
-import { type EtcdError, errors, type Timer } from '@quorate/base';
+import { countRefusal, type EtcdError, errors, type Timer } from '@quorate/base';
 import { type ExactWatchCreateRequest, ExactWatchRequest, FilterType } from '@quorate/proto';
 import {
   MvccError,
@@ -203,11 +203,13 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
       return;
     }
     if (this.#watchers.size >= maxWatchersPerStream) {
+      countRefusal('watches');
       this.refuse(errors.tooManyRequests.message);
       return;
     }
     const { watchers } = this.#context.member.kv.watchHub.stats;
     if (!hasRoomToWait(watchers, request.key.length + request.rangeEnd.length)) {
+      countRefusal('watches');
       this.refuse(noRoomForWatch.message);
       return;
     }

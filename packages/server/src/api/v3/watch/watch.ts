@@ -1,3 +1,4 @@
+import { countRefusal } from '@quorate/base';
 import { hasRoomToWait, noRoomForWatch } from '../../../contracts/memory.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';
@@ -33,8 +34,10 @@ export function registerWatch(dispatcher: Dispatcher, context: V3Context<'kv' | 
     stream.state = undefined;
     if (carried !== undefined) access.continueAs(carried.caller);
     if (context.admission.shedding.asksForNewLogin(stream, access.caller.authError)) return;
-    if (carried === undefined && !hasRoomToWait(streams.size))
+    if (carried === undefined && !hasRoomToWait(streams.size)) {
+      countRefusal('watches');
       return stream.end(noRoomForWatch.code, noRoomForWatch.message);
+    }
     const opened = new WatchStream(context, stream, access, service);
     if (carried !== undefined) opened.takeOver(carried);
   });
