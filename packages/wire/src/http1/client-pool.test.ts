@@ -105,3 +105,16 @@ test('an idle connection is closed', async (t) => {
   await once((await send()).call.socket, 'close');
   assert.equal((await send()).call.reused, false);
 });
+
+test('a connection is reused if its write is reported in the turn of the response, but not later', async (t) => {
+  for (const isReported of [true, false]) {
+    const { send } = await serve(t, []);
+    let unwritten = 1;
+    await send(GET, ({ socket }) =>
+      Object.defineProperty(socket, 'writableLength', { get: () => unwritten }),
+    );
+    if (isReported) unwritten = 0;
+    await new Promise(setImmediate);
+    assert.equal((await send()).call.reused, isReported);
+  }
+});
