@@ -12,6 +12,8 @@ export interface Clock {
   nowMs(): number;
   /** Wall-clock time, milliseconds since the Unix epoch. */
   wallMs(): number;
+  /** Like `nowMs`, but it advances only while this thread waits for events. Without it, all time counts as idle. */
+  idleMs?(): number;
   /** Calls `fn` once after `delayMs` milliseconds. */
   setTimer(delayMs: number, fn: () => void): Timer;
   /** Calls `fn` once in a later turn of the event loop, after pending I/O has been looked at. */
@@ -25,6 +27,8 @@ const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 export const systemClock: Clock = {
   nowMs: () => performance.now(),
   wallMs: () => Date.now(),
+  // Other runtimes than Node.js lack the function, or report zero.
+  idleMs: () => performance.eventLoopUtilization?.().idle || performance.now(),
   setTimer(delayMs, fn) {
     if (delayMs > MAX_TIMEOUT_MS) return startLongTimer(delayMs, fn);
     const handle = setTimeout(fn, delayMs);

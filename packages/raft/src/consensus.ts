@@ -145,6 +145,14 @@ export class Consensus {
     return this.#forward(Type.MsgReadIndex, { term: 0, entries: [newEntry(EntryType.EntryNormal, context)] });
   }
 
+  /**
+   * The read index for a request that `follower` forwarded while it was in `term`. Undefined unless this member leads in that term,
+   * and the two are a quorum.
+   */
+  readIndexWith(follower: bigint, term: number): number | undefined {
+    return term === this.term ? this.#elections.leading?.readIndexWith(follower) : undefined;
+  }
+
   /** Asks the leader to transfer its leadership. Naming the leader cancels a transfer. */
   handOver(target: bigint): Refusal | undefined {
     const { leading } = this.#elections;

@@ -35,6 +35,20 @@ test('a response to an earlier round confirms no later read', () => {
   assert.deepEqual([node.reads.length, read()], [2, undefined]);
 });
 
+test('a forwarder confirms only a leader of its own term, with which it is a quorum', () => {
+  assert.equal(new Driver().elect().core.readIndexWith(2n, 3), undefined, 'before the first commit');
+  const node = new Driver().lead();
+  const confirmers = (term: number) => [1n, 2n, 3n, 4n].filter((id) => node.core.readIndexWith(id, term));
+  assert.equal(node.core.readIndexWith(2n, 3), 13);
+  assert.deepEqual([2, 3, 4].map(confirmers), [[], [2n, 3n], []]);
+  node.propose(change(ConfChangeType.ConfChangeAddLearnerNode, 4n));
+  node.receive(Type.MsgAppResp, { index: 14 });
+  assert.deepEqual(confirmers(3), [2n, 3n]);
+  node.propose(change(ConfChangeType.ConfChangeAddNode, 4n));
+  node.receive(Type.MsgAppResp, { index: 15 });
+  assert.deepEqual(confirmers(3), []);
+});
+
 test('a leader that has removed itself admits no proposal, and confirms no read by itself', () => {
   const node = new Driver({ voters: [1n, 2n] }).lead();
   node.propose(change(ConfChangeType.ConfChangeRemoveNode, 1n));

@@ -113,6 +113,12 @@ export class Leader {
     else feed.onAcknowledgement(message.index);
   }
 
+  readIndexWith(follower: bigint): number | undefined {
+    const { isVoter, members, log } = this.#shared;
+    if (!isVoter || log.committed < this.#termStart) return undefined;
+    return members.isQuorum((id) => id === this.leader || id === follower) ? log.committed : undefined;
+  }
+
   handOver(target: bigint): Refusal | undefined {
     if (target === this.leader) this.handover = undefined;
     else if (!this.#shared.members.voters.has(target)) return 'invalid';

@@ -270,14 +270,20 @@ export interface OwnedLease {
   readonly keyCount: number;
 }
 
+/** The member that forwarded a lease request, and its term after the request had reached it. */
+export interface Forwarder {
+  readonly memberId: bigint;
+  readonly term: number;
+}
+
 export interface LeaseApi {
   /**
    * Renews on the leader (forwarded by followers); waits when an expired lease is just being revoked. `cameMs`: when the request
    * came, if others were before it.
    */
-  keepAlive(id: bigint, sink: KeepAliveSink, cameMs?: number): void;
+  keepAlive(id: bigint, sink: KeepAliveSink, cameMs?: number, forwarder?: Forwarder): void;
   /** Remaining time, on the leader (forwarded by followers); `withKeys` adds the attached keys. */
-  timeToLive(id: bigint, withKeys: boolean, sink: TimeToLiveSink): void;
+  timeToLive(id: bigint, withKeys: boolean, sink: TimeToLiveSink, forwarder?: Forwarder): void;
   /** Ids of all leases, soonest expiry first. */
   leases(): readonly bigint[];
   /** The same in batches, between which the event loop may turn. */

@@ -37,8 +37,11 @@ export interface PeerTransport {
   versionOf(id: bigint): string | undefined;
   /** What a peer last said it runs, also if it cannot be reached now; undefined before it has said anything. */
   softwareOf(id: bigint): PeerSoftware | undefined;
-  /** Asks the leader to renew a lease; the ttl, 0 when there is no such lease. Rejects when it cannot be reached. */
-  renewLease(leader: bigint, leaseId: bigint): Promise<number>;
+  /**
+   * Asks the leader to renew a lease; the ttl, 0 when there is no such lease. Rejects when it cannot be reached.
+   * With `term`, this member's current one, the leader may count the request as a confirmation of its leadership.
+   */
+  renewLease(leader: bigint, leaseId: bigint, term?: number): Promise<number>;
   /**
    * Asks the leader for a lease's time to live; undefined when there is no such lease. Rejects with an EtcdError when the
    * answer is too large, and another when the leader cannot be reached. `keyFields` is `keys` still encoded, and far cheaper.
@@ -47,6 +50,7 @@ export interface PeerTransport {
     leader: bigint,
     leaseId: bigint,
     withKeys: boolean,
+    term?: number,
   ): Promise<
     { ttl: number; grantedTtl: number; keys: readonly Uint8Array[]; keyFields?: Uint8Array } | undefined
   >;

@@ -18,6 +18,13 @@ export const MAX_APPLY_LAG_ENTRIES = 5000;
 export const REQUEST_TIMEOUT_BASE_MS = 5000;
 /** An unconfirmed read index request is retried after this time. */
 export const READ_INDEX_RETRY_MS = 500;
+/** Batches of reads that may wait for their read indexes at once. */
+export const MAX_ROUNDS_IN_FLIGHT = 16;
+/** Rounds overlap only if they take this long, and then start at least the spacing apart. */
+export const LONG_ROUND_MS = 5;
+export const MIN_ROUND_SPACING_MS = 2;
+/** After a shorter round, none overlap for this long. */
+export const SHORT_ROUND_MEMORY_MS = 10_000;
 
 /** Weight of the newest sync in the average. */
 export const SYNC_AVERAGE_WEIGHT = 0.2;

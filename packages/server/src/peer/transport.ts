@@ -2,6 +2,7 @@
 import { type Clock, hex64, type Timer } from '@quorate/base';
 import { type Message, MessageType } from '@quorate/raft';
 import type { Logger } from '../contracts/logger.ts';
+import type { Forwarder } from '../contracts/member-api.ts';
 import type { PeerReport } from '../contracts/peer-report.ts';
 import type { PeerReceiver, PeerSoftware, PeerTransport, SendTime } from '../contracts/transport.ts';
 import { removedFromCluster } from '../state/membership/removed.ts';
@@ -46,7 +47,9 @@ export class EtcdTransport implements PeerTransport {
   readonly #peers = new Map<bigint, Peer>();
   readonly #remotes = new Map<bigint, Remote>();
   readonly #hooks: PeerHooks;
-  #renewals: { readonly leader: bigint; readonly batcher: RenewalBatcher } | undefined;
+  #renewals:
+    | { readonly leader: bigint; readonly term: number | undefined; readonly batcher: RenewalBatcher }
+    | undefined;
   #sweeper: Timer | undefined;
   #stopped = false;
   #nextMisdirectedReportMs = 0;
@@ -153,19 +156,31 @@ export class EtcdTransport implements PeerTransport {
     return this.#peers.get(id)?.status.software;
   }
 
-  renewLease(leader: bigint, leaseId: bigint): Promise<number> {
-    if (this.#renewals?.leader !== leader) {
+  renewLease(leader: bigint, leaseId: bigint, term?: number): Promise<number> {
+    if (this.#renewals?.leader !== leader || this.#renewals.term !== term) {
+      const forwarder = this.#asForwarder(term);
       const { client, clock } = this.#options;
-      const renewOne = (id: bigint): Promise<number> => renewLease(client, this.#pickerOf(leader), id);
+      const renewOne = (id: bigint): Promise<number> =>
+        renewLease(client, this.#pickerOf(leader), id, forwarder);
       const renewMany = (ids: Buffer): Promise<Buffer | undefined> =>
-        renewLeases(client, this.#pickerOf(leader), ids);
-      this.#renewals = { leader, batcher: new RenewalBatcher({ renewOne, renewMany }, clock) };
+        renewLeases(client, this.#pickerOf(leader), ids, forwarder);
+      this.#renewals = { leader, term, batcher: new RenewalBatcher({ renewOne, renewMany }, clock) };
     }
     return this.#renewals.batcher.renew(leaseId);
   }
 
-  leaseTimeToLive(leader: bigint, leaseId: bigint, withKeys: boolean) {
-    return leaseTimeToLive(this.#options.client, this.#pickerOf(leader), leaseId, withKeys);
+  leaseTimeToLive(leader: bigint, leaseId: bigint, withKeys: boolean, term?: number) {
+    return leaseTimeToLive(
+      this.#options.client,
+      this.#pickerOf(leader),
+      leaseId,
+      withKeys,
+      this.#asForwarder(term),
+    );
+  }
+
+  #asForwarder(term: number | undefined): Forwarder | undefined {
+    return term === undefined ? undefined : { memberId: this.identity.id, term };
   }
 
   promoteMember(leader: bigint, id: bigint, token?: string): Promise<void> {

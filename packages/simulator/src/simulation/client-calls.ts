@@ -169,6 +169,26 @@ export class ClientCalls {
     );
   }
 
+  /** Like `call`, for a request about a lease that only a confirmed leader may serve. */
+  callLeader<Request extends { readonly ID: bigint }, Result>(
+    asked: ClientCall,
+    method: MethodInfo<Request, Result>,
+    request: Request,
+    done: (response: Result) => void,
+  ): void {
+    let check: (() => void) | undefined;
+    const respond = (outcome: Result | EtcdError): void => {
+      if (outcome instanceof EtcdError) this.fail(asked, outcome);
+      else {
+        check?.();
+        done(outcome);
+      }
+    };
+    this.dispatch(asked, method, request, respond, () => {
+      check = this.#world.readChecker(asked.node)?.leaseRequest(request.ID);
+    });
+  }
+
   /** `arrived` runs when an attempt reaches `asked.node`. */
   dispatch<Request, Result>(
     asked: ClientCall,

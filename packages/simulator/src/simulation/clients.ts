@@ -332,17 +332,22 @@ export class Clients {
       }
       case 'timeToLive': {
         const asked = begin(`time to live of ${lease.id}`);
-        return this.#calls.call(asked, Lease.LeaseTimeToLive, { ID: lease.id, keys: true }, ({ TTL }) => {
-          if (TTL < 0) leases.missing(lease, scheduler.nowMs);
-          asked.settle('ok', `${TTL} s`);
-        });
+        return this.#calls.callLeader(
+          asked,
+          Lease.LeaseTimeToLive,
+          { ID: lease.id, keys: true },
+          ({ TTL }) => {
+            if (TTL < 0) leases.missing(lease, scheduler.nowMs);
+            asked.settle('ok', `${TTL} s`);
+          },
+        );
       }
       case 'forget':
         this.#leases[client] = undefined;
         return;
       default: {
         const asked = begin(`keep ${lease.id} alive`);
-        return this.#calls.call(asked, Lease.LeaseKeepAlive, { ID: lease.id }, ({ TTL }) => {
+        return this.#calls.callLeader(asked, Lease.LeaseKeepAlive, { ID: lease.id }, ({ TTL }) => {
           if (TTL > 0) lease.renewedMs = Math.max(lease.renewedMs, asked.operation.invokedMs);
           else {
             leases.missing(lease, scheduler.nowMs);

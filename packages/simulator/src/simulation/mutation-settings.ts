@@ -170,3 +170,13 @@ export const REMOVED_LEADERS: GivenSettings = {
   operations: { get: 1 },
   moments: ['readRequested'],
 };
+
+/** Links so long that rounds of confirmation overlap. */
+export const LONG_LINKS: GivenSettings = {
+  profile: 'leases',
+  members: 5,
+  durationMs: 8000,
+  networkMinMs: 20,
+  thinkMeanMs: 100,
+  operations: { lease: 4, get: 4, put: 1 },
+};

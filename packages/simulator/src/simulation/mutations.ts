@@ -178,14 +178,14 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   {
     name: 'a leader answers for leases without being certain that it leads',
     file: 'server/dist/member/requests/lease-service.js',
-    find: 'if (!this.#hasLedSince(request.cameMs, nowMs))',
+    find: 'if (readIndex === undefined && !this.#hasLedSince(arrival, nowMs))',
     replace: 'if (lessor.isPrimary) request.respond(lessor); else if (true)',
     profile: 'leases',
   },
   {
     name: 'a lease whose grant is still to be applied is said not to exist',
     file: 'server/dist/member/requests/lease-service.js',
-    find: 'request.cameMs > readIndexAppliedMs()',
+    find: 'this.#lagsBehind(arrival)',
     replace: 'false',
     profile: 'leases',
   },

@@ -6,6 +6,7 @@ import { type Message, MessageType, payloadBytes, type Snapshot } from '@quorate
 import type { PeerReceiver, PeerReport, PeerSoftware, PeerTransport } from '@quorate/server';
 import { removedFromCluster } from '@quorate/server/internal';
 import { type BucketName, bucketNames, compareHistories, MemoryBackend } from '@quorate/storage';
+import type { ReadChecker } from './checkers/raft/reads.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimNetwork } from './sim-network.ts';
 import type { SimNode } from './sim-node.ts';
@@ -24,8 +25,11 @@ export interface TransportWorld {
   sending(from: SimNode, message: Message): void;
   /** A message arrives: checkers look at it, and call `deliver`. */
   receiving?(to: SimNode, message: Message, deliver: () => void): void;
+  readChecker?(node: SimNode): ReadChecker | undefined;
   after(delayMs: number, run: () => void): void;
 }
+
+type Question<T> = (target: SimNode, resolve: (answer: T) => void, reject: (error: Error) => void) => void;
 
 /** Type number for what is not a raft message. */
 const QUESTION = -1;
@@ -276,9 +280,15 @@ export class SimTransport implements PeerTransport {
       : { version: '3.7.0', isOurs: true, capabilities: ['history', 'term-bound-proposals'] };
   }
 
-  renewLease(leader: bigint, leaseId: bigint): Promise<number> {
-    return this.#ask(leader, (target, resolve, reject) => {
-      target.member?.lease.keepAlive(leaseId, { cancelled: false, renewed: resolve, failed: reject });
+  renewLease(leader: bigint, leaseId: bigint, term = 0): Promise<number> {
+    const forwarder = { memberId: this.#node.memberId, term };
+    return this.#askAboutLease(leader, leaseId, (target, resolve, reject) => {
+      target.member?.lease.keepAlive(
+        leaseId,
+        { cancelled: false, renewed: resolve, failed: reject },
+        undefined,
+        forwarder,
+      );
     });
   }
 
@@ -286,13 +296,20 @@ export class SimTransport implements PeerTransport {
     leader: bigint,
     leaseId: bigint,
     withKeys: boolean,
+    term = 0,
   ): Promise<{ ttl: number; grantedTtl: number; keys: readonly Uint8Array[] } | undefined> {
-    return this.#ask(leader, (target, resolve, reject) => {
-      target.member?.lease.timeToLive(leaseId, withKeys, {
-        cancelled: false,
-        answered: (ttl, grantedTtl, keys) => resolve(ttl < 0 ? undefined : { ttl, grantedTtl, keys }),
-        failed: reject,
-      });
+    const forwarder = { memberId: this.#node.memberId, term };
+    return this.#askAboutLease(leader, leaseId, (target, resolve, reject) => {
+      target.member?.lease.timeToLive(
+        leaseId,
+        withKeys,
+        {
+          cancelled: false,
+          answered: (ttl, grantedTtl, keys) => resolve(ttl < 0 ? undefined : { ttl, grantedTtl, keys }),
+          failed: reject,
+        },
+        forwarder,
+      );
     });
   }
 
@@ -309,11 +326,21 @@ export class SimTransport implements PeerTransport {
     this.#peers.clear();
   }
 
+  #askAboutLease<T>(leader: bigint, leaseId: bigint, put: Question<T>): Promise<T> {
+    const forwarding = this.#world.readChecker?.(this.#node)?.forwardLeaseRequest(leaseId);
+    return this.#ask(leader, (target, resolve, reject) => {
+      const check = this.#world.readChecker?.(target)?.leaseRequest(leaseId, forwarding);
+      const respond = (response: T): void => {
+        check?.();
+        forwarding?.served();
+        resolve(response);
+      };
+      put(target, respond, reject);
+    });
+  }
+
   /** A question to the leader and its answer, both over the network. */
-  #ask<T>(
-    leader: bigint,
-    put: (target: SimNode, resolve: (answer: T) => void, reject: (error: Error) => void) => void,
-  ): Promise<T> {
+  #ask<T>(leader: bigint, put: Question<T>): Promise<T> {
     const { network } = this.#world;
     const node = this.#node;
     return new Promise<T>((resolve, reject) => {

@@ -1,5 +1,5 @@
 // Bugs in the log driver, the read path and the dispatcher. Few of them ever reach a client, so the step checks must catch them.
-import { LAGGING_READERS } from './mutation-settings.ts';
+import { LAGGING_READERS, LONG_LINKS } from './mutation-settings.ts';
 import type { Mutation } from './mutations.ts';
 
 const LOG_DRIVER = 'server/dist/member/log/log-driver.js';
@@ -45,7 +45,7 @@ export const STEP_MUTATIONS: readonly Mutation[] = [
     name: 'read path: a read joins a read index that was requested before it arrived',
     file: READ_BARRIERS,
     find: 'this.#queued.push(sink);',
-    replace: '(this.#requested?.sinks ?? this.#queued).push(sink);',
+    replace: '(this.#requested.at(-1)?.sinks ?? this.#queued).push(sink);',
     profile: 'reads',
   },
   {
@@ -62,6 +62,31 @@ export const STEP_MUTATIONS: readonly Mutation[] = [
     replace: '.index <= appliedIndex + 1)',
     profile: 'reads',
     provoke: { seeds: 100, settings: LAGGING_READERS },
+  },
+  {
+    name: 'read path: a read is served by an earlier round that overlaps its own',
+    file: READ_BARRIERS,
+    find: 'this.#confirmOldest(at + 1, state.index);',
+    replace:
+      'for (const later of this.#requested.slice(at + 1)) this.#requested[at].sinks.push(...later.sinks.splice(0)); this.#confirmOldest(at + 1, state.index);',
+    profile: 'leases',
+    provoke: { seeds: 100, settings: LONG_LINKS },
+  },
+  {
+    name: 'lease path: a renewal is served by an earlier round',
+    file: 'server/dist/member/requests/lease-service.js',
+    find: 'this.#arrive(forwarder, cameMs)',
+    replace: '{ ...this.#arrive(forwarder, cameMs), earlierRounds: this.#options.reads.roundsStarted - 1 }',
+    profile: 'leases',
+    provoke: { seeds: 100, settings: LONG_LINKS },
+  },
+  {
+    name: 'lease path: a leader and the forwarder confirm a request without being a quorum',
+    file: 'raft/dist/leader.js',
+    find: 'members.isQuorum((id) => id === this.leader || id === follower)',
+    replace: 'true',
+    profile: 'leases',
+    provoke: { seeds: 100, settings: LONG_LINKS },
   },
   {
     name: 'dispatcher: a linearizable read skips the read index',

@@ -15,6 +15,7 @@ import { OrderChecker } from './checkers/order.ts';
 import { backlogOf } from './checkers/queues.ts';
 import { hasAlarm, QuotaChecker } from './checkers/quota.ts';
 import { RaftChecker } from './checkers/raft/cluster.ts';
+import type { ReadChecker } from './checkers/raft/reads.ts';
 import { checkRegisters } from './checkers/registers.ts';
 import { StateChecker } from './checkers/states.ts';
 import { checkWrites } from './checkers/writes.ts';
@@ -266,6 +267,10 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   /** A linearizable read arrives at a machine. @returns the check to run when the member responds */
   readArrived(node: SimNode): () => void {
     return this.raft.of(node)!.reads.clientRead();
+  }
+
+  readChecker(node: SimNode): ReadChecker | undefined {
+    return this.raft.of(node)?.reads;
   }
 
   inquirer(node: SimNode): ClusterInquirer {

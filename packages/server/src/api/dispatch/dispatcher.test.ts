@@ -76,6 +76,27 @@ test('a revocation applied during the read barrier denies reads and membership c
   for (const status of await Promise.all(calls)) assert.equal(status.code, GrpcCode.PermissionDenied);
 });
 
+test('a TTL request asks the leader during the read barrier, and responds only if it is authorized afterwards', async (t) => {
+  const { member, auth, router, catchUp } = await laggingMember(t);
+  const { mock } = t.mock.method(member.api.lease, 'timeToLive');
+  for (const [before, after, asked] of [
+    [true, true, 1],
+    [true, false, 1],
+    [false, true, 1],
+    [false, false, 0],
+  ] as const) {
+    mock.resetCalls();
+    auth.allows = before;
+    const { outcome } = start(router, services.Lease.LeaseTimeToLive, { ID: 1n }, alice);
+    await sleep(0);
+    assert.equal(mock.callCount(), Number(before));
+    auth.allows = after;
+    catchUp();
+    assert.equal((await outcome).error?.code, after ? undefined : GrpcCode.PermissionDenied);
+    assert.equal(mock.callCount(), asked);
+  }
+});
+
 test('auth enabled during the read barrier applies to the waiting reads', async (t) => {
   const { auth, router, catchUp } = await laggingMember(t);
   auth.enabled = false;

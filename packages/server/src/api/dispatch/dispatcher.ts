@@ -16,7 +16,7 @@ import { maxUnscreenedBytes } from './limits.ts';
 import { decodeRequest, isOrdered, type Method, type ValidationContext } from './method.ts';
 import { ObservedCall } from './observed-call.ts';
 import { observeStream, stopObserving } from './observed-stream.ts';
-import { type Endpoint, type Handler, PendingCall } from './pending-call.ts';
+import { type Endpoint, type Handler, PendingCall, type Prefetch } from './pending-call.ts';
 import { outcomeOf, Policy, type PolicyOptions } from './policy.ts';
 import { tryElsewhere } from './shedding.ts';
 import { failWith, undecodable } from './status.ts';
@@ -60,7 +60,11 @@ export class Dispatcher {
   }
 
   /** `handle` receives only requests that are admitted, valid and authorized. */
-  unary<Request>(method: Method<Request>, handle: Handler<UnaryCall, Request>): void {
+  unary<Request>(
+    method: Method<Request>,
+    handle: Handler<UnaryCall, Request>,
+    prefetch?: Prefetch<UnaryCall, Request>,
+  ): void {
     const policy = this.#policy;
     const endpoint: Endpoint<UnaryCall, Request> = {
       method,
@@ -70,6 +74,7 @@ export class Dispatcher {
       keys: this.#member.kv,
       activity: this.activity,
       handle,
+      prefetch,
       refuse: failWith,
     };
     const { writes } = this.queues;

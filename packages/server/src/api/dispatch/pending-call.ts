@@ -24,12 +24,19 @@ export type Handler<Call, Request> = (
   bytes: Uint8Array,
 ) => void | Promise<void>;
 
+/**
+ * Starts a read of its own while a call waits for its read index, if local state authorizes the call. It must not respond.
+ * @returns the handler that replaces the method's, and likewise runs only if the call is authorized after the read index
+ */
+export type Prefetch<Call, Request> = (call: Call, request: Request) => Handler<Call, Request> | undefined;
+
 /** What all calls of a method share. */
 export interface Endpoint<Call, Request> extends MeteredMethod<Request> {
   readonly policy: Policy;
   readonly queues: FairQueues;
   readonly member: Pick<MemberApi, 'readBarrier' | 'internalErrors'>;
   readonly handle: Handler<Call, Request>;
+  readonly prefetch?: Prefetch<Call, Request> | undefined;
   readonly refuse: (call: Call, error: EtcdError) => void;
 }
 
@@ -49,6 +56,7 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
   /** Becomes `never` once the call has waited. */
   #barrier: Barrier;
   #hasHadTurn = false;
+  #prefetched: Handler<Call, Request> | undefined;
 
   constructor(
     endpoint: Endpoint<Call, Request>,
@@ -114,9 +122,11 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
 
   #proceed(): void {
     if (this.call.cancelled) return;
-    const { method, policy, keys, handle } = this.#endpoint;
+    const { method, policy, keys, handle, prefetch } = this.#endpoint;
     const barrier = this.#barrier;
     if (barrier === 'always' || (barrier === 'with-auth' && policy.authEnabled)) {
+      if (prefetch !== undefined && policy.authorize(method, this.#caller, this.request) === undefined)
+        this.#prefetched = prefetch(this.call, this.request);
       this.#awaitReadIndex();
       return;
     }
@@ -138,7 +148,7 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
       return;
     }
     this.#meter.authorized(request);
-    const handling = handle(this.call, request, this.#caller, this.bytes);
+    const handling = (this.#prefetched ?? handle)(this.call, request, this.#caller, this.bytes);
     this.#endpoint.queues.writes.leavePlace?.(this.#caller);
     if (handling instanceof Promise) handling.catch(this.#threw.bind(this));
   }

@@ -84,6 +84,7 @@ export function assembleRequests(
     requestReadIndex: (readContext) => node.read(readContext),
     appliedIndex: () => loop.appliedIndex,
     settled: () => lease.leadershipSettled(),
+    scheduleFlush: () => requests.scheduleFlush(),
   });
   const prefixQuotas =
     settings.prefixQuota.length === 0
@@ -99,14 +100,12 @@ export function assembleRequests(
     isLeader: () => leadership.isLocal,
     leaderId: () => leadership.leaderId,
     isStopping: () => !lifecycle.isRunning,
-    confirmLeadership: () => {
-      reads.confirmLeadership();
-      requests.scheduleFlush();
-    },
+    reads,
+    term: () => node.term,
+    readIndexWith: ({ memberId, term }) => node.readIndexWith(memberId, term),
+    appliedIndex: () => loop.appliedIndex,
     isMidEntry: () => loop.isMidEntry,
-    confirmedMs: () => reads.confirmedMs,
     readBarrier: (sink) => requests.readBarrier(sink),
-    readIndexAppliedMs: () => reads.readIndexAppliedMs,
   });
   // Writes that arrived before the disk filled were never offered another member, and would fail here.
   room.filled.add(() => fitness.sickness && backlog.shed({ ...fitness.sickness, isLasting: true }));

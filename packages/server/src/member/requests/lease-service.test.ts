@@ -6,12 +6,13 @@ import type { RaftOp } from '../../contracts/member-api.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import type { RenewSink } from '../../state/lease/lease.ts';
 import type { Lessor } from '../../state/lease/lessor.ts';
-import { LEADER_RETRY_MS } from '../limits.ts';
+import { LEADER_RETRY_MS, SHORT_ROUND_MEMORY_MS } from '../limits.ts';
 import type { Member } from '../member.ts';
 import { putOp, request, TestPlace } from '../testing/fixtures.ts';
 import { TestClock } from '../testing/test-clock.ts';
 import { ELECTION_MS, Trio } from '../testing/trio.ts';
 import { LeaseService, type LeaseServiceOptions } from './lease-service.ts';
+import { ReadBarriers } from './read-barriers.ts';
 
 // The clock of the tests does not keep the process alive.
 const awake = setInterval(() => {}, 1000);
@@ -27,10 +28,11 @@ const follower: LeaseServiceOptions = {
   leaderId: () => 1n,
   isStopping: () => false,
   isMidEntry: () => false,
-  confirmLeadership: () => assert.fail('a follower asks the leader'),
-  confirmedMs: () => 0,
+  reads: { roundsStarted: 0 } as ReadBarriers,
+  term: () => 1,
+  readIndexWith: () => undefined,
+  appliedIndex: () => 0,
   readBarrier: () => assert.fail('a follower asks the leader'),
-  readIndexAppliedMs: () => 0,
 };
 
 test('an unreachable leader is retried after a pause, however often entries are applied', async () => {
@@ -78,23 +80,21 @@ test('a TTL request whose response is too large fails at once', async () => {
 });
 
 test('renewals share the next confirmation of leadership, which is invalid if it arrives late', () => {
-  let nowMs = 10;
-  let confirmedMs = 0;
-  let questions = 0;
-  const service = new LeaseService({
+  const clock = new TestClock();
+  const contexts: Uint8Array[] = [];
+  const reads = new ReadBarriers(1n, clock, 7000, {
+    ownReadIndex: () => undefined,
+    requestReadIndex: (context) => contexts.push(context),
+    appliedIndex: () => 0,
+    settled: () => service.leadershipSettled(),
+    scheduleFlush: () => {},
+  });
+  const service: LeaseService = new LeaseService({
+    ...follower,
     lessor: { isPrimary: true, renew: (_id: bigint, sink: RenewSink) => sink.renewed(60) } as Lessor,
-    transport: undefined,
-    timeoutMs: 7000,
-    electionTimeoutMs: 1000,
-    nowMs: () => nowMs,
+    nowMs: () => clock.nowMs(),
     isLeader: () => true,
-    leaderId: () => 1n,
-    isStopping: () => false,
-    isMidEntry: () => false,
-    confirmLeadership: () => questions++,
-    confirmedMs: () => confirmedMs,
-    readBarrier: () => assert.fail('nothing is committed meanwhile'),
-    readIndexAppliedMs: () => nowMs,
+    reads,
   });
   let renewed = 0;
   // Each is requested after the previous response, as in a stream.
@@ -106,24 +106,34 @@ test('renewals share the next confirmation of leadership, which is invalid if it
     };
     service.keepAlive(1n, { cancelled: false, renewed: answered, failed: assert.fail }, cameMs);
   };
-  const confirm = (requestedMs: number): void => {
-    questions--;
-    confirmedMs = requestedMs;
-    service.leadershipSettled();
-  };
-  renewAll(5, 10);
-  renewAll(5, 10);
-  assert.deepEqual([renewed, questions], [0, 1]);
-  nowMs = 12;
-  renewAll(1, 12);
-  confirm(10);
-  assert.deepEqual([renewed, questions], [10, 1], 'what came later asks again');
+  const confirm = (): void => reads.confirm([{ index: 0, context: contexts.shift()! }]);
+  renewAll(5, clock.nowMs());
+  renewAll(5, clock.nowMs());
+  clock.skip(1);
+  reads.flush();
+  assert.deepEqual([renewed, contexts.length], [0, 1]);
+  renewAll(1, clock.nowMs());
+  confirm();
+  assert.deepEqual([renewed, contexts.length], [10, 1], 'what came later asks again, even at an equal time');
   // The event loop stalled before it processed the response.
-  nowMs = 1500;
-  confirm(12);
-  assert.deepEqual([renewed, questions], [10, 1]);
-  confirm(1500);
-  assert.deepEqual([renewed, questions], [11, 0]);
+  clock.skip(1500);
+  confirm();
+  assert.deepEqual([renewed, contexts.length], [10, 1]);
+  confirm();
+  assert.deepEqual([renewed, contexts.length], [11, 0]);
+});
+
+test('a follower whose term has changed discards the response, and asks again', async () => {
+  let term = 1;
+  const renewLease: PeerTransport['renewLease'] = async (_leader, _id, sent) => (sent === 1 ? 60 : 0);
+  const service = new LeaseService({
+    ...follower,
+    transport: { renewLease } as PeerTransport,
+    term: () => term,
+  });
+  const ttl = new Promise((renewed, failed) => service.keepAlive(5n, { cancelled: false, renewed, failed }));
+  term++;
+  assert.equal(await ttl, 0);
 });
 
 const op = (kind: 'leaseGrant' | 'leaseRevoke', id: bigint): RaftOp => {
@@ -173,8 +183,8 @@ test('a partitioned leader does not respond about leases, which its successor ma
   await trio.stop();
 });
 
-/** Asks a leader for leases while much that is committed is not applied yet. */
-async function askWhileApplyLags(member: Member, clock: TestClock): Promise<void> {
+/** Asks a leader for leases, directly or through a follower, while much that is committed is not applied yet. */
+async function askWhileApplyLags(member: Member, clock: TestClock, { lease } = member): Promise<void> {
   await request(member, op('leaseGrant', 1n));
   const startedMs = clock.nowMs();
   const slow = { cancelled: false, done: () => clock.skip(4), failed: assert.fail };
@@ -186,7 +196,6 @@ async function askWhileApplyLags(member: Member, clock: TestClock): Promise<void
   const answer = (name: string) => (ttl: number) => {
     answers[name] = [ttl, lag() === 0];
   };
-  const { lease } = member;
   for (const id of [1n, 2n]) {
     lease.keepAlive(id, { cancelled: false, renewed: answer(`renewed ${id}`), failed: assert.fail });
     lease.timeToLive(id, false, { cancelled: false, answered: answer(`left ${id}`), failed: assert.fail });
@@ -214,4 +223,47 @@ test('known leases are renewed while apply lags, and unknown ones wait for it', 
   await askWhileApplyLags(member, clock);
   await place.crash(member);
   place.remove();
+});
+
+test('forwarded requests wait for apply as local ones do', async (t) => {
+  const trio = new Trio();
+  await trio.start();
+  t.after(() => trio.stop());
+  await askWhileApplyLags(
+    trio.leaders()[0]!,
+    trio.clock,
+    trio.members.find((member) => !member.isLeader()),
+  );
+});
+
+test('over long links, a read, a renewal and a TTL request take one round trip at any of three members', async (t) => {
+  const trio = new Trio();
+  await trio.start();
+  t.after(() => trio.stop());
+  const { clock } = trio;
+  await request(trio.leaders()[0]!, op('leaseGrant', 1n));
+  trio.delayMs = 30;
+  await clock.advance(SHORT_ROUND_MEMORY_MS);
+  const sink = { cancelled: false, failed: assert.fail };
+  const requests: Record<string, (member: Member, done: () => void) => void> = {
+    read: (member, ready) => member.readBarrier({ ...sink, ready }),
+    renewal: ({ lease }, renewed) => lease.keepAlive(1n, { ...sink, renewed }),
+    ttl: ({ lease }, answered) => lease.timeToLive(1n, false, { ...sink, answered }),
+  };
+  for (const member of trio.members) {
+    // The first round measures the link.
+    member.readBarrier({ ...sink, ready() {} });
+    await clock.advance(200);
+    for (const [name, send] of Object.entries(requests)) {
+      const tookMs: number[] = [];
+      for (let count = 0; count < 30; count++) {
+        const sentMs = clock.nowMs();
+        send(member, () => tookMs.push(clock.nowMs() - sentMs));
+        await clock.turns(2);
+        await clock.advance(3);
+      }
+      await clock.advance(200);
+      assert.equal(tookMs.filter((ms) => ms >= 60 && ms <= 65).length, 30, `${name}: ${tookMs}`);
+    }
+  }
 });

@@ -1,7 +1,8 @@
 // Keep-alive and TTL requests. Only the leader responds, after confirming its leadership: a partitioned leader would renew
-// leases that its successor has revoked, and deny those that it has granted.
-import { EtcdError, errors, keyFromLatin1 } from '@quorate/base';
+// leases that its successor has revoked, and deny those that it has granted. DESIGN.md has the safety argument.
+import { coverageMark, EtcdError, errors, keyFromLatin1 } from '@quorate/base';
 import type {
+  Forwarder,
   KeepAliveSink,
   LeaseApi,
   OwnedLease,
@@ -17,6 +18,7 @@ import type { Lease, RenewSink } from '../../state/lease/lease.ts';
 import type { Lessor } from '../../state/lease/lessor.ts';
 import { LISTED_KEY_BYTES, SHORT_KEY_LIST_BYTES } from '../../state/lease/limits.ts';
 import { LEADER_RETRY_MS } from '../limits.ts';
+import type { Arrival, ReadBarriers } from './read-barriers.ts';
 
 export interface LeaseServiceOptions {
   readonly lessor: Lessor;
@@ -30,21 +32,27 @@ export interface LeaseServiceOptions {
   readonly isStopping: () => boolean;
   /** Whether a large delete is being applied: leases have lost some of their keys already. */
   readonly isMidEntry: () => boolean;
-  /** Confirms leadership with a quorum; `leadershipSettled` must be called afterwards. */
-  readonly confirmLeadership: () => void;
-  /** When the last successful confirmation was requested. */
-  readonly confirmedMs: () => number;
+  /** `leadershipSettled` must be called after each of its rounds. */
+  readonly reads: Pick<ReadBarriers, 'roundsStarted' | 'confirmLeadership' | 'confirmedMs' | 'isAppliedFor'>;
+  readonly term: () => number;
+  /** The commit index, if this member leads in the forwarder's term and the two are a quorum. */
+  readonly readIndexWith: (forwarder: Forwarder) => number | undefined;
+  readonly appliedIndex: () => number;
   readonly readBarrier: (sink: ReadSink) => void;
-  /** Requests that arrived by this time need no read barrier of their own. */
-  readonly readIndexAppliedMs: () => number;
 }
 
 const NO_KEYS: readonly Uint8Array[] = [];
 
+interface LeaseArrival extends Arrival {
+  readonly deadlineMs: number;
+  readonly forwarder: Forwarder | undefined;
+  /** The commit index when the forwarder first confirmed this leader. */
+  readIndex: number | undefined;
+}
+
 /** A lease request, retried until a leader responds. */
 interface LeaseRequest {
-  readonly cameMs: number;
-  readonly deadlineMs: number;
+  readonly arrival: LeaseArrival;
   readonly cancelled: boolean;
   readonly withKeys?: boolean;
   /** Whether everything committed when it arrived must be applied before the response. */
@@ -52,23 +60,21 @@ interface LeaseRequest {
   /** Responds locally, as the leader. */
   respond(lessor: Lessor): void;
   /** Forwards it to the leader, and resolves with the function that responds. Rejects if the leader is unreachable. */
-  forward(transport: PeerTransport, leader: bigint): Promise<() => void>;
+  forward(transport: PeerTransport, leader: bigint, term: number): Promise<() => void>;
   failed(error: EtcdError): void;
 }
 
 class Renewal implements LeaseRequest, RenewSink {
-  readonly cameMs: number;
-  readonly deadlineMs: number;
+  readonly arrival: LeaseArrival;
   readonly #service: LeaseService;
   readonly #id: bigint;
   readonly #sink: KeepAliveSink;
 
-  constructor(service: LeaseService, id: bigint, sink: KeepAliveSink, cameMs: number, deadlineMs: number) {
+  constructor(service: LeaseService, id: bigint, sink: KeepAliveSink, arrival: LeaseArrival) {
     this.#service = service;
     this.#id = id;
     this.#sink = sink;
-    this.cameMs = cameMs;
-    this.deadlineMs = deadlineMs;
+    this.arrival = arrival;
   }
 
   get cancelled(): boolean {
@@ -88,8 +94,8 @@ class Renewal implements LeaseRequest, RenewSink {
     lessor.renew(this.#id, this);
   }
 
-  forward(transport: PeerTransport, leader: bigint): Promise<() => void> {
-    return transport.renewLease(leader, this.#id).then((ttl) => () => this.renewed(ttl));
+  forward(transport: PeerTransport, leader: bigint, term: number): Promise<() => void> {
+    return transport.renewLease(leader, this.#id, term).then((ttl) => () => this.renewed(ttl));
   }
 
   renewed(ttlSeconds: number): void {
@@ -114,18 +120,16 @@ class Renewal implements LeaseRequest, RenewSink {
 }
 
 class TimeToLiveRequest implements LeaseRequest {
-  readonly cameMs: number;
-  readonly deadlineMs: number;
+  readonly arrival: LeaseArrival;
   readonly #id: bigint;
   readonly withKeys: boolean;
   readonly #sink: TimeToLiveSink;
 
-  constructor(id: bigint, withKeys: boolean, sink: TimeToLiveSink, cameMs: number, deadlineMs: number) {
+  constructor(id: bigint, withKeys: boolean, sink: TimeToLiveSink, arrival: LeaseArrival) {
     this.#id = id;
     this.withKeys = withKeys;
     this.#sink = sink;
-    this.cameMs = cameMs;
-    this.deadlineMs = deadlineMs;
+    this.arrival = arrival;
   }
 
   get cancelled(): boolean {
@@ -158,8 +162,8 @@ class TimeToLiveRequest implements LeaseRequest {
     else this.#sink.answeredEncoded(ttl, grantedTtl, keyFields);
   }
 
-  forward(transport: PeerTransport, leader: bigint): Promise<() => void> {
-    return transport.leaseTimeToLive(leader, this.#id, this.withKeys).then(
+  forward(transport: PeerTransport, leader: bigint, term: number): Promise<() => void> {
+    return transport.leaseTimeToLive(leader, this.#id, this.withKeys, term).then(
       (response) => () => {
         if (this.cancelled) return;
         if (response === undefined) this.#sink.answered(-1, 0, NO_KEYS);
@@ -192,14 +196,12 @@ export class LeaseService implements LeaseApi {
     this.#options = options;
   }
 
-  keepAlive(id: bigint, sink: KeepAliveSink, cameMs?: number): void {
-    const nowMs = this.#options.nowMs();
-    this.#handle(new Renewal(this, id, sink, cameMs ?? nowMs, nowMs + this.#options.timeoutMs));
+  keepAlive(id: bigint, sink: KeepAliveSink, cameMs?: number, forwarder?: Forwarder): void {
+    this.#handle(new Renewal(this, id, sink, this.#arrive(forwarder, cameMs)));
   }
 
-  timeToLive(id: bigint, withKeys: boolean, sink: TimeToLiveSink): void {
-    const nowMs = this.#options.nowMs();
-    this.#handle(new TimeToLiveRequest(id, withKeys, sink, nowMs, nowMs + this.#options.timeoutMs));
+  timeToLive(id: bigint, withKeys: boolean, sink: TimeToLiveSink, forwarder?: Forwarder): void {
+    this.#handle(new TimeToLiveRequest(id, withKeys, sink, this.#arrive(forwarder)));
   }
 
   leases(): readonly bigint[] {
@@ -262,30 +264,65 @@ export class LeaseService implements LeaseApi {
     for (const request of requests) request.failed(errors.stopped);
   }
 
+  #arrive(forwarder: Forwarder | undefined, cameMs?: number): LeaseArrival {
+    const { reads, timeoutMs } = this.#options;
+    const nowMs = this.#options.nowMs();
+    return {
+      earlierRounds: reads.roundsStarted,
+      cameMs: cameMs ?? nowMs,
+      deadlineMs: nowMs + timeoutMs,
+      forwarder,
+      readIndex: undefined,
+    };
+  }
+
   #handle(request: LeaseRequest): void {
     if (request.cancelled) return;
-    const { lessor, transport, isLeader, leaderId, isStopping, readIndexAppliedMs } = this.#options;
+    const { transport, isLeader, leaderId, isStopping } = this.#options;
     const nowMs = this.#options.nowMs();
     const leader = leaderId();
     if (isStopping()) request.failed(errors.stopped);
-    else if (nowMs >= request.deadlineMs) request.failed(errors.timeout);
-    else if (isLeader()) {
-      if (!this.#hasLedSince(request.cameMs, nowMs)) this.#confirm(request);
-      else if (!lessor.isPrimary) this.retryLater(request);
-      else if (request.cameMs > readIndexAppliedMs() && request.needsReadIndex(lessor))
-        this.#awaitReadIndex(request);
-      else if (request.withKeys === true && this.#options.isMidEntry()) this.retryLater(request);
-      else request.respond(lessor);
-    } else if (leader === 0n || transport === undefined) this.retryLater(request);
+    else if (nowMs >= request.arrival.deadlineMs) request.failed(errors.timeout);
+    else if (isLeader()) this.#serve(request, nowMs);
+    else if (leader === 0n || transport === undefined) this.retryLater(request);
     else this.#forward(request, transport, leader);
+  }
+
+  #serve(request: LeaseRequest, nowMs: number): void {
+    const { lessor, readIndexWith, isMidEntry } = this.#options;
+    const { arrival } = request;
+    const readIndex = arrival.forwarder && readIndexWith(arrival.forwarder);
+    if (readIndex !== undefined) coverageMark('a forwarded lease request confirms the leader');
+    arrival.readIndex ??= readIndex;
+    if (readIndex === undefined && !this.#hasLedSince(arrival, nowMs)) this.#confirm(request);
+    else if (!lessor.isPrimary) this.retryLater(request);
+    else if (this.#lagsBehind(arrival) && request.needsReadIndex(lessor)) {
+      if (arrival.readIndex === undefined) this.#awaitReadIndex(request);
+      else this.retryLater(request);
+    } else if (request.withKeys === true && isMidEntry()) this.retryLater(request);
+    else request.respond(lessor);
+  }
+
+  /** Whether an entry that was committed before the request arrived may still be unapplied. */
+  #lagsBehind(arrival: LeaseArrival): boolean {
+    const { appliedIndex, reads } = this.#options;
+    return arrival.readIndex === undefined
+      ? !reads.isAppliedFor(arrival)
+      : arrival.readIndex > appliedIndex();
   }
 
   #forward(request: LeaseRequest, transport: PeerTransport, leader: bigint): void {
     this.#followLeader();
     const { requests } = this.#forwarded;
     requests.add(request);
-    request.forward(transport, leader).then(
-      (respond) => requests.delete(request) && respond(),
+    const term = this.#options.term();
+    request.forward(transport, leader, term).then(
+      (respond) => {
+        if (!requests.delete(request)) return;
+        // The leader relied on this term. In a later one, it may have been deposed long before it responded.
+        if (this.#options.term() === term) respond();
+        else this.#handle(request);
+      },
       () => requests.delete(request) && this.retryLater(request, LEADER_RETRY_MS),
     );
   }
@@ -304,14 +341,13 @@ export class LeaseService implements LeaseApi {
    * for less than an election timeout: the event loop may have stalled before processing it, and another member may lead by
    * now.
    */
-  #hasLedSince(cameMs: number, nowMs: number): boolean {
-    const confirmedMs = this.#options.confirmedMs();
-    return cameMs <= confirmedMs && nowMs - confirmedMs < this.#options.electionTimeoutMs;
+  #hasLedSince(arrival: Arrival, nowMs: number): boolean {
+    return nowMs - this.#options.reads.confirmedMs(arrival) < this.#options.electionTimeoutMs;
   }
 
   #confirm(request: LeaseRequest): void {
     this.#unconfirmed.push(request);
-    if (this.#unconfirmed.length === 1) this.#options.confirmLeadership();
+    this.#options.reads.confirmLeadership(request.arrival);
   }
 
   #awaitReadIndex(request: LeaseRequest): void {

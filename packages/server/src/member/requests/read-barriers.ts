@@ -1,11 +1,12 @@
 // Linearizable reads (ReadIndex, Raft thesis 6.4): a read may run once everything that was committed when it arrived is
 // applied. All reads of a turn share one read index. A leader that is the only voter needs no confirmation, because no other
-// member can commit.
-import { type Clock, equalBytes, errors } from '@quorate/base';
+// member can commit. DESIGN.md explains why rounds may overlap.
+import { type Clock, coverageMark, equalBytes, errors, type Timer } from '@quorate/base';
 import type { ConfirmedRead } from '@quorate/raft';
 import type { Sickness } from '../../contracts/fitness.ts';
 import type { ReadSink } from '../../contracts/member-api.ts';
-import { MAX_QUEUED_READS, READ_INDEX_RETRY_MS } from '../limits.ts';
+import { MAX_QUEUED_READS, MAX_ROUNDS_IN_FLIGHT, READ_INDEX_RETRY_MS } from '../limits.ts';
+import { RoundPacer, type RoundStart } from './round-pacer.ts';
 
 /** Fewer requests than this are made per millisecond, so a restarted member's counter starts above its old values. */
 const COUNTS_PER_MS = 1000;
@@ -18,21 +19,42 @@ export interface ReadBarrierHooks {
   appliedIndex(): number;
   /** A batch was confirmed or has failed; see `confirmedMs`. */
   settled(): void;
+  /** Asks for a call of `flush`. */
+  scheduleFlush(): void;
+}
+
+/** The place of a request among the rounds, if it waits outside the batches. */
+export interface Arrival {
+  /** `roundsStarted`, read when the request arrived or later. */
+  readonly earlierRounds: number;
+  readonly cameMs: number;
+}
+
+interface Round {
+  readonly number: number;
+  readonly startedMs: number;
+}
+
+const NO_ROUND: Round = { number: 0, startedMs: Number.NEGATIVE_INFINITY };
+
+/** Equal times prove no order, because a clock may be coarse. */
+function startedAfter(round: Round, { earlierRounds, cameMs }: Arrival): boolean {
+  return round.number > earlierRounds || round.startedMs > cameMs;
 }
 
 /** Reads that wait for one confirmation, or, once they have it, for their index to be applied. */
 class Batch {
-  /** One context per attempt. A response to any of them confirms the batch. */
-  readonly contexts: Buffer[] = [];
+  /** A response to any of them confirms the batch. */
+  readonly attempts: { readonly context: Buffer; readonly start: RoundStart }[] = [];
   sinks: ReadSink[];
-  readonly startedMs: number;
+  readonly round: Round;
   requestedMs: number;
   index = -1;
 
-  constructor(sinks: ReadSink[], nowMs: number) {
+  constructor(sinks: ReadSink[], round: Round) {
     this.sinks = sinks;
-    this.startedMs = nowMs;
-    this.requestedMs = nowMs;
+    this.round = round;
+    this.requestedMs = round.startedMs;
   }
 }
 
@@ -44,7 +66,10 @@ export class ReadBarriers {
   #queued: ReadSink[] = [];
   /** The next batch is wanted for its confirmation, whether or not there are reads. */
   #isConfirmationWanted = false;
-  #requested: Batch | undefined;
+  /** Oldest first. No read joins a batch once it is here. */
+  readonly #requested: Batch[] = [];
+  #pacer: RoundPacer;
+  #nextRound: Timer | undefined;
   #confirmed: Batch[] = [];
   /**
    * Read contexts are unique across members and restarts, because a Go leader matches responses by context. It would take a
@@ -52,10 +77,10 @@ export class ReadBarriers {
    */
   readonly #memberId: bigint;
   #counter: number;
-  /** When the newest batch that raft has confirmed was formed. */
-  #confirmedMs = Number.NEGATIVE_INFINITY;
-  /** When the newest batch whose read index is applied was formed. */
-  #readIndexAppliedMs = Number.NEGATIVE_INFINITY;
+  #lastConfirmed = NO_ROUND;
+  /** The last round whose read index is applied. */
+  #lastApplied = NO_ROUND;
+  roundsStarted = 0;
   /** For metrics. */
   slow = 0;
   failed = 0;
@@ -64,70 +89,99 @@ export class ReadBarriers {
     this.#memberId = memberId;
     this.#counter = Math.floor(clock.wallMs()) * COUNTS_PER_MS;
     this.#clock = clock;
+    this.#pacer = new RoundPacer(clock);
     this.#timeoutMs = timeoutMs;
     this.#hooks = hooks;
   }
 
-  /** The leader is known to have led at this time, even if apply lags. */
-  get confirmedMs(): number {
-    return this.#hooks.ownReadIndex() === undefined ? this.#confirmedMs : this.#clock.nowMs();
+  /** A time after this arrival at which the leader is known to have led, even if apply lags; -Infinity if there is none. */
+  confirmedMs(arrival: Arrival): number {
+    if (this.#hooks.ownReadIndex() !== undefined) return this.#clock.nowMs();
+    return (startedAfter(this.#lastConfirmed, arrival) ? this.#lastConfirmed : NO_ROUND).startedMs;
   }
 
-  /** Requests that arrived by this time have their read index applied. */
-  get readIndexAppliedMs(): number {
+  /** Whether a read index from after this arrival is applied. */
+  isAppliedFor(arrival: Arrival): boolean {
     const own = this.#hooks.ownReadIndex();
-    return own !== undefined && own <= this.#hooks.appliedIndex()
-      ? this.#clock.nowMs()
-      : this.#readIndexAppliedMs;
+    return (
+      (own !== undefined && own <= this.#hooks.appliedIndex()) || startedAfter(this.#lastApplied, arrival)
+    );
   }
 
   /** Queues a read; false when too many wait. */
   add(sink: ReadSink): boolean {
-    if (this.#queued.length >= MAX_QUEUED_READS) return false;
+    let waiting = this.#queued.length;
+    for (let at = 1; at < this.#requested.length; at++) waiting += this.#requested[at]!.sinks.length;
+    if (waiting >= MAX_QUEUED_READS) return false;
     this.#queued.push(sink);
     return true;
   }
 
-  /** Requests a confirmation of leadership, even without reads; `settled` follows. */
-  confirmLeadership(): void {
+  /** Has leadership confirmed by a round that starts after this arrival, even without reads; `settled` follows. */
+  confirmLeadership(arrival: Arrival): void {
+    const newest = this.#requested.at(-1);
+    if (this.#isConfirmationWanted || (newest !== undefined && startedAfter(newest.round, arrival))) return;
     this.#isConfirmationWanted = true;
+    this.#hooks.scheduleFlush();
   }
 
-  /** Forms a batch of the queued reads, and completes it at once if possible. */
+  /** Forms a batch of the queued reads if a round may start, and completes it at once if possible. */
   flush(): void {
-    if (this.#requested !== undefined || (this.#queued.length === 0 && !this.#isConfirmationWanted)) return;
-    this.#isConfirmationWanted = false;
+    if (this.#queued.length === 0 && !this.#isConfirmationWanted) return;
     const nowMs = this.#clock.nowMs();
-    const batch = new Batch(this.#queued, nowMs);
-    this.#queued = [];
-    const own = this.#hooks.ownReadIndex();
-    if (own !== undefined) {
-      this.#confirmedAt(own, batch);
+    const waitMs = this.#nextRoundMs() - nowMs;
+    if (waitMs > 0) {
+      if (Number.isFinite(waitMs)) this.#flushAfter(waitMs);
       return;
     }
-    this.#requested = batch;
-    this.#request(batch);
+    this.#isConfirmationWanted = false;
+    const batch = new Batch(this.#queued, { number: ++this.roundsStarted, startedMs: nowMs });
+    this.#queued = [];
+    if (this.#requested.push(batch) > 1) coverageMark('rounds of reads overlap');
+    const own = this.#hooks.ownReadIndex();
+    if (own === undefined) this.#request(batch);
+    else this.#confirmOldest(this.#requested.length, own);
+  }
+
+  /** When the next round may start; Infinity if another must end first. */
+  #nextRoundMs(): number {
+    const newest = this.#requested.at(-1);
+    if (newest === undefined) return Number.NEGATIVE_INFINITY;
+    if (this.#requested.length >= MAX_ROUNDS_IN_FLIGHT) return Number.POSITIVE_INFINITY;
+    return newest.round.startedMs + this.#pacer.spacingMs;
+  }
+
+  #flushAfter(delayMs: number): void {
+    this.#nextRound ??= this.#clock.setTimer(Math.ceil(delayMs), () => {
+      this.#nextRound = undefined;
+      this.#hooks.scheduleFlush();
+    });
   }
 
   #request(batch: Batch): void {
     const context = Buffer.allocUnsafe(16);
     context.writeBigUInt64BE(this.#memberId);
     context.writeDoubleBE(++this.#counter, 8);
-    batch.contexts.push(context);
+    const start = this.#pacer.start();
+    batch.requestedMs = start.atMs;
+    batch.attempts.push({ context, start });
     this.#hooks.requestReadIndex(context);
   }
 
-  /** Raft confirmed read indices. */
+  /** Raft confirmed read indices. Each also serves the older batches, whose reads had arrived before it was requested. */
   confirm(states: readonly ConfirmedRead[]): void {
-    const requested = this.#requested;
-    if (requested === undefined) return;
     for (const state of states) {
-      if (!requested.contexts.some((context) => equalBytes(state.context, context))) continue;
-      this.#requested = undefined;
-      this.#confirmedAt(state.index, requested);
-      this.flush();
-      return;
+      for (let at = 0; at < this.#requested.length; at++) {
+        const attempt = this.#requested[at]!.attempts.find(({ context }) =>
+          equalBytes(state.context, context),
+        );
+        if (attempt === undefined) continue;
+        this.#pacer.finish(attempt.start);
+        this.#confirmOldest(at + 1, state.index);
+        break;
+      }
     }
+    this.flush();
   }
 
   /** Entries were applied. */
@@ -141,66 +195,66 @@ export class ReadBarriers {
 
   /** The leader changed: reads that wait for the old one ask the new one. In etcd they fail. */
   leaderChanged(): void {
-    const requested = this.#requested;
-    if (requested === undefined) return;
+    this.#pacer = new RoundPacer(this.#clock);
+    const newest = this.#requested.at(-1);
+    if (newest === undefined) return;
     this.failed++;
-    requested.contexts.length = 0;
-    requested.requestedMs = this.#clock.nowMs();
-    this.#request(requested);
+    for (const batch of this.#requested) batch.attempts.length = 0;
+    this.#request(newest);
   }
 
   /** Lets the owners of waiting reads refuse them. */
   shed(sickness: Sickness): void {
     const stays = (sink: ReadSink): boolean => sink.shed?.(sickness) !== true;
     this.#queued = this.#queued.splice(0).filter(stays).concat(this.#queued);
-    for (const batch of [this.#requested, ...this.#confirmed]) {
-      if (batch !== undefined) batch.sinks = batch.sinks.filter(stays);
-    }
+    for (const batch of [...this.#requested, ...this.#confirmed]) batch.sinks = batch.sinks.filter(stays);
   }
 
-  /** Retries the read index request, and fails reads that have timed out. */
+  /** Fails reads that have timed out, and retries the newest read index request, which serves all batches. */
   tick(): void {
     const nowMs = this.#clock.nowMs();
-    const requested = this.#requested;
-    if (requested !== undefined) {
-      if (nowMs - requested.startedMs >= this.#timeoutMs) {
-        this.#requested = undefined;
-        this.slow++;
-        for (const sink of requested.sinks) if (!sink.cancelled) sink.failed(errors.timeout);
-        this.#hooks.settled();
-        this.flush();
-      } else if (nowMs - requested.requestedMs >= READ_INDEX_RETRY_MS) {
-        requested.requestedMs = nowMs;
-        this.#request(requested);
-      }
+    while (
+      this.#requested[0] !== undefined &&
+      nowMs - this.#requested[0].round.startedMs >= this.#timeoutMs
+    ) {
+      this.slow++;
+      for (const sink of this.#requested.shift()!.sinks) if (!sink.cancelled) sink.failed(errors.timeout);
+      this.#hooks.settled();
+      this.flush();
     }
+    const newest = this.#requested.at(-1);
+    if (newest !== undefined && nowMs - newest.requestedMs >= READ_INDEX_RETRY_MS) this.#request(newest);
     while (this.#confirmed.length > 0) {
       const oldest = this.#confirmed[0] as Batch;
-      if (nowMs - oldest.startedMs < this.#timeoutMs) break;
+      if (nowMs - oldest.round.startedMs < this.#timeoutMs) break;
       this.#confirmed.shift();
       for (const sink of oldest.sinks) if (!sink.cancelled) sink.failed(errors.timeoutWaitAppliedIndex);
     }
   }
 
   stop(): void {
-    const batches = this.#requested === undefined ? this.#confirmed : [...this.#confirmed, this.#requested];
+    const batches = [...this.#confirmed, ...this.#requested.splice(0)];
     const sinks = [...batches.flatMap((batch) => batch.sinks), ...this.#queued];
-    this.#requested = undefined;
+    this.#nextRound?.cancel();
     this.#confirmed = [];
     this.#queued = [];
     for (const sink of sinks) if (!sink.cancelled) sink.failed(errors.stopped);
   }
 
-  #confirmedAt(index: number, batch: Batch): void {
-    batch.index = index;
-    this.#confirmedMs = batch.startedMs;
-    if (batch.index <= this.#hooks.appliedIndex()) this.#ready(batch);
-    else this.#confirmed.push(batch);
+  #confirmOldest(count: number, index: number): void {
+    // One at a time, because a sink may stop the member, which fails the rest.
+    for (let left = count; left > 0 && this.#requested.length > 0; left--) {
+      const batch = this.#requested.shift()!;
+      batch.index = index;
+      this.#lastConfirmed = batch.round;
+      if (batch.index <= this.#hooks.appliedIndex()) this.#ready(batch);
+      else this.#confirmed.push(batch);
+    }
     this.#hooks.settled();
   }
 
   #ready(batch: Batch): void {
-    this.#readIndexAppliedMs = batch.startedMs;
+    this.#lastApplied = batch.round;
     const { sinks } = batch;
     for (let at = 0; at < sinks.length; at++) {
       const sink = sinks[at] as ReadSink;

@@ -29,6 +29,8 @@ export class Trio {
   /** Whether peers announce themselves as Go etcd. */
   posesAsGo = false;
   sent = 0;
+  /** How long Raft messages, lease requests and their responses travel. */
+  delayMs = 0;
   /** Sees every message that is sent, though it may go nowhere. Snapshots go no further: the store that belongs to them is not carried here. */
   onSend: ((message: Message) => void) | undefined;
 
@@ -82,6 +84,11 @@ export class Trio {
     for (const place of this.#places) place.remove();
   }
 
+  #carry(arrive: () => void): void {
+    if (this.delayMs === 0) arrive();
+    else this.clock.setTimer(this.delayMs, arrive);
+  }
+
   #transport(from: bigint): PeerTransport {
     const askReport: PeerTransport['askReport'] = (id, _timeoutMs, done) =>
       void setImmediate(() => {
@@ -98,7 +105,7 @@ export class Trio {
           if (this.cutOff.has(from) || this.cutOff.has(message.to)) continue;
           this.sent++;
           if (message.type === MessageType.MsgSnap) continue;
-          setImmediate(() => this.receivers.get(message.to)?.step(message));
+          this.#carry(() => setImmediate(() => this.receivers.get(message.to)?.step(message)));
         }
       },
       addPeer() {},
@@ -107,18 +114,21 @@ export class Trio {
       activeSinceMs: (id) => (this.disconnected.has(id) ? undefined : 0),
       versionOf: () => this.version,
       softwareOf: () => ({ version: '3.7.0', isOurs: !this.posesAsGo, capabilities: this.capabilities }),
-      renewLease: (leader, id) =>
+      renewLease: (leader, id, term = 0) =>
         new Promise((resolve, reject) => {
           if (this.cutOff.has(from) || this.cutOff.has(leader)) return;
           const target = this.members.find(({ memberId }) => memberId === leader);
-          target?.lease.keepAlive(id, { cancelled: false, renewed: resolve, failed: reject });
+          const renewed = (ttl: number): void => this.#carry(() => resolve(ttl));
+          const sink = { cancelled: false, renewed, failed: reject };
+          this.#carry(() => target?.lease.keepAlive(id, sink, undefined, { memberId: from, term }));
         }),
-      leaseTimeToLive: (leader, id, withKeys) =>
+      leaseTimeToLive: (leader, id, withKeys, term = 0) =>
         new Promise((resolve, reject) => {
           const target = this.members.find(({ memberId }) => memberId === leader);
           const answered = (ttl: number, grantedTtl: number, keys: readonly Uint8Array[]): void =>
-            resolve(ttl < 0 ? undefined : { ttl, grantedTtl, keys });
-          target?.lease.timeToLive(id, withKeys, { cancelled: false, answered, failed: reject });
+            this.#carry(() => resolve(ttl < 0 ? undefined : { ttl, grantedTtl, keys }));
+          const sink = { cancelled: false, answered, failed: reject };
+          this.#carry(() => target?.lease.timeToLive(id, withKeys, sink, { memberId: from, term }));
         }),
       promoteMember: () => Promise.reject(new Error('not in this test')),
       stop: () => Promise.resolve(),

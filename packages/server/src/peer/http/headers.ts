@@ -1,6 +1,7 @@
 // Writes and reads the headers that identify a peer.
 
 import { hex64, MIN_CLUSTER_VERSION, parseHex64 } from '@quorate/base';
+import type { Forwarder } from '../../contracts/member-api.ts';
 import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
 import type { PeerSoftware } from '../../contracts/transport.ts';
 import { parseVersion } from '../../state/membership/version.ts';
@@ -45,6 +46,20 @@ export function requestHeaders(identity: Identity): Record<string, string> {
     ...extensionHeaders(identity),
     ...(identity.peerURLs.length === 0 ? {} : { 'X-PeerURLs': identity.peerURLs.join(',') }),
   };
+}
+
+/** For a lease request. Go etcd and Quorate up to 0.7 ignore the header. */
+export function forwarderHeaders(forwarder: Forwarder | undefined): Record<string, string> {
+  return forwarder === undefined
+    ? {}
+    : { 'X-Quorate-Forwarder': `${hex64(forwarder.memberId)} ${forwarder.term}` };
+}
+
+/** Undefined if the header is absent or malformed. */
+export function forwarderIn(headers: Headers): Forwarder | undefined {
+  const [, id, term] = /^(\w+) (\d+)$/.exec(headerText(headers, 'x-quorate-forwarder')) ?? [];
+  const memberId = parseHex64(id);
+  return memberId === undefined ? undefined : { memberId, term: Number(term) };
 }
 
 /** The headers that Go members ignore; also sent in the response to a stream request. */

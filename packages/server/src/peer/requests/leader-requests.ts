@@ -7,8 +7,10 @@ import {
   LeaseKeepAliveResponse,
   LeaseTimeToLiveRequest,
 } from '@quorate/proto';
+import type { Forwarder } from '../../contracts/member-api.ts';
 import { keysIn } from '../../state/lease/key-fields.ts';
 import type { PeerAnswer, PeerHttpClient, PeerRequest } from '../http/client.ts';
+import { forwarderHeaders } from '../http/headers.ts';
 import { LEASES_BATCH_PATH, LEASES_INTERNAL_PATH, LEASES_PATH, PROMOTE_PATH } from '../http/paths.ts';
 import type { UrlPicker } from '../http/url-picker.ts';
 import { MAX_LEASE_ANSWER_BYTES, STREAM_TIMEOUT_MS } from '../limits.ts';
@@ -54,12 +56,13 @@ export async function renewLease(
   client: PeerHttpClient,
   picker: UrlPicker,
   leaseId: bigint,
+  forwarder?: Forwarder,
 ): Promise<number> {
   const body = LeaseKeepAliveRequest.encode(LeaseKeepAliveRequest.create({ ID: leaseId }));
   const reply = await fetchFromAnyUrl(client, picker, {
     method: 'POST',
     path: LEASES_PATH,
-    headers: PROTOBUF,
+    headers: { ...PROTOBUF, ...forwarderHeaders(forwarder) },
     body,
   });
   if (reply.status === 404) return 0;
@@ -74,8 +77,14 @@ export async function renewLeases(
   client: PeerHttpClient,
   picker: UrlPicker,
   ids: Buffer,
+  forwarder?: Forwarder,
 ): Promise<Buffer | undefined> {
-  const reply = await fetchFromAnyUrl(client, picker, { method: 'POST', path: LEASES_BATCH_PATH, body: ids });
+  const reply = await fetchFromAnyUrl(client, picker, {
+    method: 'POST',
+    path: LEASES_BATCH_PATH,
+    headers: forwarderHeaders(forwarder),
+    body: ids,
+  });
   if (reply.status === 404) return undefined;
   if (reply.status !== 200) throw new Error(`lease: unknown error(${textOf(reply)})`);
   return reply.body;
@@ -87,6 +96,7 @@ export async function leaseTimeToLive(
   picker: UrlPicker,
   leaseId: bigint,
   withKeys: boolean,
+  forwarder?: Forwarder,
 ): Promise<
   { ttl: number; grantedTtl: number; keys: readonly Uint8Array[]; keyFields: Uint8Array } | undefined
 > {
@@ -95,7 +105,7 @@ export async function leaseTimeToLive(
   const reply = await fetchFromAnyUrl(client, picker, {
     method: 'POST',
     path: LEASES_INTERNAL_PATH,
-    headers: PROTOBUF,
+    headers: { ...PROTOBUF, ...forwarderHeaders(forwarder) },
     body,
     maxAnswerBytes: MAX_LEASE_ANSWER_BYTES,
   });

@@ -9,8 +9,9 @@ import {
   ResponseHeader,
 } from '@quorate/proto';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
-import type { MemberApi } from '../../contracts/member-api.ts';
+import type { Forwarder, KeepAliveSink, MemberApi, TimeToLiveSink } from '../../contracts/member-api.ts';
 import { keyFieldsOf } from '../../state/lease/key-fields.ts';
+import { forwarderIn } from '../http/headers.ts';
 import { LEASES_INTERNAL_PATH, LEASES_PATH } from '../http/paths.ts';
 import { fail, respond } from '../http/respond.ts';
 import { MAX_LEASE_REQUEST_BYTES } from '../limits.ts';
@@ -44,10 +45,18 @@ export function serveLease(
       fail(response, 400, 'not a primary lessor');
       return;
     }
+    const forwarder = forwarderIn(request.headers);
     try {
-      if (path === LEASES_PATH) renew(member, body, response);
-      else if (path === LEASES_INTERNAL_PATH) timeToLive(member, body, response);
-      else renewBatch(member.lease, parts.clock, body, (ttls) => respond(response, 200, BINARY, ttls));
+      if (path === LEASES_PATH) renew(member, body, response, forwarder);
+      else if (path === LEASES_INTERNAL_PATH) timeToLive(member, body, response, forwarder);
+      else
+        renewBatch(
+          member.lease,
+          parts.clock,
+          body,
+          (ttls) => respond(response, 200, BINARY, ttls),
+          forwarder,
+        );
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       fail(response, 400, 'error unmarshalling request');
@@ -55,9 +64,9 @@ export function serveLease(
   });
 }
 
-function renew(member: MemberApi, body: Buffer, response: HttpResponse): void {
+function renew(member: MemberApi, body: Buffer, response: HttpResponse, forwarder?: Forwarder): void {
   const { ID } = LeaseKeepAliveRequest.decode(body);
-  member.lease.keepAlive(ID, {
+  const sink: KeepAliveSink = {
     cancelled: false,
     renewed: (TTL) => {
       if (TTL === 0) fail(response, 404, LEASE_NOT_FOUND);
@@ -70,10 +79,11 @@ function renew(member: MemberApi, body: Buffer, response: HttpResponse): void {
         );
     },
     failed: () => fail(response, 408, LEASE_TIMEOUT),
-  });
+  };
+  member.lease.keepAlive(ID, sink, undefined, forwarder);
 }
 
-function timeToLive(member: MemberApi, body: Buffer, response: HttpResponse): void {
+function timeToLive(member: MemberApi, body: Buffer, response: HttpResponse, forwarder?: Forwarder): void {
   const { leaseTimeToLiveRequest } = LeaseInternalRequest.decode(body);
   if (leaseTimeToLiveRequest === undefined) {
     fail(response, 400, 'error unmarshalling request');
@@ -85,12 +95,13 @@ function timeToLive(member: MemberApi, body: Buffer, response: HttpResponse): vo
     if (TTL < 0) fail(response, 404, LEASE_NOT_FOUND);
     else respond(response, 200, PROTOBUF, encodeLeaseResponse({ response: lease, keyFields }));
   };
-  member.lease.timeToLive(ID, withKeys, {
+  const sink: TimeToLiveSink = {
     cancelled: false,
     answered: (TTL, grantedTTL, keys) => answeredEncoded(TTL, grantedTTL, keyFieldsOf(keys)),
     answeredEncoded,
     // A follower retries after any other failure, and its client would see only a timeout.
     failed: ({ code, message }) =>
       code === GrpcCode.ResourceExhausted ? fail(response, 507, message) : fail(response, 408, LEASE_TIMEOUT),
-  });
+  };
+  member.lease.timeToLive(ID, withKeys, sink, forwarder);
 }

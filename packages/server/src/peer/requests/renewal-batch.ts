@@ -3,7 +3,8 @@
 // The request is a sequence of lease ids and the response has a TTL for each, all 64-bit big-endian integers.
 import type { Clock, Timer } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
-import type { LeaseApi } from '../../contracts/member-api.ts';
+import type { Forwarder, LeaseApi } from '../../contracts/member-api.ts';
+import { RoundPacer } from '../../member/requests/round-pacer.ts';
 import { MAX_LEASE_REQUEST_BYTES, RENEWAL_BATCH_RETRY_MS, RENEWAL_BATCH_WAIT_MS } from '../limits.ts';
 
 const FIELD_BYTES = 8;
@@ -21,6 +22,7 @@ export function renewBatch(
   clock: Clock,
   ids: Buffer,
   respond: (ttls: Buffer) => void,
+  forwarder?: Forwarder,
 ): void {
   if (ids.length === 0 || ids.length % FIELD_BYTES !== 0) throw new DecodeError('not a list of lease ids');
   const ttls = Buffer.alloc(ids.length);
@@ -37,6 +39,7 @@ export function renewBatch(
       ids.readBigInt64BE(at),
       { cancelled: false, renewed, failed: () => renewed(UNDECIDED) },
       arrivedMs,
+      forwarder,
     );
   }
 }
@@ -53,10 +56,11 @@ interface Renewal {
   readonly reject: (error: unknown) => void;
 }
 
-/** The follower's side. Renewals that arrive while one batch is in flight form the next. */
+/** The follower's side. Renewals that arrive while one batch is in flight form the next, which waits only briefly for it. */
 export class RenewalBatcher {
   readonly #leader: RenewalLeader;
   readonly #clock: Clock;
+  readonly #pacer: RoundPacer;
   readonly #waiting: Renewal[] = [];
   /** Set while the waiting renewals are held back for a batch in flight. */
   #hold: Timer | undefined;
@@ -65,6 +69,7 @@ export class RenewalBatcher {
   constructor(leader: RenewalLeader, clock: Clock) {
     this.#leader = leader;
     this.#clock = clock;
+    this.#pacer = new RoundPacer(clock);
   }
 
   /** The TTL in seconds, or 0 if the lease does not exist. */
@@ -83,7 +88,10 @@ export class RenewalBatcher {
       this.#hold = undefined;
       this.#clock.defer(() => this.#flush());
     };
-    const hold = this.#clock.setTimer(RENEWAL_BATCH_WAIT_MS, release);
+    const hold = this.#clock.setTimer(
+      Math.min(RENEWAL_BATCH_WAIT_MS, Math.ceil(this.#pacer.spacingMs)),
+      release,
+    );
     this.#hold = hold;
     const batch = this.#waiting.splice(0, MAX_BATCH_RENEWALS);
     this.#send(batch).then(release, (error: unknown) => {
@@ -95,7 +103,9 @@ export class RenewalBatcher {
   async #send(batch: readonly Renewal[]): Promise<void> {
     const ids = Buffer.allocUnsafe(batch.length * FIELD_BYTES);
     for (const [index, { id }] of batch.entries()) ids.writeBigInt64BE(id, index * FIELD_BYTES);
+    const start = this.#pacer.start();
     const ttls = await this.#leader.renewMany(ids);
+    this.#pacer.finish(start);
     if (ttls === undefined) this.#unsupportedUntilMs = this.#clock.nowMs() + RENEWAL_BATCH_RETRY_MS;
     else if (ttls.length !== ids.length) throw new Error('lease: batch response has the wrong length');
     for (const [index, { id, resolve }] of batch.entries()) {

@@ -22,6 +22,7 @@ import type { LeaderBound } from '../../dispatch/availability.ts';
 import type { Caller } from '../../dispatch/caller.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';
+import type { Handler } from '../../dispatch/pending-call.ts';
 import { undecodable } from '../../dispatch/status.ts';
 import type { StreamAccess } from '../../dispatch/stream-access.ts';
 import { leaseOwnerOf } from '../activity/leases.ts';
@@ -81,13 +82,18 @@ export function registerLease(dispatcher: Dispatcher, context: LeaseContext): vo
     );
   });
 
-  dispatcher.unary(methods.Lease.LeaseTimeToLive, (call, request, caller) => {
-    member.lease.timeToLive(
-      request.ID,
-      request.keys,
-      new TimeToLiveResponder(context, call, caller, request.ID),
-    );
-  });
+  dispatcher.unary(
+    methods.Lease.LeaseTimeToLive,
+    (call, request, caller) => {
+      member.lease.timeToLive(
+        request.ID,
+        request.keys,
+        new TimeToLiveResponder(context, call, caller, request.ID),
+      );
+    },
+    // A list of keys can be too large to hold while the call waits.
+    (call, { ID, keys }) => (keys ? undefined : prefetchTimeToLive(context, call, ID)),
+  );
 
   const list = new LeaseList(context);
   dispatcher.unary(methods.Lease.LeaseLeases, (call) => list.respond(call));
@@ -97,6 +103,23 @@ export function registerLease(dispatcher: Dispatcher, context: LeaseContext): vo
       stream.end(noRoomForStream.code, noRoomForStream.message);
     else new KeepAliveStream(context, stream, access, shared);
   });
+}
+
+/** Asks the leader at once, so that this round trip overlaps that of the permission check. */
+function prefetchTimeToLive(context: LeaseContext, call: UnaryCall, id: bigint): Handler<UnaryCall, unknown> {
+  const outcome = new Promise<(sink: TimeToLiveSink) => void>((resolve) =>
+    context.member.lease.timeToLive(id, false, {
+      get cancelled() {
+        return call.cancelled;
+      },
+      answered: (...response) => resolve((sink) => sink.answered(...response)),
+      failed: (error) => resolve((sink) => sink.failed(error)),
+    }),
+  );
+  return async (_call, _request, caller) => {
+    const deliver = await outcome;
+    if (!call.cancelled) deliver(new TimeToLiveResponder(context, call, caller, id));
+  };
 }
 
 class TimeToLiveResponder implements TimeToLiveSink {

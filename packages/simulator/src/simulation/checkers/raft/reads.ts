@@ -13,6 +13,13 @@ interface Arrival {
   readonly configuration: number;
 }
 
+/** A lease request on its way to the leader. */
+interface Forwarding {
+  readonly from: bigint;
+  readonly term: number;
+  served(): void;
+}
+
 export class ReadChecker {
   readonly #view: MemberView;
   #arrived = 0;
@@ -24,6 +31,8 @@ export class ReadChecker {
   readonly #indexes: { readonly index: number; readonly covered: number }[] = [];
   /** The latest read after which each peer has confirmed this leader. */
   readonly #confirmed = new Map<bigint, number>();
+  /** By lease, the requests that had arrived when this member forwarded one that a leader has served. */
+  readonly #forwarded = new Map<bigint, number>();
   #firstLedTerm = Number.POSITIVE_INFINITY;
 
   constructor(view: MemberView) {
@@ -54,6 +63,34 @@ export class ReadChecker {
         !this.#indexes.findLast(({ index, covered }) => covered >= arrival.number && index <= applied.index)
       )
         report('read-path', 'serves a read without an applied read index from after its arrival');
+    };
+  }
+
+  /**
+   * A renewal or a TTL request arrives. It may be served by a leader that a quorum has confirmed after now, or with the response to
+   * a request that is forwarded after now. Its own forwarder counts for that quorum, unless it had seen a later term.
+   * @returns the check to run when the member responds
+   */
+  leaseRequest(lease: bigint, forwarding?: Forwarding): () => void {
+    const arrival = this.#arrive();
+    return () => {
+      const { id, ledTerm, host, report } = this.#view;
+      if ((this.#forwarded.get(lease) ?? 0) >= arrival.number) return;
+      const requester = forwarding !== undefined && forwarding.term <= ledTerm ? forwarding.from : id;
+      if (this.#isConfirmed(arrival, requester)) return;
+      // It was still a follower after the arrival, so its election is the confirmation.
+      if (host.member?.leaderId() === id && this.#indexes.some(({ covered }) => covered >= arrival.number))
+        return;
+      report('lease-path', 'serves a lease request that no quorum has confirmed since its arrival');
+    };
+  }
+
+  forwardLeaseRequest(lease: bigint): Forwarding {
+    const covered = this.#arrived;
+    return {
+      from: this.#view.id,
+      term: this.#view.wal.written.term,
+      served: () => this.#forwarded.set(lease, Math.max(covered, this.#forwarded.get(lease) ?? 0)),
     };
   }
 
