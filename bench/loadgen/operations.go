@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
 )
 
 // A request returns when its response has arrived. Any error ends the program.
@@ -19,7 +20,7 @@ type clientFactory func(*clientv3.Client) request
 
 // Each operation prepares the cluster before the measurement starts.
 var operations = map[string]func(job, []*clientv3.Client) clientFactory{
-	"put": put, "txn": txn, "get": get, "list": list, "keepalive": keepAlive, "watch": watch,
+	"put": put, "txn": txn, "get": get, "list": list, "keepalive": keepAlive, "lock": lock, "watch": watch,
 }
 
 const (
@@ -87,6 +88,18 @@ func keepAlive(job, []*clientv3.Client) clientFactory {
 	return func(c *clientv3.Client) request {
 		lease := must(c.Grant(ctx, leaseTTLSeconds))
 		return func() { must(c.KeepAliveOnce(ctx, lease.ID)) }
+	}
+}
+
+// A request of lock acquires and releases the next of Keys mutexes.
+func lock(j job, _ []*clientv3.Client) clientFactory {
+	return func(c *clientv3.Client) request {
+		session := must(concurrency.NewSession(c))
+		return func() {
+			mutex := concurrency.NewMutex(session, j.key(next(1)))
+			must(mutex, mutex.Lock(ctx))
+			must(mutex, mutex.Unlock(ctx))
+		}
 	}
 }
 

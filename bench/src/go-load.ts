@@ -7,7 +7,7 @@ import { buildGo } from './programs.ts';
 import { findLeader, type RunningCluster, type RunningServer } from './servers.ts';
 
 export interface Job {
-  readonly operation: 'put' | 'txn' | 'get' | 'list' | 'keepalive' | 'watch' | 'kube' | 'mix';
+  readonly operation: 'put' | 'txn' | 'get' | 'list' | 'keepalive' | 'lock' | 'watch' | 'kube' | 'mix';
   readonly connections: number;
   /** Requests in flight over all connections. */
   readonly clients: number;

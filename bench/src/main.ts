@@ -106,7 +106,7 @@ function sectionNamed(name: string): Section {
 async function runOnce(workload: AnyWorkload, contender: Contender): Promise<Figure[]> {
   // The previous run's dirty pages must not slow down this one.
   spawnSync('sync');
-  if ('runWith' in workload) return workload.runWith(contender);
+  if ('runWith' in workload) return workload.runWith(contender, seconds);
   if ('runCluster' in workload) {
     const cluster = await startCluster(contender, PORT, workload);
     return workload.runCluster(cluster, seconds).finally(cluster.dispose);

@@ -53,9 +53,10 @@ function seriesOf({ figures }: Question, results: Results): Series[] {
 }
 
 function picturesOf(question: Question, results: Results): Picture[] {
-  const { title, layout, overview } = question;
-  const lines = seriesOf(question, results).map((series) =>
-    layout === 'workloads'
+  const { title, layout, overview, plotted } = question;
+  const shown = seriesOf(question, results).filter(({ name }) => plotted?.test(name) ?? true);
+  const lines = shown.map((series) =>
+    layout === 'workloads' && plotted === undefined
       ? { series, label: series.row, column: series.name }
       : { series, label: `${series.row}: ${series.name}` },
   );

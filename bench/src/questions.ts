@@ -2,6 +2,7 @@
 import { PLOTTED_INCIDENT } from './incidents.ts';
 import { mixGrid } from './plots/mix-grid.ts';
 import type { Picture } from './plots/picture.ts';
+import { roundTrips } from './plots/round-trips.ts';
 import { timeline } from './plots/timeline.ts';
 import { findSeries, type Results } from './results.ts';
 
@@ -15,6 +16,8 @@ export interface Question {
   readonly overview?: (results: Results) => Picture[];
   /** A section, a pattern for `row: figure`, and a new label for the row, in which `$` stands for the stored one. */
   readonly figures: readonly (readonly [string, RegExp, string?])[];
+  /** The names of the figures whose ratios are plotted, in one column. Default: all. */
+  readonly plotted?: RegExp;
 }
 
 const MIX_FIGURES = /: (get p50|\w+ p99)$/;
@@ -43,6 +46,16 @@ so a p99 rests on 75 to 2000 requests. The rows with 10 % reads run first, while
     layout: 'workloads',
     overview: (results) => mixGrid(findSeries(results, 'mixes', MIX_FIGURES)),
     figures: [['mixes', MIX_FIGURES]],
+  },
+  {
+    title: 'Several sites',
+    text: `Three plaintext members are a round trip of 2 or 60 ms apart, over TCP through a TUN device. A Go client beside one of them starts 300
+requests a second, and a latency is the median of about 120. A lock is uncontended, and is acquired and released. Go etcd's leader renews a lease without
+[asking a quorum](../AVAILABILITY.md#several-sites). The download is \`snapshot save\` with each system's own \`etcdctl\`.`,
+    layout: 'workloads',
+    overview: (results) => roundTrips(findSeries(results, 'distance', /apart.*: round trips$/)),
+    figures: [['distance', /./]],
+    plotted: /latency/,
   },
   {
     title: 'A cold page cache',

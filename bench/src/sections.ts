@@ -7,6 +7,7 @@ import { archive } from './workloads/archive.ts';
 import { authV2, authV3 } from './workloads/auth.ts';
 import { clusterIdle, failover } from './workloads/cluster.ts';
 import { coldStore } from './workloads/cold-store.ts';
+import { distance } from './workloads/distance.ts';
 import { hugeStores } from './workloads/huge-store.ts';
 import { incidentWorkloads, plottedIncident } from './workloads/incidents.ts';
 import { get, put, putLarge, putOneClient, range, txn } from './workloads/key-value.ts';
@@ -49,6 +50,7 @@ export const sections: readonly Section[] = [
   { id: PLOTTED_INCIDENT, baseline, needs: 'go', onDemand: true, workloads: plottedIncident },
   { id: 'noisy-neighbour', baseline, needs: 'go', onDemand: true, workloads: noisyNeighbours },
   { id: 'slow-disk', baseline, needs: 'go', workloads: [slowDisk] },
+  { id: 'distance', baseline, needs: 'go', onDemand: true, workloads: [distance] },
   { id: 'mixes', baseline, needs: 'go', onDemand: true, workloads: mixes },
   { id: 'cold-store', baseline, needs: 'nbdfuse', onDemand: true, workloads: [coldStore] },
   { id: 'cold-start', baseline, needs: 'go', workloads: [coldStart] },

@@ -28,6 +28,8 @@ export interface Setup {
   readonly ownVolumes?: boolean;
   /** Each member talks to its peers from `peerHostOf` its port, which must be a local address. */
   readonly ownPeerHosts?: boolean;
+  /** Members listen on every address, and reach each other at this one. Only for a network namespace of their own. */
+  readonly farHost?: string;
   /** The member has started when this path responds. Default: `/health`. */
   readonly readyPath?: string;
 }
@@ -113,6 +115,7 @@ export function peerHostOf(port: number): string {
 function memberAt(contender: Contender, port: number, dataDir: string, setup: Setup): TestMember {
   const member = new TestMember(`m${port}`, KINDS[contender], port, port + 1, join(dataDir, 'data'));
   if (setup.ownPeerHosts === true) member.peerHost = peerHostOf(port);
+  member.peerHost = setup.farHost ?? member.peerHost;
   member.clientScheme = setup.mutualTls === true ? 'https' : 'http';
   member.peerScheme = member.clientScheme;
   return member;
@@ -148,6 +151,9 @@ export async function startServer(
     `--quota-backend-bytes=${8 * 2 ** 30}`,
     ...(setup.mutualTls === true ? mutualTlsFlags : []),
     ...(setup.ownPeerHosts === true ? ['--feature-gates=SetMemberLocalAddr=true'] : []),
+    ...(setup.farHost === undefined
+      ? []
+      : [`--listen-client-urls=http://0.0.0.0:${port}`, `--listen-peer-urls=http://0.0.0.0:${port + 1}`]),
     ...(contender === 'quorate' ? ['--enable-v2', '--logger=zap'] : []),
     ...(setup.flags ?? []),
   ];

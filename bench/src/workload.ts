@@ -29,7 +29,7 @@ export interface ClusterWorkload extends WorkloadBase {
 
 /** Starts its own members. */
 export interface OwnClusterWorkload extends WorkloadBase {
-  runWith(contender: Contender): Figure[];
+  runWith(contender: Contender, seconds: number): Figure[];
 }
 
 export type AnyWorkload = Workload | ClusterWorkload | OwnClusterWorkload;
