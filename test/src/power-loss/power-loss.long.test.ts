@@ -4,13 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { seededRandom } from '@quorate/base';
-import { roundsOr, seedOr } from '../harness/settings.ts';
+import { commitSeed } from '@quorate/base/testing';
+import { roundsOr } from '../harness/settings.ts';
 import { checkPowerLosses } from './check.ts';
 import type { Operation } from './journal.ts';
 import { Recorder, whyNot } from './recording.ts';
 
 const seeds = roundsOr(2);
-const firstSeed = seedOr(1);
+const firstSeed = commitSeed();
 const COMMITS = 250;
 
 const skip = whyNot();
@@ -31,9 +32,9 @@ test('a loss of power leaves the store whole, with every commit that was forced'
   let losses = 0;
   let opened = 0;
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
-    recorded = await recorder.record(seed, COMMITS);
+    const operations = await recorder.record(seed, COMMITS);
     const left = join(directory, `seed-${seed}`);
-    const report = await checkPowerLosses(recorded, { random: seededRandom(seed), directory: left });
+    const report = await checkPowerLosses(operations, { random: seededRandom(seed), directory: left });
     losses += report.losses;
     opened += report.opened;
     rmSync(left, { recursive: true, force: true });
@@ -63,6 +64,8 @@ const mistakes: Record<string, (operations: Operation[]) => Operation[]> = {
 
 for (const [name, leaveOut] of Object.entries(mistakes)) {
   test(`it would be seen if this were missing: ${name}`, { skip }, async () => {
+    // A fixed workload, because not every one depends on each of these syncs.
+    if (recorded.length === 0) recorded = await recorder.record(2, COMMITS);
     const operations = leaveOut(recorded);
     assert.ok(operations.length < recorded.length, 'something is left out');
     const check = async (): Promise<void> => {
