@@ -24,6 +24,7 @@ export { ListingJob } from './listing.ts';
 export { cleanPath, compareUtf8 } from './path.ts';
 export type { KeyTrim } from './render.ts';
 export { eventJson } from './render.ts';
+export { restoreV2 } from './restored.ts';
 export { SaveJob } from './save.ts';
 export { textBytes } from './size.ts';
 export { StoreStats } from './stats.ts';

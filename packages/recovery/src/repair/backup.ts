@@ -7,14 +7,16 @@ import {
   decodeKeyValue,
   type EtcdSnapshot,
   encodeRevisionKey,
+  foreignBuckets,
   isAuthRecordBucket,
   lineageKey,
   mainOf,
   parseLineage,
   readPosition,
   readV2Backup,
+  restoredOrigin,
+  settleRestoredStore,
 } from '@quorate/storage';
-import { foreignBuckets, restoredOrigin, settleRestoredStore } from '../restore/restore-snapshot.ts';
 import { encodeV2Store } from '../restore/v2-tree.ts';
 import { loadStore } from '../store/load.ts';
 import { type Base, foreign, unprovenHistory } from './bases.ts';

@@ -60,9 +60,10 @@ export function install(installation: Installation): string {
     if ((history.current?.id ?? '') === record.from) history.recover(rebuilt.members);
     if (leavesCluster) recordSurvivor(installation, history.current?.id ?? '', record.from);
   }
+  // First, or a crash without a WAL would leave only side files, which a start takes for a reset.
+  makeDirectoryDurable(disk, backendDir);
   if (keepsWal) extendLog(installation);
   else replaceLog(installation);
-  makeDirectoryDurable(disk, backendDir);
   // LMDB's reader table belongs to the old file, and is recreated.
   disk.removeTree(join(backendDir, 'lock.mdb'));
   renameDurably(disk, storeFilePath(storeDirectory), storeFilePath(backendDir));

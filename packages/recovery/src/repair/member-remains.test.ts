@@ -17,13 +17,13 @@ import {
   type History,
   mainOf,
   readV2Backup,
+  restoredOrigin,
   type Salvage,
   Snapshotter,
   type StoreRemains,
   writeHistory,
 } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
-import { restoredOrigin } from '../restore/restore-snapshot.ts';
 import { openSnapshot } from '../restore/restore-source.ts';
 import { encodeV2Store } from '../restore/v2-tree.ts';
 import {

@@ -5,24 +5,19 @@ import { dirname, join } from 'node:path';
 import { hex64, systemClock } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import {
-  type BucketName,
-  bumpRevision,
-  type ClusterMember,
-  encodeMember,
   type FoundedCluster,
-  historyHash,
+  foreignBuckets,
   type LoadedFile,
+  restoredOrigin,
   restoredPosition,
-  type StoreBuilder,
+  settleRestoredStore,
+  v2MembersOf,
   writeRestoredLog,
 } from '@quorate/storage';
+import { restoreV2 } from '@quorate/v2store';
 import type { SourceOptions } from './restore-source.ts';
 import { openRestoreSource, type RestoreSource } from './restore-source.ts';
 import { fillRestoreTarget, type RestoreTarget } from './restore-target.ts';
-import { encodeV2Store } from './v2-tree.ts';
-
-/** What belongs to the members of the old cluster. Nobody would lower their alarms. */
-export const foreignBuckets: readonly BucketName[] = ['members', 'members_removed', 'alarm'];
 
 export interface RestoreOptions extends SourceOptions {
   readonly cluster: FoundedCluster;
@@ -39,7 +34,8 @@ export async function restoreSnapshot(path: string, options: RestoreOptions): Pr
   observer.info('restoring snapshot', fields);
   const source = openRestoreSource(path, options);
   try {
-    const v2 = encodeV2Store(cluster.members, source.v2());
+    const saved = source.v2();
+    const { data: v2, source: v2Source } = restoreV2(v2MembersOf(cluster.members), saved);
     await fillRestoreTarget(target, observer, async () => {
       const loaded = await makeStore(source, join(snapDir, 'db.lmdb'), options);
       const origin = restoredOrigin(source.lineage, loaded, bump, v2);
@@ -47,7 +43,7 @@ export async function restoreSnapshot(path: string, options: RestoreOptions): Pr
       writeRestoredLog(
         nodeDisk,
         target,
-        { cluster, v2, origin, ancestors: source.lineage },
+        { cluster, v2, origin, ancestors: source.lineage, ...(saved && { v2Source }) },
         { clock: systemClock },
       );
     });
@@ -60,28 +56,6 @@ export async function restoreSnapshot(path: string, options: RestoreOptions): Pr
     );
   }
   observer.info('restored snapshot', fields);
-}
-
-/** From the contents, not the file's bytes: each host may replay an archive, or copy a store file, by itself. */
-export function restoredOrigin(
-  lineage: readonly string[],
-  { records, revision }: Pick<LoadedFile, 'records' | 'revision'>,
-  bump: number,
-  v2: Uint8Array,
-): string {
-  return historyHash('restored', lineage[0] ?? '', records, revision, bump, v2);
-}
-
-/** Adds the new members and the bump to a snapshot's records. */
-export function settleRestoredStore(
-  builder: StoreBuilder,
-  members: readonly ClusterMember[],
-  revision: number,
-  bump: number,
-): void {
-  for (const member of members)
-    builder.put('members', Buffer.from(hex64(member.id)), Buffer.from(encodeMember(member)));
-  if (bump > 0) bumpRevision(builder, revision + bump);
 }
 
 /** The store, under its name only when it is complete. */

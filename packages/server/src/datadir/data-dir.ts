@@ -1,4 +1,5 @@
 // Where a member keeps its things, as etcd lays them out.
+
 import {
   type Disk,
   DiskError,
@@ -8,6 +9,7 @@ import {
   makeDirectoryDurable,
   parentPath,
 } from '@quorate/base';
+import { Wal } from '@quorate/storage';
 
 export interface DataPaths {
   readonly dataDir: string;
@@ -35,6 +37,16 @@ export function dataPaths(dataDir: string, walDir: string | undefined): DataPath
 
 export function hasSeparateWal({ memberDir, walDir }: DataPaths): boolean {
   return walDir !== joinPath(memberDir, 'wal');
+}
+
+/** Whether there is anything to restart from. Only a start can tell whether it is usable. Side files alone are not data. */
+export function hasData(disk: Disk, paths: DataPaths): boolean {
+  return Wal.exists(disk, paths.walDir) || hasStore(disk, paths);
+}
+
+/** Whether a store or a `.snap` file is left, in any state. */
+export function hasStore(disk: Disk, { snapDir }: DataPaths): boolean {
+  return disk.stat(snapDir) !== undefined && disk.list(snapDir).some((name) => /^db|\.snap/.test(name));
 }
 
 /** Names, for a message, everything that must be moved away before the member counts as empty. */

@@ -9,13 +9,14 @@ import {
   StoreDamageError,
   snapFileIndex,
   storeFilePath,
+  v2SourceOf,
   Wal,
   type WalPosition,
   type WalSnapshotRecord,
 } from '@quorate/storage';
 import { UnusableData } from '../contracts/healing.ts';
 import { rolesOf } from '../state/membership/roles.ts';
-import type { DataPaths } from './data-dir.ts';
+import { type DataPaths, describeMemberFiles, hasData } from './data-dir.ts';
 import { explainUnreadableLog, LOST_WAL_ADVICE, repairAdvice } from './loss-advice.ts';
 import { type HeldLog, peekLog } from './read-log.ts';
 import { sideFile, sidePath } from './side-files.ts';
@@ -29,6 +30,8 @@ export interface Loss {
   readonly error: FatalError;
 }
 
+export type OfflineChanges = Readonly<Record<'restore' | 'recovery', WalSnapshotRecord | undefined>>;
+
 export interface Inventory {
   /** From the newest usable `.snap` file on. Undefined if the WAL is missing or unreadable. */
   readonly log?: HeldLog;
@@ -38,8 +41,8 @@ export interface Inventory {
   readonly lostLog?: Loss | undefined;
   /** `lostLog` is only the end of a sole member's WAL, which its store has applied. A start continues from the store. */
   readonly continuesFromStore?: boolean;
-  /** The `.snap` file of a recovery is gone, and a start can write it again from the log. */
-  readonly rebuildableSnapshot?: WalSnapshotRecord | undefined;
+  /** Their `.snap` files are gone, and a start can write them again from the log. */
+  readonly rebuildable?: OfflineChanges | undefined;
 }
 
 /**
@@ -77,6 +80,7 @@ export function takeInventory(
     snapshotIndex: log.snapshot?.metadata.index ?? 0,
     end: endOf(log),
     restoreIndex: restore?.index ?? 0,
+    hadRestoredV2: restore !== undefined && hadRestoredV2(disk, paths, log),
     recoveryIndex: recovery?.index ?? 0,
     ownSnapshotIndex: ownSnapshotAhead(disk, paths, log),
     isAlone: !isDamaged && isAlone(log, store),
@@ -90,7 +94,7 @@ export function takeInventory(
     lostStore: verdict.store && (damage ?? storeBehind(paths, applied, facts)),
     lostLog: verdict.log && describeLogFault(verdict.log, paths, applied, facts, memberIdOf(log)),
     continuesFromStore: verdict.remedy === 'continue from store',
-    rebuildableSnapshot: verdict.remedy === 'rebuild snapshot' ? recovery : undefined,
+    rebuildable: verdict.remedy === 'rebuild snapshot' ? { restore, recovery } : undefined,
   };
 }
 
@@ -103,9 +107,11 @@ export function expectNoLoss({ log, lostStore, lostLog }: Inventory): void {
 
 /**
  * For a member that is about to found a cluster, which would pass for the lost one. A member that joins gets its data back.
+ * Side files alone are what a reset leaves. They count only beside an emptied WAL or store.
  * @throws FatalError, DiskError
  */
 export function expectNoEarlierMember(disk: Disk, paths: DataPaths): void {
+  if (!hasData(disk, paths)) return;
   const history = readHistory(disk, paths.memberDir)?.history;
   const names = disk.stat(paths.snapDir) === undefined ? [] : disk.list(paths.snapDir);
   const [trace] = [
@@ -118,8 +124,8 @@ export function expectNoEarlierMember(disk: Disk, paths: DataPaths): void {
   ];
   if (trace === undefined) return;
   throw new FatalError(
-    `${trace} shows that this member had data, but the WAL in ${paths.walDir} is missing or empty. ${LOST_WAL_ADVICE}. ` +
-      `To found an empty cluster instead, move ${paths.memberDir} away`,
+    `${trace} shows that this member had data, but the WAL in ${paths.walDir} is missing or empty. ${LOST_WAL_ADVICE}; ` +
+      `to found an empty cluster instead, move ${describeMemberFiles(paths)} away`,
   );
 }
 
@@ -157,7 +163,7 @@ function offlineChanges(
   disk: Disk,
   { memberDir }: DataPaths,
   { snapshot, contents: { entries, laterSnapshots = [] } }: HeldLog,
-): Record<'restore' | 'recovery', WalSnapshotRecord | undefined> {
+): OfflineChanges {
   const marks = laterSnapshots.filter(({ index, term }) => {
     const entry = entries[index - (snapshot?.metadata.index ?? 0) - 1];
     if (entry?.type !== EntryType.EntryConfChange || entry.term !== term) return false;
@@ -200,13 +206,22 @@ function describeLogFault(
     case 'behind store':
       return logLoss(
         `the key-value store has applied index ${applied}, but the log ends at ${facts.end.index}: the log has lost entries or belongs to another store`,
-        `Check that ${paths.walDir} is this member's WAL. ${repairAdvice(paths)}, or with --skip-hash-check on the store file`,
+        `${repairAdvice(paths)}, or with --skip-hash-check on the store file; but first check that ${paths.walDir} is this member's WAL`,
       );
     case 'foreign': {
       const detail = `the key-value store and the WAL are from different clusters: the store has no member ${hex64(memberId)}`;
       return { detail, error: new FatalError(`${detail}. Check that ${paths.walDir} is this member's WAL`) };
     }
   }
+}
+
+/** If the WAL does not say, a `.snap` file that is unusable counts against it: unlike a deletion, that was nobody's decision. */
+function hadRestoredV2(disk: Disk, { snapDir }: DataPaths, { contents }: HeldLog): boolean {
+  const source = contents.entries[0] && v2SourceOf(contents.entries[0]);
+  if (source !== undefined) return source === 'data';
+  return (
+    disk.stat(snapDir) !== undefined && disk.list(snapDir).some((name) => /\.snap(\.broken)?$/.test(name))
+  );
 }
 
 function ownSnapshotAhead(disk: Disk, { snapDir }: DataPaths, log: HeldLog): number {

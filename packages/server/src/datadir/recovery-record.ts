@@ -2,7 +2,7 @@
 // recovered, and lets a second run continue the first.
 
 import { type Disk, FatalError } from '@quorate/base';
-import type { DataPaths } from './data-dir.ts';
+import { type DataPaths, hasData } from './data-dir.ts';
 import { sideFile } from './side-files.ts';
 
 export interface RecoveryRecord {
@@ -27,6 +27,6 @@ export function writeRecoveryRecord(disk: Disk, paths: DataPaths, record: Recove
 
 /** @throws FatalError, DiskError */
 export function expectNoRecovery(disk: Disk, paths: DataPaths): void {
-  if (!sideFile(disk, paths, 'recovering').exists()) return;
+  if (!sideFile(disk, paths, 'recovering').exists() || !hasData(disk, paths)) return;
   throw new FatalError(`the recovery of ${paths.dataDir} was interrupted: run "etcdutl recover" on it again`);
 }

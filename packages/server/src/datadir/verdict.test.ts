@@ -21,6 +21,7 @@ const LOGS: LogFacts[] = INDEXES.flatMap((last) =>
       restoreIndex: entryOrNone,
       recoveryIndex: entryOrNone,
       ownSnapshotIndex: [0, ...INDEXES.slice(last + 1)],
+      hadRestoredV2: EITHER,
       isAlone: EITHER,
       isStoreForeign: EITHER,
     }).filter(({ isAlone, isStoreForeign }) => !(isAlone && isStoreForeign));
@@ -37,7 +38,8 @@ function model(store: DirectoryFacts['store'], log: LogFacts): { isStoreLost: bo
   const outcome = (start: string) => ({ isStoreLost: !logged.every(isHeld), start });
 
   if (![...logged, ...upTo(log.ownSnapshotIndex)].every(isHeld)) return outcome('refuse');
-  if (log.isStoreForeign || logged.includes(log.restoreIndex)) return outcome('refuse');
+  if (log.isStoreForeign || (log.hadRestoredV2 && logged.includes(log.restoreIndex)))
+    return outcome('refuse');
   if (!stored.every((index) => logged.includes(index)))
     return outcome(log.isAlone && store.term !== 1 ? 'continue from store' : 'refuse');
   return outcome(offline.some(Boolean) ? 'rebuild snapshot' : 'replay');

@@ -15,6 +15,8 @@ export interface LogFacts {
   readonly end: WalPosition;
   /** A restore that the replay would cross, because its `.snap` file is gone. */
   readonly restoreIndex: number;
+  /** That file held v2 data, which is in neither the store nor the log. */
+  readonly hadRestoredV2: boolean;
   /** The last recovery that the replay would cross, likewise. */
   readonly recoveryIndex: number;
   /** A `.snap` file after the end that this member took as the sole voter. A crash can leave only a leader's snapshot there. */
@@ -65,7 +67,7 @@ export function judgeDirectory({ store, log }: DirectoryFacts): Verdict {
   }
   assert(log.ownSnapshotIndex === 0, 'no file is ahead of a usable log');
   if (log.isStoreForeign) return { ...faults, log: 'foreign' };
-  return log.recoveryIndex > 0 ? { ...faults, remedy: 'rebuild snapshot' } : faults;
+  return log.restoreIndex > 0 || log.recoveryIndex > 0 ? { ...faults, remedy: 'rebuild snapshot' } : faults;
 }
 
 /** The index that the store must have applied, because no replay leads up to it. */
@@ -77,6 +79,6 @@ export function requiredIndex({ snapshotIndex, end, restoreIndex, recoveryIndex 
 }
 
 function snapshotFault(log: LogFacts, applied: number): LogFault | undefined {
-  if (log.restoreIndex > 0) return 'lacks restored v2 data';
+  if (log.restoreIndex > 0 && log.hadRestoredV2) return 'lacks restored v2 data';
   return log.ownSnapshotIndex > applied ? 'behind snapshot' : undefined;
 }

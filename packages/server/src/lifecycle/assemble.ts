@@ -7,6 +7,7 @@ import { type ServerConfig, withFlagDefaults } from '../config/index.ts';
 import { dataPaths } from '../datadir/data-dir.ts';
 import type { Logger } from '../logging/logger.ts';
 import { inspectBeforeFounding } from '../maintenance/archive/holds-data.ts';
+import { restoreCopiedSnapshot } from './bootstrap/copied-snapshot.ts';
 import { forcesNewCluster, recordForce } from './bootstrap/forgotten-force.ts';
 import { RunningInstance } from './instance/instance.ts';
 import { logStart } from './instance/log-start.ts';
@@ -43,6 +44,7 @@ export async function assembleServer(
   const state = new LifecycleState(logger.named('server/lifecycle'));
   const metrics = createMetrics(tls.expiries, state);
   metrics.bindSettings(config);
+  const isRestored = await exemptFromWatchdog(() => restoreCopiedSnapshot(config, logger));
   const route = chooseRoute(config, { logger, tls, metrics, state });
   const observers = await startRequestObservers(config, metrics.audit, logger);
   const host = createHost(
@@ -54,18 +56,27 @@ export async function assembleServer(
       state,
       requestObserver: observers.observer,
     }),
+    { isRestored },
   );
   return { supervisor: new Supervisor({ host, route, state, onFatal }), close: observers.close };
 }
 
-function createHost(config: ServerConfig, shared: Shared): Host<RunningInstance> {
+function createHost(
+  config: ServerConfig,
+  shared: Shared,
+  { isRestored }: { readonly isRestored: boolean },
+): Host<RunningInstance> {
   const paths = dataPaths(config.dataDir, config.walDir);
   // The flag is for the members from before the start. Those that are added later stay.
   let forceNewCluster = forcesNewCluster(nodeDisk, paths, shared.logger, config);
   return {
     open: async (settings, events, replaced) => {
       config.beforeMemberStarts?.();
-      const parts = { ...shared, config: withFlagDefaults({ ...config, ...settings, forceNewCluster }) };
+      // After a restore, the other members are those that --initial-cluster has just named.
+      const parts = {
+        ...shared,
+        config: withFlagDefaults({ ...config, ...settings, forceNewCluster: forceNewCluster && !isRestored }),
+      };
       const instance = await exemptFromWatchdog(() => RunningInstance.open(parts, events, replaced));
       if (forceNewCluster) recordForce(nodeDisk, paths, shared.logger);
       forceNewCluster = false;

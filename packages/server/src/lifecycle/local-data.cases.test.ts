@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import { type Disk, DiskError } from '@quorate/base';
 import { combinations, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
-import { dataPaths } from '../datadir/data-dir.ts';
-import { hasData, setAside } from './local-data.ts';
+import { dataPaths, hasData } from '../datadir/data-dir.ts';
+import { setAside } from './local-data.ts';
 
 test('setting data aside loses no file, wherever it is interrupted and however often it happens in one second', (t) => {
   for (const { walDir, failsAt } of combinations({ walDir: [undefined, 'wal'], failsAt: [0, 1, 2, 3] })) {

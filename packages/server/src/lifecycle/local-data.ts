@@ -3,16 +3,11 @@ import { type Disk, DiskError, FatalError, joinPath, makeDirectoryDurable } from
 import { moveDirectory } from '@quorate/host';
 import { StoreDamageError, storeFilePath, Wal, WalError } from '@quorate/storage';
 import { UnusableData } from '../contracts/healing.ts';
-import { type DataPaths, hasSeparateWal } from '../datadir/data-dir.ts';
+import { type DataPaths, hasSeparateWal, hasStore } from '../datadir/data-dir.ts';
 import { CORRUPT_SUFFIX } from '../peer/snapshot-files/install.ts';
 import { WrongHistoryError } from '../state/membership/wrong-history.ts';
 
 const list = (disk: Disk, path: string): string[] => (disk.stat(path) === undefined ? [] : disk.list(path));
-
-/** Whether there is anything to restart from. Only a start can tell whether it is usable. */
-export function hasData(disk: Disk, paths: DataPaths): boolean {
-  return Wal.exists(disk, paths.walDir) || hasStore(disk, paths);
-}
 
 /** Whether the data directory was emptied, or is not mounted, while --wal-dir may still hold the log. */
 export function lacksStore(disk: Disk, paths: DataPaths): boolean {
@@ -30,10 +25,6 @@ export function expectWalDirectory(disk: Disk, paths: DataPaths): void {
       { cause },
     );
   }
-}
-
-function hasStore(disk: Disk, { snapDir }: DataPaths): boolean {
-  return list(disk, snapDir).some((name) => /^db|\.snap/.test(name));
 }
 
 /** Undefined for failures that a new identity would not fix, such as I/O errors or a port in use. */

@@ -1,4 +1,5 @@
 // A data directory in the lower layer of an overlay, where no directory can be renamed.
+
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -8,10 +9,10 @@ import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { clearDefragmentation, storeFilePath } from '@quorate/storage';
 import { silentLogger } from '../contracts/logger.ts';
-import { dataPaths } from '../datadir/data-dir.ts';
+import { dataPaths, hasData } from '../datadir/data-dir.ts';
 import { recoverStore, switchStore } from '../peer/snapshot-files/install.ts';
 import { describeStore, makeStore } from '../peer/snapshot-files/testing/fixtures.ts';
-import { hasData, setAside, setAsideDirectories } from './local-data.ts';
+import { setAside, setAsideDirectories } from './local-data.ts';
 
 class Crash extends Error {}
 

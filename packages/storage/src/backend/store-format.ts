@@ -72,8 +72,8 @@ export class StoreFormatError extends FatalError {}
 
 const DAMAGE_ADVICE =
   'If other members have a quorum, replace this one: "etcdctl member remove", ' +
-  'move its data directory and any --wal-dir away, "etcdctl member add". If it is the only member, or all are damaged, stop it and run "etcdutl recover --data-dir DIR". ' +
-  'Otherwise restore a backup with "etcdutl snapshot restore"';
+  'move its data directory and any --wal-dir away, "etcdctl member add"; if it is the only member, or all are damaged, stop it and run "etcdutl recover --data-dir DIR"; ' +
+  'otherwise restore a backup with "etcdutl snapshot restore"';
 
 /** The store file does not hold what was written to it. */
 export class StoreDamageError extends FatalError {

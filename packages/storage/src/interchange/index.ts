@@ -12,6 +12,7 @@ export {
   scheduledCompactKey,
   termKey,
 } from './position.ts';
+export { foreignBuckets, restoredOrigin, settleRestoredStore } from './restored-store.ts';
 export { copyStoreFile, rewriteStore } from './rewrite.ts';
 export { checkStorageVersion, storageVersionKey } from './storage-version.ts';
 export { StoreBuilder } from './store-builder.ts';

@@ -66,11 +66,17 @@ async function followAdvice(site: Site, advice: string): Promise<boolean> {
 
 async function check(site: Site, left: Image, now: Moment, earlier: Moment): Promise<void> {
   const refusal = await site.start().catch((error: Error) => error);
+  if (site.peers.length === 0 && ![...left.keys()].some((name) => name.includes('/'))) {
+    assert.equal(refusal, undefined);
+    assert.match(site.warnings.join(), /starting empty/);
+    assert.deepEqual(await site.contents(), { v3: [], v2: [] });
+    return site.write();
+  }
   let isComplete = !site.warnings.some((text) => /lost its last entries|later writes are lost/.test(text));
   if (refusal !== undefined) {
     assert.ok(refusal instanceof FatalError && left !== now.image, refusal);
     await assert.rejects(site.start([site.subject]), FatalError, 'a refusal is repeated');
-    isComplete = await followAdvice(site, refusal.message);
+    isComplete = await followAdvice(site, refusal.message.split('. ', 2).join('. '));
     await site.start([site.subject]);
   }
   const found = await site.contents();

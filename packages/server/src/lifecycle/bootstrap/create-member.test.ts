@@ -97,10 +97,11 @@ test('a founder needs flags that agree, and no sign that it has run before', asy
   await assert.rejects(run({ initialClusterState: 'existing' }), /needs a peer transport/);
   await assert.rejects(run(listing(['client'])), /already been bootstrapped/);
   file('terms').write('');
+  disk.makeDirectory(paths.backendDir);
   await assert.rejects(run(), /had data/);
   assert.equal(Wal.exists(disk, paths.walDir), false);
-  file('terms').remove();
-  for (const name of ['superseded', 'catch-up'] as const) file(name).write('');
+  disk.removeTree(paths.backendDir);
+  for (const name of ['superseded', 'catch-up', 'recovering'] as const) file(name).write('');
   await assert.rejects(run({ initialCluster, createTransport: undefined as never }), /several members needs/);
   await assert.rejects(run(), /belongs to member .* but --initial-cluster/);
   assert.equal((await run(listing([]))).memberId, local.id);

@@ -19,7 +19,7 @@ import { checkIdentity } from './check-identity.ts';
 import { checkForceIsNew } from './forgotten-force.ts';
 import { checkHistoryFiles, openHistory } from './open-history.ts';
 import { type OpenedLog, openLog } from './open-log.ts';
-import { rebuildSnapshot } from './rebuild-snapshot.ts';
+import { rebuildSnapshots } from './rebuild-snapshot.ts';
 import { createApplier, restoreState } from './restore-state.ts';
 import { startFromStore } from './start-from-store.ts';
 import { startRaft } from './start-raft.ts';
@@ -120,13 +120,13 @@ function repairOf(startup: Startup, log: OpenedLog, snapshotter: Snapshotter) {
     const inventory = reportingDiskErrors(() =>
       takeInventory(options.disk, paths, factsOf(backend), () => log),
     );
-    const { continuesFromStore, lostLog, rebuildableSnapshot } = inventory;
+    const { continuesFromStore, lostLog, rebuildable } = inventory;
     if (continuesFromStore === true && options.distrustsWal === true)
       return startFromStore(startup, log, backend, snapshotter).then(
         (found) => found ?? Promise.reject(lostLog?.error),
       );
     expectNoLoss(inventory);
-    return rebuildableSnapshot && rebuildSnapshot(startup, log, backend, snapshotter, rebuildableSnapshot);
+    return rebuildable && rebuildSnapshots(startup, log, backend, snapshotter, rebuildable);
   };
 }
 

@@ -127,7 +127,7 @@ function readOrAdvise<T>(disk: Disk, paths: DataPaths, read: () => T): T {
 async function findIdentity(given: MemberOptions, resuming: boolean): Promise<NewIdentity> {
   if (given.origin !== undefined) return decidedIdentity(given, given.origin);
   const options = given.discover === undefined ? given : { ...given, ...(await given.discover(resuming)) };
-  const { name, peerURLs } = options;
+  const { name } = options;
   const initial = parseInitialCluster(options.initialCluster);
   if (options.initialClusterState === 'existing') {
     // The cluster knows where this member can be reached.
@@ -135,13 +135,25 @@ async function findIdentity(given: MemberOptions, resuming: boolean): Promise<Ne
     const { memberId, clusterId, members } = await joinCluster(options, initial);
     return { memberId, clusterId, founding: undefined, remotes: members };
   }
+  const founding = await foundingOf(options);
+  await checkNotBootstrapped(options, initial, founding);
+  return { memberId: founding.local.id, clusterId: founding.clusterId, founding, remotes: [] };
+}
+
+/** The cluster that the flags describe. @throws FatalError (rejects) */
+export async function foundingOf(
+  options: Pick<
+    MemberOptions,
+    'name' | 'peerURLs' | 'initialCluster' | 'initialClusterToken' | 'clock' | 'logger'
+  >,
+): Promise<FoundedCluster> {
+  const { name, peerURLs } = options;
+  const initial = parseInitialCluster(options.initialCluster);
   const listed = initial.get(name);
   // The same addresses under other names are fine: localhost here, 127.0.0.1 there.
   const isSame = listed !== undefined && (await sameOnceResolved(parseMemberUrls(peerURLs), listed, options));
   verifyInitialCluster(initial, name, isSame ? listed : peerURLs);
-  const founding = foundCluster(initial, options.initialClusterToken, name);
-  await checkNotBootstrapped(options, initial, founding);
-  return { memberId: founding.local.id, clusterId: founding.clusterId, founding, remotes: [] };
+  return foundCluster(initial, options.initialClusterToken, name);
 }
 
 /** @throws UnusableData if --self-heal expected a WAL with entries */
@@ -185,7 +197,13 @@ async function createLog(
   const { memberId, clusterId, founding, remotes } = await findIdentity(options, false);
   reportingDiskErrors(() => {
     if (founding !== undefined) expectNoEarlierMember(disk, paths);
-    for (const name of sideFilesOf('log')) sideFile(disk, paths, name).remove();
+    const files = sideFilesOf('log', 'work').filter((name) => sideFile(disk, paths, name).exists());
+    if (files.length > 0)
+      logger.warn('the WAL of an earlier member is gone; discarding its side files and starting empty', {
+        path: paths.memberDir,
+        files,
+      });
+    for (const name of files) sideFile(disk, paths, name).remove();
   });
   const metadata = WalMetadata.encode(WalMetadata.create({ nodeID: memberId, clusterID: clusterId }));
   const wal = Wal.create(disk, paths.walDir, metadata, walOptions);

@@ -6,6 +6,7 @@ import { DiskError, FatalError } from '@quorate/base';
 import { combinations } from '@quorate/base/testing';
 import { type ClusterMember, foundCluster } from '@quorate/storage';
 import { type MemberStanding, RelocatedData, UnusableData } from '../../contracts/healing.ts';
+import { hasData } from '../../datadir/data-dir.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { MOVE_SILENCE_MS } from '../../datadir/evidence/gate.ts';
 import {
@@ -17,7 +18,7 @@ import {
   START_WATCH_INTERVAL_MS,
   SURVEY_INTERVAL_MS,
 } from '../limits.ts';
-import { hasData, setAsideDirectories } from '../local-data.ts';
+import { setAsideDirectories } from '../local-data.ts';
 import type { HealNetwork, HealParts, Reception } from '../parts.ts';
 import type { Attempt, Instance } from '../route.ts';
 import { historyOf, memberOf, outcomeOf, peerUrlsOf, standingOf, testProcess } from '../testing/fixtures.ts';
@@ -168,11 +169,11 @@ test('empty members found a cluster once they have listened, and offer that only
   }
 });
 
-test('nobody founds a cluster beside the files of an earlier member', async (t) => {
+test('side files alone do not keep a member from founding a cluster', async (t) => {
   const world = setUp(t);
   world.setHistory(HISTORY);
   world.peersAreEmpty();
-  await assert.rejects(world.attempt(), FatalError);
+  assert.equal((await world.attempt()).settings.initialClusterState, 'new');
 });
 
 test('a caller from the planned cluster delays the founding for as long as it is remembered', async (t) => {

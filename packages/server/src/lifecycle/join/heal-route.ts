@@ -2,8 +2,9 @@
 
 import { type FatalError, hex64 } from '@quorate/base';
 import type { MemberOrigin, OpenedIdentity, UnusableData } from '../../contracts/healing.ts';
+import { hasData } from '../../datadir/data-dir.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
-import { asUnusable, expectWalDirectory, hasData, lacksStore, setAsideDirectories } from '../local-data.ts';
+import { asUnusable, expectWalDirectory, lacksStore, setAsideDirectories } from '../local-data.ts';
 import type { HealParts } from '../parts.ts';
 import { RetryPacer } from '../retry-pacer.ts';
 import type { Attempt, AttemptContext, Instance, Route } from '../route.ts';

@@ -3,7 +3,7 @@
 
 import { assert } from '@quorate/base';
 import { StoreDamageError, snapFileIndex, storeFilePath, storePlacement, Wal } from '@quorate/storage';
-import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
+import { type DataPaths, dataPaths, hasData } from '../../datadir/data-dir.ts';
 import { expectNoLoss, takeInventory } from '../../datadir/inventory.ts';
 import { expectNoRecovery } from '../../datadir/recovery-record.ts';
 import { rewriteIfNeeded, type VerifiedStore, verifyStore } from '../../datadir/verify-store.ts';
@@ -40,7 +40,7 @@ export async function readyStore(
       { path: paths.backendDir },
     );
   }
-  const isResynced = await resyncIfOrdered(options);
+  const isResynced = hasData(options.disk, paths) && (await resyncIfOrdered(options));
   if (received !== undefined && !isResynced) {
     await prepareStore(options);
     return received;

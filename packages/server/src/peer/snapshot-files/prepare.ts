@@ -1,4 +1,5 @@
 // Before a member starts: takes over the data of a Go etcd that ran here, and settles what a crash left half done.
+
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Disk, emptyBytes, FatalError, systemClock } from '@quorate/base';
@@ -10,11 +11,13 @@ import {
   readPosition,
   Snapshotter,
   storageVersionKey,
+  v2SourceOf,
   Wal,
 } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
 import type { Logger } from '../../contracts/logger.ts';
 import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
+import { restoredSnapshot } from '../../datadir/restored-snapshot.ts';
 import { Cluster } from '../../state/membership/cluster.ts';
 import { EXPORT_MARKER_SUFFIX } from './downgrade-export.ts';
 import {
@@ -111,7 +114,7 @@ async function importDatabase(paths: DataPaths, options: PrepareOptions): Promis
   }
   if (!Wal.exists(disk, paths.walDir)) {
     throw new FatalError(
-      `${boltPath} is a Go etcd database, but its WAL is not in ${paths.walDir}: set --wal-dir, or remove the database if it is not needed`,
+      `${boltPath} is a Go etcd database, but its WAL is not in ${paths.walDir}: set --wal-dir, or if it is a snapshot, run "etcdutl snapshot restore" on it; remove it if it is not needed`,
     );
   }
   logger.info('importing the Go etcd database', {
@@ -127,6 +130,7 @@ async function importDatabase(paths: DataPaths, options: PrepareOptions): Promis
       logger.warn('skipped unknown buckets', { buckets: loaded.foreignBuckets });
     }
     if (hasNoV2Api(boltPath, disk)) supplyMissingSnapFile(disk, paths);
+    else supplyRestoredSnapFile(disk, paths);
     const snapshot = newestSnapshot(disk, paths);
     if (snapshot?.metadata.index === loaded.position.index && snapshot.data.length > 0) {
       await takeMembersOf(snapshot, stagedPath(backendDir));
@@ -183,6 +187,21 @@ function supplyMissingSnapFile(disk: Disk, paths: DataPaths): void {
   const { index = 0, term = 0, confState } = Wal.validSnapshotEntries(disk, paths.walDir).at(-1) ?? {};
   if (confState === undefined || index <= (newestSnapshot(disk, paths)?.metadata.index ?? 0)) return;
   new Snapshotter(disk, paths.snapDir).save({ data: emptyBytes, metadata: { index, term, confState } });
+}
+
+/** A restore by Go etcd has no v2 data. Its snapshot is the only one in term 1, in which no leader is elected. */
+function supplyRestoredSnapFile(disk: Disk, paths: DataPaths): void {
+  if (disk.list(paths.snapDir).some((name) => name.endsWith('.snap'))) return;
+  const mark = Wal.validSnapshotEntries(disk, paths.walDir).at(-1);
+  if (mark?.term !== 1) return;
+  const entries = Wal.read(
+    disk,
+    paths.walDir,
+    { index: 0, term: 0 },
+    { ignoresTornTail: true },
+  ).entries.slice(0, mark.index);
+  if (entries[0] !== undefined && v2SourceOf(entries[0]) !== 'data')
+    new Snapshotter(disk, paths.snapDir).save(restoredSnapshot(entries));
 }
 
 /** The index that a database of Go etcd has applied. */
