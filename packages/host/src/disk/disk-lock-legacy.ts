@@ -11,7 +11,7 @@ const PROBE_TIMEOUT_MS = 15_000;
 
 /** Refuses a directory that Quorate 0.1 holds, and keeps 0.1 out of it. @throws DiskError ELOCKED, or a system error */
 export function lockAgainstLegacy(directory: string): DiskLock {
-  const real = fs.realpathSync(directory);
+  const real = fs.realpathSync.native(directory);
   const { dev, ino } = fs.statSync(real, { bigint: true });
   const name = `quorate-dir-${dev}-${ino}`;
   if (isBound(name) || hasLiveSocketFile(real)) throw lockedError(directory, 'Quorate 0.1');

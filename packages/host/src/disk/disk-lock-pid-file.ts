@@ -12,7 +12,7 @@ const heldHere = new Set<string>();
 
 /** @throws DiskError ELOCKED, or a system error */
 export function lockPidFile(directory: string, { hasKernelLock }: { hasKernelLock: boolean }): DiskLock {
-  const path = `${fs.realpathSync(directory)}/.lock`;
+  const path = `${fs.realpathSync.native(directory)}/.lock`;
   const content = `${process.pid}\n${hasKernelLock ? `${KERNEL_LOCK_MARK}\n` : ''}`;
   for (let attempt = 1; ; attempt++) {
     try {

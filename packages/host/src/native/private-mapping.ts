@@ -27,7 +27,8 @@ export function makeMappingPrivate(path: string): void {
 }
 
 function sharedMappings(path: string): { start: bigint; end: bigint }[] {
-  const suffix = ` ${realpathSync(path)}`;
+  // Unlike the native call, Node.js's own resolves against a cached working directory, which may have been renamed.
+  const suffix = ` ${realpathSync.native(path)}`;
   return readKernelFile('/proc/self/maps')
     .split('\n')
     .flatMap((line) => {

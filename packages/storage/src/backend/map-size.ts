@@ -39,7 +39,8 @@ export function initialMapBytes(file: string, fileBytes: number, preferredBytes:
   const allowed = Math.max(fileBytes + mapHeadroomBytes, freeBytes * SHARE_OF_FREE_SPACE);
   const mapBytes = Math.ceil(Math.min(allowed, Math.max(preferredBytes, 2 * fileBytes)) / MIB) * MIB;
   // Threads share the map of a file that is open already.
-  const isMapped = (): boolean => fileBytes > 0 && readProc('maps').includes(`${realpathSync(file)}\n`);
+  const isMapped = (): boolean =>
+    fileBytes > 0 && readProc('maps').includes(`${realpathSync.native(file)}\n`);
   if (mapBytes > freeBytes && !isMapped()) checkAddressSpace(file, mapBytes);
   return mapBytes;
 }
