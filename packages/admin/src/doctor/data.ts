@@ -155,7 +155,7 @@ function* checkFiles(facts: ClusterFacts): Generator<Finding> {
         members: [name],
         problem: `The files of ${name} were deleted or replaced while it runs, so it refuses writes.`,
         advice:
-          'It may hold the last copy of the data. Save a snapshot before you stop it, and restore that.',
+          'It recovers if they were moved or unmounted and you put them back. It may hold the last copy of the data. Save a snapshot before you stop it, and restore that.',
         command: atMembers(
           facts,
           [member],

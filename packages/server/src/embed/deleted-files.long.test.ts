@@ -1,9 +1,11 @@
 // Somebody deletes or replaces the files of a running member.
+
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { eventually, freePort, testDirectory, until } from '@quorate/base/testing';
+import { LmdbBackend } from '@quorate/storage';
 import { silentLogger } from '../contracts/logger.ts';
 import type { StartOptions } from './member-settings.ts';
 import { startMember } from './start-member.ts';
@@ -135,16 +137,71 @@ test('a deleted snapshot file is written again', async (t) => {
   assert.match(await (await (await start(t, { dataDir })).send('/v2/keys/a')).text(), /kept/);
 });
 
-test('a member with peers stops, and the others go on', async (t) => {
+/** The leader comes first. */
+async function startThree(t: TestContext, volume = testDirectory()) {
   const initialCluster: Record<string, string> = {};
   for (const name of 'abc') initialCluster[name] = `http://127.0.0.1:${await freePort()}`;
-  const [lost, other] = await Promise.all([...'abc'].map((name) => start(t, { name, initialCluster })));
-  remove(lost!.dataDir);
-  await assert.rejects(lost!.member.stopped, /deleted or replaced.*member remove/);
-  await lost!.member.stop();
-  await eventually(
-    'a write',
-    TIMEOUT_MS,
-    async () => (await other!.post('kv/put', { key: 'YQ==' })).ok || undefined,
+  const flags = { 'snapshot-count': 10 };
+  const all = await Promise.all(
+    [...'abc'].map((name) => start(t, { name, initialCluster, flags, dataDir: join(volume, name) })),
   );
+  return all.sort((a, b) => Number(b.member.isLeader) - Number(a.member.isLeader));
+}
+
+test('a leader whose files are deleted hands over, counts for no quorum, and stops after 30 s', async (t) => {
+  const [lost, other, third] = await startThree(t);
+  const beganMs = performance.now();
+  remove(lost!.dataDir);
+  const stopped = assert
+    .rejects(lost!.member.stopped, /deleted or replaced.*member remove/)
+    .then(() => performance.now());
+  await lost!.logs('member is sick');
+  const put = async (): Promise<boolean> => (await other!.post('kv/put', { key: 'YQ==' })).ok;
+  await eventually('a write', TIMEOUT_MS, async () => (await put()) || undefined);
+  assert.equal((await lost!.send('/livez')).ok, true);
+  await third!.member.stop();
+  assert.equal(await put(), false);
+  assert.ok((await stopped) - beganMs >= 30_000);
+  await lost!.member.stop();
+  assert.equal(existsSync(lost!.dataDir), false);
+});
+
+test('members whose volume is absent acknowledge nothing, recover when it returns, and can be stopped meanwhile', async (t) => {
+  const volume = join(testDirectory(), 'volume');
+  const all = await startThree(t, volume);
+  const putAtEach = () =>
+    Promise.all(all.map(async ({ post }) => (await post('kv/put', { key: 'YQ==' })).ok));
+  renameSync(volume, `${volume}-away`);
+  for (const { logs } of all) await logs('until they return');
+  assert.deepEqual(await putAtEach(), [false, false, false]);
+  const stopped = all.pop()!.member;
+  await stopped.stop();
+  await stopped.stopped;
+  assert.equal(existsSync(volume), false);
+  renameSync(`${volume}-away`, volume);
+  for (const { logs } of all) await logs('member has recovered');
+  assert.deepEqual(await putAtEach(), [true, true]);
+});
+
+test('a defragmentation that loses the volume fails alone, and creates nothing in its place', async (t) => {
+  const { member, dataDir, post, logs } = await start(t);
+  // The last step before the copy is opened and renamed.
+  const prototype = LmdbBackend.prototype as unknown as { openEnvironment(directory?: string): unknown };
+  const { mock } = t.mock.method(
+    prototype,
+    'openEnvironment',
+    function (this: typeof prototype, directory?: string) {
+      mock.restore();
+      renameSync(dataDir, `${dataDir}-away`);
+      return this.openEnvironment(directory);
+    },
+  );
+  await member.client.put('a', '1');
+  assert.equal((await post('maintenance/defragment', {})).ok, false);
+  await logs('member is sick');
+  assert.equal(existsSync(dataDir), false);
+  renameSync(`${dataDir}-away`, dataDir);
+  await logs('member has recovered');
+  assert.equal((await post('maintenance/defragment', {})).ok, true);
+  assert.equal(await member.client.get('a'), '1');
 });

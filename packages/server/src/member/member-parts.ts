@@ -9,6 +9,7 @@ import type { Logger } from '../contracts/logger.ts';
 import type { MemberObserver } from '../contracts/member-api.ts';
 import type { PeerReceiver, PeerTransport } from '../contracts/transport.ts';
 import type { Waits } from '../contracts/upkeep.ts';
+import type { AnchoredDisk } from '../datadir/anchored-disk.ts';
 import type { SpaceReserve } from '../datadir/space-reserve.ts';
 import type { Alarms } from '../state/apply/alarms.ts';
 import type { Applier } from '../state/apply/applier.ts';
@@ -38,8 +39,8 @@ export interface MemberParts {
   readonly node: Consensus;
   readonly wal: Wal;
   readonly snapshotter: Snapshotter;
-  /** Whether its files are on this process's file system, where something else may delete them. */
-  readonly hasRealFiles?: boolean;
+  /** Set if its files are on this process's file system, where something else may delete them. */
+  readonly anchoredDisk?: AnchoredDisk | undefined;
   readonly reserves: readonly SpaceReserve[];
   readonly backend: Backend;
   readonly kv: MvccStore;
@@ -75,5 +76,9 @@ export interface MemberContext extends MemberParts {
   readonly contact: LeaderContact;
   readonly waits: Waits;
   readonly room: DiskRoom;
-  readonly files: { readonly isLost: boolean };
+  readonly files: {
+    readonly isLost: boolean;
+    readonly holdsWrites?: boolean;
+    readonly shouldHandOver?: boolean;
+  };
 }

@@ -2,6 +2,7 @@
 // Until a commit is reported its writes are answered from memory, so a read never waits and never sees less than was
 // written. Several commits may be under way; they are done in the order in which they were cut.
 
+import { accessSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Allocator, assert, type Clock, systemClock } from '@quorate/base';
 import { majorPageFaults, makeMappingPrivate, memoryLimitBytes, nodeDisk } from '@quorate/host';
@@ -397,6 +398,8 @@ export class LmdbBackend implements Backend {
   }
 
   private openEnvironment(directory = this.directory): LmdbEnvironment {
+    // A copy whose volume has gone away must not be created again in the mount point.
+    if (directory !== this.directory) accessSync(directory);
     const environment = new LmdbEnvironment(directory, this.settings.mapSizeBytes, {
       damaged: (detail) => this.reportDamage(detail),
     });

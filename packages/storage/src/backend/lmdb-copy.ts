@@ -1,7 +1,7 @@
 // The second half of a defragmentation: a compact copy of the environment that is kept up to date while writes go on.
 // A snapshot is copied, by pages or by records; whatever commits touched since then is carried over afterwards, first
 // in slices, the rest once commits are held. Carrying over reads the state of today, so doing it twice does no harm.
-import { mkdirSync, rmSync } from 'node:fs';
+import { accessSync, mkdirSync, rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { assert, keyFromLatin1, latin1Key } from '@quorate/base';
@@ -88,13 +88,15 @@ export class LmdbCopy {
     try {
       const { from } = this;
       const savedBytes = slackPages * from.pageBytes;
-      mkdirSync(this.directory, { recursive: true, mode: 0o700 });
+      // Nothing may be created in the mount point of a volume that has gone away meanwhile.
+      mkdirSync(this.directory, { mode: 0o700 });
       // A copy by pages leaves out free pages, but keeps half-empty ones as they are.
       const repacks =
         mergesPages ||
         savedBytes > repackSlackShare * bytesInUse ||
         roomForCopy(bytesInUse, spareBytes) > nodeDisk.space(this.directory).freeBytes;
       if (!repacks) await this.copyPages();
+      accessSync(this.directory);
       this.to = new LmdbEnvironment(this.directory, this.mapSizeBytes, { format: from.format });
       if (repacks) for (const name of bucketNames) await this.carryRecords(name, undefined);
       this.to.beginFreePages();

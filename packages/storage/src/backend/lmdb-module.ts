@@ -67,10 +67,15 @@ interface LmdbModule {
 
 let loaded: LmdbModule | undefined;
 
+/** @throws FatalError */
+export function loadLmdb(): LmdbModule {
+  loaded ??= loadAddon('lmdb') as LmdbModule;
+  return loaded;
+}
+
 /** Opens an environment. @throws what LMDB reports, and FatalError if its addon cannot be loaded */
 export function openLmdb(dataFile: string, options: Record<string, unknown>): LmdbRoot {
-  loaded ??= loadAddon('lmdb') as LmdbModule;
-  const { open } = loaded;
+  const { open } = loadLmdb();
   return openCloseOnExec(dataFile, () => open(options));
 }
 

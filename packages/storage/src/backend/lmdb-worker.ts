@@ -1,15 +1,22 @@
 // The writer thread: the only place that writes to the LMDB environment. It works off what the main thread sends, in
 // order, one transaction a message; hashes and the copy of a defragmentation are cut into slices between messages.
+
+import { statSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
 import { parkIfAsked } from '@quorate/host';
-import type { WriterRequest, WriterSettings } from './lmdb-protocol.ts';
+import { loadLmdb } from './lmdb-module.ts';
+import type { WriterReply, WriterRequest, WriterSettings } from './lmdb-protocol.ts';
 import { LmdbWriter } from './lmdb-writer.ts';
+import { storeFilePath } from './store-directory.ts';
 
 const port = parentPort;
 if (port === null) throw new Error('lmdb-worker is the entry of a worker thread');
-const writer = new LmdbWriter(workerData as WriterSettings, (reply, memory) =>
-  port.postMessage(reply, memory),
-);
+const settings = workerData as WriterSettings;
+const reply = (message: WriterReply, memory: ArrayBuffer[]): void => port.postMessage(message, memory);
+let writer: LmdbWriter | undefined;
+
+const ABSENCE_POLL_MS = 100;
+const MAX_ABSENCE_MS = 30_000;
 
 /** The first has been handled in this turn of the event loop, and the others wait. */
 const requests: WriterRequest[] = [];
@@ -17,7 +24,7 @@ const requests: WriterRequest[] = [];
 /** One request a turn. Node.js delivers up to 1,000 messages in a row, so slow commits would starve the sliced work. */
 function handleFirst(): void {
   const [request] = requests;
-  if (request === undefined) return;
+  if (request === undefined || writer === undefined) return;
   parkIfAsked();
   setImmediate(() => {
     requests.shift();
@@ -26,6 +33,36 @@ function handleFirst(): void {
   writer.handle(request);
 }
 
+/** The member may already serve when this thread starts, so it outlasts an absent volume here too, unless the store is closing. */
+function start(waitedMs: number): void {
+  parkIfAsked();
+  try {
+    writer = new LmdbWriter(settings, reply);
+  } catch (error) {
+    const isClosing = requests.some((request) => request.kind === 'waitForSpace' && !request.waits);
+    const inode = statSync(storeFilePath(settings.directory), { bigint: true, throwIfNoEntry: false })?.ino;
+    if (inode === settings.ownerInode || isClosing || waitedMs >= MAX_ABSENCE_MS) throw error;
+    setTimeout(start, ABSENCE_POLL_MS, waitedMs + ABSENCE_POLL_MS);
+  }
+  handleFirst();
+}
+
+// First, because LMDB creates a store that goes away between the writer's check and its open.
+loadLmdb();
+start(0);
 port.on('message', (request: WriterRequest) => {
-  if (requests.push(request) === 1) handleFirst();
+  if (writer === undefined && request.kind === 'checkFile')
+    reply(
+      {
+        kind: 'done',
+        id: request.id,
+        hash: 1,
+        durationMs: 0,
+        size: undefined,
+        portion: undefined,
+        memory: undefined,
+      },
+      [],
+    );
+  else if (requests.push(request) === 1) handleFirst();
 });

@@ -93,3 +93,21 @@ test(
     assert.throws(start, /deleted or replaced/);
   },
 );
+
+test(
+  'a writer that starts while its file is absent waits for it',
+  needsUnix('renaming open files'),
+  async (t) => {
+    const directory = join(testDirectory(t), 'db.lmdb');
+    const backend = new LmdbBackend({ clock: systemClock, onError: assert.ifError, directory });
+    renameSync(directory, `${directory}.moved`);
+    backend.put('meta', Buffer.from('key'), Buffer.from('value'));
+    const committed = backend.forceCommit();
+    assert.equal(await backend.isFileLost(), true);
+    assert.equal(existsSync(directory), false);
+    renameSync(`${directory}.moved`, directory);
+    await committed;
+    assert.equal(await backend.isFileLost(), false);
+    await backend.close();
+  },
+);

@@ -66,8 +66,15 @@ export class LmdbWriter {
     if (settings.ownerInode !== undefined)
       closeSync(openSameFile(storeFilePath(settings.directory), settings.ownerInode));
     this.environment = new LmdbEnvironment(settings.directory, settings.mapSizeBytes);
-    this.environment.beginFreePages();
-    this.file = this.openFile();
+    try {
+      if (settings.ownerInode !== undefined && this.environment.openFile.inode !== settings.ownerInode)
+        throw new Error(`${settings.directory} was deleted or replaced while it was being opened`);
+      this.environment.beginFreePages();
+      this.file = this.openFile();
+    } catch (error) {
+      void this.environment.close();
+      throw error;
+    }
   }
 
   handle(request: WriterRequest): void {

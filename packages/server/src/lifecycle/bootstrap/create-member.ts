@@ -1,9 +1,9 @@
 // Creates a member: opens or founds its log, restores its state, and starts Raft.
 
 import { FatalError, hex64 } from '@quorate/base';
-import { nodeDisk } from '@quorate/host';
 import { type Backend, LmdbBackend, Snapshotter } from '@quorate/storage';
 import type { TransportCluster } from '../../contracts/transport.ts';
+import { AnchoredDisk, anchorable } from '../../datadir/anchored-disk.ts';
 import { dataPaths, makeDataDirs, reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { expectNoLoss, takeInventory } from '../../datadir/inventory.ts';
 import { openReserves } from '../../datadir/space-reserve.ts';
@@ -32,7 +32,13 @@ import type { Startup } from './startup.ts';
 export async function createMember(options: MemberOptions): Promise<Member> {
   const paths = dataPaths(options.dataDir, options.walDir);
   makeDataDirs(options.disk, paths);
-  const startup: Startup = { options, settings: memberSettings(options), paths, cleanups: [] };
+  const disk = anchorable(options.disk, paths);
+  const startup: Startup = {
+    options: { ...options, disk },
+    settings: memberSettings(options),
+    paths,
+    cleanups: [],
+  };
   try {
     return await assemble(startup);
   } catch (error) {
@@ -93,7 +99,8 @@ async function assemble(startup: Startup): Promise<Member> {
     observer,
     wal,
     snapshotter,
-    hasRealFiles: options.disk === nodeDisk && backend instanceof LmdbBackend,
+    anchoredDisk:
+      options.disk instanceof AnchoredDisk && backend instanceof LmdbBackend ? options.disk : undefined,
     reserves,
     history,
     v2Memory: new V2Memory(v2, clock, v2QuotaBytes < 0 ? Number.POSITIVE_INFINITY : v2QuotaBytes),

@@ -1,10 +1,12 @@
 // One run of a member, from opening its ports to closing them. It owns everything that it opens, in this order: the archive,
 // the ports, the lock on the data directory, the member, its services and the client API. The simulator runs this class too, on
 // another `Platform`.
+
 import { type DiskLock, type FatalError, hex64 } from '@quorate/base';
 import { enabledFeatures } from '../../api/ops/features.ts';
 import { createOpsHandler } from '../../api/ops/ops-http.ts';
 import { StartPages } from '../../api/ops/start-pages.ts';
+import { AnchoredDisk, anchorable } from '../../datadir/anchored-disk.ts';
 import { type DataPaths, dataPaths, lockDataDir } from '../../datadir/data-dir.ts';
 import type { Member } from '../../member/member.ts';
 import { exportForDowngrade } from '../../peer/snapshot-files/downgrade-export.ts';
@@ -12,6 +14,7 @@ import { explainWait } from '../explain-wait.ts';
 import { MAX_CALLERS } from '../limits.ts';
 import { DamageResponse } from '../resync/damage-response.ts';
 import type { Instance, InstanceEvents } from '../route.ts';
+import { awaitFiles } from './await-files.ts';
 import { ClientApi } from './client-api.ts';
 import { ClientGate } from './client-gate.ts';
 import { ensureAuth, readRootPassword } from './initial-auth.ts';
@@ -74,9 +77,11 @@ export class RunningInstance implements Instance {
 
   private constructor(parts: InstanceParts, events: InstanceEvents) {
     const { config, logger, platform, state, resyncs } = parts;
-    this.#parts = parts;
     this.#events = events;
     this.#paths = dataPaths(config.dataDir, config.walDir);
+    // The services write side files too, so they share the member's disk.
+    const disk = anchorable(platform.disk, this.#paths);
+    this.#parts = disk === platform.disk ? parts : { ...parts, platform: { ...platform, disk } };
     this.#rootPassword = readRootPassword(config.rootPasswordFile, logger);
     this.#ports = platform.createPorts(config, logger, state);
     this.#gate = new ClientGate(parts);
@@ -159,6 +164,8 @@ export class RunningInstance implements Instance {
       pages.handler,
       { hasClientPorts: this.#gate.isHolding },
     );
+    if (replaced !== undefined && platform.disk instanceof AnchoredDisk)
+      await awaitFiles(platform, this.#paths, this.#events.signal);
     this.#lock = lockDataDir(platform.disk, this.#paths);
     this.#member = await openMember(this.#parts, {
       network,

@@ -1,16 +1,25 @@
-// Notices that somebody has deleted or replaced the files of the running member. See DESIGN.md.
+// Notices that the files of the running member are missing or replaced, and that they are back. See DESIGN.md.
 import { readdir, stat } from 'node:fs/promises';
-import { isAbsolute } from 'node:path';
 import { FatalError, joinPath } from '@quorate/base';
 import { isGone, LmdbBackend, snapFileIndex, storeFilePath, WalFileCheck } from '@quorate/storage';
 import { REPLACE_ADVICE } from '../../datadir/loss-advice.ts';
 import type { MemberContext } from '../member-parts.ts';
 
 const CHECK_INTERVAL_MS = 1000;
+/** By then, a peer that has lost the same volume has noticed it too. */
+const HAND_OVER_AFTER_MS = 1500;
+/** Writes wait for this long, and are then refused, before their clients time out. */
+const HOLD_WRITES_MS = 3000;
+export const EXIT_AFTER_MS = 30_000;
+
+const PROBLEM = 'the files of this member were deleted or replaced while it ran';
+
+export const lostFilesText = (detail: string): string =>
+  `${PROBLEM} (${detail}). If they were moved or unmounted, put them back. ${REPLACE_ADVICE}`;
 
 type Parts = Pick<
   MemberContext,
-  'wal' | 'backend' | 'snapshotter' | 'cluster' | 'lifecycle' | 'logger' | 'hasRealFiles'
+  'wal' | 'backend' | 'snapshotter' | 'cluster' | 'lifecycle' | 'logger' | 'anchoredDisk' | 'clock'
 >;
 
 interface FileHooks {
@@ -22,14 +31,12 @@ interface FileHooks {
 }
 
 export class FileWatch {
-  /** Only a sole voter runs on in this state. It appends no writes, and takes no snapshots. */
-  isLost = false;
   readonly #parts: Parts;
   readonly #hooks: FileHooks;
   readonly #walCheck: WalFileCheck;
-  /** Set if a path is relative, and so means nothing once an application has changed its directory. */
-  readonly #workingDirectory: string | undefined;
+  #loss: { readonly sinceMs: number; readonly detail: string } | undefined;
   #nextCheckMs = Number.NEGATIVE_INFINITY;
+  #checkedBytes = 0;
   /** A disk that hangs holds one check, and no further ones. */
   #isChecking = false;
 
@@ -37,56 +44,99 @@ export class FileWatch {
     this.#parts = parts;
     this.#hooks = hooks;
     this.#walCheck = new WalFileCheck(parts.wal);
-    const isRelative = [parts.wal, parts.snapshotter].some(({ directory }) => !isAbsolute(directory));
-    this.#workingDirectory = isRelative ? process.cwd() : undefined;
+    const { anchoredDisk, wal, lifecycle } = parts;
+    if (anchoredDisk === undefined || wal.end === undefined) return;
+    anchoredDisk.anchor(wal.end.path, (path) => this.#lost(path));
+    lifecycle.onStopping(() => anchoredDisk.stopWaiting());
+  }
+
+  /** The member then appends no writes, casts no votes and takes no snapshots. */
+  get isLost(): boolean {
+    return this.#loss !== undefined;
+  }
+
+  get holdsWrites(): boolean {
+    return this.isLost && !this.#hasLasted(HOLD_WRITES_MS);
+  }
+
+  get shouldHandOver(): boolean {
+    return this.#hasLasted(HAND_OVER_AFTER_MS);
   }
 
   tick(nowMs: number): void {
-    if (this.#isChecking || nowMs < this.#nextCheckMs || !this.#parts.hasRealFiles) return;
-    this.#nextCheckMs = nowMs + CHECK_INTERVAL_MS;
+    const { anchoredDisk, wal } = this.#parts;
+    if (this.#isChecking || anchoredDisk === undefined) return;
+    const isDue = nowMs >= this.#nextCheckMs || this.holdsWrites;
+    if (!isDue && wal.bytesWritten === this.#checkedBytes) return;
+    if (isDue) this.#nextCheckMs = nowMs + CHECK_INTERVAL_MS;
+    this.#checkedBytes = wal.bytesWritten;
     this.#isChecking = true;
-    void this.#check()
+    void (this.isLost ? this.#checkReturn() : isDue ? this.#check() : this.#checkSegment())
       .catch((error: NodeJS.ErrnoException) => {
         if (error.syscall === undefined) throw error;
         this.#parts.logger.debug('cannot check the files of this member', { error: error.message });
       })
       .finally(() => {
         this.#isChecking = false;
+        if (this.#loss === undefined || !this.#appliesNow || this.#mayHoldLastCopy) return;
+        // Measured to the start of the check, so that a pause of the process does not count.
+        if (nowMs - this.#loss.sinceMs >= EXIT_AFTER_MS)
+          this.#hooks.fail(new FatalError(lostFilesText(this.#loss.detail)));
       });
   }
 
-  /** A new segment or snapshot may meet the loss before a check does, and must not take the last copy with it. */
+  /** For a write that could not wait for its files. It must not take the last copy with it, nor fail a stop. */
   writeFailed(error: unknown): void {
-    if (this.#parts.hasRealFiles && isGone(error) && this.#appliesNow) this.#lost((error as Error).message);
-    else this.#hooks.fail(error);
+    const { anchoredDisk, lifecycle } = this.#parts;
+    if (anchoredDisk?.arePathsValid !== true || !isGone(error)) this.#hooks.fail(error);
+    else if (this.#mayHoldLastCopy || !lifecycle.isRunning) this.#lost((error as Error).message);
+    else this.#hooks.fail(new FatalError(lostFilesText((error as Error).message)));
   }
 
   get #appliesNow(): boolean {
-    return (
-      this.#parts.lifecycle.isRunning &&
-      (this.#workingDirectory === undefined || this.#workingDirectory === process.cwd())
-    );
+    return this.#parts.lifecycle.isRunning && this.#parts.anchoredDisk?.arePathsValid === true;
+  }
+
+  get #mayHoldLastCopy(): boolean {
+    const { cluster, lifecycle } = this.#parts;
+    return lifecycle.isReady && cluster.votingMembers().every(({ id }) => id === cluster.localId);
+  }
+
+  #hasLasted(durationMs: number): boolean {
+    return this.#loss !== undefined && this.#parts.clock.nowMs() - this.#loss.sinceMs >= durationMs;
+  }
+
+  /** One system call, which is cheap enough for every tick in which the WAL has grown. */
+  async #checkSegment(): Promise<void> {
+    const path = this.#parts.wal.end?.path;
+    if (path !== undefined && isGone(await stat(path).catch((error) => error))) await this.#check();
+  }
+
+  async #findLost(): Promise<string | undefined> {
+    const { backend } = this.#parts;
+    const path = await this.#walCheck.findLost();
+    if (path !== undefined || !this.#appliesNow || !(backend instanceof LmdbBackend)) return path;
+    // A writer that waits for space answers nothing.
+    if (backend.isOutOfSpace && !this.isLost) return undefined;
+    return (await backend.isFileLost()) ? storeFilePath(backend.directory) : undefined;
+  }
+
+  async #checkReturn(): Promise<void> {
+    const { anchoredDisk, wal } = this.#parts;
+    const areSame = async (): Promise<boolean> =>
+      (await this.#findLost()) === undefined && this.#appliesNow && wal.failure === undefined;
+    if (await anchoredDisk?.resumeIf(areSame)) this.#loss = undefined;
   }
 
   async #check(): Promise<void> {
-    const { wal, backend, logger } = this.#parts;
-    let path = await this.#walCheck.findLost();
-    // A writer that waits for space answers nothing.
-    if (
-      path === undefined &&
-      this.#appliesNow &&
-      backend instanceof LmdbBackend &&
-      (this.isLost || !backend.isOutOfSpace)
-    )
-      path = (await backend.isFileLost()) ? storeFilePath(backend.directory) : undefined;
-    if (!this.#appliesNow || wal.failure !== undefined) return;
+    const path = await this.#findLost();
+    if (!this.#appliesNow || this.#parts.wal.failure !== undefined) return;
     if (path !== undefined) return this.#lost(path);
-    this.isLost = false;
     const index = this.#hooks.snapshotIndex();
     if ((await this.#canStartFrom(index)) || !this.#appliesNow || index !== this.#hooks.snapshotIndex())
       return;
     if (this.#hooks.takeSnapshot())
-      logger.warn(
+      this.#parts.logger.warn(
         'a snapshot file or WAL segment that the next start needs was deleted; taking a new snapshot',
       );
   }
@@ -100,18 +150,12 @@ export class FileWatch {
   }
 
   #lost(detail: string): void {
-    const { cluster, lifecycle, logger } = this.#parts;
-    const problem = 'the files of this member were deleted or replaced while it ran';
-    if (!lifecycle.isReady || cluster.votingMembers().some(({ id }) => id !== cluster.localId)) {
-      this.#hooks.fail(
-        new FatalError(`${problem} (${detail}). If they were moved, put them back. ${REPLACE_ADVICE}`),
-      );
-    } else if (!this.isLost) {
-      this.isLost = true;
-      logger.error(
-        `${problem}, so it refuses writes. It may hold the last copy: run "etcdctl snapshot save" before you stop it, and then "etcdutl snapshot restore"`,
-        { detail },
-      );
-    }
+    if (this.isLost) return;
+    const { clock, logger } = this.#parts;
+    this.#loss = { sinceMs: clock.nowMs(), detail };
+    const outlook = this.#mayHoldLastCopy
+      ? 'It may hold the last copy: run "etcdctl snapshot save" before you stop it, and then "etcdutl snapshot restore"'
+      : `It exits if that takes more than ${EXIT_AFTER_MS / 1000} s`;
+    logger.error(`${PROBLEM}, so it accepts no writes until they return. ${outlook}`, { detail });
   }
 }

@@ -18,7 +18,7 @@ import type { MemberContext } from '../member-parts.ts';
 import { CompactionForecast } from './compaction-forecast.ts';
 
 const ADVICE: Readonly<Record<SickLabel, string>> = {
-  'files-lost': 'its files were deleted or replaced; save a snapshot before you stop it',
+  'files-lost': 'its files are missing or replaced; put them back, or save a snapshot before you stop it',
   'disk-stalled': 'a WAL sync does not finish; check the disk',
   'no-leader': 'it has no contact with a leader; check the other members and the network',
   'apply-stalled': 'committed entries are not being applied; check the disk of the data directory',
@@ -83,6 +83,7 @@ export class FitnessWatch implements Fitness {
 
   /** Whether a proposal would probably get no response. It then stays queued, where it can still be refused safely. */
   get holdsProposals(): boolean {
+    if (this.#context.files.holdsWrites === true) return true;
     if (this.#catchUp !== 'done' && !this.#context.node.isLeader) return true;
     return this.#isLeaderSilent || this.#lasted(this.#applyTicks, SICK_AFTER.applyStalled);
   }
@@ -113,7 +114,7 @@ export class FitnessWatch implements Fitness {
     const { contact, room } = this.#context;
     contact.tick();
     this.findFullVoters();
-    if (!this.#log.driver.isSyncing) room.check(nowMs);
+    if (!this.#log.driver.isSyncing && !this.hasLostFiles) room.check(nowMs);
     this.#probePeers();
     this.#watchSync(nowMs);
     this.#watchApply();
@@ -244,6 +245,10 @@ export class FitnessWatch implements Fitness {
       case 'no-leader':
         return this.#othersAreQuorum((id) => !this.#context.contact.isGone(id)) ? 'likely' : 'doubtful';
       case 'disk-stalled':
+        if (this.hasLostFiles)
+          return this.#othersAreQuorum((id) => this.#reportOf(id)?.candidacy?.isHealthy !== false)
+            ? 'likely'
+            : 'no';
         return this.#isOutrun ? 'likely' : 'no';
       case 'apply-stalled':
         return this.#othersAreQuorum(

@@ -34,6 +34,8 @@ export class Succession {
   /** The value of `#stalledMs` when leadership was offered during this sync. */
   #offeredAtMs = Infinity;
   #probeIndex = 0;
+  /** It has stopped campaigning because its files are lost. */
+  #abstains = false;
 
   constructor(context: MemberContext, driver: LogDriver, fitness: Fitness, reports: PeerReports) {
     this.#context = context;
@@ -66,7 +68,7 @@ export class Succession {
   synced(): void {
     this.#stalledMs = 0;
     this.#offeredAtMs = Infinity;
-    this.#context.node.setEligibility({ mayLead: true });
+    this.#context.node.setEligibility({ mayLead: !this.#abstains });
   }
 
   /** Who should follow this leader when it leaves. */
@@ -82,6 +84,7 @@ export class Succession {
     const { node, settings, logger, cluster, waits } = this.#context;
     const longestTickMs = LATE_HEARTBEAT_INTERVALS * settings.heartbeatIntervalMs;
     this.#stalledMs = Math.min(this.#driver.stalledMs(nowMs), this.#stalledMs + longestTickMs);
+    if (this.#yieldsWithoutFiles()) return;
     if (!node.isLeader || cluster.votingMembers().length < 2) {
       waits.note('leadership transfer', undefined);
       return;
@@ -96,6 +99,23 @@ export class Succession {
       logger.error('WAL sync stalled; stepping down', this.#logFields());
       node.setEligibility({ mayLead: false });
     }
+  }
+
+  /** A leader without its files stays until a voter that has them takes over, so a volume that all have lost costs no election. */
+  #yieldsWithoutFiles(): boolean {
+    const { node, files, cluster } = this.#context;
+    const abstains = files.isLost && !node.isLeader;
+    if (abstains !== this.#abstains) node.setEligibility({ mayLead: !abstains });
+    this.#abstains = abstains;
+    if (files.shouldHandOver === true && node.isLeader && node.obstacle('entry') === undefined) {
+      const voters = cluster.votingMembers().map(({ id }) => id);
+      const unfit = voters.filter(
+        (id) => id === node.id || this.#reports.reportOf(id)?.candidacy?.isHealthy === false,
+      );
+      const to = 2 * unfit.length < voters.length ? this.successor(unfit) : undefined;
+      if (to !== undefined) node.handOver(to);
+    }
+    return files.isLost;
   }
 
   get #isUsuallySlow(): boolean {

@@ -24,6 +24,8 @@ import type { Shutdown } from '../shutdown.ts';
 import { PeerMessages } from './peer-messages.ts';
 import { ProposalPacer } from './proposal-pacer.ts';
 
+const BALLOTS: readonly number[] = [MessageType.MsgPreVote, MessageType.MsgVote, MessageType.MsgTimeoutNow];
+
 /** A forwarded proposal that is held back, and its client's deadline. */
 interface WaitingRequest {
   readonly message: Message;
@@ -85,6 +87,8 @@ export class PeerInbox implements PeerReceiver {
   #accept(message: Message): void {
     const { lifecycle, log, queues, context } = this.#replica;
     if (lifecycle.isOver) return;
+    // A vote in a deleted file would be forgotten.
+    if (context.files.isLost && BALLOTS.includes(message.type)) return;
     if (message.type === MessageType.MsgProp && this.#mustWait(message)) {
       const { clock, settings } = this.#parts;
       this.#hold({ message, untilMs: clock.nowMs() + settings.requestTimeoutMs });
@@ -114,6 +118,7 @@ export class PeerInbox implements PeerReceiver {
    */
   #mustWait({ from, entries }: Message): boolean {
     if (this.#waiting.some(({ message }) => message.from === from)) return true;
+    if (this.#replica.context.files.isLost && this.#node.isLeader) return true;
     const obstacle = this.#node.obstacle('change');
     const isBusy = obstacle === 'change-pending' || this.#replica.log.loop.isMidEntry;
     if (obstacle === 'transferring' || (isBusy && changesMembership(entries))) return true;
@@ -175,7 +180,9 @@ export class PeerInbox implements PeerReceiver {
   takesSnapshots(): boolean {
     const { lifecycle, context } = this.#replica;
     if (this.#node.isInstallingSnapshot) coverageMark('a snapshot arrives while another is pending');
-    return lifecycle.isRunning && !this.#node.isInstallingSnapshot && !context.room.isFull;
+    return (
+      lifecycle.isRunning && !this.#node.isInstallingSnapshot && !context.room.isFull && !context.files.isLost
+    );
   }
 
   isRemoved(id: bigint): boolean {

@@ -33,6 +33,7 @@ export interface RequestsOptions extends RefusalState {
   readonly leadership: Leadership;
   readonly transport: PeerTransport | undefined;
   readonly cluster: Cluster;
+  readonly files?: { readonly isLost: boolean };
   readonly room: DiskRoom;
   readonly kv: MvccStore;
   readonly backlog: Backlog;
@@ -113,9 +114,10 @@ export class Requests {
     const nowMs = this.#clock.nowMs();
     this.#options.node.beginTurn(nowMs);
     this.#reads.flush();
-    // During a sync, proposals accumulate for the next batch.
+    // During a sync, proposals accumulate for the next batch. A sync that waits for lost files must not delay their refusal.
     const mustWait =
-      this.#driver.isSyncing || (this.#backlog.length > 0 && this.#options.room.holdsProposals(nowMs));
+      (this.#driver.isSyncing && this.#options.files?.isLost !== true) ||
+      (this.#backlog.length > 0 && this.#options.room.holdsProposals(nowMs));
     const hasMore = !mustWait && this.#proposals.flush();
     this.#driver.pump();
     if (hasMore) this.scheduleFlush();
