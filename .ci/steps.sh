@@ -307,3 +307,5 @@ platforms() { node test/package/platforms.test.mjs "$tools/runtimes"; }
 
 # It needs 3 GB of memory.
 full_disk() { TEST_EXHAUSTIVE=1 TEST_ROUNDS=4 TEST_TIMEOUT_SECONDS=1200 npm test -- storage/full-disk; }
+
+harmless_events() { TEST_EXHAUSTIVE=1 npm test -- storage/harmless-events; }
