@@ -71,7 +71,7 @@ const SYNC_PROBE = `async function probe({ startTestMember }) {
     worker.on('error', (error) => { throw error; });
   });
   const member = await startTestMember({ thread: false });
-  while (!hasSynced) await member.client.kv.put({ key: 'a', value: '1' });
+  do await member.client.kv.put('a', '1'); while (!hasSynced);
   await member.stop();
   console.log('synced');
 }`;
