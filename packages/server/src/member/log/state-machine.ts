@@ -63,7 +63,7 @@ export interface StateMachineOptions {
 }
 
 /** A refused request has no effect, but its entry counts as applied. */
-type Outcome = ApplyOutcome | EtcdError;
+type Outcome = ApplyOutcome | (EtcdError & { readonly kind?: undefined });
 
 /** An entry that is paused, or whose steps were abandoned. Nothing of it has reached the backend. */
 interface UnfinishedEntry {
@@ -229,9 +229,9 @@ export class StateMachine {
   }
 
   #respond(op: LogOp, outcome: Outcome, sink: ResultSink | undefined): void {
-    if (outcome instanceof EtcdError) fail(sink, outcome);
-    else if (outcome.kind === 'compaction')
+    if (outcome.kind === 'compaction')
       this.#followCompaction(outcome, op.kind === 'compaction' && op.request.physical, sink);
+    else if (outcome.kind !== 'done') fail(sink, outcome);
     else if (outcome.exceededQuota && !this.#hooks.requestSpace()) this.#hooks.quotaExceeded(sink);
     else if (outcome.result !== undefined) done(sink, outcome.result);
   }
