@@ -1,6 +1,6 @@
 // Keep-alive and TTL requests. Only the leader responds, after confirming its leadership: a partitioned leader would renew
 // leases that its successor has revoked, and deny those that it has granted. DESIGN.md has the safety argument.
-import { coverageMark, EtcdError, errors, keyFromLatin1 } from '@quorate/base';
+import { coverageMark, EtcdError, errors, keyFromLatin1, refusedBy } from '@quorate/base';
 import type {
   Forwarder,
   KeepAliveSink,
@@ -145,10 +145,10 @@ class TimeToLiveRequest implements LeaseRequest {
     const lease = lessor.get(this.#id);
     if (lease === undefined) this.#sink.answered(-1, 0, NO_KEYS);
     else if (!this.withKeys) this.#sink.answered(lessor.remainingSeconds(lease), lease.ttlSeconds, NO_KEYS);
-    else if (!hasRoomForKeys(lease)) this.#sink.failed(noRoomForKeys);
+    else if (!hasRoomForKeys(lease)) this.#sink.failed(refusedBy('lease-keys', noRoomForKeys));
     else {
       const size = keyFieldsSize(lease.keys());
-      if (size > MAX_ANSWER_BYTES) this.#sink.failed(answerTooLarge);
+      if (size > MAX_ANSWER_BYTES) this.#sink.failed(refusedBy('response-size', answerTooLarge));
       else {
         const fields = sortedKeyFields(lease.keys(), lease.keyCount, size);
         this.#list(lessor.remainingSeconds(lease), lease.ttlSeconds, fields);

@@ -1,7 +1,7 @@
 // The Lease service. Grants and revocations go through the log. Only the leader can serve keep-alives and TTL requests,
 // so the member forwards them.
 
-import { type EtcdError, emptyBytes, errors, type Timer } from '@quorate/base';
+import { countRefusal, type EtcdError, emptyBytes, errors, type Timer } from '@quorate/base';
 import {
   LeaseGrantResponse,
   LeaseKeepAliveRequest,
@@ -99,9 +99,10 @@ export function registerLease(dispatcher: Dispatcher, context: LeaseContext): vo
   dispatcher.unary(methods.Lease.LeaseLeases, (call) => list.respond(call));
 
   dispatcher.duplex(methods.Lease.LeaseKeepAlive, (stream, access) => {
-    if (stream.state === undefined && shared.streams >= assuredKeepAliveStreams && !heapRoom.fits(0))
+    if (stream.state === undefined && shared.streams >= assuredKeepAliveStreams && !heapRoom.fits(0)) {
+      countRefusal('keep-alive-streams');
       stream.end(noRoomForStream.code, noRoomForStream.message);
-    else new KeepAliveStream(context, stream, access, shared);
+    } else new KeepAliveStream(context, stream, access, shared);
   });
 }
 
