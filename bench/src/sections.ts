@@ -18,6 +18,7 @@ import { leases } from './workloads/leases.ts';
 import { memory } from './workloads/memory.ts';
 import { mixes } from './workloads/mixes.ts';
 import { noisyNeighbours } from './workloads/noisy-neighbour.ts';
+import { oldArchive } from './workloads/old-archive.ts';
 import { coldStart, mainThread, production, watchers } from './workloads/production.ts';
 import { proxyWorkloads, v2ProxyGet } from './workloads/proxies.ts';
 import { scale } from './workloads/scale.ts';
@@ -71,6 +72,7 @@ export const sections: readonly Section[] = [
   { id: 'proxies', baseline, workloads: proxyWorkloads },
   { id: 'auth', workloads: [authV3, authV2] },
   { id: 'archive', onDemand: true, workloads: archive },
+  { id: 'old-archive', onDemand: true, workloads: oldArchive },
   { id: 'wear', baseline, needs: 'mkfs.ext4', onDemand: true, workloads: wear },
   { id: 'idle', baseline, onDemand: true, workloads: [clusterIdle] },
   {

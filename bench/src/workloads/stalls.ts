@@ -62,7 +62,7 @@ function watchedRanges(): [Uint8Array, Uint8Array][] {
   ]);
 }
 
-async function loopReport(server: RunningServer): Promise<LoopReport | undefined> {
+export async function loopReport(server: RunningServer): Promise<LoopReport | undefined> {
   if (server.contender !== 'quorate') return undefined;
   const path = join(server.dataDir, 'probe');
   writeFileSync(path, '');
