@@ -60,6 +60,9 @@ function control(seed, settings) {
   return controls.get(key);
 }
 
+/** The recorded seeds are those of new clusters. */
+const settingsOf = ({ provoke }) => ({ startsBelow: 0, ...provoke?.settings });
+
 function candidateSeeds({ profile, provoke }, count) {
   const seeds = [];
   for (let seed = 1; seeds.length < count; seed++)
@@ -70,7 +73,7 @@ function candidateSeeds({ profile, provoke }, count) {
 /** @returns how the mutation was caught @throws Error if it was not */
 async function check(mutation, simulator) {
   const { name, provoke } = mutation;
-  const settings = provoke?.settings ?? {};
+  const settings = settingsOf(mutation);
   const hinted = name in hints ? [hints[name]] : [];
   const budget = Number(options.seeds ?? provoke?.seeds ?? SEARCH_SEEDS);
   const seeds = [...new Set([...hinted, ...candidateSeeds(mutation, budget)])];
@@ -94,7 +97,7 @@ async function check(mutation, simulator) {
 async function measureRate(mutation, simulator) {
   const caught = [];
   for (const seed of candidateSeeds(mutation, Number(options.rate))) {
-    const violation = await simulator.run(seed, mutation.provoke?.settings);
+    const violation = await simulator.run(seed, settingsOf(mutation));
     if (violation !== null) caught.push(`${seed} ${violation.checker}`);
   }
   return `by ${caught.length} of ${options.rate} seeds (${caught.join(', ')})`;

@@ -71,7 +71,7 @@ export class Connection {
       path,
       peer: this.#peer,
       headers: options.headers,
-      deadlineMs: (options.deadlineMs ?? Number.POSITIVE_INFINITY) * clock.rate,
+      deadlineMs: clock.localMs(options.deadlineMs ?? Number.POSITIVE_INFINITY),
       drainConnection: () => {
         this.isDraining = true;
       },

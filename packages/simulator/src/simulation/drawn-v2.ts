@@ -62,7 +62,7 @@ function follow(world: World, node: SimNode, request: V2Call, response: SimRespo
   const model = world.model!;
   const judge = (): void => {
     const { body, headersSent, writableEnded } = response;
-    const appliedIndex = node.member!.appliedIndex();
+    const appliedIndex = model.replay.indexOf(node.member!.appliedIndex());
     const isOpen = node.isUp && !writableEnded;
     response.destroy();
     if (!headersSent || isUnmodelled(response)) return;

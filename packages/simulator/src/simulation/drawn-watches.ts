@@ -38,7 +38,7 @@ export class DrawnWatches {
     else if (request.createRequest !== undefined) this.#open(node, message);
     else return;
     const stream = this.#stream;
-    stream?.model.sent(request, stream.node.member?.appliedIndex() ?? 0);
+    stream?.model.sent(request, this.#checker.replay.indexOf(stream.node.member?.appliedIndex()));
     if (stream === undefined || !draw.chance(0.2)) return;
     stream.call.stall();
     this.#world.after(draw.between(10, 2000), stream.call.drain);

@@ -30,8 +30,10 @@ interface KeyHistory {
 export class RevisionLog {
   readonly #report: Report;
   readonly #nowMs: () => number;
-  /** By revision; the first two are empty. */
-  readonly #revisions: LoggedEvent[][] = [[], []];
+  /** The revision of the empty store. */
+  #first = 1;
+  /** From that revision on. */
+  readonly #revisions: LoggedEvent[][] = [[]];
   readonly #keys = new Map<string, KeyHistory>();
   readonly #values = new Map<string, LoggedEvent[]>();
   /** Told of every event when it is first seen. */
@@ -42,14 +44,19 @@ export class RevisionLog {
     this.#nowMs = nowMs;
   }
 
+  /** To be called before anything is appended. */
+  startAt(revision: number): void {
+    this.#first = revision;
+  }
+
   /** Newest revision that some member has applied. */
   get last(): number {
-    return this.#revisions.length - 1;
+    return this.#first + this.#revisions.length - 1;
   }
 
   /** Changes of a revision, in order. */
   at(revision: number): readonly LoggedEvent[] {
-    return this.#revisions[revision] ?? [];
+    return this.#revisions[revision - this.#first] ?? [];
   }
 
   /** Every put of this value. */
@@ -86,7 +93,7 @@ export class RevisionLog {
   /** Changes of keys in a range in revisions from `from` to `to`, in order. */
   changes(start: string, end: string, from: number, to: number): LoggedEvent[] {
     const found: LoggedEvent[] = [];
-    for (let revision = Math.max(from, 2); revision <= to; revision++) {
+    for (let revision = Math.max(from, this.#first + 1); revision <= to; revision++) {
       for (const event of this.at(revision)) if (isInRange(event.key, start, end)) found.push(event);
     }
     return found;
@@ -103,7 +110,7 @@ export class RevisionLog {
 
   /** Somebody saw this record appended at a revision. */
   append(who: string, revision: number, sub: number, deleted: boolean, record: Uint8Array): void {
-    const known = this.#revisions[revision]?.[sub];
+    const known = this.at(revision)[sub];
     if (known !== undefined) {
       if (known.deleted !== deleted || !equalBytes(known.bytes, record)) {
         this.#report(
@@ -166,7 +173,7 @@ export class RevisionLog {
     }
     history.events.push(event);
     if (sub === 0) this.#revisions.push([event]);
-    else (this.#revisions[revision] as LoggedEvent[]).push(event);
+    else (this.#revisions.at(-1) as LoggedEvent[]).push(event);
     for (const listener of this.listeners) listener(event, who);
   }
 }

@@ -118,6 +118,8 @@ export type Incident =
 /** The settings other than the profile and the weights. */
 export interface RunSettings {
   readonly members: number;
+  /** Revisions, indexes and clocks start just below this number; 0: the cluster is new. See `age.ts`. */
+  readonly startsBelow: number;
   /** Virtual time with clients and faults; the time to recover comes on top. */
   readonly durationMs: number;
   /** Clients and faults are at work in bursts; between them they rest (`phases.ts`). 0: no rests. */
@@ -292,6 +294,7 @@ function drawMixed(seed: number): SimSettings {
   const drawn: SimSettings = {
     profile: 'mixed',
     members,
+    startsBelow: 0,
     durationMs: draw.pick([20_000, 40_000, 60_000, 120_000]),
     burstMs: 0,
     restMs: 0,
@@ -367,6 +370,9 @@ function focused<K extends string>(
   return Object.fromEntries(weights) as Record<K, number>;
 }
 
+/** It has no common divisor with the period of the profiles, so each of them gets aged seeds. */
+const AGED_ONE_IN = 5;
+
 /** The settings of a seed. A run with given faults or operations consists of those alone, unless it names a profile. */
 export function drawSettings(seed: number, given: GivenSettings = {}): SimSettings {
   const isScripted = (given.faults ?? given.operations) !== undefined;
@@ -379,8 +385,12 @@ export function drawSettings(seed: number, given: GivenSettings = {}): SimSettin
   const drawn = { ...mixed, ...focus, profile };
   // Compaction cannot reclaim the space of users and roles, so they would fill a tiny quota for good.
   const hasQuota = (given.quotaBytes ?? drawn.quotaBytes) > 0;
+  // Regressions give such settings, so their recorded seeds keep their timelines.
+  const isAged =
+    seed % AGED_ONE_IN === 0 && !isScripted && !(given.profile || given.selfHeal || given.runbook);
   return {
     ...drawn,
+    ...(isAged ? { startsBelow: seed % 2 === 1 ? 2 ** 31 : 2 ** 32 } : {}),
     ...(isScripted || hasQuota ? { tenants: 0 } : {}),
     ...(isScripted ? { drawnShare: 0 } : {}),
     ...given,

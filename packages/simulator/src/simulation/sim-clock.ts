@@ -1,9 +1,8 @@
 // The clock of one simulated machine: virtual time at its own rate, a wall clock that can be set, and time that passes
 // while its process is kept busy (a slow disk, a pause), during which none of its events run.
 import { type Clock, coverageMark, type Timer } from '@quorate/base';
+import { type Age, NEW_CLUSTER } from './age.ts';
 import { type EventOwner, type Scheduler, TURN_MS } from './scheduler.ts';
-
-const WALL_START_MS = 1_790_000_000_000;
 
 export class SimClock implements Clock, EventOwner {
   life = 0;
@@ -16,8 +15,13 @@ export class SimClock implements Clock, EventOwner {
   #latestOffsetMs = 0;
   #earliestOffsetMs = 0;
   readonly #scheduler: Scheduler;
+  readonly #uptimeMs: number;
+  /** The wall clock when `nowMs` was 0. */
+  readonly #wallStartMs: number;
 
-  constructor(scheduler: Scheduler, rate: number) {
+  constructor(scheduler: Scheduler, rate: number, { uptimeMs, wallMs }: Age = NEW_CLUSTER) {
+    this.#uptimeMs = uptimeMs;
+    this.#wallStartMs = wallMs - uptimeMs;
     this.#scheduler = scheduler;
     this.rate = rate;
   }
@@ -28,7 +32,12 @@ export class SimClock implements Clock, EventOwner {
   }
 
   nowMs(): number {
-    return this.worldMs * this.rate;
+    return this.localMs(this.worldMs);
+  }
+
+  /** What `nowMs` returns at a time of the world. */
+  localMs(worldMs: number): number {
+    return this.#uptimeMs + worldMs * this.rate;
   }
 
   /** Sets the wall clock. */
@@ -40,16 +49,16 @@ export class SimClock implements Clock, EventOwner {
 
   /** What the wall clock would say if it had only been set forward. */
   latestWallMs(): number {
-    return Math.ceil(WALL_START_MS + this.#latestOffsetMs + this.nowMs());
+    return Math.ceil(this.#wallStartMs + this.#latestOffsetMs + this.nowMs());
   }
 
   /** A lower bound of the wall clock since `nowMs` returned this. */
   earliestWallMs(sinceMs: number): number {
-    return Math.floor(WALL_START_MS + this.#earliestOffsetMs + sinceMs);
+    return Math.floor(this.#wallStartMs + this.#earliestOffsetMs + sinceMs);
   }
 
   wallMs(): number {
-    return Math.floor(WALL_START_MS + this.wallOffsetMs + this.nowMs());
+    return Math.floor(this.#wallStartMs + this.wallOffsetMs + this.nowMs());
   }
 
   setTimer(delayMs: number, fn: () => void): Timer {

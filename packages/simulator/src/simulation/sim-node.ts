@@ -32,6 +32,7 @@ import type { GrpcRouter, HttpHandler } from '@quorate/wire';
 import { SimDisk, type SimOperation } from '../sim-disk.ts';
 import type { SimLoss } from '../sim-disk-content.ts';
 import { addressOf } from './addresses.ts';
+import { ageOf } from './age.ts';
 import { Draw } from './draw.ts';
 import { processSettings } from './restart-settings.ts';
 import type { RevisionLog } from './revision-log.ts';
@@ -156,7 +157,7 @@ export class SimNode {
     this.name = `m${index}`;
     this.url = addressOf(index);
     const draw = new Draw(seed, 'node', index);
-    this.clock = new SimClock(scheduler, 1 + settings.clockDrift * draw.between(-1, 1));
+    this.clock = new SimClock(scheduler, 1 + settings.clockDrift * draw.between(-1, 1), ageOf(world));
     this.#diskDraw = new Draw(seed, 'disk', index);
     this.disk = this.#emptyDisk();
   }

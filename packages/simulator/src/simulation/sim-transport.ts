@@ -267,7 +267,7 @@ export class SimTransport implements PeerTransport {
     if (target === undefined || !target.isUp) return undefined;
     const upSinceMs = this.#world.network.upSinceMs(this.#node.index, target.index);
     if (upSinceMs === undefined) return undefined;
-    return Math.max(upSinceMs, target.upSinceMs, this.#node.upSinceMs) * this.#node.clock.rate;
+    return this.#node.clock.localMs(Math.max(upSinceMs, target.upSinceMs, this.#node.upSinceMs));
   }
 
   versionOf(id: bigint): string | undefined {

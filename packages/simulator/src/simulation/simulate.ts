@@ -1,5 +1,6 @@
 // One run: a seed in, a result out.
 import { type Probes, withProbes } from '@quorate/base';
+import { ageCluster } from './aged-cluster.ts';
 import { HealWorld } from './healing/heal-world.ts';
 import { compareRunbook } from './healing/runbooks/compare.ts';
 import { inMacrotask } from './microtasks.ts';
@@ -46,6 +47,7 @@ export async function simulate(
         if (settings.runbook !== '') return compareRunbook(seed, settings, options.onTrace);
         if (settings.selfHeal) return new HealWorld(seed, settings, options.onTrace).run();
         const world = new World(seed, settings, options.onTrace);
+        if (settings.startsBelow > 0) ageCluster(world);
         options.script?.(world);
         return world.run();
       }),

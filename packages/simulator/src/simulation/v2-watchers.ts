@@ -1,6 +1,7 @@
 // Clients that watch the v2 tree: once or as a stream, one key or all below a directory, over members and crashes. One more
 // watch on every member, on everything, writes down what happened.
 import { unixNanoOf, V2Error, type V2Watcher } from '@quorate/v2store';
+import { ageOf } from './age.ts';
 import { V2Log, V2WatchJudge } from './checkers/v2-watches.ts';
 import { Draw } from './draw.ts';
 import type { SimNode } from './sim-node.ts';
@@ -37,6 +38,7 @@ class V2Follower {
     this.#stream = this.#draw.chance(0.5);
     const name = `v2 ${this.#stream ? 'stream' : 'wait'} ${number}`;
     this.judge = new V2WatchJudge(name, path, recursive, log, world.report);
+    this.judge.nextIndex = log.last + 1;
   }
 
   /** Looks after the watch; called from time to time. */
@@ -105,6 +107,7 @@ export class V2Watchers {
       world.report,
       () => Math.max(...world.machines.map(({ clock }) => clock.latestWallMs())),
       (index) => world.model?.replay.isV2Refresh(index) === true,
+      ageOf(world).v2Index,
     );
     for (let number = 0; number < world.settings.v2Watchers; number++) {
       const follower = new V2Follower(world, this.#log, number);

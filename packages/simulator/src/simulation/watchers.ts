@@ -4,6 +4,7 @@ import { EtcdError } from '@quorate/base';
 import { Event, KeyValue, services, WatchRequest, type WatchResponse } from '@quorate/proto';
 import { tryElsewhere } from '@quorate/server/internal';
 import type { EventType } from '@quorate/storage';
+import { ageOf } from './age.ts';
 import { WatchJudge } from './checkers/watches.ts';
 import type { OpenCall } from './connection.ts';
 import { Draw } from './draw.ts';
@@ -35,7 +36,15 @@ export class Watcher {
       ['lease/', 'lease0'],
       [one, ''],
     ]);
-    this.judge = new WatchJudge(`watcher${number}`, start, end, 1, world.log, world.report, world.compaction);
+    this.judge = new WatchJudge(
+      `watcher${number}`,
+      start,
+      end,
+      ageOf(world).revision,
+      world.log,
+      world.report,
+      world.compaction,
+    );
     this.#client = new SimClient(world, this.judge.name, drawClientKind(this.#draw));
     this.#tend();
   }

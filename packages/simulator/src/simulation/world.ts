@@ -6,6 +6,7 @@ import type { Message } from '@quorate/raft';
 import type { ClusterInquirer, PeerReceiver, PeerTransport, TransportCluster } from '@quorate/server';
 import { REMOVED_TEXT } from '@quorate/server/internal';
 import { SimCrash } from '../sim-disk.ts';
+import { ageOf } from './age.ts';
 import { ArchiveChecker } from './checkers/archive.ts';
 import { ElectionChecker } from './checkers/elections.ts';
 import { LeaderCompletenessChecker } from './checkers/leader-completeness.ts';
@@ -206,7 +207,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     }
     this.counts.set('terms', this.#elections.terms);
     this.counts.set('states compared', this.#states.compared);
-    this.counts.set('revisions', this.log.last);
+    this.counts.set('revisions', this.log.last - ageOf(this).revision + 1);
     if (this.quota.refused > 0) this.counts.set('refused for want of space', this.quota.refused);
     this.counts.set('leases expired', this.leases.expired);
     return {

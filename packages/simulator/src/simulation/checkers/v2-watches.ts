@@ -17,13 +17,15 @@ interface LoggedV2Event {
 
 export class V2Log {
   readonly #report: Report;
-  /** By index. */
+  readonly #first: number;
+  /** From the index `#first` on, at which the run starts. */
   readonly #events: (LoggedV2Event | undefined)[] = [undefined];
   /** The latest wall clock that any member can have had. */
   readonly #latestWallMs: () => number;
   readonly #isRefresh: (index: number) => boolean;
 
-  constructor(report: Report, latestWallMs: () => number, isRefresh: (index: number) => boolean) {
+  constructor(report: Report, latestWallMs: () => number, isRefresh: (index: number) => boolean, first = 0) {
+    this.#first = first;
     this.#isRefresh = isRefresh;
     this.#report = report;
     this.#latestWallMs = latestWallMs;
@@ -31,18 +33,18 @@ export class V2Log {
 
   /** Index of the newest event that some member has applied. */
   get last(): number {
-    return this.#events.length - 1;
+    return this.#first + this.#events.length - 1;
   }
 
   at(index: number): LoggedV2Event | undefined {
-    return this.#events[index];
+    return this.#events[index - this.#first];
   }
 
   /** A member has applied an event; all must apply the same. */
   note(who: string, event: V2Event): void {
     const { modifiedIndex: index, key, value } = event.node;
     const logged = { action: event.action, key, value, previous: event.prevNode?.value };
-    const known = this.#events[index];
+    const known = this.at(index);
     if (known !== undefined) {
       if (describe(known) !== describe(logged))
         this.#report(
@@ -54,7 +56,7 @@ export class V2Log {
     while (this.#isRefresh(this.last + 1)) this.#events.push(undefined);
     if (index !== this.last + 1)
       this.#report('v2-watch', `${who}: v2 event ${index} follows ${this.last}; those between are missing`);
-    this.#events[index] = logged;
+    this.#events[index - this.#first] = logged;
     if (event.action === 'expire') this.#expired(who, event);
   }
 

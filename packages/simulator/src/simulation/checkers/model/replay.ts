@@ -7,6 +7,7 @@ import { V2Error } from '@quorate/v2store';
 import { difference, show } from '../../../model/expected.ts';
 import { type Call, execute } from '../../../model/model.ts';
 import { EMPTY_STATE, type State } from '../../../model/state.ts';
+import { ageOf } from '../../age.ts';
 import type { SimNode } from '../../sim-node.ts';
 import type { World } from '../../world.ts';
 import { readEntry } from './entries.ts';
@@ -14,8 +15,9 @@ import { readEntry } from './entries.ts';
 const withV2Index = (state: State, index: number): State => ({ ...state, v2: { ...state.v2, index } });
 
 export class Replay {
-  /** By log index. */
-  readonly states: State[] = [EMPTY_STATE];
+  /** By log index. The model counts indexes from the one at which the run starts. */
+  readonly states: State[];
+  readonly #firstIndex: number;
   readonly #world: World;
   readonly #onChange: (call: Call, index: number) => void;
   /** The entries that some member has written and none has applied, by index and term. */
@@ -28,16 +30,25 @@ export class Replay {
   constructor(world: World, onChange: (call: Call, index: number) => void) {
     this.#world = world;
     this.#onChange = onChange;
+    const { revision, logIndex, v2Index } = ageOf(world);
+    const aged = { ...EMPTY_STATE, keys: { ...EMPTY_STATE.keys, revision }, compacted: revision };
+    this.states = [logIndex === 0 ? EMPTY_STATE : withV2Index(aged, v2Index)];
+    this.#firstIndex = logIndex;
     world.raft.tree.onWritten = (entry) => {
-      const { index, term } = entry;
+      const index = entry.index - logIndex;
       if (index > this.index)
-        this.#written.set(index, (this.#written.get(index) ?? new Map()).set(term, entry));
+        this.#written.set(index, (this.#written.get(index) ?? new Map()).set(entry.term, entry));
     };
   }
 
   /** The highest index that a member has applied. */
   get index(): number {
     return this.states.length - 1;
+  }
+
+  /** The position of a member's log index in `states`. */
+  indexOf(logIndex = 0): number {
+    return Math.max(0, logIndex - this.#firstIndex);
   }
 
   get newest(): State {
@@ -54,14 +65,14 @@ export class Replay {
   /** To be called between the entries that a member applies. */
   applied({ name, member }: SimNode): void {
     if (member === undefined) return;
-    const index = member.appliedIndex();
+    const index = this.indexOf(member.appliedIndex());
     if (this.#unobserved.delete(index))
       this.states[index] = withV2Index(this.states[index]!, member.v2.index);
     if (index <= this.index) return;
     let call: Call | undefined;
     while (this.index < index) call = this.#applyNext(member);
     // After a restart, the store can be ahead of the applied index.
-    if (member.kv.consistentIndex > index) return;
+    if (member.kv.consistentIndex > member.appliedIndex()) return;
     const { keys, compacted, leases, auth, v2 } = this.newest;
     const problem = difference(
       { revision: keys.revision, compacted, leases: leases.size, auth: auth.revision, v2: v2.index },
@@ -73,16 +84,22 @@ export class Replay {
         v2: member.v2.index,
       },
     );
-    if (problem) this.#world.report('model-state', `${name}${problem} after entry ${index}: ${show(call)}`);
+    if (problem)
+      this.#world.report(
+        'model-state',
+        `${name}${problem} after entry ${member.appliedIndex()}: ${show(call)}`,
+      );
   }
 
   #applyNext(member: Member): Call | undefined {
     const before = this.newest;
     const index = this.index + 1;
-    const entry = this.#written.get(index)?.get(this.#world.raft.tree.termAt(member.term(), index) ?? 0);
+    const entry = this.#written
+      .get(index)
+      ?.get(this.#world.raft.tree.termAt(member.term(), this.#firstIndex + index) ?? 0);
     assert(entry !== undefined, 'an applied entry is in some WAL');
     this.#written.delete(index);
-    const isObserved = index === member.appliedIndex();
+    const isObserved = index === this.indexOf(member.appliedIndex());
     if (!isObserved) this.#unobserved.add(index);
     const { call, alarm, isAboutCluster } = readEntry(entry);
     let state = call === undefined ? before : execute(before, call).state;

@@ -81,7 +81,7 @@ export class ModelChecker {
 
   /** A member responds in the middle of an entry, so `judge` runs once the model has applied that too. It gets the entry's index. */
   afterApply({ member }: SimNode, judge: (index: number) => void): void {
-    const index = Math.max(member!.appliedIndex(), member!.kv.consistentIndex);
+    const index = this.replay.indexOf(Math.max(member!.appliedIndex(), member!.kv.consistentIndex));
     this.#waiting.push({ index, revision: member!.revision(), judge: () => judge(index) });
   }
 
@@ -141,7 +141,7 @@ export class ModelChecker {
       this.#unclaimed.delete(index);
       return undefined;
     }
-    const oldest = mayBeStale(call, actual) ? arrivedIndex : sentIndex;
+    const oldest = mayBeStale(call, actual) ? this.replay.indexOf(arrivedIndex) : sentIndex;
     const isRightAt = (index: number): boolean => {
       // A member checks some requests before it proposes them, and so before the alarm.
       const before = 'code' in actual ? { ...states[index]!, isFull: false } : states[index]!;
@@ -163,9 +163,12 @@ export class ModelChecker {
   #isPermittedLocally({ call, arrivedIndex }: Exchange): boolean {
     const { states } = this.replay;
     if (call.method === 'LeaseKeepAlive')
-      return states.slice(arrivedIndex).some((state) => !('code' in execute(state, call).response));
+      return states
+        .slice(this.replay.indexOf(arrivedIndex))
+        .some((state) => !('code' in execute(state, call).response));
     return (
-      (call.method === 'Compact' || call.method === 'LeaseTimeToLive') && !states[arrivedIndex]!.auth.enabled
+      (call.method === 'Compact' || call.method === 'LeaseTimeToLive') &&
+      !states[this.replay.indexOf(arrivedIndex)]!.auth.enabled
     );
   }
 
@@ -174,7 +177,7 @@ export class ModelChecker {
     const { states, newest } = this.replay;
     return {
       ...expected,
-      header: header(between(states[arrivedIndex]!.keys.revision, newest.keys.revision)),
+      header: header(between(states[this.replay.indexOf(arrivedIndex)]!.keys.revision, newest.keys.revision)),
     };
   }
 }

@@ -13,11 +13,11 @@ export const EMPTY_LOG: Position = { index: 0, term: 0 };
 export const describePosition = ({ index, term }: Position): string => `entry ${index} of term ${term}`;
 
 /** The founding entries have this term, which has no leader. */
-const FOUNDING_TERM = 1;
+export const FOUNDING_TERM = 1;
 
 export class LogTree {
-  /** The log starts with one entry for each. */
-  readonly founders: number;
+  /** The last entry that the founders start with. A new cluster has one for each of them. */
+  foundingIndex: number;
   /** The highest entry that a leader has been entitled to commit. */
   committed: Position;
   /** The highest commit index that a member has shown. */
@@ -28,8 +28,14 @@ export class LogTree {
   readonly #starts = new Map<number, Position>([[FOUNDING_TERM, EMPTY_LOG]]);
 
   constructor(founders: number) {
-    this.founders = founders;
+    this.foundingIndex = founders;
     this.committed = { index: founders, term: FOUNDING_TERM };
+  }
+
+  /** The founders start from a snapshot at this index. */
+  startAt(index: number): void {
+    this.foundingIndex = index;
+    this.committed = { index, term: FOUNDING_TERM };
   }
 
   hasLeader(term: number): boolean {

@@ -105,7 +105,7 @@ export class ProcessChecker {
     this.#replication.announcing(index);
     if (view.changes.some((change) => change <= index)) {
       view.changes = view.changes.filter((change) => change > index);
-      if (term === view.ledTerm && index > tree.founders) checkVoters(view);
+      if (term === view.ledTerm && index > tree.foundingIndex) checkVoters(view);
     }
   }
 

@@ -17,7 +17,7 @@ export class ReplicationChecker {
 
   constructor(view: MemberView) {
     this.#view = view;
-    this.#provenCommit = Math.max(view.wal.written.commit, view.tree.founders);
+    this.#provenCommit = Math.max(view.wal.written.commit, view.tree.foundingIndex);
   }
 
   elected(): void {
