@@ -11,7 +11,7 @@ slow_files=(test/src/bundle/{node-flags,rewritten}.long
   {test/src/storage,packages/ctl/src/etcdutl}/repair.long test/src/storage/lost-files/lost-files.long
   packages/ctl/src/etcdutl/repair-backup.long
   test/src/{docs/runbooks,faults/spin,discovery/discovery,auth/migration,console/etcdctl-ui}.long)
-slow_cluster_files=(test/src/cluster/{evidence,histories,restored-minority,small-heap,piles{,-stored,-waking},large-clusters.timed}.long)
+slow_cluster_files=(test/src/cluster/{evidence,histories,restored-survivor,small-heap,piles{,-stored,-waking},large-clusters.timed}.long)
 
 system_packages() {
   local packages=(etcd-server etcd-client etcd-discovery golang-etcd-server-dev golang-github-stretchr-testify-dev
