@@ -19,9 +19,15 @@ const filesIn = (folder: string): string[] =>
 
 test('every variable is listed, and every listed variable is read', () => {
   const files = [
-    ...['test/src', 'test/package', 'test/power-loss', 'test/robustness', 'bench/src', 'scripts'].flatMap(
-      filesIn,
-    ),
+    ...[
+      'test/src',
+      'test/package',
+      'test/faults',
+      'test/power-loss',
+      'test/robustness',
+      'bench/src',
+      'scripts',
+    ].flatMap(filesIn),
     ...readdirSync(join(projectRoot, 'packages'))
       .flatMap((name) => filesIn(`packages/${name}/src`))
       .filter((path) => /\.test\.ts$|testing|simulator/.test(path)),
