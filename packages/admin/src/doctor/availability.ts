@@ -1,7 +1,8 @@
 // Findings about members that do not work, and about the quorum.
-import { formatCount, plural } from '../format.ts';
+import { formatCount, formatSize, plural } from '../format.ts';
 import { AS_TABLE, atCluster, checkAgain, statusTable, topAt } from './commands.ts';
 import {
+  bytesPerSecondFrom,
   type Condition,
   conditionOf,
   conditionsOf,
@@ -20,7 +21,7 @@ import {
   type RespondingMember,
   responding,
 } from './facts.ts';
-import { MTU_ADVICE } from './large-packets.ts';
+import { isReceivingEntries, MTU_ADVICE } from './large-packets.ts';
 import { isSaturated, loadOf, travelMs } from './load.ts';
 import { moveToConnected, oneWayLink } from './peer-links.ts';
 import { settingsOf } from './settings.ts';
@@ -71,10 +72,22 @@ function overload(facts: ClusterFacts, member: MemberFacts, symptom: string): De
   };
 }
 
-function stall({ name, metrics, read }: MemberFacts): Description {
-  const reason = metrics?.label('quorate_member_sick', 'reason') ?? '';
+function stall(facts: ClusterFacts, member: RespondingMember): Description {
+  const { name, metrics, read } = member;
+  const reason = metrics.label('quorate_member_sick', 'reason') ?? '';
   const failure = read !== undefined && 'error' in read ? ` (${read.error})` : '';
-  const isDisk = metrics?.sum('quorate_member_sick', (labels) => labels['reason'] === 'disk-stalled');
+  const isDisk = metrics.sum('quorate_member_sick', (labels) => labels['reason'] === 'disk-stalled');
+  const leader = leaderOf(facts);
+  if (!isDisk && !reason.endsWith('-stalled') && leader && isReceivingEntries(member, leader)) {
+    const rate = formatSize(bytesPerSecondFrom(member, leader.id));
+    return {
+      check: 'member-stalled',
+      severity: 'critical',
+      problem: `${name} is catching up with ${leader.name} at ${rate} a second, and a linearizable read fails${failure}.`,
+      advice:
+        'If this lasts, check the bandwidth and packet loss of the link between them, and then its disk.',
+    };
+  }
   const cause = isDisk
     ? 'its disk does not complete writes'
     : reason.endsWith('-stalled')
@@ -204,7 +217,7 @@ function describe(facts: ClusterFacts, member: MemberFacts, condition: Condition
     case 'out-of-connections':
       return connectionLimit(member);
     case 'stalled':
-      return stall(member);
+      return stall(facts, member as RespondingMember);
     case 'overloaded':
       return { ...overload(facts, member, 'reads time out'), severity: 'critical' };
     case 'cut-off':

@@ -45,6 +45,11 @@ export function cannotReach(from: RespondingMember, to: MemberFacts): boolean {
   return ![metrics, earlierMetrics].some((one) => seesPeer({ metrics: one }, to.id));
 }
 
+/** Whether `from` has measured that only its small packets reach the peer. */
+export function dropsLargePackets({ metrics }: MemberFacts, { id }: MemberFacts): boolean {
+  return (metrics?.sum('quorate_peer_drops_large_packets', (labels) => labels['To'] === id) ?? 0) > 0;
+}
+
 function isConnected(facts: ClusterFacts, { id }: MemberFacts): boolean {
   const leader = leaderOf(facts);
   return (leader === undefined ? responding(facts) : [leader]).some((peer) => seesPeer(peer, id));
@@ -201,6 +206,12 @@ function hasSeparatedVoters(facts: ClusterFacts): boolean {
   return voters.some((one) => voters.some((other) => cannotReach(one, other) && cannotReach(other, one)));
 }
 
+/** One direction is enough, because either voter may have to send entries to the other. */
+function hasVotersWithoutLargePackets(facts: ClusterFacts): boolean {
+  const voters = facts.members.filter((one) => !one.isLearner && countsTowardsQuorum(facts, one));
+  return voters.some((one) => voters.some((other) => dropsLargePackets(one, other)));
+}
+
 /** How many failures the cluster can survive. */
 export function toleranceOf(facts: ClusterFacts): Verdict {
   const verdict = assess(facts, (member) => countsTowardsQuorum(facts, member));
@@ -209,7 +220,8 @@ export function toleranceOf(facts: ClusterFacts): Verdict {
   if (!servesReads(facts)) return { tone: 'bad', title: 'The cluster serves no reads', detail: count };
   if (verdict.tone !== 'bad') {
     const title = 'The cluster may not survive a member failure while a link is broken';
-    return hasSeparatedVoters(facts) ? { tone: 'warn', title, detail: count } : verdict;
+    const hasBrokenLink = hasSeparatedVoters(facts) || hasVotersWithoutLargePackets(facts);
+    return hasBrokenLink ? { tone: 'warn', title, detail: count } : verdict;
   }
   const shortage = spaceShortageOf(facts);
   if (shortage !== undefined) return shortage;

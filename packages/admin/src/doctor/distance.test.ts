@@ -1,8 +1,9 @@
 // Members that are far away, or behind a link that drops large packets.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { toleranceOf } from './condition.ts';
 import type { MemberFacts } from './facts.ts';
-import { lacks, member, report, TIMED_OUT } from './testing/members.ts';
+import { connection, lacks, member, report, TIMED_OUT } from './testing/members.ts';
 
 const checks = (...members: MemberFacts[]) =>
   report(...members)
@@ -39,6 +40,17 @@ test('a measured loss of large packets replaces its symptoms, but not a second p
   assert.match(checks(leader, member('b'), hungDisk), /^mtu,member-stalled/);
 });
 
+test('a cluster is not said to survive a failure while large packets between voters are dropped', () => {
+  const drops = (id: string) => ({ [`quorate_peer_drops_large_packets{To="${id}"}`]: 1 });
+  const titleOf = (...members: MemberFacts[]) =>
+    toleranceOf({ members: [member('b'), ...members], nowMs: 0, connection }).title;
+  assert.match(titleOf(member('a'), member('c', drops('a'))), /may not survive/);
+  assert.match(titleOf(member('a', drops('c')), silent('small-only')), /may not survive/);
+  assert.match(titleOf(member('a', drops('c')), member('c', {}, TIMED_OUT)), /cannot survive another/);
+  const learner = member('d', drops('a'), { isLearner: true });
+  assert.match(titleOf(member('a', drops('d')), member('c'), learner), /can survive 1/);
+});
+
 test('a follower that gets heartbeats and no entries is not blamed on its disk', () => {
   const behind = { etcd_server_proposals_committed_total: 10, etcd_server_proposals_applied_total: 10 };
   const judge = (sent: number, received: number, values = {}) =>
@@ -51,6 +63,22 @@ test('a follower that gets heartbeats and no entries is not blamed on its disk',
   assert.equal(judge(20, 500), 'member-stalled');
   assert.equal(judge(500, 1e6), 'member-stalled');
   assert.equal(judge(500, 500, { etcd_server_proposals_applied_total: 9 }), 'member-stalled');
+});
+
+test('a follower that waits for entries on a slow link is not told to stop', () => {
+  const behind = { etcd_server_proposals_committed_total: 10, etcd_server_proposals_applied_total: 10 };
+  const adviceAt = (received: number, values = {}) => {
+    const follower = hearing('c', 'a', received, { ...behind, ...values }, TIMED_OUT);
+    return report(hearing('a', 'c', 500), member('b'), follower)[0]?.advice ?? '';
+  };
+  // Go etcd counts a message only once it is complete, so a slow link can show nothing but heartbeats.
+  for (const received of [500, 16_000]) {
+    assert.match(adviceAt(received), /bandwidth/);
+    assert.doesNotMatch(adviceAt(received), /stop it/);
+  }
+  assert.match(adviceAt(16_000, { etcd_server_proposals_applied_total: 9 }), /^Check its disk/);
+  for (const reason of ['disk-stalled', 'apply-stalled'])
+    assert.match(adviceAt(16_000, { [`quorate_member_sick{reason="${reason}"}`]: 1 }), /^Check its disk/);
 });
 
 test('a busy member is not overloaded because its reads travel far', () => {
