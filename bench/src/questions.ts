@@ -133,7 +133,7 @@ A new member is timed from its start until it has all keys. The page cache is no
 A follower restarts, and a leader change lasts from the leader's SIGKILL until both others have granted a lease.`,
     layout: 'figures',
     figures: [
-      ['large-store', /: new member$|^2\.0 GB: (restart|database|snapshot)$/],
+      ['large-store', /: new member$|^2\.0 GB: (restart|database.*|snapshot)$/],
       ['scale', /^5 M keys: (RSS|restart)$/],
       ['stalls', /^(watch catch-up|snapshot|compaction|defragment): get p99$/, '1 M revisions, during $'],
       ['leases', /: (granted at|RSS of the leader|restart|leader change)$/],
@@ -142,10 +142,11 @@ A follower restarts, and a leader change lasts from the leader's SIGKILL until b
   {
     title: 'Disk wear',
     text: `One member, alone on ext4, takes 20 puts a second of 256 bytes to 1000 keys. The loop device's own
-counter is read around a window of 20 s (\`--seconds 4\`), and scaled to a day. The store is new, and the window has no compaction. The section needs root.
-[Small devices](../operations/SMALL-DEVICES.md) explains the second row.`,
+counter is read around a window of 20 s (\`--seconds 4\`), and scaled to a day. The window has no compaction.
+[Small devices](../operations/SMALL-DEVICES.md) explains the second row. In the workload "third compaction", 20 000 keys of 1 KiB are updated in random order and compacted
+60 000 revisions behind, as kube-apiserver does. The section needs root.`,
     layout: 'figures',
-    figures: [['wear', /: written$/]],
+    figures: [['wear', /: (written|database)$/]],
   },
   {
     title: 'The archive',

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdClient } from '@quorate/client';
 import { type RunningServer, startServer } from '../servers.ts';
 import type { Figure, Workload } from '../workload.ts';
+import { ageStore } from './aged-store.ts';
 import { fill } from './key-value.ts';
 import { databaseMb } from './scale.ts';
 
@@ -71,6 +72,12 @@ async function joinSeconds(leader: RunningServer, keys: number): Promise<number>
   return seconds;
 }
 
+/** Each period updates a twentieth of the keys. */
+async function agedDatabaseMb(server: RunningServer, keys: number): Promise<number> {
+  await withClient(server, (client) => ageStore(client, { keys, value: VALUE, putsPerPeriod: keys / 20 }));
+  return databaseMb(server.port);
+}
+
 async function measure(server: RunningServer, keys: number): Promise<Figure[]> {
   const startMs = performance.now();
   await fill(server.port, keys, VALUE);
@@ -88,6 +95,7 @@ async function measure(server: RunningServer, keys: number): Promise<Figure[]> {
       value: await withClient(server, (client) => snapshotSeconds(client, keys * VALUE.length)),
     },
     { name: 'new member', unit: 's', value: await joinSeconds(server, keys) },
+    { name: 'database after compactions', unit: 'MiB', value: await agedDatabaseMb(server, keys) },
   ];
 }
 
