@@ -59,7 +59,7 @@ export class Deployment {
 
   /** Sets the member's URL schemes, so it precedes the first start of any member. @returns its flags */
   configure(member: TestMember): string[] {
-    const tls = this.#secure(member);
+    const tls = this.issueCertificate(member);
     if (member.kind !== 'ours') return tls;
     const { features } = this;
     mkdirSync(this.pathOf(member, 'backups'), { recursive: true });
@@ -93,7 +93,8 @@ export class Deployment {
     ];
   }
 
-  #secure(member: TestMember): string[] {
+  /** Replaces its certificate, if it has one. @returns its TLS flags */
+  issueCertificate(member: TestMember): string[] {
     const authority = this.#authority;
     if (authority === undefined) return [];
     const { name, peerHost } = member;

@@ -16,7 +16,7 @@ export async function compactLogBeyond(leader: TestMember, index: number): Promi
 }
 
 /** A leader sends at most 512 appends to a member that does not respond. */
-const MORE_THAN_IN_FLIGHT = 600;
+export const MORE_THAN_IN_FLIGHT = 600;
 
 /** Pauses a follower until it can catch up only from a snapshot. */
 export async function leaveBehind(leader: TestMember, late: TestMember): Promise<void> {

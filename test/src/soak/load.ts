@@ -8,6 +8,7 @@ import { sleep } from '../harness/cluster.ts';
 import { random } from '../harness/random.ts';
 
 const KEYS = 20_000;
+const KEPT_REVISIONS = 1000;
 const VALUE_BYTES = 256;
 /** Operations a connection lives for. */
 const SESSION_OPERATIONS = 200;
@@ -132,12 +133,16 @@ export class Load {
   async #compactor(): Promise<void> {
     if (this.#options.deployment.features.compaction) return;
     const client = this.#options.deployment.client(this.#options.endpoints);
+    let compacted = 0;
     try {
       for (let due = performance.now() + this.#options.compactEveryMs; !this.#stopping; await sleep(100)) {
         if (performance.now() < due) continue;
         due += this.#options.compactEveryMs;
         const { header } = await client.kv.range({ key: key(0) });
-        await client.kv.compact({ revision: (header?.revision ?? 0) - 1000, physical: true });
+        const revision = (header?.revision ?? 0) - KEPT_REVISIONS;
+        if (revision <= compacted) continue;
+        await client.kv.compact({ revision, physical: true });
+        compacted = revision;
         this.counters.compactions++;
       }
     } finally {

@@ -1,4 +1,4 @@
-// `npm run soak [-- --minutes M] [--members N] [--seed S] [--features a,b] [--write]`: mixed load that churns, then a verdict:
+// `npm run soak [-- --minutes M] [--members N] [--seed S] [--features a,b] [--write]`: mixed load and a year's events, then a verdict:
 // memory, open files and latencies must be at the end what they were in the middle.
 // `--write` puts the plot into .cache/soak.svg.
 
@@ -6,16 +6,22 @@ import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { Deployment } from '../features/deployment.ts';
 import { describeFeatures, drawFeatures, parseFeatures } from '../features/features.ts';
 import { StreamLoad } from '../features/stream-load.ts';
 import { eventually, sleep, TestCluster } from '../harness/cluster.ts';
+import { oldSpan, writeOldSpan } from '../harness/old-archive.ts';
 import { projectRoot, READY_MESSAGE, temporaryDirectory } from '../harness/process.ts';
 import { judge } from './flatness.ts';
 import { Load } from './load.ts';
 import { plot } from './plot.ts';
 import { takeSamples } from './sampler.ts';
+import { addLearner, liveThroughYear, YEAR_FLAGS } from './year.ts';
+
+/** The default retention, so that the old objects expire throughout the run. */
+const ARCHIVE_DAYS = 3;
 
 const { values } = parseArgs({
   options: {
@@ -31,13 +37,14 @@ const { values } = parseArgs({
 const minutes = Number(values.minutes);
 const members = Number(values.members);
 const seed = Number(values.seed);
-const features = values.features === undefined ? drawFeatures(seed) : parseFeatures(values.features);
+const features =
+  values.features === undefined ? { ...drawFeatures(seed), archive: true } : parseFeatures(values.features);
 assert.ok(features !== undefined, `unknown feature in ${values.features}`);
 console.log(`seed ${seed}, features: ${describeFeatures(features)}`);
 
 const directory = temporaryDirectory();
 const deployment = new Deployment(features, seed, directory.path);
-const cluster = new TestCluster(['--snapshot-count', '20000']);
+const cluster = new TestCluster(YEAR_FLAGS);
 let fail: (error: Error) => void;
 const failed = new Promise<never>((_, reject) => {
   fail = reject;
@@ -47,16 +54,32 @@ try {
   await deployment.startCollector('127.0.0.1');
   const flags: string[][] = [];
   while (flags.length < members) flags.push(deployment.configure(await cluster.make('ours')));
-  for (const [at, member] of cluster.members.entries())
-    cluster.startMember(member, 'new', cluster.members, flags[at]);
-  await Promise.all(cluster.members.map(({ child }) => child.prints(READY_MESSAGE)));
-  await streams.start(deployment, cluster.members);
+  const voters = [...cluster.members];
+  const endpoints = voters.map(({ clientURL }) => clientURL);
+  const startVoters = async (): Promise<void> => {
+    for (const [at, member] of voters.entries()) cluster.startMember(member, 'new', voters, flags[at]);
+    await Promise.all(voters.map(({ child }) => child.prints(READY_MESSAGE)));
+  };
+  await startVoters();
+  await using client = deployment.client(endpoints);
+  if (features.archive) {
+    const { header } = await client.cluster.memberList();
+    await Promise.all(voters.map((member) => member.end('SIGTERM')));
+    writeOldSpan(fileURLToPath(deployment.archiveUrl), oldSpan(header?.clusterId ?? 0n, ARCHIVE_DAYS));
+    await startVoters();
+  }
+  const learner = await cluster.make('ours');
+  const learnerFlags = deployment.configure(learner);
+  await addLearner(client, learner.peerURL);
+  cluster.startMember(learner, 'existing', cluster.members, learnerFlags);
+  await learner.child.prints(READY_MESSAGE);
+  await streams.start(deployment, voters);
   const load = new Load({
     deployment,
-    endpoints: cluster.members.map(({ clientURL }) => clientURL),
+    endpoints,
     workers: Number(values.workers),
     pauseMs: 20,
-    compactEveryMs: 15_000,
+    compactEveryMs: 3000,
   });
   const samples = takeSamples(
     load,
@@ -73,8 +96,10 @@ try {
         ),
     },
   );
+  const year = liveThroughYear({ deployment, client, voters, learner }, minutes * 60_000);
+  const run = Promise.all([samples, year]);
   // A worker that fails ends the run at once.
-  const taken = await Promise.race([samples, load.finished.then(() => samples), failed]);
+  const [taken, happened] = await Promise.race([run, load.finished.then(() => run), failed]);
   const endedMs = performance.now();
   await Promise.race([
     failed,
@@ -85,7 +110,8 @@ try {
   const { operations, events, connections, leases, compactions } = load.counters;
   console.log(
     `\n${minutes} minutes, ${members} member(s): ${operations} operations, ${events} watch events, ` +
-      `${connections} connections, ${leases} leases, ${compactions} compactions`,
+      `${connections} connections, ${leases} leases, ${compactions} compactions, ` +
+      [...happened].map(([name, count]) => `${count} ${name}`).join(', '),
   );
   const verdicts = judge(taken);
   for (const { name, middle, end, limit, flat } of verdicts) {
