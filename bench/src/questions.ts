@@ -150,8 +150,13 @@ counter is read around a window of 20 s (\`--seconds 4\`), and scaled to a day. 
   },
   {
     title: 'The archive',
-    text: 'One member archives to its own disk, at the peak rate of small puts. A restore replays 500 entries per MB.',
+    text: `One member archives to its own disk, at the peak rate of small puts. A restore replays 500 entries per MB.
+An old archive has 69 120 empty objects a day, in an earlier span than the restored one. The bucket is a mock, measured up to its first 20 000 deletions.
+A turn of the event loop is measured in CPU time.`,
     layout: 'figures',
-    figures: [['archive', /: (throughput lost|with entries)$/]],
+    figures: [
+      ['archive', /: (throughput lost|with entries)$/],
+      ['old-archive', /(added: peak memory|(leader|a day|list): .*|restore: CPU time)$/],
+    ],
   },
 ];
