@@ -326,3 +326,19 @@ test('URLs are the same if each stands for an address of the other list', async 
     assert.deepEqual(await unresolvedNames(a.split(',')), []);
   }
 });
+
+test('a WAL that appears while an empty member asks its peers keeps its side files', async (t) => {
+  const initialCluster = `${FLAGS.initialCluster},m2=${peerUrlsOf(2)}`;
+  for (const initialClusterState of ['existing', 'new'] as const) {
+    const { run, file, writeWal } = setUp(t);
+    const members = async () => {
+      if (!file('terms').exists()) writeWal();
+      file('terms').write('kept');
+      return { clusterId: 9n, members: [memberOf(1, { name: '', clientURLs: [] }), memberOf(2)] };
+    };
+    const inquirer = { members, versions: async () => ({ cluster: '3.5.0' }) } as never;
+    const outcome = await run({ initialCluster, initialClusterState, inquirer }).catch(String);
+    assert.equal(file('terms').read(), 'kept');
+    assert.match(String(outcome), /a WAL has appeared/);
+  }
+});

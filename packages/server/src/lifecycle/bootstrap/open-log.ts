@@ -196,6 +196,9 @@ async function createLog(
   const { disk, logger } = options;
   const { memberId, clusterId, founding, remotes } = await findIdentity(options, false);
   reportingDiskErrors(() => {
+    // A volume may have been mounted while the peers were asked. Its side files are not leftovers.
+    if (Wal.exists(disk, paths.walDir))
+      throw new FatalError(`a WAL has appeared in ${paths.walDir} during the start; start this member again`);
     if (founding !== undefined) expectNoEarlierMember(disk, paths);
     const files = sideFilesOf('log', 'work').filter((name) => sideFile(disk, paths, name).exists());
     if (files.length > 0)
