@@ -84,6 +84,29 @@ function sizeOf(disk: Disk, path: string): number {
   return disk.list(path).reduce((sum, name) => sum + sizeOf(disk, joinPath(path, name)), 0);
 }
 
+/**
+ * Notices a WAL or a store that is absent now and appears later, as on a volume that is mounted late.
+ * The files are `changing` until two looks find the same size, because somebody may still be copying them.
+ * @returns a function that looks again. Both throw DiskError.
+ */
+export function watchAbsentFiles(disk: Disk, paths: DataPaths): () => 'none' | 'changing' | 'appeared' {
+  const absent = [() => Wal.exists(disk, paths.walDir), () => hasStore(disk, paths)].filter(
+    (exists) => !exists(),
+  );
+  let bytes: number | undefined;
+  return () => {
+    if (!absent.some((exists) => exists())) return 'none';
+    const before = bytes;
+    // --wal-dir may hold other directories, such as a lost+found that this user cannot read.
+    bytes = [paths.walDir, paths.snapDir]
+      .flatMap((path) =>
+        list(disk, path).flatMap((name) => (/^db|\.(snap|wal)$/.test(name) ? joinPath(path, name) : [])),
+      )
+      .reduce((sum, path) => sum + sizeOf(disk, path), 0);
+    return bytes === before ? 'appeared' : 'changing';
+  };
+}
+
 /** The directories that earlier healings have left. @throws DiskError */
 export function setAsideDirectories(disk: Disk, { dataDir }: DataPaths): string[] {
   return list(disk, dataDir).flatMap((name) =>

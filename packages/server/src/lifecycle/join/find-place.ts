@@ -12,7 +12,7 @@ import { permit } from '../../datadir/evidence/gate.ts';
 import { expectNoEarlierMember } from '../../datadir/inventory.ts';
 import { sidePath } from '../../datadir/side-files.ts';
 import { CALLER_MEMORY_MS, FOREIGN_DATA_WAIT_MS, LISTEN_MS, MAX_LEARNED_PEERS } from '../limits.ts';
-import { checkRoomBeside, setAside } from '../local-data.ts';
+import { checkRoomBeside, setAside, watchAbsentFiles } from '../local-data.ts';
 import type { HealParts, Seeds } from '../parts.ts';
 import { surveyMember } from '../recover/survey.ts';
 import { RetryPacer } from '../retry-pacer.ts';
@@ -27,6 +27,7 @@ export const RESTART: MemberOrigin = { identity: undefined, foundedWith: [] };
 
 /**
  * Resolves when the data directory is empty and the member has an identity that has never voted, or with `RESTART`.
+ * It resolves with undefined if files have appeared meanwhile, which only a new start can judge.
  * @param unusable why the start on the existing data failed
  * @throws FatalError (rejects) if a person must decide; the signal's reason
  */
@@ -34,14 +35,14 @@ export async function findPlace(
   parts: HealParts,
   unusable: UnusableData | undefined,
   signal: AbortSignal,
-): Promise<MemberOrigin> {
+): Promise<MemberOrigin | undefined> {
   const { disk, paths, clock, logger, state } = parts;
   state.enter('waiting', 'asking the peers whether a cluster exists');
   const isBlank = unusable === undefined || unusable.trouble === 'blank';
   if (!isBlank && unusable.trouble !== 'relocated')
     logger.warn('self-heal: this member needs a new identity', { error: diagnosisOf(unusable) });
   const origin = await new Search(parts, isBlank ? undefined : unusable).run(signal);
-  if (origin.identity === undefined) {
+  if (origin?.identity === undefined) {
     state.enter('checking', 'this member restarts on its data');
     return origin;
   }
@@ -96,7 +97,8 @@ class Search {
     this.#archive = parts.archiveHoldsData === undefined ? 'empty' : 'unknown';
   }
 
-  async run(signal: AbortSignal): Promise<MemberOrigin> {
+  async run(signal: AbortSignal): Promise<MemberOrigin | undefined> {
+    const newFiles = reportingDiskErrors(() => watchAbsentFiles(this.#parts.disk, this.#parts.paths));
     const close = await this.#parts.network.listen({
       standing: () => {
         const plan = this.#plan();
@@ -114,7 +116,15 @@ class Search {
         signal.throwIfAborted();
         try {
           const seen = await this.#survey(this.#pacer.waitedMs - listeningSinceMs >= LISTEN_MS);
-          const origin = signal.aborted ? undefined : await this.#act(decide(seen), signal);
+          if (signal.aborted) continue;
+          // Every decision assumes the files that the start has found.
+          const files = newFiles();
+          if (files === 'appeared') return undefined;
+          if (files === 'changing') {
+            await this.#pacer.wait('files of this member are appearing');
+            continue;
+          }
+          const origin = await this.#act(decide(seen), signal);
           if (origin !== undefined) return origin;
         } catch (error) {
           if (error instanceof FatalError || error instanceof AssertionError) throw error;

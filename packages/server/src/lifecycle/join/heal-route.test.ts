@@ -6,7 +6,7 @@ import { DiskError, FatalError } from '@quorate/base';
 import { combinations } from '@quorate/base/testing';
 import { type ClusterMember, foundCluster } from '@quorate/storage';
 import { type MemberStanding, RelocatedData, UnusableData } from '../../contracts/healing.ts';
-import { hasData } from '../../datadir/data-dir.ts';
+import { hasData, makeDataDirs } from '../../datadir/data-dir.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { MOVE_SILENCE_MS } from '../../datadir/evidence/gate.ts';
 import {
@@ -486,5 +486,42 @@ test('it changes its URL only if nothing suggests a clone or an order of the ope
     world.isOpen = false;
     await world.pass(MOVE_WATCH_INTERVAL_MS);
     assert.equal(world.clock.pendingTimers, 0, name);
+  }
+});
+
+test('a waiting member restarts on files that appear, once they have stopped growing', async (t) => {
+  for (const { absent, peers } of combinations({
+    absent: ['both', 'WAL', 'store'] as const,
+    peers: ['without a quorum', 'with a quorum', 'empty'] as const,
+  })) {
+    const world = setUp(t, { hasSeparateWal: true });
+    const growStore = (bytes: number): void => {
+      const file = world.disk.open(world.paths.boltPath, 'replace');
+      file.write(new Uint8Array(bytes), 0, bytes, 0);
+      file.close();
+    };
+    makeDataDirs(world.disk, world.paths);
+    if (absent === 'WAL') growStore(1);
+    if (absent === 'store') world.writeWal();
+    const outcome = world.next(
+      { both: undefined, WAL: DAMAGED, store: new UnusableData('no store', '') }[absent],
+    );
+    await world.pass(LISTEN_MS);
+    if (absent !== 'store') world.writeWal();
+    world.setHistory(HISTORY);
+    if (peers === 'empty') world.peersAreEmpty();
+    else world.peersRun({ hasQuorum: peers === 'with a quorum' });
+    for (const bytes of [2, 3, 4]) {
+      growStore(bytes);
+      await world.pass(SURVEY_INTERVAL_MS);
+      assert.equal(outcome.isSettled, false);
+    }
+    await world.pass(LISTEN_MS);
+    const origin = outcome.value?.settings.origin;
+    assert.deepEqual(
+      [world.state.name, origin?.identity, origin?.lacksStore, world.changes, world.data()],
+      ['checking', undefined, false, [], KEPT],
+      `${absent} absent, peers ${peers}`,
+    );
   }
 });

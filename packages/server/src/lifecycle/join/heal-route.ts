@@ -102,9 +102,9 @@ export class HealRoute implements Route {
       throw failure;
     }
     if (unusable?.trouble === 'damaged log') expectWalDirectory(parts.disk, parts.paths);
-    if (unusable === undefined && hasData(parts.disk, parts.paths))
-      return { ...RESTART, isCopy: isCopy(parts), lacksStore: lacksStore(parts.disk, parts.paths) };
-    return findPlace(parts, unusable, signal);
+    const restarts = unusable === undefined && hasData(parts.disk, parts.paths);
+    const place = restarts ? undefined : await findPlace(parts, unusable, signal);
+    return place ?? { ...RESTART, isCopy: isCopy(parts), lacksStore: lacksStore(parts.disk, parts.paths) };
   }
 
   /** Serves the probes until the server stops. */
