@@ -15,7 +15,7 @@ export const EXIT_AFTER_MS = 30_000;
 const PROBLEM = 'the files of this member were deleted or replaced while it ran';
 
 export const lostFilesText = (detail: string): string =>
-  `${PROBLEM} (${detail}). If they were moved or unmounted, put them back. ${REPLACE_ADVICE}`;
+  `${PROBLEM} (${detail}). If they were moved or unmounted, put them back before this member restarts, or it may start empty. ${REPLACE_ADVICE}`;
 
 type Parts = Pick<
   MemberContext,
