@@ -282,6 +282,8 @@ export interface LeaseApi {
    * came, if others were before it.
    */
   keepAlive(id: bigint, sink: KeepAliveSink, cameMs?: number, forwarder?: Forwarder): void;
+  /** Whether renewals go to a distant leader in batches, so that many should run at once. */
+  batchesOverLongLink?(): boolean;
   /** Remaining time, on the leader (forwarded by followers); `withKeys` adds the attached keys. */
   timeToLive(id: bigint, withKeys: boolean, sink: TimeToLiveSink, forwarder?: Forwarder): void;
   /** Ids of all leases, soonest expiry first. */

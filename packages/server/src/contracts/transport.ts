@@ -42,6 +42,8 @@ export interface PeerTransport {
    * With `term`, this member's current one, the leader may count the request as a confirmation of its leadership.
    */
   renewLease(leader: bigint, leaseId: bigint, term?: number): Promise<number>;
+  /** Whether this leader is far away, and takes renewals in batches. */
+  batchesOverLongLink?(leader: bigint): boolean;
   /**
    * Asks the leader for a lease's time to live; undefined when there is no such lease. Rejects with an EtcdError when the
    * answer is too large, and another when the leader cannot be reached. `keyFields` is `keys` still encoded, and far cheaper.

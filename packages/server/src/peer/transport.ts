@@ -169,6 +169,10 @@ export class EtcdTransport implements PeerTransport {
     return this.#renewals.batcher.renew(leaseId);
   }
 
+  batchesOverLongLink(leader: bigint): boolean {
+    return this.#renewals?.leader === leader && this.#renewals.batcher.isOverLongLink;
+  }
+
   leaseTimeToLive(leader: bigint, leaseId: bigint, withKeys: boolean, term?: number) {
     return leaseTimeToLive(
       this.#options.client,

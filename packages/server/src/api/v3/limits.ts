@@ -75,6 +75,8 @@ export const progressRetryMs = 100;
 export const maxPendingKeepAlives = 1_024;
 /** Renewals of one stream that run together, so that those which need a log write share it. */
 export const maxConcurrentKeepAlives = 32;
+/** The same at a follower far from its leader, where it is the number of renewals per round trip. */
+export const maxDistantKeepAlives = 500;
 /** So many keep-alive streams, of about 2 KiB each, are accepted even if the heap is full: a refusal may cost a client its leases. */
 export const assuredKeepAliveStreams = Math.floor(memoryShare(1 / 64) / 2048);
 /** How long after a grant a stopping member still serves keep-alive streams. */

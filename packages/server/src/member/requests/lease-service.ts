@@ -200,6 +200,11 @@ export class LeaseService implements LeaseApi {
     this.#handle(new Renewal(this, id, sink, this.#arrive(forwarder, cameMs)));
   }
 
+  batchesOverLongLink(): boolean {
+    const { transport, leaderId } = this.#options;
+    return transport?.batchesOverLongLink?.(leaderId()) === true;
+  }
+
   timeToLive(id: bigint, withKeys: boolean, sink: TimeToLiveSink, forwarder?: Forwarder): void {
     this.#handle(new TimeToLiveRequest(id, withKeys, sink, this.#arrive(forwarder)));
   }

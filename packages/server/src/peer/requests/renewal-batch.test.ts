@@ -25,7 +25,12 @@ function follower(respond?: RenewalLeader['renewMany']) {
     return respond?.(ids) ?? new Promise((resolve) => renewBatch({ keepAlive }, clock, ids, resolve));
   };
   const batcher = new RenewalBatcher({ renewOne: async () => SINGLE_TTL, renewMany }, clock);
-  return { clock, batches, renew: (...ids: bigint[]) => Promise.all(ids.map((id) => batcher.renew(id))) };
+  return {
+    clock,
+    batcher,
+    batches,
+    renew: (...ids: bigint[]) => Promise.all(ids.map((id) => batcher.renew(id))),
+  };
 }
 
 test('the renewals of one turn share a request, and each gets its own TTL', async () => {
@@ -44,6 +49,28 @@ test('batches stay within the request limit', async () => {
 
 test('an undecided lease is retried alone and does not delay its batch', async () => {
   assert.deepEqual(await follower().renew(STUCK, 5n, REFUSED), [SINGLE_TTL, 5, SINGLE_TTL]);
+});
+
+test('many undecided leases are retried together, and fail if the leader decides none', async () => {
+  const { renew, batches } = follower();
+  const [live, refused] = [renew(5n), renew(...Array(100).fill(REFUSED))];
+  await assert.rejects(refused, /renewed none/);
+  assert.deepEqual([await live, batches], [[5], [101, 100]]);
+});
+
+test('a link counts as long only after a slow batch that the leader has accepted', async () => {
+  for (const [tookMs, response, expected] of [
+    [60, Buffer.alloc(8), true],
+    [1, Buffer.alloc(8), false],
+    [60, undefined, false],
+  ] as const) {
+    const { renew, clock, batcher } = follower(async () => {
+      clock.skip(tookMs);
+      return response;
+    });
+    await renew(1n);
+    assert.equal(batcher.isOverLongLink, expected);
+  }
 });
 
 test('a batch without a response delays the next one only briefly', async () => {

@@ -11,6 +11,8 @@ const FIELD_BYTES = 8;
 const MAX_BATCH_RENEWALS = MAX_LEASE_REQUEST_BYTES / FIELD_BYTES;
 /** In place of a TTL: the follower must renew this lease in a request of its own. */
 const UNDECIDED = -1;
+/** Each such request takes a connection, so more of them are sent as a batch again. */
+const MAX_SINGLE_RETRIES = 32;
 
 /**
  * The leader's side. Live leases are all renewed in the same turn, when leadership is confirmed. The response does not
@@ -72,6 +74,11 @@ export class RenewalBatcher {
     this.#pacer = new RoundPacer(clock);
   }
 
+  /** False for a leader that takes no batches. */
+  get isOverLongLink(): boolean {
+    return Number.isFinite(this.#pacer.spacingMs);
+  }
+
   /** The TTL in seconds, or 0 if the lease does not exist. */
   renew(id: bigint): Promise<number> {
     if (this.#clock.nowMs() < this.#unsupportedUntilMs) return this.#leader.renewOne(id);
@@ -105,12 +112,18 @@ export class RenewalBatcher {
     for (const [index, { id }] of batch.entries()) ids.writeBigInt64BE(id, index * FIELD_BYTES);
     const start = this.#pacer.start();
     const ttls = await this.#leader.renewMany(ids);
-    this.#pacer.finish(start);
     if (ttls === undefined) this.#unsupportedUntilMs = this.#clock.nowMs() + RENEWAL_BATCH_RETRY_MS;
     else if (ttls.length !== ids.length) throw new Error('lease: batch response has the wrong length');
-    for (const [index, { id, resolve }] of batch.entries()) {
+    else this.#pacer.finish(start);
+    const undecided: Renewal[] = [];
+    for (const [index, renewal] of batch.entries()) {
       const ttl = Number(ttls?.readBigInt64BE(index * FIELD_BYTES) ?? UNDECIDED);
-      resolve(ttl === UNDECIDED ? this.#leader.renewOne(id) : ttl);
+      if (ttl === UNDECIDED) undecided.push(renewal);
+      else renewal.resolve(ttl);
     }
+    if (ttls === undefined || undecided.length <= MAX_SINGLE_RETRIES)
+      for (const { id, resolve } of undecided) resolve(this.#leader.renewOne(id));
+    else if (undecided.length < batch.length) await this.#send(undecided);
+    else throw new Error('lease: the leader renewed none of a batch');
   }
 }

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { errors, GrpcCode } from '@quorate/base';
 import { services } from '@quorate/proto';
 import type { KeepAliveSink } from '../../../contracts/member-api.ts';
-import { maxConcurrentKeepAlives, maxPendingKeepAlives } from '../limits.ts';
+import { maxConcurrentKeepAlives, maxDistantKeepAlives, maxPendingKeepAlives } from '../limits.ts';
 import { call, FakeStream } from '../testing/fake-calls.ts';
 import { startApi } from '../testing/test-api.ts';
 
@@ -65,6 +65,14 @@ test('reading pauses at the limit of pending renewals, and resumes at half of it
     await settle();
     assert.equal(stream.paused, isPaused);
   }
+});
+
+test('a distant follower renews many leases of a stream at once, and still pauses a flood', async (t) => {
+  const { member, renewals, open, settle } = await setUp(t);
+  Object.assign(member.lease, { batchesOverLongLink: () => true });
+  const stream = open(maxPendingKeepAlives);
+  await settle();
+  assert.deepEqual([stream.paused, renewals.length], [true, maxDistantKeepAlives]);
 });
 
 test('a client that reads nothing gets no further renewals, and its stream ends after the last response', async (t) => {

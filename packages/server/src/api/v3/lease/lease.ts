@@ -31,6 +31,7 @@ import {
   assuredKeepAliveStreams,
   firstRenewalMs,
   maxConcurrentKeepAlives,
+  maxDistantKeepAlives,
   maxPendingKeepAlives,
 } from '../limits.ts';
 import type { CarryStream } from '../long-running-calls.ts';
@@ -259,6 +260,12 @@ class KeepAliveStream implements LeaderBound {
     return this.#renewals?.started ?? [];
   }
 
+  get #mayStartAnother(): boolean {
+    const { length } = this.#started;
+    if (length < maxConcurrentKeepAlives) return true;
+    return length < maxDistantKeepAlives && this.#context.member.lease.batchesOverLongLink?.() === true;
+  }
+
   get #blocked(): boolean {
     return this.#stream.onDrain !== undefined;
   }
@@ -360,7 +367,7 @@ class KeepAliveStream implements LeaderBound {
   #next(): void {
     if (this.#deferRenewals) return;
     this.#deferRenewals = true;
-    while (!this.#ended && !this.#blocked && this.#started.length < maxConcurrentKeepAlives) {
+    while (!this.#ended && !this.#blocked && this.#mayStartAnother) {
       const next = this.#waiting.shift();
       if (next === undefined) break;
       const renewal = new StartedRenewal(this, next.id, this.#context.headers.now());
