@@ -79,6 +79,7 @@ function setUp(settings: Partial<MemberSettings> = {}) {
     lifecycle: { isRunning: true, isReady: true },
     alarms: { corrupt: false },
     room: { isFull: false },
+    files: { isLost: false, shouldHandOver: false },
     counters: { heartbeatSendFailures: 0, leaderChangesSeen: 0 },
     lessor: { demote: mock.fn(), promote: mock.fn(), leaderChanged: mock.fn() },
     waits: { note: (_what: string, why: string | undefined) => Object.assign(seen, { why }) },
@@ -239,6 +240,21 @@ test('a full or slow disk repeats its offer at intervals, and not during another
     if (isFull) node.obstacle = () => 'transferring';
     else second.lag.peakMs = 250;
     assert.equal(tick(60_000), '');
+  }
+});
+
+test('a leader without its files hands over only to a healthy majority, and campaigns again once they are back', () => {
+  const { files, third, tick, elect, seen } = asLeader();
+  Object.assign(files, { isLost: true, shouldHandOver: true });
+  third.candidacy.isHealthy = false;
+  assert.equal(tick(0), '');
+  third.candidacy.isHealthy = true;
+  assert.equal(tick(0), 'offer 2');
+  elect(2n);
+  for (const isLost of [true, false]) {
+    files.isLost = isLost;
+    tick(0);
+    assert.equal(seen.mayLead, !isLost);
   }
 });
 
