@@ -44,7 +44,8 @@ const OBJECTS: readonly (readonly [name: string, body: Buffer])[] = [
 /** @returns the revision that was restored, or undefined after an ArchiveError */
 async function restore(objects: Map<string, Uint8Array>, target: Target): Promise<number | undefined> {
   try {
-    const reader = await ArchiveReader.open(new MemoryStore(objects), undefined, { logs: 'all' });
+    const time = target.kind === 'time' ? { wallMs: target.wallMs, nowMs: WALL_MS + 1000 } : undefined;
+    const reader = await ArchiveReader.open(new MemoryStore(objects), undefined, { logs: 'all', time });
     for (const { first, last } of reader.spans.flatMap(restorableRanges))
       assert.doesNotMatch(describeMark(first) + describeMark(last), /NaN|Infinity|undefined/);
     const plan = planRestore(reader.spans, target, WALL_MS + 1000);
