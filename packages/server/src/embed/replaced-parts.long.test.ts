@@ -95,7 +95,18 @@ test('a member of a cluster frees its predecessors', async (t) => {
   const log = (message: string): void => void messages.push(message);
   const logged = (text: string): number => messages.filter((message) => message.includes(text)).length;
   const flags = { 'strict-reconfig-check': false, 'snapshot-count': 10, 'snapshot-catchup-entries': 1 };
-  const first = await start(t, 'a', { selfHeal: true, flags });
+  const info = (message: string): void => {
+    if (message === 'saved snapshot') log('a snapshot of the leader');
+  };
+  const logger = { debug() {}, info, warn() {}, error() {} };
+  const first = await start(t, 'a', { selfHeal: true, flags, logger });
+  const writeUntil = (text: string): Promise<unknown> => {
+    const before = logged(text);
+    return eventually(text, TIMEOUT_MS, async () => {
+      await first.client.put('filler', '');
+      return logged(text) > before || undefined;
+    });
+  };
   const joining = { selfHeal: true, flags, initialCluster: { a: first.peerUrls[0] as string } };
   await start(t, 'b', joining);
   const startThird = (): Promise<RunningMember> =>
@@ -121,12 +132,11 @@ test('a member of a cluster frees its predecessors', async (t) => {
   await t.test('after snapshots', async () => {
     for (let round = 0; round < 2; round++) {
       await use(third);
-      const [snapshots, starts] = [logged('applying snapshot'), logged('ready to serve')];
+      // After sending a snapshot, the leader holds its log until a snapshot of its own finds the follower replicating.
+      await writeUntil('a snapshot of the leader');
+      const starts = logged('ready to serve');
       receivesNoEntries = current('c').memberId;
-      await eventually('a snapshot', TIMEOUT_MS, async () => {
-        await first.client.put('filler', '');
-        return logged('applying snapshot') > snapshots || undefined;
-      });
+      await writeUntil('applying snapshot');
       receivesNoEntries = undefined;
       await servesAgain(starts);
     }
