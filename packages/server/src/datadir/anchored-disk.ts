@@ -43,6 +43,12 @@ const holds = ({ path, identity }: Anchor): boolean =>
 const absence = (path: string): DiskError =>
   new DiskError('ENOENT', 'access', path, { detail: 'the files of this member are missing' });
 
+/** A relative path means nothing once an application has changed its directory. @returns whether these still have their meaning */
+export function pathValidity(paths: readonly string[]): () => boolean {
+  const workingDirectory = paths.every(isAbsolute) ? undefined : process.cwd();
+  return () => workingDirectory === undefined || workingDirectory === process.cwd();
+}
+
 /** Any other disk than the real one is returned as it is. */
 export function anchorable(disk: Disk, paths: DataPaths): Disk {
   return disk === nodeDisk ? new AnchoredDisk(paths) : disk;
@@ -59,8 +65,7 @@ export class AnchoredDisk implements Disk {
 
   readonly #snapDir: string;
   readonly #directories: readonly string[];
-  /** Set if a path is relative, and so means nothing once an application has changed its directory. */
-  readonly #workingDirectory: string | undefined;
+  readonly #arePathsValid: () => boolean;
   /** Until it is set, this is the plain disk. */
   #anchors: { segment: Anchor; snapDir: Anchor; readonly onAbsent: (path: string) => void } | undefined;
   /** Undefined once the member stops. */
@@ -71,11 +76,7 @@ export class AnchoredDisk implements Disk {
   constructor({ memberDir, snapDir, walDir }: DataPaths) {
     this.#snapDir = snapDir;
     this.#directories = [memberDir, snapDir, walDir].map((path) => normalize(`${path}/`));
-    this.#workingDirectory = this.#directories.every(isAbsolute) ? undefined : process.cwd();
-  }
-
-  get arePathsValid(): boolean {
-    return this.#workingDirectory === undefined || this.#workingDirectory === process.cwd();
+    this.#arePathsValid = pathValidity(this.#directories);
   }
 
   /** @param segment the WAL's last @param onAbsent told whenever an operation finds the files absent */
@@ -213,7 +214,7 @@ export class AnchoredDisk implements Disk {
   }
 
   #isAbsent(path: string): boolean {
-    if (this.#anchors === undefined || !this.arePathsValid) return false;
+    if (this.#anchors === undefined || !this.#arePathsValid()) return false;
     if (![path, parentPath(path)].some((one) => this.#directories.includes(normalize(`${one}/`))))
       return false;
     const { segment, snapDir, onAbsent } = this.#anchors;

@@ -39,7 +39,9 @@ export interface MemberParts {
   readonly node: Consensus;
   readonly wal: Wal;
   readonly snapshotter: Snapshotter;
-  /** Set if its files are on this process's file system, where something else may delete them. */
+  /** Whether its files are on this process's file system, where something else may delete them. */
+  readonly hasRealFiles?: boolean;
+  /** The disk of its WAL and snapshots, if that waits for absent files. */
   readonly anchoredDisk?: AnchoredDisk | undefined;
   readonly reserves: readonly SpaceReserve[];
   readonly backend: Backend;

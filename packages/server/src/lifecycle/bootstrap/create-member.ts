@@ -99,6 +99,7 @@ async function assemble(startup: Startup): Promise<Member> {
     observer,
     wal,
     snapshotter,
+    hasRealFiles: options.disk instanceof AnchoredDisk && backend instanceof LmdbBackend,
     anchoredDisk:
       options.disk instanceof AnchoredDisk && backend instanceof LmdbBackend ? options.disk : undefined,
     reserves,

@@ -2,6 +2,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import { FatalError, joinPath } from '@quorate/base';
 import { isGone, LmdbBackend, snapFileIndex, storeFilePath, WalFileCheck } from '@quorate/storage';
+import { pathValidity } from '../../datadir/anchored-disk.ts';
 import { REPLACE_ADVICE } from '../../datadir/loss-advice.ts';
 import type { MemberContext } from '../member-parts.ts';
 
@@ -19,7 +20,15 @@ export const lostFilesText = (detail: string): string =>
 
 type Parts = Pick<
   MemberContext,
-  'wal' | 'backend' | 'snapshotter' | 'cluster' | 'lifecycle' | 'logger' | 'anchoredDisk' | 'clock'
+  | 'wal'
+  | 'backend'
+  | 'snapshotter'
+  | 'cluster'
+  | 'lifecycle'
+  | 'logger'
+  | 'hasRealFiles'
+  | 'anchoredDisk'
+  | 'clock'
 >;
 
 interface FileHooks {
@@ -34,6 +43,7 @@ export class FileWatch {
   readonly #parts: Parts;
   readonly #hooks: FileHooks;
   readonly #walCheck: WalFileCheck;
+  readonly #arePathsValid: () => boolean;
   #loss: { readonly sinceMs: number; readonly detail: string } | undefined;
   #nextCheckMs = Number.NEGATIVE_INFINITY;
   #checkedBytes = 0;
@@ -44,7 +54,8 @@ export class FileWatch {
     this.#parts = parts;
     this.#hooks = hooks;
     this.#walCheck = new WalFileCheck(parts.wal);
-    const { anchoredDisk, wal, lifecycle } = parts;
+    const { anchoredDisk, wal, snapshotter, lifecycle } = parts;
+    this.#arePathsValid = pathValidity([wal.directory, snapshotter.directory]);
     if (anchoredDisk === undefined || wal.end === undefined) return;
     anchoredDisk.anchor(wal.end.path, (path) => this.#lost(path));
     lifecycle.onStopping(() => anchoredDisk.stopWaiting());
@@ -64,8 +75,8 @@ export class FileWatch {
   }
 
   tick(nowMs: number): void {
-    const { anchoredDisk, wal } = this.#parts;
-    if (this.#isChecking || anchoredDisk === undefined) return;
+    const { hasRealFiles, wal } = this.#parts;
+    if (this.#isChecking || !hasRealFiles) return;
     const isDue = nowMs >= this.#nextCheckMs || this.holdsWrites;
     if (!isDue && wal.bytesWritten === this.#checkedBytes) return;
     if (isDue) this.#nextCheckMs = nowMs + CHECK_INTERVAL_MS;
@@ -87,14 +98,14 @@ export class FileWatch {
 
   /** For a write that could not wait for its files. It must not take the last copy with it, nor fail a stop. */
   writeFailed(error: unknown): void {
-    const { anchoredDisk, lifecycle } = this.#parts;
-    if (anchoredDisk?.arePathsValid !== true || !isGone(error)) this.#hooks.fail(error);
+    const { hasRealFiles, lifecycle } = this.#parts;
+    if (!hasRealFiles || !this.#arePathsValid() || !isGone(error)) this.#hooks.fail(error);
     else if (this.#mayHoldLastCopy || !lifecycle.isRunning) this.#lost((error as Error).message);
     else this.#hooks.fail(new FatalError(lostFilesText((error as Error).message)));
   }
 
   get #appliesNow(): boolean {
-    return this.#parts.lifecycle.isRunning && this.#parts.anchoredDisk?.arePathsValid === true;
+    return this.#parts.lifecycle.isRunning && this.#arePathsValid();
   }
 
   get #mayHoldLastCopy(): boolean {
@@ -125,7 +136,7 @@ export class FileWatch {
     const { anchoredDisk, wal } = this.#parts;
     const areSame = async (): Promise<boolean> =>
       (await this.#findLost()) === undefined && this.#appliesNow && wal.failure === undefined;
-    if (await anchoredDisk?.resumeIf(areSame)) this.#loss = undefined;
+    if (await (anchoredDisk?.resumeIf(areSame) ?? areSame())) this.#loss = undefined;
   }
 
   async #check(): Promise<void> {
