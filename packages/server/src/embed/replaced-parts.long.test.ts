@@ -155,7 +155,7 @@ test('a member of a cluster frees its predecessors', async (t) => {
     const starts = logged('ready to serve');
     await assert.rejects(current('c').backend.hashAll(), /checksum/);
     await servesAgain(starts);
-    await until(() => current('a').alarms().length === 0, TIMEOUT_MS);
+    await until(() => current('a').alarms().length === 0 && !current('c').isQuarantined(), TIMEOUT_MS);
     assert.equal(await third.client.get('damaged'), value);
     await assertCollected(instancesOf('c').slice(0, -1));
   });
@@ -211,6 +211,7 @@ test('a certificate reload frees the previous context', async () => {
   const url = `https://127.0.0.1:${port}`;
   await using _ = await startMember({
     dataDir: join(directory, 'secure'),
+    peerPort: 0,
     flags: {
       'listen-client-urls': url,
       'advertise-client-urls': url,
