@@ -4,7 +4,7 @@ import { describeError, type EtcdClient, GrpcCode, hasCode, parseEndpoint } from
 import { packetPadding } from '@quorate/wire';
 import { type GetSettings, httpGet } from '../http-get.ts';
 import { responds } from './anonymous.ts';
-import { readLifecycle } from './scrape.ts';
+import { addressOf, readLifecycle } from './scrape.ts';
 
 type Read = MemberFacts['read'];
 
@@ -63,7 +63,7 @@ export async function probeSilentPort(
     hasHandshake = true;
   };
   // A TLS handshake is large itself. If it hangs, the port can still react to plain text, by rejecting it.
-  const address = url.replace(/^\w+:\/\/([^/]*@)?/, '');
+  const address = addressOf(url);
   const { secure = settings.tls !== undefined } = parseEndpoint(url);
   const [large, small, plain] = await Promise.all([
     reacts(url, { headers: packetPadding() }),

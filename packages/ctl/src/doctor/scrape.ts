@@ -28,6 +28,9 @@ const BALANCER_PROBES = 6;
 const MAX_BALANCED_SCRAPES = 30;
 const CLOSED = /ECONNRESET|EPIPE|\bEOF\b|socket (disconnected|hang up)|closed|reset by peer/;
 
+/** A URL without its scheme and credentials. */
+export const addressOf = (url: string): string => url.replace(/^\w+:\/\/([^/]*@)?/, '');
+
 /** Reads the lifecycle line of /readyz, on a client or peer port. Undefined if the member is too old to have one. */
 export async function readLifecycle(url: string, settings: GetSettings): Promise<MemberFacts['waiting']> {
   const { text } = await httpGet(url, '/readyz?verbose&exclude=linearizable_read', settings);
@@ -53,7 +56,7 @@ async function waitingFor(
 async function explainClosing(url: string, { tls, timeoutMs }: GetSettings): Promise<string | undefined> {
   if (url.startsWith('unix')) return undefined;
   const { secure = tls !== undefined } = parseEndpoint(url);
-  const address = url.replace(/^\w+:\/\/([^/]*@)?/, '');
+  const address = addressOf(url);
   if (await responds(`${secure ? 'http' : 'https'}://${address}`, timeoutMs))
     return secure
       ? 'tls: the port does not serve TLS; use http://'
