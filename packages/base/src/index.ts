@@ -22,6 +22,7 @@ export * from './queue.ts';
 export * from './random.ts';
 export * from './redact.ts';
 export * from './reused-memory.ts';
+export * from './string-map.ts';
 export * from './tls-socket.ts';
 export * from './typed-password.ts';
 export * from './unix-url.ts';

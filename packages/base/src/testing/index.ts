@@ -3,6 +3,7 @@ export { commitSeed } from './commit-seed.ts';
 export { FakeClock } from './fake-clock.ts';
 export { fillThreadPool } from './fill-thread-pool.ts';
 export { freePort } from './free-port.ts';
+export * from './long-keys.ts';
 export { needsUnix } from './needs-unix.ts';
 export { Relay } from './relay.ts';
 export { combinations, sequences, subsets } from './small-cases.ts';

@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { StringMap, StringSet } from './string-map.ts';
+import { longKey, unhashedInsertions } from './testing/long-keys.ts';
+
+const keys = [
+  '',
+  'a',
+  longKey(0).slice(1),
+  `${longKey(0)}0`,
+  ...['\0', '\u0100', '\ud800', '\ud801'].map(longKey),
+];
+
+function contentsOf(collection: Map<string, number> | Set<string>): unknown[] {
+  const visited: unknown[] = [];
+  collection.forEach((value: unknown, key: string) => void visited.push([key, value]));
+  const lists = [collection, collection.keys(), collection.values(), collection.entries()];
+  return [collection.size, visited, lists.map((list) => [...list]), keys.map((key) => collection.has(key))];
+}
+
+test('StringMap and StringSet behave like Map and Set, in insertion order', () => {
+  const step = fc.tuple(fc.nat(12), fc.constantFrom(...keys));
+  const property = fc.property(fc.array(step, { minLength: 15 }), (steps) => {
+    const run = (map: Map<string, number>, set: Set<string>): unknown[] => [
+      steps.map(([action, key]) => {
+        if (action === 12) return [map.clear(), set.clear()];
+        if (action > 7) return [map.delete(key), set.delete(key)];
+        return [map.get(key), map.set(key, action).size, set.add(key).size];
+      }),
+      contentsOf(map),
+      contentsOf(set),
+    ];
+    assert.deepEqual(run(new StringMap(), new StringSet()), run(new Map(), new Set()));
+  });
+  fc.assert(property, { seed: 1, numRuns: 40 });
+});
+
+test('no long key is left to V8 to hash', async () => {
+  assert.equal((await unhashedInsertions(() => new Set(keys))).length, 1);
+  assert.deepEqual(await unhashedInsertions(() => new StringMap(new StringSet(keys).entries())), []);
+});

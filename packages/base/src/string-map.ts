@@ -1,0 +1,148 @@
+// A Map and a Set for strings whose length a client chooses. V8 hashes a very long string by its length alone, so in a plain Map,
+// each lookup compares all such keys of that length. These classes store an object in place of a long key, and find it by a digest.
+// structuredClone would copy those objects, so send the entries to another thread instead.
+import { createHash } from 'node:crypto';
+
+/** V8's String::kMaxHashCalcLength. */
+export const MAX_HASHED_LENGTH = 16_383;
+
+interface LongKey {
+  readonly text: string;
+  readonly digest: string;
+}
+
+/** Distinct for distinct strings of one length. UTF-8 would merge unpaired surrogates. */
+function digestOf(text: string): string {
+  return createHash('sha256')
+    .update(text, /[\u0100-\uffff]/.test(text) ? 'utf16le' : 'latin1')
+    .digest('base64');
+}
+
+function textOf(key: string | LongKey): string {
+  return typeof key === 'string' ? key : key.text;
+}
+
+/** The substitutes for a collection's long keys. They are typed as strings, because that is how the collection stores them. */
+class LongKeys {
+  /** Most lookups of absent keys end at the length, without a digest. */
+  readonly #byLength = new Map<number, Map<string, LongKey>>();
+
+  find(text: string): string | undefined {
+    return this.#byLength.get(text.length)?.get(digestOf(text)) as string | undefined;
+  }
+
+  add(text: string): string {
+    const byDigest = this.#byLength.get(text.length) ?? new Map<string, LongKey>();
+    const digest = digestOf(text);
+    const key = byDigest.get(digest) ?? { text, digest };
+    this.#byLength.set(text.length, byDigest.set(digest, key));
+    return key as unknown as string;
+  }
+
+  remove(text: string): string | undefined {
+    const byDigest = this.#byLength.get(text.length);
+    const key = byDigest?.get(digestOf(text));
+    if (key !== undefined) byDigest?.delete(key.digest);
+    if (byDigest?.size === 0) this.#byLength.delete(text.length);
+    return key as string | undefined;
+  }
+}
+
+export class StringMap<V> extends Map<string, V> {
+  #long: LongKeys | undefined;
+
+  constructor(entries?: Iterable<readonly [string, V]>) {
+    super();
+    if (entries !== undefined) for (const [key, value] of entries) this.set(key, value);
+  }
+
+  override get(key: string): V | undefined {
+    return super.get(this.#long?.find(key) ?? key);
+  }
+
+  override has(key: string): boolean {
+    return super.has(this.#long?.find(key) ?? key);
+  }
+
+  override set(key: string, value: V): this {
+    if (key.length <= MAX_HASHED_LENGTH) return super.set(key, value);
+    this.#long ??= new LongKeys();
+    return super.set(this.#long.add(key), value);
+  }
+
+  override delete(key: string): boolean {
+    return super.delete(this.#long?.remove(key) ?? key);
+  }
+
+  override clear(): void {
+    this.#long = undefined;
+    super.clear();
+  }
+
+  override *keys(): Generator<string, undefined> {
+    for (const key of super.keys()) yield textOf(key);
+  }
+
+  override *entries(): Generator<[string, V], undefined> {
+    for (const entry of super.entries()) {
+      entry[0] = textOf(entry[0]);
+      yield entry;
+    }
+  }
+
+  override [Symbol.iterator](): Generator<[string, V], undefined> {
+    return this.entries();
+  }
+
+  override forEach(visit: (value: V, key: string, map: Map<string, V>) => void, self?: unknown): void {
+    super.forEach((value, key) => void visit.call(self, value, textOf(key), this));
+  }
+}
+
+export class StringSet extends Set<string> {
+  #long: LongKeys | undefined;
+
+  constructor(keys?: Iterable<string>) {
+    super();
+    if (keys !== undefined) for (const key of keys) this.add(key);
+  }
+
+  override has(key: string): boolean {
+    return super.has(this.#long?.find(key) ?? key);
+  }
+
+  override add(key: string): this {
+    if (key.length <= MAX_HASHED_LENGTH) return super.add(key);
+    this.#long ??= new LongKeys();
+    return super.add(this.#long.add(key));
+  }
+
+  override delete(key: string): boolean {
+    return super.delete(this.#long?.remove(key) ?? key);
+  }
+
+  override clear(): void {
+    this.#long = undefined;
+    super.clear();
+  }
+
+  override *keys(): Generator<string, undefined> {
+    for (const key of super.keys()) yield textOf(key);
+  }
+
+  override values(): Generator<string, undefined> {
+    return this.keys();
+  }
+
+  override *entries(): Generator<[string, string], undefined> {
+    for (const key of this) yield [key, key];
+  }
+
+  override [Symbol.iterator](): Generator<string, undefined> {
+    return this.keys();
+  }
+
+  override forEach(visit: (key: string, same: string, set: Set<string>) => void, self?: unknown): void {
+    for (const key of this) visit.call(self, key, key, this);
+  }
+}
