@@ -8,7 +8,8 @@ import { root } from '../../setup.mjs';
  * Tracing uses a small part of the OpenTelemetry SDK, whose API package is installed anyway, for prom-client. The archive
  * uses a small part of age's cryptography libraries.
  */
-const INLINED = /^@quorate\/|^@opentelemetry\/(?!api$)|^(age-encryption|aws4fetch)$|^@(noble|scure)\//;
+const INLINED =
+  /^@quorate\/|^@opentelemetry\/(?!api$)|^(age-encryption|aws4fetch|fflate|pprof-format)$|^@(noble|scure)\//;
 
 export const externalLibraries = {
   name: 'external-libraries',
