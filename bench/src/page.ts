@@ -1,6 +1,7 @@
 // Generates docs/reference/BENCHMARKS.md. Every figure in its plots and tables comes from the results.
 
-import { image, type Picture } from './plots/picture.ts';
+import { otherLosses } from './losses.ts';
+import { image, type Picture, pathOf } from './plots/picture.ts';
 import { ratioPlot } from './plots/ratios.ts';
 import { type Question, questions } from './questions.ts';
 import { summaryPlot } from './readme.ts';
@@ -52,15 +53,20 @@ function seriesOf({ figures }: Question, results: Results): Series[] {
   );
 }
 
-function picturesOf(question: Question, results: Results): Picture[] {
-  const { title, layout, overview, plotted } = question;
+function ratiosOf(question: Question, results: Results): Picture[] {
+  const { title, layout, plotted, ratios } = question;
+  if (ratios === 'none') return [];
   const shown = seriesOf(question, results).filter(({ name }) => plotted?.test(name) ?? true);
   const lines = shown.map((series) =>
     layout === 'workloads' && plotted === undefined
       ? { series, label: series.row, column: series.name }
       : { series, label: `${series.row}: ${series.name}` },
   );
-  return [...(overview?.(results) ?? []), ...ratioPlot(title, lines)];
+  return ratioPlot(title, lines);
+}
+
+function picturesOf(question: Question, results: Results): Picture[] {
+  return [...(question.overview?.(results) ?? []), ...ratiosOf(question, results)];
 }
 
 function answer(question: Question, results: Results): string[] {
@@ -70,9 +76,14 @@ function answer(question: Question, results: Results): string[] {
   const sources = figures
     .filter(([id]) => id in results)
     .map(([id]) => `\`${id}\`${markOfEarlierVersion(results[id])}`);
-  const images = picturesOf(question, results).map((picture) => image(picture));
+  const linked = question.ratios === 'linked' ? ratiosOf(question, results).map(pathOf) : [];
+  const links = linked.map((path) => `[The table as a plot](${path})`);
+  const images = picturesOf(question, results)
+    .filter((picture) => !linked.includes(pathOf(picture)))
+    .map((picture) => image(picture));
   const table = layout === 'workloads' ? workloadTable(series) : figureTable(series);
-  const shown = images.length === 0 ? [table] : ['<details><summary>Table</summary>', table, '</details>'];
+  const shown =
+    images.length === 0 ? [table] : ['<details><summary>Table</summary>', table, ...links, '</details>'];
   return [`## ${title}`, ...images, `${text}\nThe rows come from ${sources.join(', ')}.`, ...shown];
 }
 
@@ -99,7 +110,7 @@ function conditions(measured: readonly Measured[]): string[] {
 export function renderPage(results: Results): string {
   const answers = questions.flatMap((question) => answer(question, results));
   const images = summaryPlot(results).map((picture) => image(picture));
-  return `${['# Benchmarks', ...images, SUMMARY, ...answers, METHOD, ...conditions(Object.entries(results))].join('\n\n')}\n`;
+  return `${['# Benchmarks', ...images, SUMMARY, ...answers, ...otherLosses(results), METHOD, ...conditions(Object.entries(results))].join('\n\n')}\n`;
 }
 
 /** Every plot that the page shows. The README shows the first. */

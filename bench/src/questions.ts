@@ -1,5 +1,6 @@
 // The parts of docs/reference/BENCHMARKS.md: one for each question that a user has.
 import { PLOTTED_INCIDENT } from './incidents.ts';
+import { memoryParts } from './plots/memory-parts.ts';
 import { mixGrid } from './plots/mix-grid.ts';
 import type { Picture } from './plots/picture.ts';
 import { roundTrips } from './plots/round-trips.ts';
@@ -18,9 +19,11 @@ export interface Question {
   readonly figures: readonly (readonly [string, RegExp, string?])[];
   /** The names of the figures whose ratios are plotted, in one column. Default: all. */
   readonly plotted?: RegExp;
+  /** Where the overview says enough, the plot of the ratios is only linked, or not drawn. */
+  readonly ratios?: 'linked' | 'none';
 }
 
-const MIX_FIGURES = /: (get p50|\w+ p99)$/;
+const MIX_FIGURES = /: ((get|keepalive) p50|\w+ p99)$/;
 
 export const questions: readonly Question[] = [
   {
@@ -45,6 +48,7 @@ beside a watch and 50 keepalives a second. Busy writers put without a pause, bes
 so a p99 rests on 75 to 2000 requests. The rows with 10 % reads run first, while Quorate is still compiling its code.`,
     layout: 'workloads',
     overview: (results) => mixGrid(findSeries(results, 'mixes', MIX_FIGURES)),
+    ratios: 'linked',
     figures: [['mixes', MIX_FIGURES]],
   },
   {
@@ -124,6 +128,8 @@ Each figure is one sample, so compare it with the peak for 5000 nodes in the Kub
 RSS includes mapped files, which the kernel can drop, so the private memory is what a container's limit must hold. It consists of V8's heaps and of
 native memory: the Raft log, the record cache, the key index, dead buffers that await a collection, and what Node.js, OpenSSL and LMDB allocate.`,
     layout: 'workloads',
+    overview: (results) => memoryParts(findSeries(results, 'memory', /./)),
+    ratios: 'none',
     figures: [['memory', /^(RSS|private memory|buffers)/]],
   },
   {

@@ -11,12 +11,13 @@ const ROWS: readonly (readonly [string, string, RegExp])[] = [
   ['The first 50 000 such puts on new members', 'production', /^first 50000 puts.*: throughput$/],
   ['4 KiB gets from 1000 clients', 'production', /^get 4 KiB \(100 .*: throughput$/],
   ['Small puts from one client, through a follower', 'production', /^put 256 B to a follower.*: throughput$/],
-  ['Failed requests while the leader is cut off', 'incidents', /^the leader is cut off.*: failed$/],
+  ['Median get among 900 gets and 100 puts a second', 'mixes', /^3 members, syncs \+0 ms, 90 .*: get p50$/],
+  ['Median put under that load', 'mixes', /^3 members, syncs \+0 ms, 90 .*: put p50$/],
+  ['A get at a follower, with regions 60 ms apart', 'distance', /^60 ms apart, get at a follower: latency$/],
   ["Failed requests while the leader's disk hangs", 'incidents', /^the leader's disk hangs: failed$/],
   ['p99 watch delay for 5000 Kubernetes nodes', 'kube-nodes', /^5000 nodes, 3 .*: watch delay/],
   ["A member's private memory under that load", 'kube-nodes', /^5000 nodes, 3 .*: private memory/],
-  ['Restart of one empty member', 'single', /^empty member: restart$/],
-  ['CPU time of that restart', 'single', /^empty member: CPU of a restart$/],
+  ['CPU time to restart one empty member', 'single', /^empty member: CPU of a restart$/],
 ];
 
 const BETWEEN_MARKERS = /(?<=^<!-- speed: .*-->\n)[\s\S]*?(?=^<!-- end of speed -->$)/m;

@@ -35,6 +35,26 @@ test('the benchmark page matches the recorded results', () => {
   );
 });
 
+test('the page shows every stored measure that Go etcd won in every round', () => {
+  const lines = read('docs/reference/BENCHMARKS.md').split('\n');
+  const losses = Object.values(readResults())
+    .flatMap(({ series }) => series)
+    .filter((one) => one.go.length > 0 && advantageOf(one).high < 1);
+  assert.ok(losses.length > 0);
+  const isShown = (one: Series) =>
+    lines.some((line) => line.includes(one.row) && line.includes(comparison(one)));
+  assert.deepEqual(
+    losses.filter((one) => !isShown(one)),
+    [],
+  );
+});
+
+test('a loss in a section that no question covers is listed, and a mixed result is not', () => {
+  const page = renderPage({ new: run(rate([1, 1], [2, 4]), { ...rate([1, 3], [2, 2]), row: 'mixed' }) });
+  assert.match(page, /^- `new`, first puts †: throughput \*\*0\.38× /m);
+  assert.doesNotMatch(page, /`new`, mixed/);
+});
+
 test('the plots match the recorded results, and none is left over', () => {
   const all = pictures(readResults());
   for (const picture of all)
@@ -74,7 +94,7 @@ test("the README's figures match the recorded results, and new results replace t
     }),
     production: run({ ...rate([704], [1000]), row: 'put 256 B to a follower (1 × 1)' }),
     single: {
-      ...run({ ...rate([1], [1]), row: 'empty member', name: 'restart' }),
+      ...run({ ...rate([1], [1]), row: 'empty member', name: 'CPU of a restart' }),
       software: 'Quorate 0.1.0, Go etcd 3.7.5',
     },
   });
@@ -82,7 +102,7 @@ test("the README's figures match the recorded results, and new results replace t
     'one empty member (measured on 0.1.0) † |',
     'through a follower † | 704/s | 1000/s | worse |',
     "the leader's disk hangs † | 0.0996 % | 30.4 % | better |",
-    'the leader is cut off | not measured |',
+    '60 ms apart | not measured |',
   ])
     assert.ok(rendered.includes(row), row);
   assert.equal(renderReadme(rendered, readResults()), readme);
