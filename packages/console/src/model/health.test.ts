@@ -11,11 +11,18 @@ const member = (id: string, ...lines: string[]): MemberFacts => ({
   metrics: lines.length > 0 ? new Metrics(lines.join('\n')) : undefined,
 });
 const LEADER = ['etcd_server_has_leader 1', 'etcd_server_is_leader 1'];
-const toneOf = (members: MemberFacts[], neverReached: string[] = [], isStalled = false): string =>
+const healthOf = (members: MemberFacts[], neverReached: string[] = [], isStalled = false) =>
   assessHealth(
     { members, nowMs: 0, connection: { program: 'etcdctl', flags: { endpoints: 'http://m1:2379' } } },
     { neverReached, isStalled },
-  ).tone;
+  );
+const toneOf = (...args: Parameters<typeof healthOf>): string => healthOf(...args).tone;
+
+test('a single member gets a calm message only while it has no finding', () => {
+  assert.equal(healthOf([member('1', ...LEADER)]).tolerance.tone, 'good');
+  assert.notEqual(healthOf([member('1', ...LEADER)], [], true).tolerance.tone, 'good');
+  assert.notEqual(healthOf([member('1', 'etcd_server_has_leader 0')]).tolerance.tone, 'good');
+});
 
 test('health is good only without findings', () => {
   assert.equal(toneOf([member('1', ...LEADER)]), 'good');

@@ -40,6 +40,12 @@ const STALLED: Omit<Finding, 'command'> = {
   advice: 'The cluster may be losing its quorum, or a disk or the network may be overloaded.',
 };
 
+const SINGLE_MEMBER: Verdict = {
+  tone: 'good',
+  title: 'This member is healthy',
+  detail: 'It is the only member. A cluster of three can survive the failure of one.',
+};
+
 export function assessHealth(facts: ClusterFacts, { neverReached, isStalled }: Observations): Health {
   const conditions = new Map(facts.members.map((member) => [member.id, conditionOf(facts, member)]));
   if (responding(facts).length === 0) {
@@ -54,7 +60,8 @@ export function assessHealth(facts: ClusterFacts, { neverReached, isStalled }: O
     findings.unshift({ ...STALLED, command: checkAgain(facts) });
   const isCritical = findings.some(({ severity }) => severity === 'critical');
   const tone = isCritical ? 'bad' : findings.length > 0 ? 'warn' : 'good';
-  return { tolerance: toleranceOf(facts), findings, conditions, tone };
+  const isHealthyAlone = tone === 'good' && facts.members.length === 1;
+  return { tolerance: isHealthyAlone ? SINGLE_MEMBER : toleranceOf(facts), findings, conditions, tone };
 }
 
 /** Whether each API requires a login. Undefined if that is unknown or the API is off. */

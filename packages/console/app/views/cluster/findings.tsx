@@ -57,7 +57,9 @@ export function Findings({ health: { tolerance, findings, tone } }: { readonly h
       <Notice
         tone={findings.length === 0 ? tolerance.tone : tone}
         title={leadsWithTolerance ? tolerance.title : summary}
-        actions={tone === 'good' && <span class="muted nowrap">No problems found</span>}
+        actions={
+          tone === 'good' && tolerance.tone === 'good' && <span class="muted nowrap">No problems found</span>
+        }
       >
         {!leadsWithTolerance && `${tolerance.title}. `}
         {tolerance.detail}
