@@ -29,4 +29,4 @@ process.env.QUORATE_BUILT = root;
 run('scripts/check/api-report.mjs');
 run('scripts/build/generate-deploy.mjs', { needs: 'helm' });
 // It downloads Go modules, so it comes last.
-run('packages/admin/scripts/kubernetes-table.mjs', { needs: 'go' });
+run('packages/admin/scripts/kubernetes-table.mjs');

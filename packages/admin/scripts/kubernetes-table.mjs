@@ -1,7 +1,7 @@
 // Writes src/kubernetes/table.ts from Kubernetes' Go modules, or with --check compares it. It needs Go. Numbers and types come
 // from the .proto files. The JSON names, and the rules for empty fields, are only in the tags of the Go structs.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -78,11 +78,24 @@ function readPackage(directory) {
   }
 }
 
+/** Returns the module's directory. Without it the committed table stays, which fails only a check. */
+function download(module) {
+  const { error, status, stdout, stderr } = spawnSync('go', ['mod', 'download', '-json', module], {
+    cwd: tmpdir(),
+    encoding: 'utf8',
+  });
+  const result = JSON.parse(stdout || '{}');
+  if (status === 0) return result.Dir;
+  const [reason] = (error ? 'it needs go on the PATH' : (result.Error ?? stderr)).split('\n');
+  console.error(`skipped the Kubernetes table: ${reason}`);
+  process.exit(process.argv.includes('--check') ? 1 : 0);
+}
+
 for (const module of RELEASES.flatMap((release) => MODULES.map((name) => `${name}@${release}`))) {
-  const { Dir } = JSON.parse(execFileSync('go', ['mod', 'download', '-json', module], { cwd: tmpdir() }));
-  for (const file of readdirSync(Dir, { recursive: true }).sort())
+  const directory = download(module);
+  for (const file of readdirSync(directory, { recursive: true }).sort())
     if (file.endsWith('generated.proto') && !file.includes('testapigroup'))
-      readPackage(join(Dir, dirname(file)));
+      readPackage(join(directory, dirname(file)));
 }
 
 const used = new Set(
