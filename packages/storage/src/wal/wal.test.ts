@@ -157,13 +157,31 @@ test('segments are cut when full, repeat metadata and state, and chain their crc
 });
 
 test('the next segment is prepared ahead of time and taken by an asynchronous cut', async () => {
-  const wal = Wal.create(nodeDisk, directory, METADATA, { ...options(2_000_000), clock: systemClock });
+  // A preparation begins with an `open`, and ends with the sync of the whole file.
+  let prepared: Promise<void> | undefined;
+  const disk: Disk = Object.create(nodeDisk);
+  disk.openAsync = (name, mode, done, priority) => {
+    if (mode !== 'createNew') return nodeDisk.openAsync?.(name, mode, done, priority);
+    prepared = new Promise((resolve) =>
+      nodeDisk.openAsync?.(name, mode, (error, file) => {
+        assert.ok(file, error);
+        const dataSync = file.dataSyncAsync.bind(file);
+        file.dataSyncAsync = (synced) =>
+          dataSync((failure) => {
+            if (file.size() === 2_000_000) resolve();
+            synced(failure);
+          });
+        done(error, file);
+      }),
+    );
+  };
+  const wal = Wal.create(disk, directory, METADATA, { ...options(2_000_000), clock: systemClock });
   const sync = () =>
     new Promise<void>((resolve, reject) => wal.syncAsync((e) => (e ? reject(e) : resolve())));
   for (let round = 0; round < 30; round++) {
     wal.save({ term: 1, vote: 0n, commit: 1 }, [entry(round + 1, 1, 100_000)]);
     await sync();
-    await sleep(2);
+    await prepared;
   }
   assert.equal(files().length, 2);
   assert.equal(wal.missedPreparations, 0);
