@@ -5,6 +5,10 @@ const INTERNALS = [
   [/\bsetFlagsFromString\b|\bglobalThis\.gc\b/, "V8's flags or collector"],
   [/['"]node:vm['"]|\bprocess\.binding\b|\bgetOwnPropertySymbols\b/, "the runtime's internals"],
   [/\._(?!tcp\b)[a-z]|\[['"]_[a-z]\w*['"]\]|\{ _[a-z]\w*:|\bhttpAllowHalfOpen\b/, 'a private field'],
+  [
+    /\b(rename|rm|rmdir|unlink)(Sync)?\b[^;]*\} from 'node:fs|\bfs\.(rename|rm|unlink)/,
+    'node:fs to rename or delete; its own functions retry on Windows',
+  ],
 ];
 /** The function in a C prototype, and a V8 flag. */
 const C_FUNCTION = /(?<='(?:void|int|long|\w+_t) \*?)\w+(?=\()/g;

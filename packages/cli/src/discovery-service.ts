@@ -1,9 +1,9 @@
 // `etcd discovery-service`. Without `--endpoints` it keeps its tokens in an embedded member.
-import { openSync, rmSync } from 'node:fs';
+import { openSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { assert, FatalError, makeDirectoryDurable } from '@quorate/base';
 import type { Flags } from '@quorate/ctl';
-import { makeScratchDirectory, nodeDisk } from '@quorate/host';
+import { makeScratchDirectory, nodeDisk, rmSync } from '@quorate/host';
 import { DiscoveryService, SHUTDOWN_GRACE_MS } from '@quorate/proxy';
 import { createLogger, type Logger, loadCommand, startServer } from '@quorate/server';
 import { listenAll } from '@quorate/server/internal';

@@ -1,4 +1,5 @@
 export { hasSyncThread, writeInPool, writeWithin } from './disk/bounded-write.ts';
+export { rename, renameSync, rm, rmdir, rmSync, unlink } from './disk/busy-retry.ts';
 export { nodeDisk } from './disk/disk-node.ts';
 export { measureSpace } from './disk/disk-space.ts';
 export * from './disk/durable-file.ts';

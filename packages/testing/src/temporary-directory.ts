@@ -1,10 +1,9 @@
 /** A data directory that is deleted however the test ends. */
 import type { ChildProcess } from 'node:child_process';
-import { rm } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { hostProcess, parkWorkers, spawnUnmocked } from '@quorate/host';
+import { hostProcess, parkWorkers, rm, spawnUnmocked } from '@quorate/host';
 
 // The test may mock these for its application.
 const { mkdtempSync, rmSync } = hostProcess().getBuiltinModule('node:fs');

@@ -1,7 +1,8 @@
 // Preload (`node --require`) that makes node:fs follow Windows' rules on Linux:
 // - only a descriptor that is open for writing can be synced, so no directory can;
 // - a directory with open or mapped files cannot be renamed, and an open file cannot be replaced;
-// - a file that is opened without sharing cannot be opened again.
+// - a file that is opened without sharing cannot be opened again;
+// - a virus scanner makes every other rename or deletion of a path fail, beginning with the first.
 'use strict';
 const fs = require('node:fs');
 const { syncBuiltinESMExports } = require('node:module');
@@ -38,7 +39,8 @@ function checkRename(from, to) {
     throw failure('EPERM', 'rename', from);
 }
 
-for (const [name, check] of Object.entries({ fsync: checkSync, fdatasync: checkSync, rename: checkRename })) {
+/** Runs `check` before each form of a function. */
+function guard(name, check) {
   const { [name]: withCallback, [`${name}Sync`]: blocking } = fs;
   fs[`${name}Sync`] = (...args) => {
     check(...args);
@@ -52,13 +54,19 @@ for (const [name, check] of Object.entries({ fsync: checkSync, fdatasync: checkS
       setImmediate(args.at(-1), error);
     }
   };
+  const promised = fs.promises[name];
+  if (promised === undefined) return;
+  fs.promises[name] = async (...args) => {
+    check(...args);
+    await promised(...args);
+  };
 }
 
-const { open, rename } = fs.promises;
-fs.promises.rename = async (from, to) => {
-  checkRename(from, to);
-  await rename(from, to);
-};
+guard('fsync', checkSync);
+guard('fdatasync', checkSync);
+guard('rename', checkRename);
+
+const { open } = fs.promises;
 fs.promises.open = async (...args) => {
   const handle = await open(...args);
   const sync = handle.sync.bind(handle);
@@ -68,6 +76,20 @@ fs.promises.open = async (...args) => {
   };
   return handle;
 };
+
+const scanned = new Set();
+
+function checkScanner(name, path) {
+  if (scanned.delete(path) || !fs.existsSync(path)) return;
+  scanned.add(path);
+  throw failure(name === 'rename' ? 'EPERM' : 'EBUSY', name, path);
+}
+
+/** Node.js's `rm` may call `unlink` for each file, and is refused only as a whole. */
+const isInsideRm = () => new Error().stack.includes('node:internal/fs/rimraf');
+
+for (const name of ['rename', 'rm', 'unlink'])
+  guard(name, (path) => isInsideRm() || checkScanner(name, path));
 
 const { openSync } = fs;
 fs.openSync = (path, flags, mode) => {

@@ -1,7 +1,6 @@
 /** hashkv: the hash of a snapshot's key-values, computed by the code that a member computes it with. */
-import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { makeScratchDirectory } from '@quorate/host';
+import { makeScratchDirectory, rmSync } from '@quorate/host';
 import { hashFile } from '@quorate/recovery';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs } from '../cli/exit.ts';

@@ -3,6 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { type DiskLock, lockedError } from '@quorate/base';
+import { rmSync } from './busy-retry.ts';
 
 /** A second line, which older releases ignore: the writer also holds a kernel lock, so that lock tells if it is alive. */
 const KERNEL_LOCK_MARK = 'kernel-lock';
@@ -25,13 +26,13 @@ export function lockPidFile(directory: string, { hasKernelLock }: { hasKernelLoc
       const isStale = hasKernelLock && found.includes(KERNEL_LOCK_MARK);
       if (!isStale && (owner === process.pid ? heldHere.has(path) : mayBeQuorate(owner)))
         throw lockedError(directory, `process ${owner}, according to ${path}`);
-      fs.rmSync(path, { force: true });
+      rmSync(path, { force: true });
     }
   }
   heldHere.add(path);
   return {
     release: () => {
-      if (heldHere.delete(path)) fs.rmSync(path, { force: true });
+      if (heldHere.delete(path)) rmSync(path, { force: true });
     },
   };
 }

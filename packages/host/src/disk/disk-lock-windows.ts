@@ -1,6 +1,7 @@
 // Windows cannot lock a directory. Instead a file in it stays open without sharing, which ends with the process.
 import * as fs from 'node:fs';
 import { type DiskLock, lockedError } from '@quorate/base';
+import { rmSync } from './busy-retry.ts';
 import { lockPidFile } from './disk-lock-pid-file.ts';
 
 /** libuv's flag for share mode 0. Node.js passes it on but does not export it. */
@@ -29,7 +30,7 @@ export function lockWindowsDirectory(directory: string): DiskLock {
     pidFile?.release();
     fs.closeSync(descriptor);
     try {
-      fs.rmSync(path);
+      rmSync(path);
     } catch {
       // The next owner has already opened it.
     }

@@ -15,6 +15,7 @@ import {
   parentPath,
 } from '@quorate/base';
 import { callOnSyncThread, MAX_CALL_BYTES, writeInPool, writeWithin } from './bounded-write.ts';
+import { renameSync, retryWhileBusy, rmSync, unlinkSync } from './busy-retry.ts';
 import { lockNodeDirectory } from './disk-lock.ts';
 import { unreportedSpace, usableSpace } from './disk-space.ts';
 import { withPoolThread } from './pool-share.ts';
@@ -212,25 +213,29 @@ class NodeDisk implements Disk {
   }
 
   rename(from: string, to: string): void {
-    attempt('rename', from, () => fs.renameSync(from, to));
+    attempt('rename', from, () => renameSync(from, to));
   }
 
   renameAsync(from: string, to: string, done: DiskCallback, priority?: DiskPriority): void {
-    byPriority(priority, ['rename', from, to], withDiskError('rename', from, done), () =>
-      attemptAsync('rename', from, done, (ended) => fs.rename(from, to, ended)),
+    retryWhileBusy(
+      (tried) =>
+        byPriority(priority, ['rename', from, to], tried, () =>
+          attemptAsync('rename', from, tried, (ended) => fs.rename(from, to, ended)),
+        ),
+      withDiskError('rename', from, done),
     );
   }
 
   remove(path: string): void {
-    attempt('unlink', path, () => fs.unlinkSync(path));
+    attempt('unlink', path, () => unlinkSync(path));
   }
 
   removeAsync(path: string, done: DiskCallback): void {
-    attemptAsync('unlink', path, done, (ended) => fs.unlink(path, ended));
+    attemptAsync('unlink', path, done, (ended) => retryWhileBusy((tried) => fs.unlink(path, tried), ended));
   }
 
   removeTree(path: string): void {
-    attempt('remove', path, () => fs.rmSync(path, { recursive: true, force: true }));
+    attempt('remove', path, () => rmSync(path, { recursive: true, force: true }));
   }
 
   syncDirectory(path: string): void {

@@ -2,7 +2,7 @@
 // final name holds either its old contents or all of the new ones.
 //
 // The simulator can run the functions that take a `Disk`. The others use the real file system.
-import { type FileHandle, open, rename, rm } from 'node:fs/promises';
+import { type FileHandle, open } from 'node:fs/promises';
 import {
   type Disk,
   type DiskCallback,
@@ -14,6 +14,7 @@ import {
   renameDurablySteps,
   runDiskSteps,
 } from '@quorate/base';
+import { rename, rm } from './busy-retry.ts';
 import { nodeDisk } from './disk-node.ts';
 
 export interface DurableRenameOptions {

@@ -1,8 +1,8 @@
 /** Replays an archive to a point, saves that state as a snapshot file, and restores a member from that file. */
 
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { makeScratchDirectory } from '@quorate/host';
+import { makeScratchDirectory, rmSync } from '@quorate/host';
 import {
   describeChoices,
   describeMark,

@@ -1,9 +1,9 @@
 /** A temporary directory in which a base is loaded and the log is replayed. It holds decrypted data, so it is always removed. */
-import { createWriteStream, rmSync } from 'node:fs';
+import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { systemClock } from '@quorate/base';
-import { nodeDisk } from '@quorate/host';
+import { nodeDisk, rmSync } from '@quorate/host';
 import {
   Playback as ArchivePlayback,
   type ArchiveReader,

@@ -1,6 +1,7 @@
 /** Builds a damaged member's state in a workspace, from the best base that works, and finds what is in doubt. */
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { emptyBytes } from '@quorate/base';
+import { rmSync } from '@quorate/host';
 import {
   AlarmAction,
   AlarmMember,

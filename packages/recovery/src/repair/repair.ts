@@ -1,7 +1,8 @@
 /** Rebuilds the state of a member with damaged files, and installs it once the caller approves. */
 
-import { existsSync, mkdirSync, realpathSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, realpathSync } from 'node:fs';
 import type { Disk } from '@quorate/base';
+import { rmSync } from '@quorate/host';
 import { ArchiveError, BACKUP_SUFFIX, type DataPaths, expectNoQuorum } from '@quorate/server/internal';
 import { compareHistories, StoreRemains, storeFilePath } from '@quorate/storage';
 import type { OpenArchive } from '../archive/workspace.ts';

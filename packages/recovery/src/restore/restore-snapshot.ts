@@ -1,9 +1,8 @@
 /** Makes the data directory of a member of a new cluster, which begins with the contents of a snapshot. */
 
-import { renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { hex64, systemClock } from '@quorate/base';
-import { nodeDisk } from '@quorate/host';
+import { nodeDisk, renameSync } from '@quorate/host';
 import {
   type FoundedCluster,
   foreignBuckets,

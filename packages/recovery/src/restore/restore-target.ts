@@ -1,9 +1,9 @@
 /** The directories that `snapshot restore` fills. Any that exist may be mount points or symbolic links, and are kept. */
 
-import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve, sep } from 'node:path';
 import { makeDirectoryDurable } from '@quorate/base';
-import { nodeDisk } from '@quorate/host';
+import { nodeDisk, rmSync } from '@quorate/host';
 import { historyPath } from '@quorate/storage';
 import type { Observer } from '../observer.ts';
 import { keepOwnership } from '../ownership.ts';

@@ -10,11 +10,12 @@ import {
   open,
   openSync,
 } from 'node:fs';
-import { readdir, rename, rm, stat } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, extname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { createGzip } from 'node:zlib';
+import { rename, rm } from '@quorate/host';
 import { LineFile, type LineOptions } from './line-file.ts';
 
 /** `--log-rotation-config-json`. */

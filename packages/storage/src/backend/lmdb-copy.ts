@@ -1,11 +1,11 @@
 // The second half of a defragmentation: a compact copy of the environment that is kept up to date while writes go on.
 // A snapshot is copied, by pages or by records; whatever commits touched since then is carried over afterwards, first
 // in slices, the rest once commits are held. Carrying over reads the state of today, so doing it twice does no harm.
-import { accessSync, mkdirSync, rmSync } from 'node:fs';
+import { accessSync, mkdirSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { assert, keyFromLatin1, latin1Key } from '@quorate/base';
-import { nodeDisk, syncFile } from '@quorate/host';
+import { nodeDisk, rmSync, syncFile } from '@quorate/host';
 import { pieceBytes, syncEveryBytes } from '../pages/limits.ts';
 import { PagePacker, readNewestMeta } from '../pages/packer.ts';
 import { defragmentSliceBytes, defragmentSliceRecords, repackSlackShare } from './limits.ts';

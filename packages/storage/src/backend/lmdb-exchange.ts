@@ -1,8 +1,9 @@
 // Replaces the environment of an open store, to defragment or to remap it. Snapshots pin an environment, so they are opened here too.
-import { existsSync, renameSync } from 'node:fs';
-import { type FileHandle, open, rename, rm } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { assert, type Clock, sleep } from '@quorate/base';
+import { rename, renameSync, rm } from '@quorate/host';
 import { defragmentPollMs } from './limits.ts';
 import type { LmdbEnvironment } from './lmdb-environment.ts';
 import { checkRoomForCopy, copyDirectory, storeFilePath, storePlacement } from './store-directory.ts';

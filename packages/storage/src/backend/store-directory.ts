@@ -1,7 +1,7 @@
 // The directory of a store, and the copies that are made beside it.
-import { existsSync, lstatSync, rmSync, statSync } from 'node:fs';
+import { existsSync, lstatSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { moveDirectory, nodeDisk } from '@quorate/host';
+import { moveDirectory, nodeDisk, rmSync } from '@quorate/host';
 import { defragmentSpareBytes, defragmentSpareShare } from './limits.ts';
 import { dataFileName } from './lmdb-environment.ts';
 

@@ -1,8 +1,7 @@
 // Copies a store file record by record: to change its format, to repair its free list, or to restore from it.
 // The source is only read, and never mapped.
-import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { nodeDisk, renameDurably } from '@quorate/host';
+import { nodeDisk, renameDurably, rmSync } from '@quorate/host';
 import { readUint64 } from '../backend/revision-key.ts';
 import { checkRoomForCopy, storeFilePath } from '../backend/store-directory.ts';
 import type { StoreFormat } from '../backend/store-format.ts';

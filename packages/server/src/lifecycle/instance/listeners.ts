@@ -1,7 +1,8 @@
 // From URLs of the settings to listening sockets.
-import { rmSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { FatalError } from '@quorate/base';
+import { rmSync } from '@quorate/host';
 import { RejectedHandshake, rejectionLog } from '@quorate/tls';
 import type { ListenAddress, Listener, ServerTlsOptions, WireServer } from '@quorate/wire';
 import { isTlsUrl, type ListenUrl } from '../../config/index.ts';

@@ -1,10 +1,10 @@
 // The record of an unfinished --join: an empty file, `joining-<cluster ID>-<member ID>`, in the data directory. It is
 // created only where there is no member data, so while it exists, all data there belongs to that join.
 
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { hex64 } from '@quorate/base';
-import { nodeDisk } from '@quorate/host';
+import { nodeDisk, rmSync } from '@quorate/host';
 import type { DataPaths } from '../../datadir/data-dir.ts';
 import { type SideFile, sideFile, sideFilesOf } from '../../datadir/side-files.ts';
 

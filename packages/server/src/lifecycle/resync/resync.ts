@@ -3,9 +3,9 @@
 // the snapshot are applied to the new store at startup.
 // A crash at any point leaves either the old or the new store intact, and the order, which is then run again.
 
-import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Clock, type Disk, FatalError, hex64, sleep, systemClock, systemRandom } from '@quorate/base';
+import { rmSync } from '@quorate/host';
 import type { Message, Snapshot } from '@quorate/raft';
 import { LmdbBackend, openMvccStore, Snapshotter, storeFilePath } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';

@@ -1,8 +1,8 @@
 // One member's backups in a directory that others may share. All I/O is asynchronous, so a slow backup disk does not
 // stall the member, and a file gets its final name only after it has been verified.
-import { type FileHandle, mkdir, readdir, rm, stat } from 'node:fs/promises';
+import { type FileHandle, mkdir, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { measureSpace, TaskThread, workerUrl, writeFileDurablyAsync } from '@quorate/host';
+import { measureSpace, rm, TaskThread, workerUrl, writeFileDurablyAsync } from '@quorate/host';
 import type { StoreFile } from '../../peer/snapshot-files/store-source.ts';
 import type { VerifyTasks } from './backup-verify-worker.ts';
 import { SHARED_DISK_SPARE_BYTES, SYNC_BYTES, WRITE_BYTES } from './limits.ts';

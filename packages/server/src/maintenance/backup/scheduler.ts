@@ -1,7 +1,7 @@
 // Takes a backup whenever the newest one is an interval old, so restarts neither skip backups nor rotate good ones out.
 // A failure is logged and counted, and changes nothing else.
-import { rm } from 'node:fs/promises';
 import { assert, type Clock, type Timer } from '@quorate/base';
+import { rm } from '@quorate/host';
 import type { BackupSettings } from '../../config/backup-settings.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { StoreFile } from '../../peer/snapshot-files/store-source.ts';

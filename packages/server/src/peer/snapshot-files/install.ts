@@ -11,8 +11,7 @@
 // Life of a snapshot from the leader: `stageSnapshot` (the old store goes on working) → the member writes the .snap file
 // and its log record → closes the store → `switchStore` → opens the new one. What a start finds is settled by
 // `recoverStore`: once the log names the snapshot, the store that was made of it counts, before that the old one.
-import { existsSync, readdirSync, rmSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { FatalError, systemClock } from '@quorate/base';
 import {
@@ -21,6 +20,8 @@ import {
   renameDurably,
   renameDurablyAsync,
   renameOrLinkDirectory,
+  rm,
+  rmSync,
 } from '@quorate/host';
 import {
   LmdbBackend,

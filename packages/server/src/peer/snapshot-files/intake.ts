@@ -1,8 +1,7 @@
 // Receives a store as pages into a directory next to the member's own store. A worker thread verifies and writes the pages;
 // this thread forwards the bytes and builds the key index during the transfer.
-import { rm } from 'node:fs/promises';
 import type { Random } from '@quorate/base';
-import { TaskThread, workerUrl } from '@quorate/host';
+import { rm, TaskThread, workerUrl } from '@quorate/host';
 import type { Message } from '@quorate/raft';
 import {
   IndexBuilder,

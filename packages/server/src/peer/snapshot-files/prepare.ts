@@ -1,9 +1,9 @@
 // Before a member starts: takes over the data of a Go etcd that ran here, and settles what a crash left half done.
 
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Disk, emptyBytes, FatalError, systemClock } from '@quorate/base';
-import { nodeDisk, renameOrLinkDirectory } from '@quorate/host';
+import { nodeDisk, renameOrLinkDirectory, renameSync, rmSync } from '@quorate/host';
 import type { Snapshot } from '@quorate/raft';
 import {
   LmdbBackend,

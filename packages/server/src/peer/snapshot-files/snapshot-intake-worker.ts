@@ -1,7 +1,6 @@
 // Worker thread that verifies and writes a received store. When it reports success, the store is complete and durable.
-import { rmSync } from 'node:fs';
 import { assert } from '@quorate/base';
-import { emitTaskEvent, serveTasks } from '@quorate/host';
+import { emitTaskEvent, rmSync, serveTasks } from '@quorate/host';
 import { type IndexPortion, memoryOfPortion, PagedStore, type PagedStoreResult } from '@quorate/storage';
 import { SUM_BYTES } from './limits.ts';
 import { transferChecksum } from './transfer-checksum.ts';

@@ -1,8 +1,7 @@
 // Receives a snapshot from the leader and streams its store to disk. Raft gets the MsgSnap only after the store is
 // complete, durable and verified.
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { renameDurablyAsync } from '@quorate/host';
+import { renameDurablyAsync, rm } from '@quorate/host';
 import { type Message, MessageType } from '@quorate/raft';
 import { snapDatabaseName } from '@quorate/storage';
 import type { HttpRequest } from '@quorate/wire';

@@ -1,8 +1,16 @@
 // An archive in a directory, which several members may share. All I/O is asynchronous.
 import { randomUUID } from 'node:crypto';
-import { mkdir, opendir, readdir, readFile, rm, rmdir, stat, unlink, writeFile } from 'node:fs/promises';
+import { mkdir, opendir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { measureSpace, nodeDisk, renameDurablyAsync, syncDirectoryAsync } from '@quorate/host';
+import {
+  measureSpace,
+  nodeDisk,
+  renameDurablyAsync,
+  rm,
+  rmdir,
+  syncDirectoryAsync,
+  unlink,
+} from '@quorate/host';
 import { ArchiveError } from '../archive-error.ts';
 import { ABANDONED_FILE_MS, LIST_PAGE_NAMES, SPARE_DISK_BYTES } from '../limits.ts';
 import type { ObjectStore } from './object-store.ts';
