@@ -2,6 +2,7 @@
  * A JSON parser that keeps large integers exact: a number that is no safe integer comes back as a JsonNumber
  * holding its text. (JSON.parse rounds 64-bit ids.)
  */
+import { StringMap } from '@quorate/base';
 import { MAX_JSON_DEPTH } from './limits.ts';
 
 /** Text that is not JSON, or JSON that does not fit the message asked for. */
@@ -125,7 +126,7 @@ class Parser {
 
   private object(depth: number): Map<string, JsonValue> {
     this.position++;
-    const members = new Map<string, JsonValue>();
+    const members = new StringMap<JsonValue>();
     this.skipSpace();
     if (this.text[this.position] === '}') {
       this.position++;

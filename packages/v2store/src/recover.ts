@@ -1,5 +1,6 @@
 // Reading a saved store, ours or Go etcd's. Everything is checked before anything is handed out.
 
+import { StringMap } from '@quorate/base';
 import { NodeView, type V2Action, V2Event } from './event.ts';
 import { EventHistory } from './event-history.ts';
 import { type ExpireTime, parseExpireTime } from './expire-time.ts';
@@ -124,7 +125,7 @@ function readNode(
   if (Math.max(created, modified) > index) fail('within CurrentIndex', `index of ${path}`);
   const value = stringAt(from['Value'], `Value of ${path}`);
   const expiration = timeAt(from['ExpireTime'], `ExpireTime of ${path}`);
-  const children = isDir ? new Map<string, TreeNode>() : undefined;
+  const children = isDir ? new StringMap<TreeNode>() : undefined;
   return new TreeNode(path, name, parent, value, children, created, modified, expiration);
 }
 

@@ -1,7 +1,7 @@
 // The v2 tree: etcd's actions, indexes, errors and events. Pure and deterministic: it owns no clock. `nowMs` (Unix
 // milliseconds) only fills the `ttl` of events; when a node expires is decided by the time in a SYNC log entry.
 
-import { assert } from '@quorate/base';
+import { assert, StringMap, StringSet } from '@quorate/base';
 import { type CaptureScope, TreeCapture } from './capture.ts';
 import { V2Error, V2ErrorCode } from './errors.ts';
 import { NodeView, type V2Action, V2Event, type V2Result } from './event.ts';
@@ -58,7 +58,7 @@ export class V2Store {
   ) {
     this.#hub = new WatcherHub(options.historyBytes);
     this.#namespaces = namespaces;
-    this.#readOnly = new Set([...namespaces, '/']);
+    this.#readOnly = new StringSet([...namespaces, '/']);
     this.#root = emptyRoot();
     this.#inventory = new Inventory(this.#root);
     for (const namespace of namespaces) this.#addNamespace(namespace);
@@ -334,7 +334,7 @@ export class V2Store {
       path.startsWith('/') && name !== '' && !name.includes('/'),
       'a namespace is one segment below the root',
     );
-    this.#insert(new TreeNode(path, name, this.#root, '', new Map(), 0, 0, undefined));
+    this.#insert(new TreeNode(path, name, this.#root, '', new StringMap(), 0, 0, undefined));
   }
 
   #insert(node: TreeNode): void {
@@ -392,7 +392,7 @@ export class V2Store {
       prev = viewOf(old, undefined, nowMs);
       this.#noteRemoved(old);
     }
-    const children = dir ? new Map<string, TreeNode>() : undefined;
+    const children = dir ? new StringMap<TreeNode>() : undefined;
     const text = dir ? '' : ownText(value);
     const node = new TreeNode(path, name, parent, text, children, index, index, expiration);
     this.#insert(node);
@@ -419,7 +419,7 @@ export class V2Store {
           copy.slice(start, stop),
           node,
           '',
-          new Map(),
+          new StringMap(),
           index,
           index,
           undefined,
@@ -498,5 +498,5 @@ function writeEvent(
 }
 
 function emptyRoot(): TreeNode {
-  return new TreeNode('/', '', undefined, '', new Map(), 0, 0, undefined);
+  return new TreeNode('/', '', undefined, '', new StringMap(), 0, 0, undefined);
 }

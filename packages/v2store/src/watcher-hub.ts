@@ -1,7 +1,7 @@
 // Who waits for what: watchers by path, told of each change as it is applied. A watcher that cannot keep up loses
 // its place rather than memory.
 
-import { countRefusal } from '@quorate/base';
+import { countRefusal, StringMap } from '@quorate/base';
 import { V2Error, V2ErrorCode } from './errors.ts';
 import type { V2Event } from './event.ts';
 import { EventHistory } from './event-history.ts';
@@ -122,7 +122,7 @@ export class V2Watcher {
 /** All watchers and the history they may start in. */
 export class WatcherHub {
   history: EventHistory;
-  readonly #byPath = new Map<string, Set<V2Watcher>>();
+  readonly #byPath = new StringMap<Set<V2Watcher>>();
   #count = 0;
   readonly #detach = (watcher: V2Watcher): void => this.#remove(watcher);
 

@@ -1,5 +1,5 @@
 /** An in-memory copy of a prefix that follows the cluster. */
-import { inCallerContext } from '@quorate/base';
+import { inCallerContext, StringMap } from '@quorate/base';
 import { EventType } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
 import { onAbort } from '../common/abort.ts';
@@ -37,7 +37,7 @@ type IteratorOf<T, Method extends 'keys' | 'values' | 'entries'> = ReturnType<Re
 
 /** Always shows the state at one revision. After a permanent failure, such as a revoked permission, reads throw. */
 export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
-  readonly #values = new Map<string, T>();
+  readonly #values = new StringMap<T>();
   readonly #listeners = new Set<() => void>();
   readonly #end = sharedController();
   #revision = 0;
@@ -223,7 +223,7 @@ async function decode<T>(
   { events }: Batch,
   onInvalid: (error: ValidationError) => void,
 ): Promise<Map<string, T | undefined>> {
-  const changes = new Map<string, T | undefined>();
+  const changes = new StringMap<T | undefined>();
   for (const { type, kv } of events) {
     if (kv === undefined) continue;
     let value: T | undefined;

@@ -1,5 +1,5 @@
 /** Software transactional memory: read at one revision, buffer the writes, commit if nothing that was read has changed. */
-import { backoffMs, keepAliveTimers, sleep } from '@quorate/base';
+import { backoffMs, keepAliveTimers, StringMap, sleep } from '@quorate/base';
 import {
   CompareTarget,
   type KeyValue,
@@ -86,8 +86,8 @@ class Attempt {
   readonly #client: Services;
   readonly #options: StmOptions;
   /** Both maps are keyed by the stored key in hex. */
-  readonly #reads = new Map<string, Promise<KeyValue | undefined>>();
-  readonly #writes = new Map<string, Write>();
+  readonly #reads = new StringMap<Promise<KeyValue | undefined>>();
+  readonly #writes = new StringMap<Write>();
   /** Fixes the revision of all other reads. */
   #firstRead: Promise<RangeResponse> | undefined;
   #isFinished = false;

@@ -2,6 +2,7 @@
  * Serializes a client's updates of one key, which would otherwise conflict with each other. This only saves requests:
  * the transaction's conditions keep an update correct, so it is always safe to run one out of turn.
  */
+import { StringMap } from '@quorate/base';
 import { onAbort } from '../common/abort.ts';
 import { MAX_TURN_MS } from '../common/limits.ts';
 import { isTransient } from '../connection/request-error.ts';
@@ -16,7 +17,7 @@ export async function inTurn<Result>(
   signal: AbortSignal | undefined,
   update: () => Promise<Result>,
 ): Promise<Result> {
-  const lines = linesByClient.get(client) ?? new Map<string, Set<() => void>>();
+  const lines = linesByClient.get(client) ?? new StringMap<Set<() => void>>();
   linesByClient.set(client, lines);
   const id = key.toString('hex');
   const line = lines.get(id) ?? new Set();

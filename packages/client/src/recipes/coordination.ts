@@ -1,6 +1,6 @@
 /** Acquires locks, leaderships and registrations. Each has its own lease, so callers in one process exclude each other. */
 
-import { inCallerContext } from '@quorate/base';
+import { inCallerContext, StringMap } from '@quorate/base';
 import { CompareTarget, EventType, type KeyValue } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
 import { warnOfIgnoredOptions } from '../common/ignored-options.ts';
@@ -200,7 +200,7 @@ async function* leaders<T>(
   name: Bytes,
   options: SyncOptions,
 ): AsyncGenerator<Entry<T> | undefined, void> {
-  const candidates = new Map<string, KeyValue>();
+  const candidates = new StringMap<KeyValue>();
   let reportedRevision: number | undefined = -1;
   const prefix = queueOf(name);
   const reporter = new Reporter(scope.client, labelOf('watchLeader', name), options.onError);

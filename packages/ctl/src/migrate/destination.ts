@@ -2,7 +2,7 @@
 // when its mod revision is that of a journal key. This holds after a crash at any point, with no local state.
 import { isUtf8 } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
-import { errors } from '@quorate/base';
+import { errors, StringSet } from '@quorate/base';
 import { type CallSettings, type EtcdClient, prefixRange } from '@quorate/client';
 import {
   Compare,
@@ -36,7 +36,7 @@ export class Destination {
   /** Revisions of this run's transactions. */
   readonly written = new Set<number>();
   /** Paths whose values exceed the cluster's request size limit. */
-  readonly tooLarge = new Set<string>();
+  readonly tooLarge = new StringSet();
 
   constructor(client: EtcdClient, prefix: string, settings: CallSettings) {
     this.#client = client;

@@ -1,4 +1,5 @@
 // Compares the v2 tree with its copy, and decides which differences the migration may remove.
+import { StringSet } from '@quorate/base';
 import type { KeyValue } from '@quorate/proto';
 import type { Change, Destination } from './destination.ts';
 import { isListedUnder, type Source, type SourceKey } from './source.ts';
@@ -53,7 +54,7 @@ export async function planMigration(
       plan.problems.push({ path, reason: 'exists in v3 with another value or TTL; --overwrite replaces it' });
   };
 
-  const seen = new Set<string>();
+  const seen = new StringSet();
   for (const root of options.roots) {
     for await (const [path, kv] of destination.read(root)) {
       if (!isListedUnder(root, path) || seen.has(path)) continue;

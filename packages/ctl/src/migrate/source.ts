@@ -1,4 +1,5 @@
 // Reads the v2 tree as a flat list of keys, each with the expiry that applies to it.
+import { StringMap, StringSet } from '@quorate/base';
 import { type V2Client, V2Error, type V2Node } from '@quorate/client';
 
 /** Keys that expire with the same v2 node share this object, and later one lease. */
@@ -46,7 +47,7 @@ function collect(source: Source, node: V2Node, inherited: Expiry | undefined, no
 
 /** One quorum read per root. `roots` are absolute paths without a final slash. */
 export async function readSource(client: V2Client, roots: readonly string[]): Promise<Source> {
-  const source: Source = { keys: new Map(), emptyDirectories: new Set(), missingRoots: [] };
+  const source: Source = { keys: new StringMap(), emptyDirectories: new StringSet(), missingRoots: [] };
   for (const root of roots) {
     try {
       let inherited: Expiry | undefined;

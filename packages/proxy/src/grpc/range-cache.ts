@@ -1,6 +1,6 @@
 // Caches responses to serializable reads. A write through this proxy invalidates the entries that it affects; the TTL
 // bounds how long any other change stays unseen.
-import type { Clock } from '@quorate/base';
+import { type Clock, StringMap } from '@quorate/base';
 import type { RangeRequest } from '@quorate/proto';
 import { CACHE_TTL_MS, MAX_CACHE_BYTES, MAX_CACHE_ENTRIES } from '../limits.ts';
 
@@ -23,7 +23,7 @@ export class RangeCache {
   misses = 0;
   readonly #clock: Pick<Clock, 'nowMs'>;
   /** In order of expiry. */
-  readonly #entries = new Map<string, Entry>();
+  readonly #entries = new StringMap<Entry>();
   #bytes = 0;
 
   constructor(clock: Pick<Clock, 'nowMs'>) {

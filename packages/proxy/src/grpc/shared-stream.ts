@@ -1,5 +1,5 @@
 // One stream to a member that all clients with the same identity share. It is reopened when the member is lost.
-import { GrpcCode, systemClock, type Timer } from '@quorate/base';
+import { GrpcCode, StringMap, systemClock, type Timer } from '@quorate/base';
 import type { ClientStream, GrpcChannel, GrpcError, ServerStream, StreamHandler } from '@quorate/wire';
 import { REOPEN_DELAY_MS } from '../limits.ts';
 import { hasToken, type Identity, identityOf, isAccepted } from './identity.ts';
@@ -30,7 +30,7 @@ export interface HubStream {
 
 /** The hubs of one RPC, by identity. */
 export class Hubs<T extends Hub> {
-  readonly active: Map<string, T> = new Map();
+  readonly active: Map<string, T> = new StringMap();
   readonly handler: StreamHandler;
 
   constructor(upstream: Upstream, path: string, create: (stream: HubStream) => T) {

@@ -1,6 +1,6 @@
 // Coalesces the watches of one identity. Every new watcher first gets its own feed, so the member validates it, checks
 // its permission and fixes its start revision. It then moves to an equivalent feed that has not passed its position.
-import { GrpcCode } from '@quorate/base';
+import { GrpcCode, StringMap } from '@quorate/base';
 import { ROLLED_BACK, WatchCreations } from '@quorate/client/internal';
 import { type ResponseHeader, WatchRequest, WatchResponse } from '@quorate/proto';
 import type { ServerStream } from '@quorate/wire';
@@ -34,7 +34,7 @@ export class WatchHub implements Hub, SessionHub {
   });
   readonly #feeds = new Map<number, Feed>();
   /** For each selector, the feed that others merge into. */
-  readonly #shared = new Map<string, Feed>();
+  readonly #shared = new StringMap<Feed>();
 
   constructor(stream: HubStream, options: WatchHubOptions) {
     this.#stream = stream;
@@ -65,7 +65,7 @@ export class WatchHub implements Hub, SessionHub {
 
   /** Creates feeds for watchers that have none: one for each selector and position. */
   attach(watchers: Iterable<Watcher>): void {
-    const created = new Map<string, Feed>();
+    const created = new StringMap<Feed>();
     for (const watcher of watchers) {
       const { selector, nextRevision, request } = watcher;
       const key = `${nextRevision}${selector}`;

@@ -1,5 +1,5 @@
 /** Takes a damaged store's lost records from other copies, where that is provably right. See "Other copies" in DESIGN.md. */
-import { crc32c, latin1Key } from '@quorate/base';
+import { crc32c, latin1Key, StringMap } from '@quorate/base';
 import {
   type BucketName,
   decodeKeyValue,
@@ -106,7 +106,7 @@ export function findSpares(store: StoreRemains, salvage: Salvage, copies: readon
 /** The copy's revisions in the holes that the store's compaction has kept, unless it has also removed all trace of a later change. */
 function mayHaveSurvived(store: StoreRemains, salvage: Salvage, copy: Copy): string[] {
   const { revision } = salvage.compaction;
-  const newest = new Map<string, string>();
+  const newest = new StringMap<string>();
   copy.read((bucket, key, value) => {
     if (bucket !== 'key' || mainOf(key) > revision || !salvage.lacks(key)) return;
     const name = keyIdOf(value);

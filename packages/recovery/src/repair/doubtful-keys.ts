@@ -1,5 +1,5 @@
 /** Compares an incomplete result with the other copies, and names the keys about which the operator must decide. */
-import { emptyBytes, latin1Key } from '@quorate/base';
+import { emptyBytes, latin1Key, StringMap } from '@quorate/base';
 import {
   type Backend,
   decodeKeyValue,
@@ -23,7 +23,7 @@ export function keysInDoubt(
   if (doubtful.length === 0) return [];
   const keys = liveKeys(copy);
   const mayHaveChanged = doubtful.some(({ last }) => last > copy.wholeUpTo);
-  const taken = new Map<string, number>();
+  const taken = new StringMap<number>();
   for (const { main, value } of revisionsFrom(result, 1)) {
     const name = keyIdOf(value);
     taken.delete(name);
@@ -57,12 +57,12 @@ export function keysInDoubt(
 
 /** The revision of each key's last change, unless that deleted it. */
 function liveKeys(copy: Copy): Map<string, number> {
-  const newest = new Map<string, string>();
+  const newest = new StringMap<string>();
   copy.read((bucket, key, value) => {
     const name = bucket === 'key' ? keyIdOf(value) : '';
     if (name !== '' && latin1Key(key) > (newest.get(name) ?? '')) newest.set(name, latin1Key(key));
   });
-  const live = new Map<string, number>();
+  const live = new StringMap<number>();
   for (const [name, id] of newest) if (!isTombstoneKey(bytesOf(id))) live.set(name, mainOf(bytesOf(id)));
   return live;
 }
@@ -72,7 +72,7 @@ export function restoreLeases(result: Backend, copies: readonly Copy[]): string[
   const leases = new Set(
     result.range('lease', emptyBytes, undefined, 0).map(({ key }) => Buffer.from(key).readBigInt64BE()),
   );
-  const orphans = new Map<string, bigint>();
+  const orphans = new StringMap<bigint>();
   for (const { value } of revisionsFrom(result, 1)) {
     const { key, lease } = decodeKeyValue(value);
     if (lease === 0n || leases.has(lease)) orphans.delete(latin1Key(key));

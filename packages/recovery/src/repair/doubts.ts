@@ -1,5 +1,7 @@
 /** What an incomplete repair cannot vouch for, and how the report says it. */
+
 import { isUtf8 } from 'node:buffer';
+import { StringSet } from '@quorate/base';
 import type { BucketName, RevisionRange, Salvage } from '@quorate/storage';
 
 const MAX_LISTED_KEYS = 100;
@@ -32,7 +34,7 @@ export function rangesText(ranges: readonly RevisionRange[]): string {
 export function keysText(keys: readonly Buffer[], limit = MAX_LISTED_KEYS): string {
   const text = (key: Buffer): string =>
     isUtf8(key) ? JSON.stringify(String(key)) : `0x${key.toString('hex')}`;
-  const names = [...new Set(keys.map(text))];
+  const names = [...new StringSet(keys.map(text))];
   const more = names.length > limit ? ` and ${names.length - limit} more` : '';
   return names.slice(0, limit).join(', ') + more;
 }

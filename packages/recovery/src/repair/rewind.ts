@@ -1,5 +1,5 @@
 /** Writes a salvaged store's lost revisions again, if the WAL still has their entries. See "Rewinding" in DESIGN.md. */
-import { emptyBytes } from '@quorate/base';
+import { emptyBytes, StringMap } from '@quorate/base';
 import {
   type Entry,
   EntryType,
@@ -114,7 +114,7 @@ function findAnchor(
   first: number,
   end: number,
 ): { index: number; revision: number } {
-  const puts = new Map<string, { revision: number; index: number; count: number }>();
+  const puts = new StringMap<{ revision: number; index: number; count: number }>();
   for (const { main, tombstone, value: record } of revisionsFrom(backend, first)) {
     if (main >= end) break;
     const { key, value } = decodeKeyValue(record);

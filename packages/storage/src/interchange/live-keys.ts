@@ -1,5 +1,5 @@
 // The number of keys that a client would find in a snapshot file.
-import { crc32c } from '@quorate/base';
+import { crc32c, StringSet } from '@quorate/base';
 import { tombstoneKeyBytes } from '../backend/revision-key.ts';
 import { BboltError, type EtcdSnapshot } from '../bbolt/index.ts';
 import { KeyValueReader } from '../mvcc/key-value.ts';
@@ -9,7 +9,7 @@ const SETS = 64;
 
 /** Keeps the keys in memory, but not their values. @throws BboltError CORRUPT */
 export function countLiveKeys(file: EtcdSnapshot): number {
-  const sets = Array.from({ length: SETS }, () => new Set<string>());
+  const sets = Array.from({ length: SETS }, () => new StringSet());
   const reader = new KeyValueReader();
   for (const [revision, record] of file.entries('key')) {
     try {

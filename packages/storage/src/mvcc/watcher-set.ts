@@ -1,5 +1,5 @@
 // Indexes watchers by key (a map) or by range (an interval tree). Watchers of the same keys share a group.
-import type { Random } from '@quorate/base';
+import { type Random, StringMap } from '@quorate/base';
 import { IntervalTree } from './interval-tree.ts';
 import type { WatchEvent, WatchSink } from './types.ts';
 
@@ -71,7 +71,7 @@ export class WatcherGroup<W extends Watching> {
 }
 
 export class WatcherSet<W extends Watching> {
-  private readonly exact = new Map<string, WatcherGroup<W>>();
+  private readonly exact = new StringMap<WatcherGroup<W>>();
   private readonly ranges: IntervalTree<WatcherGroup<W>>;
   private count = 0;
   /** How many watchers want previous values. */

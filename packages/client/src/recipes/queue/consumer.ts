@@ -1,6 +1,6 @@
 /** Runs a handler on a queue's jobs, and decides what becomes of a job that fails. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { backoffMs } from '@quorate/base';
+import { backoffMs, StringMap } from '@quorate/base';
 import { linkedController, waitBriefly } from '../../common/abort.ts';
 import { type OptionNames, warnOfIgnoredOptions } from '../../common/ignored-options.ts';
 import {
@@ -101,7 +101,7 @@ class Consumer<T> {
   readonly #maxRetryDelayMs: number;
   readonly #maxDeliveries: number;
   /** The keys of the latest jobs that were delayed by default, by ID. */
-  readonly #retries = new Map<string, Uint8Array>();
+  readonly #retries = new StringMap<Uint8Array>();
 
   constructor(scope: Scope<T, never>, handler: JobHandler<T>, options: ConsumeOptions, reporter: Reporter) {
     const {

@@ -2,7 +2,7 @@
  * Finds jobs for all of a client's waiting `take` calls and consumers on one queue. It first tries to claim what is there.
  * If that leaves a taker without a job, it continues from a place among the idle clients, which bounds the competition.
  */
-import { inCallerContext } from '@quorate/base';
+import { inCallerContext, StringMap } from '@quorate/base';
 import { linkedController, onAbort, waitBriefly } from '../../common/abort.ts';
 import { DEFAULT_CLAIM_TTL_SECONDS, SPARE_CLAIM_ATTEMPTS } from '../../common/limits.ts';
 import { sharedController } from '../../common/shared-controller.ts';
@@ -47,7 +47,7 @@ export function takeJob(
   signal: AbortSignal,
   hooks: ConsumerHooks = {},
 ): Promise<Delivery> {
-  const dispatchers = dispatchersByClient.get(scope.client) ?? new Map<string, Dispatcher>();
+  const dispatchers = dispatchersByClient.get(scope.client) ?? new StringMap<Dispatcher>();
   dispatchersByClient.set(scope.client, dispatchers);
   const id = scope.key('').toString('hex');
   const dispatcher = dispatchers.get(id) ?? new Dispatcher(scope, () => dispatchers.delete(id));

@@ -1,6 +1,6 @@
 // A queue that users share equally, as do the connections of each user: deficit round robin on two levels. A caller that had
 // nothing waiting gets its first turn ahead of those with a backlog, as in FQ-CoDel (RFC 8290). It has no clock and does no I/O.
-import { assert } from '@quorate/base';
+import { assert, StringMap } from '@quorate/base';
 
 /** A double-ended queue whose `shift` takes constant time at any length. */
 export class Deque<Item> {
@@ -116,7 +116,7 @@ const orderOf = ({ order = 0 }: Sized): number => order;
 export class FairQueue<Item extends Sized> {
   #length = 0;
   #size = 0;
-  readonly #users = new Map<string, User<Item>>();
+  readonly #users = new StringMap<User<Item>>();
   #rotation = new Rotation<User<Item>>();
   /** The connections that have items. */
   readonly #waiting = new Map<object, Connection<Item>>();

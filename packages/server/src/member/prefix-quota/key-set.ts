@@ -1,5 +1,5 @@
 // Keys and key ranges as latin-1 strings, which sort as the bytes do.
-import { latin1Key } from '@quorate/base';
+import { latin1Key, StringSet } from '@quorate/base';
 import { isFromKey } from '../../state/apply/key-range.ts';
 
 /** `start` ≤ key < `end`. */
@@ -27,7 +27,7 @@ export function intersection(a: KeyInterval, b: KeyInterval): KeyInterval | unde
 export const isOneKey = ({ start, end }: KeyInterval): boolean => end === `${start}\0`;
 
 export class KeySet {
-  readonly #keys = new Set<string>();
+  readonly #keys = new StringSet();
   readonly #ranges: KeyInterval[] = [];
 
   add(interval: KeyInterval): void {

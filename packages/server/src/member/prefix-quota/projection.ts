@@ -1,5 +1,5 @@
 // The most that a prefix can hold once this member's writes in flight are applied, whichever of them succeed.
-import { keyFromLatin1, latin1Key } from '@quorate/base';
+import { keyFromLatin1, latin1Key, StringMap, StringSet } from '@quorate/base';
 import type { CountedPrefix, PrefixUsage } from '@quorate/storage';
 import type { Amount } from '../../contracts/prefix-quota.ts';
 import type { Effect } from './effects.ts';
@@ -13,7 +13,7 @@ export class Projection {
   readonly #interval: KeyInterval;
   readonly #limit: Amount;
   /** The size up to which each key has room, whichever writes in flight succeed. */
-  readonly #claimed = new Map<string, number>();
+  readonly #claimed = new StringMap<number>();
   /** Keys whose room a txn in flight uses for other keys. They count as absent, so that the room is not used twice. */
   readonly #spent = new KeySet();
 
@@ -36,7 +36,7 @@ export class Projection {
       if (size > largest) growth.bytes += size - largest;
       else if (size < stored && effect.isCertain) growth.bytes -= stored - size;
     }
-    const deleted = new Set<string>();
+    const deleted = new StringSet();
     for (const { start, end } of this.#deletedIntervals(effect)) {
       const endKey = end === NO_END ? undefined : keyFromLatin1(end);
       for (const [bytes, size] of this.#usage.sizes(keyFromLatin1(start), endKey)) {
@@ -85,7 +85,7 @@ export class Projection {
   }
 
   #sizesOf({ puts }: Pick<Effect, 'puts'>): Map<string, number> {
-    const sizes = new Map<string, number>();
+    const sizes = new StringMap<number>();
     for (const { key, value, ignoreValue } of puts) {
       // With ignore_value, a put keeps the size or fails.
       if (ignoreValue || this.#usage.find(key) !== this.#counted) continue;

@@ -1,6 +1,6 @@
 // Users, roles and the auth revision: replicated state in etcd's buckets. Which changes fail, and which advance the revision,
 // must match Go etcd exactly, or a mixed cluster diverges. A method that throws an EtcdError has changed nothing.
-import { asBuffer, compareBytes, emptyBytes, equalBytes, errors, utf8Bytes } from '@quorate/base';
+import { asBuffer, compareBytes, emptyBytes, equalBytes, errors, StringMap, utf8Bytes } from '@quorate/base';
 import { type Permission, PermissionType, Role, User } from '@quorate/proto';
 import { compareUtf8 } from '@quorate/v2store';
 import { ASSURED_BYTES, heapRoom } from '../../contracts/memory.ts';
@@ -42,7 +42,7 @@ export class AuthStore {
   /** Filled on demand, cleared by every change. */
   readonly #grants = new BoundedCache<Grants>();
   /** The revision at which a user's password was set, if that happened after `#loadedRevision`. */
-  readonly #passwordRevisions = new Map<string, number>();
+  readonly #passwordRevisions = new StringMap<number>();
   readonly #loadedRevision: number;
   #enabled: boolean;
   #revision: number;

@@ -1,9 +1,10 @@
 // A cache of what can be derived again from the stored users and roles.
+import { StringMap } from '@quorate/base';
 import { AUTH_CACHE_BYTES } from './limits.ts';
 
 /** It is emptied when it exceeds its budget, but always holds its newest entry. */
 export class BoundedCache<T> {
-  readonly #entries = new Map<string, { readonly value: T; readonly bytes: number }>();
+  readonly #entries = new StringMap<{ readonly value: T; readonly bytes: number }>();
   #bytes = 0;
 
   get bytes(): number {

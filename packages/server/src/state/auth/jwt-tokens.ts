@@ -3,7 +3,7 @@
 //
 // A restore sets the auth revision back, so the revision alone cannot show that a token is older than a password. The extra
 // claim `login` therefore holds the time of the login and a digest of the user's password hash.
-import { type Clock, EtcdError, errors, FatalError, GrpcCode } from '@quorate/base';
+import { type Clock, EtcdError, errors, FatalError, GrpcCode, StringMap } from '@quorate/base';
 import type { JwtSettings } from '../../contracts/auth-settings.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { Requester } from '../../contracts/member-api.ts';
@@ -30,8 +30,8 @@ export class JwtTokens {
   readonly #settings: JwtSettings;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  readonly #verified = new Map<string, Claims>();
-  readonly #pending = new Map<string, Promise<Claims | EtcdError>>();
+  readonly #verified = new StringMap<Claims>();
+  readonly #pending = new StringMap<Promise<Claims | EtcdError>>();
   /** Verifications run one at a time: they share libuv's threads with the WAL's fsync. */
   #lastVerification: Promise<unknown> = Promise.resolve();
   readonly #startedWallMs: number;

@@ -1,6 +1,14 @@
 // One of etcd's buckets of users or roles, held in memory and written through to the backend. Records stay encoded until they
 // are used, because a decoded one takes several times as much of the heap.
-import { asBuffer, FatalError, keyFromLatin1, latin1Key, utf8Bytes, utf8Text } from '@quorate/base';
+import {
+  asBuffer,
+  FatalError,
+  keyFromLatin1,
+  latin1Key,
+  StringMap,
+  utf8Bytes,
+  utf8Text,
+} from '@quorate/base';
 import { cursor, type MessageType, readTag, skipField } from '@quorate/proto';
 import { type AuthRecordBucket, authRecordKey, type Backend } from '@quorate/storage';
 import { compareUtf8 } from '@quorate/v2store';
@@ -20,7 +28,7 @@ export class Records<T extends { readonly name: Uint8Array }> {
   readonly #bucket: AuthRecordBucket;
   readonly #codec: MessageType<T>;
   readonly #itemBytesOf: (record: T) => number;
-  readonly #byName = new Map<string, Encoded>();
+  readonly #byName = new StringMap<Encoded>();
   readonly #decoded = new BoundedCache<T>();
   /** Of all records. */
   encodedBytes = 0;

@@ -1,4 +1,5 @@
 // One field of a table's rows, outside the JavaScript heap. It grows by pages, so growth copies nothing.
+import { StringMap } from '@quorate/base';
 
 const PAGE_BITS = 12;
 const PAGE_ROWS = 1 << PAGE_BITS;
@@ -62,7 +63,7 @@ export class Column {
 export class NameColumn {
   readonly #numberOfRow = new Column(Int32Array);
   readonly #rowCounts = new Column(Int32Array);
-  readonly #numbers = new Map<string, number>();
+  readonly #numbers = new StringMap<number>();
   /** Number 0 stands for no name. */
   readonly #names: (string | undefined)[] = [undefined];
   readonly #freeNumbers: number[] = [];

@@ -6,7 +6,7 @@
 // legal here. One form of it, however, makes a Go member panic in apply: a put with ignore_value or ignore_lease
 // behind a from-key delete that takes its key away. That one is refused.
 
-import { crc32c, type EtcdError, errors, latin1Key } from '@quorate/base';
+import { crc32c, type EtcdError, errors, latin1Key, StringSet } from '@quorate/base';
 import type { DeleteRangeRequest, RequestOp, TxnRequest } from '@quorate/proto';
 import { isFromKey } from '../../../state/apply/key-range.ts';
 import { IntervalSet } from './interval-set.ts';
@@ -46,7 +46,7 @@ interface Writes {
 /** The writes of a branch, or undefined when they clash. */
 function writesOf(ops: readonly RequestOp[]): Writes | undefined {
   const deletes = new IntervalSet();
-  const puts = new Set<string>();
+  const puts = new StringSet();
   for (const op of ops) if (op.requestDeleteRange !== undefined) addDelete(deletes, op.requestDeleteRange);
   for (const op of ops) {
     if (op.requestTxn !== undefined && !addNested(op.requestTxn, puts, deletes)) return undefined;

@@ -1,6 +1,6 @@
 // Finds a waiter's predecessor in the queue of a lock or election. A single waiter reads only that key. Waiters in the
 // same event loop turn share one scan of the queue; otherwise thousands of them would block the loop for seconds.
-import { type Clock, latin1Key, prefixRangeEnd } from '@quorate/base';
+import { type Clock, latin1Key, prefixRangeEnd, StringMap } from '@quorate/base';
 import { KeyValue, RangeRequest, SortOrder, SortTarget } from '@quorate/proto';
 import type { MemberApi } from '../../../contracts/member-api.ts';
 
@@ -11,7 +11,7 @@ export class PredecessorFinder {
   readonly #member: Pick<MemberApi, 'range' | 'revision'>;
   readonly #clock: Clock;
   /** The queues by prefix, oldest key first. Valid for one revision and one turn. */
-  readonly #queues = new Map<string, readonly KeyValue[]>();
+  readonly #queues = new StringMap<readonly KeyValue[]>();
   #revision = 0;
 
   constructor(member: Pick<MemberApi, 'range' | 'revision'>, clock: Clock) {

@@ -1,5 +1,6 @@
 // Changes to v2 users and roles. They are ordinary v2 writes under /2, so Go members apply them too. An update is a
 // compare-and-swap, so that a concurrent grant cannot undo a revocation. Error texts are etcd's.
+import { StringSet } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import { compareUtf8 } from '@quorate/v2store';
 import type { Passwords } from '../passwords.ts';
@@ -156,7 +157,7 @@ export class V2AuthAdmin {
 }
 
 function granted(held: List, grant: List, describe: (item: string) => string): Set<string> {
-  const items = new Set(held);
+  const items = new StringSet(held ?? []);
   for (const item of grant ?? []) {
     if (items.has(item)) fail(409, `Granting duplicate ${describe(item)}`);
     items.add(item);

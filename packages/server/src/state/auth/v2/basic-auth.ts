@@ -1,6 +1,8 @@
 // HTTP Basic authentication of v2 users. Every request carries the password, so bcrypt's verdict is cached for as long as
 // the user has the same hash. The cache holds salted digests, not passwords.
+
 import { hash, randomUUID } from 'node:crypto';
+import { StringMap } from '@quorate/base';
 import type { InTurn, Passwords } from '../passwords.ts';
 import type { V2AuthState } from './state.ts';
 
@@ -32,7 +34,7 @@ export class BasicAuth {
   readonly #state: Pick<V2AuthState, 'user'>;
   readonly #passwords: Pick<Passwords, 'verify'>;
   readonly #salt = randomUUID();
-  readonly #logins = new Map<string, Login>();
+  readonly #logins = new StringMap<Login>();
 
   constructor(state: Pick<V2AuthState, 'user'>, passwords: Pick<Passwords, 'verify'>) {
     this.#state = state;

@@ -1,5 +1,6 @@
 // A read-only view of v2 auth in the local v2 tree. Cached records are compared with the tree on use, so entries from Go
 // members and snapshots need no notification.
+import { StringMap } from '@quorate/base';
 import { compareUtf8, type V2Store } from '@quorate/v2store';
 import {
   ALL_KEYS,
@@ -39,7 +40,7 @@ export class Records<T> {
   readonly directory: string;
   readonly #tree: Tree;
   readonly #parse: (text: string) => T | undefined;
-  readonly #cache = new Map<string, Stored<T>>();
+  readonly #cache = new StringMap<Stored<T>>();
   #cachedCharacters = 0;
 
   constructor(tree: Tree, directory: string, parse: (text: string) => T | undefined) {
