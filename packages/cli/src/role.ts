@@ -18,6 +18,7 @@ const SPIN_LIMIT_MS = 60_000;
 const SPINNING =
   `the main thread has used ${SPIN_LIMIT_MS / 1000} s of CPU time in one turn of its event loop; ending the process so that ` +
   'clients move to other members. Restart it, and please report this bug';
+const SPINNING_AT = `after ${SPIN_LIMIT_MS / 1000} s of CPU time, the main thread was in {stack}`;
 
 export async function startMemberOrProxy(
   config: ServerConfig,
@@ -59,7 +60,11 @@ async function startMember(config: ServerConfig, logger: Logger, onFatal: OnFata
   const beforeMemberStarts = config.forceNewCluster ? undefined : checkHeap;
   const server = await startServer({ ...config, beforeMemberStarts }, logger, onFatal);
   if (process.env['ETCD_ROOT_PASSWORD'] && !(server.member as Member).auth.enabled) logger.warn(UNPROTECTED);
-  watchForSpin({ limitMs: SPIN_LIMIT_MS, lines: fatalLines(config.logOutputs, config.logFormat, SPINNING) });
+  watchForSpin({
+    limitMs: SPIN_LIMIT_MS,
+    lines: fatalLines(config.logOutputs, config.logFormat, SPINNING),
+    stackLines: fatalLines(config.logOutputs, config.logFormat, SPINNING_AT),
+  });
   return {
     name: 'etcd server',
     logFields: { name: config.name, 'data-dir': config.dataDir },

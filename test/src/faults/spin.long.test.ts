@@ -12,7 +12,7 @@ test('a member whose thread spins says so in each log, ends, and restarts with i
 }, async (t) => {
   const { path, dispose } = temporaryDirectory();
   const [spin, log, dataDir] = [join(path, 'spin.cjs'), join(path, 'etcd.log'), join(path, 'data')];
-  writeFileSync(spin, `process.on('SIGWINCH', () => { for (;;); });`);
+  writeFileSync(spin, `process.on('SIGWINCH', function loopForever() { for (;;); });`);
   let member = await startMember({
     dataDir,
     launcher: [process.execPath, `--require=${spin}`],
@@ -27,6 +27,8 @@ test('a member whose thread spins says so in each log, ends, and restarts with i
   for (const text of [await member.child.exited, readFileSync(log, 'utf8')]) {
     const { level, ts, msg } = JSON.parse(text.trimEnd().split('\n').at(-1) as string);
     assert.match(`${level} ${msg}`, /^fatal .*60 s of CPU time/);
+    assert.match(msg, /was in \S*loopForever \(.*spin\.cjs:1:/);
+    assert.match(text, /please report this bug/);
     assert.ok(Date.parse(ts) >= spunMs + 60_000, ts);
   }
   member = await startMember({ dataDir, clientPort: member.clientPort, peerPort: member.peerPort });

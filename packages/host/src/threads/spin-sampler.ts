@@ -1,23 +1,27 @@
 // The half of spin-watchdog.ts that runs on the sync thread. It adds up the main thread's CPU time since the last beat.
 import { constants, openSync, readFileSync, readlinkSync, write } from 'node:fs';
+import { requestStack } from './spin-stack.ts';
 
 export const INTERVAL_MS = 1000;
 /** USER_HZ is 100 on every architecture that Node.js runs on. */
 const MS_PER_TICK = 10;
 const LOG_WAIT_MS = 500;
+const STACK_WAIT_MS = 1000;
 
 /** Indexes into the shared words. The order's length is 0 while nothing is watched. */
-export const Word = { beats: 0, exemptions: 1, orderBytes: 2 } as const;
+export const Word = { beats: 0, exemptions: 1, orderBytes: 2, stackBytes: 3 } as const;
 
 export interface SpinOrder {
   readonly limitMs: number;
-  /** The last line for each descriptor or path of the log. `{time}` stands for an ISO time, and `{clock}` for its time of day. */
+  /** The fatal line for each descriptor or path of the log. `{time}` stands for an ISO time, and `{clock}` for its time of day. */
   readonly lines: readonly { readonly output: number | string; readonly text: string }[];
+  /** Follow `lines` if the main thread reveals its stack, for which `{stack}` stands. */
+  readonly stackLines?: SpinOrder['lines'];
 }
 
 export interface WatchdogMemory {
   readonly words: Int32Array;
-  /** A `SpinOrder` as JSON. */
+  /** A `SpinOrder` as JSON. Once a thread has taken it, the stack replaces it. */
   readonly order: Uint8Array;
 }
 
@@ -59,26 +63,45 @@ export class SpinSampler {
     // A hypervisor's pause can be charged to the thread that was running, so one sample counts for at most two intervals.
     this.#spentMs += Math.min(cpuMs - (this.#lastCpuMs ?? cpuMs), 2 * INTERVAL_MS);
     this.#lastCpuMs = cpuMs;
-    const { limitMs, lines }: SpinOrder = JSON.parse(Buffer.from(order.buffer, 0, orderBytes).toString());
+    const parsed: SpinOrder = JSON.parse(Buffer.from(order.buffer, 0, orderBytes).toString());
     // Of several sync threads, only the one that takes the order logs it.
-    if (this.#spentMs >= limitMs && Atomics.exchange(words, Word.orderBytes, 0) > 0) this.#endProcess(lines);
+    if (this.#spentMs >= parsed.limitMs && Atomics.exchange(words, Word.orderBytes, 0) > 0)
+      this.#endProcess(parsed);
   }
 
-  #endProcess(lines: SpinOrder['lines']): void {
+  /** Neither the first line nor the kill depends on the stack. */
+  #endProcess({ lines, stackLines = [] }: SpinOrder): void {
+    const { words, order } = this.#memory;
+    try {
+      this.#log(lines, '');
+      requestStack();
+      Atomics.wait(words, Word.stackBytes, 0, STACK_WAIT_MS);
+      const stack = Buffer.from(order.buffer, 0, Atomics.load(words, Word.stackBytes)).toString();
+      if (stack !== '') this.#log(stackLines, stack);
+    } finally {
+      // The kernel drops a SIGKILL that pid 1 sends to itself, but `exitOnSignalsAsPid1` has given SIGQUIT a handler in C.
+      process.kill(process.pid, process.pid === 1 ? 'SIGQUIT' : 'SIGKILL');
+    }
+  }
+
+  #log(lines: SpinOrder['lines'], stack: string): void {
     const time = new Date().toISOString();
     const flags = constants.O_WRONLY | constants.O_APPEND | constants.O_NONBLOCK;
     for (const { output, text } of lines) {
       try {
         const descriptor = typeof output === 'number' ? output : openSync(output, flags);
+        const line = text.replace('{time}', time).replace('{clock}', time.slice(11, 23));
         // In the thread pool, because the log may be blocked.
-        write(descriptor, text.replace('{time}', time).replace('{clock}', time.slice(11, 23)), () => {});
+        write(
+          descriptor,
+          line.replace('{stack}', () => stack),
+          () => {},
+        );
       } catch {
         // The other outputs still get their lines.
       }
     }
     Atomics.wait(this.#memory.words, Word.orderBytes, 0, LOG_WAIT_MS);
-    // The kernel drops a SIGKILL that pid 1 sends to itself, but `exitOnSignalsAsPid1` has given SIGQUIT a handler in C.
-    process.kill(process.pid, process.pid === 1 ? 'SIGQUIT' : 'SIGKILL');
   }
 }
 

@@ -7,7 +7,7 @@ const AS_PID_1 = ['unshare', '--map-root-user', '--pid', '--kill-child'];
 const LAST_LINE = /^\d{4}-\S+Z spun$/;
 
 /** Runs a process that may use 100 ms of CPU time in a turn. `work` uses a tenth of a core, for five samples by default. */
-function run(steps: string, { isCommand = true, launcher = [process.execPath] } = {}) {
+function run(steps: string, { isCommand = true, launcher = [process.execPath], withStack = false } = {}) {
   const source = `
     import { pbkdf2 } from 'node:crypto';
     import * as host from ${urlOf('../index.js')};
@@ -22,7 +22,8 @@ function run(steps: string, { isCommand = true, launcher = [process.execPath] } 
     if (${isCommand}) host.markAsCommand();
     host.exitOnSignalsAsPid1();
     for (const thread = new SyncThread(); !thread.isReady; ) await new Promise((done) => setTimeout(done, 10));
-    host.watchForSpin({ limitMs: 100, lines: [{ output: '/absent/log', text: '' }, { output: 1, text: '{time} spun' }] });
+    const stackLines = ${withStack} ? [{ output: 1, text: ' in {stack}' }] : [];
+    host.watchForSpin({ limitMs: 100, stackLines, lines: [{ output: '/absent/log', text: '' }, { output: 1, text: '{time} spun' }] });
     ${steps};`;
   const [file = '', ...args] = launcher;
   return new Promise<{ ending: unknown; stdout: string }>((resolve) =>
@@ -40,6 +41,21 @@ describe('the watchdog', { concurrency: true, skip: process.platform !== 'linux'
     assert.equal(ending, 'SIGKILL');
     assert.match(stdout, LAST_LINE);
   });
+
+  test('logs where the thread spins', async () => {
+    const { ending, stdout } = await run('(function culprit() { work(600); })()', { withStack: true });
+    assert.equal(ending, 'SIGKILL');
+    assert.match(stdout, /^\S+ spun in .*work \(\S+:\d+:\d+\) < culprit \(/);
+  });
+
+  for (const [fault, body] of Object.entries({ 'never comes': 'block(1e6)', fails: 'null.stack' }))
+    test(`ends the process when the stack ${fault}`, async () => {
+      const { ending, stdout } = await run(`Error.prepareStackTrace = () => ${body}; work(600)`, {
+        withStack: true,
+      });
+      assert.equal(ending, 'SIGKILL');
+      assert.match(stdout, LAST_LINE);
+    });
 
   const skip = spawnSync('unshare', [...AS_PID_1.slice(1), 'true']).status !== 0 && 'needs PID namespaces';
   test('ends process 1 of a container', { skip }, async () => {

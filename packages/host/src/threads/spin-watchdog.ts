@@ -2,6 +2,7 @@
 // between two of them. A thread that is blocked, throttled or stopped uses none. Only Linux shows another thread's CPU time.
 import { createRequire } from 'node:module';
 import { INTERVAL_MS, type SpinOrder, type WatchdogMemory, Word } from './spin-sampler.ts';
+import { onStackRequest } from './spin-stack.ts';
 import { threadOwner } from './thread-parking.ts';
 
 export type { SpinOrder };
@@ -25,6 +26,10 @@ export function watchForSpin(order: SpinOrder): void {
   const shared = watchdogMemory();
   const bytes = Buffer.from(JSON.stringify(order));
   if (shared === undefined || bytes.length > MAX_ORDER_BYTES || isInspected()) return;
+  onStackRequest((stack) => {
+    Atomics.store(shared.words, Word.stackBytes, Buffer.from(shared.order.buffer).write(stack));
+    Atomics.notify(shared.words, Word.stackBytes);
+  });
   shared.order.set(bytes);
   Atomics.store(shared.words, Word.orderBytes, bytes.length);
   setInterval(() => Atomics.add(shared.words, Word.beats, 1), INTERVAL_MS).unref();
