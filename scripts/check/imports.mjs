@@ -55,7 +55,7 @@ const libraries = {
   aws4fetch: ['server'],
   croner: ['client'],
   diff: ['console'],
-  fflate: ['ctl'],
+  'fflate/browser': ['ctl'],
   jose: ['server'],
   '@node-rs/crc32': ['base', 'storage'],
   koffi: ['host', 'storage'],

@@ -1,6 +1,6 @@
 // Which libraries from the registry are compiled into dist/, and their licenses. All others are dependencies of the
 // root package.
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { root } from '../../setup.mjs';
 
@@ -9,7 +9,7 @@ import { root } from '../../setup.mjs';
  * uses a small part of age's cryptography libraries.
  */
 const INLINED =
-  /^@quorate\/|^@opentelemetry\/(?!api$)|^(age-encryption|aws4fetch|fflate|pprof-format)$|^@(noble|scure)\//;
+  /^@quorate\/|^@opentelemetry\/(?!api$)|^(age-encryption|aws4fetch|fflate\/browser|pprof-format)$|^@(noble|scure)\//;
 
 export const externalLibraries = {
   name: 'external-libraries',
@@ -33,7 +33,8 @@ export function licenses(results) {
       const { name, version } = JSON.parse(read('package.json'));
       const file = readdirSync(join(root, directory)).find((entry) => /^licen[cs]e/i.test(entry));
       if (file === undefined) throw new Error(`${name} has no license file, so it cannot be bundled`);
-      return `===== ${name} ${version} =====\n\n${read(file)}`;
+      const notice = existsSync(join(root, directory, 'NOTICE')) ? `\n${read('NOTICE')}` : '';
+      return `===== ${name} ${version} =====\n\n${read(file)}${notice}`;
     })
     .join('\n\n');
 }

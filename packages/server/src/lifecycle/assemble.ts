@@ -47,6 +47,9 @@ export async function assembleServer(
   const isRestored = await exemptFromWatchdog(() => restoreCopiedSnapshot(config, logger));
   const route = chooseRoute(config, { logger, tls, metrics, state });
   const observers = await startRequestObservers(config, metrics.audit, logger);
+  const profiling = config.enablePprof
+    ? await (await import('./instance/profiling.ts')).startProfiling(logger)
+    : undefined;
   const host = createHost(
     config,
     createShared({
@@ -55,10 +58,15 @@ export async function assembleServer(
       metrics,
       state,
       requestObserver: observers.observer,
+      profilePages: profiling?.pages,
     }),
     { isRestored },
   );
-  return { supervisor: new Supervisor({ host, route, state, onFatal }), close: observers.close };
+  const close = (): Promise<void> => {
+    profiling?.close();
+    return observers.close();
+  };
+  return { supervisor: new Supervisor({ host, route, state, onFatal }), close };
 }
 
 function createHost(

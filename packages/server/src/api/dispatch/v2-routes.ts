@@ -9,7 +9,7 @@
 export type V2Permission = 'public' | 'key' | 'cluster' | 'auth';
 
 export interface V2Route {
-  readonly service: 'keys' | 'members' | 'stats' | 'machines' | 'enable' | 'users' | 'roles';
+  readonly service: 'keys' | 'members' | 'stats' | 'machines' | 'enable' | 'users' | 'roles' | 'profiles';
   readonly path: string;
   /** Allowed HTTP methods, in the order of etcd's Allow header. */
   readonly methods: readonly string[];

@@ -3,7 +3,7 @@ import { getHeapStatistics } from 'node:v8';
 import { API_LEVEL } from '@quorate/base';
 import { residentBytes } from '@quorate/host';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
-import { publicArguments } from '../../config/index.ts';
+import { publicArguments, type ServerConfig } from '../../config/index.ts';
 import { type LifecycleView, lifecycleLine } from '../../contracts/lifecycle.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import type { Logger } from '../../logging/logger.ts';
@@ -148,16 +148,25 @@ export function versionBody(member: MemberApi): string {
 }
 
 /** /debug/vars: Go's expvar page. It is public, so the command line is shown without secrets. False when the path is another. */
-export function serveDebugVars(member: MemberApi, request: HttpRequest, response: HttpResponse): boolean {
+export function serveDebugVars(
+  member: MemberApi,
+  config: ServerConfig,
+  request: HttpRequest,
+  response: HttpResponse,
+): boolean {
   if (request.url?.split('?', 1)[0] !== '/debug/vars') return false;
-  respond(response, 200, `${JSON_TYPE}; charset=utf-8`, debugVars(member));
+  respond(response, 200, `${JSON_TYPE}; charset=utf-8`, debugVars(member, config));
   return true;
 }
 
-function debugVars(member: MemberApi): string {
+function debugVars(member: MemberApi, config: ServerConfig): string {
   const heap = getHeapStatistics();
   return `${JSON.stringify({
     cmdline: [...process.argv.slice(0, 2), ...publicArguments(process.argv.slice(2))],
+    // Variables and the config file do not show in the command line. Only text can hold a secret.
+    settings: Object.fromEntries(
+      Object.entries(config).filter(([, value]) => ['number', 'boolean'].includes(typeof value)),
+    ),
     file_descriptor_limit: limitOf('Max open files'),
     memstats: { Sys: residentBytes(), HeapAlloc: heap.used_heap_size, HeapSys: heap.total_heap_size },
     'raft.status': {

@@ -1,10 +1,12 @@
 // Flags for metrics, tracing and the audit log.
-import { noop, section } from '../flag-spec.ts';
+import { section } from '../flag-spec.ts';
 
 const flag = section('Profiling and Monitoring');
 
 export const monitoringFlags = [
-  flag.bool('enable-pprof', false, 'Go profiles are not available; use node --cpu-prof.', noop),
+  flag.bool('enable-pprof', false, 'Serve /debug/pprof/profile and /debug/pprof/heap on the client port.', {
+    field: 'enablePprof',
+  }),
   flag.choice(
     'metrics',
     ['basic', 'extensive'],

@@ -12,11 +12,12 @@ import { clientUrlsOf, consolePages } from './console-pages.ts';
 import type { InstanceParts } from './shared.ts';
 
 export function clientPages(
-  { config, metrics, logger, platform, requestObserver }: InstanceParts,
+  parts: InstanceParts,
   member: Member,
   router: GrpcRouter,
   { answers, activity, queues, screen }: V3Server,
 ): HttpHandler {
+  const { config, metrics, logger, platform, requestObserver } = parts;
   const guard = createGuard(config, () => clientUrlsOf(member));
   const ops = createOpsHandler(member, {
     logger: logger.named('etcdhttp/health'),
@@ -39,6 +40,7 @@ export function clientPages(
   const gateway = config.enableGrpcGateway
     ? createGateway(router, platform.clock, answers, { ...config, screen })
     : undefined;
+  const profiles = parts.profilePages?.(parts, member, queues);
   const ui = consolePages(config, member);
   return (request, response) => {
     // v2 is the hot path of plain HTTP: where nobody is kept out it writes the guard's headers with its own.
@@ -46,7 +48,8 @@ export function clientPages(
     if (unguarded && v2?.(request, response) === true) return;
     if (guard(request, response)) return;
     if (!unguarded && v2?.(request, response) === true) return;
-    if (ops(request, response) || serveDebugVars(member, request, response)) return;
+    if (ops(request, response) || serveDebugVars(member, config, request, response)) return;
+    if (profiles?.(request, response) === true) return;
     if (
       config.clientTls.clientCertAuth &&
       member.auth.enabled &&

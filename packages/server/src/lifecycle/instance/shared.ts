@@ -1,13 +1,18 @@
 // What outlives an instance: the process creates it once, and gives it to one member after the other.
 
+import type { HttpRequest, HttpResponse } from '@quorate/wire';
 import type { RequestObserver } from '../../api/dispatch/completion.ts';
 import type { Metrics } from '../../api/ops/metrics.ts';
 import type { ServerConfig, withFlagDefaults } from '../../config/index.ts';
 import type { Logger } from '../../logging/logger.ts';
+import type { FairQueues } from '../../member/admission/queues.ts';
+import type { Member } from '../../member/member.ts';
 import { SnapshotReceiveCounters } from '../../peer/snapshot-transfer/receive-counters.ts';
 import type { ResyncAttempts } from '../resync/resync.ts';
 import type { LifecycleState } from '../state.ts';
 import type { Platform } from './platform.ts';
+
+type Pages = (request: HttpRequest, response: HttpResponse) => boolean;
 
 export interface Shared {
   readonly logger: Logger;
@@ -15,6 +20,8 @@ export interface Shared {
   readonly metrics: Metrics;
   readonly state: LifecycleState;
   readonly requestObserver: RequestObserver | undefined;
+  /** With --enable-pprof. */
+  readonly profilePages?: ((parts: InstanceParts, member: Member, queues: FairQueues) => Pages) | undefined;
   readonly snapshots: SnapshotReceiveCounters;
   readonly resyncs: ResyncAttempts;
   /** The hex IDs of the members that have opened a stream to this process. */
