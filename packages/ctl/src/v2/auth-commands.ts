@@ -16,8 +16,11 @@ function noArguments({ args }: V2Context): void {
 
 export async function authEnable(context: V2Context): Promise<void> {
   noArguments(context);
-  await plainly((await authOf(context)).enable(context.limited));
+  const client = await context.client();
+  await plainly(client.auth.enable(context.limited));
   stdout.write('Authentication Enabled\n');
+  const { warnIfOpen } = await import('../cli/open-api-warning.ts');
+  await warnIfOpen('v3', client.endpoints, context.tls());
 }
 
 export async function authDisable(context: V2Context): Promise<void> {
