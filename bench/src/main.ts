@@ -46,7 +46,8 @@ With these, or with a workload's name in place of a section, results are printed
   --no-write
   --against PATH            Compare with another Quorate's bin/etcd, such as the last release's, in place of Go etcd
   --only quorate|go-etcd    Measure one system
-  TEST_ONLY                 Regular expression that selects rows of production, or phases of stalls
+  TEST_ONLY                 Regular expression that selects phases of stalls, or rows of production or of growth,
+                            such as '^keys: KV/Range.*JSON'
   BENCH_INCIDENT_SECONDS    Length of a fault in incidents (20), whose workloads are
                             ${Object.keys(incidents).join(', ')}
   BENCH_QUORATE             Path of another Quorate's bin/etcd

@@ -8,6 +8,7 @@ import { authV2, authV3 } from './workloads/auth.ts';
 import { clusterIdle, failover } from './workloads/cluster.ts';
 import { coldStore } from './workloads/cold-store.ts';
 import { distance } from './workloads/distance.ts';
+import { growth } from './workloads/growth.ts';
 import { hugeStores } from './workloads/huge-store.ts';
 import { incidentWorkloads, plottedIncident } from './workloads/incidents.ts';
 import { get, put, putLarge, putOneClient, range, txn } from './workloads/key-value.ts';
@@ -67,6 +68,7 @@ export const sections: readonly Section[] = [
   { id: 'leases', baseline, onDemand: true, workloads: [leases] },
   { id: 'huge-store', onDemand: true, needs: 'go', workloads: hugeStores },
   { id: 'stalls', baseline, onDemand: true, workloads: [stalls] },
+  { id: 'growth', onDemand: true, workloads: growth },
   { id: 'single', baseline, workloads: [put, putLarge, putOneClient, get, range, txn, watch, start] },
   { id: 'v2', baseline: 'go-etcd-v2', workloads: [v2Get, v2Put, v2ProxyGet] },
   { id: 'proxies', baseline, workloads: proxyWorkloads },

@@ -62,6 +62,9 @@ function watchedRanges(): [Uint8Array, Uint8Array][] {
   ]);
 }
 
+/** The flags of Node.js that `loopReport` needs. */
+export const LOOP_PROBE = ['--import', new URL('../probes/loop-probe.js', import.meta.url).href];
+
 export async function loopReport(server: RunningServer): Promise<LoopReport | undefined> {
   if (server.contender !== 'quorate') return undefined;
   const path = join(server.dataDir, 'probe');
@@ -149,6 +152,6 @@ export const stalls: Workload = {
   what:
     `one plaintext member with ${KEYS} keys and ${REVISIONS} revisions. During each operation, a high-priority client gets ` +
     "a key every 2 ms. The command also prints the longest stall of Quorate's event loop",
-  nodeFlags: ['--import', new URL('../probes/loop-probe.js', import.meta.url).href],
+  nodeFlags: LOOP_PROBE,
   run,
 };
