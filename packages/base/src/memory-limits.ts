@@ -5,7 +5,6 @@ const counts = {
   'lock-waiters': 0,
   'keep-alive-streams': 0,
   leases: 0,
-  'lease-keys': 0,
   auth: 0,
   'request-buffer': 0,
   'waiting-requests': 0,

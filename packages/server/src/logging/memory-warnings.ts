@@ -13,7 +13,6 @@ const EFFECTS: Readonly<Record<MemoryLimit, string>> = {
   'lock-waiters': `refused lock or election waiters; look for a client that leaks them, or ${MORE_HEAP}`,
   'keep-alive-streams': `refused keep-alive streams; look for a client that leaks them, or ${MORE_HEAP}`,
   leases: 'refused leases; revoke some, use shorter TTLs, or add memory',
-  'lease-keys': `refused to list the keys of a lease; attach fewer keys to it, or ${MORE_HEAP}`,
   auth: `refused users, roles or permissions; delete some, or add memory and ${MORE_HEAP}`,
   'request-buffer':
     'dropped partly received requests; look for a client that sends many large requests slowly',

@@ -57,7 +57,11 @@ export function createAuth(options: AuthOptions): MemberAuth {
     settings.jwt === undefined
       ? new SimpleTokens(clock, settings.simpleTokenTtlMs ?? DEFAULT_TOKEN_TTL_MS)
       : new JwtTokens(settings.jwt, clock, logger);
-  const leaseKeys: LeaseKeys = (id) => lessor.get(id)?.keys() ?? [];
+  const leaseKeys: LeaseKeys = (id, permitted) => {
+    if (permitted === undefined) return lessor.get(id)?.keys() ?? [];
+    const key = lessor.get(id)?.findKeyOutside(permitted);
+    return key === undefined ? [] : [key];
+  };
   const ruleSet = (): RuleSet => (isBefore35(cluster.version) ? '3.4' : 'current');
   const needsClearPasswords = (): boolean =>
     isDecided(cluster.version)

@@ -1,6 +1,6 @@
 // Keep-alive and TTL requests. Only the leader responds, after confirming its leadership: a partitioned leader would renew
 // leases that its successor has revoked, and deny those that it has granted. DESIGN.md has the safety argument.
-import { coverageMark, EtcdError, errors, keyFromLatin1, refusedBy } from '@quorate/base';
+import { coverageMark, EtcdError, errors, keyFromLatin1 } from '@quorate/base';
 import type {
   Forwarder,
   KeepAliveSink,
@@ -9,27 +9,22 @@ import type {
   ReadSink,
   TimeToLiveSink,
 } from '../../contracts/member-api.ts';
-import { heapRoom, MemoryFullError } from '../../contracts/memory.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
-import { MAX_ANSWER_BYTES } from '../../state/apply/limits.ts';
-import { answerTooLarge } from '../../state/apply/range.ts';
-import { keyFieldsSize, keysIn, sortedKeyFields } from '../../state/lease/key-fields.ts';
-import type { Lease, RenewSink } from '../../state/lease/lease.ts';
+import { keysIn } from '../../state/lease/key-fields.ts';
+import type { RenewSink } from '../../state/lease/lease.ts';
 import type { Lessor } from '../../state/lease/lessor.ts';
-import { LISTED_KEY_BYTES, SHORT_KEY_LIST_BYTES } from '../../state/lease/limits.ts';
 import { LEADER_RETRY_MS } from '../limits.ts';
+import { type KeyListOptions, type KeyListRequest, LeaseKeyLists } from './lease-key-lists.ts';
 import type { Arrival, ReadBarriers } from './read-barriers.ts';
 
-export interface LeaseServiceOptions {
+export interface LeaseServiceOptions extends KeyListOptions {
   readonly lessor: Lessor;
   readonly transport: PeerTransport | undefined;
   /** The request timeout. */
   readonly timeoutMs: number;
   readonly electionTimeoutMs: number;
-  readonly nowMs: () => number;
   readonly isLeader: () => boolean;
   readonly leaderId: () => bigint;
-  readonly isStopping: () => boolean;
   /** Whether a large delete is being applied: leases have lost some of their keys already. */
   readonly isMidEntry: () => boolean;
   /** `leadershipSettled` must be called after each of its rounds. */
@@ -44,7 +39,7 @@ export interface LeaseServiceOptions {
 const NO_KEYS: readonly Uint8Array[] = [];
 
 interface LeaseArrival extends Arrival {
-  readonly deadlineMs: number;
+  deadlineMs: number;
   readonly forwarder: Forwarder | undefined;
   /** The commit index when the forwarder first confirmed this leader. */
   readIndex: number | undefined;
@@ -119,13 +114,21 @@ class Renewal implements LeaseRequest, RenewSink {
   }
 }
 
-class TimeToLiveRequest implements LeaseRequest {
+class TimeToLiveRequest implements LeaseRequest, KeyListRequest {
   readonly arrival: LeaseArrival;
+  readonly #service: LeaseService;
   readonly #id: bigint;
   readonly withKeys: boolean;
   readonly #sink: TimeToLiveSink;
 
-  constructor(id: bigint, withKeys: boolean, sink: TimeToLiveSink, arrival: LeaseArrival) {
+  constructor(
+    service: LeaseService,
+    id: bigint,
+    withKeys: boolean,
+    sink: TimeToLiveSink,
+    arrival: LeaseArrival,
+  ) {
+    this.#service = service;
     this.#id = id;
     this.withKeys = withKeys;
     this.#sink = sink;
@@ -143,17 +146,19 @@ class TimeToLiveRequest implements LeaseRequest {
 
   respond(lessor: Lessor): void {
     const lease = lessor.get(this.#id);
-    if (lease === undefined) this.#sink.answered(-1, 0, NO_KEYS);
-    else if (!this.withKeys) this.#sink.answered(lessor.remainingSeconds(lease), lease.ttlSeconds, NO_KEYS);
-    else if (!hasRoomForKeys(lease)) this.#sink.failed(refusedBy('lease-keys', noRoomForKeys));
-    else {
-      const size = keyFieldsSize(lease.keys());
-      if (size > MAX_ANSWER_BYTES) this.#sink.failed(refusedBy('response-size', answerTooLarge));
-      else {
-        const fields = sortedKeyFields(lease.keys(), lease.keyCount, size);
-        this.#list(lessor.remainingSeconds(lease), lease.ttlSeconds, fields);
-      }
-    }
+    if (lease === undefined) return void this.notFound();
+    const [ttl, grantedTtl] = [lessor.remainingSeconds(lease), lease.ttlSeconds];
+    if (this.withKeys)
+      this.#service.keyLists.list(lease, this, (keyFields) => this.#list(ttl, grantedTtl, keyFields));
+    else this.#sink.answered(ttl, grantedTtl, NO_KEYS);
+  }
+
+  notFound(): void {
+    this.#sink.answered(-1, 0, NO_KEYS);
+  }
+
+  resume(): void {
+    this.#service.resume(this);
   }
 
   #list(ttl: number, grantedTtl: number, keyFields: Uint8Array): void {
@@ -166,7 +171,7 @@ class TimeToLiveRequest implements LeaseRequest {
     return transport.leaseTimeToLive(leader, this.#id, this.withKeys, term).then(
       (response) => () => {
         if (this.cancelled) return;
-        if (response === undefined) this.#sink.answered(-1, 0, NO_KEYS);
+        if (response === undefined) this.notFound();
         else if (response.keyFields !== undefined)
           this.#list(response.ttl, response.grantedTtl, response.keyFields);
         else this.#sink.answered(response.ttl, response.grantedTtl, response.keys);
@@ -184,6 +189,8 @@ class TimeToLiveRequest implements LeaseRequest {
 }
 
 export class LeaseService implements LeaseApi {
+  /** @internal */
+  readonly keyLists: LeaseKeyLists;
   readonly #options: LeaseServiceOptions;
   /** Requests that wait for a leader, or for this one to apply the entries of earlier terms, and for their retry time. */
   #waiting: { readonly request: LeaseRequest; readonly notBeforeMs: number }[] = [];
@@ -194,6 +201,7 @@ export class LeaseService implements LeaseApi {
 
   constructor(options: LeaseServiceOptions) {
     this.#options = options;
+    this.keyLists = new LeaseKeyLists(options);
   }
 
   keepAlive(id: bigint, sink: KeepAliveSink, cameMs?: number, forwarder?: Forwarder): void {
@@ -206,7 +214,7 @@ export class LeaseService implements LeaseApi {
   }
 
   timeToLive(id: bigint, withKeys: boolean, sink: TimeToLiveSink, forwarder?: Forwarder): void {
-    this.#handle(new TimeToLiveRequest(id, withKeys, sink, this.#arrive(forwarder)));
+    this.#handle(new TimeToLiveRequest(this, id, withKeys, sink, this.#arrive(forwarder)));
   }
 
   leases(): readonly bigint[] {
@@ -238,6 +246,12 @@ export class LeaseService implements LeaseApi {
   /** @internal */
   retryLater(request: LeaseRequest, pauseMs = 0): void {
     this.#waiting.push({ request, notBeforeMs: this.#options.nowMs() + pauseMs });
+  }
+
+  /** @internal The time that a request has waited for others does not count against its timeout. */
+  resume(request: LeaseRequest): void {
+    request.arrival.deadlineMs = this.#options.nowMs() + this.#options.timeoutMs;
+    this.#handle(request);
   }
 
   /** A confirmation of leadership has succeeded or failed. */
@@ -362,11 +376,4 @@ export class LeaseService implements LeaseApi {
       failed: () => this.retryLater(request),
     });
   }
-}
-
-const noRoomForKeys = new MemoryFullError("a list of the lease's keys");
-
-function hasRoomForKeys(lease: Lease): boolean {
-  const bytes = lease.keyCount * LISTED_KEY_BYTES;
-  return bytes <= SHORT_KEY_LIST_BYTES || heapRoom.fits(bytes);
 }

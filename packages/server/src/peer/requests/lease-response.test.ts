@@ -2,13 +2,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyFromLatin1 } from '@quorate/base';
 import { DecodeError, LeaseInternalResponse, LeaseTimeToLiveResponse } from '@quorate/proto';
-import { keyFieldsSize, keysIn, sortedKeyFields } from '../../state/lease/key-fields.ts';
+import { keysIn } from '../../state/lease/key-fields.ts';
+import { setUp } from '../../state/lease/testing/fixtures.ts';
 import { decodeLeaseResponse, encodeLeaseResponse } from './lease-response.ts';
 
 test("a lease's keys are sorted, and travel in the bytes of the generated codec", () => {
   for (const names of [[], ['b', '\xff', 'a\0', 'a'.repeat(300), 'a', '*']]) {
     const keys = [...names].sort().map(keyFromLatin1);
-    const keyFields = sortedKeyFields(names, names.length, keyFieldsSize(names));
+    const { lessor, attach } = setUp();
+    const lease = lessor.grant(1n, 60);
+    for (const name of names) attach(1n, name);
+    const keyFields = lease.listKeys(1000).next().value as Uint8Array;
     assert.deepEqual([...keysIn(keyFields)], keys);
     const response = LeaseTimeToLiveResponse.create({ ID: -7n, TTL: 42, grantedTTL: 60 });
     const bytes = Buffer.from(

@@ -36,7 +36,10 @@ export function decodeLeaseResponse(bytes: Buffer): LeaseResponse | undefined {
   const others: Uint8Array[] = [];
   for (let at = cursor.pos; at < end; ) {
     const tag = readTag(bytes, at, end);
-    const next = skipField(bytes, cursor.pos, end, tag);
+    let next = skipField(bytes, cursor.pos, end, tag);
+    // One copy for a run of keys costs a fraction of one for each.
+    while (bytes[at] === TAG_KEYS && next < end && bytes[next] === TAG_KEYS)
+      next = skipField(bytes, next + 1, end, TAG_KEYS);
     if (bytes[at] === TAG_KEYS) size += bytes.copy(keyFields, size, at, next);
     else others.push(bytes.subarray(at, next));
     at = next;

@@ -9,8 +9,11 @@ import type { Access, AuthStore, Grants } from './auth-store.ts';
 /** Why a request is refused, or undefined if it is permitted. */
 export type Denial = EtcdError | undefined;
 
-/** The keys attached to a lease as latin-1 strings; none if the lease does not exist. */
-export type LeaseKeys = (id: bigint) => Iterable<string>;
+/**
+ * The keys attached to a lease as latin-1 strings; none if the lease does not exist. With `permitted`, any one key outside it
+ * is enough.
+ */
+export type LeaseKeys = (id: bigint, permitted?: Grants[Access]) => Iterable<string>;
 
 /** The generation of etcd's password and token handling. */
 export type RuleSet = 'current' | '3.4';
@@ -75,7 +78,8 @@ export class Rules {
   lease(who: Requester | undefined, id: bigint, access: Access): Denial {
     if (this.#inForce().exemptsRootFromLeaseChecks && this.admin(who) === undefined) return undefined;
     const grants = this.#grants(who);
-    for (const key of this.#leaseKeys(id)) {
+    const permitted = grants instanceof Error || grants.isRoot ? undefined : grants[access];
+    for (const key of this.#leaseKeys(id, permitted)) {
       if (grants instanceof Error) return grants;
       if (grants.isRoot) break;
       if (!grants[access].has(key)) return errors.permissionDenied;

@@ -1,9 +1,23 @@
 // The keys of each lease, as a doubly linked list of their slots in the store's key index. The keys themselves stay there.
 import { assert } from '@quorate/base';
 import { Column, NO_ROW } from '../tables/column.ts';
+import { KeyListing, type ListedKeys } from './key-listing.ts';
+import { MIN_KEYS_TO_REMEMBER_CHECKS } from './limits.ts';
 
 /** As a previous slot: the key's lease did not exist when it was attached. */
 const UNLISTED = -2;
+
+/** Latin-1 keys. It never changes. */
+export interface KeySet {
+  has(key: string): boolean;
+}
+
+interface PassedChecks {
+  /** Counts the lease's attachments. Each goes to the front of the list, so the first `n` keys include all that remain of the last `n`. */
+  attachments: number;
+  /** That count when a set last held every key. */
+  readonly passedAt: WeakMap<KeySet, number>;
+}
 
 export class AttachedKeys {
   /** By the lease's row. */
@@ -12,6 +26,9 @@ export class AttachedKeys {
   /** By the key's slot. They have a meaning only between `attach` and `detach`. */
   readonly #next = new Column(Int32Array, NO_ROW);
   readonly #previous = new Column(Int32Array, NO_ROW);
+  /** By the lease's row. */
+  readonly #checks = new Map<number, PassedChecks>();
+  readonly #listings: KeyListing[] = [];
   keyOf: ((slot: number) => string) | undefined;
 
   /** After a crash, a key may refer to a lease that was already revoked. It does not belong to a later lease with that ID. */
@@ -23,6 +40,8 @@ export class AttachedKeys {
     if (next !== NO_ROW) this.#previous.set(next, slot);
     this.#first.set(row, slot);
     this.#counts.set(row, this.count(row) + 1);
+    const checks = this.#checks.get(row);
+    if (checks !== undefined) checks.attachments++;
   }
 
   detach(row: number, slot: number): void {
@@ -37,12 +56,16 @@ export class AttachedKeys {
     else this.#next.set(previous, next);
     if (next !== NO_ROW) this.#previous.set(next, previous);
     this.#counts.set(row, this.count(row) - 1);
+    if (this.count(row) === 0) this.#checks.delete(row);
+    for (const listing of this.#listings) listing.copy(slot);
   }
 
   /** The store has deleted all of the keys. */
   detachAll(row: number): void {
     this.#first.set(row, NO_ROW);
     this.#counts.set(row, 0);
+    this.#checks.delete(row);
+    for (const listing of this.#listings) if (listing.row === row) listing.revoked();
   }
 
   count(row: number): number {
@@ -50,9 +73,42 @@ export class AttachedKeys {
   }
 
   *keys(row: number): Generator<string> {
-    for (let slot = this.#first.get(row); slot !== NO_ROW; slot = this.#next.get(slot)) {
-      assert(this.keyOf !== undefined, 'the store has opened');
-      yield this.keyOf(slot);
+    for (let slot = this.#first.get(row); slot !== NO_ROW; slot = this.#next.get(slot))
+      yield this.#keyAt(slot);
+  }
+
+  /** One of the keys that `set` lacks, if any. It reads only those that were attached since `set` last held them all. */
+  findOutside(row: number, set: KeySet): string | undefined {
+    let checks = this.#checks.get(row);
+    let left = (checks?.attachments ?? 0) - (checks?.passedAt.get(set) ?? Number.NEGATIVE_INFINITY);
+    for (let slot = this.#first.get(row); slot !== NO_ROW && left-- > 0; slot = this.#next.get(slot)) {
+      const key = this.#keyAt(slot);
+      if (!set.has(key)) return key;
     }
+    if (checks === undefined && this.count(row) >= MIN_KEYS_TO_REMEMBER_CHECKS) {
+      checks = { attachments: 0, passedAt: new WeakMap() };
+      this.#checks.set(row, checks);
+    }
+    checks?.passedAt.set(set, checks.attachments);
+    return undefined;
+  }
+
+  /** Lists the keys that are attached at its first step. Run it to its end, or call its `return`. */
+  *list(row: number, maxBytes: number): Generator<void, ListedKeys> {
+    const slots = new Int32Array(this.count(row));
+    for (let n = 0, slot = this.#first.get(row); slot !== NO_ROW; slot = this.#next.get(slot))
+      slots[n++] = slot;
+    const listing = new KeyListing(row, slots, (slot) => this.#keyAt(slot), maxBytes);
+    this.#listings.push(listing);
+    try {
+      return yield* listing.steps();
+    } finally {
+      this.#listings.splice(this.#listings.indexOf(listing), 1);
+    }
+  }
+
+  #keyAt(slot: number): string {
+    assert(this.keyOf !== undefined, 'the store has opened');
+    return this.keyOf(slot);
   }
 }

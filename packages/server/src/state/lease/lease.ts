@@ -1,4 +1,6 @@
 // One lease: its replicated state (TTL, checkpoint and keys) and, on the primary lessor, its deadline.
+import type { KeySet } from './attached-keys.ts';
+import type { ListedKeys } from './key-listing.ts';
 import type { LeaseTable } from './lease-table.ts';
 
 /** Receives the outcome of a renewal. Exactly one method is called, once. */
@@ -114,6 +116,16 @@ export class Lease {
   /** Attached keys as latin-1 strings, in no particular order. */
   keys(): Iterable<string> {
     return this.#table.attached.keys(this.row);
+  }
+
+  /** See `AttachedKeys.findOutside`. */
+  findKeyOutside(set: KeySet): string | undefined {
+    return this.#table.attached.findOutside(this.row, set);
+  }
+
+  /** See `AttachedKeys.list`. */
+  listKeys(maxBytes: number): Generator<void, ListedKeys> {
+    return this.#table.attached.list(this.row, maxBytes);
   }
 
   /** Attached keys in byte order. */

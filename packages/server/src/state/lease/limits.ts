@@ -25,9 +25,13 @@ export const MAX_COUNTED_SECONDS = 30_000;
 /** Leases in one step of a list. */
 export const LEASES_LISTED_PER_STEP = 1000;
 
-/** The heap that a key takes while a list of its lease's keys is sorted. A short list is served even if the heap is full. */
-export const LISTED_KEY_BYTES = 16;
-export const SHORT_KEY_LIST_BYTES = 256 * 1024;
+/** Keys in one step of a list of a lease's keys. A shorter list takes a single step. */
+export const KEYS_LISTED_PER_STEP = 256;
+/** The time for such steps in one turn of the event loop. */
+export const KEY_LIST_SLICE_MS = 2;
+
+/** A lease with this many keys remembers the permission checks that they have passed. */
+export const MIN_KEYS_TO_REMEMBER_CHECKS = 128;
 
 /** Leases that are queued in one turn after a promotion: there may be millions. */
 export const LEASES_QUEUED_PER_TURN = 2000;

@@ -84,3 +84,15 @@ test('keepalive: renewals start while an earlier one waits, and respond after it
   await stream.ended();
   assert.equal(stream.received.length, 10);
 });
+
+test('keepalive: renewals that complete at once are also bounded per turn', async () => {
+  const leader = new Leader();
+  leader.release = () => {};
+  const stream = new FakeStream(leader.router, services.Lease.LeaseKeepAlive);
+  const count = 3 * maxPendingKeepAlives;
+  for (let id = 1; id <= count; id++) stream.write({ ID: BigInt(id) });
+  assert.equal(leader.cameMs.length, maxPendingKeepAlives);
+  await stream.until((received) => received.length === count);
+  stream.onHalfClose?.();
+  await stream.ended();
+});

@@ -1,28 +1,16 @@
 // The Lease service. Grants and revocations go through the log. Only the leader can serve keep-alives and TTL requests,
 // so the member forwards them.
 
-import { countRefusal, type EtcdError, emptyBytes, errors, type Timer } from '@quorate/base';
-import {
-  LeaseGrantResponse,
-  LeaseKeepAliveRequest,
-  LeaseKeepAliveResponse,
-  LeaseTimeToLiveResponse,
-} from '@quorate/proto';
+import { countRefusal, type EtcdError, errors, type Timer } from '@quorate/base';
+import { LeaseGrantResponse, LeaseKeepAliveRequest, LeaseKeepAliveResponse } from '@quorate/proto';
 import type { ServerStream, UnaryCall } from '@quorate/wire';
-import type {
-  KeepAliveSink,
-  LeaseGrantResult,
-  LeaseRevokeResult,
-  TimeToLiveSink,
-} from '../../../contracts/member-api.ts';
+import type { KeepAliveSink, LeaseGrantResult, LeaseRevokeResult } from '../../../contracts/member-api.ts';
 import { heapRoom, MemoryFullError } from '../../../contracts/memory.ts';
 import { clientKindOf } from '../../../member/admission/shed-policy.ts';
-import { keyFieldsOf, keysIn } from '../../../state/lease/key-fields.ts';
 import type { LeaderBound } from '../../dispatch/availability.ts';
 import type { Caller } from '../../dispatch/caller.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';
-import type { Handler } from '../../dispatch/pending-call.ts';
 import { undecodable } from '../../dispatch/status.ts';
 import type { StreamAccess } from '../../dispatch/stream-access.ts';
 import { leaseOwnerOf } from '../activity/leases.ts';
@@ -37,6 +25,7 @@ import {
 import type { CarryStream } from '../long-running-calls.ts';
 import { CallSink } from '../result-sinks.ts';
 import { LeaseList } from './lease-list.ts';
+import { prefetchTimeToLive, TimeToLiveResponder } from './time-to-live.ts';
 
 type LeaseContext = V3Context<'lease' | 'propose' | 'revision' | 'isStopping'>;
 
@@ -107,62 +96,6 @@ export function registerLease(dispatcher: Dispatcher, context: LeaseContext): vo
   });
 }
 
-/** Asks the leader at once, so that this round trip overlaps that of the permission check. */
-function prefetchTimeToLive(context: LeaseContext, call: UnaryCall, id: bigint): Handler<UnaryCall, unknown> {
-  const outcome = new Promise<(sink: TimeToLiveSink) => void>((resolve) =>
-    context.member.lease.timeToLive(id, false, {
-      get cancelled() {
-        return call.cancelled;
-      },
-      answered: (...response) => resolve((sink) => sink.answered(...response)),
-      failed: (error) => resolve((sink) => sink.failed(error)),
-    }),
-  );
-  return async (_call, _request, caller) => {
-    const deliver = await outcome;
-    if (!call.cancelled) deliver(new TimeToLiveResponder(context, call, caller, id));
-  };
-}
-
-class TimeToLiveResponder implements TimeToLiveSink {
-  readonly #context: LeaseContext;
-  readonly #call: UnaryCall;
-  readonly #caller: Caller;
-  readonly #id: bigint;
-
-  constructor(context: LeaseContext, call: UnaryCall, caller: Caller, id: bigint) {
-    this.#context = context;
-    this.#call = call;
-    this.#caller = caller;
-    this.#id = id;
-  }
-
-  get cancelled(): boolean {
-    return this.#call.cancelled;
-  }
-
-  answered(ttl: number, grantedTtl: number, keys: readonly Uint8Array[]): void {
-    this.answeredEncoded(ttl, grantedTtl, keyFieldsOf(keys));
-  }
-
-  answeredEncoded(ttl: number, grantedTtl: number, keyFields: Uint8Array): void {
-    // Keys may have been attached since the request was authorized.
-    for (const key of keysIn(keyFields)) {
-      const denial = this.#context.auth.checkRead(this.#caller.identity, key, emptyBytes);
-      if (denial === undefined) continue;
-      this.failed(denial);
-      return;
-    }
-    const body = LeaseTimeToLiveResponse.create({ ID: this.#id, TTL: ttl, grantedTTL: grantedTtl });
-    const { headers, member } = this.#context;
-    this.#call.reply([headers.field(member.revision()), LeaseTimeToLiveResponse.encode(body), keyFields]);
-  }
-
-  failed(error: EtcdError): void {
-    this.#call.fail(error.code, error.message);
-  }
-}
-
 interface WaitingRenewal {
   readonly id: bigint;
   readonly arrivedMs: number;
@@ -221,6 +154,8 @@ class KeepAliveStream implements LeaderBound {
   #renewals: { readonly waiting: WaitingRenewal[]; readonly started: StartedRenewal[] } | undefined;
   /** 'resuming' means that reading restarts in a later turn. */
   #reading: 'on' | 'paused' | 'resuming' = 'on';
+  /** Requests since the last pause. A single voter renews at once, so only this count ends its turn. */
+  #unpausedRequests = 0;
   /** While set, requests are only queued. The code that set it starts their renewals. */
   #deferRenewals = false;
   /** When the stream was opened, until its first request arrives. */
@@ -356,7 +291,9 @@ class KeepAliveStream implements LeaderBound {
     }
     this.#renewals ??= { waiting: [], started: [] };
     this.#waiting.push({ id: request.ID, arrivedMs: this.#context.options.clock.nowMs() });
-    if (this.#waiting.length + this.#started.length >= maxPendingKeepAlives && this.#reading === 'on') {
+    const load = Math.max(this.#waiting.length + this.#started.length, ++this.#unpausedRequests);
+    if (load >= maxPendingKeepAlives && this.#reading === 'on') {
+      this.#unpausedRequests = 0;
       this.#reading = 'paused';
       this.#stream.pause();
     }

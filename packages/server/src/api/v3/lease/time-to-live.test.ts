@@ -16,7 +16,7 @@ test('LeaseTimeToLive is denied if the leader lists a forbidden key that was att
     forbidden.equals(key) ? errors.permissionDenied : undefined,
   );
   t.mock.method(member.api.lease, 'timeToLive', (_id: bigint, _keys: boolean, sink: TimeToLiveSink) =>
-    sink.answered(5, 10, [Buffer.from('allowed'), forbidden]),
+    sink.answered(5, 10, [...Array<Buffer>(1000).fill(Buffer.from('allowed')), forbidden]),
   );
   const router = new GrpcRouter();
   registerV3(router, member.api, testWorld);

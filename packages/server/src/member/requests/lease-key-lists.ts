@@ -1,0 +1,67 @@
+// Lists the keys of leases in time slices. Long lists are made one at a time, which bounds their memory.
+import { type EtcdError, errors, refusedBy } from '@quorate/base';
+import { MAX_ANSWER_BYTES } from '../../state/apply/limits.ts';
+import { answerTooLarge } from '../../state/apply/range.ts';
+import type { ListedKeys } from '../../state/lease/key-listing.ts';
+import type { Lease } from '../../state/lease/lease.ts';
+import { KEY_LIST_SLICE_MS, KEYS_LISTED_PER_STEP } from '../../state/lease/limits.ts';
+
+export interface KeyListOptions {
+  readonly nowMs: () => number;
+  /** Runs a function in a later turn of the event loop. */
+  readonly defer: (run: () => void) => void;
+  readonly isStopping: () => boolean;
+}
+
+export interface KeyListRequest {
+  readonly cancelled: boolean;
+  /** The lease was revoked while it was listed. */
+  notFound(): void;
+  failed(error: EtcdError): void;
+  /** It had to wait for another list, and must be evaluated again. */
+  resume(): void;
+}
+
+type Listed = (keyFields: Uint8Array) => void;
+
+export class LeaseKeyLists {
+  readonly #options: KeyListOptions;
+  readonly #waiting: KeyListRequest[] = [];
+  #isBusy = false;
+
+  constructor(options: KeyListOptions) {
+    this.#options = options;
+  }
+
+  list(lease: Lease, request: KeyListRequest, listed: Listed): void {
+    const steps = lease.listKeys(MAX_ANSWER_BYTES);
+    if (lease.keyCount < KEYS_LISTED_PER_STEP) while (this.#step(steps, request, listed));
+    else if (this.#isBusy) this.#waiting.push(request);
+    else {
+      this.#isBusy = true;
+      this.#slice(() => this.#step(steps, request, listed));
+    }
+  }
+
+  #slice(step: () => boolean): void {
+    const { nowMs, defer } = this.#options;
+    const untilMs = nowMs() + KEY_LIST_SLICE_MS;
+    while (step()) if (nowMs() >= untilMs) return void defer(() => this.#slice(step));
+    defer(() => {
+      this.#isBusy = false;
+      while (!this.#isBusy && this.#waiting.length > 0) this.#waiting.shift()?.resume();
+    });
+  }
+
+  /** @returns whether there are more steps */
+  #step(steps: Generator<void, ListedKeys | undefined>, request: KeyListRequest, listed: Listed): boolean {
+    const isAbandoned = request.cancelled || this.#options.isStopping();
+    const { done, value } = isAbandoned ? steps.return(undefined) : steps.next();
+    if (done !== true) return true;
+    if (value === undefined) request.failed(errors.stopped);
+    else if (value === 'too large') request.failed(refusedBy('response-size', answerTooLarge));
+    else if (value === 'revoked') request.notFound();
+    else listed(value);
+    return false;
+  }
+}
