@@ -46,6 +46,11 @@ export class AccessControl {
     return this.#store.revision;
   }
 
+  /** See `AuthStore.hasOnlyAdded`. */
+  get hasOnlyAdded(): boolean {
+    return this.#store.hasOnlyAdded;
+  }
+
   /** None if the role does not exist. */
   permissionsOf(role: string): readonly Permission[] {
     return this.#store.findRole(role)?.keyPermission ?? [];

@@ -46,6 +46,7 @@ export class AuthStore {
   readonly #loadedRevision: number;
   #enabled: boolean;
   #revision: number;
+  #hasOnlyAdded = false;
 
   constructor(backend: AuthBackend) {
     this.#backend = backend;
@@ -64,6 +65,11 @@ export class AuthStore {
 
   get revision(): number {
     return this.#revision;
+  }
+
+  /** Whether the latest change is known to have taken no access from anybody. */
+  get hasOnlyAdded(): boolean {
+    return this.#hasOnlyAdded;
   }
 
   /**
@@ -143,6 +149,7 @@ export class AuthStore {
     if (root === undefined) throw errors.rootUserNotExist;
     if (!root.isRoot) throw errors.rootRoleNotExist;
     this.#enabled = true;
+    this.#hasOnlyAdded = false;
     this.#backend.put('auth', ENABLED_KEY, Uint8Array.of(1));
   }
 
@@ -159,6 +166,7 @@ export class AuthStore {
     if (this.#users.get(name) !== undefined) throw errors.userAlreadyExist;
     const options = { noPassword: hash === undefined };
     this.#saveUser({ name: utf8Bytes(name), password: hash?.() ?? emptyBytes, roles: [], options });
+    this.#hasOnlyAdded = true;
     this.#passwordRevisions.set(name, this.#revision);
   }
 
@@ -183,6 +191,7 @@ export class AuthStore {
     // Go members find a role by binary search in byte order.
     const roles = [...user.roles, role].sort(compareUtf8);
     this.#saveUser({ ...user, roles });
+    this.#hasOnlyAdded = true;
   }
 
   revokeRole(name: string, role: string): void {
@@ -195,7 +204,9 @@ export class AuthStore {
   addRole(name: string): void {
     if (name === '') throw errors.roleEmpty;
     if (this.#roles.get(name) !== undefined) throw errors.roleAlreadyExist;
-    this.#saveRole({ name: utf8Bytes(name), keyPermission: [] });
+    this.#roles.put({ name: utf8Bytes(name), keyPermission: [] });
+    this.#advance();
+    this.#hasOnlyAdded = true;
   }
 
   deleteRole(name: string): void {
@@ -208,21 +219,32 @@ export class AuthStore {
   }
 
   grantPermission(name: string, permission: Permission): void {
-    const role = this.role(name);
     // etcd replaces only the first permission that starts at this key. A later one for the same range stays beside the new one.
-    const first = role.keyPermission.find(({ key }) => equalBytes(key, permission.key));
-    const keyPermission =
-      first !== undefined && isSameRange(first, permission)
-        ? role.keyPermission.map((held) => (held === first ? permission : held))
-        : [...role.keyPermission, permission].sort((a, b) => compareBytes(a.key, b.key));
-    this.#saveRole({ ...role, keyPermission });
+    let replaces = false;
+    this.#editPermissions(name, permission.key, (held) => {
+      replaces = held[0] !== undefined && isSameRange(held[0], permission);
+      return replaces ? [permission, ...held.slice(1)] : [...held, permission];
+    });
+    this.#hasOnlyAdded = !replaces || permission.permType === PermissionType.READWRITE;
   }
 
   revokePermission(name: string, range: KeyRange): void {
-    const role = this.role(name);
-    const keyPermission = role.keyPermission.filter((held) => !isSameRange(held, range));
-    if (keyPermission.length === role.keyPermission.length) throw errors.permissionNotGranted;
-    this.#saveRole({ ...role, keyPermission });
+    this.#editPermissions(name, range.key, (held) => {
+      const kept = held.filter((permission) => !isSameRange(permission, range));
+      if (kept.length === held.length) throw errors.permissionNotGranted;
+      return kept;
+    });
+  }
+
+  /** Replaces the role's permissions that start at `key`. Every release of etcd stores them sorted by key, after the name. */
+  #editPermissions(name: string, key: Uint8Array, edit: (held: readonly Permission[]) => Permission[]): void {
+    if (!this.#roles.has(name)) throw errors.roleNotFound;
+    this.#roles.editRun(
+      name,
+      ({ keyPermission: [held] }) => (held === undefined ? -1 : compareBytes(held.key, key)),
+      (run) => ({ ...run, keyPermission: edit(run.keyPermission) }),
+    );
+    this.#advance();
   }
 
   #protectRoot(name: string): void {
@@ -234,13 +256,9 @@ export class AuthStore {
     this.#advance();
   }
 
-  #saveRole(role: Role): void {
-    this.#roles.put(role);
-    this.#advance();
-  }
-
   #advance(): void {
     this.#revision++;
+    this.#hasOnlyAdded = false;
     this.#grants.clear();
     const stored = Buffer.alloc(8);
     stored.writeBigUInt64BE(BigInt(this.#revision));

@@ -21,6 +21,9 @@ export type AuthBackend = Pick<Backend, 'get' | 'put' | 'delete' | 'range'>;
 /** A record up to this length is a latin-1 string, which then takes less of the heap than the header of a buffer. */
 const MAX_STRING_BYTES = 160;
 
+/** A shorter record is decoded again to measure it. */
+const MIN_MEASURED_BYTES = 4096;
+
 type Encoded = string | Uint8Array;
 
 export class Records<T extends { readonly name: Uint8Array }> {
@@ -30,6 +33,8 @@ export class Records<T extends { readonly name: Uint8Array }> {
   readonly #itemBytesOf: (record: T) => number;
   readonly #byName = new StringMap<Encoded>();
   readonly #decoded = new BoundedCache<T>();
+  /** `#itemBytesOf` the long records. */
+  readonly #itemBytes = new WeakMap<Uint8Array, number>();
   /** Of all records. */
   encodedBytes = 0;
   /** Each of a user's roles and of a role's permissions is a field. */
@@ -90,7 +95,7 @@ export class Records<T extends { readonly name: Uint8Array }> {
     for (const name of names) {
       const encoded = this.#byName.get(name) ?? '';
       total.encodedBytes += encoded.length;
-      total.fields += countFields(typeof encoded === 'string' ? keyFromLatin1(encoded) : encoded);
+      total.fields += countFields(bytesOf(encoded));
     }
     return total;
   }
@@ -109,13 +114,49 @@ export class Records<T extends { readonly name: Uint8Array }> {
 
   /** In byte order. */
   names(): string[] {
-    return [...this.#byName.keys()].sort(compareUtf8);
+    const names = [...this.#byName.keys()];
+    // The default order is several times faster, and differs only for surrogates.
+    return names.some((name) => /[\ud800-\udfff]/.test(name)) ? names.sort(compareUtf8) : names.sort();
   }
 
   put(record: T): void {
     const encoded = this.#codec.encode(record);
     this.#backend.put(this.#bucket, authRecordKey(record.name), encoded);
     this.#remember(record, encoded);
+  }
+
+  /**
+   * Replaces a run of the sorted items of an existing record, and decodes only those that a binary search visits. Any run of
+   * fields decodes as a record that has only those.
+   * @param order whether a single field is before the run (negative), in it (zero) or after it
+   * @param edit may throw, and nothing has changed then
+   */
+  editRun(name: string, order: (field: T) => number, edit: (run: T) => T): void {
+    const before = bytesOf(this.#byName.get(name) as Encoded);
+    const offsets = fieldOffsets(before);
+    const decode = (from: number, to: number): T => this.#codec.decode(before, offsets[from], offsets[to]);
+    const count = offsets.length - 1;
+    let from = 0;
+    for (let high = count; from < high; ) {
+      const middle = (from + high) >>> 1;
+      if (order(decode(middle, middle + 1)) < 0) from = middle + 1;
+      else high = middle;
+    }
+    let to = from;
+    while (to < count && order(decode(to, to + 1)) === 0) to++;
+    const run = decode(from, to);
+    const edited = edit(run);
+    const inserted = this.#codec.encode(edited);
+    const after = joined(before.subarray(0, offsets[from]), inserted, before.subarray(offsets[to]));
+    const itemBytes = this.#itemBytes.get(before) ?? this.#itemBytesOf(decode(0, count));
+    this.#backend.put(this.#bucket, authRecordKey(decode(0, 1).name), after);
+    this.#uncount(name, { encodedBytes: before.length, fields: count });
+    this.#keep(
+      name,
+      after,
+      count - (to - from) + countFields(inserted),
+      itemBytes - this.#itemBytesOf(run) + this.#itemBytesOf(edited),
+    );
   }
 
   delete(record: T): void {
@@ -137,30 +178,55 @@ export class Records<T extends { readonly name: Uint8Array }> {
   /** Keeps a private copy, so that no record keeps a network or log buffer alive. */
   #remember(record: T, encoded: Uint8Array): void {
     const name = utf8Text(record.name);
-    const fields = countFields(encoded);
-    this.#uncount(name);
-    this.#byName.set(name, encoded.length <= MAX_STRING_BYTES ? latin1Key(encoded) : new Uint8Array(encoded));
+    const own = encoded.length <= MAX_STRING_BYTES ? encoded : new Uint8Array(encoded);
+    if (this.has(name)) this.#uncount(name);
+    this.#keep(name, own, countFields(own), this.#itemBytesOf(record));
+  }
+
+  #keep(name: string, encoded: Uint8Array, fields: number, itemBytes: number): void {
+    this.#byName.set(name, encoded.length <= MAX_STRING_BYTES ? latin1Key(encoded) : encoded);
+    if (encoded.length >= MIN_MEASURED_BYTES) this.#itemBytes.set(encoded, itemBytes);
     this.encodedBytes += encoded.length;
     this.fields += fields;
     this.maxEncodedBytes = Math.max(this.maxEncodedBytes, encoded.length);
     this.maxFields = Math.max(this.maxFields, fields);
-    this.maxDecodedBytes = Math.max(this.maxDecodedBytes, this.#itemBytesOf(record));
+    this.maxDecodedBytes = Math.max(this.maxDecodedBytes, itemBytes);
   }
 
-  #uncount(name: string): void {
-    if (!this.has(name)) return;
-    const { encodedBytes, fields } = this.measure([name]);
+  #uncount(name: string, { encodedBytes, fields } = this.measure([name])): void {
     this.encodedBytes -= encodedBytes;
     this.fields -= fields;
     this.#decoded.delete(name);
   }
 }
 
+function bytesOf(encoded: Encoded): Uint8Array {
+  return typeof encoded === 'string' ? keyFromLatin1(encoded) : encoded;
+}
+
+/** Unlike `Buffer.concat`, it keeps no pool of buffers alive. */
+function joined(head: Uint8Array, middle: Uint8Array, tail: Uint8Array): Uint8Array {
+  const bytes = new Uint8Array(head.length + middle.length + tail.length);
+  bytes.set(head);
+  bytes.set(middle, head.length);
+  bytes.set(tail, head.length + middle.length);
+  return bytes;
+}
+
+function endOfField(message: Uint8Array, at: number): number {
+  const tag = readTag(message, at, message.length);
+  return skipField(message, cursor.pos, message.length, tag);
+}
+
 function countFields(message: Uint8Array): number {
   let count = 0;
-  for (let at = 0; at < message.length; count++) {
-    const tag = readTag(message, at, message.length);
-    at = skipField(message, cursor.pos, message.length, tag);
-  }
+  for (let at = 0; at < message.length; at = endOfField(message, at)) count++;
   return count;
+}
+
+/** The start of each field, and the end of the last. */
+function fieldOffsets(message: Uint8Array): number[] {
+  const offsets = [0];
+  for (let at = 0; at < message.length; offsets.push(at)) at = endOfField(message, at);
+  return offsets;
 }

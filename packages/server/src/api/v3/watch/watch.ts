@@ -11,6 +11,7 @@ export function registerWatch(dispatcher: Dispatcher, context: V3Context<'kv' | 
   const streams = new Set<WatchStream>();
   let unsubscribe: (() => void) | undefined;
   const cancelRevoked = (): void => {
+    if (context.auth.hasOnlyAdded) return;
     for (const stream of streams) stream.cancelRevoked();
   };
   const service: WatchService = {

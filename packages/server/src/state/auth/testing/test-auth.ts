@@ -26,7 +26,7 @@ export class TestAuth {
   readonly duringRead: (() => void)[] = [];
   readonly duringCheck: (() => void)[] = [];
   readonly memberVersions: string[] = [];
-  readonly #leases = setUpLessor();
+  readonly leases = setUpLessor();
   appliedIndex = 0;
   passwordChecks = 0;
 
@@ -48,7 +48,7 @@ export class TestAuth {
           return hash === fakeHash(password);
         },
       },
-      lessor: this.#leases.lessor,
+      lessor: this.leases.lessor,
       cluster: { clusterId: 1n, version: undefined },
       applyRules: () => rulesOf('3.7.0'),
       memberVersions: () => this.memberVersions,
@@ -93,8 +93,8 @@ export class TestAuth {
   }
 
   addLease(id: bigint, key: string): void {
-    this.#leases.lessor.grant(id, 10);
-    this.#leases.attach(id, key);
+    this.leases.lessor.grant(id, 10);
+    this.leases.attach(id, key);
   }
 
   identity(username: string, more: Partial<Identity> = {}): Identity {
