@@ -5,9 +5,9 @@
 
 import { assert, Heap, type HeapItem } from '@quorate/base';
 import type { ExpireTime } from './expire-time.ts';
-import { sortRunLength } from './limits.ts';
-import { costOf, type TreeNode } from './node.ts';
-import { compareUtf8, isHiddenName } from './path.ts';
+import { sortRunChars, sortRunLength } from './limits.ts';
+import { byName, costOf, type TreeNode } from './node.ts';
+import { isHiddenName } from './path.ts';
 
 /** Receiver of a walk, in depth-first order with children in byte order of their names. */
 export interface CaptureVisitor {
@@ -25,8 +25,6 @@ interface Frame {
   readonly order: SortedNodes;
   first: boolean;
 }
-
-const byName = (a: TreeNode, b: TreeNode): number => compareUtf8(a.name, b.name);
 
 /** A walk in progress. Must be driven to its end or closed: until then the store reports changes to it. */
 export class TreeCapture {
@@ -148,12 +146,14 @@ function hasEarlierHead(a: SortedRun, b: SortedRun): boolean {
 class SortedNodes {
   readonly #nodes: TreeNode[];
   readonly #runs = new Heap(hasEarlierHead);
+  readonly #isOneRun: boolean;
   #sortedUpTo = 0;
   #at = 0;
 
   constructor(nodes: TreeNode[]) {
     this.#nodes = nodes;
-    if (nodes.length <= sortRunLength) {
+    this.#isOneRun = this.#endOfRun() === nodes.length;
+    if (this.#isOneRun) {
       nodes.sort(byName);
       this.#sortedUpTo = nodes.length;
     }
@@ -165,18 +165,26 @@ class SortedNodes {
 
   /** Sorts one more run. */
   prepare(): void {
-    const end = Math.min(this.#sortedUpTo + sortRunLength, this.#nodes.length);
+    const end = this.#endOfRun();
     this.#runs.push({ nodes: this.#nodes.slice(this.#sortedUpTo, end).sort(byName), at: 0, heapIndex: -1 });
     this.#sortedUpTo = end;
   }
 
   next(): TreeNode | undefined {
-    if (this.#nodes.length <= sortRunLength) return this.#nodes[this.#at++];
+    if (this.#isOneRun) return this.#nodes[this.#at++];
     const run = this.#runs.peek();
     if (run === undefined) return undefined;
     const node = run.nodes[run.at++];
     if (run.at === run.nodes.length) this.#runs.remove(run);
     else this.#runs.update(run);
     return node;
+  }
+
+  #endOfRun(): number {
+    const limit = Math.min(this.#sortedUpTo + sortRunLength, this.#nodes.length);
+    let end = this.#sortedUpTo;
+    for (let chars = 0; end < limit && chars < sortRunChars; end++)
+      chars += (this.#nodes[end] as TreeNode).name.length;
+    return end;
   }
 }

@@ -17,6 +17,8 @@ export const storeVersion = 2;
 
 /** Children of one directory sorted in one go; larger directories are sorted in runs and merged. */
 export const sortRunLength = 2048;
+/** A run also ends once its names have this many characters. */
+export const sortRunChars = 256 * 1024;
 
 /** Bytes of JSON text gathered before it is encoded into a chunk of a saved store. */
 export const saveChunkChars = 64 * 1024;

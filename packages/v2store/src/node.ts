@@ -81,11 +81,12 @@ export function viewOf(node: TreeNode, nodes: readonly NodeView[] | undefined, n
   );
 }
 
-/** Children that a listing shows, in byte order of their names where asked for. */
-export function visibleChildren(children: Map<string, TreeNode>, sorted: boolean): TreeNode[] {
+export const byName = (a: TreeNode, b: TreeNode): number => compareUtf8(a.name, b.name);
+
+/** Children that a listing shows. */
+function visibleChildren(children: Map<string, TreeNode>): TreeNode[] {
   const visible: TreeNode[] = [];
   for (const child of children.values()) if (!isHiddenName(child.name)) visible.push(child);
-  if (sorted) visible.sort((a, b) => compareUtf8(a.name, b.name));
   return visible;
 }
 
@@ -110,9 +111,10 @@ export function listingOf(
   for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
     count += next.children.size;
     if (count > maxNodes) return undefined;
-    for (const child of visibleChildren(next.children, sorted)) {
-      count += costOf(child) - 1;
-      if (count > maxNodes) return undefined;
+    const children = visibleChildren(next.children);
+    for (const child of children) count += costOf(child) - 1;
+    if (count > maxNodes) return undefined;
+    for (const child of sorted ? children.sort(byName) : children) {
       let nodes: NodeView[] | undefined;
       if (recursive && child.children !== undefined) {
         nodes = [];

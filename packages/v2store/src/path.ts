@@ -31,12 +31,18 @@ export function isHiddenBelow(watchPath: string, keyPath: string): boolean {
   return cleanPath(`/${keyPath.slice(watchPath.length)}`).includes('/_');
 }
 
+/** After a common prefix of this length, the built-in comparison is faster. Its order differs only for surrogates. */
+const longPrefixChars = 32;
+const surrogate = /[\ud800-\udfff]/;
+
 /** Order of two strings by their UTF-8 bytes, which is Go's; differs from JavaScript's only beyond U+FFFF. */
 export function compareUtf8(a: string, b: string): number {
   const length = Math.min(a.length, b.length);
   for (let at = 0; at < length; at++) {
     const x = a.charCodeAt(at);
     const y = b.charCodeAt(at);
+    if (at === longPrefixChars && !surrogate.test(a) && !surrogate.test(b))
+      return a < b ? -1 : Number(a !== b);
     if (x === y) continue;
     if (x >= 0xd800 && y >= 0xd800) {
       // Surrogates stand for code points above U+FFFF, so they go after U+E000–U+FFFF.
