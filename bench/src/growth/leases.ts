@@ -45,7 +45,7 @@ export const leaseDimensions: readonly Dimension[] = [
   { name: 'keys of a lease', size: 10_000, setUp: putLeasedKeys, cases: leaseKeyCases },
   {
     name: 'leases',
-    size: 10_000,
+    size: 5000,
     setUp: (client, size) =>
       repeat(size, (n) => client.grpc(Lease.LeaseGrant, { ...LEASE, ID: BigInt(n + 1) })),
     cases: [
@@ -63,7 +63,7 @@ export const leaseDimensions: readonly Dimension[] = [
   },
   {
     name: 'keys of a lock',
-    size: 3000,
+    size: 1000,
     setUp: inOrder(grantLease, queueUp),
     cases: [
       call(Lock.Lock, session),

@@ -30,7 +30,7 @@ const compact: Action = async (client) => {
 export const watchDimensions: readonly Dimension[] = [
   {
     name: 'events',
-    size: 10_000,
+    size: 5000,
     setUp: update,
     cases: [
       scenario(Watch.Watch, inOrder(watchFrom(1), awaitEvents), { variant: 'history' }),
