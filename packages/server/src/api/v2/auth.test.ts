@@ -118,3 +118,16 @@ test('roles count towards the v2 quota', async (t) => {
   const role = { role: 'large', permissions: both('x'.repeat(100_000)) };
   assert.match(await expect(503, 'PUT /v2/auth/roles/large', role), /v2 store space exceeded/);
 });
+
+test('a long list of v2 users is sent in pieces', async (t) => {
+  const { send, expect } = await startHttpMember(t);
+  assert.equal(await (await send('GET /v2/auth/users')).text(), '{"users":null}\n');
+  const role = { role: 'app', permissions: both('/'.padEnd(100_000, 'é')) };
+  await expect(201, 'PUT /v2/auth/roles/app', role);
+  const names = ['a', 'b', 'c'];
+  for (const user of names)
+    await expect(200, `PUT /v2/auth/users/${user}`, { user, password: 'pw', roles: ['app'] });
+  const response = await send('GET /v2/auth/users');
+  assert.equal(response.headers.get('transfer-encoding'), 'chunked');
+  assert.deepEqual(await response.json(), { users: names.map((user) => ({ user, roles: [role] })) });
+});

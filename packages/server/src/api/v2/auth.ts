@@ -16,23 +16,27 @@ import type { V2AuthState } from '../../state/auth/v2/state.ts';
 import type { V2Call } from '../dispatch/v2-call.ts';
 import { maxJsonBytes } from './limits.ts';
 import type { V2Needs } from './needs.ts';
+import { type RecordList, sendRecordList } from './record-list.ts';
 import { sendJson, sendMessage, sendRefusal } from './respond.ts';
 
-type AuthNeeds = Pick<V2Needs, 'clusterId' | 'passwords' | 'propose'>;
+type AuthNeeds = Pick<V2Needs, 'clusterId' | 'passwords' | 'propose' | 'defer'>;
 
 interface Reply {
   /** Default 200. */
   readonly status?: number;
   readonly document?: object;
+  readonly list?: RecordList;
 }
 
 export class AuthApi {
   readonly #state: V2AuthState;
   readonly #admin: V2AuthAdmin;
   readonly #clusterId: string;
+  readonly #defer: (run: () => void) => void;
 
   constructor(needs: AuthNeeds, state: V2AuthState) {
     this.#state = state;
+    this.#defer = (run) => needs.defer(run);
     this.#admin = new V2AuthAdmin(state, needs.passwords, (request) => write(needs, request));
     this.#clusterId = hex64(needs.clusterId);
   }
@@ -41,7 +45,8 @@ export class AuthApi {
   async serve(call: V2Call, body: Buffer | undefined): Promise<void> {
     const { response } = call;
     try {
-      const { status = 200, document } = await this.#reply(call, body);
+      const { status = 200, document, list } = await this.#reply(call, body);
+      if (list !== undefined) return sendRecordList(response, list, this.#clusterId, this.#defer);
       sendJson(
         response,
         status,
@@ -65,20 +70,22 @@ export class AuthApi {
       if (method === 'GET') return { document: { enabled: this.#state.enabled } };
       await (method === 'PUT' ? this.#admin.enable() : this.#admin.disable());
     } else if (service === 'users') {
-      if (method === 'GET') return { document: name === '' ? this.#listUsers() : this.#getUser(name) };
+      if (method === 'GET')
+        return name === '' ? { list: this.#listUsers() } : { document: this.#getUser(name) };
       if (method === 'PUT') return this.#putUser(call, name, body.toString());
       await this.#admin.deleteUser(name);
     } else {
-      if (method === 'GET') return { document: name === '' ? this.#listRoles() : this.#getRole(name) };
+      if (method === 'GET')
+        return name === '' ? { list: this.#listRoles() } : { document: this.#getRole(name) };
       if (method === 'PUT') return this.#putRole(call, name, body.toString());
       await this.#admin.deleteRole(name);
     }
     return {};
   }
 
-  #listUsers(): object {
-    const users = this.#state.users.names().map((name) => this.#getUser(name));
-    return { users: users.length === 0 ? null : users };
+  #listUsers(): RecordList {
+    const names = this.#state.users.names();
+    return { field: 'users', names, find: (name) => this.#state.user(name) && this.#getUser(name) };
   }
 
   /** Roles that no longer exist are left out. */
@@ -88,10 +95,9 @@ export class AuthApi {
     return roles.length === 0 ? { user: name } : { user: name, roles };
   }
 
-  #listRoles(): object {
-    return {
-      roles: [ROOT, ...this.#state.roles.names()].sort(compareUtf8).map((name) => this.#getRole(name)),
-    };
+  #listRoles(): RecordList {
+    const names = [ROOT, ...this.#state.roles.names()].sort(compareUtf8);
+    return { field: 'roles', names, find: (name) => this.#state.role(name) };
   }
 
   #getRole(name: string): Role {
