@@ -3,7 +3,7 @@
  * holding its text. (JSON.parse rounds 64-bit ids.)
  */
 import { StringMap } from '@quorate/base';
-import { MAX_JSON_DEPTH } from './limits.ts';
+import { describeDepthLimit, MAX_JSON_DEPTH } from './limits.ts';
 
 /** Text that is not JSON, or JSON that does not fit the message asked for. */
 export class JsonError extends Error {
@@ -58,7 +58,10 @@ class Parser {
   }
 
   value(depth: number): JsonValue {
-    if (depth > MAX_JSON_DEPTH) throw new JsonError('JSON input nests too deeply');
+    if (depth > MAX_JSON_DEPTH)
+      throw new JsonError(
+        `JSON input nests too deeply, beyond ${MAX_JSON_DEPTH} objects and arrays: ${describeDepthLimit()}`,
+      );
     if (--this.#valuesLeft < 0) throw new JsonError('too many values in JSON input');
     this.skipSpace();
     switch (this.text[this.position]) {

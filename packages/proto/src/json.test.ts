@@ -176,6 +176,22 @@ test('txns nest exactly as deep in JSON as in protobuf', () => {
   assert.throws(() => TxnRequest.decode(TxnRequest.encode(deeper)), /nests too deeply/);
 });
 
+test('the error for a txn that nests too deeply names the limit', () => {
+  const nested = (levels: number): TxnRequest =>
+    TxnRequest.from({
+      success: [levels > 1 ? { requestTxn: nested(levels - 1) } : { requestPut: { key: 'k' } }],
+    });
+  const message = /nests too deeply.*: the limit is 100 nested messages, or 50 levels of txns$/;
+  for (const [name, read] of Object.entries({
+    DecodeError: (txn: TxnRequest) => TxnRequest.decode(TxnRequest.encode(txn)),
+    JsonError: (txn: TxnRequest) => fromJson(TxnRequest, toJson(TxnRequest, txn)),
+  })) {
+    read(nested(50));
+    for (const levels of [51, 128]) assert.throws(() => read(nested(levels)), { name, message });
+  }
+  assert.throws(() => TxnRequest.decode(TxnRequest.encode(nested(11)), 0, undefined, 20), /or 10 levels/);
+});
+
 test('nested values count towards the limit, with or without commas', () => {
   assert.deepEqual(parseJson('[[[1]]]', 4), [[[1]]]);
   assert.throws(() => parseJson('[[[[1]]]]', 4), /too many values/);

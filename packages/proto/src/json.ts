@@ -6,7 +6,7 @@
 
 import { jsonString } from '@quorate/base';
 import { JsonError, JsonNumber, type JsonValue, parseJson } from './json-parse.ts';
-import { MAX_DECODE_DEPTH } from './limits.ts';
+import { describeDepthLimit, MAX_DECODE_DEPTH } from './limits.ts';
 import type { AnyMessageType, FieldInfo, MessageType, MessageValue } from './runtime/message-type.ts';
 
 /** How much of a wrong value an error repeats. */
@@ -83,7 +83,8 @@ export function fromJsonValue<T>(type: MessageType<T>, value: JsonValue): T {
 }
 
 function readMessage(type: AnyMessageType, value: JsonValue, depth: number): unknown {
-  if (depth > MAX_DECODE_DEPTH) throw new JsonError(`${type.typeName} nests too deeply`);
+  if (depth > MAX_DECODE_DEPTH)
+    throw new JsonError(`${type.typeName} nests too deeply: ${describeDepthLimit()}`);
   const message = type.create() as MessageValue;
   if (value === null) return message;
   if (!(value instanceof Map)) throw new JsonError(`cannot read ${type.typeName} from ${describe(value)}`);

@@ -9,6 +9,11 @@ export const MAX_DECODE_DEPTH = 100;
  */
 export const MAX_LOG_DEPTH = 1000;
 
+/** For error messages. Only txns can nest without bound, and each level of them takes two messages. */
+export function describeDepthLimit(maxDepth = MAX_DECODE_DEPTH): string {
+  return `the limit is ${maxDepth} nested messages, or ${Math.floor(maxDepth / 2)} levels of txns`;
+}
+
 /** A message inside a list takes two levels of JSON. */
 export const MAX_JSON_DEPTH = 2 * MAX_DECODE_DEPTH;
 

@@ -4,3 +4,6 @@
 export class DecodeError extends Error {
   override readonly name = 'DecodeError';
 }
+
+/** Messages nest too deeply. `MessageType.decode` adds the limit, which generated code does not know. */
+export class NestingError extends DecodeError {}

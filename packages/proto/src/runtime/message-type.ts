@@ -1,6 +1,6 @@
 /** What is known at run time about a message: its codec and the description of its fields. */
-import { MAX_DECODE_DEPTH } from '../limits.ts';
-import { DecodeError } from './decode-error.ts';
+import { describeDepthLimit, MAX_DECODE_DEPTH } from '../limits.ts';
+import { DecodeError, NestingError } from './decode-error.ts';
 import { isMessage, wrongType } from './type-checks.ts';
 import { lengths, type Writer } from './writer.ts';
 
@@ -147,7 +147,12 @@ export class MessageType<T> {
     if (start < 0 || start > end || end > bytes.length)
       throw new DecodeError('offset or length is outside the buffer');
     const message = this.#codec.empty();
-    this.#codec.read(message, bytes, start, end, MAX_DECODE_DEPTH - maxDepth);
+    try {
+      this.#codec.read(message, bytes, start, end, MAX_DECODE_DEPTH - maxDepth);
+    } catch (error) {
+      if (!(error instanceof NestingError)) throw error;
+      throw new DecodeError(`${error.message}: ${describeDepthLimit(maxDepth)}`);
+    }
     return message;
   }
 }

@@ -7,7 +7,7 @@
  * reads past `end` but inside the array are found when the decoder compares its final position with `end`.
  */
 import { MAX_VARINT_BYTES, SHORT_STRING_BYTES } from '../limits.ts';
-import { DecodeError } from './decode-error.ts';
+import { DecodeError, NestingError } from './decode-error.ts';
 
 /** Where the helper called last stopped. */
 export const cursor = { pos: 0 };
@@ -217,7 +217,7 @@ export function misplacedEnd(typeName: string): DecodeError {
 
 /** Thrown by generated code when messages nest deeper than MAX_DECODE_DEPTH. */
 export function tooDeep(typeName: string): DecodeError {
-  return new DecodeError(`${typeName} nests too deeply`);
+  return new NestingError(`${typeName} nests too deeply`);
 }
 
 /** True if bytes[start..start+length) are exactly `other`. */
