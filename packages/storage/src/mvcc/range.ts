@@ -78,10 +78,10 @@ export class RangeReader {
         : this.readAt(query.key, query.rangeEnd, revision, limit, query.keysOnly, kvs);
       return { kvs, count, more: limit > 0 && count > limit, revision: current };
     }
-    const { candidates, count } = this.gather(query, revision, live);
-    let chosen = filtered ? candidates.filter((candidate) => passes(candidate, query)) : candidates;
     // Without a sort order or a filter, etcd reads only limit + 1 keys and sorts only those.
-    if (!filtered && sortOrder === SortOrder.none && limit > 0) chosen = chosen.slice(0, limit + 1);
+    const readLimit = !filtered && sortOrder === SortOrder.none && limit > 0 ? limit + 1 : 0;
+    const { candidates, count } = this.gather(query, revision, live, readLimit);
+    let chosen = filtered ? candidates.filter((candidate) => passes(candidate, query)) : candidates;
     if (!inOrder) sort(chosen, sortOrder, sortTarget);
     const more = limit > 0 && chosen.length > limit;
     if (more) chosen = chosen.slice(0, limit);
@@ -225,11 +225,14 @@ export class RangeReader {
     return count;
   }
 
+  /** The first `limit` keys (0: all), and the number of keys in the whole range. */
   private gather(
     query: RangeQuery,
     revision: number,
     live: boolean,
+    limit: number,
   ): { candidates: Candidate[]; count: number } {
+    let beyondLimit = 0;
     const { index, slots, reader, records } = this;
     const end = rangeBound(query.rangeEnd);
     slots.length = 0;
@@ -237,7 +240,7 @@ export class RangeReader {
       const slot = index.find(query.key);
       if (slot !== none) slots.push(slot);
     } else if (live) {
-      index.rangeLive(query.key, end, 0, slots);
+      beyondLimit = index.rangeLive(query.key, end, limit, slots) - slots.length;
     } else {
       index.rangeAll(query.key, end, 0, slots);
     }
@@ -246,6 +249,10 @@ export class RangeReader {
     for (let at = 0; at < slots.length; at++) {
       const slot = slots.values[at] as number;
       if (!index.locate(slot, revision)) continue;
+      if (limit > 0 && candidates.length === limit) {
+        beyondLimit++;
+        continue;
+      }
       const main = index.foundMain;
       const sub = index.foundSubMark >> 1;
       let create = index.slots.create(slot);
@@ -261,7 +268,7 @@ export class RangeReader {
       }
       candidates.push({ slot, main, sub, create, version, record, value });
     }
-    return { candidates, count: candidates.length };
+    return { candidates, count: candidates.length + beyondLimit };
   }
 
   private encode(candidate: Candidate, live: boolean, query: RangeQuery): Uint8Array {
