@@ -69,7 +69,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
   /** Undefined: compactions are not hashed. */
   private readonly compactionHashes: CompactionHashes | undefined;
   private readonly txn: StoreWriteTxn;
-  private readonly scans = new Set<StoreRangeScan>();
+  private readonly scans = new Set<Pick<StoreRangeScan, 'revision' | 'isHeld' | 'outrun'>>();
   private currentRevision = 1;
   private compactedRevision = -1;
   /** The hash in progress, shared by concurrent requests for the same revisions. */
@@ -259,7 +259,27 @@ class Store implements MvccStore, ScanSource, WatchSource {
   ): RangeScan {
     this.counters.ranges++;
     this.checkRevision(revision);
-    const scan = new StoreRangeScan(this, key, rangeEnd, revision, limit, keysOnly);
+    return this.track(new StoreRangeScan(this, key, rangeEnd, revision, limit, keysOnly));
+  }
+
+  pin(oldest: number): ReturnType<NonNullable<MvccStore['pin']>> {
+    this.checkRevision(oldest);
+    const pin = { revision: oldest, isHeld: true, outrun: false };
+    this.scans.add(pin);
+    return {
+      openScan: (key, rangeEnd, revision, limit, keysOnly) => {
+        assert(oldest <= revision && revision <= this.currentRevision, 'a scan reads a pinned revision');
+        this.counters.ranges++;
+        if (!this.scans.has(pin)) this.checkRevision(revision);
+        const scan = new StoreRangeScan(this, key, rangeEnd, revision, limit, keysOnly);
+        scan.hold();
+        return this.track(scan);
+      },
+      close: () => this.scans.delete(pin),
+    };
+  }
+
+  private track(scan: StoreRangeScan): RangeScan {
     if (!scan.isEmpty) this.scans.add(scan);
     return scan;
   }

@@ -411,6 +411,11 @@ export interface MvccStore {
     limit: number,
     keysOnly: boolean,
   ): RangeScan;
+  /**
+   * Makes a compaction wait as a held scan does, for several scans in a row. Until `close`, they can be opened at this
+   * revision and later ones, even if those have been compacted since. @throws MvccError compacted, futureRevision
+   */
+  pin?(revision: number): Pick<MvccStore, 'openScan'> & { close(): void };
   /** Number of keys in a range at the current revision, in logarithmic time unless a sliced txn is open. */
   count(key: Uint8Array, rangeEnd: Uint8Array): number;
   /** As `count`, always in logarithmic time: the writes of an open sliced txn are included. */
