@@ -257,7 +257,7 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'a swap that fails writes nevertheless',
-    file: 'server/dist/state/apply/txn.js',
+    file: 'server/dist/state/apply/txn-branches.js',
     find: 'const succeeded = comparesHold(store, txn.compare);',
     replace: 'const succeeded = true;',
     profile: 'store',

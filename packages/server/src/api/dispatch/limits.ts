@@ -4,10 +4,12 @@
 export const maxTxnDepth = 64;
 
 /**
- * Keys that the ranges in a txn may cover together: less than a second of work, as long as an election takes. (Go etcd needs
- * about 10 µs for each and gives up after 7 s.)
+ * The ranges of a txn may together cover this many keys, or the whole store this many times. Later writes wait for a txn of the
+ * log. (Go etcd needs about 10 µs for each key, and gives up after 7 s.)
  */
-export const maxTxnScanKeys = 500_000;
+export const logTxnScanLimit = { keys: 500_000, passes: 4 };
+/** The same for a read-only txn, which only shares time slices with other reads. */
+export const readTxnScanLimit = { keys: 5_000_000, passes: 16 };
 
 /** A lease may be granted for this many seconds at most (etcd: lease.MaxLeaseTTL). */
 export const maxLeaseTtlSeconds = 9_000_000_000;

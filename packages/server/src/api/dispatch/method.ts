@@ -2,7 +2,7 @@
 
 import type { EtcdError } from '@quorate/base';
 import type { MethodInfo } from '@quorate/proto';
-import type { StoredKeys } from '../../member/admission/keys-scanned.ts';
+import type { MvccStore } from '@quorate/storage';
 import type { Authorizer, Who } from './caller.ts';
 import type { Category, Subject } from './completion.ts';
 
@@ -36,9 +36,9 @@ export interface Method<Request> {
   /** Runs before authorization, so it sees no stored data: its error would reveal that data to anybody. */
   readonly validate: ((request: Request, context: ValidationContext) => EtcdError | undefined) | undefined;
   /** A limit that depends on the stored keys. Runs after authorization. */
-  readonly limit: ((request: Request, keys: StoredKeys) => EtcdError | undefined) | undefined;
+  readonly limit: ((request: Request, keys: MvccStore) => EtcdError | undefined) | undefined;
   /** How many keys it reads or deletes, for `etcdctl top`. */
-  readonly scans: ((request: Request, keys: StoredKeys) => number) | undefined;
+  readonly scans: ((request: Request, keys: MvccStore) => number) | undefined;
   /** Whether a learner serves it. Default false. */
   readonly onLearner: Column<Request, boolean>;
   /** Whether it responds from local keys or leases, which a quarantined member must not do. Default false. */

@@ -13,6 +13,7 @@ import {
   type TxnRequest,
 } from '@quorate/proto';
 import * as scanned from '../../member/admission/keys-scanned.ts';
+import { forecast } from '../../state/apply/txn-forecast.ts';
 import { type Barrier, type Columns, type Permission, row } from './method.ts';
 import * as subjects from './subjects.ts';
 import {
@@ -119,7 +120,7 @@ export const methods = {
       barrier: txnBarrier,
       validate: (request, { maxTxnOps }) => checkTxnShape(request, maxTxnOps) ?? checkOverlaps(request),
       limit: checkScans,
-      scans: scanned.byTxn,
+      scans: (request, store) => scanned.byTxn(request, store, forecast(store)),
       readsData: isReadOnlyTxn,
       isQueuedRead: isReadOnlyTxn,
       subject: subjects.txn,

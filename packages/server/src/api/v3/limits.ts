@@ -32,9 +32,6 @@ export const rangeStepKeys = 64;
 /** How long all large ranges together may block the event loop in one turn. */
 export const rangeSliceBudgetMs = 0.5;
 
-/** How often a large read-only txn restarts after a compaction overtakes it. */
-export const maxRangeRestarts = 3;
-
 /** Size of the pooled chunks that hold large responses. */
 export const responseChunkBytes = 256 * 1024;
 

@@ -15,6 +15,7 @@ import {
   initialWindowUnits,
   maxNextWrites,
   maxReauthorizations,
+  maxWaivedKeys,
   minWindowUnits,
   pollIntervalMs,
   revocationUnits,
@@ -124,6 +125,20 @@ function setUp() {
   };
   return { clock, auth, member, backlog, reads, outcomes, tickets, write, flush, apply, tick };
 }
+
+test('a txn takes no room for a branch that it would not take, until too many might', () => {
+  const { member, write, flush, apply } = setUp();
+  const kv = { estimateCount: () => maxWaivedKeys / 2, range: () => ({ kvs: [] }), counters: {} };
+  Object.assign(member, { kv });
+  const request = TxnRequest.from({
+    compare: [{ key: 'missing' }],
+    failure: [{ requestRange: { key: 'a', rangeEnd: 'z' } }],
+  });
+  for (const name of 'abcdefg') write(name, connect(), { kind: 'txn', request });
+  assert.equal(flush(), 'abc');
+  for (const name of 'abc') apply(name);
+  assert.equal(flush(), 'def');
+});
 
 test('beyond a full window go only small writes of idle connections, revocations and admin calls', () => {
   const { backlog, write, flush, apply } = setUp();

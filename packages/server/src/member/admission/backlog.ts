@@ -1,13 +1,13 @@
 // The one place where a write waits until it is proposed, and to which it returns if it certainly had no effect. It is fair among
 // callers, in order within a connection, and bounded. checks.ts has the reasons to wait or to refuse.
 import { assert, type Clock, type EtcdError, errors, refusedBy, type Timer, tunable } from '@quorate/base';
+import type { MvccStore } from '@quorate/storage';
 import type { Sickness } from '../../contracts/fitness.ts';
 import type { RaftOp, ReadSink, ResultSink } from '../../contracts/member-api.ts';
 import type { InternalOp } from '../../state/apply/internal-op.ts';
 import { authorizeWrite, type UserWrite } from './authorized-write.ts';
 import { CHECKS, type Conditions, holdsAll } from './checks.ts';
 import { HeldBack, type QueuedCaller } from './held-back.ts';
-import type { StoredKeys } from './keys-scanned.ts';
 import {
   maxNextWrites,
   maxQueuedRequests,
@@ -17,12 +17,12 @@ import {
 } from './limits.ts';
 import { RequestQueue, shareOf } from './request-queue.ts';
 import { Lane, Ticket } from './ticket.ts';
-import { memoryOf, unitsOf } from './write-cost.ts';
+import { memoryOf, unitsOf, untakenKeysOf } from './write-cost.ts';
 import { Pool, WriteWindow } from './write-window.ts';
 
 export interface BacklogOptions extends Conditions {
   readonly clock: Clock;
-  readonly kv: StoredKeys;
+  readonly kv: MvccStore;
   readonly settings: { readonly requestTimeoutMs: number };
   readonly lifecycle: { readonly isRunning: boolean };
   readonly counters: { proposalsFailed: number };
@@ -99,7 +99,7 @@ export class Backlog {
     else if (caller !== undefined) {
       ticket.caller = caller;
       ticket.lane = this.#laneOf(caller);
-      ticket.units = unitsOf(op, this.#member.kv);
+      this.#price(ticket);
       if (this.#takeRoom(ticket)) this.#addToNext(ticket);
       else this.#wait(ticket);
     } else if (this.#next.length < maxNextWrites) this.#addToNext(ticket);
@@ -138,6 +138,7 @@ export class Backlog {
     while (this.#hasRoom()) {
       const ticket = this.#queue.next(nowMs, mustStay);
       if (ticket === undefined) break;
+      if (ticket.op.kind === 'txn') this.#price(ticket);
       this.#queue.charge(ticket.units);
       if (ticket.isProposed) this.window.admit(ticket, Pool.window);
       // Refusals take no room in the window, but they take time.
@@ -295,6 +296,16 @@ export class Backlog {
       },
       failed,
     };
+  }
+
+  /** The price of a txn depends on the store and the window, so it is valid only until either changes. */
+  #price(ticket: Ticket): void {
+    assert(ticket.pool === undefined, 'the price of a write in the window is fixed');
+    const { kv } = this.#member;
+    const op = ticket.op as RaftOp;
+    const untaken = untakenKeysOf(op, kv);
+    ticket.waivedKeys = this.window.mayWaive(untaken) ? untaken : 0;
+    ticket.units = unitsOf(op, kv, ticket.waivedKeys);
   }
 
   #takeRoom(ticket: Ticket): boolean {

@@ -1,7 +1,8 @@
 // How many keys a request reads or deletes, judged by the keys that exist now.
-import type { DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest } from '@quorate/proto';
+import type { DeleteRangeRequest, RangeRequest, TxnRequest } from '@quorate/proto';
 import type { MvccStore } from '@quorate/storage';
 import { readLimit } from '../../state/apply/ranges/range-order.ts';
+import { costOfTxn, type Predict, type TxnCosts, unpredictable } from '../../state/apply/txn-forecast.ts';
 
 export type StoredKeys = Pick<MvccStore, 'estimateCount' | 'keyCount'>;
 
@@ -19,19 +20,15 @@ export function byDelete(
   return rangeEnd.length === 0 ? 1 : keys.estimateCount(key, rangeEnd);
 }
 
-/** The comparisons and the larger branch. */
-export function byTxn({ compare, success, failure }: TxnRequest, keys: StoredKeys): number {
-  let count = Math.max(byBranch(success, keys), byBranch(failure, keys));
-  for (const range of compare) count += byDelete(range, keys);
-  return count;
+/** The comparisons and the predicted branch, or else the larger one. */
+export function byTxn(request: TxnRequest, keys: StoredKeys, predict: Predict = unpredictable): number {
+  return costOfTxn(request, keys, scanned, predict);
 }
 
-function byBranch(ops: readonly RequestOp[], keys: StoredKeys): number {
-  let count = 0;
-  for (const { requestRange, requestDeleteRange, requestTxn } of ops) {
-    if (requestRange !== undefined) count += byRange(requestRange, keys);
-    else if (requestDeleteRange !== undefined) count += byDelete(requestDeleteRange, keys);
-    else if (requestTxn !== undefined) count += byTxn(requestTxn, keys);
-  }
-  return count;
-}
+const scanned: TxnCosts<StoredKeys> = {
+  ofCompare: byDelete,
+  ofOp({ requestRange, requestDeleteRange }, keys) {
+    if (requestRange !== undefined) return byRange(requestRange, keys);
+    return requestDeleteRange === undefined ? 0 : byDelete(requestDeleteRange, keys);
+  },
+};

@@ -27,6 +27,8 @@ export const pollIntervalMs = 5;
 export const bytesPerUnit = 4 * 1024;
 export const operationsPerUnit = 4;
 export const keysPerUnit = 32;
+/** Txns in flight are not charged for this many keys in branches that they are not expected to take. One alone may have more. */
+export const maxWaivedKeys = 500_000;
 /** No write costs more. */
 export const maxWriteUnits = 4096;
 

@@ -22,6 +22,8 @@ export class Ticket {
   units = 0;
   pool: Pool | undefined = undefined;
   v2Bytes = 0;
+  /** The keys that `units` leaves out, because a txn is not expected to take their branch. */
+  waivedKeys = 0;
   /** Its timeout runs from its first turn. */
   startedMs = Number.POSITIVE_INFINITY;
   /** Whether a check has asked for a read index, and whether one from after its arrival is applied. */

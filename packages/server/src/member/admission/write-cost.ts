@@ -1,21 +1,30 @@
 // Estimates what a write costs the cluster, before it is proposed.
 
 import type { TxnRequest } from '@quorate/proto';
+import type { MvccStore } from '@quorate/storage';
 import type { RaftOp } from '../../contracts/member-api.ts';
 import type { InternalOp } from '../../state/apply/internal-op.ts';
 import { leaseGrantCost, putCost, txnCost } from '../../state/apply/quota.ts';
+import { forecast, hasWideBranch } from '../../state/apply/txn-forecast.ts';
 import { byDelete, byTxn, type StoredKeys } from './keys-scanned.ts';
 import { bytesPerUnit, keysPerUnit, maxWriteUnits, operationsPerUnit } from './limits.ts';
 
 /** Memory of a decoded operation of a txn. */
 const OPERATION_BYTES = 256;
 
-/** In units of one small put. */
-export function unitsOf(op: RaftOp, keys: StoredKeys): number {
+/** By how many keys the larger branches of a txn exceed those that it would take now. */
+export function untakenKeysOf(op: RaftOp, store: MvccStore): number {
+  if (op.kind !== 'txn' || !hasWideBranch(op.request)) return 0;
+  return byTxn(op.request, store) - byTxn(op.request, store, forecast(store));
+}
+
+/** In units of one small put. A txn costs its larger branches, less `waivedKeys`. */
+export function unitsOf(op: RaftOp, keys: StoredKeys, waivedKeys = 0): number {
   let units = 1 + contentBytes(op) / bytesPerUnit;
   if (op.kind === 'deleteRange') units += byDelete(op.request, keys) / keysPerUnit;
   else if (op.kind === 'txn') {
-    units += operationsOf(op.request) / operationsPerUnit + byTxn(op.request, keys) / keysPerUnit;
+    units +=
+      operationsOf(op.request) / operationsPerUnit + (byTxn(op.request, keys) - waivedKeys) / keysPerUnit;
   }
   return Math.min(Math.floor(units), maxWriteUnits);
 }

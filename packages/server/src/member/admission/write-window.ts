@@ -4,6 +4,7 @@ import { assert, type Clock, coverageMark, tunable } from '@quorate/base';
 import {
   initialWindowUnits,
   latencyPeriodMs,
+  maxWaivedKeys,
   maxWindowUnits,
   minWindowUnits,
   probeEntries,
@@ -25,6 +26,7 @@ export type Pool = (typeof Pool)[keyof typeof Pool];
 
 export interface WindowUser {
   readonly units: number;
+  readonly waivedKeys?: number;
   /** Set while it holds room. */
   pool: Pool | undefined;
 }
@@ -42,6 +44,7 @@ export class WriteWindow {
   readonly #appliedIndex: () => number;
   /** Units in flight, by pool. */
   readonly #used = [0, 0, 0];
+  #waivedKeys = 0;
   #limit = tunable('windowUnits', initialWindowUnits);
   #sample: Sample | undefined;
   /** Whether the window has been full during the current sample. */
@@ -76,6 +79,11 @@ export class WriteWindow {
     );
   }
 
+  /** Bounds the unexpected work if every txn in flight takes its other branch, as in a race for one key. */
+  mayWaive(keys: number): boolean {
+    return this.#waivedKeys === 0 || this.#waivedKeys + keys <= maxWaivedKeys;
+  }
+
   admit(write: WindowUser, pool: Pool): void {
     assert(write.pool === undefined, 'a write takes room once');
     write.pool = pool;
@@ -86,12 +94,14 @@ export class WriteWindow {
       appliedIndex: this.#appliedIndex(),
     };
     this.#used[pool]! += write.units;
+    this.#waivedKeys += write.waivedKeys ?? 0;
   }
 
   /** Frees a write's room, if it holds any. Only the duration of an applied write says something about the log. */
   release(write: WindowUser, outcome?: 'applied'): void {
     if (write.pool === undefined) return;
     this.#used[write.pool]! -= write.units;
+    this.#waivedKeys -= write.waivedKeys ?? 0;
     assert(this.#used[write.pool]! >= 0, 'a write frees the room that it took');
     write.pool = undefined;
     if (outcome === undefined && this.#sample?.write === write) this.#sample = undefined;

@@ -2,25 +2,28 @@
 // ranges. Later entries wait, as they must, but heartbeats, renewals and serializable reads do not.
 
 import { emptyBytes, FatalError, keyFromLatin1 } from '@quorate/base';
-import type { RequestOp, TxnRequest } from '@quorate/proto';
+import type { TxnRequest } from '@quorate/proto';
 import { type Entry, EntryType } from '@quorate/raft';
-import type { Prefetcher, ReadSpan } from '@quorate/storage';
+import type { MvccStore, Prefetcher, ReadSpan } from '@quorate/storage';
 import { decodeEntry } from '../../state/apply/entry-decode.ts';
 import { type LogOp, toLogOp } from '../../state/apply/internal-op.ts';
 import type { Steps } from '../../state/apply/large-deletes.ts';
 import { type Readers, spansOfDelete, spansOfPut, spansOfTxn } from '../../state/apply/read-spans.ts';
+import { forecast, hasWideBranch, type Predict, unpredictable } from '../../state/apply/txn-forecast.ts';
 import type { Lessor } from '../../state/lease/lessor.ts';
 import { NARROW_TXN_OPS, PREFETCHED_ENTRIES } from '../limits.ts';
 import type { ApplyLoop } from './apply-loop.ts';
 
 export class ApplyPrefetch {
+  readonly #kv: MvccStore;
   readonly #prefetcher: Prefetcher;
   readonly #lessor: Lessor;
   readonly #loop: ApplyLoop;
   /** The records of the entries up to this index have been fetched. */
   #fetchedIndex = 0;
 
-  constructor(prefetcher: Prefetcher, lessor: Lessor, loop: ApplyLoop) {
+  constructor(kv: MvccStore, prefetcher: Prefetcher, lessor: Lessor, loop: ApplyLoop) {
+    this.#kv = kv;
     this.#prefetcher = prefetcher;
     this.#lessor = lessor;
     this.#loop = loop;
@@ -40,7 +43,7 @@ export class ApplyPrefetch {
   /** One round trip to the fetching thread for each entry would limit the rate of writes. */
   *#spansFrom(op: LogOp, index: number, readers: Readers): Generator<ReadSpan> {
     let isReading = false;
-    for (const span of this.#spansOf(op, readers)) {
+    for (const span of this.#spansOf(op, readers, forecast(this.#kv))) {
       isReading = true;
       yield span;
     }
@@ -49,14 +52,15 @@ export class ApplyPrefetch {
       const next = opOf(entry);
       if (next === undefined || isWide(next, readers.isPreviousWatched)) return;
       this.#fetchedIndex = entry.index;
-      yield* this.#spansOf(next, { ...readers, wantResult: true });
+      // The entries before it may change its outcome.
+      yield* this.#spansOf(next, { ...readers, wantResult: true }, unpredictable);
     }
   }
 
-  *#spansOf(op: LogOp, readers: Readers): Generator<ReadSpan> {
+  *#spansOf(op: LogOp, readers: Readers, predict: Predict): Generator<ReadSpan> {
     if (op.kind === 'put') yield* spansOfPut(op.request, readers);
     else if (op.kind === 'deleteRange') yield* spansOfDelete(op.request, readers);
-    else if (op.kind === 'txn') yield* spansOfTxn(op.request, readers);
+    else if (op.kind === 'txn') yield* spansOfTxn(op.request, readers, predict);
     else if (op.kind === 'leaseRevoke' && readers.isPreviousWatched) {
       for (const key of this.#lessor.get(op.request.ID)?.keys() ?? [])
         yield { key: keyFromLatin1(key), rangeEnd: emptyBytes, ifWatched: true };
@@ -82,19 +86,15 @@ function isWide(op: LogOp, isPreviousWatched: boolean): boolean {
   return op.kind === 'deleteRange' ? isRange(op.request) : op.kind === 'leaseRevoke' && isPreviousWatched;
 }
 
-function isWideTxn({ compare, success, failure }: TxnRequest): boolean {
+function isWideTxn(txn: TxnRequest): boolean {
+  const { compare, success, failure } = txn;
   return (
     compare.length + success.length + failure.length > NARROW_TXN_OPS ||
     compare.some(isRange) ||
-    success.some(isWideOp) ||
-    failure.some(isWideOp)
+    hasWideBranch(txn)
   );
 }
 
-function isWideOp({ requestRange, requestDeleteRange, requestTxn }: RequestOp): boolean {
-  return requestTxn !== undefined || isRange(requestRange ?? requestDeleteRange);
-}
-
-function isRange(request: { readonly rangeEnd: Uint8Array } | undefined): boolean {
-  return request !== undefined && request.rangeEnd.length > 0;
+function isRange({ rangeEnd }: { readonly rangeEnd: Uint8Array }): boolean {
+  return rangeEnd.length > 0;
 }

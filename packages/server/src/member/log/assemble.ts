@@ -80,6 +80,7 @@ function createApplyLoop(context: MemberContext, hooks: LogHooks, snapshots: Sna
         snapshots.noteConfState(state);
       },
       prefetch: (op, index, wantResult) => prefetch?.begin(op, index, wantResult),
+      onCold: (fetch) => loop.onCold(fetch),
       nowWallMs: () => clock.wallMs(),
     },
   });
@@ -118,6 +119,6 @@ function createApplyLoop(context: MemberContext, hooks: LogHooks, snapshots: Sna
     context.snapshotTerm,
   );
   const prefetch: ApplyPrefetch | undefined =
-    kv.prefetcher && new ApplyPrefetch(kv.prefetcher, context.lessor, loop);
+    kv.prefetcher && new ApplyPrefetch(kv, kv.prefetcher, context.lessor, loop);
   return loop;
 }

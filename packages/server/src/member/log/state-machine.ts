@@ -9,7 +9,7 @@
 import { assert, coverageMark, EtcdError, errors, FatalError, hex64, utf8Text } from '@quorate/base';
 import { ConfChange, type V2Request } from '@quorate/proto';
 import { ConfChangeType, type ConfState, type Entry, EntryType } from '@quorate/raft';
-import type { Backend, MvccStore } from '@quorate/storage';
+import type { Backend, MvccStore, OnCold } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { ApplyResult, MembershipResult, RaftOp, ResultSink } from '../../contracts/member-api.ts';
@@ -42,6 +42,8 @@ export interface StateMachineHooks {
   requestSpace(): boolean;
   /** Starts to fetch what a request will read. @returns the steps that remain before it is applied, if any */
   prefetch?(op: LogOp, index: number, wantResult: boolean): Steps | undefined;
+  /** Makes the next step of a large txn wait for a fetch. */
+  readonly onCold?: OnCold;
 }
 
 /** Notified of membership changes. */
@@ -148,8 +150,11 @@ export class StateMachine {
 
   /** @returns undefined if the entry can be applied without a pause */
   #stepsFor(op: KeyOp, entry: Entry, sink: ResultSink | undefined): Steps | undefined {
-    const prefetch = this.#hooks.prefetch?.(op, entry.index, isWaiting(sink));
-    if (prefetch === undefined && !this.#applier.isLarge(op)) return;
+    const isLarge = this.#applier.isLarge(op);
+    // A large txn fetches for itself, once it knows its branches.
+    const prefetch =
+      isLarge && op.kind === 'txn' ? undefined : this.#hooks.prefetch?.(op, entry.index, isWaiting(sink));
+    if (prefetch === undefined && !isLarge) return;
     this.#unfinished = { index: entry.index, revision: this.#kv.revision };
     return this.#applyInSteps(op, entry, sink, prefetch);
   }
@@ -173,7 +178,7 @@ export class StateMachine {
 
   *#applyLarge(op: KeyOp, sink: ResultSink | undefined): Steps<Outcome> {
     try {
-      return yield* this.#applier.applyInSteps(op, isWaiting(sink));
+      return yield* this.#applier.applyInSteps(op, isWaiting(sink), this.#hooks.onCold);
     } catch (error) {
       return asRefusal(error);
     }

@@ -92,7 +92,7 @@ async function open(backend: MemoryBackend, { isCold = false, deleteStepKeys = 2
     failed: (error: EtcdError): unknown => seen.responses.push(error),
   };
   const loop = { onCold: () => seen.fetches++, entriesAfter: () => [] } as unknown as ApplyLoop;
-  const prefetch = new ApplyPrefetch(kv.prefetcher!, lessor, loop);
+  const prefetch = new ApplyPrefetch(kv, kv.prefetcher!, lessor, loop);
   const applier = new Applier({
     kv,
     lessor,
@@ -104,6 +104,7 @@ async function open(backend: MemoryBackend, { isCold = false, deleteStepKeys = 2
     onAlarm() {},
   } as unknown as ApplierOptions);
   const hooks = {
+    onCold: loop.onCold,
     takeForwarded: () => ({ sink }),
     prefetch: (op: LogOp, index: number) => prefetch.begin(op, index, true),
   };
@@ -167,7 +168,11 @@ for (const [at, [name, request]] of Object.entries(requestsFor(2n)).entries())
       const count = [...whole.pauses(log)].filter((index) => index === log.length).length;
       assert.ok(count >= Number(isCold) + ('put' in request ? 0 : 2), `it paused ${count} times`);
       assert.deepEqual(whole.state(), states.get(log.length));
-      assert.deepEqual([whole.seen.responses.length, whole.seen.fetches], [2, isCold ? 2 : 0]);
+      // This txn fetches twice: for its compare, and then for its branch.
+      const fetches = [name, Object.keys(requestsFor(1n)).at(at - 1)].includes('a delete after a read')
+        ? 3
+        : 2;
+      assert.deepEqual([whole.seen.responses.length, whole.seen.fetches], [2, isCold ? fetches : 0]);
       for (let last = 0; last < count; last++) {
         const member = await filled({ isCold });
         member.apply(log.slice(0, -1));

@@ -1,7 +1,8 @@
 // What a write may do to the keys. A txn's branches are decided at apply, so before that it can have several effects.
-import type { Compare, DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '@quorate/proto';
+import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '@quorate/proto';
 import type { RaftOp } from '../../contracts/member-api.ts';
 import type { InternalOp } from '../../state/apply/internal-op.ts';
+import { branchesOf, type Predict } from '../../state/apply/txn-forecast.ts';
 
 export type KeyWrite = Extract<RaftOp, { kind: 'put' | 'deleteRange' | 'txn' }>;
 
@@ -12,11 +13,6 @@ export interface Effect {
   /** Whether it makes all of the puts. If not, a smaller value makes no room. */
   isCertain: boolean;
 }
-
-/** Whether compares will hold at apply; undefined if that is not known. */
-export type Predict = (compares: readonly Compare[]) => boolean | undefined;
-
-export const unpredictable: Predict = () => undefined;
 
 export function isKeyWrite(op: RaftOp | InternalOp): op is KeyWrite {
   return op.kind === 'put' || op.kind === 'txn' || op.kind === 'deleteRange';
@@ -56,11 +52,6 @@ function visitTxn(
       else if (requestTxn !== undefined) visitTxn(requestTxn, onPut, onDelete);
     }
   }
-}
-
-function branchesOf({ compare, success, failure }: TxnRequest, predict: Predict): (readonly RequestOp[])[] {
-  const holds = compare.length === 0 || predict(compare);
-  return holds === undefined ? [success, failure] : [holds ? success : failure];
 }
 
 function collect(ops: readonly RequestOp[], predict: Predict, effect: Effect): void {

@@ -6,12 +6,13 @@ import type { CountedPrefix, MvccStore, PrefixUsage } from '@quorate/storage';
 import { describeLimit, type PrefixLimits, parsePrefixQuotas } from '../../config/prefix-quota.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import { PrefixQuotaError, type PrefixQuotaState } from '../../contracts/prefix-quota.ts';
-import { comparesHold } from '../../state/apply/compares.ts';
+import { comparesHold, compareWork } from '../../state/apply/compares.ts';
+import { unpredictable } from '../../state/apply/txn-forecast.ts';
 import type { Verdict } from '../admission/checks.ts';
 import type { Ticket } from '../admission/ticket.ts';
 import type { Proposals } from '../requests/proposals.ts';
 import type { MemberSettings } from '../settings.ts';
-import { type Effect, effectsOf, isKeyWrite, type KeyWrite, unpredictable, visitWrites } from './effects.ts';
+import { type Effect, effectsOf, isKeyWrite, type KeyWrite, visitWrites } from './effects.ts';
 import { intervalOf, type KeyInterval, KeySet } from './key-set.ts';
 import { Projection } from './projection.ts';
 import { QueueReserve } from './queue-reserve.ts';
@@ -220,9 +221,9 @@ export class PrefixQuotas {
     }
     const written = this.#writtenKeys;
     const settled = compares.filter(
-      ({ key, rangeEnd }) =>
-        !written.overlaps(intervalOf(key, rangeEnd)) &&
-        (rangeEnd.length === 0 || kv.count(key, rangeEnd) <= MAX_PREDICTED_KEYS),
+      (compare) =>
+        !written.overlaps(intervalOf(compare.key, compare.rangeEnd)) &&
+        compareWork(compare, kv, MAX_PREDICTED_KEYS) <= MAX_PREDICTED_KEYS,
     );
     if (!comparesHold(kv, settled)) return false;
     return settled.length === compares.length ? true : undefined;

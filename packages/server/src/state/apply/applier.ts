@@ -13,7 +13,7 @@ import {
   type PutRequest,
   type TxnRequest,
 } from '@quorate/proto';
-import type { MvccStore } from '@quorate/storage';
+import type { MvccStore, OnCold } from '@quorate/storage';
 import type {
   AlarmResult,
   ApplyResult,
@@ -169,7 +169,7 @@ export class Applier {
   }
 
   /** Like `apply`, for a large request. Only the last step writes to the backend, and no other request may be applied before it. */
-  *applyInSteps(op: KeyOp, wantResult: boolean): Steps<ApplyOutcome> {
+  *applyInSteps(op: KeyOp, wantResult: boolean, onCold?: OnCold): Steps<ApplyOutcome> {
     this.#auth.check(op, op.requester);
     this.#refuseWhenCorrupt();
     const deletes = this.#largeDeletes;
@@ -177,7 +177,10 @@ export class Applier {
     if (op.kind === 'deleteRange') return done(yield* deletes.deleteRange(op.request, maxBytes));
     if (op.kind === 'txn') {
       const exceededQuota = this.#chargeTxn(op.request);
-      return done(yield* runLargeTxn(this.#kv, this.#lessor, op.request, deletes, maxBytes), exceededQuota);
+      return done(
+        yield* runLargeTxn(this.#kv, this.#lessor, op.request, deletes, maxBytes, onCold),
+        exceededQuota,
+      );
     }
     const lease = op.kind === 'leaseRevoke' ? this.#lessor.get(op.request.ID) : undefined;
     assert(lease !== undefined, 'only a large request is applied in steps');

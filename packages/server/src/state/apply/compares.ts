@@ -16,25 +16,27 @@ export function comparesHold(store: MvccStore, compares: readonly Compare[]): bo
   return true;
 }
 
-/**
- * Like `comparesHold`, looking at `stepKeys` keys of a range in each step. Unless the store cannot change between the steps,
- * pass the revision to compare at. @throws MvccError compacted, if that revision is compacted meanwhile
- */
+/** Like `comparesHold`, looking at `stepKeys` keys of a range in each step. The store must not change between the steps. */
 export function* comparesHoldInSteps(
   store: MvccStore,
   compares: readonly Compare[],
   stepKeys: number,
-  revision = 0,
   onCold?: OnCold,
 ): Steps<boolean> {
   for (const compare of compares) {
     const holds =
-      compare.rangeEnd.length > 0 || revision !== 0
-        ? yield* rangeCompareSteps(store, compare, stepKeys, revision, onCold)
+      compare.rangeEnd.length > 0
+        ? yield* compareInSteps(store, compare, stepKeys, 0, onCold)
         : compareHolds(store, compare);
     if (!holds) return false;
   }
   return true;
+}
+
+/** How many keys of its range a compare may visit. A result above `threshold` may be far too low. */
+export function compareWork({ key, rangeEnd }: Compare, store: MvccStore, threshold: number): number {
+  if (rangeEnd.length === 0) return 0;
+  return store.countingWork(key, rangeEnd, 0, threshold + 1) || store.estimateCount(key, rangeEnd);
 }
 
 function compareHolds(store: MvccStore, compare: Compare): boolean {
@@ -59,14 +61,15 @@ function missingHolds(compare: Compare): boolean {
 }
 
 function rangeCompareHolds(store: MvccStore, compare: Compare): boolean {
-  const steps = rangeCompareSteps(store, compare, COMPARE_SCAN_KEYS, 0);
+  const steps = compareInSteps(store, compare, COMPARE_SCAN_KEYS, 0);
   let step = steps.next();
   while (step.done !== true) step = steps.next();
   return step.value;
 }
 
-function* rangeCompareSteps(
-  store: MvccStore,
+/** Evaluates one compare at a revision (0: the current one). @throws MvccError compacted, if a compaction overtakes it */
+export function* compareInSteps(
+  store: Pick<MvccStore, 'openScan'>,
   compare: Compare,
   stepKeys: number,
   revision: number,

@@ -5,8 +5,7 @@ import { type DeleteRangeRequest, DeleteRangeResponse, KeyValue, type TxnRequest
 import { type MvccStore, repeatedField, type SlicedWriteTxn } from '@quorate/storage';
 import type { DeleteRangeResult } from '../../contracts/member-api.ts';
 import type { Lease } from '../lease/lease.ts';
-import { DELETE_STEP_KEYS } from './limits.ts';
-import { rangeWork } from './ranges/range-work.ts';
+import { txnWorkExceeds } from './ranges/range-work.ts';
 
 /** Work that yields wherever the event loop may turn. */
 export type Steps<Result = void> = Generator<void, Result>;
@@ -29,12 +28,12 @@ export class LargeDeletes {
     this.stepKeys = kv.beginSlicedWrite === undefined ? Number.POSITIVE_INFINITY : stepKeys;
   }
 
-  isLargeRange(request: DeleteRangeRequest): boolean {
-    return this.#keysInRange(request) > this.stepKeys;
+  isLargeRange({ key, rangeEnd }: DeleteRangeRequest): boolean {
+    return rangeEnd.length > 0 && this.#kv.count(key, rangeEnd) > this.stepKeys;
   }
 
   isLargeTxn(txn: TxnRequest): boolean {
-    return this.#keysInTxn(txn) > this.stepKeys;
+    return Number.isFinite(this.stepKeys) && txnWorkExceeds(txn, this.#kv, this.stepKeys);
   }
 
   isLargeLease(lease: Lease): boolean {
@@ -97,28 +96,5 @@ export class LargeDeletes {
     yield* write.deleteLeaseKeys(lease.keys(), this.stepKeys);
     lease.detachAll();
     write.end();
-  }
-
-  /** Single keys do not count: the request size bounds them. */
-  #keysInRange({ key, rangeEnd }: Pick<DeleteRangeRequest, 'key' | 'rangeEnd'>): number {
-    return rangeEnd.length === 0 ? 0 : this.#kv.count(key, rangeEnd);
-  }
-
-  /** Keys that a txn may delete, compare or read in steps. An upper bound: both branches count. */
-  #keysInTxn({ compare, success, failure }: TxnRequest): number {
-    let keys = this.#keysInOps(success) + this.#keysInOps(failure);
-    for (const one of compare) keys += this.#keysInRange(one);
-    return keys;
-  }
-
-  #keysInOps(ops: TxnRequest['success']): number {
-    let keys = 0;
-    for (const { requestDeleteRange, requestRange, requestTxn } of ops) {
-      if (requestDeleteRange !== undefined) keys += this.#keysInRange(requestDeleteRange);
-      else if (requestTxn !== undefined) keys += this.#keysInTxn(requestTxn);
-      else if (requestRange !== undefined)
-        keys += rangeWork(requestRange, this.#kv, Math.min(this.stepKeys, DELETE_STEP_KEYS));
-    }
-    return keys;
   }
 }

@@ -26,6 +26,10 @@ export const TXN_CHUNK_BYTES = 64 * 1024;
 export const COMPARE_SCAN_KEYS = 1000;
 export const COMPARE_SCAN_BYTES = 4 * 1024 * 1024;
 
+/** A forecast of a txn's branches compares this many keys at most. A key whose record it must read counts as several. */
+export const FORECAST_KEYS = 256;
+export const FORECAST_KEYS_PER_RECORD = 16;
+
 /** Backend size that counts as full when none is configured. */
 export const DEFAULT_QUOTA_BYTES = 2 * 1024 * 1024 * 1024;
 /** What a key costs beside its bytes, and what a lease costs (etcd's estimates). */

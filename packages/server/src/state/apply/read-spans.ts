@@ -1,10 +1,11 @@
-// The keys whose records a request may read. This only decides what is fetched beforehand, so an estimate is enough: both
-// branches of a txn count.
+// The keys whose records a request may read. This only decides what is fetched beforehand, so an estimate is enough.
 import { emptyBytes } from '@quorate/base';
 import {
+  type Compare,
   type DeleteRangeRequest,
   type PutRequest,
   type RangeRequest,
+  type RequestOp,
   SortTarget,
   type TxnRequest,
 } from '@quorate/proto';
@@ -12,6 +13,7 @@ import type { ReadSpan } from '@quorate/storage';
 import { needsRecord } from './compares.ts';
 import { UNFETCHED_PICKED_KEYS } from './limits.ts';
 import { readLimit } from './ranges/range-order.ts';
+import { branchesOf, type Predict } from './txn-forecast.ts';
 
 /** Who may want the records. */
 export interface Readers {
@@ -39,15 +41,23 @@ export function* spansOfDelete(
   if (readers.isPreviousWatched) yield { key, rangeEnd, ifWatched: true };
 }
 
-export function* spansOfTxn(
-  { compare, success, failure }: TxnRequest,
-  readers: Readers,
-): Generator<ReadSpan> {
-  for (const one of compare) if (needsRecord(one)) yield { key: one.key, rangeEnd: one.rangeEnd };
-  for (const { requestRange, requestPut, requestDeleteRange, requestTxn } of [...success, ...failure]) {
+export function* spansOfTxn(txn: TxnRequest, readers: Readers, predict: Predict): Generator<ReadSpan> {
+  yield* spansOfCompares(txn.compare);
+  for (const op of branchesOf(txn, predict).flat())
+    yield* op.requestTxn === undefined
+      ? spansOfOps([op], readers)
+      : spansOfTxn(op.requestTxn, readers, predict);
+}
+
+export function spansOfCompares(compares: readonly Compare[]): ReadSpan[] {
+  return compares.filter(needsRecord).map(({ key, rangeEnd }) => ({ key, rangeEnd }));
+}
+
+/** Nested txns are left out. */
+export function* spansOfOps(ops: Iterable<RequestOp>, readers: Readers): Generator<ReadSpan> {
+  for (const { requestRange, requestPut, requestDeleteRange } of ops) {
     if (requestPut !== undefined) yield* spansOfPut(requestPut, readers);
     else if (requestDeleteRange !== undefined) yield* spansOfDelete(requestDeleteRange, readers);
-    else if (requestTxn !== undefined) yield* spansOfTxn(requestTxn, readers);
     else if (requestRange !== undefined && readers.wantResult && readsRecords(requestRange))
       yield spanOfRange(requestRange);
   }

@@ -26,7 +26,8 @@ export function* readRangeInSteps(
 ): Steps<SteppedRange> {
   const reading = new RangeReading(request, { store: write, chunks: newChunks, stepKeys });
   const fits = (): boolean => reading.body.size <= maxBytes && reading.heldBytes <= MAX_ANSWERS_BYTES;
-  while (reading.step() && fits()) yield;
+  do yield;
+  while (reading.step() && fits());
   const { count, more, body } = reading;
   return { kvFields: fits() ? body.parts() : undefined, count, more };
 }

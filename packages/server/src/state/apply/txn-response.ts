@@ -9,6 +9,7 @@ import {
   writeInt64,
   writeVarint,
 } from '@quorate/proto';
+import type { Steps } from './large-deletes.ts';
 
 export interface RangeOpResult {
   readonly kind: 'range';
@@ -86,6 +87,26 @@ export function encodeResponses(results: readonly OpResult[], maxBytes: number):
   return encoder.encode(results, maxBytes);
 }
 
+/** Like `encodeResponses`, with a step for each chunk of already encoded fields. */
+export function* encodeResponsesInSteps(
+  results: readonly OpResult[],
+  maxBytes: number,
+): Steps<Uint8Array | undefined> {
+  const gaps: Gap[] = [];
+  const bytes = new ResponseEncoder(gaps).encode(results, maxBytes);
+  for (const { fields, offset } of gaps) {
+    bytes?.set(fields, offset);
+    yield;
+  }
+  return bytes;
+}
+
+/** Fields that have yet to be copied into a response. */
+interface Gap {
+  readonly fields: Uint8Array;
+  readonly offset: number;
+}
+
 /** One entry of `responses` for a range, around its `kvFields`, which are not copied. */
 export function rangeResponseParts(
   range: Required<Pick<RangeOpResult, 'revision' | 'kvFields' | 'more' | 'count'>>,
@@ -110,6 +131,12 @@ class ResponseEncoder {
   #next = 0;
   #bytes: Buffer = Buffer.alloc(0);
   #at = 0;
+  readonly #gaps: Gap[] | undefined;
+
+  /** With `gaps`, already encoded fields are listed there instead of copied. */
+  constructor(gaps?: Gap[]) {
+    this.#gaps = gaps;
+  }
 
   encode(results: readonly OpResult[], maxBytes: number): Uint8Array | undefined {
     const size = this.#sizeOfAll(results);
@@ -180,7 +207,7 @@ class ResponseEncoder {
         this.#tagAndLength(TAG_RANGE, inner);
         this.#header(result.revision);
         this.#parts(TAG_KVS, result.kvs);
-        for (const fields of result.kvFields ?? []) this.#raw(fields);
+        for (const fields of result.kvFields ?? []) this.#fields(fields);
         if (result.more) this.#int64(TAG_MORE, 1);
         if (result.count !== 0) this.#int64(TAG_COUNT, result.count);
         return;
@@ -194,7 +221,7 @@ class ResponseEncoder {
         this.#header(result.revision);
         if (result.deleted !== 0) this.#int64(TAG_DELETED, result.deleted);
         this.#parts(TAG_PREV_KVS, result.prevKvs);
-        for (const fields of result.prevKvFields ?? []) this.#raw(fields);
+        for (const fields of result.prevKvFields ?? []) this.#fields(fields);
         return;
       case 'txn':
         this.#tagAndLength(TAG_TXN, inner);
@@ -225,6 +252,12 @@ class ResponseEncoder {
   #part(tag: number, part: Uint8Array): void {
     this.#tagAndLength(tag, part.length);
     this.#raw(part);
+  }
+
+  #fields(fields: Uint8Array): void {
+    if (this.#gaps === undefined) this.#bytes.set(fields, this.#at);
+    else this.#gaps.push({ fields, offset: this.#at });
+    this.#at += fields.length;
   }
 
   #raw(part: Uint8Array): void {

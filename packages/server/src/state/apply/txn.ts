@@ -13,63 +13,24 @@ import {
   MvccError,
   MvccErrorKind,
   type MvccStore,
+  type OnCold,
   type RangeQuery,
   type RangeResult,
   type SlicedWriteTxn,
   type WriteTxn,
 } from '@quorate/storage';
 import type { TxnResult } from '../../contracts/member-api.ts';
-import { comparesHold, comparesHoldInSteps } from './compares.ts';
 import { coversKey } from './key-range.ts';
 import type { LargeDeletes, Steps } from './large-deletes.ts';
 import { MAX_ANSWER_BYTES } from './limits.ts';
+import { spansOfOps } from './read-spans.ts';
+import { BranchPath, decideBranches, decideBranchesInSteps, opsTaken } from './txn-branches.ts';
 import { readRangeInSteps } from './txn-range-steps.ts';
-import { EMPTY_OP_RESULT, encodeResponses, type OpResult } from './txn-response.ts';
+import { EMPTY_OP_RESULT, encodeResponses, encodeResponsesInSteps, type OpResult } from './txn-response.ts';
 
 /** What checks need beside the store. */
 export interface LeaseLookup {
   has(id: bigint): boolean;
-}
-
-/** The branches a txn takes, in the order in which the txn and its nested ones are met. */
-class BranchPath {
-  readonly #taken: boolean[] = [];
-  #next = 0;
-
-  add(taken: boolean): void {
-    this.#taken.push(taken);
-  }
-
-  next(): boolean {
-    return this.#taken[this.#next++] === true;
-  }
-
-  rewind(): void {
-    this.#next = 0;
-  }
-}
-
-function decideBranches(store: MvccStore, txn: TxnRequest, path: BranchPath): void {
-  const succeeded = comparesHold(store, txn.compare);
-  path.add(succeeded);
-  const ops = succeeded ? txn.success : txn.failure;
-  for (let at = 0; at < ops.length; at++) {
-    const nested = (ops[at] as RequestOp).requestTxn;
-    if (nested !== undefined) decideBranches(store, nested, path);
-  }
-}
-
-function* decideBranchesInSteps(
-  store: MvccStore,
-  txn: TxnRequest,
-  path: BranchPath,
-  stepKeys: number,
-): Steps {
-  const succeeded = yield* comparesHoldInSteps(store, txn.compare, stepKeys);
-  path.add(succeeded);
-  for (const { requestTxn } of succeeded ? txn.success : txn.failure) {
-    if (requestTxn !== undefined) yield* decideBranchesInSteps(store, requestTxn, path, stepKeys);
-  }
 }
 
 /** Walks the operations of the branches taken, in the order in which they will run, and refuses what would fail. */
@@ -237,24 +198,34 @@ export function runWriteTxn(
   return { kind: 'txn', revision, succeeded, responses: answer.encode(responses) };
 }
 
-/** Like runWriteTxn, for a txn that covers many keys. A step throws its errors, before anything has happened. */
+/**
+ * Like runWriteTxn, for a txn that covers many keys. A step throws its errors, before anything has happened. With `onCold`, it
+ * fetches the records that it will read, once it knows its branches.
+ */
 export function* runLargeTxn(
   store: MvccStore,
   leases: LeaseLookup,
   txn: TxnRequest,
   deletes: LargeDeletes,
   maxAnswerBytes: number,
+  onCold?: OnCold,
 ): Steps<TxnResult> {
   const path = new BranchPath();
-  yield* decideBranchesInSteps(store, txn, path, deletes.stepKeys);
+  yield* decideBranchesInSteps(store, txn, path, deletes.stepKeys, onCold);
   // Other reads are served between the steps, so `countReads` would count them.
   if (txn.compare.length > 1) store.counters.txns++;
   new TxnChecker(store, leases).check(txn, path);
   path.rewind();
-  const write = deletes.beginWrite();
   const answer = new TxnAnswer(maxAnswerBytes);
+  const { prefetcher } = store;
+  if (onCold !== undefined && prefetcher !== undefined) {
+    const readers = { wantResult: answer.isWanted, isPreviousWatched: prefetcher.isPreviousWatched };
+    yield* prefetcher.steps(spansOfOps(opsTaken(txn, path), readers), onCold);
+    path.rewind();
+  }
+  const write = deletes.beginWrite();
   const { succeeded, responses } = yield* new TxnRunner(write, answer).runInSteps(txn, path, deletes);
-  const encoded = answer.encode(responses);
+  const encoded = answer.isWanted ? yield* encodeResponsesInSteps(responses, maxAnswerBytes) : undefined;
   yield;
   return { kind: 'txn', revision: write.end(), succeeded, responses: encoded };
 }

@@ -1,8 +1,8 @@
 // Measures one v3 call for the activity recorder. The transport reports what is sent and how the call ends.
 
 import { GrpcCode } from '@quorate/base';
+import type { MvccStore } from '@quorate/storage';
 import type { CallMeter } from '@quorate/wire';
-import type { StoredKeys } from '../../../member/admission/keys-scanned.ts';
 import { codeNames } from '../audit-record.ts';
 import type { Caller } from '../caller.ts';
 import type { Category, KeyRange, Subject } from '../completion.ts';
@@ -16,7 +16,7 @@ import { requestTypes } from './request-durations.ts';
 export interface MeteredMethod<Request> {
   readonly method: Method<Request>;
   readonly activity: ActivityRecorder;
-  readonly keys: StoredKeys;
+  readonly keys: MvccStore;
 }
 
 export class V3Meter<Request> implements CallMeter, MeteredRequest {

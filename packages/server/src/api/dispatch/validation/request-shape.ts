@@ -10,6 +10,7 @@ import {
   SortTarget,
   type TxnRequest,
 } from '@quorate/proto';
+import type { MvccStore } from '@quorate/storage';
 import { maxTxnDepth } from '../limits.ts';
 
 /** RangeRequest: a key, and sort options that exist. */
@@ -68,15 +69,34 @@ function checkOp(op: RequestOp, nestedBudget: number, depth: number): EtcdError 
 }
 
 /** Whether a txn, or one nested in it, reads at a given revision. */
-export function readsRevision(request: TxnRequest): boolean {
-  return anyReadsRevision(request.success) || anyReadsRevision(request.failure);
+export function readsRevision({ success, failure }: TxnRequest): boolean {
+  return someOp(success, namesRevision) || someOp(failure, namesRevision);
 }
 
-function anyReadsRevision(ops: readonly RequestOp[]): boolean {
-  for (let i = 0; i < ops.length; i++) {
-    const { requestRange, requestTxn } = ops[i]!;
-    if (requestRange !== undefined && requestRange.revision !== 0) return true;
-    if (requestTxn !== undefined && readsRevision(requestTxn)) return true;
+/** Whether one branch, with the txns nested in it, both writes and reads at a revision that the store does not have. */
+export function writesBesideMissingRevision(
+  { success, failure }: TxnRequest,
+  store: Pick<MvccStore, 'revision' | 'compactRevision'>,
+): boolean {
+  const isMissing = ({ requestRange }: RequestOp): boolean => {
+    const revision = requestRange?.revision ?? 0;
+    return revision !== 0 && (revision > store.revision || revision < store.compactRevision);
+  };
+  return [success, failure].some(
+    (ops) => someOp(ops, isMissing) && someOp(ops, (op) => op.requestRange === undefined),
+  );
+}
+
+function namesRevision({ requestRange }: RequestOp): boolean {
+  return requestRange !== undefined && requestRange.revision !== 0;
+}
+
+/** A nested txn stands for the operations of both its branches. */
+function someOp(ops: readonly RequestOp[], matches: (op: RequestOp) => boolean): boolean {
+  for (const op of ops) {
+    const txn = op.requestTxn;
+    if (txn === undefined ? matches(op) : someOp(txn.success, matches) || someOp(txn.failure, matches))
+      return true;
   }
   return false;
 }

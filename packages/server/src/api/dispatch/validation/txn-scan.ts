@@ -1,48 +1,49 @@
-// How many keys a txn may look at. It runs in one go, and one that writes runs so on every member at the same time: a short
-// request over many keys would keep the whole cluster from doing anything else, heartbeats included.
+// How many keys a txn may look at. A short request can repeat a huge range thousands of times.
 import { EtcdError, GrpcCode } from '@quorate/base';
 import {
   type Compare,
   CompareResult,
   CompareTarget,
   type RangeRequest,
-  type RequestOp,
   type TxnRequest,
 } from '@quorate/proto';
 import type { MvccStore } from '@quorate/storage';
 import { readLimit } from '../../../state/apply/ranges/range-order.ts';
-import { maxTxnScanKeys } from '../limits.ts';
+import {
+  costOfTxn,
+  forecast,
+  type Predict,
+  type TxnCosts,
+  unpredictable,
+} from '../../../state/apply/txn-forecast.ts';
+import { logTxnScanLimit, readTxnScanLimit } from '../limits.ts';
+import { isReadOnlyTxn } from './request-shape.ts';
 
 /** What it costs to count a key, beside reading it. */
 const countedKeyCost = 0.2;
 
-type Keys = Pick<MvccStore, 'estimateCount' | 'keyCount'>;
+type Keys = Pick<MvccStore, 'estimateCount'>;
 
 export const txnScansTooMuch = new EtcdError(
   GrpcCode.InvalidArgument,
   'etcdserver: the ranges in the txn cover too many keys',
 );
 
-/** Refuses a txn whose ranges, read or compared, cover too many keys as of now. To look at the whole store once is always allowed. */
-export function checkScans(request: TxnRequest, store: Keys): EtcdError | undefined {
-  const keys = scannedByTxn(request, store);
-  return keys > maxTxnScanKeys && keys > store.keyCount ? txnScansTooMuch : undefined;
-}
+const scanned: TxnCosts<Keys> = {
+  ofCompare: scannedByCompare,
+  ofOp: ({ requestRange }, store) => (requestRange === undefined ? 0 : scannedByRange(requestRange, store)),
+};
 
-function scannedByTxn({ compare, success, failure }: TxnRequest, store: Keys): number {
-  let keys = 0;
-  for (let at = 0; at < compare.length; at++) keys += scannedByCompare(compare[at]!, store);
-  return keys + Math.max(scannedByOps(success, store), scannedByOps(failure, store));
-}
-
-function scannedByOps(ops: readonly RequestOp[], store: Keys): number {
-  let keys = 0;
-  for (let at = 0; at < ops.length; at++) {
-    const { requestRange, requestTxn } = ops[at]!;
-    if (requestRange !== undefined) keys += scannedByRange(requestRange, store);
-    else if (requestTxn !== undefined) keys += scannedByTxn(requestTxn, store);
-  }
-  return keys;
+/** Refuses a txn whose ranges, read or compared, cover too many keys as of now. */
+export function checkScans(request: TxnRequest, store: MvccStore): EtcdError | undefined {
+  const fits = ({ keys, passes }: typeof logTxnScanLimit, predict: Predict): boolean =>
+    costOfTxn(request, store, scanned, predict) <= Math.max(keys, passes * store.keyCount);
+  if (fits(logTxnScanLimit, unpredictable)) return undefined;
+  // A txn of the log may take its other branch by the time it is applied, and can no longer be refused then.
+  const isAllowed = isReadOnlyTxn(request)
+    ? fits(readTxnScanLimit, forecast(store))
+    : fits(logTxnScanLimit, forecast(store)) && fits(readTxnScanLimit, unpredictable);
+  return isAllowed ? undefined : txnScansTooMuch;
 }
 
 function scannedByRange(request: RangeRequest, store: Keys): number {

@@ -11,8 +11,10 @@ import {
   SortTarget,
   services,
   TxnRequest,
+  TxnResponse,
 } from '@quorate/proto';
-import { SimulatedPages } from '@quorate/storage';
+import { type MvccStore, SimulatedPages } from '@quorate/storage';
+import type { TxnResult } from '../../../contracts/member-api.ts';
 import { MAX_FETCH_WAIT_MS } from '../../../member/limits.ts';
 import { deleteOp, putOp, request, TestPlace, txnOp } from '../../../member/testing/fixtures.ts';
 import { TestClock } from '../../../member/testing/test-clock.ts';
@@ -140,6 +142,69 @@ for (const [name, ops] of Object.entries({
     assert.ok(disk.fetches.length < KEYS.length / 10);
   });
 }
+
+test('a txn neither fetches nor reads a branch that it does not take, whatever it compares', async (t) => {
+  const { member, pages, router } = await setUp(t);
+  const { mock: fetches } = t.mock.method(member.backend.pageCache!, 'fetchOf');
+  const { mock: reads } = t.mock.method(member.backend, 'getRevision');
+  const byValue = { target: CompareTarget.VALUE, result: CompareResult.NOT_EQUAL, value: 'x' };
+  const rest = { key: 'k3', rangeEnd: 'l' };
+  const firstOfRest = 2 + KEYS.indexOf('k300');
+  const listings = [{ requestRange: rest }, { requestRange: { ...rest, revision: 600 } }];
+  for (const compared of [
+    { key: 'missing' },
+    { key: 'k299', ...byValue },
+    { ...FEW, ...byValue },
+    { ...ALL, result: CompareResult.GREATER },
+  ]) {
+    const read = {
+      compare: [compared],
+      success: [{ requestRange: { key: 'k2', rangeEnd: 'k25' } }],
+      failure: listings,
+    };
+    const write = { ...read, failure: [...listings, { requestDeleteRange: { ...rest, prevKv: true } }] };
+    for (const txn of [write, { success: [{ requestTxn: write }] }, read]) {
+      pages.evict(member.revision());
+      if (txn === read) await call(router, services.KV.Txn, TxnRequest.from(txn));
+      else await request(member, txnOp(TxnRequest.from(txn)));
+      const touched = [
+        ...reads.calls.map((one) => one.arguments[0]),
+        ...fetches.calls.flatMap((one) => one.arguments[0].revisions),
+      ];
+      assert.deepEqual(
+        [touched.filter((revision) => revision >= firstOfRest).length, pages.faults],
+        [0, FIRST_FAULTS],
+      );
+    }
+  }
+});
+
+test('a txn whose outcome changes after its proposal fetches the branch that it then takes', async (t) => {
+  const { member, pages } = await setUp(t);
+  const txn = TxnRequest.from({
+    compare: [{ key: 'owner' }],
+    success: [{ requestPut: { key: 'owner' } }],
+    failure: [{ requestRange: ALL }],
+  });
+  const { mock } = t.mock.method(member.kv as Required<MvccStore>, 'beginSlicedWrite');
+  const results = await Promise.all([1, 2].map(() => request<TxnResult>(member, txnOp(txn))));
+  const listed = results.map(
+    ({ responses }) => TxnResponse.decode(responses!).responses[0]?.responseRange?.kvs.length,
+  );
+  assert.deepEqual([listed, pages.faults, mock.callCount()], [[undefined, KEYS.length], FIRST_FAULTS, 1]);
+});
+
+test('a range with a sort target and no order reads only one key beyond its limit', async (t) => {
+  const { member } = await setUp(t);
+  for (const revision of [0, 501]) {
+    const { mock } = t.mock.method(member.backend, 'getRevision');
+    const { count, more } = member.range(
+      RangeRequest.from({ ...ALL, revision, sortTarget: SortTarget.VALUE, limit: 3 }),
+    );
+    assert.deepEqual([count, more, mock.callCount()], [revision === 0 ? 600 : 500, true, 4]);
+    mock.restore();
+  }
+});
 
 test('an entry does not count as applied during its fetch, and does not wait for one that hangs', async (t) => {
   const { member, disk, clock, settle } = await setUp(t);

@@ -1,17 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type EtcdError, errors } from '@quorate/base';
+import { errors } from '@quorate/base';
 import { FakeClock } from '@quorate/base/testing';
+import { MvccError, MvccErrorKind } from '@quorate/storage';
 import type { UnaryCall } from '@quorate/wire';
 import { answerTooLarge } from '../../../state/apply/range.ts';
 import type { Caller } from '../../dispatch/caller.ts';
 import type { V3Context } from '../context.ts';
-import {
-  maxRangeRestarts,
-  responseMemoryGraceMs,
-  responseMemoryRetryMs,
-  responseMemoryTimeoutMs,
-} from '../limits.ts';
+import { responseMemoryGraceMs, responseMemoryRetryMs, responseMemoryTimeoutMs } from '../limits.ts';
 import { RangeQueue } from '../response-memory/range-queue.ts';
 import { ResponseMemory, responseBufferFull } from '../response-memory/response-memory.ts';
 import { Slices } from '../sliced-work.ts';
@@ -50,7 +46,10 @@ function setUp() {
   return { clock, answers, read };
 }
 
-function failing(times: number, error: EtcdError = errors.compacted): Pick<ReadAttempt, 'step'> {
+function failing(
+  times: number,
+  error: Error = new MvccError(MvccErrorKind.compacted),
+): Pick<ReadAttempt, 'step'> {
   let left = times;
   return {
     step() {
@@ -60,22 +59,20 @@ function failing(times: number, error: EtcdError = errors.compacted): Pick<ReadA
   };
 }
 
-test('a read that a compaction overtakes restarts while it is permitted, and every attempt is released', (t) => {
+test('a read that a compaction overtakes restarts while it is permitted, and every attempt is released', () => {
   const { read } = setUp();
   const released = (count: number): string[] => Array(count).fill('release');
-  const lastResort = t.mock.fn(() => {});
   assert.deepEqual(read(failing(9)).events, [...released(9), 'reply', 'release']);
-  assert.deepEqual(read(failing(9), { lastResort }).events, released(maxRangeRestarts + 1));
-  for (const attempts of [0, 1, maxRangeRestarts + 1]) {
+  for (const attempts of [0, 1, 4]) {
     let checks = 0;
     const denial = () => (checks++ < attempts ? undefined : errors.permissionDenied);
-    assert.deepEqual(read(failing(9), { denial, lastResort }).events, [
+    assert.deepEqual(read(failing(9), { denial }).events, [
       ...released(attempts),
       errors.permissionDenied.message,
     ]);
   }
-  assert.equal(lastResort.mock.callCount(), 1);
   assert.deepEqual(read(failing(1), { mayRestart: false }).events, ['release', errors.compacted.message]);
+  assert.deepEqual(read(failing(1, errors.compacted)).events, ['release', errors.compacted.message]);
   assert.deepEqual(read(failing(1, errors.stopped)).events, ['release', errors.stopped.message]);
   assert.deepEqual(read({ size: 101 }).events, ['release', answerTooLarge.message]);
 });
@@ -83,7 +80,7 @@ test('a read that a compaction overtakes restarts while it is permitted, and eve
 test('without memory only the first read keeps its buffers, and each fails after its own wait at the head', () => {
   const { clock, answers, read } = setUp();
   read();
-  read(failing(9), { lastResort() {} });
+  read(failing(9));
   const filling = (heldBytes = 100) => {
     answers.give(answers.heldBytes);
     const step = (): boolean => {

@@ -1,11 +1,12 @@
 // Runs a large range or txn in time slices, within the response memory, so that the event loop keeps running.
 import { countRefusal, type EtcdError, errors, refusedBy } from '@quorate/base';
+import { MvccError } from '@quorate/storage';
 import type { UnaryCall } from '@quorate/wire';
 import { answerTooLarge } from '../../../state/apply/range.ts';
 import type { Caller } from '../../dispatch/caller.ts';
 import { failWith } from '../../dispatch/status.ts';
 import type { V3Context } from '../context.ts';
-import { maxRangeRestarts, responseMemoryGraceMs, responseMemoryTimeoutMs } from '../limits.ts';
+import { responseMemoryGraceMs, responseMemoryTimeoutMs } from '../limits.ts';
 import { refusalOf } from '../mvcc-errors.ts';
 import { responseBufferFull } from '../response-memory/response-memory.ts';
 import type { SlicedTask } from '../sliced-work.ts';
@@ -29,8 +30,6 @@ export interface LargeReadPlan {
   begin(): ReadAttempt;
   /** Whether a new attempt can succeed after a compaction has overtaken this one. */
   readonly mayRestart: boolean;
-  /** Responds when compactions have overtaken every attempt. Without it, the read keeps restarting. */
-  readonly lastResort?: () => void;
 }
 
 /** Responds to `call`. For a linearizable read, the read index must already be applied. */
@@ -44,7 +43,6 @@ class LargeRead implements SlicedTask {
   readonly #call: UnaryCall;
   readonly #plan: LargeReadPlan;
   #attempt: ReadAttempt | undefined;
-  #restarts = 0;
   /** When the read first lacked memory, and when it first did so at the head of the queue. */
   #fullSinceMs: number | undefined;
   #firstSinceMs: number | undefined;
@@ -72,7 +70,7 @@ class LargeRead implements SlicedTask {
       this.#attempt ??= this.#plan.begin();
       hasMore = this.#attempt.step();
     } catch (thrown) {
-      return this.#readFailed(refusalOf(thrown));
+      return this.#readFailed(thrown);
     }
     const attempt = this.#attempt;
     if (attempt.size > options.maxAnswerBytes) return this.#fail(refusedBy('response-size', answerTooLarge));
@@ -108,18 +106,17 @@ class LargeRead implements SlicedTask {
     return false;
   }
 
-  /** If a compaction overtakes a read of the current revision, the read restarts at the newer revision. */
-  #readFailed(error: EtcdError): boolean {
-    const { mayRestart, lastResort } = this.#plan;
+  /**
+   * If a compaction overtakes a read of the current revision, the read restarts at the newer revision. Only the store reports
+   * that: an EtcdError is a verdict on the request, which every attempt would repeat.
+   */
+  #readFailed(thrown: unknown): boolean {
+    const error = refusalOf(thrown);
+    const mayRestart = this.#plan.mayRestart && thrown instanceof MvccError;
     if (error === answerTooLarge) countRefusal('response-size');
     if (error !== errors.compacted || this.#attempt === undefined || !mayRestart) return this.#fail(error);
     this.#abandonAttempt();
-    if (lastResort === undefined || this.#restarts++ < maxRangeRestarts) return true;
-    const denial = this.#plan.denial();
-    if (denial !== undefined) return this.#fail(denial);
-    this.#close();
-    lastResort();
-    return false;
+    return true;
   }
 
   #fail(error: EtcdError): false {

@@ -17,7 +17,8 @@ import {
 } from '@quorate/proto';
 import { GrpcRouter } from '@quorate/wire';
 import { LargeDeletes } from '../../../state/apply/large-deletes.ts';
-import { runLargeTxn, runReadTxn } from '../../../state/apply/txn.ts';
+import { runLargeTxn, runReadTxn, runWriteTxn } from '../../../state/apply/txn.ts';
+import { forecast } from '../../../state/apply/txn-forecast.ts';
 import { registerV3 } from '../register.ts';
 import { call, FakeStream, failure, start } from '../testing/fake-calls.ts';
 import { createMemoryMember, testWorld } from '../testing/memory-member.ts';
@@ -70,7 +71,7 @@ async function memberWithKeys(t: TestContext, keys: number) {
       minModRevision: pick(0, 0, 0, 5),
       maxCreateRevision: pick(0, 0, 0, 8),
     });
-  return { kv, router, answers, change, pick, anyRange };
+  return { api: member.api, kv, router, answers, change, pick, anyRange };
 }
 
 test('a large txn that only reads sees one revision while writes go on', async (t) => {
@@ -128,6 +129,117 @@ test('compactions do not fail a large txn at the current revision, and a cancell
   cancelled.cancel();
   await turn();
   assert.equal(answers.heldBytes, 0);
+});
+
+test('a large read-only txn keeps its revision through compactions, and then lets them finish', async (t) => {
+  const { kv, router, change, pick, anyRange } = await memberWithKeys(t, 600);
+  for (let round = 0; round < 15; round++) {
+    const older = kv.revision;
+    change(20);
+    const ranges = () => [rangeOp({}), rangeOp({ ...anyRange().requestRange, revision: pick(0, older) })];
+    const unchanged = { ...all, target: CompareTarget.MOD, result: CompareResult.LESS };
+    const compare = [1, pick(0, 1)].map((more) =>
+      Compare.create({ ...unchanged, modRevision: kv.revision + more }),
+    );
+    const request = TxnRequest.create({ compare, success: ranges(), failure: ranges() });
+    const expected = runReadTxn(kv, noLeases, request);
+    let isDone = false;
+    const reading = call(router, KV.Txn, request).finally(() => (isDone = true));
+    const compactions: Promise<void>[] = [];
+    for (await turn(); !isDone; await turn()) {
+      change(20);
+      compactions.push(kv.compact(kv.revision));
+    }
+    const { header, succeeded, responses } = await reading;
+    assert.deepEqual([header?.revision, succeeded], [expected.revision, expected.succeeded]);
+    const encoded = TxnResponse.encode(TxnResponse.create({ responses }));
+    assert.equal(Buffer.compare(encoded, expected.responses as Uint8Array), 0, `round ${round}`);
+    await Promise.all(compactions);
+  }
+});
+
+test('a pin that a compaction has stopped waiting for opens no more scans', async (t) => {
+  const { kv, change } = await memberWithKeys(t, 100);
+  const { revision } = kv;
+  const pin = kv.pin?.(revision);
+  const scan = () => pin?.openScan(all.key, all.rangeEnd, revision, 0, false).close();
+  change(20);
+  const compacted = kv.compact(kv.revision);
+  scan();
+  t.mock.method(systemClock, 'nowMs', () => performance.now() + 60_000);
+  await compacted;
+  assert.throws(scan, { kind: 'compacted' });
+});
+
+test('random nested txns have the same results and effects with and without steps', async (t) => {
+  const [{ kv, pick, anyRange }, twin] = [await memberWithKeys(t, 400), await memberWithKeys(t, 400)];
+  const some = <T>(make: () => T): T[] => Array.from({ length: pick(0, 1, 2, 3) }, make);
+  const key = (): string => `k${pick(1, 2, 3)}${pick(...'0123456789')}`;
+  const few = (start = key()) => ({ key: start, rangeEnd: pick('', `${start}5`) });
+  const anyCompare = () =>
+    Compare.from({
+      ...pick<object>(all, few(), few()),
+      target: pick(0, 1, 2, 3, 4),
+      result: pick(0, 1, 1, 3, 3),
+    });
+  const anyOp = (depth: number): RequestOp =>
+    pick(
+      anyRange,
+      () => RequestOp.from({ requestPut: { key: key(), value: key(), prevKv: pick(true, false) } }),
+      () => RequestOp.from({ requestDeleteRange: { ...few(), prevKv: pick(true, false) } }),
+      () => (depth < 3 ? RequestOp.create({ requestTxn: anyTxn(depth + 1) }) : anyRange()),
+    )();
+  const anyTxn = (depth: number): TxnRequest =>
+    TxnRequest.create({
+      compare: some(anyCompare),
+      success: some(() => anyOp(depth)),
+      failure: some(() => anyOp(depth)),
+    });
+  const forecasts = new Set<boolean | undefined>();
+  for (let round = 0; round < 300; round++) {
+    const request = anyTxn(0);
+    const expected = runWriteTxn(twin.kv, noLeases, request, true);
+    const holds = forecast(kv)(request.compare);
+    forecasts.add(holds);
+    if (holds !== undefined) assert.equal(holds, expected?.succeeded, `round ${round}`);
+    const isWanted = pick(true, true, false);
+    const steps = runLargeTxn(
+      kv,
+      noLeases,
+      request,
+      new LargeDeletes(kv, pick(3, 128)),
+      isWanted ? 1 << 30 : -1,
+    );
+    let step = steps.next();
+    while (step.done !== true) step = steps.next();
+    assert.deepEqual(
+      step.value,
+      isWanted ? expected : { ...expected, responses: undefined },
+      `round ${round}`,
+    );
+    assert.equal(kv.digest, twin.kv.digest);
+  }
+  assert.equal(forecasts.size, 3);
+});
+
+test('a txn is evaluated before its proposal only if a branch writes beside a missing revision', async (t) => {
+  const { api, kv, router } = await memberWithKeys(t, 100);
+  await kv.compact(5);
+  const { mock } = t.mock.method(api, 'checkTxn');
+  const put = RequestOp.from({ requestPut: { key: 'k' } });
+  await call(router, KV.Txn, {
+    success: [put, rangeOp({ revision: 5 })],
+    failure: [rangeOp({ revision: 4 })],
+  });
+  assert.equal(mock.callCount(), 0);
+  for (const revision of [4, 1000]) {
+    const nested = RequestOp.from({ requestTxn: { success: [put] } });
+    await failure(router, KV.Txn, { success: [nested, rangeOp({ revision })] });
+  }
+  assert.deepEqual(
+    mock.calls.map(({ error }) => error),
+    [errors.compacted, errors.futureRevision],
+  );
 });
 
 test('compactions neither fail nor restart a large range at the current revision', async (t) => {

@@ -6,13 +6,14 @@ import type { TxnRequest } from '@quorate/proto';
 import type { MvccStore, Prefetcher } from '@quorate/storage';
 import type { UnaryCall } from '@quorate/wire';
 import type { TxnResult } from '../../../contracts/member-api.ts';
-import { comparesHoldInSteps } from '../../../state/apply/compares.ts';
+import { compareInSteps } from '../../../state/apply/compares.ts';
 import type { Steps } from '../../../state/apply/large-deletes.ts';
 import { answerTooLarge } from '../../../state/apply/range.ts';
 import { RangeReading } from '../../../state/apply/ranges/range-reading.ts';
-import { rangeWork } from '../../../state/apply/ranges/range-work.ts';
+import { txnWorkExceeds } from '../../../state/apply/ranges/range-work.ts';
 import { spansOfTxn } from '../../../state/apply/read-spans.ts';
 import { checkRevisionOf } from '../../../state/apply/txn.ts';
+import { forecast } from '../../../state/apply/txn-forecast.ts';
 import { rangeResponseParts } from '../../../state/apply/txn-response.ts';
 import type { Caller } from '../../dispatch/caller.ts';
 import { failWith, failWithThrown } from '../../dispatch/status.ts';
@@ -47,11 +48,11 @@ export function serveReadTxn(
   const { kv } = context.member;
   const denial = () => context.auth.checkTxn(caller.identity, request);
   const serve = (prefetcher?: Prefetcher): void => {
-    const outcome = isLarge(request, kv)
+    const outcome = txnWorkExceeds(request, kv, rangeAtOnceKeys)
       ? 'large'
-      : readAtOnce(context, call, request, rangeAtOnceBytes, prefetcher);
+      : readAtOnce(context, call, request, prefetcher);
     if (outcome === 'cold') {
-      const spans = spansOfTxn(request, { wantResult: true, isPreviousWatched: false });
+      const spans = spansOfTxn(request, { wantResult: true, isPreviousWatched: false }, forecast(kv));
       runColdRead(context, call, caller, { spans, denial, respond: serve });
     } else if (outcome === 'large') {
       runLargeRead(context, call, caller, {
@@ -59,26 +60,22 @@ export function serveReadTxn(
         begin: () => new TxnAttempt(context, request),
         // A range at a revision that is compacted by then fails when the next attempt checks it.
         mayRestart: true,
-        lastResort: () =>
-          readAtOnce(context, call, request) === 'done' ||
-          failWith(call, refusedBy('response-size', answerTooLarge)),
       });
     }
   };
   serve(kv.prefetcher);
 }
 
-/** It does not respond if the response would exceed `maxBytes`, or if `prefetcher` interrupts it. */
+/** It does not respond if the response would be large, or if `prefetcher` interrupts it. */
 function readAtOnce(
   context: ReadTxnContext,
   call: UnaryCall,
   request: TxnRequest,
-  maxBytes?: number,
   prefetcher?: Prefetcher,
 ): 'done' | 'large' | 'cold' {
   let result: TxnResult | null;
   try {
-    result = attemptRead(prefetcher, () => context.member.readTxn(request, maxBytes));
+    result = attemptRead(prefetcher, () => context.member.readTxn(request, rangeAtOnceBytes));
   } catch (thrown) {
     failWithThrown(call, thrown);
     return 'done';
@@ -88,21 +85,6 @@ function readAtOnce(
   if (context.answers.hasRoomFor(result.responses.length)) respondToTxn(context, call, result);
   else failWith(call, refusedBy('response-buffer', responseBufferFull));
   return 'done';
-}
-
-function isLarge({ compare, success, failure }: TxnRequest, store: MvccStore): boolean {
-  let keys = 0;
-  for (const { key, rangeEnd } of compare) {
-    if (rangeEnd.length === 0) continue;
-    keys += store.countingWork(key, rangeEnd, 0, rangeAtOnceKeys + 1) || store.estimateCount(key, rangeEnd);
-  }
-  for (const ops of [success, failure]) {
-    for (const { requestRange } of ops) {
-      if (keys > rangeAtOnceKeys) return true;
-      if (requestRange !== undefined) keys += rangeWork(requestRange, store, rangeAtOnceKeys);
-    }
-  }
-  return keys > rangeAtOnceKeys;
 }
 
 class TxnAttempt implements ReadAttempt {
@@ -146,22 +128,38 @@ class TxnAttempt implements ReadAttempt {
     this.#copiedBytes = 0;
   }
 
-  *#run({ compare, success, failure }: TxnRequest): Steps {
+  *#run(request: TxnRequest): Steps {
+    const store = this.#context.member.kv;
+    const named = [...request.success, ...request.failure].map(
+      ({ requestRange }) => requestRange?.revision ?? 0,
+    );
+    const readable = named.filter((revision) => revision > 0 && revision >= store.compactRevision);
+    const pin = store.pin?.(readable.reduce((a, b) => Math.min(a, b), store.revision));
+    try {
+      yield* this.#read(request, pin ?? store);
+    } finally {
+      pin?.close();
+    }
+  }
+
+  *#read({ compare, success, failure }: TxnRequest, store: Pick<MvccStore, 'openScan'>): Steps {
     const { member, headers, chunks } = this.#context;
     const { onCold } = this.#context.slices;
-    const store = member.kv;
-    const { revision, compactRevision } = store;
-    const succeeded = yield* comparesHoldInSteps(store, compare, rangeStepKeys, revision, onCold);
+    const { revision, compactRevision, counters } = member.kv;
+    let succeeded = true;
+    for (const one of compare)
+      succeeded &&= yield* compareInSteps(store, one, rangeStepKeys, revision, onCold);
     const ranges = (succeeded ? success : failure).flatMap(({ requestRange }) => requestRange ?? []);
     for (const range of ranges) checkRevisionOf(range, { revision, compactRevision });
-    if (compare.length + ranges.length > 1) store.counters.txns++;
+    if (compare.length + ranges.length > 1) counters.txns++;
     this.#parts.push(Uint8Array.from(headers.field(revision)));
     if (succeeded) this.#parts.push(succeededTrue);
     for (const range of ranges) {
       const pinned = range.revision > 0 ? range : { ...range, revision };
       const reading = new RangeReading(pinned, { store, chunks, stepKeys: rangeStepKeys, onCold });
       this.#current = reading;
-      while (reading.step()) yield;
+      do yield;
+      while (reading.step());
       this.#add(reading, revision);
     }
   }

@@ -14,7 +14,7 @@ import { answerTooLarge } from '../../../state/apply/range.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';
 import { failWith, failWithThrown } from '../../dispatch/status.ts';
-import { isReadOnlyTxn, readsRevision } from '../../dispatch/validation/request-shape.ts';
+import { isReadOnlyTxn, writesBesideMissingRevision } from '../../dispatch/validation/request-shape.ts';
 import type { V3Context } from '../context.ts';
 import { bytesTag, fieldPrefix, varintTag } from '../encoding/protobuf-bytes.ts';
 import { CallSink } from '../result-sinks.ts';
@@ -68,7 +68,7 @@ export function registerKvWrites(
     if (isReadOnlyTxn(request)) return serveReadTxn(context, call, request, caller);
     try {
       // Up to etcd 3.6, Go members without a waiting client skip the revision checks, and would write where all others refuse.
-      if (readsRevision(request)) member.checkTxn(request);
+      if (writesBesideMissingRevision(request, member.kv)) member.checkTxn(request);
     } catch (thrown) {
       return failWithThrown(call, thrown);
     }

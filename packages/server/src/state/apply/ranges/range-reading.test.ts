@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { RangeRequest, RangeResponse, SortOrder, SortTarget, TxnRequest } from '@quorate/proto';
+import {
+  CompareResult,
+  RangeRequest,
+  RangeResponse,
+  SortOrder,
+  SortTarget,
+  TxnRequest,
+} from '@quorate/proto';
 import { createMemoryMember } from '../../../api/v3/testing/memory-member.ts';
 import { LargeDeletes } from '../large-deletes.ts';
 import { COUNTED_KEYS_PER_KEY } from '../limits.ts';
@@ -70,14 +77,22 @@ test('the work of a range is the keys that it reads, or a fraction of those that
   assert.equal(works({ limit: 1 })[1], 4);
 });
 
-test('a txn is applied in steps if the ranges of all its parts together exceed one step', () => {
-  const txn = TxnRequest.from({
-    compare: [all, { key: 'k1000' }],
-    success: [{ requestDeleteRange: all }, { requestPut: { key: 'k' } }],
-    failure: [{ requestTxn: { success: [{ requestRange: all }] } }],
-  });
-  assert.deepEqual(
-    [0, 1].map((less) => new LargeDeletes(store, 3 * KEYS - less).isLargeTxn(txn)),
-    [false, true],
-  );
+test('a txn is applied in steps if its compares and the branch that it takes together exceed one step', () => {
+  for (const [result, keys] of [
+    [CompareResult.GREATER, 2 * KEYS],
+    [CompareResult.LESS, 3 * KEYS],
+  ] as const) {
+    const txn = TxnRequest.from({
+      compare: [
+        { ...all, result },
+        { key: 'k1000', result },
+      ],
+      success: [{ requestDeleteRange: all }, { requestPut: { key: 'k' } }],
+      failure: [{ requestRange: all }, { requestTxn: { success: [{ requestRange: all }] } }],
+    });
+    assert.deepEqual(
+      [0, 1].map((less) => new LargeDeletes(store, keys - less).isLargeTxn(txn)),
+      [false, true],
+    );
+  }
 });
