@@ -1,31 +1,53 @@
 // JSON from its bytes, as JSON.parse reads it from a string, but of any length: a string holds 512 MiB at most, and a saved
 // store may be longer. Long objects and arrays are read a few members at a time.
 
-import { utf8Text } from '@quorate/base';
+import { MAX_HASHED_LENGTH, utf8Text } from '@quorate/base';
 import { jsonPartBytes } from './limits.ts';
 
 const quote = 0x22;
 const comma = 0x2c;
+const colon = 0x3a;
 const backslash = 0x5c;
 const arrayStart = 0x5b;
 const arrayEnd = 0x5d;
 const objectStart = 0x7b;
 const objectEnd = 0x7d;
 
-/** The value that UTF-8 text stands for. @throws SyntaxError when it is not JSON */
-export function parseJson(bytes: Uint8Array, partBytes: number = jsonPartBytes): unknown {
+/** Stands for the bytes `[start, end)`. */
+interface Alias {
+  readonly start: number;
+  readonly end: number;
+  readonly text: string;
+}
+
+/**
+ * The value that UTF-8 text stands for. @throws SyntaxError when it is not JSON
+ * @param aliasOf replaces the very long names in a long text, which would take V8 quadratic time as the names of properties
+ */
+export function parseJson(
+  bytes: Uint8Array,
+  partBytes: number = jsonPartBytes,
+  aliasOf?: (name: string) => string,
+): unknown {
   if (bytes.length <= partBytes) return JSON.parse(utf8Text(bytes));
-  const whole = new Container(bytes, true, -1);
+  const aliases: Alias[] = [];
+  const whole = new Container(bytes, aliases, true, -1);
   const open = [whole];
   let inner = whole;
   for (let at = 0; at < bytes.length; at++) {
     switch (bytes[at]) {
-      case quote:
+      case quote: {
+        const start = at;
         at = endOfString(bytes, at);
+        if (at - start > MAX_HASHED_LENGTH && bytes[at + 1] === colon && aliasOf !== undefined) {
+          const name = JSON.parse(utf8Text(bytes.subarray(start, at + 1))) as string;
+          aliases.push({ start, end: at + 1, text: JSON.stringify(aliasOf(name)) });
+        }
         break;
+      }
       case arrayStart:
       case objectStart:
-        inner = new Container(bytes, bytes[at] === arrayStart, at);
+        inner = new Container(bytes, aliases, bytes[at] === arrayStart, at);
         open.push(inner);
         break;
       case comma:
@@ -66,6 +88,7 @@ class Container {
   /** Place of its bracket. */
   readonly start: number;
   readonly #bytes: Uint8Array;
+  readonly #aliases: readonly Alias[];
   /** Names (in an object) and values of the members that were read. */
   readonly #names: string[] = [];
   readonly #values: unknown[] = [];
@@ -76,8 +99,9 @@ class Container {
   #head = '';
   #long: unknown = undefined;
 
-  constructor(bytes: Uint8Array, isArray: boolean, start: number) {
+  constructor(bytes: Uint8Array, aliases: readonly Alias[], isArray: boolean, start: number) {
     this.#bytes = bytes;
+    this.#aliases = aliases;
     this.isArray = isArray;
     this.start = start;
     this.#unread = start + 1;
@@ -104,7 +128,14 @@ class Container {
   }
 
   #textUpTo(end: number): string {
-    return this.#head + utf8Text(this.#bytes.subarray(this.#unread, end));
+    let text = this.#head;
+    let at = this.#unread;
+    for (const alias of this.#aliases) {
+      if (alias.start < at || alias.end > end) continue;
+      text += utf8Text(this.#bytes.subarray(at, alias.start)) + alias.text;
+      at = alias.end;
+    }
+    return text + utf8Text(this.#bytes.subarray(at, end));
   }
 
   /** Reads the members up to `end`, where a comma or the bracket is. */

@@ -20,9 +20,16 @@ type JsonObject = Readonly<Record<string, unknown>>;
 
 /** @throws RangeError naming the field when the text is not a saved store */
 export function recoverStore(saved: Uint8Array): RecoveredState {
+  const longNames = new Map<string, string>();
+  const aliasOf = (name: string): string => {
+    // No real name contains a slash.
+    const alias = `/${longNames.size}`;
+    longNames.set(alias, name);
+    return alias;
+  };
   let parsed: unknown;
   try {
-    parsed = parseJson(saved);
+    parsed = parseJson(saved, undefined, aliasOf);
   } catch (error) {
     throw new RangeError(
       `saved v2 store is not JSON: ${error instanceof Error ? error.message : String(error)}`,
@@ -31,7 +38,7 @@ export function recoverStore(saved: Uint8Array): RecoveredState {
   const store = objectAt(parsed, 'store');
   const rootObject = objectAt(store['Root'], 'Root');
   const index = numberAt(store['CurrentIndex'], 'CurrentIndex');
-  const root = readTree(rootObject, index);
+  const root = readTree(rootObject, index, longNames);
   return {
     root,
     index,
@@ -89,7 +96,7 @@ function timeAt(value: unknown, where: string): ExpireTime | undefined {
   }
 }
 
-function readTree(rootObject: JsonObject, index: number): TreeNode {
+function readTree(rootObject: JsonObject, index: number, longNames: ReadonlyMap<string, string>): TreeNode {
   const root = readNode(rootObject, '/', '', undefined, index);
   if (root.children === undefined) fail('a directory', 'Root');
   const pending: { from: JsonObject; node: TreeNode }[] = [{ from: rootObject, node: root }];
@@ -97,10 +104,11 @@ function readTree(rootObject: JsonObject, index: number): TreeNode {
     const { from, node } = next;
     const children = node.children as Map<string, TreeNode>;
     const saved = from['Children'] as JsonObject;
-    for (const name of Object.keys(saved)) {
+    for (const property of Object.keys(saved)) {
+      const name = longNames.get(property) ?? property;
       const path = childPath(node, name);
       if (name === '' || name.includes('/')) fail('a path segment', `name of ${path}`);
-      const child = objectAt(saved[name], path);
+      const child = objectAt(saved[property], path);
       const childNode = readNode(child, path, name, node, index);
       children.set(name, childNode);
       if (childNode.children !== undefined) pending.push({ from: child, node: childNode });
