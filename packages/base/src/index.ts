@@ -24,6 +24,7 @@ export * from './redact.ts';
 export * from './reused-memory.ts';
 export * from './string-map.ts';
 export * from './tls-socket.ts';
+export * from './turn-budget.ts';
 export * from './typed-password.ts';
 export * from './unix-url.ts';
 export * from './version.ts';

@@ -69,6 +69,11 @@ export class StoredEvent implements WatchEvent {
     return this.previousRecord;
   }
 
+  /** The size of the records that it has read so far. */
+  get recordBytes(): number {
+    return this.kv.length + (this.previousRecord?.length ?? 0);
+  }
+
   get encoded(): Uint8Array {
     this.plain ??= encodeEvent(this, undefined);
     return this.plain;

@@ -42,6 +42,9 @@ export class HubWatcher implements Watcher, Watching {
   get prevKv(): boolean {
     return (this.options & PREV_KV) !== 0;
   }
+  get filters(): number {
+    return this.options & (NO_PUT | NO_DELETE);
+  }
   get nextRevision(): number {
     return this.state === WatchState.synced ? Math.max(this.next, this.hub.nextDelivery) : this.next;
   }
@@ -63,6 +66,6 @@ export class HubWatcher implements Watcher, Watching {
 
   /** Whether this event and all later ones pass the watcher's filters. */
   wantsAllFrom(event: WatchEvent): boolean {
-    return event.modRevision >= this.next && (this.options & (NO_PUT | NO_DELETE)) === 0;
+    return event.modRevision >= this.next && this.filters === 0;
   }
 }

@@ -32,32 +32,40 @@ export class LargeRevision<W extends Watching> {
     const matches = new Map<WatcherGroup<W>, StoredEvent[]>();
     for (const event of events) {
       this.#watchers.visit(event.key, (group) => {
-        matchedBytes += matches.has(group) ? gatheredEventBytes : gatheredGroupBytes;
+        const matched = matches.get(group);
+        matchedBytes += matched === undefined ? gatheredGroupBytes : gatheredEventBytes;
         if (this.#keptBytes + matchedBytes > maxBytes) return void missed.add(group);
         // Read now: a compaction may remove the previous value before the delivery.
         if (group.wantPrevious > 0) void event.prevKv;
-        listOf(matches, group).push(event);
+        (matched ?? listOf(matches, group)).push(event);
       });
     }
+    const packed: PackedRuns = new Map();
     for (const [group, matched] of matches) {
       if (missed.has(group)) continue;
       const packs =
         matched.length >= minEventRunLength && [...group.lists()].every((list) => list[0]?.sink.acceptsRuns);
-      const kept = packs ? [...runsOf(matched, group)] : matched;
+      const kept = packs ? sharedRuns(packed, matched, group.wantPrevious > 0) : matched;
       this.#keptBytes += kept.length * keptEventBytes;
       listOf(this.#byGroup, group).push(...kept);
     }
     return missed;
   }
 
-  /** Hands the events to their groups, which must have none waiting. @returns those groups */
-  finish(): WatcherGroup<W>[] {
-    for (const [group, events] of this.#byGroup) group.gathered = events;
-    return [...this.#byGroup.keys()];
+  get keptBytes(): number {
+    return this.#keptBytes;
+  }
+
+  /** Hands the events to their groups, and adds those that had none to `touched`. */
+  finish(touched: WatcherGroup<W>[]): void {
+    for (const [group, events] of this.#byGroup) {
+      if (group.gathered.length === 0) touched.push(group);
+      group.gathered = group.gathered.concat(events);
+    }
   }
 }
 
-function listOf<K, V>(lists: Map<K, V[]>, key: K): V[] {
+export function listOf<K, V>(lists: Map<K, V[]>, key: K): V[] {
   let list = lists.get(key);
   if (list === undefined) {
     list = [];
@@ -66,12 +74,26 @@ function listOf<K, V>(lists: Map<K, V[]>, key: K): V[] {
   return list;
 }
 
+/** By their first event. */
+type PackedRuns = Map<
+  StoredEvent,
+  { events: readonly StoredEvent[]; withPrev: boolean; runs: WatchEvent[] }[]
+>;
+
+/** Groups with different ranges share the runs of a portion if they match the same events. */
+function sharedRuns(packed: PackedRuns, events: readonly StoredEvent[], withPrev: boolean): WatchEvent[] {
+  const candidates = listOf(packed, events[0] as StoredEvent);
+  for (const known of candidates) {
+    if (known.withPrev !== withPrev || known.events.length !== events.length) continue;
+    if (known.events.every((event, at) => event === events[at])) return known.runs;
+  }
+  const runs = [...runsOf(events, withPrev)];
+  candidates.push({ events, withPrev, runs });
+  return runs;
+}
+
 /** A run holds one type of event, so that filters can take or drop it whole. */
-function* runsOf(
-  events: readonly StoredEvent[],
-  group: { readonly wantPrevious: number },
-): Generator<WatchEvent> {
-  const withPrev = group.wantPrevious > 0;
+function* runsOf(events: readonly StoredEvent[], withPrev: boolean): Generator<WatchEvent> {
   for (let from = 0, to = 0; from < events.length; from = to) {
     const { type, modRevision, version, kv } = events[from] as StoredEvent;
     for (let bytes = 0; to < events.length; to++) {

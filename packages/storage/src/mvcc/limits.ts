@@ -37,6 +37,8 @@ export const releaseMemoryRevisions = 100_000;
 
 /** Unsynced watchers that share one reading of the history. etcd's maxWatchersPerSync is 512. */
 export const maxWatchersPerSync = 2048;
+/** Pairs of an event and a watched range that a catch-up collects without yielding. */
+export const maxMatchesPerStep = 2 ** 17;
 /** Pause between rounds over unsynced watchers while some stay unsynced, as etcd. */
 export const watchResyncMs = 100;
 /** Revisions read from history in one slice of a catch-up. */

@@ -1,17 +1,19 @@
 // All watchers of a store. An open watcher is in one of three states:
 // - synced: receives events in the next event loop turn, so writers get responses first and events are batched;
+//   a delivery to many of them takes several turns, and the events of those turns go into the next one;
 // - unsynced: lags, and catches up from history in time slices, sharing each read with other watchers;
 // - paused: its sink is full; nothing is buffered, and only the revision to resume from is kept.
 import { assert, type Clock, clearTimer, type Random, Scratch, type Timer } from '@quorate/base';
 import { EventReader, type WatchSource } from './event-reader.ts';
-import { StoredEvent } from './events.ts';
+import type { StoredEvent } from './events.ts';
 import { HubWatcher, WatchState } from './hub-watcher.ts';
-import { countEvents, LargeRevision } from './large-revision.ts';
+import { LargeRevision } from './large-revision.ts';
 import {
   gatheredEventBytes,
   gatheredGroupBytes,
+  keptEventBytes,
+  maxMatchesPerStep,
   maxWatchersPerSync,
-  watchBatchBytes,
   watchResyncMs,
   watchSyncMs,
   watchTurnMs,
@@ -19,13 +21,13 @@ import {
 import {
   MvccError,
   MvccErrorKind,
-  type WatchEvent,
   type Watcher,
   type WatchHub,
   type WatchHubStats,
   type WatchQuery,
   type WatchSink,
 } from './types.ts';
+import { WatchDelivery } from './watch-delivery.ts';
 import { type WatcherGroup, WatcherSet } from './watcher-set.ts';
 
 export class StoreWatchHub implements WatchHub {
@@ -37,7 +39,10 @@ export class StoreWatchHub implements WatchHub {
   /** In the order in which they are synced. */
   private readonly unsynced = new Set<HubWatcher>();
   private paused = 0;
-  private eventsSent = 0;
+  private readonly liveDelivery: WatchDelivery;
+  private readonly historyDelivery: WatchDelivery;
+  /** The delivery to synced watchers that is under way, and its first revision. */
+  private round: { readonly steps: Generator<void, void>; readonly first: number } | undefined;
   private syncScheduled = false;
   /** When the current batch of unsynced watchers rotates to the back of the queue. */
   private turnUntilMs = 0;
@@ -55,22 +60,21 @@ export class StoreWatchHub implements WatchHub {
   private gatheredBytes = 0;
   private readonly maxGatheredBytes: number;
   /** Groups for which the current event did not fit `maxGatheredBytes`. */
-  private overflowed: WatcherGroup<HubWatcher>[] = [];
+  private readonly overflowed: WatcherGroup<HubWatcher>[] = [];
   /** First revision of which events were gathered and not delivered; 0 while there are none. */
   private firstGathered = 0;
   /** The events of each txn that is not delivered yet. They borrow their records from the cache and from `previousRecords`. */
   private borrowing: StoredEvent[][] = [];
   private readonly previousRecords = new Scratch();
-  /** A sink may start another delivery. */
-  private deliveryDepth = 0;
-  private isDeliveringHistory = false;
+  /** They missed events of the current step of the catch-up, so they stay out of it even if they resume. */
+  private readonly pausedInStep = new Set<HubWatcher>();
+  private watchersPerStep = maxWatchersPerSync;
   // The event being matched. It is a field so that the visitor closure is allocated only once.
   private gathering: StoredEvent | undefined;
-  private readonly gatherOne = (group: WatcherGroup<HubWatcher>): void => this.gatherFor(group);
   private readonly gatherIfFits = (group: WatcherGroup<HubWatcher>): void => {
     this.gatheredBytes += group.gathered.length === 0 ? gatheredGroupBytes : gatheredEventBytes;
-    // During a delivery, the group may have earlier events that are no longer in `gathered`.
-    if (this.gatheredBytes <= this.maxGatheredBytes || this.deliveryDepth > 0) this.gatherFor(group);
+    if (this.gatheredBytes <= this.maxGatheredBytes)
+      gather(group, this.gathering as StoredEvent, this.touched);
     else this.overflowed.push(group);
   };
   private readonly deliverLater = (): void => this.guarded(() => this.deliverGathered());
@@ -89,6 +93,9 @@ export class StoreWatchHub implements WatchHub {
     this.random = random;
     this.onError = onError;
     this.syncedSet = new WatcherSet(random);
+    const pause = this.pause.bind(this);
+    this.liveDelivery = new WatchDelivery(clock, { includes: (watcher) => watcher.synced, pause });
+    this.historyDelivery = new WatchDelivery(clock, { includes: this.isInStep.bind(this), pause });
   }
 
   get stats(): WatchHubStats {
@@ -99,7 +106,7 @@ export class StoreWatchHub implements WatchHub {
       synced,
       unsynced,
       paused: this.paused,
-      eventsSent: this.eventsSent,
+      eventsSent: this.liveDelivery.eventsSent + this.historyDelivery.eventsSent,
     };
   }
 
@@ -134,8 +141,6 @@ export class StoreWatchHub implements WatchHub {
   resume(watcher: Watcher): void {
     assert(watcher instanceof HubWatcher, 'a watcher of this hub');
     if (watcher.state !== WatchState.paused) return;
-    // The step would take it for a watcher that got all of its events.
-    if (this.isDeliveringHistory) return void this.clock.defer(() => this.resume(watcher));
     this.paused--;
     if (watcher.next > this.source.revision) this.toSynced(watcher);
     else this.toUnsynced(watcher);
@@ -143,6 +148,7 @@ export class StoreWatchHub implements WatchHub {
 
   /** The first revision that synced watchers have not been given in full. */
   get nextDelivery(): number {
+    if (this.round !== undefined) return this.round.first;
     return this.firstGathered > 0 ? this.firstGathered : this.source.revision + 1;
   }
 
@@ -155,6 +161,15 @@ export class StoreWatchHub implements WatchHub {
     this.deliverGathered();
     const { revision } = this.source;
     for (const watcher of watchers) {
+      // Under load there may always be a delivery under way, so progress cannot wait for its end.
+      if (watcher.synced && watcher.nextRevision <= revision && !this.closed) {
+        assert(watcher instanceof HubWatcher, 'a watcher of this hub');
+        this.liveDelivery.flush(
+          this.syncedSet.groupOf(watcher) as WatcherGroup<HubWatcher>,
+          watcher.sink,
+          revision,
+        );
+      }
       // A watcher with a future start revision may come from a member that is ahead. Progress must not move it back.
       if (!watcher.synced || watcher.nextRevision > revision + 1) return undefined;
     }
@@ -167,7 +182,7 @@ export class StoreWatchHub implements WatchHub {
     if (before === 0) this.gatheredBytes = 0;
     for (const event of events) event.beginBorrowing(this.previousRecords);
     try {
-      this.gather(this.syncedSet, events, this.gatherIfFits);
+      for (const event of events) this.match(event);
     } finally {
       // Reading a damaged record throws after earlier events were gathered.
       if (this.touched.length > 0) this.borrowing.push(events);
@@ -183,7 +198,7 @@ export class StoreWatchHub implements WatchHub {
     const late = new Set<HubWatcher>();
     this.sliced = { events, late };
     return (portion) => {
-      for (const group of events.add(portion, this.maxGatheredBytes))
+      for (const group of events.add(portion, this.maxGatheredBytes - (this.round ? this.gatheredBytes : 0)))
         for (const watchers of group.lists()) for (const watcher of watchers) late.add(watcher);
     };
   }
@@ -196,9 +211,10 @@ export class StoreWatchHub implements WatchHub {
     const { events, late } = this.sliced;
     this.sliced = undefined;
     for (const watcher of late) if (watcher.synced) this.setBack(watcher, revision);
-    this.touched = events.finish();
-    this.gatheredBytes = 0;
-    if (this.touched.length === 0) return;
+    const before = this.touched.length;
+    events.finish(this.touched);
+    if (this.round !== undefined) this.gatheredBytes += events.keptBytes;
+    if (before > 0 || this.touched.length === 0) return;
     this.firstGathered = revision;
     this.clock.defer(this.deliverLater);
   }
@@ -209,118 +225,69 @@ export class StoreWatchHub implements WatchHub {
     this.resyncTimer = undefined;
   }
 
-  private gather(
-    watchers: WatcherSet<HubWatcher>,
-    events: readonly StoredEvent[],
-    take = this.gatherOne,
-  ): void {
-    for (const event of events) {
-      this.gathering = event;
-      watchers.visit(event.key, take);
-      if (this.overflowed.length > 0) this.setBackOverflowed(event);
-    }
+  private match(event: StoredEvent): void {
+    const before = this.gatheredBytes;
+    this.gathering = event;
+    this.syncedSet.visit(event.key, this.gatherIfFits);
     this.gathering = undefined;
+    // The events of many turns wait for a long delivery, so their records count too.
+    if (this.round !== undefined && this.gatheredBytes > before)
+      this.gatheredBytes += keptEventBytes + event.recordBytes;
+    if (this.overflowed.length === 0) return;
+    for (const group of this.overflowed.splice(0))
+      for (const watcher of [...group.lists()].flat()) this.setBack(watcher, event.modRevision);
   }
 
-  private setBackOverflowed(event: StoredEvent): void {
-    for (const group of this.overflowed) {
-      const { modRevision } = group.gathered[0] ?? event;
-      for (const watcher of [...group.lists()].flat()) this.setBack(watcher, modRevision);
-    }
-    this.overflowed = [];
-  }
-
-  /** Makes a synced watcher read the history from `revision` on. */
+  /** Makes a synced watcher read the history from its first undelivered event on, or else from `revision`. */
   private setBack(watcher: HubWatcher, revision: number): void {
+    const { delivering, gathered } = this.syncedSet.groupOf(watcher) as WatcherGroup<HubWatcher>;
     this.leave(watcher);
-    watcher.next = Math.max(watcher.next, revision);
+    watcher.next = Math.max(watcher.next, (delivering ?? gathered)[0]?.modRevision ?? revision);
     this.toUnsynced(watcher);
   }
 
-  private gatherFor(group: WatcherGroup<HubWatcher>): void {
-    const event = this.gathering as StoredEvent;
-    // Read now: a compaction may take the previous value away before the delivery.
-    if (group.wantPrevious > 0) void event.prevKv;
-    if (group.gathered.length === 0) this.touched.push(group);
-    group.gathered.push(event);
-  }
-
-  /** Gives the synced watchers everything up to the store's revision. */
+  /** Starts to give the synced watchers everything up to the store's revision, unless a delivery is under way. */
   private deliverGathered(): void {
-    if (this.touched.length === 0 || this.closed) return;
+    if (this.touched.length === 0 || this.closed || this.round !== undefined) return;
+    const steps = this.liveDelivery.toGroups(this.touched, this.source.revision);
+    this.round = { steps, first: this.firstGathered };
     this.firstGathered = 0;
-    const { touched } = this;
+    this.gatheredBytes = 0;
     this.touched = [];
-    const { revision } = this.source;
-    this.deliveryDepth++;
+    this.continueRound();
+  }
+
+  private continueRound(): void {
+    this.liveDelivery.beginTurn();
+    let isDone = true;
     try {
-      for (const group of touched) this.deliverToGroup(group, revision + 1);
+      isDone = this.round?.steps.next().done !== false;
     } finally {
-      if (--this.deliveryDepth === 0 && this.touched.length === 0) this.endBorrowing();
+      if (isDone) this.round = undefined;
+      if (!isDone) this.clock.defer(() => this.guarded(() => this.continueRound()));
+      else if (this.touched.length > 0) this.clock.defer(this.deliverLater);
+      this.endBorrowing();
     }
   }
 
+  /** Undelivered events are copied: deliveries may follow each other without a gap, and the cache must get its memory back. */
   private endBorrowing(): void {
-    for (const events of this.borrowing) for (const event of events) event.endBorrowing();
-    this.borrowing = [];
-    this.previousRecords.release();
-  }
-
-  /** Everything below `next` has been gathered for the group. */
-  private deliverToGroup(group: WatcherGroup<HubWatcher>, next: number): void {
-    const { gathered } = group;
-    group.gathered = [];
-    for (let from = 0; from < gathered.length; ) {
-      const to = endOfBatch(gathered, from);
-      const isLast = to === gathered.length;
-      const events = from === 0 && isLast ? gathered : gathered.slice(from, to);
-      const through = isLast ? next - 1 : (gathered[to - 1] as WatchEvent).modRevision;
-      for (const watchers of group.lists()) this.deliverTo(watchers, events, through);
-      from = to;
-    }
-  }
-
-  private deliverTo(watchers: readonly HubWatcher[], events: readonly WatchEvent[], through: number): void {
-    // Copy the list first: a sink call may cancel or pause watchers, which modifies it.
-    const first = events[0] as WatchEvent;
-    const alike: HubWatcher[] = [];
-    let others: HubWatcher[] | undefined;
-    for (const watcher of watchers) {
-      if (!watcher.open) continue;
-      if (watcher.wantsAllFrom(first)) alike.push(watcher);
-      else {
-        others ??= [];
-        others.push(watcher);
+    const { nextDelivery } = this;
+    for (const events of this.borrowing) {
+      for (const event of events) {
+        if (event.modRevision >= nextDelivery) event.keep();
+        else event.endBorrowing();
       }
     }
-    if (alike.length > 0) this.hand(alike, events, through);
-    if (others === undefined) return;
-    for (const watcher of others) {
-      if (!watcher.open) continue;
-      const wanted = events.filter((event) => watcher.wants(event));
-      if (wanted.length > 0) this.hand([watcher], wanted, through);
-    }
-  }
-
-  private hand(watchers: readonly HubWatcher[], events: readonly WatchEvent[], through: number): void {
-    const { sink } = watchers[0] as HubWatcher;
-    if (sink.declines?.(watchers) === true) {
-      for (const watcher of watchers) watcher.next = (events[0] as WatchEvent).modRevision;
-      this.pause(watchers);
-      return;
-    }
-    for (const watcher of watchers) watcher.next = through + 1;
-    this.eventsSent += watchers.length * countEvents(events);
-    if (sink.borrowsEvents !== true) keepAll(events);
-    if (sink.events(watchers, events, through)) return;
-    keepAll(events);
-    this.pause(watchers);
+    this.borrowing = [];
+    this.previousRecords.release();
   }
 
   private pause(watchers: readonly HubWatcher[]): void {
     for (const watcher of watchers) {
       // The sink may have ended it in the call.
       if (!watcher.open) continue;
+      if (!watcher.synced) this.pausedInStep.add(watcher);
       this.leave(watcher);
       watcher.state = WatchState.paused;
       this.paused++;
@@ -371,13 +338,22 @@ export class StoreWatchHub implements WatchHub {
   /** Runs several slices per turn, because one turn can write as many revisions as one slice reads. */
   private syncSlices(): void {
     const untilMs = this.clock.nowMs() + watchSyncMs;
+    this.historyDelivery.beginTurn();
     do {
       if (this.history.isFetching) return;
       this.catchingUp ??= this.catchUp();
       if (this.catchingUp.next().done === true || this.unsynced.size === 0) this.catchingUp = undefined;
-    } while (this.unsynced.size > 0 && this.clock.nowMs() < untilMs);
+    } while (this.unsynced.size > 0 && this.clock.nowMs() < untilMs && !this.historyDelivery.isTurnOver);
     if (this.unsynced.size > 0) this.scheduleSync();
-    else this.lastStep = undefined;
+    else {
+      this.lastStep = undefined;
+      this.pausedInStep.clear();
+      this.watchersPerStep = maxWatchersPerSync;
+    }
+  }
+
+  private isInStep(watcher: HubWatcher): boolean {
+    return watcher.state === WatchState.unsynced && !this.pausedInStep.has(watcher);
   }
 
   /** A step that is abandoned leaves events in its set, so only a completed step puts it back into `lastStep`. */
@@ -392,14 +368,14 @@ export class StoreWatchHub implements WatchHub {
   }
 
   /**
-   * Advances one batch of unsynced watchers by one read of the history. Yields for the disk, and between the parts of a large revision.
+   * Advances one batch of unsynced watchers by one read of the history. Yields for the disk, and between short pieces of work.
    */
   private *catchUp(): Generator<void, void> {
     const { source } = this;
     const batch: HubWatcher[] = [];
     let from = Number.POSITIVE_INFINITY;
     for (const watcher of this.unsynced) {
-      if (batch.length === maxWatchersPerSync) break;
+      if (batch.length === this.watchersPerStep) break;
       batch.push(watcher);
       if (watcher.next < from) from = watcher.next;
     }
@@ -414,6 +390,7 @@ export class StoreWatchHub implements WatchHub {
     }
     if (batch.length === 0) return;
     const { events, through } = yield* this.history.read(from);
+    const reachesEnd = through === source.revision;
     const due = batch.filter((watcher) => watcher.next <= through);
     const members = this.takeSetOf(due);
     const nowMs = this.clock.nowMs();
@@ -423,59 +400,62 @@ export class StoreWatchHub implements WatchHub {
       // A watcher may have been cancelled while the history was fetched.
       for (const watcher of batch) if (this.unsynced.delete(watcher)) this.unsynced.add(watcher);
     }
+    const touched: WatcherGroup<HubWatcher>[] = [];
+    const stepEvents = Math.ceil(maxMatchesPerStep / members.size);
     const large = new LargeRevision(members);
     if (events === undefined) {
       for (let sub = 0; from >= source.compactRevision; ) {
         const portion = yield* this.history.portion(through, sub);
         if (portion.events.length === 0) break;
         yield* this.history.preparePrevious(portion.events, members);
-        large.add(portion.events);
+        for (let at = 0; at < portion.events.length; at += stepEvents) {
+          large.add(portion.events.slice(at, at + stepEvents));
+          yield;
+        }
         sub = portion.nextSub;
+      }
+      large.finish(touched);
+    } else {
+      yield* this.history.preparePrevious(events, members);
+      let matches = 0;
+      for (const event of events) {
+        if (from < source.compactRevision) return;
+        members.visit(event.key, (group) => {
+          matches++;
+          gather(group, event, touched);
+        });
+        if (matches < maxMatchesPerStep) continue;
+        matches = 0;
         yield;
       }
-    } else yield* this.history.preparePrevious(events, members);
+    }
     // Some of the events may have gone meanwhile; the next round cancels these watchers.
     if (from < source.compactRevision) return;
-    // What was gathered for synced watchers goes first: the two must not mix in `touched`.
-    this.deliverGathered();
-    if (events === undefined) this.touched = large.finish();
-    else this.gather(members, events);
-    const { touched } = this;
-    this.touched = [];
-    this.isDeliveringHistory = true;
-    try {
-      for (const group of touched) this.deliverToGroup(group, through + 1);
-    } finally {
-      this.isDeliveringHistory = false;
-    }
+    this.pausedInStep.clear();
+    yield* this.historyDelivery.toGroups(touched, through);
     if (events !== undefined) this.lastStep = { watchers: due, set: members };
     for (const watcher of batch) {
-      if (watcher.state !== WatchState.unsynced) continue;
+      if (!this.isInStep(watcher)) continue;
       if (watcher.next <= through) watcher.next = through + 1;
       if (watcher.next > source.revision) {
         this.unsynced.delete(watcher);
         this.toSynced(watcher);
       }
     }
+    // Under constant writes, only a step that fits one turn ends at the store's revision.
+    if (through === source.revision)
+      this.watchersPerStep = Math.min(2 * this.watchersPerStep, maxWatchersPerSync);
+    else if (reachesEnd) this.watchersPerStep = Math.ceil(batch.length / 2);
   }
 }
 
-function keepAll(events: readonly WatchEvent[]): void {
-  for (const event of events) if (event instanceof StoredEvent) event.keep();
-}
-
-/** The exclusive end index of the batch that starts at `from`: whole revisions of about `watchBatchBytes` in total. */
-function endOfBatch(events: readonly WatchEvent[], from: number): number {
-  let bytes = 0;
-  let to = from;
-  while (to < events.length) {
-    const { modRevision } = events[to] as WatchEvent;
-    while (to < events.length && (events[to] as WatchEvent).modRevision === modRevision) {
-      const event = events[to] as WatchEvent;
-      bytes += (event.runLength === undefined ? event.kv : event.encoded).length;
-      to++;
-    }
-    if (bytes >= watchBatchBytes) break;
-  }
-  return to;
+function gather(
+  group: WatcherGroup<HubWatcher>,
+  event: StoredEvent,
+  touched: WatcherGroup<HubWatcher>[],
+): void {
+  // Read now: a compaction may take the previous value away before the delivery.
+  if (group.wantPrevious > 0) void event.prevKv;
+  if (group.gathered.length === 0) touched.push(group);
+  group.gathered.push(event);
 }

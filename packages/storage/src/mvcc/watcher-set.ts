@@ -22,6 +22,8 @@ export class WatcherGroup<W extends Watching> {
   wantPrevious = 0;
   /** The undelivered events, in revision order. */
   gathered: WatchEvent[] = [];
+  /** The events before those, while some of the watchers have yet to receive them. */
+  delivering: WatchEvent[] | undefined = undefined;
 
   get isEmpty(): boolean {
     return this.#members === undefined;
@@ -35,7 +37,7 @@ export class WatcherGroup<W extends Watching> {
 
   add(watcher: W): void {
     const members = this.#members;
-    const watchers = this.#listOf(watcher.sink);
+    const watchers = this.listOf(watcher.sink);
     watcher.groupIndex = watchers?.length ?? 0;
     if (watchers !== undefined) {
       watcher.watchedKey = (watchers[0] as W).watchedKey;
@@ -51,7 +53,7 @@ export class WatcherGroup<W extends Watching> {
 
   /** Removes in constant time, by moving the sink's last watcher into the gap. */
   remove(watcher: W): void {
-    const watchers = this.#listOf(watcher.sink) as W[];
+    const watchers = this.listOf(watcher.sink) as W[];
     const last = watchers.pop() as W;
     if (last !== watcher) {
       watchers[watcher.groupIndex] = last;
@@ -63,7 +65,7 @@ export class WatcherGroup<W extends Watching> {
     else this.#members = undefined;
   }
 
-  #listOf(sink: WatchSink): W[] | undefined {
+  listOf(sink: WatchSink): W[] | undefined {
     const members = this.#members;
     if (!Array.isArray(members)) return members?.get(sink);
     return (members[0] as W).sink === sink ? members : undefined;
@@ -87,7 +89,7 @@ export class WatcherSet<W extends Watching> {
 
   add(watcher: W): void {
     const { watchedKey: key, watchedEnd: end } = watcher;
-    let group = end === null ? this.exact.get(key) : this.ranges.get(key, end);
+    let group = this.groupOf(watcher);
     if (group === undefined) {
       group = new WatcherGroup();
       if (end === null) this.exact.set(key, group);
@@ -98,10 +100,14 @@ export class WatcherSet<W extends Watching> {
     if (watcher.prevKv) this.wantPrevious++;
   }
 
+  groupOf({ watchedKey: key, watchedEnd: end }: W): WatcherGroup<W> | undefined {
+    return end === null ? this.exact.get(key) : this.ranges.get(key, end);
+  }
+
   /** Removes a watcher that is in the set. */
   remove(watcher: W): void {
     const { watchedKey: key, watchedEnd: end } = watcher;
-    const group = (end === null ? this.exact.get(key) : this.ranges.get(key, end)) as WatcherGroup<W>;
+    const group = this.groupOf(watcher) as WatcherGroup<W>;
     group.remove(watcher);
     if (group.isEmpty) {
       if (end === null) this.exact.delete(key);
