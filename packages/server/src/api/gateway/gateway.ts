@@ -20,6 +20,7 @@ import { sendError } from './http-status.ts';
 import { JSON_BYTES_PER_MESSAGE_BYTE, MAX_JSON_VALUES, MAX_TXN_JSON_VALUES } from './limits.ts';
 import { isGatewayPath, methodAt } from './methods.ts';
 import { RequestFeed } from './request-feed.ts';
+import { WatchJson } from './watch-json.ts';
 
 export interface GatewayOptions {
   /** `--max-request-bytes`. */
@@ -56,6 +57,7 @@ export function createGateway(
   const unaryWork = { slices, memory: responseMemory };
   // A stream fails when a message does not fit, so streams have a budget that large ranges cannot exhaust.
   const streamWork = { slices, memory: new ResponseMemory(MAX_ANSWERS_BYTES) };
+  const watchWork = { ...streamWork, watches: new WatchJson() };
 
   const serveUnary = (
     method: AnyMethodInfo,
@@ -99,7 +101,8 @@ export function createGateway(
     response: HttpResponse,
     deadlineMs: number,
   ): void => {
-    const stream = new HttpServerStream(method, route.counters, request, response, streamWork);
+    const work = method.path === services.Watch.Watch.path ? watchWork : streamWork;
+    const stream = new HttpServerStream(method, route.counters, request, response, work);
     stream.expireAt(clock, deadlineMs);
     stream.begin();
     route.stream?.(stream);

@@ -21,6 +21,7 @@ import { deadlineExceeded } from './deadline.ts';
 import { errorBody, httpStatus, sendError, streamErrorLine } from './http-status.ts';
 import { type JsonWork, JsonWriter } from './json-writer.ts';
 import { JSON_AT_ONCE_BYTES, STREAM_HIGH_WATER_BYTES } from './limits.ts';
+import { splitResponse } from './watch-json.ts';
 
 /** gRPC metadata comes from `Grpc-Metadata-*` headers, and the token from `Authorization`. */
 function metadata(request: HttpRequest, name: string): string | undefined {
@@ -270,7 +271,8 @@ export class HttpServerStream extends HttpCall implements ServerStream {
     if (this.ended || this.cancelled) return true;
     const length = messageLength(message);
     const isSliced = length > JSON_AT_ONCE_BYTES || !this.#writer.isIdle;
-    if (isSliced && !this.#work.memory.tryTake(length)) {
+    const queued = isSliced ? this.#reserve(message, length) : undefined;
+    if (isSliced && queued === undefined) {
       countRefusal('response-buffer');
       this.reject(responseBufferFull.code, responseBufferFull.message);
       return true;
@@ -278,17 +280,35 @@ export class HttpServerStream extends HttpCall implements ServerStream {
     this.sendHeaders();
     this.counters.messagesSent++;
     this.meter?.sent(length);
-    if (isSliced) {
-      this.#buffered += length;
-      this.#writer.write(this.method.response, message, ['{"result":', '}\n'], (isWritten) => {
-        if (isWritten) this.#drained();
-      });
+    if (queued !== undefined) {
+      this.#buffered += queued.bytes;
+      queued.write();
     } else {
-      const line = `{"result":${this.json(message)}}\n`;
+      const { watches } = this.#work;
+      const events = watches && splitResponse(message);
+      const line = watches && events ? watches.line(events) : `{"result":${this.json(message)}}\n`;
       if (!this.response.write(line)) this.#buffered += line.length;
     }
     this.#drainWanted = this.#buffered >= STREAM_HIGH_WATER_BYTES;
     return !this.#drainWanted;
+  }
+
+  /** Charges a message to the memory budget. @returns undefined if it does not fit */
+  #reserve(message: MessageBytes, length: number): { readonly bytes: number; write(): void } | undefined {
+    const { watches, memory } = this.#work;
+    const done = (isWritten: boolean): void => {
+      if (isWritten) this.#drained();
+    };
+    const events = watches && splitResponse(message);
+    if (watches !== undefined && events !== undefined) {
+      const text = watches.reserve(events, memory);
+      return text && { bytes: text.bytes, write: () => this.#writer.writeReserved(text, done) };
+    }
+    if (!memory.tryTake(length)) return undefined;
+    return {
+      bytes: length,
+      write: () => this.#writer.write(this.method.response, message, ['{"result":', '}\n'], done),
+    };
   }
 
   #drained(): void {

@@ -5,18 +5,21 @@ import { type HttpResponse, type MessageBytes, messageLength } from '@quorate/wi
 import type { ResponseMemory } from '../v3/response-memory/response-memory.ts';
 import type { SlicedTask, Slices } from '../v3/sliced-work.ts';
 import { JSON_PIECE_BYTES, KEPT_PART_BYTES } from './limits.ts';
+import type { ReservedLine, WatchJson } from './watch-json.ts';
 
 /** Shared by the large messages of all clients. */
 export interface JsonWork {
   readonly slices: Slices;
   readonly memory: ResponseMemory;
+  /** Set for Watch streams. */
+  readonly watches?: WatchJson;
 }
 
 interface PendingText {
   /** A piece is empty if its step produced no output. */
-  readonly pieces: Iterator<string, void>;
+  readonly pieces: Iterator<string | Uint8Array, unknown>;
   readonly bytes: number;
-  /** Called when the message has been copied; undefined afterwards. */
+  /** Called when the message has been copied or written; undefined afterwards. */
   released: (() => void) | undefined;
   readonly done: (isWritten: boolean) => void;
 }
@@ -71,6 +74,15 @@ export class JsonWriter implements SlicedTask {
       released,
       done,
     };
+    this.#enqueue(text);
+  }
+
+  /** Like `write`, for a watch response. */
+  writeReserved({ pieces, release: released }: ReservedLine, done: PendingText['done']): void {
+    this.#enqueue({ pieces: pieces(this.#beginChunk), bytes: 0, released, done });
+  }
+
+  #enqueue(text: PendingText): void {
     this.#texts.push(text);
     if (this.#state !== 'idle') return;
     this.#state = 'writing';

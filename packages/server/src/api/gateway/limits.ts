@@ -18,6 +18,9 @@ export const JSON_AT_ONCE_BYTES = 64 * 1024;
 /** Larger ones are converted in pieces of this size, so that they do not block the event loop. */
 export const JSON_PIECE_BYTES = 4 * 1024;
 
+/** Lines of watch events that are kept for the next watchers, which differ in their filters and in `prev_kv`. */
+export const RECENT_WATCH_LINES = 6;
+
 /** Response parts below this size must be copied, because they may change once `reply` returns (see `MessageBytes` in wire). */
 export const KEPT_PART_BYTES = 4096;
 

@@ -23,7 +23,9 @@ test('a batch is encoded once for all watchers that get the same events, up to t
       Buffer.from(cache.get(events, withPrev)).toString(),
     );
     assert.equal(encoded.join(), withPrev ? 'AB,AA,A' : 'ab,aa,a');
-    assert.equal(cache.getParts([a, b], withPrev)[1], withPrev ? b.encodedWithPrev : b.encoded);
+    const large = run('c'.repeat(4096));
+    const [part] = new EventsPartCache(5000).getParts([large, b], withPrev);
+    assert.equal(part, withPrev ? large.encodedWithPrev : large.encoded);
     for (const method of ['get', 'getParts'] as const)
       assert.throws(() => cache[method]([a, b, a], withPrev), answerTooLarge);
     assert.deepEqual(

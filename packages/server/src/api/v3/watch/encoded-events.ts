@@ -4,6 +4,13 @@ import { eventFieldSize, type WatchEvent, writeEventField } from '@quorate/stora
 import type { ServerStream } from '@quorate/wire';
 import { answerTooLarge } from '../../../state/apply/range.ts';
 
+/** A batch below this size is encoded in reused memory, and a larger one in shared pieces. */
+const reusedBatchBytes = 64 * 1024;
+/** A piece ends once it has this size, at which transports queue it by reference. */
+const pieceBytes = 4 * 1024;
+/** Filters and ranges may make different pieces start with one event. */
+const maxPiecesPerEvent = 4;
+
 /** The encoded fields of events[from, to). @throws EtcdError answerTooLarge if they exceed `maxBytes` */
 export function layOutEvents(
   events: readonly WatchEvent[],
@@ -34,7 +41,14 @@ export function takeAtLeast(events: readonly WatchEvent[], withPrev: boolean, by
   return size >= bytes;
 }
 
+interface Piece {
+  readonly events: readonly WatchEvent[];
+  readonly bytes: Uint8Array;
+}
+
 class EncodedBatch {
+  /** By their first event. They never change, and last as long as any watcher may still get that event. */
+  readonly pieces = new WeakMap<WatchEvent, Piece[]>();
   events: readonly WatchEvent[] | undefined = undefined;
   bytes = emptyBytes;
   readonly memory = new Scratch();
@@ -82,14 +96,30 @@ export class EventsPartCache {
     }
   }
 
-  /** The same bytes as `get`, but runs are not copied: a large revision may take gigabytes. @throws EtcdError answerTooLarge */
+  /** The same bytes as `get`, but in pieces if they are many: a revision may take gigabytes. @throws EtcdError answerTooLarge */
   getParts(events: readonly WatchEvent[], withPrev: boolean): Uint8Array[] {
-    if (!events.some(isRun)) return [this.get(events, withPrev)];
+    const last = withPrev ? this.#withPrev : this.#plain;
+    if (events === last.events || !(events.some(isRun) || takeAtLeast(events, withPrev, reusedBatchBytes)))
+      return [this.get(events, withPrev)];
     if (takeAtLeast(events, withPrev, this.#maxBytes + 1)) throw refusedBy('response-size', answerTooLarge);
-    return events.map((event, at) => {
-      if (!isRun(event)) return layOutEvents(events, withPrev, at, at + 1);
-      return withPrev ? event.encodedWithPrev : event.encoded;
-    });
+    return this.getPieces(events, withPrev);
+  }
+
+  /** Batches share the pieces that they have in common, so slow clients do not hold a copy each. */
+  getPieces(events: readonly WatchEvent[], withPrev: boolean): Uint8Array[] {
+    const { pieces } = withPrev ? this.#withPrev : this.#plain;
+    const parts: Uint8Array[] = [];
+    for (let at = 0; at < events.length; ) {
+      const known = pieces.get(events[at]!) ?? [];
+      let piece = known.find((one) => one.events.every((event, offset) => event === events[at + offset]));
+      if (piece === undefined) {
+        piece = makePiece(events, withPrev, at, pieces);
+        pieces.set(events[at]!, [...known.slice(0, maxPiecesPerEvent - 1), piece]);
+      }
+      parts.push(piece.bytes);
+      at += piece.events.length;
+    }
+    return parts;
   }
 
   /** Releases the cached batch, which may be large. Called when the last watch stream closes. */
@@ -97,6 +127,25 @@ export class EventsPartCache {
     this.#plain = new EncodedBatch();
     this.#withPrev = new EncodedBatch();
   }
+}
+
+/** It ends before a known piece, so batches that start at different events share the rest. A large run is not copied. */
+function makePiece(
+  all: readonly WatchEvent[],
+  withPrev: boolean,
+  from: number,
+  known: EncodedBatch['pieces'],
+): Piece {
+  const first = all[from]!;
+  let to = from + 1;
+  for (
+    let size = eventFieldSize(first, withPrev);
+    size < pieceBytes && to < all.length && !known.has(all[to]!);
+  )
+    size += eventFieldSize(all[to++]!, withPrev);
+  const events = all.slice(from, to);
+  if (events.length > 1 || !isRun(first)) return { events, bytes: layOutEvents(events, withPrev) };
+  return { events, bytes: withPrev ? first.encodedWithPrev : first.encoded };
 }
 
 /** Whether two arrays hold the same events. Watchers that are catching up each have their own array. */

@@ -2,14 +2,14 @@
 //
 // A blocked stream holds at most one more batch per watcher, by reference to the shared events, and tells the hub to
 // pause those watchers. They catch up from history once the stream has drained. Beyond `maxHeldEvents`, it declines that batch too.
-import { type EtcdError, equalBytes, keyFromLatin1 } from '@quorate/base';
+import { type EtcdError, equalBytes, keyFromLatin1, type TurnBudget } from '@quorate/base';
 import { countEvents, eventFieldSize, type WatchEvent, type Watcher } from '@quorate/storage';
-import type { ServerStream } from '@quorate/wire';
+import { messageLength, type ServerStream } from '@quorate/wire';
 import type { Caller } from '../../dispatch/caller.ts';
 import type { V3Context } from '../context.ts';
 import { maxHeldEvents, requestOverheadBytes } from '../limits.ts';
 import { refusalOf } from '../mvcc-errors.ts';
-import { type EventsPartCache, layOutEvents, takeAtLeast } from './encoded-events.ts';
+import { type EventsPartCache, takeAtLeast } from './encoded-events.ts';
 import { RepeatedMessage } from './repeated-message.ts';
 import type { StreamWatcher } from './stream-watcher.ts';
 import { type Control, controlBody, isAlike } from './watch-response.ts';
@@ -23,6 +23,8 @@ interface SenderOwner {
 
 export interface SharedBySenders {
   readonly parts: EventsPartCache;
+  /** For the work that the hub does not pace. */
+  readonly budget: TurnBudget;
   /** Of all held batches. */
   heldEvents: number;
 }
@@ -231,9 +233,7 @@ export class WatchSender {
     }
     const parts = this.#partsOf(events, prevKv);
     if (parts === undefined) return;
-    let bytes = 0;
-    for (const part of parts) bytes += part.length;
-    this.#countSent(state, bytes);
+    this.#countSent(state, messageLength(parts));
     const isOpen = this.#shared.parts.send(
       this.#stream,
       [header, keyFromLatin1(state.idField), ...parts],
@@ -267,10 +267,10 @@ export class WatchSender {
         if (size >= maxBytes) break;
         to++;
       }
-      const part = layOutEvents(events, prevKv, from, to);
+      const parts = this.#shared.parts.getPieces(events.slice(from, to), prevKv);
       const last = to === events.length;
-      this.#countSent(state, part.length);
-      const open = this.#stream.send(last ? [header, idField, part] : [header, idField, fragmentTrue, part]);
+      this.#countSent(state, messageLength(parts));
+      const open = this.#stream.send([header, idField, ...(last ? [] : [fragmentTrue]), ...parts]);
       from = to;
       if (open) continue;
       this.#block();
@@ -297,6 +297,12 @@ export class WatchSender {
   }
 
   #drained(): void {
+    const { budget } = this.#shared;
+    if (this.#held.length === 0 || budget.admits()) this.#unblock();
+    else budget.wait(() => this.#unblock());
+  }
+
+  #unblock(): void {
     if (!this.#blocked || this.#ended) return;
     this.#blocked = false;
     const { watchHub } = this.#context.member.kv;

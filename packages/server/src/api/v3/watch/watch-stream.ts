@@ -27,6 +27,7 @@ import { noWatchId, watchIdField } from './watch-response.ts';
 import { type SharedBySenders, WatchSender } from './watch-sender.ts';
 
 const firstKey = Uint8Array.of(0);
+const watchersPerStep = 256;
 
 /** What a stream needs to continue after a snapshot. */
 export interface CarriedWatches {
@@ -146,7 +147,7 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
   // ------------------------------------------------------------------------------------------------ from the hub
 
   events(watchers: readonly Watcher[], events: readonly WatchEvent[], revision: number): boolean {
-    return this.#sender.sendBatch(watchers, events, revision);
+    return this.#ended || this.#sender.sendBatch(watchers, events, revision);
   }
 
   declines(watchers: readonly Watcher[]): boolean {
@@ -154,6 +155,7 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
   }
 
   compacted(watcher: Watcher, compactRevision: number): void {
+    if (this.#ended) return;
     const state = watcher.data as StreamWatcher;
     this.#remove(state);
     // Go etcd leaves the revision out of this header, and gives no cancel_reason.
@@ -314,12 +316,17 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
   }
 
   #notifyProgress(): void {
-    for (const state of this.#watchers.values()) {
-      if (!state.progressNotify) continue;
+    this.#forEachInSteps((state) => {
+      if (!state.progressNotify || this.#watchers.get(state.idField) !== state) return;
       const due = state.progressDue;
       state.progressDue = true;
       if (due) this.#sendProgress(state);
-    }
+    });
+  }
+
+  /** Visits the current watchers, over several turns if there are very many. */
+  #forEachInSteps(visit: (state: StreamWatcher) => void): void {
+    this.#service.budget.run(visitInSteps([...this.#watchers.values()], visit));
   }
 
   #sendProgress(state: StreamWatcher): void {
@@ -338,7 +345,7 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
     this.#ended = true;
     this.#sender.close();
     const { watchHub } = this.#context.member.kv;
-    for (const state of this.#watchers.values()) watchHub.cancel(state.watcher as Watcher);
+    this.#forEachInSteps((state) => watchHub.cancel(state.watcher as Watcher));
     this.#context.options.observer?.watchers(-this.#watchers.size);
     this.#watchers.clear();
     this.#progressTimer?.cancel();
@@ -348,6 +355,17 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
     this.#context.waits.delete(this.#stop);
     this.#context.activity.watcherSources.delete(this);
     this.#service.closed(this);
+  }
+}
+
+function* visitInSteps(
+  states: readonly StreamWatcher[],
+  visit: (state: StreamWatcher) => void,
+): Generator<void> {
+  let visited = 0;
+  for (const state of states) {
+    visit(state);
+    if (++visited % watchersPerStep === 0) yield;
   }
 }
 

@@ -1,4 +1,4 @@
-import { countRefusal } from '@quorate/base';
+import { countRefusal, TurnBudget } from '@quorate/base';
 import { hasRoomToWait, noRoomForWatch } from '../../../contracts/memory.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';
@@ -16,6 +16,7 @@ export function registerWatch(dispatcher: Dispatcher, context: V3Context<'kv' | 
   };
   const service: WatchService = {
     parts: new EventsPartCache(context.options.maxAnswerBytes),
+    budget: new TurnBudget(context.options.clock),
     heldEvents: 0,
     opened(stream) {
       if (streams.size === 0) unsubscribe = context.auth.onChange(cancelRevoked);
