@@ -62,3 +62,6 @@ export const MAX_CACHE_BYTES = 64 * MIB;
 export const MAX_DISCOVERY_SIZE = 255;
 /** Largest request body that the discovery service accepts. */
 export const MAX_DISCOVERY_BODY_BYTES = 8 * KIB;
+
+/** A watch response of this size is delivered over several turns if necessary. Smaller ones gain more from sharing socket writes. */
+export const PACED_WATCH_RESPONSE_BYTES = 4 * 1024;

@@ -21,12 +21,12 @@ interface Renewal {
 }
 
 export class LeaseHub implements Hub {
-  readonly #stream: HubStream;
+  readonly #stream: Omit<HubStream, 'pause'>;
   readonly #clients = new Set<Client>();
   /** By lease ID, in the order sent. */
   readonly #renewals = new Map<bigint, Renewal>();
 
-  constructor(stream: HubStream) {
+  constructor(stream: Omit<HubStream, 'pause'>) {
     this.#stream = stream;
   }
 

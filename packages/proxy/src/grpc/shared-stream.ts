@@ -24,6 +24,8 @@ export interface Hub {
 export interface HubStream {
   /** Does nothing while no stream is open: `onOpen` follows. */
   send(message: Uint8Array): void;
+  /** Holds back the messages of the current stream. @returns the function that resumes them */
+  pause(): () => void;
   /** Call when the last client has left. */
   close(): void;
 }
@@ -92,6 +94,14 @@ class SharedStream<T extends Hub> implements HubStream {
 
   send(message: Uint8Array): void {
     this.#stream?.send(message);
+  }
+
+  pause(): () => void {
+    const stream = this.#stream;
+    stream?.pause();
+    return () => {
+      if (this.#stream === stream) stream?.resume();
+    };
   }
 
   close(): void {

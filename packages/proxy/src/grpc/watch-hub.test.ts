@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { DELIVERY_TURN_RECEIVERS } from '@quorate/base';
 import { type MessageInit, WatchRequest, WatchResponse } from '@quorate/proto';
 import fc from 'fast-check';
-import { MAX_WATCH_BUFFER_BYTES } from '../limits.ts';
+import { MAX_WATCH_BUFFER_BYTES, PACED_WATCH_RESPONSE_BYTES } from '../limits.ts';
 import { type FakeStream, fakeStream } from '../testing/fake-stream.ts';
 import { Namespace } from './namespace.ts';
 import { WatchHub } from './watch-hub.ts';
@@ -14,12 +16,22 @@ function revisions(first: number, last: number): number[] {
 /** A hub with a member on which every revision changes the watched key. The test decides when the member acts. */
 class World {
   revision = 1;
+  isPaused = false;
   requests: WatchRequest[] = [];
   /** The next revision of each watch on the member. */
   readonly watches = new Map<number, number>();
   readonly clients: { stream: FakeStream; startRevision: number }[] = [];
   readonly hub = new WatchHub(
-    { send: (message) => this.requests.push(WatchRequest.decode(message)), close: () => {} },
+    {
+      send: (message) => this.requests.push(WatchRequest.decode(message)),
+      close: () => {},
+      pause: () => {
+        this.isPaused = true;
+        return () => {
+          this.isPaused = false;
+        };
+      },
+    },
     { namespace: new Namespace(''), fragmentBytes: 1000, onCoalesced: () => {} },
   );
   #nextId = 0;
@@ -154,4 +166,21 @@ test('a client with a suspended watcher is not told that it is up to date', () =
   world.settle();
   world.respond({ watchId: -1 });
   assert.equal(stream.sent.length, 1);
+});
+
+test('a large response reaches many watchers over several turns, and once even if the member is lost meanwhile', async () => {
+  for (const losesMember of [false, true]) {
+    const world = new World();
+    const streams = Array.from({ length: DELIVERY_TURN_RECEIVERS + 50 }, () => world.watch(0));
+    world.settle();
+    const kv = { modRevision: ++world.revision, value: Buffer.alloc(PACED_WATCH_RESPONSE_BYTES) };
+    world.respond({ watchId: 0, events: [{ kv }] });
+    assert.deepEqual([world.isPaused, streams[0]?.sent.length, streams.at(-1)?.sent.length], [true, 2, 1]);
+    if (losesMember) {
+      world.reconnect();
+      world.settle();
+    }
+    while (world.isPaused) await nextTurn();
+    for (const stream of streams) assert.equal(received(stream).flatMap(({ events }) => events).length, 1);
+  }
 });

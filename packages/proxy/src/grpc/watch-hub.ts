@@ -1,10 +1,10 @@
 // Coalesces the watches of one identity. Every new watcher first gets its own feed, so the member validates it, checks
 // its permission and fixes its start revision. It then moves to an equivalent feed that has not passed its position.
-import { GrpcCode, StringMap } from '@quorate/base';
+import { GrpcCode, StringMap, systemClock, TurnBudget } from '@quorate/base';
 import { ROLLED_BACK, WatchCreations } from '@quorate/client/internal';
 import { type ResponseHeader, WatchRequest, WatchResponse } from '@quorate/proto';
 import type { ServerStream } from '@quorate/wire';
-import { COALESCE_LAG_REVISIONS } from '../limits.ts';
+import { COALESCE_LAG_REVISIONS, PACED_WATCH_RESPONSE_BYTES } from '../limits.ts';
 import type { Namespace } from './namespace.ts';
 import type { Hub, HubStream } from './shared-stream.ts';
 import type { MemberCaller } from './upstream.ts';
@@ -21,6 +21,9 @@ export interface WatchHubOptions {
   /** Counts events that were delivered without the member sending them again. */
   readonly onCoalesced: (events: number) => void;
 }
+
+/** Shared by all hubs, because they share the event loop. */
+const budget = new TurnBudget(systemClock);
 
 export class WatchHub implements Hub, SessionHub {
   header: ResponseHeader | undefined;
@@ -112,7 +115,10 @@ export class WatchHub implements Hub, SessionHub {
   }
 
   onMessage(message: Uint8Array): void {
-    const response = WatchResponse.decode(this.#options.namespace.response(WatchResponse, message));
+    const isPaced = message.length >= PACED_WATCH_RESPONSE_BYTES;
+    // The response has views into these bytes, and a paced one may outlive this call.
+    const bytes = isPaced ? Buffer.from(message) : message;
+    const response = WatchResponse.decode(this.#options.namespace.response(WatchResponse, bytes));
     const feed = response.created ? this.#creations.take(response) : this.#feeds.get(response.watchId);
     this.header = response.header;
     this.#continuity.onResponse(response);
@@ -120,7 +126,7 @@ export class WatchHub implements Hub, SessionHub {
       if (response.watchId === Number(NO_WATCH_ID) && !response.canceled) this.#progress.onResponse(response);
     } else if (response.created) this.#onCreated(feed, response);
     else if (response.canceled || response.compactRevision !== 0) this.#onCanceled(feed, response);
-    else this.#onEvents(feed, response);
+    else this.#deliver(this.#onEvents(feed, response, isPaced));
     if (response.created) this.#creations.sendQueued();
   }
 
@@ -173,8 +179,15 @@ export class WatchHub implements Hub, SessionHub {
     this.attach(unaffected);
   }
 
-  /** A response without events is a progress notification. */
-  #onEvents(feed: Feed, response: WatchResponse): void {
+  /** The member's next response waits until every watcher has got this one. */
+  #deliver(turns: Generator<void>, resume?: () => void): void {
+    if (turns.next().done === true) return void resume?.();
+    const resumeLater = resume ?? this.#stream.pause();
+    budget.wait(() => this.#deliver(turns, resumeLater));
+  }
+
+  /** A response without events is a progress notification. Yields when the budget of the turn is spent. */
+  *#onEvents(feed: Feed, response: WatchResponse, isPaced: boolean): Generator<void> {
     const memberRevision = response.header?.revision ?? 0;
     const nextRevision = (response.events.at(-1)?.kv?.modRevision ?? memberRevision) + 1;
     const shared = new SharedResponse(response, this.#options.fragmentBytes);
@@ -191,10 +204,15 @@ export class WatchHub implements Hub, SessionHub {
       for (const body of shared.messagesFor(watcher)) client.deliver(watcher, body);
       watcher.nextRevision = nextRevision;
       receivers++;
+      if (!isPaced || receivers === feed.watchers.size || budget.admits()) continue;
+      yield;
+      // Its watchers have left, or continue from their own positions on a new stream.
+      if (this.#feeds.get(response.watchId) !== feed) return;
     }
     feed.nextRevision = Math.max(feed.nextRevision, nextRevision);
     if (receivers > 1) this.#options.onCoalesced((receivers - 1) * response.events.length);
-    if (receivers > 0 && memberRevision - nextRevision < COALESCE_LAG_REVISIONS) this.#coalesce(feed);
+    if (receivers > 0 && feed.watchers.size > 0 && memberRevision - nextRevision < COALESCE_LAG_REVISIONS)
+      this.#coalesce(feed);
   }
 
   /** A progress response covers only the feeds that existed when it was requested. */
