@@ -24,9 +24,13 @@ export class V2Watcher {
   readonly startIndex: number;
   /** Called from within the store's write; must not call back into the store. */
   onReady: (() => void) | undefined = undefined;
+  /** Set by an owner that has put off taking events. It is called in time for it to take them, so that the delay ends no watch. */
+  onUrgent: (() => void) | undefined = undefined;
   /** Why the watch ended, where there is a reason to give. */
   error: V2Error | undefined = undefined;
   #ended = false;
+  /** It varies, so that one write is not urgent for all watchers. */
+  readonly #urgentEvents: number;
   #buffer: V2Event[] = [];
   readonly #detach: (watcher: V2Watcher) => void;
   /** Holds this watcher while events wait in its buffer. */
@@ -40,7 +44,9 @@ export class V2Watcher {
     startIndex: number,
     detach: (watcher: V2Watcher) => void,
     lagging?: Set<V2Watcher>,
+    ordinal = 0,
   ) {
+    this.#urgentEvents = watcherBufferCapacity - (ordinal % (watcherBufferCapacity / 2));
     this.key = key;
     this.recursive = recursive;
     this.stream = stream;
@@ -71,6 +77,7 @@ export class V2Watcher {
   /** Gives the watch up: no further call of `onReady`, waiting events are dropped. */
   remove(): void {
     this.onReady = undefined;
+    this.onUrgent = undefined;
     this.#buffer = [];
     this.#lagging?.delete(this);
     this.end(undefined);
@@ -78,6 +85,7 @@ export class V2Watcher {
 
   /** @internal If an event up to `index` still waits, drops the buffer and ends the watch with error 401. */
   evictUpTo(index: number, storeIndex: number): void {
+    if ((this.#buffer[0]?.node.modifiedIndex ?? 0) <= index) this.onUrgent?.();
     const oldest = this.#buffer[0]?.node.modifiedIndex;
     if (oldest === undefined || oldest > index) return;
     countRefusal('v2-events');
@@ -102,6 +110,8 @@ export class V2Watcher {
 
   /** @internal Puts an event in the buffer; one too many ends the watch instead. */
   push(event: V2Event): void {
+    if (this.buffered >= this.#urgentEvents) this.onUrgent?.();
+    if (this.#ended) return;
     if (this.buffered >= watcherBufferCapacity) {
       countRefusal('v2-events');
       this.end(undefined);
@@ -164,6 +174,7 @@ export class WatcherHub {
       storeIndex,
       this.#detach,
       this.#lagging,
+      this.#count,
     );
     while (found !== undefined) {
       watcher.replay(found);
@@ -240,7 +251,7 @@ export class WatcherHub {
     history.limitTo(this.#historyBytes);
     this.history = history;
     const waiting: V2Watcher[] = [];
-    for (const watchers of this.#byPath.values()) waiting.push(...watchers);
+    for (const watchers of this.#byPath.values()) for (const watcher of watchers) waiting.push(watcher);
     for (const watcher of waiting) {
       let from = Math.max(watcher.sinceIndex, seenIndex + 1);
       while (!watcher.ended) {

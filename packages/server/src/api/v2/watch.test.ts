@@ -4,7 +4,7 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errors } from '@quorate/base';
-import { permanent } from '@quorate/v2store';
+import { permanent, type V2Watcher } from '@quorate/v2store';
 import { DirectMember, listenDirect } from './testing/direct-member.ts';
 import { exchange } from './testing/raw-http.ts';
 
@@ -274,3 +274,29 @@ test('every kind of answer carries the common headers', async () => {
     server.closeAllConnections();
   }
 });
+
+test('events reach many watchers over several turns, and a burst ends no watch that waits for its turn', () =>
+  withMember(async (member, port) => {
+    const watchers: V2Watcher[] = [];
+    const watch = member.store.watch.bind(member.store);
+    member.store.watch = (...query) => watchers[watchers.push(watch(...query) as V2Watcher) - 1] as V2Watcher;
+    const responses = await Promise.all([1, 2, 3].map(() => open(port, '/v2/keys/a?wait=true&stream=true')));
+    let nowMs = 0;
+    member.nowMs = () => (nowMs += 20);
+    put(member, '/1/a');
+    assert.deepEqual(
+      watchers.map(({ buffered }) => buffered),
+      [0, 1, 1],
+    );
+    for (let count = 1; count < 120; count++) put(member, '/1/a');
+    assert.ok(watchers.every(({ ended }) => !ended));
+    for (const response of responses) {
+      let text = '';
+      while (text.split('\n').length <= 120) text += await nextChunk(response);
+      const indexes = text.split('\n', 120).map((line) => JSON.parse(line).node.modifiedIndex);
+      assert.deepEqual(
+        indexes,
+        indexes.map((_, at) => indexes[0] + at),
+      );
+    }
+  }));

@@ -1,6 +1,6 @@
 // A watch over HTTP. Sends the headers immediately, then one JSON line per event, with backpressure.
 
-import type { EtcdError } from '@quorate/base';
+import { type EtcdError, TurnBudget } from '@quorate/base';
 import { eventJson, type V2Error, type V2Event, type V2Watcher } from '@quorate/v2store';
 import type { OpenWatcher, WatcherSource } from '../dispatch/activity/recorder.ts';
 import type { V2Call, V2Response } from '../dispatch/v2-call.ts';
@@ -10,18 +10,47 @@ import type { V2Needs } from './needs.ts';
 import { keyErrorJson, keyErrorOf } from './respond.ts';
 import { PacedWriter, type Transfers } from './transfers.ts';
 
-// Caches the last event's JSON, because many watchers receive the same event consecutively.
-let lastEvent: V2Event | undefined;
-let lastText: string | Uint8Array = '';
+type Line = string | Uint8Array;
 
-function eventLine(event: V2Event): string | Uint8Array {
-  if (event !== lastEvent) {
-    lastText = `${eventJson(event, keysNamespace.length)}\n`;
-    if (lastText.length > transferPieceBytes) lastText = Buffer.from(lastText);
-    lastEvent = event;
+const maxCachedLineBytes = 4 * 2 ** 20;
+
+/** What the watches of a member share: a time budget, and the JSON of recent events. */
+class Delivery {
+  readonly budget: TurnBudget;
+  #lastEvent: V2Event | undefined;
+  #lastLine: Line = '';
+  /** Only for watchers that have several events to send. Otherwise, they all get the same event consecutively. */
+  #backlog = new WeakMap<V2Event, Line>();
+  #backlogBytes = 0;
+
+  constructor(needs: V2Needs) {
+    this.budget = new TurnBudget(needs);
   }
-  return lastText;
+
+  lineOf(event: V2Event, isBacklog: boolean): Line {
+    if (event === this.#lastEvent && !isBacklog) return this.#lastLine;
+    const known = this.#backlog.get(event);
+    if (known !== undefined) return known;
+    if (event !== this.#lastEvent) {
+      const text = `${eventJson(event, keysNamespace.length)}\n`;
+      this.#lastLine = text.length > transferPieceBytes ? Buffer.from(text) : text;
+      this.#lastEvent = event;
+    }
+    if (isBacklog) this.#remember(event, this.#lastLine);
+    return this.#lastLine;
+  }
+
+  #remember(event: V2Event, line: Line): void {
+    if (this.#backlogBytes > maxCachedLineBytes) {
+      this.#backlog = new WeakMap();
+      this.#backlogBytes = 0;
+    }
+    this.#backlog.set(event, line);
+    this.#backlogBytes += line.length;
+  }
 }
+
+const deliveries = new WeakMap<V2Needs, Delivery>();
 
 /** Returns an error if the client has lost permission to read the watched key. */
 type Recheck = () => EtcdError | undefined;
@@ -45,16 +74,19 @@ export function serveWatch(
     'X-Raft-Term': needs.term(),
   });
   response.flushHeaders();
-  new WatchResponse(transfers, call, watcher, recheck, needs.activity?.watcherSources).begin();
+  const delivery = deliveries.get(needs) ?? new Delivery(needs);
+  deliveries.set(needs, delivery);
+  new WatchResponse(delivery, transfers, call, watcher, recheck, needs.activity?.watcherSources).begin();
 }
 
 /** Completes the responses of all v2 watches, after which their clients ask again on the same connections. */
 export function endWatches(sources: Iterable<WatcherSource>): void {
-  for (const source of sources) if (source instanceof WatchResponse) source.end(undefined);
+  for (const source of sources) if (source instanceof WatchResponse) source.complete();
 }
 
 /** Moves events from a watcher to a client at the client's pace. */
 class WatchResponse implements WatcherSource {
+  readonly #delivery: Delivery;
   readonly #call: V2Call;
   readonly #registry: Set<WatcherSource> | undefined;
   readonly #response: V2Response;
@@ -63,8 +95,10 @@ class WatchResponse implements WatcherSource {
   readonly #writer: PacedWriter;
   #blocked = false;
   #finished = false;
+  #isQueued = false;
 
   constructor(
+    delivery: Delivery,
     transfers: Transfers,
     call: V2Call,
     watcher: V2Watcher,
@@ -72,6 +106,7 @@ class WatchResponse implements WatcherSource {
     registry: Set<WatcherSource> | undefined,
   ) {
     const { response } = call;
+    this.#delivery = delivery;
     this.#call = call;
     this.#registry = registry;
     this.#recheck = recheck;
@@ -79,7 +114,7 @@ class WatchResponse implements WatcherSource {
     this.#watcher = watcher;
     this.#writer = new PacedWriter(transfers, response, () => {
       this.#blocked = false;
-      this.#pump();
+      this.#pumpInTurn();
     });
   }
 
@@ -95,8 +130,27 @@ class WatchResponse implements WatcherSource {
     // The client may have left while its password was verified.
     if (this.#response.destroyed) this.#finish();
     this.#response.on('close', () => this.#finish());
-    this.#watcher.onReady = () => this.#pump();
+    this.#watcher.onReady = () => this.#pumpInTurn();
+    if (this.#watcher.buffered > 0) this.#pumpInTurn();
+    else this.#pump();
+  }
+
+  complete(): void {
     this.#pump();
+    if (!this.#finished) this.end(undefined);
+  }
+
+  #pumpInTurn(): void {
+    const { budget } = this.#delivery;
+    if (this.#isQueued || this.#blocked) return;
+    if (budget.admits()) return void this.#pump();
+    this.#isQueued = true;
+    this.#watcher.onUrgent = () => this.#pump();
+    budget.wait(() => {
+      this.#isQueued = false;
+      this.#watcher.onUrgent = undefined;
+      this.#pump();
+    });
   }
 
   #pump(): void {
@@ -105,7 +159,8 @@ class WatchResponse implements WatcherSource {
       if (event === undefined) break;
       const denial = this.#recheck();
       if (denial !== undefined) this.end(keyErrorOf(denial));
-      else if (!this.#writer.write(eventLine(event))) this.#blocked = true;
+      else if (!this.#writer.write(this.#delivery.lineOf(event, this.#watcher.buffered > 0)))
+        this.#blocked = true;
     }
     if (this.#finished || this.#blocked || !this.#watcher.ended || this.#watcher.buffered > 0) return;
     this.end(this.#watcher.error);
