@@ -61,6 +61,7 @@ function isAnswering(path: string): boolean {
   const worker = new Worker(source, {
     eval: true,
     execArgv: [],
+    env: {},
     workerData: { path, cell },
     stdout: false,
     stderr: false,

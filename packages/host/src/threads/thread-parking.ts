@@ -2,6 +2,7 @@
 // happens during one of its calls, so the threads are first parked: they block at a safe point until they are terminated.
 import { parentPort, Worker, type WorkerOptions, workerData } from 'node:worker_threads';
 import { hostProcess } from '../runtime/host-process.ts';
+import { hidePreloads } from './preloads.ts';
 import { isPauseRequest, pauseFor } from './thread-pause.ts';
 import { deletedDirectoryFlags } from './working-directory.ts';
 
@@ -28,7 +29,12 @@ export class ManagedWorker extends Worker {
     shared[Field.isCommand] = Number(isCommand);
     // The flags of the process, such as loaders and profilers, are not meant for this thread.
     const execArgv = deletedDirectoryFlags();
-    super(url, { execArgv, ...options, workerData: { ...options.workerData, quorateThread: shared } });
+    const restorePreloads = isCommand ? undefined : hidePreloads();
+    try {
+      super(url, { execArgv, ...options, workerData: { ...options.workerData, quorateThread: shared } });
+    } finally {
+      restorePreloads?.();
+    }
     if (workers.set(this, shared).size === 1) hostProcess().on('exit', parkWorkers);
   }
 

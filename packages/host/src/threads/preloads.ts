@@ -1,0 +1,38 @@
+// Keeps an application's preloads out of a member's threads. Each thread would run them again, and an agent that opens a port then fails.
+import { hostProcess } from '../runtime/host-process.ts';
+
+/** Node.js splits the variable at spaces outside double quotes, and a backslash escapes only inside them. */
+const WORD = /(?:[^ "]|"(?:\\.|[^"\\])*")+/g;
+const PRELOAD = /^(?:-r|--require|--import|--(?:experimental[-_])?loader)(=|$)/;
+/** Without Yarn's Plug'n'Play, a thread finds neither its own file nor the addons. */
+const PLUG_AND_PLAY = /\.pnp\.(c?js|loader\.mjs)"?$/;
+
+/** A thread copies the real environment, even after a test has assigned another object to `process.env`. */
+const environment = /* @__PURE__ */ (() => hostProcess().env)();
+
+export function removePreloads(nodeOptions: string): string {
+  const words: string[] = nodeOptions.match(WORD) ?? [];
+  const kept: string[] = [];
+  for (let word = words.shift(); word !== undefined; word = words.shift()) {
+    const preload = PRELOAD.exec(word.replaceAll('"', ''));
+    const option = preload?.[1] === '' ? `${word} ${words.shift()}` : word;
+    if (preload === null || PLUG_AND_PLAY.test(option)) kept.push(option);
+  }
+  return kept.join(' ');
+}
+
+/**
+ * For the duration of a Worker's constructor. Its option `env` is no substitute, because Node.js then refuses the flags in NODE_OPTIONS
+ * that apply to a whole process, such as `--use-openssl-ca`.
+ * @returns a function that restores the variable
+ */
+export function hidePreloads(): (() => void) | undefined {
+  if ('deno' in process.versions) return undefined;
+  const given = environment['NODE_OPTIONS'] ?? '';
+  const kept = removePreloads(given);
+  if (kept === given) return undefined;
+  environment['NODE_OPTIONS'] = kept;
+  return () => {
+    environment['NODE_OPTIONS'] = given;
+  };
+}
