@@ -6,6 +6,7 @@ const MODULE = new URL('./heap-room.js', import.meta.url).href;
 const PROGRAM = `
   import { setImmediate, setTimeout } from 'node:timers/promises';
   const { HeapRoom } = await import(process.argv[1]);
+  process.on('warning', () => process.exit(1));
   const room = new HeapRoom();
   const kept = [];
   // Each array takes 64 KiB, so only three fit a page, and 48 MiB fit the heap. Half of them are garbage.
@@ -19,15 +20,7 @@ const PROGRAM = `
 
 for (const flag of ['--expose-gc', '--no-expose-gc']) {
   test(`with ${flag}, the room ends before the heap does, and returns when objects are dropped`, () => {
-    const args = [
-      flag,
-      '--no-warnings',
-      '--max-old-space-size=64',
-      '--input-type=module',
-      '-e',
-      PROGRAM,
-      MODULE,
-    ];
+    const args = [flag, '--max-old-space-size=64', '--input-type=module', '-e', PROGRAM, MODULE];
     const mebibytes = Number(execFileSync(process.execPath, args, { encoding: 'utf8', timeout: 120_000 }));
     assert.ok(mebibytes > 24 && mebibytes < 48, `${mebibytes} MiB`);
   });

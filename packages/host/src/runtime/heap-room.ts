@@ -4,6 +4,7 @@ import { performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import * as vm from 'node:vm';
 import { resourceLimits } from 'node:worker_threads';
+import { withoutWarnings } from './host-process.ts';
 import { loadCollector } from './memory-tuning.ts';
 
 const MIB = 2 ** 20;
@@ -107,7 +108,7 @@ export class HeapRoom {
     if (startMs < this.#recheckAtMs) return;
     this.#recheckAtMs = Number.POSITIVE_INFINITY;
     const done = (): void => this.#collected(startMs, this.usedBytes);
-    vm.measureMemory({ execution: 'eager' }).then(done, done);
+    withoutWarnings(() => vm.measureMemory({ execution: 'eager' })).then(done, done);
   }
 
   #collected(startMs: number, liveBytes: number): void {

@@ -7,6 +7,18 @@ export function hostProcess(): NodeJS.Process {
   return runInThisContext('process') as NodeJS.Process;
 }
 
+/** For the use of an experimental API, about which users can do nothing. */
+export function withoutWarnings<T>(action: () => T): T {
+  const host = hostProcess();
+  const { emitWarning } = host;
+  host.emitWarning = () => {};
+  try {
+    return action();
+  } finally {
+    host.emitWarning = emitWarning;
+  }
+}
+
 /**
  * Starts a detached program with an empty environment and a pipe for its standard input. A test's mock of `node:child_process`, or
  * its spy on `spawn`, does not see the call.
