@@ -1,16 +1,24 @@
 // Runs fetch-worker.ts while there is something to fetch. A failure is not reported: the read that follows finds it itself.
-import { systemClock, type Timer } from '@quorate/base';
-import { TaskThread, workerUrl } from '@quorate/host';
+import { sleep, systemClock, type Timer } from '@quorate/base';
+import { TaskThread, threadOwner, workerUrl } from '@quorate/host';
 import type { FetchedFile, FetchTasks } from './fetch-worker.ts';
-import { fetchThreadIdleMs, maxPendingFetches } from './limits.ts';
+import { fetchThreadIdleMs, fetchThreadLoadMs, maxPendingFetches } from './limits.ts';
 import type { FetchRequest } from './types.ts';
 
 export class FetchThread {
   /** One that has failed stays until it is idle, so that it is not started again for each fetch. */
   #thread: TaskThread<FetchTasks> | undefined;
+  /** Loading needs the thread pool, which an application may have filled, so fetches are skipped until then. */
+  #isLoaded = false;
+  /** A command owns its pool. Its fetches wait briefly, because a batch that is read without one can cost a leader its term. */
+  #loading: Promise<void> | undefined;
   #pending = 0;
   #idleTimer: Timer | undefined;
   #isClosed = false;
+
+  get isLoaded(): boolean {
+    return this.#isLoaded;
+  }
 
   /** `done` runs in a later turn, and outside any promise. */
   fetch(from: FetchedFile, request: FetchRequest, done: (hasMissed: boolean) => void): void {
@@ -27,12 +35,12 @@ export class FetchThread {
 
   async #call(from: FetchedFile, request: FetchRequest): Promise<boolean> {
     if (this.#isClosed || this.#pending >= maxPendingFetches) throw new Error('the fetch is skipped');
-    this.#thread ??= new TaskThread('fetch', workerUrl('fetch-worker', import.meta.url), {
-      maxYoungGenerationSizeMb: 2,
-    });
+    this.#thread ??= this.#start();
     this.#idleTimer?.cancel();
     this.#pending++;
     try {
+      if (!this.#isLoaded) await this.#loading;
+      if (!this.#isLoaded || this.#isClosed) throw new Error('the fetch is skipped');
       return await this.#thread.call('fetch', [from, request]);
     } finally {
       if (--this.#pending === 0)
@@ -40,11 +48,27 @@ export class FetchThread {
     }
   }
 
+  #start(): TaskThread<FetchTasks> {
+    const thread = new TaskThread<FetchTasks>('fetch', workerUrl('fetch-worker', import.meta.url), {
+      maxYoungGenerationSizeMb: 2,
+    });
+    this.#isLoaded = false;
+    const loaded = thread.call('ping', []).then(
+      () => {
+        this.#isLoaded = true;
+      },
+      () => {},
+    );
+    if (threadOwner() === 'command')
+      this.#loading = Promise.race([loaded, sleep(systemClock, fetchThreadLoadMs)]);
+    return thread;
+  }
+
   async #stop(): Promise<void> {
     const thread = this.#thread;
     this.#thread = undefined;
     this.#idleTimer?.cancel();
-    await thread?.call('stop', []).catch(() => {});
+    if (this.#isLoaded) await thread?.call('stop', []).catch(() => {});
     await thread?.close();
   }
 }

@@ -23,6 +23,8 @@ function continueNext(): void {
 }
 
 const tasks = {
+  /** Its response shows that the thread has loaded. */
+  ping(): void {},
   /** @returns whether it needed the disk */
   async fetch(from: FetchedFile, request: FetchRequest): Promise<boolean> {
     const file = files.get(from.generation) ?? { descriptor: openSync(from.path, 'r'), users: 0 };

@@ -92,3 +92,5 @@ export const coldForMs = 2000;
 export const maxPendingFetches = 4096;
 /** The thread that fetches pages exits after this time without work. */
 export const fetchThreadIdleMs = 30_000;
+/** How long after the start of that thread a command's reads still wait for it to load. */
+export const fetchThreadLoadMs = 500;

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { systemClock } from '@quorate/base';
-import { testDirectory } from '@quorate/base/testing';
+import { fillThreadPool, needsUnix, testDirectory, until } from '@quorate/base/testing';
 import { isInPageCache } from '@quorate/host';
 import { FetchThread } from '../backend/fetch-thread.ts';
 import { type FetchRequest, LmdbBackend, storeFilePath } from '../backend/index.ts';
@@ -28,6 +29,8 @@ async function setUp(t: TestContext) {
   const from = { generation: 0, database: databaseName('key', 2), readsAround: false };
   const fetch = (request: FetchRequest, file = path): Promise<boolean> =>
     new Promise((done) => thread.fetch({ ...from, path: file }, request, done));
+  await fetch({ revisions: [] });
+  await until(() => thread.isLoaded);
   return { thread, path, fetch };
 }
 
@@ -67,3 +70,20 @@ test('a fetch ends even if its record or file is missing, the file is no store, 
   const [during, , after] = await Promise.all([fetch(request), thread.close(), fetch(request)]);
   assert.deepEqual([during, after], [false, false]);
 });
+
+test(
+  'neither a fetch nor a close waits for a thread that cannot load',
+  needsUnix('a named pipe'),
+  async (t) => {
+    t.after(fillThreadPool(testDirectory(t)));
+    const thread = new FetchThread();
+    const from = { path: '', generation: 0, database: databaseName('key', 2), readsAround: false };
+    const online = once(process, 'worker').then(([worker]) => once(worker, 'online'));
+    const events: string[] = [];
+    thread.fetch(from, { revisions: [1, 0] }, () => events.push('fetched'));
+    await until(() => events.includes('fetched'));
+    await online;
+    void thread.close().then(() => events.push('closed'));
+    await until(() => events.includes('closed'));
+  },
+);
