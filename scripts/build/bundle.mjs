@@ -13,8 +13,9 @@ import { ES_ONLY_LIBRARIES, toCommonJs } from './bundle/commonjs.mjs';
 import { declarations } from './bundle/declarations.mjs';
 import { bundle, compiled, dist, workers } from './bundle/esbuild.mjs';
 import { asciiComments } from './bundle/footprint.mjs';
-import { licenses } from './bundle/libraries.mjs';
+import { externalLibraries, licenses } from './bundle/libraries.mjs';
 import { addTracedFiles } from './bundle/traced-files.mjs';
+import { unmockedImports } from './bundle/unmocked-imports.mjs';
 import { buildConsole } from './console.mjs';
 
 const commonJs = join(dist, 'cjs');
@@ -32,7 +33,9 @@ function write(path, text) {
 await buildConsole();
 const [commands, ...results] = await Promise.all([
   buildCommands(bundle, workers),
-  bundle(Object.fromEntries(LIBRARIES.map((name) => [name, compiled(name, 'index.js')]))),
+  bundle(Object.fromEntries(LIBRARIES.map((name) => [name, compiled(name, 'index.js')])), {
+    plugins: [unmockedImports, externalLibraries],
+  }),
   bundle(workers, { splitting: false }),
   bundle(ES_ONLY_LIBRARIES, { splitting: false, format: 'cjs', outdir: commonJs, plugins: [] }),
 ]);
