@@ -1,9 +1,11 @@
-export { hasSyncThread, writeInPool, writeWithin } from './disk/bounded-write.ts';
+export { hasSyncThread, holdSyncThreads, writeInPool, writeWithin } from './disk/bounded-write.ts';
 export { rename, renameSync, rm, rmdir, rmSync, unlink } from './disk/busy-retry.ts';
 export { nodeDisk } from './disk/disk-node.ts';
 export { measureSpace } from './disk/disk-space.ts';
 export * from './disk/durable-file.ts';
+export * from './disk/file-probes.ts';
 export { moveDirectory, renameOrLinkDirectory } from './disk/move-directory.ts';
+export * from './disk/pinned-path.ts';
 export * from './disk/scratch-directory.ts';
 export { MAX_THREAD_WRITE_BYTES, type WriteFailure } from './disk/sync-thread.ts';
 export * from './native/addon.ts';

@@ -1,6 +1,7 @@
 // Chooses the thread for a disk call that clients wait for: a sync thread if possible, and otherwise the thread pool.
 import * as fs from 'node:fs';
 import type { DiskWrite } from '@quorate/base';
+import { isProbe } from './sync-protocol.ts';
 import {
   type FileCall,
   type FileCallback,
@@ -16,13 +17,15 @@ type Done = (error: WriteFailure | undefined) => void;
 
 /** One member needs one thread. A process with more busy members than this uses the thread pool too. */
 const MAX_THREADS = 8;
-/** Each but the first ends after one or two such periods without work, so that stopped members leave none behind. */
+/** Each but the first ends after one or two such periods without work. */
 const UNUSED_THREAD_MS = 2000;
+/** A stop waits this long for a thread whose disk hangs. The thread still ends when its call does. */
+const MAX_END_WAIT_MS = 2000;
 
 interface Request {
   /** Starts it on that thread, or without one in the thread pool. */
   start(thread: SyncThread | undefined): void;
-  /** A `statfs` often meets its own member's sync, which must not cost another thread. */
+  /** A probe often meets its own member's sync, which must not cost another thread. */
   readonly mayAddThread: boolean;
 }
 
@@ -30,8 +33,53 @@ interface Request {
 const threads: SyncThread[] = [];
 /** Each caller has one request in flight, which bounds this queue. */
 const waiting: Request[] = [];
+const unusedTimers = new Set<NodeJS.Timeout>();
+/** The exits in progress of threads that have left `threads`. */
+const exits = new Set<Promise<unknown>>();
+const holds = new Set<SyncThreadHold>();
 
-/** True once a member of this process has written its WAL. */
+export interface SyncThreadHold {
+  /** From then on, the member does not need the thread pool in place of a sync thread. */
+  readonly started: Promise<unknown>;
+  /** The last release ends the threads. */
+  release(): Promise<void>;
+}
+
+/** For each embedded member. A command keeps its first thread until it exits, because that is also its watchdog. */
+export function holdSyncThreads(): SyncThreadHold {
+  threads[0] ??= new SyncThread(startWaiting);
+  const hold: SyncThreadHold = {
+    started: threads[0].started(),
+    async release() {
+      if (holds.delete(hold) && holds.size === 0) await endAllThreads();
+    },
+  };
+  holds.add(hold);
+  return hold;
+}
+
+export function areSyncThreadsHeld(): boolean {
+  return holds.size > 0;
+}
+
+function endAllThreads(): Promise<void> {
+  for (const timer of unusedTimers) clearInterval(timer);
+  unusedTimers.clear();
+  for (const thread of [...threads]) endThread(thread);
+  startWaiting();
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, MAX_END_WAIT_MS);
+    void Promise.all(exits).then(() => resolve(clearTimeout(timer)));
+  });
+}
+
+function endThread(thread: SyncThread): void {
+  threads.splice(threads.indexOf(thread), 1);
+  const exit: Promise<unknown> = thread.end().then(() => exits.delete(exit));
+  exits.add(exit);
+}
+
+/** True while an embedded member runs, and once a command's member has written its WAL. */
 export function hasSyncThread(): boolean {
   return threads.length > 0;
 }
@@ -54,7 +102,7 @@ export function writeWithin(descriptor: number, write: DiskWrite, waitMs: number
 export function callOnSyncThread(call: FileCall, done: FileCallback, inPool: () => void): void {
   enqueue({
     start: (thread) => (thread === undefined ? inPool() : thread.call(call, done)),
-    mayAddThread: call[0] !== 'statfs' || threads.every(({ isAppending }) => isAppending),
+    mayAddThread: !isProbe(call[0]) || threads.every(({ isAppending }) => isAppending),
   });
 }
 
@@ -67,10 +115,12 @@ function addThread(): void {
   const thread = new SyncThread(startWaiting);
   threads.push(thread);
   const timer = setInterval(() => {
-    if (!thread.endIfUnused()) return;
-    threads.splice(threads.indexOf(thread), 1);
+    if (!thread.checkUnused()) return;
+    endThread(thread);
     clearInterval(timer);
+    unusedTimers.delete(timer);
   }, UNUSED_THREAD_MS).unref();
+  unusedTimers.add(timer);
 }
 
 /** Busy threads may be serving another member's hung disk, so a request takes a new thread if that is ready first. */

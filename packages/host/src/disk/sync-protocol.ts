@@ -24,15 +24,27 @@ export interface SyncMemory {
 /** A system error, with the number of bytes that were written before it. */
 export type WriteFailure = NodeJS.ErrnoException & { readonly written?: number };
 
-/** The other system calls that writes wait for: those of a new WAL segment, and the measurement of free space. */
+/** The periodic calls, which change nothing. */
+export type Probe =
+  | readonly [name: 'statfs' | 'size' | 'list', path: string]
+  | readonly [name: 'sample', path: string, offset: number, length: number];
+
+/** Some bytes of a file. Those after its end are zero. */
+export interface FileSample {
+  readonly inode: bigint;
+  readonly bytes: Uint8Array;
+}
+
+/** A probe, or one of the calls for a new WAL segment. */
 export type FileCall =
+  | Probe
   | readonly [name: 'open', path: string, flags: number, mode: number]
   | readonly [name: 'truncate', descriptor: number, size: number]
   | readonly [name: 'rename', from: string, to: string]
-  | readonly [name: 'syncDirectory' | 'statfs', path: string];
+  | readonly [name: 'syncDirectory', path: string];
 
-/** The descriptor from `open`, or the result of `statfs`. */
-export type CallResult = number | StatsFs;
+/** The descriptor from `open`, or the result of a probe. */
+export type CallResult = number | StatsFs | string[] | FileSample;
 
 /** A plain object, because an Error loses its own properties in a message. */
 export type Failure = Pick<WriteFailure, 'code' | 'message' | 'syscall' | 'written'>;
@@ -40,6 +52,10 @@ export type Failure = Pick<WriteFailure, 'code' | 'message' | 'syscall' | 'writt
 export type Message =
   | (typeof Signal)[keyof typeof Signal]
   | { readonly isCall?: true; readonly failure?: Failure; readonly result?: CallResult | undefined };
+
+export function isProbe(name: FileCall[0]): boolean {
+  return name === 'statfs' || name === 'size' || name === 'list' || name === 'sample';
+}
 
 export function isWriting(state: number): boolean {
   return state === State.awaited || state === State.detached;

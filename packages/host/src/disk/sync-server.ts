@@ -15,7 +15,7 @@ import {
 
 export type Files = Pick<
   typeof fs,
-  `${'close' | 'fdatasync' | 'fsync' | 'ftruncate' | 'open' | 'rename' | 'statfs' | 'write'}Sync`
+  `${'close' | 'fdatasync' | 'fstat' | 'fsync' | 'ftruncate' | 'open' | 'read' | 'readdir' | 'rename' | 'stat' | 'statfs' | 'write'}Sync`
 >;
 
 export class SyncServer {
@@ -108,6 +108,20 @@ function makeCall(files: Files, call: FileCall): CallResult | undefined {
         files.closeSync(descriptor);
       }
       return;
+    }
+    case 'size':
+      return files.statSync(call[1]).size;
+    case 'list':
+      return files.readdirSync(call[1]);
+    case 'sample': {
+      const descriptor = files.openSync(call[1], 'r');
+      try {
+        const bytes = new Uint8Array(call[3]);
+        files.readSync(descriptor, bytes, 0, bytes.length, call[2]);
+        return { bytes, inode: files.fstatSync(descriptor, { bigint: true }).ino };
+      } finally {
+        files.closeSync(descriptor);
+      }
     }
     case 'statfs': {
       const { type, bsize, blocks, bfree, bavail, files: inodes, ffree } = files.statfsSync(call[1]);

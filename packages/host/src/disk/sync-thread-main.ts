@@ -2,11 +2,15 @@
 import {
   closeSync,
   fdatasyncSync,
+  fstatSync,
   fsyncSync,
   ftruncateSync,
   openSync,
+  readdirSync,
+  readSync,
   renameSync,
   statfsSync,
+  statSync,
   writeSync,
 } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -23,11 +27,15 @@ const { memory, watchdog }: SyncThreadData = workerData;
 const systemCalls = {
   closeSync,
   fdatasyncSync,
+  fstatSync,
   fsyncSync,
   ftruncateSync,
   openSync,
+  readdirSync,
+  readSync,
   renameSync,
   statfsSync,
+  statSync,
   writeSync,
 };
 const server = new SyncServer(memory, systemCalls, (message) => parentPort?.postMessage(message));

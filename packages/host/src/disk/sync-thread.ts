@@ -9,6 +9,7 @@ import {
   type Failure,
   Field,
   type FileCall,
+  isProbe,
   isWriting,
   type Message,
   Signal,
@@ -83,6 +84,7 @@ export class SyncThread {
   readonly #bytes: Uint8Array;
   readonly #callText: Buffer;
   #checkedRequests = 0;
+  readonly #waiters: (() => void)[] = [];
   readonly #onChange: () => void;
   /** Undefined if it could not start, or has failed. */
   #worker: Thread | undefined;
@@ -122,9 +124,11 @@ export class SyncThread {
     return this.#worker !== undefined && !this.isStarting;
   }
 
-  /** Whether it takes a write. That may follow a `statfs`, so that the two need only one wakeup. */
+  /** Whether it takes a write. That may follow a probe, so that the two need only one wakeup. */
   get isReady(): boolean {
-    return this.isRunning && this.#write === undefined && (this.#call?.name ?? 'statfs') === 'statfs';
+    return (
+      this.isRunning && this.#write === undefined && (this.#call === undefined || isProbe(this.#call.name))
+    );
   }
 
   /** Whether it is writing to a log file, which may be on another disk than the data. */
@@ -178,15 +182,29 @@ export class SyncThread {
     this.#worker?.ref();
   }
 
-  /** Ends the thread if it has had no request since the previous call. @returns whether it has */
-  endIfUnused(): boolean {
+  /** Whether it has had no request since the previous call. */
+  checkUnused(): boolean {
     const requests = Atomics.load(this.#words, Word.requests);
     const isUnused = this.isIdle && requests === this.#checkedRequests;
     this.#checkedRequests = requests;
-    if (!isUnused) return false;
-    void this.#worker?.terminate();
+    return isUnused;
+  }
+
+  /** Lets the pending requests finish, and resolves when the thread has exited. It must be given no further ones. */
+  async end(): Promise<void> {
+    while (this.#write !== undefined || this.#call !== undefined) await this.#changed();
+    const worker = this.#worker;
     this.#worker = undefined;
-    return true;
+    await worker?.terminate();
+  }
+
+  /** Resolves when the thread is running, or has failed. */
+  async started(): Promise<void> {
+    while (this.isStarting) await this.#changed();
+  }
+
+  #changed(): Promise<void> {
+    return new Promise((resolve) => this.#waiters.push(resolve));
   }
 
   #wake(): void {
@@ -215,6 +233,7 @@ export class SyncThread {
       this.#write = undefined;
     }
     if (this.isIdle) this.#worker?.unref();
+    while (this.#waiters.length > 0) this.#waiters.pop()?.();
     this.#onChange();
     done?.(failure && Object.assign(new Error(failure.message), failure), result);
   }

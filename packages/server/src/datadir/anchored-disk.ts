@@ -3,7 +3,7 @@
 // For example, the volume of --wal-dir is detached just before a segment is full. A new segment in the empty mount point would take
 // acknowledged writes, and be hidden when the volume returns. Here its creation waits, as on a stalled disk.
 import { statSync } from 'node:fs';
-import { isAbsolute, normalize } from 'node:path';
+import { normalize } from 'node:path';
 import {
   type Disk,
   type DiskCallback,
@@ -43,12 +43,6 @@ const holds = ({ path, identity }: Anchor): boolean =>
 const absence = (path: string): DiskError =>
   new DiskError('ENOENT', 'access', path, { detail: 'the files of this member are missing' });
 
-/** A relative path means nothing once an application has changed its directory. @returns whether these still have their meaning */
-export function pathValidity(paths: readonly string[]): () => boolean {
-  const workingDirectory = paths.every(isAbsolute) ? undefined : process.cwd();
-  return () => workingDirectory === undefined || workingDirectory === process.cwd();
-}
-
 /** Any other disk than the real one is returned as it is. */
 export function anchorable(disk: Disk, paths: DataPaths): Disk {
   return disk === nodeDisk ? new AnchoredDisk(paths) : disk;
@@ -65,7 +59,6 @@ export class AnchoredDisk implements Disk {
 
   readonly #snapDir: string;
   readonly #directories: readonly string[];
-  readonly #arePathsValid: () => boolean;
   /** Until it is set, this is the plain disk. */
   #anchors: { segment: Anchor; snapDir: Anchor; readonly onAbsent: (path: string) => void } | undefined;
   /** Undefined once the member stops. */
@@ -76,7 +69,6 @@ export class AnchoredDisk implements Disk {
   constructor({ memberDir, snapDir, walDir }: DataPaths) {
     this.#snapDir = snapDir;
     this.#directories = [memberDir, snapDir, walDir].map((path) => normalize(`${path}/`));
-    this.#arePathsValid = pathValidity(this.#directories);
   }
 
   /** @param segment the WAL's last @param onAbsent told whenever an operation finds the files absent */
@@ -214,7 +206,7 @@ export class AnchoredDisk implements Disk {
   }
 
   #isAbsent(path: string): boolean {
-    if (this.#anchors === undefined || !this.#arePathsValid()) return false;
+    if (this.#anchors === undefined) return false;
     if (![path, parentPath(path)].some((one) => this.#directories.includes(normalize(`${one}/`))))
       return false;
     const { segment, snapDir, onAbsent } = this.#anchors;

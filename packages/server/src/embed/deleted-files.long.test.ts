@@ -100,6 +100,17 @@ test('root can still log in and save a snapshot, also if a Raft snapshot meets t
   assert.ok((await post('kv/range', { key: btoa('a') }, { authorization: token })).ok);
 });
 
+test('a check that throws is reported once, and later checks still find a loss', async (t) => {
+  const { member, dataDir, lines, logs } = await start(t);
+  const { mock } = t.mock.method(LmdbBackend.prototype, 'isFileLost', () => Promise.reject(new TypeError()));
+  await until(() => mock.callCount() >= 2, TIMEOUT_MS);
+  mock.restore();
+  await member.client.put('a', '1');
+  assert.equal(lines.filter((line) => line.includes('cannot check')).length, 1);
+  remove(join(dataDir, STORE));
+  await logs('until they return');
+});
+
 test('a single member whose directory is moved back recovers', async (t) => {
   const { member, dataDir, logs } = await start(t);
   renameSync(dataDir, `${dataDir}-moved`);

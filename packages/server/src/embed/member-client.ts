@@ -2,9 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { type ClientOptions, type ClientTlsOptions, EtcdClient } from '@quorate/client';
 import type { ServerConfig } from '../config/index.ts';
+import { type PinnedConfig, pinUrl } from '../config/pinned-paths.ts';
 
-export function memberClient(config: ServerConfig, options: Partial<ClientOptions> = {}): EtcdClient {
-  const endpoints = config.advertiseClientUrls;
+export function memberClient(config: PinnedConfig, options: Partial<ClientOptions> = {}): EtcdClient {
+  const endpoints = config.advertiseClientUrls.map((url) => pinUrl(config.pinnedTo, url));
   return new EtcdClient({
     endpoints,
     noSpaceAdvice: noSpaceAdvice(config),

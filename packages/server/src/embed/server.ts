@@ -1,10 +1,11 @@
 // A whole server in this process, from a parsed configuration.
 import { FatalError } from '@quorate/base';
-import { nameNodeFlagIn } from '@quorate/host';
+import { holdSyncThreads, nameNodeFlagIn, pinningDirectory, threadOwner } from '@quorate/host';
 import { isWriterThreadInstalled } from '@quorate/storage';
 import type { ServerConfig } from '../config/index.ts';
+import { pinPaths } from '../config/pinned-paths.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
-import { assembleServer } from '../lifecycle/assemble.ts';
+import { type AssembledServer, assembleServer } from '../lifecycle/assemble.ts';
 import { withBugLog } from '../logging/bug-log.ts';
 import type { Logger } from '../logging/logger.ts';
 
@@ -42,15 +43,18 @@ export async function startServer(
   if ((config.proxy?.mode ?? 'off') !== 'off') {
     throw new FatalError('an embedded server cannot be a v2 proxy; remove --proxy or run the etcd command');
   }
-  const { supervisor, close } = await assembleServer(config, withBugLog(logger), onFatal).catch(
-    (error: unknown) => {
-      throw nameNodeFlagIn(error);
-    },
-  );
-  await supervisor.run(signal).catch(async (error: unknown) => {
+  const hold = threadOwner() === 'command' ? undefined : holdSyncThreads();
+  let server: AssembledServer | undefined;
+  const close = (): Promise<void> => Promise.resolve(server?.close()).finally(hold?.release);
+  try {
+    server = await assembleServer(pinPaths(config, pinningDirectory()), withBugLog(logger), onFatal);
+    await server.supervisor.run(signal);
+  } catch (error) {
     await close();
     throw nameNodeFlagIn(error);
-  });
+  }
+  await hold?.started;
+  const { supervisor } = server;
   return {
     get member() {
       return supervisor.current.member;

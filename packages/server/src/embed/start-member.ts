@@ -1,9 +1,10 @@
 // A member inside an application. It installs no signal handlers, sets no V8 flags and never exits the process.
 import { inCallerContext } from '@quorate/base';
 import type { EtcdClient } from '@quorate/client';
-import { nameNodeFlagIn } from '@quorate/host';
+import { nameNodeFlagIn, pinningDirectory } from '@quorate/host';
 import { isWriterThreadInstalled } from '@quorate/storage';
 import { type ServerConfig, SettingsError } from '../config/index.ts';
+import { pinPaths } from '../config/pinned-paths.ts';
 import { launch, loggerFor } from './launch.ts';
 import { launchThread } from './launch-thread.ts';
 import { memberClient } from './member-client.ts';
@@ -51,18 +52,24 @@ async function startOnFreePorts(
 ): Promise<RunningMember> {
   const { logger, signal, client, thread = false, ...settings } = options;
   if (typeof thread !== 'boolean') throw new SettingsError('option "thread" must be true or false');
+  const directory = pinningDirectory();
   for (let attempt = 1; ; attempt++) {
     const { config, warnings, pickedPorts } = await resolveSettings(settings);
     for (const warning of warnings) loggerFor(logger).warn(withOptionNames(warning, options.flags));
     try {
-      return await run(adjust(config), options);
+      return await run(adjust(config), directory, options);
     } catch (error) {
       if (attempt === MAX_PORT_ATTEMPTS || !isPortTaken(error, pickedPorts)) throw error;
     }
   }
 }
 
-async function run(config: ServerConfig, options: StartOptions): Promise<RunningMember> {
+async function run(
+  given: ServerConfig,
+  directory: string | undefined,
+  options: StartOptions,
+): Promise<RunningMember> {
+  const config = pinPaths(given, directory);
   let end: (failure?: Error) => void = () => {};
   const ending = new Promise<Error | undefined>((resolve) => {
     end = resolve;
@@ -98,7 +105,7 @@ async function run(config: ServerConfig, options: StartOptions): Promise<Running
   };
   return {
     name: config.name,
-    dataDir: config.dataDir,
+    dataDir: given.dataDir,
     endpoints: config.advertiseClientUrls,
     peerUrls: config.initialAdvertisePeerUrls,
     get isLeader() {

@@ -15,7 +15,7 @@ import { basename, dirname, extname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { createGzip } from 'node:zlib';
-import { rename, rm } from '@quorate/host';
+import { pinningDirectory, pinPath, rename, rm } from '@quorate/host';
 import { LineFile, type LineOptions } from './line-file.ts';
 
 /** `--log-rotation-config-json`. */
@@ -67,7 +67,7 @@ export class RotatingFile {
 
   /** Opens or makes the file. @throws what the system says */
   constructor(path: string, settings: RotationSettings, wallMs: () => number = Date.now) {
-    this.#path = path;
+    this.#path = pinPath(pinningDirectory(), path);
     this.#settings = settings;
     this.#wallMs = wallMs;
     mkdirSync(dirname(path), { recursive: true, mode: 0o755 });

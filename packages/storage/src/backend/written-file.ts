@@ -5,11 +5,10 @@ import { readNewestMeta } from '../pages/packer.ts';
 
 /** Whether a failed call proves that a path leads to no file. Any other failure proves nothing. */
 export function isGone(error: unknown): boolean {
-  if (!(error instanceof Error)) return false;
-  return (
-    ['ENOENT', 'ENOTDIR', 'ESTALE'].includes((error as NodeJS.ErrnoException).code ?? '') ||
-    isGone(error.cause)
-  );
+  // Under Jest, Node.js's errors are not instances of this context's Error.
+  if (typeof error !== 'object' || error === null) return false;
+  const { code = '', cause } = error as NodeJS.ErrnoException;
+  return ['ENOENT', 'ENOTDIR', 'ESTALE'].includes(code) || isGone(cause);
 }
 
 /** Opens for reading the file that another thread has open, because Deno's threads share no descriptors. @throws FatalError */

@@ -1,5 +1,5 @@
-// Checks that the files under an open WAL's path are still the ones that it writes. Every call runs in the thread pool.
-import { open, readdir } from 'node:fs/promises';
+// Checks that the files under an open WAL's path are still the ones that it writes. No call blocks this thread.
+import { probeBytes, probeNames } from '@quorate/host';
 import { isGone } from '../backend/written-file.ts';
 import { parseSegmentName } from './names.ts';
 import type { Wal } from './wal.ts';
@@ -48,7 +48,7 @@ export class WalFileCheck {
 
   /** Whether every segment is there that a start from the snapshot at `index` reads. */
   async reachesBackTo(index: number): Promise<boolean> {
-    const segments = (await readdir(this.#wal.directory))
+    const segments = (await probeNames(this.#wal.directory))
       .sort()
       .flatMap((name) => parseSegmentName(name) ?? []);
     const from = segments.findLastIndex(({ firstIndex }) => firstIndex <= index);
@@ -59,15 +59,8 @@ export class WalFileCheck {
 /** Undefined if the file is gone. */
 async function sample({ path, offset }: Pick<Sample, 'path' | 'offset'>): Promise<Sample | undefined> {
   try {
-    const file = await open(path, 'r');
-    try {
-      const bytes = Buffer.alloc(SAMPLE_BYTES);
-      await file.read(bytes, 0, bytes.length, offset);
-      const { ino: inode } = await file.stat({ bigint: true });
-      return { path, offset, inode, bytes };
-    } finally {
-      await file.close();
-    }
+    const { inode, bytes } = await probeBytes(path, offset, SAMPLE_BYTES);
+    return { path, offset, inode, bytes: Buffer.from(bytes) };
   } catch (error) {
     if (isGone(error)) return undefined;
     throw error;

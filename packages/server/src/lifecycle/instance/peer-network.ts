@@ -9,6 +9,7 @@ import type { ClientTlsOptions } from '@quorate/tls';
 import type { HttpHandler } from '@quorate/wire';
 import type { PeerView } from '../../api/ops/metrics/network-metrics.ts';
 import { isTlsUrl, type ServerConfig } from '../../config/index.ts';
+import { peerRoutesOf } from '../../config/pinned-paths.ts';
 import type { Standing, SurvivorPosition } from '../../contracts/healing.ts';
 import { stoppedReport } from '../../contracts/peer-report.ts';
 import type { PeerReceiver, TransportCluster } from '../../contracts/transport.ts';
@@ -70,7 +71,7 @@ export class PeerNetwork {
     this.#config = config;
     this.#clock = clock;
     this.#logger = logger.named('peer/transport');
-    this.#client = new PeerHttpClient(tls, config.peerRoutes, config.memberLocalAddress);
+    this.#client = new PeerHttpClient(tls, peerRoutesOf(config), config.memberLocalAddress);
   }
 
   readonly handler: HttpHandler = (request, response) => {

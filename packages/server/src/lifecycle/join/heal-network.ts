@@ -5,6 +5,7 @@ import type { HttpHandler } from '@quorate/wire';
 import type { Metrics } from '../../api/ops/metrics.ts';
 import { StartPages } from '../../api/ops/start-pages.ts';
 import type { JoinCredentials } from '../../config/join-settings.ts';
+import { peerRoutesOf } from '../../config/pinned-paths.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { RosterChange } from '../../contracts/healing.ts';
 import { dataPaths, lockDataDir } from '../../datadir/data-dir.ts';
@@ -30,7 +31,7 @@ export class RealHealNetwork implements HealNetwork {
     const { config, tls } = parts;
     this.#parts = parts;
     this.#credentials = credentials;
-    this.#client = new PeerHttpClient(tls.toPeers, config.peerRoutes, config.memberLocalAddress);
+    this.#client = new PeerHttpClient(tls.toPeers, peerRoutesOf(config), config.memberLocalAddress);
   }
 
   seeds() {

@@ -1,8 +1,8 @@
 // Notices that the files of the running member are missing or replaced, and that they are back. See DESIGN.md.
-import { readdir, stat } from 'node:fs/promises';
+
 import { FatalError, joinPath } from '@quorate/base';
+import { probeNames, probeSize } from '@quorate/host';
 import { isGone, LmdbBackend, snapFileIndex, storeFilePath, WalFileCheck } from '@quorate/storage';
-import { pathValidity } from '../../datadir/anchored-disk.ts';
 import { REPLACE_ADVICE } from '../../datadir/loss-advice.ts';
 import type { MemberContext } from '../member-parts.ts';
 
@@ -43,19 +43,18 @@ export class FileWatch {
   readonly #parts: Parts;
   readonly #hooks: FileHooks;
   readonly #walCheck: WalFileCheck;
-  readonly #arePathsValid: () => boolean;
   #loss: { readonly sinceMs: number; readonly detail: string } | undefined;
   #nextCheckMs = Number.NEGATIVE_INFINITY;
   #checkedBytes = 0;
   /** A disk that hangs holds one check, and no further ones. */
   #isChecking = false;
+  #hasWarned = false;
 
   constructor(parts: Parts, hooks: FileHooks) {
     this.#parts = parts;
     this.#hooks = hooks;
     this.#walCheck = new WalFileCheck(parts.wal);
-    const { anchoredDisk, wal, snapshotter, lifecycle } = parts;
-    this.#arePathsValid = pathValidity([wal.directory, snapshotter.directory]);
+    const { anchoredDisk, wal, lifecycle } = parts;
     if (anchoredDisk === undefined || wal.end === undefined) return;
     anchoredDisk.anchor(wal.end.path, (path) => this.#lost(path));
     lifecycle.onStopping(() => anchoredDisk.stopWaiting());
@@ -83,10 +82,7 @@ export class FileWatch {
     this.#checkedBytes = wal.bytesWritten;
     this.#isChecking = true;
     void (this.isLost ? this.#checkReturn() : isDue ? this.#check() : this.#checkSegment())
-      .catch((error: NodeJS.ErrnoException) => {
-        if (error.syscall === undefined) throw error;
-        this.#parts.logger.debug('cannot check the files of this member', { error: error.message });
-      })
+      .catch((error: NodeJS.ErrnoException | undefined) => this.#checkFailed(error))
       .finally(() => {
         this.#isChecking = false;
         if (this.#loss === undefined || !this.#appliesNow || this.#mayHoldLastCopy) return;
@@ -99,13 +95,20 @@ export class FileWatch {
   /** For a write that could not wait for its files. It must not take the last copy with it, nor fail a stop. */
   writeFailed(error: unknown): void {
     const { hasRealFiles, lifecycle } = this.#parts;
-    if (!hasRealFiles || !this.#arePathsValid() || !isGone(error)) this.#hooks.fail(error);
+    if (!hasRealFiles || !isGone(error)) this.#hooks.fail(error);
     else if (this.#mayHoldLastCopy || !lifecycle.isRunning) this.#lost((error as Error).message);
     else this.#hooks.fail(new FatalError(lostFilesText((error as Error).message)));
   }
 
+  /** A failed check proves nothing. A system call may fail at any time, but another error deserves one warning. */
+  #checkFailed(error: NodeJS.ErrnoException | undefined): void {
+    const level = error?.syscall !== undefined || this.#hasWarned ? 'debug' : 'warn';
+    this.#hasWarned ||= level === 'warn';
+    this.#parts.logger[level]('cannot check the files of this member', { error: String(error) });
+  }
+
   get #appliesNow(): boolean {
-    return this.#parts.lifecycle.isRunning && this.#arePathsValid();
+    return this.#parts.lifecycle.isRunning;
   }
 
   get #mayHoldLastCopy(): boolean {
@@ -120,7 +123,7 @@ export class FileWatch {
   /** One system call, which is cheap enough for every tick in which the WAL has grown. */
   async #checkSegment(): Promise<void> {
     const path = this.#parts.wal.end?.path;
-    if (path !== undefined && isGone(await stat(path).catch((error) => error))) await this.#check();
+    if (path !== undefined && isGone(await probeSize(path).catch((error) => error))) await this.#check();
   }
 
   async #findLost(): Promise<string | undefined> {
@@ -156,8 +159,8 @@ export class FileWatch {
     if (!(await this.#walCheck.reachesBackTo(index))) return false;
     if (index === 0) return true;
     const { directory } = this.#parts.snapshotter;
-    const name = (await readdir(directory)).find((one) => snapFileIndex(one) === index);
-    return name !== undefined && (await stat(joinPath(directory, name))).size > 0;
+    const name = (await probeNames(directory)).find((one) => snapFileIndex(one) === index);
+    return name !== undefined && (await probeSize(joinPath(directory, name))) > 0;
   }
 
   #lost(detail: string): void {

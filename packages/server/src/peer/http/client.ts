@@ -57,7 +57,11 @@ export class PeerHttpClient {
    * @param routes the URL to dial in place of a peer's advertised URL
    * @param localAddress the source address of all connections; by default the kernel chooses
    */
-  constructor(tls?: ClientTlsOptions, routes?: ReadonlyMap<string, string>, localAddress?: string) {
+  constructor(
+    tls?: ClientTlsOptions,
+    routes?: Pick<ReadonlyMap<string, string>, 'get'>,
+    localAddress?: string,
+  ) {
     this.#localAddress = localAddress;
     this.#route = (url) => routes?.get(url) ?? url;
     this.#tls = tls;

@@ -1,0 +1,36 @@
+// Makes a relative path independent of an application's later `process.chdir`.
+import { existsSync } from 'node:fs';
+import { isAbsolute, resolve } from 'node:path';
+import { threadOwner } from '../threads/thread-parking.ts';
+
+/** Node.js truncates or refuses a longer path. */
+const MAX_SOCKET_PATH_BYTES = process.platform === 'linux' ? 107 : 103;
+
+/**
+ * The working directory, or undefined if paths must stay relative. A command's do, so that they follow a directory that is renamed.
+ * So do those in a directory that has no usable path, because it is deleted or a parent is closed to this user.
+ */
+export function pinningDirectory(): string | undefined {
+  if (threadOwner() === 'command') return undefined;
+  try {
+    const directory = process.cwd();
+    return existsSync(directory) ? directory : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** An empty path means that there is none. */
+export function pinPath(directory: string | undefined, path: string): string {
+  if (directory === undefined || path === '' || isAbsolute(path)) return path;
+  // After a symbolic link, only the kernel knows where `..` leads.
+  return process.platform !== 'win32' && /[^.]\/\.\./.test(path)
+    ? `${directory}/${path}`
+    : resolve(directory, path);
+}
+
+/** An abstract name stays as it is, and so does a path that would become too long. */
+export function pinSocketPath(directory: string | undefined, path: string): string {
+  const pinned = pinPath(directory, path);
+  return path.startsWith('\0') || Buffer.byteLength(pinned) > MAX_SOCKET_PATH_BYTES ? path : pinned;
+}
