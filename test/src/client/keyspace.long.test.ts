@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { combinations } from '@quorate/base/testing';
 import { ConflictError, type StandardSchema, ValidationError } from '@quorate/client';
 import { Network, onEveryServer, take } from './servers.ts';
 
@@ -14,6 +15,35 @@ const day: StandardSchema<Date, string> = {
 };
 
 onEveryServer({ size: 1, args: ['--heartbeat-interval=20', '--election-timeout=200'] }, ({ connect }) => {
+  it('starts a listing after any key, in both orders, and stays within its prefix', async (t) => {
+    const etcd = connect(t);
+    const numbers = etcd.namespace('after/').json<number>();
+    const bytes = (key: string): Buffer => Buffer.from(key, 'latin1');
+    const keys = ['', 'a', 'b', 'b\0', 'b1', 'b\xff', 'c', '\xff\xff'];
+    for (const [index, key] of keys.entries()) await numbers.put(bytes(key), index);
+    for (const outside of ['after.', 'after0']) await etcd.put(outside, 'no number');
+    for (const { prefix, after, reverse } of combinations({
+      prefix: ['', 'b', '\xff'],
+      after: [...keys, 'b0', '\xff\xff\xff'],
+      reverse: [false, true],
+    })) {
+      const expected = keys.filter((key) => key.startsWith(prefix) && (reverse ? key < after : key > after));
+      const listed = await take(
+        numbers.list(bytes(prefix), { startAfter: bytes(after), reverse, pageSize: 3 }),
+      );
+      assert.deepEqual(
+        listed.map(({ value }) => keys[value]),
+        reverse ? expected.reverse() : expected,
+      );
+    }
+    assert.deepEqual([...(await numbers.getAll('', { startAfter: 'a', limit: 1 }))], [['b', 2]]);
+    // As the end of a range, these would mean one key and all keys.
+    for (const startAfter of ['', '\0'])
+      assert.deepEqual(await take(etcd.list('', { startAfter, reverse: true })), []);
+    await assert.rejects(take(etcd.list('', { startAfter: 1 as never })), /TypeError: startAfter/);
+    await etcd.deletePrefix('after');
+  });
+
   it('deletes only the range or namespace that was named', async (t) => {
     const etcd = connect(t);
     for (const key of ['a', 'a1', 'b', 'b/1', 'b0']) await etcd.put(key, '');

@@ -17,6 +17,8 @@ const SYNONYMS = new Map([
   ['maxRetries', ['maxDeliveries']],
   ['maxAttempts', ['maxDeliveries']],
   ['backoff', ['retryDelayMs', 'maxRetryDelayMs']],
+  ['after', ['startAfter']],
+  ['cursor', ['startAfter']],
   ['ttlMs', ['ttlSeconds']],
 ]);
 

@@ -34,6 +34,11 @@ export interface ListOptions extends ReadOptions {
   readonly pageSize?: number | undefined;
   /** Stop after this many keys. */
   readonly limit?: number | undefined;
+  /**
+   * Start after this key in the listing's order, as for the next page. Like an entry's `key`, it is relative to the namespace
+   * and includes the prefix. It need not exist. Pass a key that is not UTF-8 as bytes.
+   */
+  readonly startAfter?: Bytes | undefined;
   /** Descending key order. */
   readonly reverse?: boolean | undefined;
 }
@@ -61,6 +66,7 @@ export const READ_OPTIONS: OptionNames<ReadOptions> = {
 export const LIST_OPTIONS: OptionNames<ListOptions & KeysOnlyOption> = {
   pageSize: true,
   limit: true,
+  startAfter: true,
   reverse: true,
   keysOnly: true,
   ...READ_OPTIONS,
@@ -132,13 +138,30 @@ export class Scope<T, Input> {
     return { ...kv, key: this.relative(kv.key), value: await this.codec.decode(kv.value, kv.key) };
   }
 
-  /** Reads a prefix in pages, all at the revision of the first. Yields at least one page. */
+  /** Undefined if no key of the prefix can follow `startAfter`. */
+  #rangeToList(prefix: Bytes, { startAfter, reverse }: ListOptions): KeyRange | undefined {
+    const start = this.key(prefix, 'prefix');
+    const whole = prefixRange(start);
+    if (startAfter === undefined) return whole;
+    const after = this.key(startAfter, 'startAfter');
+    const order = Buffer.compare(after.subarray(0, start.length), start);
+    if (reverse === true) {
+      if (order > 0) return whole;
+      return Buffer.compare(after, whole.key) > 0 ? { ...whole, rangeEnd: after } : undefined;
+    }
+    if (order < 0) return whole;
+    return order === 0 ? { ...whole, key: Buffer.concat([after, ZERO_KEY]) } : undefined;
+  }
+
+  /** Reads a prefix in pages, all at the revision of the first. Without `startAfter`, yields at least one page. */
   async *pages(prefix: Bytes, options: ListOptions & KeysOnlyOption): AsyncGenerator<RangeResponse, void> {
     const pageSize = positiveInteger('pageSize', options.pageSize ?? DEFAULT_PAGE_SIZE);
     let remaining =
       options.limit === undefined ? Number.POSITIVE_INFINITY : positiveInteger('limit', options.limit);
+    const range = this.#rangeToList(prefix, options);
+    if (range === undefined) return;
     const request = {
-      ...this.range(prefix),
+      ...range,
       keysOnly: options.keysOnly,
       sortOrder: options.reverse === true ? SortOrder.DESCEND : SortOrder.NONE,
       revision: options.revision ?? 0,

@@ -67,10 +67,11 @@ export class DeadLetters<T> {
       .count;
   }
 
-  /** Iterates in the order of the pushes, at one revision. */
+  /** Iterates in the order of the pushes, at one revision. `startAfter` is the `id` of a dead letter. */
   async *list(options: ListOptions = {}): AsyncGenerator<DeadLetter<T>, void> {
     const scope = this.#scope;
-    for await (const { kvs } of scope.pages('dead/', { ...options, keysOnly: false })) {
+    const folder = scope.derive(scope.codec, 'dead/');
+    for await (const { kvs } of folder.pages('', { ...options, keysOnly: false })) {
       for (const { key, value: stored } of kvs) {
         const { id } = parseKey(scope, key);
         if (!isJobId(id)) continue;

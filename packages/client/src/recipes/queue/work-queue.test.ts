@@ -100,6 +100,9 @@ test('a failing job waits ever longer and becomes a dead letter, as does one tha
   const dead: string[] = [];
   for await (const { value, deliveries } of queue.deadLetters.list()) dead.push(`${value} ${deliveries}`);
   assert.deepEqual([dead, await queue.size()], [['crashes 4', 'x 4'], 0]);
+  const first = await queue.deadLetters.list().next();
+  const second = await queue.deadLetters.list({ startAfter: first.value?.id }).next();
+  assert.equal(second.value?.value, 'x');
   for (const options of [{ maxRetryDelayMs: 1 }, { maxDeliveries: 0 }, { jobTimeoutMs: 2 ** 31 }])
     assert.throws(() => consume('a', options), RangeError);
   assert.throws(() => queue.consume('handler' as never), TypeError);
