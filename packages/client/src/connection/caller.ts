@@ -20,6 +20,7 @@ import { PasswordForms } from '../common/password-forms.ts';
 import { readPassword, type Secret } from '../common/secrets.ts';
 import { logIn } from './channel.ts';
 import type { Connection } from './connection.ts';
+import { classify } from './error-table.ts';
 import { hasCode, withNoSpaceAdvice } from './errors.ts';
 import { type RequestTrace, traceRequest } from './events.ts';
 import { IdleCheck } from './idle-check.ts';
@@ -27,7 +28,7 @@ import { isReadOnly } from './methods.ts';
 import {
   asNotApplied,
   awaitingRotation,
-  errorReason,
+  hasKind,
   hasReason,
   isAwaitingRotation,
   isRejection,
@@ -52,16 +53,6 @@ export interface CallSettings {
   /** Additional gRPC metadata, with lower-case names. */
   readonly metadata?: Readonly<Record<string, string>> | undefined;
 }
-
-/** Refusals that a stream would meet again, at every member. */
-const LASTING_REFUSALS: ReadonlySet<number> = new Set([
-  GrpcCode.InvalidArgument,
-  GrpcCode.PermissionDenied,
-  GrpcCode.Unauthenticated,
-  GrpcCode.Unimplemented,
-]);
-/** In the words of gRPC's libraries. A watch that goes on where such a stream ended meets the same message again. */
-const MESSAGE_TOO_LARGE = /^grpc: .*message .*larger than max/;
 
 /** Where a request is sent, and with which token. */
 interface Route {
@@ -230,7 +221,7 @@ export class Caller {
   mayRecover(error: Error): boolean {
     if (!(error instanceof GrpcError)) return false;
     if (this.#tokens.isStale(error) || isAwaitingRotation(error)) return true;
-    return !LASTING_REFUSALS.has(error.code) && !MESSAGE_TOO_LARGE.test(error.message);
+    return !classify(error).endsStreams;
   }
 
   /** Asks for a token now, rather than with the first call. Throws GrpcError. */
@@ -255,7 +246,7 @@ export class Caller {
     const isOutage = status.code === GrpcCode.Unavailable || status.code === GrpcCode.DeadlineExceeded;
     if (status.code === GrpcCode.Unavailable) this.lastOutage = new GrpcError(status.code, status.message);
     if (isOutage && metadata['token'] !== undefined) this.#tokens.renewSoon();
-    if (isOutage || errorReason(status) === 'notSupportedForLearner') this.connection.leave(channel);
+    if (isOutage || classify(status).kind === 'learner') this.connection.leave(channel);
   }
 
   async #call<Request, Response>(
@@ -377,8 +368,7 @@ export class Caller {
     { metadata }: Route,
   ): boolean {
     if (attempt >= MAX_ATTEMPTS || settings.signal?.aborted === true) return false;
-    if (isSentElsewhere(error) || (settings.mayMove && hasReason(error, 'notSupportedForLearner')))
-      return true;
+    if (isSentElsewhere(error) || (settings.mayMove && hasKind(error, 'learner'))) return true;
     if (!this.#tokens.isStale(error))
       return error.code === GrpcCode.Unavailable && settings.repeatable === true;
     // UserAdd gives the same error for an empty name, which no login fixes.

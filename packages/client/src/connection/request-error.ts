@@ -3,13 +3,13 @@
 import { errors, GrpcCode } from '@quorate/base';
 import { GrpcError } from '@quorate/wire';
 import { MAX_RECEIVE_BYTES } from '../common/limits.ts';
-import { withoutAdvice } from './errors.ts';
+import { canonicalText, classify, type ErrorKind, ROLLED_BACK } from './error-table.ts';
+import { hasCode } from './errors.ts';
+
+export { ROLLED_BACK };
 
 /** A stable name for the cause: one for each etcd error, such as `leaseNotFound`, and a few for the transport. */
 export type ErrorReason = keyof typeof errors | 'unavailable' | 'canceled' | 'rolledBack' | 'other';
-
-/** The client's own error for a watch whose history the cluster no longer has. */
-export const ROLLED_BACK = 'the cluster was restored or replaced since the watch last saw it';
 
 const REASON_BY_MESSAGE = new Map<string, ErrorReason>([
   ...Object.entries(errors).map(([name, { message }]) => [message, name as ErrorReason] as const),
@@ -22,13 +22,7 @@ const REASON_BY_CODE: Readonly<Record<number, ErrorReason>> = {
 };
 
 export function errorReason({ code, message }: Pick<GrpcError, 'code' | 'message'>): ErrorReason {
-  const text = withoutAdvice(message)
-    // A canceled watch carries its error as text, in the format of grpc-go.
-    .replace(/^rpc error: code = \w+ desc = /, '')
-    // The maintenance service of etcd 3.4 returns the auth store's internal errors.
-    .replace(/^auth: revision in header is old$/, errors.authOldRevision.message)
-    .replace(/^auth: /, 'etcdserver: ');
-  return REASON_BY_MESSAGE.get(text) ?? REASON_BY_CODE[code] ?? 'other';
+  return REASON_BY_MESSAGE.get(canonicalText(message)) ?? REASON_BY_CODE[code] ?? 'other';
 }
 
 /** A failed request. `code` and `message` are the gRPC status. */
@@ -54,35 +48,28 @@ export class OutcomeUnknownError extends RequestError {
   readonly outcome = 'unknown';
 }
 
-const REJECTION_CODES: ReadonlySet<number> = new Set([
-  GrpcCode.InvalidArgument,
-  GrpcCode.NotFound,
-  GrpcCode.AlreadyExists,
-  GrpcCode.PermissionDenied,
-  GrpcCode.FailedPrecondition,
-  GrpcCode.OutOfRange,
-  GrpcCode.Unimplemented,
-  GrpcCode.Unauthenticated,
-]);
-/** `noSpace` is absent on purpose: Go etcd can apply the write that crosses the quota and still report the error. */
-const REJECTION_REASONS: ReadonlySet<ErrorReason> = new Set([
-  'noLeader',
-  'tooManyRequests',
-  'prefixQuotaExceeded',
-  'unhealthy',
-  'memberNotEnoughStarted',
-  // etcd 3.4 sends it as UNAVAILABLE.
-  'notSupportedForLearner',
-]);
-const TRANSIENT_REJECTIONS: ReadonlySet<ErrorReason> = new Set([
-  'noLeader',
-  'tooManyRequests',
-  'notSupportedForLearner',
-]);
+/** Whether the error is a gRPC status of one of these kinds. */
+export function hasKind(error: unknown, ...kinds: readonly ErrorKind[]): boolean {
+  return error instanceof GrpcError && kinds.includes(classify(error).kind);
+}
+
+/** Whether the cause is known to pass, so that the same request or watch can succeed later or at another member. */
+export function isPassing(error: unknown): boolean {
+  return hasKind(error, 'outage', 'overload', 'sentElsewhere', 'learner', 'storeFull');
+}
+
+export function isOverload(error: unknown): boolean {
+  return hasKind(error, 'overload');
+}
+
+/** Whether a member responds, but is overloaded or has canceled a watch, whose error always has this code. */
+export function isRefusal(error: unknown): boolean {
+  return isOverload(error) || hasCode(error, GrpcCode.FailedPrecondition);
+}
 
 /** Whether a sick member has refused the request unproposed, so that it can be sent to another. */
-export function isSentElsewhere({ code, message }: GrpcError): boolean {
-  return code === GrpcCode.Unavailable && message === 'there is no connection available';
+export function isSentElsewhere(status: GrpcError): boolean {
+  return status.code === GrpcCode.Unavailable && classify(status).kind === 'sentElsewhere';
 }
 
 /** Whether the status proves that the server did not apply the request. */
@@ -90,9 +77,7 @@ export function isRejection(status: GrpcError): boolean {
   const sizeLimit = /^grpc: received message larger than max \(\d+ vs\. (\d+)\)/.exec(status.message)?.[1];
   // The client's own limit applies to the response, which comes after the write.
   if (sizeLimit !== undefined) return Number(sizeLimit) !== MAX_RECEIVE_BYTES;
-  return (
-    isSentElsewhere(status) || REJECTION_CODES.has(status.code) || REJECTION_REASONS.has(errorReason(status))
-  );
+  return isSentElsewhere(status) || classify(status).isRejection;
 }
 
 /** Set by the client. It is in the metadata because that survives each reclassification of an error. */
@@ -107,20 +92,16 @@ export function isAwaitingRotation(error: unknown): boolean {
   return error instanceof GrpcError && error.metadata?.has(ROTATING) === true;
 }
 
-/** Whether a request failed because of an outage, so that it may succeed later. */
+/** Whether a failed request is worth repeating: its cause passes, or the server did not reject it. */
 export function isTransient(error: unknown): boolean {
   return (
-    error instanceof RequestError &&
-    (!isRejection(error) ||
-      isSentElsewhere(error) ||
-      isAwaitingRotation(error) ||
-      TRANSIENT_REJECTIONS.has(error.reason))
+    error instanceof RequestError && (isPassing(error) || !isRejection(error) || isAwaitingRotation(error))
   );
 }
 
 /** Whether a watch ended because the events it needs are gone, so that its owner must read the current state. */
 export function isHistoryLost(error: unknown): boolean {
-  return hasReason(error, 'compacted') || hasReason(error, 'rolledBack');
+  return hasKind(error, 'historyLost');
 }
 
 /** Classifies the failure of an operation that changes nothing. Other kinds of error pass through. */

@@ -4,6 +4,7 @@ import { GrpcError } from '@quorate/wire';
 import { onAbort } from '../common/abort.ts';
 import { TOKEN_RENEWAL_WAIT_MS } from '../common/limits.ts';
 import type { Secret } from '../common/secrets.ts';
+import { classify } from './error-table.ts';
 import { errorReason } from './request-error.ts';
 
 /** A user name and password, or a token issued elsewhere. */
@@ -61,11 +62,8 @@ export class TokenSource {
 
   /** Whether the request was rejected for a stale or missing token, so that another attempt can succeed. */
   isStale(status: Pick<GrpcError, 'code' | 'message'>): boolean {
-    const reason = errorReason(status);
-    if (reason === 'authOldRevision') return true;
-    return (
-      this.#credentials.username !== undefined && (reason === 'invalidAuthToken' || reason === 'userEmpty')
-    );
+    if (classify(status).kind !== 'staleToken') return false;
+    return this.#credentials.username !== undefined || errorReason(status) === 'authOldRevision';
   }
 
   /** Discards a rejected token, unless it has been replaced already or cannot be. */

@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { linkedController } from '../common/abort.ts';
 import type { OptionNames } from '../common/ignored-options.ts';
 import type { Reporter } from '../connection/reporter.ts';
-import { hasReason } from '../connection/request-error.ts';
+import { hasKind } from '../connection/request-error.ts';
 import type { Services } from '../connection/services.ts';
 import { isRecoverable, pauseAfter, ttlOf } from './acquire.ts';
 import { ClaimLostError } from './claim.ts';
@@ -62,12 +62,12 @@ export function withTimeout(
 export function isCausedByAbort(error: unknown, signal: AbortSignal): boolean {
   if (!signal.aborted) return false;
   return (
-    error === signal.reason || (error instanceof Error && error.name === 'AbortError') || isPassing(error)
+    error === signal.reason || (error instanceof Error && error.name === 'AbortError') || isSurvivable(error)
   );
 }
 
-function isPassing(error: unknown): boolean {
-  return isRecoverable(error) || error instanceof ClaimLostError || hasReason(error, 'prefixQuotaExceeded');
+function isSurvivable(error: unknown): boolean {
+  return isRecoverable(error) || error instanceof ClaimLostError || hasKind(error, 'prefixFull');
 }
 
 interface Loop {
@@ -97,7 +97,7 @@ export function startTask(client: Services, options: TaskOptions, loop: Loop): D
         // Rounds that run at once meet the same obstacle, and one has reported it.
         if (isCausedByAbort(error, signal) || failures.length > 0) return;
         if (signal.aborted) return reporter.failure(`${reporter.label} failed while stopping`, error);
-        if (isPassing(error)) {
+        if (isSurvivable(error)) {
           if (error instanceof ClaimLostError) reporter.failure(reporter.label, error);
           else reporter.obstacle(error);
           await delay(pauseAfter(error), undefined, { signal }).catch(() => {});

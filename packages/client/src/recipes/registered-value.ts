@@ -1,5 +1,5 @@
 /** The value with which `keepRegistered` comes back: the last one given to `update()`, even during an outage, unless it is refused. */
-import { hasReason } from '../connection/request-error.ts';
+import { hasKind } from '../connection/request-error.ts';
 import { isRecoverable } from './acquire.ts';
 import { type Claim, ClaimLostError } from './claim.ts';
 
@@ -37,12 +37,7 @@ export class RegisteredValue<Input> {
       // The lost claim was updated meanwhile.
       await claim.release();
     } catch (error) {
-      if (
-        signal.aborted ||
-        given === this.#accepted ||
-        !isRefusal(error) ||
-        hasReason(error, 'prefixQuotaExceeded')
-      )
+      if (signal.aborted || given === this.#accepted || !isRefusal(error) || hasKind(error, 'prefixFull'))
         throw error;
       if (given === this.#latest) this.#latest = this.#accepted;
       this.#onRefused(error);
