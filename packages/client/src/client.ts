@@ -1,4 +1,5 @@
 /** The v3 client: one connection, all services. */
+import { inCallerContext } from '@quorate/base';
 import type { MessageInit, WatchCreateRequest } from '@quorate/proto';
 import type { ClientOptions } from './client-options.ts';
 import {
@@ -15,6 +16,7 @@ import { Background } from './connection/background.ts';
 import { Caller, type CallSettings } from './connection/caller.ts';
 import { Cluster } from './connection/cluster.ts';
 import { Connection } from './connection/connection.ts';
+import { Detour } from './connection/detour.ts';
 import { startEndpointSync } from './connection/endpoint-sync.ts';
 import { publishConnectionEvent } from './connection/events.ts';
 import { Kv } from './connection/kv.ts';
@@ -47,7 +49,7 @@ export class EtcdClient extends Keyspace<string, Bytes> {
   /** Without `endpoints`, uses 127.0.0.1:2379. Throws EndpointError. */
   constructor(options: Partial<ClientOptions> = {}) {
     super(new Scope(() => this, textCodec));
-    this.#connection = new Connection({
+    const settings = {
       endpoints: endpointsOf(options),
       tls: options.tls,
       dialTimeoutMs: options.dialTimeoutMs ?? DEFAULT_DIAL_TIMEOUT_MS,
@@ -57,6 +59,9 @@ export class EtcdClient extends Keyspace<string, Bytes> {
       dial: options.dial,
       healthCheckIntervalMs: options.healthCheckIntervalMs ?? DEFAULT_HEALTH_CHECK_INTERVAL_MS,
       unref: true,
+    };
+    this.#connection = new Connection({
+      ...settings,
       onEvent: (event) => {
         publishConnectionEvent(event);
         options.onConnectionEvent?.(event);
@@ -66,7 +71,11 @@ export class EtcdClient extends Keyspace<string, Bytes> {
     warnOfUnknownOptions(options);
     const caller = new Caller(this.#connection, options, options.timeoutMs, options.noSpaceAdvice);
     this.#caller = caller;
-    this.#background = new Background(this, caller);
+    const connect = inCallerContext(
+      (endpoints: readonly string[]) =>
+        new Caller(new Connection({ ...settings, endpoints }), options, options.timeoutMs),
+    );
+    this.#background = new Background(this, caller, new Detour(caller, connect));
     this.kv = new Kv(caller);
     this.lease = new Leases(caller);
     this.cluster = new Cluster(caller);

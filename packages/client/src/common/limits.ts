@@ -59,6 +59,14 @@ export const RETRY_PAUSE_MS = 25;
 export const STREAM_RESUME_MIN_MS = 50;
 export const STREAM_RESUME_MAX_MS = 1_000;
 
+/** Pause before a recipe's refused watch is tried again; doubles up to the maximum. */
+export const REFUSED_WATCH_MIN_MS = 50;
+export const REFUSED_WATCH_MAX_MS = 2_000;
+/** How often a claim reads its key while it has no watch. */
+export const CLAIM_CHECK_MS = 500;
+/** How long a lock or live view retries its first request at an overloaded member, before its caller gets the error. */
+export const OVERLOADED_START_MS = 5_000;
+
 /** How often a watch stream asks for the member's revision. */
 export const WATCH_PROGRESS_INTERVAL_MS = 1_000;
 /** A watch that would fail as compacted elsewhere stays on an unhealthy member for this long, and checks at this interval. */
@@ -189,5 +197,7 @@ export const MAX_TICK_GAPS = 4;
 
 /** How long a function may take to return a password or TLS material. */
 export const SECRET_TIMEOUT_MS = 10_000;
+/** How many keys without a lease a client warns of. */
+export const MAX_KEY_WARNINGS = 100;
 /** Different warnings about unknown options in one process. */
 export const MAX_OPTION_WARNINGS = 100;

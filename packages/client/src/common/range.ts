@@ -15,6 +15,11 @@ export function bytesOf(name: string, value: Bytes): Uint8Array {
   return typeof value === 'string' ? Buffer.from(value, 'utf8') : value;
 }
 
+/** A key or name as messages show it. */
+export function quoted(key: Bytes): string {
+  return JSON.stringify(Buffer.from(key).toString());
+}
+
 /** Range end that means "every key from the first on"; as a key, the first key there can be. */
 export const ZERO_KEY: Uint8Array = Buffer.from([0]);
 

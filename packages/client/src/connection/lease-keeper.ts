@@ -12,7 +12,7 @@ import {
   STREAM_RESUME_MIN_MS,
 } from '../common/limits.ts';
 import type { Caller } from './caller.ts';
-import { RenewalStream, type Renewer } from './renewal-stream.ts';
+import { RenewalStream, type Renewer, type StreamEnd } from './renewal-stream.ts';
 
 export interface KeepAliveOptions {
   /** When the lease ends unless it is renewed (performance.now milliseconds), if that is known. */
@@ -178,10 +178,13 @@ export class LeaseKeeper {
     );
   }
 
-  #broken(line: Line, { isSuspect }: { readonly isSuspect: boolean }): void {
+  #broken(line: Line, { isSuspect, isOverloaded }: StreamEnd): void {
     if (this.#stopped || this.#line !== line) return;
     this.#line = undefined;
     this.#needsOwnStream ||= isSuspect;
+    // Leaving the member moves the whole client, so it waits until a renewal is overdue.
+    if (isOverloaded && this.#expiresMs - performance.now() < 2 * this.#intervalMs)
+      line.stream.reportSilence();
     this.#retry();
   }
 

@@ -2,12 +2,18 @@
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, services } from '@quorate/proto';
 import { type CallStatus, type ClientStream, GrpcError } from '@quorate/wire';
 import type { Caller } from './caller.ts';
+import { isOverload } from './request-error.ts';
+
+export interface StreamEnd {
+  /** The member refused a renewal, and this one had no response yet. */
+  readonly isSuspect: boolean;
+  readonly isOverloaded?: boolean;
+}
 
 export interface Renewer {
   /** The lease lives for at least the response's TTL from `sentMs` (performance.now milliseconds). */
   onRenewed(response: LeaseKeepAliveResponse, sentMs: number): void;
-  /** `isSuspect`: the member refused a renewal, and this one had no response yet. */
-  onEnd(end: { readonly isSuspect: boolean }): void;
+  onEnd(end: StreamEnd): void;
 }
 
 interface Request {
@@ -95,8 +101,11 @@ export class RenewalStream {
     if (this.#hasEnded) return;
     this.#end();
     this.#caller.streamEnded(this.#stream, status);
-    const isRefusal = !this.#caller.mayRecover(new GrpcError(status.code, status.message));
+    const error = new GrpcError(status.code, status.message);
+    const isRefusal = !this.#caller.mayRecover(error);
+    const isOverloaded = isOverload(error);
     const unanswered = new Set([...this.#requests.values()].flat().map(({ renewer }) => renewer));
-    for (const renewer of this.#renewers) renewer.onEnd({ isSuspect: isRefusal && unanswered.has(renewer) });
+    for (const renewer of this.#renewers)
+      renewer.onEnd({ isSuspect: isRefusal && unanswered.has(renewer), isOverloaded });
   }
 }

@@ -4,14 +4,14 @@ import { inspect } from 'node:util';
 import { CallerContext } from '@quorate/base';
 import { callBack } from '@quorate/wire';
 import { MAX_WARNINGS, OBSTACLE_GONE_MS, REPORT_INTERVAL_MS } from '../common/limits.ts';
-import type { Bytes } from '../common/range.ts';
+import { type Bytes, quoted } from '../common/range.ts';
 import { Background } from './background.ts';
 import { RequestError } from './request-error.ts';
 import type { Services } from './services.ts';
 import { type Observation, warn } from './watchdog.ts';
 
 export function labelOf(method: string, name: Bytes): string {
-  return `${method}(${JSON.stringify(Buffer.from(name).toString())})`;
+  return `${method}(${quoted(name)})`;
 }
 
 /** The text of anything that can be thrown. */

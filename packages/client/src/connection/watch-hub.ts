@@ -26,7 +26,7 @@ import {
 } from '../common/limits.ts';
 import type { Caller } from './caller.ts';
 import { isTransient, ROLLED_BACK } from './request-error.ts';
-import { notify, type Watch } from './watch.ts';
+import { isEndedBy, notify, type Watch } from './watch.ts';
 import { WatchCreations } from './watch-creations.ts';
 import { advance, isAnyCompacted, isRolledBack } from './watch-position.ts';
 import { askForOrderedProgress } from './watch-progress.ts';
@@ -174,12 +174,12 @@ export class WatchHub {
 
   /** Waits for better times, or ends the watches if there will be none. */
   #failed(error: Error): void {
-    if (this.#caller.mayRecover(error)) {
-      this.#openLater();
-      for (const watch of [...this.#watches]) setStale(watch, true);
-      return;
+    const mayRecover = this.#caller.mayRecover(error);
+    if (mayRecover) this.#openLater();
+    for (const watch of [...this.#watches]) {
+      if (mayRecover && !isEndedBy(watch, error)) setStale(watch, true);
+      else this.#end(watch, error);
     }
-    for (const watch of [...this.#watches]) this.#end(watch, error);
   }
 
   #end(watch: Watch, error: Error): void {
@@ -272,6 +272,7 @@ export class WatchHub {
       );
       if (this.#stream !== stream) return;
       if (result === true) this.#end(watch, new GrpcError(GrpcCode.OutOfRange, ROLLED_BACK));
+      else if (result !== false && isEndedBy(watch, result)) this.#end(watch, result);
       else if (result !== false && isTransient(result)) {
         this.#dropStream();
         this.#failed(result);

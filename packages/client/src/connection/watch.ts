@@ -2,6 +2,7 @@
 import { CallerContext } from '@quorate/base';
 import type { WatchCreateRequest, WatchResponse } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
+import { isOverload } from './request-error.ts';
 import type { WatchPosition } from './watch-position.ts';
 
 export interface WatchOptions {
@@ -15,6 +16,11 @@ export interface WatchOptions {
   readonly onStale?: ((isStale: boolean) => void) | undefined;
   /** The `position` of an earlier watch that this one continues. It fails if the cluster was rolled back since. */
   readonly after?: WatchPosition | undefined;
+}
+
+export interface HubWatchOptions extends WatchOptions {
+  /** End the watch if an overloaded member refuses its stream or its rollback check, because its owner can go elsewhere. */
+  readonly endsOnOverload?: boolean;
 }
 
 interface WatchOwner {
@@ -31,6 +37,10 @@ export function notify<Value>(
   value: Value,
 ): void {
   (contexts.get(watch) as CallerContext).run(() => callBack(callback, value));
+}
+
+export function isEndedBy({ options }: { readonly options: HubWatchOptions }, error: Error): boolean {
+  return options.endsOnOverload === true && isOverload(error);
 }
 
 /** A running watch. */

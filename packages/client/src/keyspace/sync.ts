@@ -4,10 +4,10 @@ import { Event, type KeyValue } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
 import { onAbort } from '../common/abort.ts';
 import type { OptionNames } from '../common/ignored-options.ts';
-import { RELIST_PAUSE_MS, SILENT_ATTEMPTS } from '../common/limits.ts';
+import { OVERLOADED_START_MS, RELIST_PAUSE_MS, SILENT_ATTEMPTS } from '../common/limits.ts';
 import type { Bytes } from '../common/range.ts';
 import type { Reporter } from '../connection/reporter.ts';
-import { isHistoryLost, isTransient } from '../connection/request-error.ts';
+import { isHistoryLost, isOverload, isTransient } from '../connection/request-error.ts';
 import { advance, type WatchPosition } from '../connection/watch-position.ts';
 import { type ListOptions, revisionOf, type Scope } from './scope.ts';
 import { follow } from './watcher.ts';
@@ -68,6 +68,8 @@ async function* batches(
   let hasContents = startsStale;
   let isStale = startsStale;
   let failures = 0;
+  const timeoutMs = (options.timeoutMs ?? scope.client.timeoutMs) || OVERLOADED_START_MS;
+  const startByMs = performance.now() + Math.min(timeoutMs, OVERLOADED_START_MS);
   const onStale = (value: boolean): void => {
     if (isStale !== value) callBack(options.onStale, value);
     isStale = value;
@@ -84,6 +86,7 @@ async function* batches(
         startRevision: snapshot.revision + 1,
         after: position,
         onStale,
+        onObstacle: (error) => reporter.obstacle(error),
       })) {
         const revision = events.at(-1)?.kv?.modRevision;
         if (revision !== undefined) yield { isSnapshot: false, events, revision };
@@ -92,7 +95,8 @@ async function* batches(
       if (isStopped()) return;
       if (hasContents) onStale(true);
       if (isHistoryLost(error)) continue;
-      if (!hasContents || !isTransient(error)) throw error;
+      const mayRetry = hasContents ? isTransient(error) : isOverload(error) && performance.now() < startByMs;
+      if (!mayRetry) throw error;
       if (++failures > SILENT_ATTEMPTS) reporter.obstacle(error);
       await delay(RELIST_PAUSE_MS);
     }

@@ -4,6 +4,7 @@ import { type OptionNames, warnOfIgnoredOptions } from '../common/ignored-option
 import { SLOW_HANDLER_MS } from '../common/limits.ts';
 import { labelOf, Reporter } from '../connection/reporter.ts';
 import { isHistoryLost } from '../connection/request-error.ts';
+import { type OnObstacle, RetryingWatch, type RetryingWatchOptions } from '../connection/retrying-watch.ts';
 import type { Services } from '../connection/services.ts';
 import { advance } from '../connection/watch-position.ts';
 import { WatchReader, type WatchReaderOptions } from '../connection/watch-reader.ts';
@@ -51,25 +52,33 @@ export interface Watcher<T> extends AsyncIterable<Change<T>>, AsyncDisposable {
   close(): void;
 }
 
+type WatchSource = Pick<Services, 'watch' | 'closeSignal'>;
+type ReaderOptions = WatcherOptions & Pick<WatchReaderOptions, 'after' | 'onEnd'>;
+
 /** Leaves a partitioned member, and asks for progress notifications so that an idle watch resumes at a recent revision. */
-export function follow(
-  client: Services,
+function openReader(
+  client: WatchSource,
   range: KeyRange,
-  {
-    startRevision,
-    previous,
-    signal,
-    timeoutMs,
-    onStale,
-    after,
-    onEnd,
-  }: WatcherOptions & Pick<WatchReaderOptions, 'after' | 'onEnd'>,
+  { startRevision, previous, signal, timeoutMs, onStale, after, onEnd }: ReaderOptions,
 ): WatchReader {
   return new WatchReader(
     client,
     { ...range, startRevision, prevKv: previous, progressNotify: true },
     { signal, timeoutMs, onStale, after, onEnd, requireLeader: true },
   );
+}
+
+/** The watch of a recipe or live view. Unlike the application's own, it waits out a refusal that passes. */
+export function follow(
+  client: Services,
+  range: KeyRange,
+  { onObstacle, ...options }: ReaderOptions & Pick<RetryingWatchOptions, 'onObstacle'>,
+): WatchReader {
+  const source: WatchSource = {
+    closeSignal: client.closeSignal,
+    watch: (request, callbacks) => new RetryingWatch(client, request, { ...callbacks, onObstacle }),
+  };
+  return openReader(source, range, options);
 }
 
 /** Waits for a matching event after the revision. Also returns if the history is lost, the signal aborts or the client closes. */
@@ -79,11 +88,13 @@ export async function waitForEvent(
   revision: number,
   signal: AbortSignal,
   matches: (event: Event) => boolean,
+  onObstacle?: OnObstacle,
 ): Promise<void> {
   // The cluster may have been restored since that revision was read, and would accept the watch in silence.
   const after = advance(undefined, { clusterId: 0n, revision });
+  const options = { startRevision: revision + 1, after, signal, onObstacle };
   try {
-    for await (const { events } of follow(client, range, { startRevision: revision + 1, after, signal })) {
+    for await (const { events } of follow(client, range, options)) {
       if (events.some(matches)) return;
     }
   } catch (error) {
@@ -99,7 +110,7 @@ export function createWatcher<T>(
   const method = range.rangeEnd === undefined ? 'watchKey' : 'watchPrefix';
   warnOfIgnoredOptions(`${method}()`, options, WATCHER_OPTIONS);
   const reporter = new Reporter(scope.client, labelOf(method, range.key), options.onError);
-  const reader = follow(scope.client, range, {
+  const reader = openReader(scope.client, range, {
     ...options,
     timeoutMs: options.timeoutMs ?? scope.client.timeoutMs,
     onEnd: (error) => {

@@ -9,7 +9,15 @@ import {
   REFUSED_PAUSE_MS,
   SILENT_ATTEMPTS,
 } from '../common/limits.ts';
-import { hasReason, isAwaitingRotation, isTransient } from '../connection/request-error.ts';
+import { Background } from '../connection/background.ts';
+import {
+  hasKind,
+  hasReason,
+  isAwaitingRotation,
+  isOverload,
+  isTransient,
+} from '../connection/request-error.ts';
+import type { OnObstacle } from '../connection/retrying-watch.ts';
 import type { Services } from '../connection/services.ts';
 import { positiveInteger } from '../keyspace/scope.ts';
 import { SessionExpiredError } from './lock-queue.ts';
@@ -26,13 +34,11 @@ export interface ClaimOptions {
 
 const CLAIM_OPTIONS: OptionNames<ClaimOptions> = { ttlSeconds: true, signal: true, timeoutMs: true };
 
-/** Receives the reason why a wait goes on. */
-export type OnObstacle = (error: unknown) => void;
+export type { OnObstacle };
 
 /** How long to wait before another attempt. */
 export function pauseAfter(error: unknown): number {
-  const isRefusal =
-    hasReason(error, 'noSpace') || hasReason(error, 'prefixQuotaExceeded') || isAwaitingRotation(error);
+  const isRefusal = hasKind(error, 'storeFull', 'prefixFull') || isAwaitingRotation(error);
   return isRefusal ? REFUSED_PAUSE_MS : REACQUIRE_PAUSE_MS;
 }
 
@@ -70,7 +76,7 @@ export async function withinLimit<Result>(
 /** Repeats `attempt` while `mayRetry` accepts its error, until the signal aborts or the client closes. */
 export async function persevere<Result>(
   client: Services,
-  signal: AbortSignal,
+  signal: AbortSignal | undefined,
   attempt: () => Promise<Result>,
   mayRetry: (error: unknown) => boolean,
   onObstacle: OnObstacle | undefined,
@@ -79,11 +85,24 @@ export async function persevere<Result>(
     try {
       return await attempt();
     } catch (error) {
-      if (signal.aborted || client.closeSignal.aborted || !mayRetry(error)) throw error;
+      if (signal?.aborted || client.closeSignal.aborted || !mayRetry(error)) throw error;
       if (attempts > SILENT_ATTEMPTS) onObstacle?.(error);
       await delay(pauseAfter(error), undefined, { signal });
     }
   }
+}
+
+/** For the reads of a `Mutex` or `Election`, which throw after an outage. Gives up when the session ends. */
+export function retryOverload<Result>(
+  { client, endSignal }: Session,
+  prefix: Uint8Array,
+  signal: AbortSignal | undefined,
+  attempt: () => Promise<Result>,
+): Promise<Result> {
+  const mayRetry = (error: unknown): boolean => isOverload(error) && !endSignal.aborted;
+  return persevere(client, signal, attempt, mayRetry, (error) =>
+    Background.of(client).warnOfRefusal(prefix, error),
+  );
 }
 
 /**

@@ -3,6 +3,7 @@ import { DeleteRangeRequest, RequestOp, type ResponseHeader } from '@quorate/pro
 import { abortable } from '../common/abort.ts';
 import { CLEANUP_WAIT_MS } from '../common/limits.ts';
 import { type Bytes, toBytes } from '../common/range.ts';
+import { retryOverload } from './acquire.ts';
 import { createdAt, enter, type Place, placeKey, waitForTurn } from './lock-queue.ts';
 import type { Session } from './session.ts';
 
@@ -56,7 +57,9 @@ export class Candidacy {
   /** Waits until the key is the oldest in the queue. Deletes it if the wait fails or is aborted. */
   async wait(place: Place, signal: AbortSignal | undefined): Promise<ResponseHeader | undefined> {
     try {
-      return await waitForTurn(this.#session, this.prefix, place, signal);
+      return await retryOverload(this.#session, this.prefix, signal, () =>
+        waitForTurn(this.#session, this.prefix, place, signal),
+      );
     } catch (error) {
       await this.#leaveSoon();
       throw signal?.aborted === true ? signal.reason : error;

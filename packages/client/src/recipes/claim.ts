@@ -1,10 +1,12 @@
 /** A key held under its own lease: the handle of a lock, a leadership or a service registration. */
 
+import { setTimeout as delay } from 'node:timers/promises';
 import { keepAliveTimers, sleep } from '@quorate/base';
 import { onAbort } from '../common/abort.ts';
-import { RELIST_PAUSE_MS } from '../common/limits.ts';
+import { CLAIM_CHECK_MS, RELIST_PAUSE_MS } from '../common/limits.ts';
+import { quoted } from '../common/range.ts';
 import { sharedController } from '../common/shared-controller.ts';
-import { isHistoryLost } from '../connection/request-error.ts';
+import { isHistoryLost, isTransient } from '../connection/request-error.ts';
 import type { Codec } from '../keyspace/codec.ts';
 import { type RequestOptions, revisionOf } from '../keyspace/scope.ts';
 import { stillHeld } from '../keyspace/transaction.ts';
@@ -16,12 +18,13 @@ export class ClaimLostError extends Error {
   override readonly name = 'ClaimLostError';
 
   constructor(key: Uint8Array, why: string, options?: ErrorOptions) {
-    super(`lost the claim on ${JSON.stringify(Buffer.from(key).toString())}: ${why}`, options);
+    super(`lost the claim on ${quoted(key)}: ${why}`, options);
   }
 }
 
 const LEASE_LOST = 'its lease expired, was revoked or could not be renewed in time';
 const KEY_LOST = 'the key was deleted or overwritten';
+const UNWATCHABLE = 'the key cannot be watched';
 
 /** Held until it is released or lost. `Input` is the type of the value that it publishes. */
 export class Claim<Input = never> implements AsyncDisposable {
@@ -37,8 +40,16 @@ export class Claim<Input = never> implements AsyncDisposable {
   readonly #codec: Codec<unknown, Input>;
   readonly #end = sharedController();
   #released: Promise<void> | undefined;
+  #isWatchStale = false;
+  #isPolling = false;
 
-  constructor(session: Session, codec: Codec<unknown, Input>, key: Uint8Array, token: number) {
+  constructor(
+    session: Session,
+    codec: Codec<unknown, Input>,
+    key: Uint8Array,
+    token: number,
+    onObstacle?: (error: unknown) => void,
+  ) {
     this.key = key;
     this.token = token;
     this.lease = session.leaseId;
@@ -49,7 +60,7 @@ export class Claim<Input = never> implements AsyncDisposable {
       this.#lose(closeSignal.aborted ? 'the client was closed' : LEASE_LOST),
     );
     this.ended = new Promise((resolve) => onAbort([this.signal], resolve)).then(unsubscribe);
-    this.#monitor().catch((cause: unknown) => this.#lose('the key cannot be watched', { cause }));
+    this.#monitor(onObstacle).catch((cause: unknown) => this.#lose(UNWATCHABLE, { cause }));
   }
 
   /** Aborts on release, and with a ClaimLostError when the claim is lost. */
@@ -93,23 +104,51 @@ export class Claim<Input = never> implements AsyncDisposable {
   }
 
   /** Keep-alives alone would notice a revoked lease late, and a deleted key never. */
-  async #monitor(): Promise<void> {
+  async #monitor(onObstacle: ((error: unknown) => void) | undefined): Promise<void> {
     const { key, lease, signal } = this;
     const { client } = this.#session;
     let revision = this.token;
+    const onStale = (isStale: boolean): void => {
+      this.#isWatchStale = isStale;
+      if (isStale && !this.#isPolling) void this.#poll();
+    };
     while (!signal.aborted) {
+      this.#isWatchStale = false;
       try {
-        for await (const { events } of follow(client, { key }, { startRevision: revision + 1, signal })) {
+        const options = { startRevision: revision + 1, signal, onStale, onObstacle };
+        for await (const { events } of follow(client, { key }, options)) {
           if (events.some(({ kv }) => kv?.lease !== lease)) this.#lose(KEY_LOST);
         }
       } catch (error) {
         if (!isHistoryLost(error)) throw error;
         // A failed read is repeated in the next round. If the outage lasts, the lease ends the loop.
-        const response = await client.kv.range({ key }, { signal }).catch(() => undefined);
-        if (response === undefined) await sleep(keepAliveTimers, RELIST_PAUSE_MS);
-        else if (response.kvs[0]?.lease === lease) revision = revisionOf(response);
-        else this.#lose(KEY_LOST);
+        const checked = await this.#check().catch(() => undefined);
+        if (checked === undefined) await sleep(keepAliveTimers, RELIST_PAUSE_MS);
+        else revision = checked;
       }
     }
+  }
+
+  /** Stands in for the watch until that has resumed. */
+  async #poll(): Promise<void> {
+    const { signal } = this;
+    this.#isPolling = true;
+    while (this.#isWatchStale && !signal.aborted) {
+      try {
+        await delay(CLAIM_CHECK_MS, undefined, { signal });
+        if (this.#isWatchStale) await this.#check();
+      } catch (cause) {
+        if (!signal.aborted && !isTransient(cause)) this.#lose(UNWATCHABLE, { cause });
+      }
+    }
+    this.#isPolling = false;
+  }
+
+  /** Loses the claim unless the key is still its own. Returns the revision of the read. */
+  async #check(): Promise<number> {
+    const response = await this.#session.client.kv.range({ key: this.key }, { signal: this.signal });
+    const [kv] = response.kvs;
+    if (kv?.lease !== this.lease || kv.createRevision > this.token) this.#lose(KEY_LOST);
+    return revisionOf(response);
   }
 }

@@ -4,10 +4,11 @@ import { inCallerContext, StringMap } from '@quorate/base';
 import { CompareTarget, EventType, type KeyValue } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
 import { warnOfIgnoredOptions } from '../common/ignored-options.ts';
-import { SLOW_HANDLER_MS } from '../common/limits.ts';
+import { OVERLOADED_START_MS, SLOW_HANDLER_MS } from '../common/limits.ts';
 import { type Bytes, bytesOf } from '../common/range.ts';
+import { Background } from '../connection/background.ts';
 import { labelOf, Reporter } from '../connection/reporter.ts';
-import { isTransient } from '../connection/request-error.ts';
+import { isOverload, isTransient } from '../connection/request-error.ts';
 import { bytesCodec } from '../keyspace/codec.ts';
 import { type Entry, revisionOf, type Scope } from '../keyspace/scope.ts';
 import { SYNC_OPTIONS, type SyncOptions, syncPrefix } from '../keyspace/sync.ts';
@@ -22,7 +23,7 @@ import {
   withinLimit,
 } from './acquire.ts';
 import { Claim, ClaimLostError } from './claim.ts';
-import { enter, olderThan, type Place, waitForTurn } from './lock-queue.ts';
+import { enter, olderThan, type Place, reportLeaseless, waitForTurn } from './lock-queue.ts';
 import { askForPermit, waitForPermit } from './permit-queue.ts';
 import { Session } from './session.ts';
 
@@ -48,11 +49,25 @@ export async function campaign<Input>(
   const prefix = scope.key(queueOf(name));
   const bytes = await codec.encode(value, prefix);
   let previous: Session | undefined;
+  const startByMs = performance.now() + OVERLOADED_START_MS;
+  const mayQueueAgain = (error: unknown): boolean =>
+    previous === undefined ? isOverload(error) && performance.now() < startByMs : isRecoverable(error);
+  const report: OnObstacle = (error) => {
+    if (onObstacle !== undefined) onObstacle(error);
+    else if (isOverload(error)) Background.of(client).warnOfRefusal(prefix, error);
+  };
   const wait = async (session: Session, signal: AbortSignal): Promise<Claim<Input>> => {
     const place = await (permits > 1
-      ? waitForPermit(session, prefix, permits, await askForPermit(session, prefix, permits, signal), signal)
+      ? waitForPermit(
+          session,
+          prefix,
+          permits,
+          await askForPermit(session, prefix, permits, signal),
+          signal,
+          onObstacle,
+        )
       : waitForLock(session, prefix, bytes, signal, onObstacle));
-    return new Claim(session, codec, place.key, place.createRevision);
+    return new Claim(session, codec, place.key, place.createRevision, onObstacle);
   };
   const queueUp = async (signal: AbortSignal): Promise<Claim<Input>> => {
     const session = await Session.open(client, ttlOf(options), { signal });
@@ -60,17 +75,11 @@ export async function campaign<Input>(
     void previous?.[Symbol.asyncDispose]();
     previous = session;
     return takeWith(session, signal, (untilLost) =>
-      persevere(client, untilLost, () => wait(session, untilLost), isTransient, onObstacle),
+      persevere(client, untilLost, () => wait(session, untilLost), isTransient, report),
     );
   };
   return withinLimit(options, (signal) =>
-    persevere(
-      client,
-      signal,
-      () => queueUp(signal),
-      (error) => previous !== undefined && isRecoverable(error),
-      onObstacle,
-    ),
+    persevere(client, signal, () => queueUp(signal), mayQueueAgain, report),
   );
 }
 
@@ -82,13 +91,8 @@ async function waitForLock(
   onObstacle: OnObstacle | undefined,
 ): Promise<Place> {
   const place = await enter(session, prefix, value, { signal, idempotent: true });
-  if (place.owner?.lease === 0n) {
-    const key = JSON.stringify(Buffer.from(place.owner.key).toString());
-    onObstacle?.(
-      new Error(`the key ${key} has no lease and blocks the election; delete it or use another name`),
-    );
-  }
-  if (place.owner?.createRevision !== place.createRevision) await waitForTurn(session, prefix, place, signal);
+  if (place.owner?.createRevision !== place.createRevision)
+    await waitForTurn(session, prefix, place, signal, onObstacle);
   return place;
 }
 
@@ -106,6 +110,7 @@ export async function tryLock(
       place.owner?.createRevision === place.createRevision ||
       (permits > 1 &&
         (await client.kv.range(olderThan(prefix, place, permits), { signal })).kvs.length < permits);
+    if (!isFree) reportLeaseless(session, [place.owner]);
     return isFree ? new Claim(session, bytesCodec, place.key, place.createRevision) : undefined;
   });
 }
@@ -115,6 +120,7 @@ export async function register<Input>(
   relative: Bytes,
   input: Input,
   options: ClaimOptions,
+  onObstacle?: OnObstacle,
 ): Promise<Claim<Input>> {
   const key = scope.key(relative);
   const value = await scope.codec.encode(input, key);
@@ -128,7 +134,7 @@ export async function register<Input>(
       },
       { signal, idempotent: true },
     );
-    return new Claim(session, scope.codec, key, revisionOf(response));
+    return new Claim(session, scope.codec, key, revisionOf(response), onObstacle);
   });
 }
 
@@ -139,6 +145,7 @@ export async function registerIfUnchanged<Input>(
   input: Input,
   modRevision: number,
   options: ClaimOptions,
+  onObstacle?: OnObstacle,
 ): Promise<Claim<Input> | undefined> {
   const value = await scope.codec.encode(input, key);
   return acquireOnce(scope.client, options, async (session, signal) => {
@@ -153,7 +160,7 @@ export async function registerIfUnchanged<Input>(
     );
     // A retry finds the key that its first attempt wrote.
     const isHeld = response.succeeded || response.responses[0]?.responseRange?.kvs[0]?.lease === lease;
-    return isHeld ? new Claim(session, scope.codec, key, revisionOf(response)) : undefined;
+    return isHeld ? new Claim(session, scope.codec, key, revisionOf(response), onObstacle) : undefined;
   });
 }
 

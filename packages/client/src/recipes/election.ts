@@ -11,6 +11,8 @@ import {
 import { type Bytes, prefixRange, toBytes } from '../common/range.ts';
 import type { CallSettings } from '../connection/caller.ts';
 import { isHistoryLost } from '../connection/request-error.ts';
+import { RetryingWatch } from '../connection/retrying-watch.ts';
+import { retryOverload } from './acquire.ts';
 import { Candidacy } from './candidacy.ts';
 import { createdAt, oldestOf } from './lock-queue.ts';
 import type { Session } from './session.ts';
@@ -23,6 +25,13 @@ export class NotLeaderError extends Error {
   }
 }
 
+/**
+ * An election in which a session is the candidate, as in etcd's Go client.
+ * @example
+ * await using session = await Session.open(etcd);
+ * await using election = new Election(session, 'primary');
+ * await election.campaign('host-a');
+ */
 export class Election {
   readonly #session: Session;
   readonly #candidacy: Candidacy;
@@ -96,7 +105,10 @@ export class Election {
   async observe(onLeader: (response: RangeResponse) => void, signal?: AbortSignal): Promise<void> {
     const isOver = (): boolean => signal?.aborted === true;
     while (!isOver()) {
-      const response = await this.leader({ signal }).catch((error: unknown) => {
+      const reading = retryOverload(this.#session, this.#candidacy.prefix, signal, () =>
+        this.leader({ signal }),
+      );
+      const response = await reading.catch((error: unknown) => {
         if (!isOver()) throw error;
       });
       if (response === undefined || isOver()) return;
@@ -137,10 +149,10 @@ export class Election {
         watch.cancel();
         resolve();
       };
-      const watch = client.watch(
+      const watch = new RetryingWatch(
+        client,
         { ...range, startRevision },
         {
-          requireLeader: true,
           onResponse: (response) => {
             try {
               if (response.events.some((event) => stop(event, response.header))) {

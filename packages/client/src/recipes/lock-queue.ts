@@ -18,9 +18,11 @@ import {
   TxnRequest,
   type WatchResponse,
 } from '@quorate/proto';
-import { prefixRange } from '../common/range.ts';
+import { prefixRange, quoted } from '../common/range.ts';
+import { Background } from '../connection/background.ts';
 import type { CallSettings } from '../connection/caller.ts';
 import { isHistoryLost } from '../connection/request-error.ts';
+import { type OnObstacle, RetryingWatch } from '../connection/retrying-watch.ts';
 import type { Session } from './session.ts';
 
 /** The session's lease ended while waiting. */
@@ -104,8 +106,10 @@ export async function waitForTurn(
   prefix: Uint8Array,
   place: Place,
   signal: AbortSignal | undefined,
+  onObstacle?: OnObstacle,
 ): Promise<ResponseHeader | undefined> {
   const { client } = session;
+  let hasReported = reportLeaseless(session, [place.owner], onObstacle);
   for (;;) {
     signal?.throwIfAborted();
     const response = await client.kv.range(olderThan(prefix, place, 1), { signal });
@@ -115,14 +119,31 @@ export async function waitForTurn(
       if (own?.createRevision !== place.createRevision) throw new SessionExpiredError();
       return response.header;
     }
+    if (!hasReported) hasReported = reportLeaseless(session, [before], onObstacle);
     await waitInSession(
       session,
       { key: before.key },
       (response.header?.revision ?? 0) + 1,
       signal,
       isDeletion,
+      onObstacle,
     );
   }
+}
+
+/** A key without a lease is data under the queue's name, and never leaves by itself. Returns whether one is ahead. */
+export function reportLeaseless(
+  { client }: Session,
+  ahead: readonly (KeyValue | undefined)[],
+  onObstacle?: OnObstacle,
+): boolean {
+  const blocker = ahead.find((kv) => kv?.lease === 0n);
+  if (blocker === undefined) return false;
+  const blocks = (what: string): string =>
+    `the key ${quoted(blocker.key)} has no lease and blocks ${what}; delete it or use another name`;
+  if (onObstacle !== undefined) onObstacle(new Error(blocks('the election')));
+  else Background.of(client).warnOnce(blocks('a lock, permit or election'));
+  return true;
 }
 
 export function isDeletion({ type }: Event): boolean {
@@ -147,6 +168,7 @@ export function waitInSession(
   startRevision: number,
   signal: AbortSignal | undefined,
   matches: (event: Event) => boolean,
+  onObstacle?: OnObstacle,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     const { client } = session;
@@ -154,10 +176,11 @@ export function waitInSession(
     const ends = [session.endSignal, client.closeSignal];
     signal?.throwIfAborted();
     if (ends.some((end) => end.aborted)) throw new SessionExpiredError();
-    const watch = client.watch(
+    const watch = new RetryingWatch(
+      client,
       { ...range, startRevision },
       {
-        requireLeader: true,
+        onObstacle,
         onResponse: (response: WatchResponse) => {
           // Where history is missing the caller looks again.
           if (response.events.some(matches) || isHistoryLost(watch.error)) finish(resolve);

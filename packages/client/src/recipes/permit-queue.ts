@@ -7,12 +7,14 @@
  */
 import { prefixRange } from '../common/range.ts';
 import { revisionOf } from '../keyspace/scope.ts';
+import type { OnObstacle } from './acquire.ts';
 import {
   createdAt,
   enter,
   isDeletion,
   olderThan,
   type Place,
+  reportLeaseless,
   SessionExpiredError,
   waitInSession,
 } from './lock-queue.ts';
@@ -39,19 +41,22 @@ export async function waitForPermit(
   permits: number,
   place: Place,
   signal: AbortSignal,
+  onObstacle?: OnObstacle,
 ): Promise<Place> {
   const { kv } = session.client;
   const promise = promiseOf(permits);
   if (place.entered && place.length <= permits) return place;
+  let hasReported = false;
   for (;;) {
     const response = await kv.range(olderThan(prefix, place, permits + 1), { signal });
     const { kvs: older } = response;
     const [predecessor] = older;
     if (predecessor === undefined || older.length < permits) break;
+    if (!hasReported) hasReported = reportLeaseless(session, [place.owner, ...older]);
     const next = revisionOf(response) + 1;
     if (older.length > permits && promise.equals(predecessor.value))
-      await waitInSession(session, { key: predecessor.key }, next, signal, () => true);
-    else await waitInSession(session, prefixRange(prefix), next, signal, isDeletion);
+      await waitInSession(session, { key: predecessor.key }, next, signal, () => true, onObstacle);
+    else await waitInSession(session, prefixRange(prefix), next, signal, isDeletion, onObstacle);
   }
   const { key, createRevision } = place;
   const { succeeded } = await kv.txn(

@@ -57,6 +57,7 @@ export function keepRegistered<Input>(
   const registered = new RegisteredValue(value, (error) =>
     reporter.failure(`${reporter.label} returns to its previous value`, error),
   );
+  const onObstacle = (error: unknown): void => reporter.obstacle(error);
   let last: Claim<Input> | undefined;
   // Taking the key back from a successor would make the two replace each other forever.
   const registerAgain = async (lostLease: bigint, signal: AbortSignal): Promise<Claim<Input>> => {
@@ -66,7 +67,7 @@ export function keepRegistered<Input>(
       const { lease = lostLease, modRevision = 0 } = response.kvs[0] ?? {};
       if (lease === lostLease) {
         const claim = await registered.publish(signal, (latest) =>
-          registerIfUnchanged(scope, key, latest, modRevision, { ttlSeconds, signal }),
+          registerIfUnchanged(scope, key, latest, modRevision, { ttlSeconds, signal }, onObstacle),
         );
         if (claim !== undefined) return claim;
       } else {
@@ -77,13 +78,16 @@ export function keepRegistered<Input>(
           revisionOf(response),
           signal,
           ({ type }) => type === EventType.DELETE,
+          onObstacle,
         );
       }
     }
   };
   const acquire = async (signal: AbortSignal): Promise<Claim<Input>> => {
     const acquired: Claim<Input> = await (last === undefined
-      ? register(scope, relative, value, { ttlSeconds, signal }).then((claim) => registered.follow(claim))
+      ? register(scope, relative, value, { ttlSeconds, signal }, onObstacle).then((claim) =>
+          registered.follow(claim),
+        )
       : registerAgain(last.lease, signal));
     last = acquired;
     return acquired;

@@ -25,6 +25,7 @@ import { Background } from '../connection/background.ts';
 import type { CallSettings } from '../connection/caller.ts';
 import { NotAppliedError } from '../connection/request-error.ts';
 import type { Services } from '../connection/services.ts';
+import type { WatchOptions } from '../connection/watch.ts';
 import { textCodec } from '../keyspace/codec.ts';
 import { Scope } from '../keyspace/scope.ts';
 
@@ -44,6 +45,9 @@ export class MemoryCluster {
   readonly warnings: string[] = [];
   /** May fail or delay a request, before or after it is applied. */
   intercept = (_request: string, apply: () => unknown): unknown => apply();
+  /** While set, new watches are canceled with it. */
+  watchRefusal: Error | undefined;
+  watchAttempts = 0;
   /** Loses the response to every idempotent transaction, so that it is applied twice. */
   resends = false;
   /** The leases that exist, and those that are being renewed. */
@@ -231,18 +235,18 @@ export class MemoryCluster {
     for (const { deliver } of this.watches) queueMicrotask(deliver);
   }
 
-  #watch(
-    range: Range & { startRevision: number },
-    { onResponse }: { onResponse(response: WatchResponse): void },
-  ) {
-    let next = range.startRevision;
+  #watch(range: Range & { startRevision: number }, { onResponse, onCreated }: WatchOptions) {
+    const { watchRefusal } = this;
     const watch = {
       range,
+      nextRevision: range.startRevision,
       cancel: (): boolean => this.watches.delete(watch),
       deliver: (): void => {
+        if (watchRefusal !== undefined || !this.watches.has(watch)) return;
+        const next = watch.nextRevision;
         const events = this.#events.filter(({ kv }) => kv!.modRevision >= next && covers(range, kv!));
-        next = Math.max(next, this.#revision + 1);
-        if (events.length > 0 && this.watches.has(watch)) onResponse(WatchResponse.create({ events }));
+        watch.nextRevision = Math.max(next, this.#revision + 1);
+        if (events.length > 0) onResponse(WatchResponse.create({ events }));
       },
       fail(error: Error): void {
         Object.assign(watch, { error }).cancel();
@@ -250,7 +254,13 @@ export class MemoryCluster {
       },
     };
     this.watches.add(watch);
-    queueMicrotask(watch.deliver);
+    this.watchAttempts++;
+    queueMicrotask(() => {
+      if (!this.watches.has(watch)) return;
+      if (watchRefusal !== undefined) return watch.fail(watchRefusal);
+      onCreated?.(WatchResponse.create({ created: true }));
+      watch.deliver();
+    });
     return watch;
   }
 }

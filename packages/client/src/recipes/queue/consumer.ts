@@ -11,8 +11,9 @@ import {
   SLOW_HANDLER_MS,
 } from '../../common/limits.ts';
 import { labelOf, Reporter } from '../../connection/reporter.ts';
+import { isOverload } from '../../connection/request-error.ts';
 import { atMost, duration, positiveInteger, type Scope } from '../../keyspace/scope.ts';
-import { ttlOf } from '../acquire.ts';
+import { persevere, ttlOf } from '../acquire.ts';
 import {
   type DrainableTask,
   isCausedByAbort,
@@ -79,19 +80,6 @@ export function consume<T>(
   });
 }
 
-/** Does nothing if the handler has released the job. Throws ClaimLostError if its claim was lost. */
-async function acknowledge(job: Job<unknown>): Promise<void> {
-  const { signal } = job.claim;
-  try {
-    await job.ack({ signal });
-  } catch (error) {
-    if (!signal.aborted || error instanceof ClaimLostError) throw error;
-    if (signal.reason instanceof ClaimLostError) throw signal.reason;
-  } finally {
-    await job.release();
-  }
-}
-
 class Consumer<T> {
   readonly #scope: Scope<T, never>;
   readonly #handler: JobHandler<T>;
@@ -143,7 +131,26 @@ class Consumer<T> {
       if (!isCausedByAbort(error, stopping)) this.#reporter.failure('a job failed', error);
       return claim.release();
     }
-    await acknowledge(job);
+    await this.#acknowledge(job, stopping);
+  }
+
+  /** Does nothing if the handler has released the job. Throws ClaimLostError if its claim was lost. */
+  async #acknowledge(job: Job<T>, stopping: AbortSignal): Promise<void> {
+    const { signal } = job.claim;
+    try {
+      await persevere(
+        this.#scope.client,
+        signal,
+        () => job.ack({ signal }),
+        (error) => isOverload(error) && !stopping.aborted,
+        (error) => this.#reporter.obstacle(error),
+      );
+    } catch (error) {
+      if (!signal.aborted || error instanceof ClaimLostError) throw error;
+      if (signal.reason instanceof ClaimLostError) throw signal.reason;
+    } finally {
+      await job.release();
+    }
   }
 
   /** Without retry options, a stop leaves failed jobs ready, where consumers of 0.3 see them too. */

@@ -3,6 +3,7 @@ import type { MessageInit, RequestOp } from '@quorate/proto';
 import { sendRelease } from '../../connection/release.ts';
 import { bytesCodec } from '../../keyspace/codec.ts';
 import { stillHeld } from '../../keyspace/transaction.ts';
+import type { OnObstacle } from '../acquire.ts';
 import { Claim } from '../claim.ts';
 import { createdAt } from '../lock-queue.ts';
 import type { Session } from '../session.ts';
@@ -24,6 +25,7 @@ export async function claimJob(
   session: Session,
   { id, key, dueMs, createRevision }: Candidate,
   signal: AbortSignal,
+  onObstacle?: OnObstacle,
 ): Promise<Delivery | undefined> {
   const { kv } = scope.client;
   const [jobKey, claimKey, counterKey] = [
@@ -56,7 +58,7 @@ export async function claimJob(
     .slice(-reads.length)
     .map(({ responseRange }) => responseRange?.kvs[0]);
   if (job === undefined || owner?.lease !== session.leaseId) return undefined;
-  const claim = new Claim(session, bytesCodec, claimKey, owner.createRevision);
+  const claim = new Claim(session, bytesCodec, claimKey, owner.createRevision, onObstacle);
   return { id, deliveries: counter?.version ?? 1, claim, bytes: job.value, held: claim.held };
 }
 

@@ -6,6 +6,8 @@ import { inCallerContext, StringMap } from '@quorate/base';
 import { linkedController, onAbort, waitBriefly } from '../../common/abort.ts';
 import { DEFAULT_CLAIM_TTL_SECONDS, SPARE_CLAIM_ATTEMPTS } from '../../common/limits.ts';
 import { sharedController } from '../../common/shared-controller.ts';
+import { Background } from '../../connection/background.ts';
+import { isRefusal } from '../../connection/request-error.ts';
 import type { Services } from '../../connection/services.ts';
 import { acquireOnce, isRecoverable, type OnObstacle, persevere } from '../acquire.ts';
 import { claimJob, type Delivery } from './delivery.ts';
@@ -66,8 +68,12 @@ class Dispatcher {
   #place: IdlePlace | undefined;
   #needsPlace = false;
   #claimCount = 0;
+  /** A `take` call has no `onError`. It waits out an outage in silence, but warns of a refusal. */
   readonly #onObstacle: OnObstacle = (error) => {
-    for (const taker of this.#takers) taker.onObstacle?.(error);
+    for (const { onObstacle } of this.#takers) {
+      if (onObstacle !== undefined) onObstacle(error);
+      else if (isRefusal(error)) Background.of(this.#scope.client).warnOfRefusal(this.#scope.key(''), error);
+    }
   };
 
   constructor(scope: QueueScope, onEnd: () => void) {
@@ -173,7 +179,7 @@ class Dispatcher {
       const delivery = await acquireOnce(scope.client, { ttlSeconds, signal }, async (session, untilLost) => {
         for (let candidate = first; candidate !== undefined; candidate = candidates.shift()) {
           taker.isClaiming = true;
-          const claimed = await claimJob(scope, session, candidate, untilLost);
+          const claimed = await claimJob(scope, session, candidate, untilLost, taker.onObstacle);
           if (claimed !== undefined) return claimed;
           taker.isClaiming = false;
           taker.leaveIfDraining();

@@ -23,6 +23,7 @@ import type { Survey } from './survey.ts';
 export class IdlePlace {
   readonly #scope: QueueScope;
   readonly #claim: Claim;
+  readonly #onObstacle: OnObstacle;
   /** When this client first saw the current run of unclaimed jobs. */
   #backlogSinceMs: number | undefined;
   #isWatching = false;
@@ -34,9 +35,10 @@ export class IdlePlace {
   #failure: { readonly error: unknown } | undefined;
   #wake = (): void => {};
 
-  private constructor(scope: QueueScope, claim: Claim) {
+  private constructor(scope: QueueScope, claim: Claim, onObstacle: OnObstacle) {
     this.#scope = scope;
     this.#claim = claim;
+    this.#onObstacle = onObstacle;
   }
 
   /** Joins the idle clients. */
@@ -55,11 +57,11 @@ export class IdlePlace {
         revokedOnClose.delete(session.leaseId);
         throw error;
       });
-      const claim = new Claim(session, bytesCodec, entry.key, entry.createRevision);
+      const claim = new Claim(session, bytesCodec, entry.key, entry.createRevision, onObstacle);
       void claim.ended.then(() => claim.release()).then(() => revokedOnClose.delete(claim.lease));
-      const place = new IdlePlace(scope, claim);
+      const place = new IdlePlace(scope, claim, onObstacle);
       const wait = (): Promise<unknown> =>
-        waitForPermit(session, prefix, QUEUE_WATCHERS, entry, claim.signal);
+        waitForPermit(session, prefix, QUEUE_WATCHERS, entry, claim.signal, onObstacle);
       void place.#awaitPermit(persevere(client, claim.signal, wait, isTransient, onObstacle));
       // If this fails, the client still gets its turn with a permit.
       place.#standByIfNewest().catch(() => {});
@@ -136,7 +138,12 @@ export class IdlePlace {
     this.#isWatching = true;
     const scope = this.#scope;
     const after = advance(undefined, { clusterId: 0n, revision });
-    const options = { startRevision: revision + 1, after, signal: this.#claim.signal };
+    const options = {
+      startRevision: revision + 1,
+      after,
+      signal: this.#claim.signal,
+      onObstacle: this.#onObstacle,
+    };
     let removedId: string | undefined;
     try {
       for await (const { events } of follow(scope.client, scope.range(''), options)) {
