@@ -35,8 +35,15 @@ function statementsOf({ file, alias: name, statements }) {
     .map((statement) => ({ ...statement, name }));
 }
 
+/** Examples are for editors, because the guides have their own. */
+function withoutExamples(text) {
+  return text
+    .replace(/^ *\* @example\n[\s\S]*?(?=^ *\*\/)/gm, '')
+    .replace(/\/\*\*\n +\* (.*)\n +\*\//g, '/** $1 */');
+}
+
 function prose(comment) {
-  return comment
+  return withoutExamples(comment)
     .replace(/^\/\*\*\s*(\* )?|\s*\*\/\n$/g, '')
     .replace(/^ \* ?/gm, '')
     .replace(/^@param (\w+) /gm, '\n`$1` ')
@@ -50,7 +57,7 @@ const ERROR_NAME = /^ +readonly name = "\w+Error";\n/gm;
 
 /** Members with a computed name other than a well-known symbol are internal. */
 function listing({ code }) {
-  return `${code}\n`
+  return `${withoutExamples(code)}\n`
     .replace(/^ +((get )?\[[A-Z_]+\].*[^{]|(get )?\[[A-Z_]+\].*\{\n(?: {8}.*\n)* {4}\}.*)\n/gm, '')
     .replace(INTERNAL_CONSTRUCTOR, '')
     .replace(ERROR_NAME, '')

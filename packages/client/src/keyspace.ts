@@ -209,7 +209,12 @@ export class Keyspace<T, Input = T> {
     return createWatcher(this.#scope, this.#scope.range(prefix), options);
   }
 
-  /** Loads a prefix into memory and keeps it up to date. */
+  /**
+   * Loads a prefix into memory and keeps it up to date.
+   * @example
+   * await using flags = await etcd.liveMap('flags/');
+   * console.log(flags.get('flags/beta'));
+   */
   liveMap(
     prefix: Bytes = '',
     options: LiveMapOptions<T> | PreloadedLiveMapOptions<T> = {},
@@ -217,17 +222,31 @@ export class Keyspace<T, Input = T> {
     return LiveMap.open(this.#scope, prefix, options);
   }
 
-  /** Waits for a lock. Locks are fair and not reentrant. */
+  /**
+   * Waits for a lock. Locks are fair and not reentrant.
+   * @example
+   * await using lock = await etcd.lock('locks/report', { timeoutMs: 5000 });
+   * await etcd.txn().ifHeld(lock).put('report', 'done').commit();
+   */
   lock(name: Bytes, options?: ClaimOptions): Promise<Claim> {
     return this.bytes().campaign(name, '', options);
   }
 
-  /** Takes a lock if it is free, and otherwise returns undefined. */
+  /**
+   * Takes a lock if it is free, and otherwise returns undefined.
+   * @example
+   * await using lock = await etcd.tryLock('locks/import');
+   * if (lock === undefined) console.log('another import is running');
+   */
   tryLock(name: Bytes, options: ClaimOptions = {}): Promise<Claim | undefined> {
     return tryLock(this.#scope, name, options);
   }
 
-  /** Runs `body` under a lock. Throws ClaimLostError if the lock is lost before `body` finishes. */
+  /**
+   * Runs `body` under a lock. Throws ClaimLostError if the lock is lost before `body` finishes.
+   * @example
+   * await etcd.withLock('locks/report', (lock) => etcd.txn().ifHeld(lock).put('report', 'done').commit());
+   */
   async withLock<Result>(
     name: Bytes,
     body: (lock: Claim) => Result | Promise<Result>,
@@ -236,12 +255,21 @@ export class Keyspace<T, Input = T> {
     return holding(await this.lock(name, options), body);
   }
 
-  /** Waits to become the leader of an election. Observers see `value`. */
+  /**
+   * Waits to become the leader of an election. Observers see `value`.
+   * @example
+   * await using leadership = await etcd.campaign('primary', 'host-a');
+   * await leadership.ended;
+   */
   campaign(name: Bytes, value: Input, options: ClaimOptions = {}): Promise<Claim<Input>> {
     return campaign(this.#scope, name, value, options);
   }
 
-  /** Runs `body` as the leader, then resigns. Throws ClaimLostError if leadership is lost before `body` finishes. */
+  /**
+   * Runs `body` as the leader, then resigns. Throws ClaimLostError if leadership is lost before `body` finishes.
+   * @example
+   * await etcd.withLeadership('migration', 'host-a', (claim) => etcd.txn().ifHeld(claim).put('schema', '2').commit());
+   */
   async withLeadership<Result>(
     name: Bytes,
     value: Input,
@@ -251,7 +279,15 @@ export class Keyspace<T, Input = T> {
     return holding(await this.campaign(name, value, options), body);
   }
 
-  /** Campaigns until stopped, and runs `task` each time this process becomes the leader. */
+  /**
+   * Campaigns until stopped, and runs `task` each time this process becomes the leader.
+   * @example
+   * const task = etcd.lead('primary', 'host-a', (signal) => {
+   *   const timer = setInterval(() => console.log('leading'), 1000);
+   *   signal.addEventListener('abort', () => clearInterval(timer));
+   * });
+   * process.once('SIGTERM', () => task.stop());
+   */
   lead(name: Bytes, value: Input, task: LeaderTask<Input>, options: TaskOptions = {}): StandingClaim<Input> {
     return lead(this.#scope, name, value, task, options);
   }
@@ -259,39 +295,68 @@ export class Keyspace<T, Input = T> {
   /**
    * Runs `task` on one replica for each tick of a cron expression, until stopped. A tick starts at most once. It owns every
    * key under `name/`. Throws RangeError for an invalid expression or time zone.
+   * @example
+   * const task = etcd.schedule('report', '0 6 * * MON-FRI', ({ scheduledAt }) => console.log(scheduledAt));
+   * process.once('SIGTERM', () => task.stop({ drain: true }));
    */
   schedule(name: Bytes, cron: string, task: ScheduledTask, options: ScheduleOptions = {}): Schedule {
     return schedule(this.#scope, name, cron, task, options);
   }
 
-  /** The current leader, if any. Its `createRevision` is its fencing token. */
+  /**
+   * The current leader, if any. Its `createRevision` is its fencing token.
+   * @example
+   * console.log((await etcd.leader('primary'))?.value);
+   */
   async leader(name: Bytes, options?: RequestOptions): Promise<Entry<T> | undefined> {
     warnOfIgnoredOptions('leader()', options, REQUEST_OPTIONS);
     const { kvs } = await this.#scope.client.kv.range(oldestOf(this.#scope.key(queueOf(name))), options);
     return kvs[0] && this.#scope.entry(kvs[0]);
   }
 
-  /** Yields the current leader, then again whenever it or its value has changed; undefined while there is none. */
+  /**
+   * Yields the current leader, then again whenever it or its value has changed; undefined while there is none.
+   * @example
+   * for await (const leader of etcd.watchLeader('primary')) console.log(leader?.value ?? 'no leader');
+   */
   watchLeader(name: Bytes, options: SyncOptions = {}): AsyncGenerator<Entry<T> | undefined, void> {
     return observeLeader(this.#scope, name, options);
   }
 
-  /** Publishes a key for as long as this process holds the claim. Replaces an earlier registration of the key. */
+  /**
+   * Publishes a key for as long as this process holds the claim. Replaces an earlier registration of the key.
+   * @example
+   * await using registration = await etcd.register('instances/a', 'starting');
+   * await registration.update('ready');
+   */
   register(key: Bytes, value: Input, options: ClaimOptions = {}): Promise<Claim<Input>> {
     return register(this.#scope, key, value, options);
   }
 
-  /** Registers a key until stopped, and again after each loss. */
+  /**
+   * Registers a key until stopped, and again after each loss.
+   * @example
+   * const task = etcd.keepRegistered('instances/a', '10.0.0.1:8080');
+   * process.once('SIGTERM', () => task.stop());
+   */
   keepRegistered(key: Bytes, value: Input, options: TaskOptions = {}): StandingClaim<Input> {
     return keepRegistered(this.#scope, key, value, options);
   }
 
-  /** A lock that admits up to `permits` holders. */
+  /**
+   * A lock that admits up to `permits` holders.
+   * @example
+   * await etcd.semaphore('exports', 3).withPermit(() => console.log('one of at most three'));
+   */
   semaphore(name: Bytes, permits: number): Semaphore {
     return new Semaphore(this.#scope.derive(bytesCodec, ''), name, permits);
   }
 
-  /** A work queue of this keyspace's values. It owns every key under `name/`. */
+  /**
+   * A work queue of this keyspace's values. It owns every key under `name/`.
+   * @example
+   * await etcd.json<{ to: string }>().queue('emails').push({ to: 'ann' });
+   */
   queue(name: Bytes): WorkQueue<T, Input> {
     return new WorkQueue(this.#scope, name);
   }

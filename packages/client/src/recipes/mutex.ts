@@ -7,6 +7,10 @@ import type { Session } from './session.ts';
 /**
  * The session owns the lock, as in etcd's Go client: Mutex objects with the same session and name do not exclude each
  * other. Use `EtcdClient.withLock` to exclude callers within one process as well.
+ * @example
+ * await using session = await Session.open(etcd);
+ * await using mutex = new Mutex(session, 'locks/report');
+ * await mutex.lock();
  */
 export class Mutex {
   readonly #candidacy: Candidacy;

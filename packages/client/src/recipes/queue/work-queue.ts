@@ -86,7 +86,13 @@ export class WorkQueue<T, Input = T> {
     }
   }
 
-  /** Waits for the oldest job that no consumer has, through any outage. */
+  /**
+   * Waits for the oldest job that no consumer has, through any outage.
+   * @example
+   * await using job = await etcd.queue('emails').take();
+   * console.log(job.value);
+   * await job.ack();
+   */
   take(options: ClaimOptions = {}): Promise<Job<T>> {
     return withinLimit(options, async (signal) =>
       jobOf(this.#scope, await takeJob(this.#scope, ttlOf(options), signal)),
@@ -96,6 +102,9 @@ export class WorkQueue<T, Input = T> {
   /**
    * Handles jobs until stopped, and acknowledges each when `handler` returns. If it throws, the error goes to `onError`, or
    * else becomes a process warning, and the job is delivered again later.
+   * @example
+   * const consumer = etcd.queue('emails').consume((job) => console.log(job.value), { concurrency: 10 });
+   * process.once('SIGTERM', () => consumer.stop({ drain: true }));
    */
   consume(handler: JobHandler<T>, options: ConsumeOptions = {}): DrainableTask {
     return consume(this.#scope, handler, options);
