@@ -22,6 +22,7 @@ import { publishConnectionEvent } from './connection/events.ts';
 import { Kv } from './connection/kv.ts';
 import { Leases } from './connection/lease.ts';
 import { Maintenance } from './connection/maintenance.ts';
+import { Waits } from './connection/waits.ts';
 import type { Watch, WatchOptions } from './connection/watch.ts';
 import { WatchPool } from './connection/watch-pool.ts';
 import { textCodec } from './keyspace/codec.ts';
@@ -75,7 +76,8 @@ export class EtcdClient extends Keyspace<string, Bytes> {
       (endpoints: readonly string[]) =>
         new Caller(new Connection({ ...settings, endpoints }), options, options.timeoutMs),
     );
-    this.#background = new Background(this, caller, new Detour(caller, connect));
+    this.#background = new Background(this, caller);
+    Waits.of(this).detour = new Detour(caller, connect);
     this.kv = new Kv(caller);
     this.lease = new Leases(caller);
     this.cluster = new Cluster(caller);

@@ -212,6 +212,16 @@ test('a view whose buffer overflows resumes after its last event', async (t) => 
   assert.deepEqual(seen, ['k1', 'k2']);
 });
 
+test("a mutex waits on an application's wrapper of the client", async (t) => {
+  const { cluster, scope } = setUp(t);
+  await using session = await Session.open({ ...scope.client });
+  cluster.write('l/held', '');
+  const locking = new Mutex(session, 'l').lock();
+  await cluster.pass();
+  cluster.write('l/held');
+  await assert.doesNotReject(locking);
+});
+
 test('a permanent refusal ends a recipe, and any refusal ends a plain watch', async (t) => {
   const { cluster, scope, onError } = setUp(t);
   const keys = new Keyspace(scope);

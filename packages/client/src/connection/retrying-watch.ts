@@ -4,9 +4,9 @@ import { type MessageInit, WatchCreateRequest, type WatchResponse } from '@quora
 import { callBack } from '@quorate/wire';
 import { onAbort } from '../common/abort.ts';
 import { OBSTACLE_GONE_MS, SILENT_ATTEMPTS } from '../common/limits.ts';
-import { Background } from './background.ts';
 import { asNotApplied, isHistoryLost, isPassing } from './request-error.ts';
 import type { Services } from './services.ts';
+import { Waits } from './waits.ts';
 import { type HubWatchOptions, Watch, type WatchOptions } from './watch.ts';
 import type { WatchPool } from './watch-pool.ts';
 
@@ -21,7 +21,8 @@ export interface RetryingWatchOptions extends Omit<WatchOptions, 'requireLeader'
 /** Its `nextRevision` and `position` are current once it is done, which is when a `WatchReader` needs them. */
 export class RetryingWatch extends Watch {
   readonly #client: Services;
-  readonly #background: Background;
+  readonly #waits: Waits;
+  readonly #request: MessageInit<WatchCreateRequest>;
   readonly #options: RetryingWatchOptions;
   #attempt: Watch;
   /** Set if the latest attempt took the detour. */
@@ -33,7 +34,8 @@ export class RetryingWatch extends Watch {
   constructor(client: Services, request: MessageInit<WatchCreateRequest>, options: RetryingWatchOptions) {
     super({ cancel: () => this.#stop() }, WatchCreateRequest.from(request), options);
     this.#client = client;
-    this.#background = Background.of(client);
+    this.#waits = Waits.of(client);
+    this.#request = request;
     this.#options = options;
     this.#attempt = this.#start(this);
     this.#unsubscribe = onAbort([client.closeSignal], () => this.cancel());
@@ -45,13 +47,13 @@ export class RetryingWatch extends Watch {
     this.position = this.#attempt.position;
     this.#attempt.cancel();
     this.#unsubscribe();
-    this.#background.watchRetries.delete(this.#retry);
-    this.#background.detour?.release(this);
+    this.#waits.watchRetries.delete(this.#retry);
+    this.#waits.detour?.release(this);
   }
 
   readonly #retry = inCallerContext((): void => {
     if (this.done) return;
-    this.#detourPool = this.#detourPool === undefined ? this.#background.detour?.use(this) : undefined;
+    this.#detourPool = this.#detourPool === undefined ? this.#waits.detour?.use(this) : undefined;
     this.#attempt = this.#start(this.#attempt);
   });
 
@@ -66,12 +68,12 @@ export class RetryingWatch extends Watch {
       // Outages are waited out at home, where the watchdog reports them and the endpoints are current.
       onStale: (isStale) => (isAtHome ? this.#setStale(isStale) : this.#retryLater()),
       onCreated: (response) => {
-        if (isAtHome) this.#background.detour?.release(this);
+        if (isAtHome) this.#waits.detour?.release(this);
         this.#setStale(false);
         this.#options.onCreated?.(response);
       },
     };
-    return (this.#detourPool ?? this.#client).watch({ ...this.request, startRevision }, options);
+    return (this.#detourPool ?? this.#client).watch({ ...this.#request, startRevision }, options);
   }
 
   #ended(response: WatchResponse): void {
@@ -91,8 +93,8 @@ export class RetryingWatch extends Watch {
 
   #retryLater(): void {
     this.#attempt.cancel();
-    if (this.#detourPool !== undefined) this.#background.detour?.avoid(this.#detourPool);
-    this.#background.watchRetries.add(this.#retry);
+    if (this.#detourPool !== undefined) this.#waits.detour?.avoid(this.#detourPool);
+    this.#waits.watchRetries.add(this.#retry);
     this.#setStale(true);
   }
 
@@ -101,7 +103,7 @@ export class RetryingWatch extends Watch {
     this.#refusedMs = performance.now();
     if (++this.#refusals <= SILENT_ATTEMPTS || this.done) return;
     if (this.#options.onObstacle !== undefined) this.#options.onObstacle(error);
-    else this.#background.warnOfRefusal(this.request.key, error);
+    else this.#waits.warnOfRefusal(this.request.key, error);
   }
 
   #setStale(isStale: boolean): void {

@@ -9,7 +9,6 @@ import {
   REFUSED_PAUSE_MS,
   SILENT_ATTEMPTS,
 } from '../common/limits.ts';
-import { Background } from '../connection/background.ts';
 import {
   hasKind,
   hasReason,
@@ -19,6 +18,7 @@ import {
 } from '../connection/request-error.ts';
 import type { OnObstacle } from '../connection/retrying-watch.ts';
 import type { Services } from '../connection/services.ts';
+import { Waits } from '../connection/waits.ts';
 import { positiveInteger } from '../keyspace/scope.ts';
 import { SessionExpiredError } from './lock-queue.ts';
 import { Session } from './session.ts';
@@ -101,7 +101,7 @@ export function retryOverload<Result>(
 ): Promise<Result> {
   const mayRetry = (error: unknown): boolean => isOverload(error) && !endSignal.aborted;
   return persevere(client, signal, attempt, mayRetry, (error) =>
-    Background.of(client).warnOfRefusal(prefix, error),
+    Waits.of(client).warnOfRefusal(prefix, error),
   );
 }
 

@@ -6,9 +6,9 @@ import { callBack } from '@quorate/wire';
 import { warnOfIgnoredOptions } from '../common/ignored-options.ts';
 import { OVERLOADED_START_MS, SLOW_HANDLER_MS } from '../common/limits.ts';
 import { type Bytes, bytesOf } from '../common/range.ts';
-import { Background } from '../connection/background.ts';
 import { labelOf, Reporter } from '../connection/reporter.ts';
 import { isOverload, isTransient } from '../connection/request-error.ts';
+import { Waits } from '../connection/waits.ts';
 import { bytesCodec } from '../keyspace/codec.ts';
 import { type Entry, revisionOf, type Scope } from '../keyspace/scope.ts';
 import { SYNC_OPTIONS, type SyncOptions, syncPrefix } from '../keyspace/sync.ts';
@@ -54,7 +54,7 @@ export async function campaign<Input>(
     previous === undefined ? isOverload(error) && performance.now() < startByMs : isRecoverable(error);
   const report: OnObstacle = (error) => {
     if (onObstacle !== undefined) onObstacle(error);
-    else if (isOverload(error)) Background.of(client).warnOfRefusal(prefix, error);
+    else if (isOverload(error)) Waits.of(client).warnOfRefusal(prefix, error);
   };
   const wait = async (session: Session, signal: AbortSignal): Promise<Claim<Input>> => {
     const place = await (permits > 1

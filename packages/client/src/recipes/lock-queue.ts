@@ -19,10 +19,10 @@ import {
   type WatchResponse,
 } from '@quorate/proto';
 import { prefixRange, quoted } from '../common/range.ts';
-import { Background } from '../connection/background.ts';
 import type { CallSettings } from '../connection/caller.ts';
 import { isHistoryLost } from '../connection/request-error.ts';
 import { type OnObstacle, RetryingWatch } from '../connection/retrying-watch.ts';
+import { Waits } from '../connection/waits.ts';
 import type { Session } from './session.ts';
 
 /** The session's lease ended while waiting. */
@@ -142,7 +142,7 @@ export function reportLeaseless(
   const blocks = (what: string): string =>
     `the key ${quoted(blocker.key)} has no lease and blocks ${what}; delete it or use another name`;
   if (onObstacle !== undefined) onObstacle(new Error(blocks('the election')));
-  else Background.of(client).warnOnce(blocks('a lock, permit or election'));
+  else Waits.of(client).warnOnce(blocks('a lock, permit or election'));
   return true;
 }
 

@@ -6,9 +6,9 @@ import { inCallerContext, StringMap } from '@quorate/base';
 import { linkedController, onAbort, waitBriefly } from '../../common/abort.ts';
 import { DEFAULT_CLAIM_TTL_SECONDS, SPARE_CLAIM_ATTEMPTS } from '../../common/limits.ts';
 import { sharedController } from '../../common/shared-controller.ts';
-import { Background } from '../../connection/background.ts';
 import { isRefusal } from '../../connection/request-error.ts';
 import type { Services } from '../../connection/services.ts';
+import { Waits } from '../../connection/waits.ts';
 import { acquireOnce, isRecoverable, type OnObstacle, persevere } from '../acquire.ts';
 import { claimJob, type Delivery } from './delivery.ts';
 import { IdlePlace } from './idle-place.ts';
@@ -72,7 +72,7 @@ class Dispatcher {
   readonly #onObstacle: OnObstacle = (error) => {
     for (const { onObstacle } of this.#takers) {
       if (onObstacle !== undefined) onObstacle(error);
-      else if (isRefusal(error)) Background.of(this.#scope.client).warnOfRefusal(this.#scope.key(''), error);
+      else if (isRefusal(error)) Waits.of(this.#scope.client).warnOfRefusal(this.#scope.key(''), error);
     }
   };
 
