@@ -133,6 +133,7 @@ slow_tests() {
   npm test -- "${slow_files[@]}"
   use_archive_runtime
   npm test -- "${slow_cluster_files[@]}"
+  TEST_EXHAUSTIVE=1 npm test -- features/pprof
 }
 
 # One cluster, kills and power loss, etcdctl's commands and the simulator's regressions.

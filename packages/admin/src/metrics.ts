@@ -6,9 +6,11 @@ export interface Sample {
 }
 
 export class Metrics {
+  readonly text: string;
   readonly #lines = new Map<string, { readonly labels: string; readonly value: number }[]>();
 
   constructor(text: string) {
+    this.text = text;
     for (const [, name = '', labels = '', value] of text.matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/gm)) {
       const lines = this.#lines.get(name) ?? [];
       lines.push({ labels, value: Number(value?.replace('Inf', 'Infinity')) });

@@ -23,6 +23,7 @@ export interface GetSettings {
 export interface Page {
   readonly status: number;
   readonly text: string;
+  readonly body: Uint8Array;
   readonly clockOffsetMs: readonly [least: number, most: number] | undefined;
   readonly certificateExpiryMs: number | undefined;
 }
@@ -51,7 +52,7 @@ export async function httpGet(
   const sentAtMs = Date.now();
   const { status, headers, body } = await fetchHttp1(
     pool,
-    { method: 'GET', path, headers: { ...requestHeaders, Authorization } },
+    { method: 'GET', path, headers: { Authorization, ...requestHeaders } },
     {
       timeoutMs: timeoutMs > 0 ? timeoutMs : undefined,
       timeoutMessage: `Get ${JSON.stringify(url + path)}: i/o timeout`,
@@ -63,5 +64,5 @@ export async function httpGet(
   const clockOffsetMs = Number.isNaN(date)
     ? undefined
     : ([date - Date.now(), date + 1000 - sentAtMs] as const);
-  return { status, text: body.toString(), clockOffsetMs, certificateExpiryMs };
+  return { status, text: body.toString(), body, clockOffsetMs, certificateExpiryMs };
 }

@@ -49,3 +49,7 @@ export const OPEN_API_TIMEOUT_MS = 3_000;
 /** The bounds of `top --interval`. */
 export const MIN_TOP_INTERVAL_MS = 100;
 export const MAX_TOP_INTERVAL_MS = 3_600_000;
+
+/** The length of the CPU profile in `doctor --bundle`, and the least time between its two samples of the metrics. */
+export const BUNDLE_PROFILE_SECONDS = 5;
+export const BUNDLE_SAMPLE_INTERVAL_MS = 2_000;

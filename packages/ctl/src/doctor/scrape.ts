@@ -84,7 +84,7 @@ export async function scrape(url: string, settings: GetSettings): Promise<Scrape
     connectMs = performance.now() - startedMs;
   };
   try {
-    const { status, text, ...observed } = await httpGet(url, '/metrics', { ...settings, onConnect });
+    const { status, text, body: _, ...observed } = await httpGet(url, '/metrics', { ...settings, onConnect });
     const atMs = performance.now();
     if (status !== 200) return await explainStatus(url, status, settings);
     const metrics = new Metrics(text);

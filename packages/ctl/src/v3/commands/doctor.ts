@@ -14,20 +14,34 @@ import {
 import { EndpointError } from '@quorate/client';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
-import { printable, stdout } from '../../cli/output.ts';
-import { gatherFacts } from '../../doctor/gather.ts';
+import { printable, stdout as realStdout } from '../../cli/output.ts';
+import { type Examination, gatherFacts } from '../../doctor/gather.ts';
 import { CommandContext } from '../context.ts';
-
-const printLine = (text: string): void => stdout.write(`${printable(text)}\n`);
 
 export async function doctor(invocation: Invocation): Promise<void> {
   const context = new CommandContext(invocation);
   const format = context.flags.string('write-out');
   if (context.args.length > 0) throw badArgs('doctor takes no arguments; name the members with --endpoints');
   if (format !== 'simple' && format !== 'json') throw badArgs('doctor writes simple or json');
-  const { facts, unchecked } = await gatherFacts(context).catch((error: unknown) => {
+  const bundle = context.flags.string('bundle');
+  if (context.flags.changed('bundle') && bundle === '') throw badArgs('--bundle needs the name of a file');
+  const examination = await gatherFacts(context).catch((error: unknown) => {
     throw error instanceof EndpointError ? badArgs(error.message) : error;
   });
+  const { text, isHealthy } = report(examination, format);
+  realStdout.write(text);
+  if (bundle !== '')
+    await (await import('../../doctor/bundle/write.ts')).writeBundle(bundle, context, examination, report);
+  if (!isHealthy) throw new ExitError(ExitCode.Error);
+}
+
+function report(
+  { facts, unchecked }: Examination,
+  format: 'simple' | 'json',
+): { text: string; isHealthy: boolean } {
+  const lines: string[] = [];
+  const stdout = { write: (text: string): void => void lines.push(text) };
+  const printLine = (text: string): void => stdout.write(`${printable(text)}\n`);
   const findings = diagnose(facts);
   // A wait may be the operator's own doing, as after move-leader, and a fault that causes one has its own finding.
   const problems = findings.filter(({ check }) => check !== 'postponed');
@@ -61,7 +75,7 @@ export async function doctor(invocation: Invocation): Promise<void> {
     for (const reason of unchecked) printLine(`Not checked: ${reason}`);
     printLine(`${problems.length === 0 ? 'No problems' : plural(problems.length, 'problem')} found.`);
   }
-  if (problems.length > 0) throw new ExitError(ExitCode.Error);
+  return { text: lines.join(''), isHealthy: problems.length === 0 };
 }
 
 function softwareLine(facts: ClusterFacts): string {

@@ -13,6 +13,13 @@ export const toolCommands: readonly Command[] = [
 Examines all members, as far as it can without a quorum or a login. The exit code is 1 if it finds a problem.
 With -w json, it prints the findings for scripts.
 `,
+    flags: [
+      {
+        name: 'bundle',
+        kind: 'string',
+        usage: 'Also write this ZIP file for a bug report. It holds no keys, values or credentials.',
+      },
+    ],
     load: async () => (await import('../commands/doctor.ts')).doctor,
   },
   {

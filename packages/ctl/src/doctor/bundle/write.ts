@@ -1,0 +1,67 @@
+/** `doctor --bundle`: one ZIP file for a bug report. Whatever a member says passes through allowed.ts, except its profiles. */
+import { writeFileSync } from 'node:fs';
+import { softwareOf } from '@quorate/admin';
+import { QUORATE_VERSION } from '@quorate/base';
+// The entry point for Node.js also loads what its asynchronous functions need.
+import { zipSync } from 'fflate/browser';
+import { ExitCode, ExitError } from '../../cli/exit.ts';
+import { printable, stderr } from '../../cli/output.ts';
+import type { CommandContext } from '../../v3/context.ts';
+import type { Examination } from '../gather.ts';
+import { metricsFilter } from './allowed.ts';
+import { allowedExamination, allowedName } from './allowed-facts.ts';
+import { asJson, type Content, collectMember } from './collect.ts';
+
+/** @throws ExitError if the file cannot be written */
+export async function writeBundle(
+  path: string,
+  context: CommandContext,
+  examination: Examination,
+  report: (examination: Examination, format: 'simple' | 'json') => { readonly text: string },
+): Promise<void> {
+  if (process.stderr.isTTY) stderr.write('Collecting the bundle.\n');
+  const filter = metricsFilter();
+  const allowed = allowedExamination(examination, await context.endpoints(), filter);
+  const files: Record<string, Content> = {
+    'report.txt': report(allowed, 'simple').text,
+    'report.json': report(allowed, 'json').text,
+    'versions.json': asJson({
+      etcdctl: {
+        release: QUORATE_VERSION,
+        runtime: `node${process.versions.node}`,
+        platform: `${process.platform}/${process.arch}`,
+      },
+      members: allowed.facts.members.map(({ id, name, metrics }) => ({
+        id,
+        name,
+        software: softwareOf({ metrics }),
+        runtime: metrics?.label('etcd_server_go_version', 'server_go_version'),
+        clusterVersion: metrics?.label('etcd_cluster_version', 'cluster_version'),
+      })),
+    }),
+  };
+  const missingByMember = await Promise.all(
+    examination.facts.members.map(async (member, at) => {
+      const name = allowedName(member);
+      const collected = await collectMember(context, member, filter);
+      // Names need be neither distinct nor valid in a path.
+      const folder = `members/${at + 1}-${name.replace(/[^\w-]+/g, '_').slice(0, 64)}`;
+      for (const [file, content] of Object.entries(collected.files)) files[`${folder}/${file}`] = content;
+      return collected.missing.map((text) => `${printable(name)}: ${text}\n`);
+    }),
+  );
+  const missing = missingByMember.flat();
+  files['missing.txt'] = missing.join('');
+  const archive = zipSync(
+    Object.fromEntries(Object.entries(files).map(([name, content]) => [name, Buffer.from(content)])),
+  );
+  try {
+    writeFileSync(path, archive, { mode: 0o600 });
+  } catch (error) {
+    throw new ExitError(ExitCode.Error, `cannot write the bundle: ${(error as Error).message}`);
+  }
+  for (const line of missing) stderr.write(`Not in the bundle: ${line}`);
+  stderr.write(
+    `Wrote ${printable(path)}. It holds the members' names and addresses, but no keys, values or credentials.\n`,
+  );
+}
