@@ -26,6 +26,18 @@ export interface Agreement {
   onDigestMismatch(listener: () => void): () => void;
 }
 
+/** The comparisons of keys with Go members since this member started or installed a snapshot. */
+export interface GoComparisons {
+  agreed: number;
+  differed: number;
+  /** The peer did not respond, a compaction intervened, or a difference had yet to be confirmed. */
+  inconclusive: number;
+  /** The highest revision at which one agreed. */
+  revision: number;
+  /** When the first one ended, in Unix milliseconds, or 0. */
+  sinceMs: number;
+}
+
 /** Optional, because stand-ins for a member need not have it. */
 export interface HasAgreement {
   readonly agreement?: Agreement;
@@ -33,4 +45,7 @@ export interface HasAgreement {
   runsGo?(id: bigint): boolean;
   /** For each Go member that has been compared, whether its keys differ from this member's. */
   readonly goDifferences?: Map<bigint, boolean>;
+  readonly goComparisons?: GoComparisons;
+  /** Whether this is a learner of a Go cluster, which changes nothing by itself. */
+  isPassive?(): boolean;
 }

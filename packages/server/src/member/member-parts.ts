@@ -74,6 +74,8 @@ export interface MemberContext extends MemberParts {
   readonly statistics: Statistics;
   readonly transport: PeerTransport | undefined;
   readonly features: FeatureGate;
+  /** Whether this is a learner of a Go cluster, which changes nothing by itself. */
+  readonly isPassive: () => boolean;
   readonly digests: Digests;
   readonly contact: LeaderContact;
   readonly waits: Waits;

@@ -4,7 +4,7 @@ import { EtcdError, errors, type FatalError } from '@quorate/base';
 import { type AlarmMember, AlarmType, type RangeRequest, type TxnRequest } from '@quorate/proto';
 import type { Backend, MvccStore } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
-import type { Agreement } from '../contracts/agreement.ts';
+import type { Agreement, GoComparisons } from '../contracts/agreement.ts';
 import { type Fitness, labelOf, sickText } from '../contracts/fitness.ts';
 import type { InternalErrors } from '../contracts/internal-errors.ts';
 import type {
@@ -57,6 +57,13 @@ export class Member implements MemberApi {
   readonly features: FeatureGate;
   readonly agreement: Agreement;
   readonly goDifferences = new Map<bigint, boolean>();
+  readonly goComparisons: GoComparisons = {
+    agreed: 0,
+    differed: 0,
+    inconclusive: 0,
+    revision: 0,
+    sinceMs: 0,
+  };
   readonly fitness: Fitness;
   readonly waits: Waits;
   /** Where the APIs submit their clients' writes. */
@@ -159,6 +166,10 @@ export class Member implements MemberApi {
 
   isLearner(): boolean {
     return this.#parts.cluster.isLocalLearner();
+  }
+
+  isPassive(): boolean {
+    return this.#replica.context.isPassive();
   }
 
   /** Whether it holds only the founding entries, and has not seen an election. A restored member starts from a snapshot. */

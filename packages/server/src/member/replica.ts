@@ -6,6 +6,7 @@ import { INSTALLING_SNAPSHOT } from '../contracts/fitness.ts';
 import { InternalErrors } from '../contracts/internal-errors.ts';
 import type { PeerReceiver } from '../contracts/transport.ts';
 import { FeatureGate } from './features/feature-gate.ts';
+import { isPassive } from './features/passive-learner.ts';
 import { DiskRoom } from './fitness/disk-room.ts';
 import { FileWatch } from './fitness/file-watch.ts';
 import { FitnessWatch } from './fitness/fitness-watch.ts';
@@ -74,6 +75,7 @@ export class Replica {
       statistics,
       transport,
       features,
+      isPassive: (): boolean => isPassive(this.context, this.log.snapshots.confState.voters),
       digests,
       contact: new LeaderContact(parts),
       files: this.#files,

@@ -16,7 +16,7 @@ import type { RequestDurations } from '../dispatch/activity/request-durations.ts
 import type { AuditCounters } from '../dispatch/audit-log.ts';
 import { KeyCounters } from '../v2/key-counters.ts';
 import type { V3Observer } from '../v3/options.ts';
-import { addAgreementMetrics } from './metrics/agreement-metrics.ts';
+import { addAgreementMetrics, addGoComparisonMetrics } from './metrics/agreement-metrics.ts';
 import { addArchiveMetrics } from './metrics/archive-metrics.ts';
 import { addBackupMetrics } from './metrics/backup-metrics.ts';
 import { CONTENT_TYPE, Exposition, type Sample } from './metrics/exposition.ts';
@@ -175,6 +175,7 @@ export function createMetrics(
       addStoreMetrics(memberPart, member, storeTimes, watches);
       if (member.agreement !== undefined)
         addAgreementMetrics(memberPart, member.agreement, member.membership, member.goDifferences);
+      if (member.goComparisons !== undefined) addGoComparisonMetrics(memberPart, member.goComparisons);
       if (member.fitness !== undefined) addFitnessMetrics(memberPart, member.fitness);
       addPrefixQuotaMetrics(memberPart, member);
       member.onStopping(() => memberPart.clear());

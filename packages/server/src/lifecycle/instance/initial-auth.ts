@@ -26,18 +26,34 @@ export function readRootPassword(file: string, logger: Logger): string | undefin
   return password;
 }
 
-/** Resolves once authentication is enabled or the member stops. Several members may run this at once. */
+/**
+ * Resolves once authentication is enabled or the member stops. Several members may run this at once.
+ * A passive learner waits, unless it is to promote itself, which it does only once it serves.
+ */
 export async function ensureAuth(
   member: Member,
   password: string,
   clock: Clock,
   logger: Logger,
+  { promotesItself } = { promotesItself: false },
 ): Promise<void> {
+  // With a connection, a proposal counts as the operator's request.
+  const connection = promotesItself && member.isPassive() ? {} : undefined;
   const propose = (op: WithoutEnvelope<RaftOp>): Promise<unknown> =>
     new Promise((done, failed) =>
-      member.propose({ ...op, raw: undefined, requester: undefined }, { cancelled: false, done, failed }),
+      member.propose(
+        { ...op, raw: undefined, requester: undefined },
+        { cancelled: false, done, failed },
+        connection,
+      ),
     );
   const isPending = (): boolean => !member.isStopping() && !member.auth.enabled;
+  const mustWait = (): boolean => isPending() && !promotesItself && member.isPassive();
+  if (mustWait())
+    logger.warn(
+      'a learner of a Go cluster does not enable authentication, so its client port stays closed; enable authentication, promote this member, or remove --root-password-file',
+    );
+  while (mustWait()) await sleep(clock, RETRY_INTERVAL_MS);
   while (isPending()) {
     try {
       const fields = await member.auth.authenticator.preparePassword({ password, hashedPassword: '' });

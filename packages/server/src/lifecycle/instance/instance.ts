@@ -11,6 +11,7 @@ import { type DataPaths, dataPaths, lockDataDir } from '../../datadir/data-dir.t
 import type { Member } from '../../member/member.ts';
 import { exportForDowngrade } from '../../peer/snapshot-files/downgrade-export.ts';
 import { explainWait } from '../explain-wait.ts';
+import { isJoining } from '../join/known-peers.ts';
 import { MAX_CALLERS } from '../limits.ts';
 import { DamageResponse } from '../resync/damage-response.ts';
 import type { Instance, InstanceEvents } from '../route.ts';
@@ -210,8 +211,12 @@ export class RunningInstance implements Instance {
   /** @returns false if the member stopped before --root-password-file took effect */
   async #enableAuth(): Promise<boolean> {
     if (this.#rootPassword === undefined) return true;
-    const { platform, logger } = this.#parts;
-    await ensureAuth(this.#member, this.#rootPassword, platform.clock, logger.named('server/auth'));
+    const { config, platform, logger } = this.#parts;
+    const place = { disk: platform.disk, paths: this.#paths, peerURLs: config.initialAdvertisePeerUrls };
+    const promotesItself = config.join !== undefined || (config.selfHeal !== undefined && isJoining(place));
+    await ensureAuth(this.#member, this.#rootPassword, platform.clock, logger.named('server/auth'), {
+      promotesItself,
+    });
     return this.#member.auth.enabled;
   }
 

@@ -15,7 +15,8 @@ async function beside(t: TestContext) {
   const clock = new FakeClock();
   const differs = new Map<bigint, boolean>();
   const goIds = new Set([2n]);
-  const member = { ...cluster.member, runsGo: (id: bigint) => goIds.has(id) };
+  const goComparisons = { agreed: 0, differed: 0, inconclusive: 0, revision: 0, sinceMs: 0 };
+  const member = { ...cluster.member, goComparisons, runsGo: (id: bigint) => goIds.has(id) };
   const comparison = new GoComparison({ ...cluster.asking, member }, clock, differs, async () => {});
   comparison.stop();
   const round = async (pauseMs = GO_COMPARISON_MS) => {
@@ -23,7 +24,7 @@ async function beside(t: TestContext) {
     clock.advance(pauseMs);
     return differs.get(2n);
   };
-  return { cluster, own, go, goIds, round };
+  return { cluster, own, go, goIds, round, goComparisons, clock };
 }
 
 test('other keys are reported once confirmed, without an alarm, until the member is gone', async (t) => {
@@ -39,6 +40,23 @@ test('other keys are reported once confirmed, without an alarm, until the member
   assert.deepEqual(cluster.alarms, []);
   goIds.clear();
   assert.equal(await round(GO_RECHECK_MS), undefined);
+});
+
+test('comparisons are counted, and only those that agree advance the revision', async (t) => {
+  const { cluster, own, go, round, goComparisons, clock } = await beside(t);
+  clock.advance(1000);
+  const sinceMs = clock.wallMs();
+  await round();
+  cluster.putAll('a', '2');
+  const { revision } = go;
+  put(own, 'b', '1');
+  await round();
+  put(go, 'b', '2');
+  await round(GO_RECHECK_MS);
+  await round();
+  cluster.silent.add(2n);
+  await round();
+  assert.deepEqual(goComparisons, { agreed: 2, differed: 1, inconclusive: 2, revision, sinceMs });
 });
 
 test('a write that only the Go member applied is reported', async (t) => {

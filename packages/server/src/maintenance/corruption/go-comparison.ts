@@ -13,6 +13,7 @@ interface Finding {
   readonly compactRevision: number;
 }
 
+type Result = 'agreed' | 'differed' | 'inconclusive';
 type Persist = (id: bigint, differs: boolean) => Promise<void>;
 
 export class GoComparison {
@@ -61,13 +62,14 @@ export class GoComparison {
       try {
         const finding = await this.#compare(peer);
         pauseMs = Math.max(pauseMs, GO_COMPARISON_PAUSE_FACTOR * (this.#clock.nowMs() - startedMs));
-        this.#judge(peer.id, finding);
+        this.#count(this.#judge(peer.id, finding), finding.revision);
         const differs = this.#differs.get(peer.id);
         // After a restart, a member that is `behind` may be the one that skipped a write.
         if (!this.#stopped && (differs === true || finding.kind === 'equal'))
           await this.#persist(peer.id, differs === true);
         isUnconfirmed ||= finding.kind === 'different' && differs !== true;
       } catch (error) {
+        this.#count('inconclusive');
         logger.debug('cannot compare keys with a Go etcd member', {
           'remote-peer-id': hex64(peer.id),
           error: String(error),
@@ -115,7 +117,7 @@ export class GoComparison {
   }
 
   /** A difference must be found twice. A peer that skipped the last write only seems to lag, but it never catches up. */
-  #judge(id: bigint, finding: Finding): void {
+  #judge(id: bigint, finding: Finding): Result {
     const { member, logger } = this.#asking;
     const { kind, revision, compactRevision } = finding;
     const nowMs = this.#clock.nowMs();
@@ -139,9 +141,19 @@ export class GoComparison {
         reason: kind === 'different' ? 'it applied an entry differently' : 'it skipped a write, or is stuck',
         advice: 'save a snapshot of each member, then follow "If members differ" in the migration guide',
       });
-    } else if (kind === 'equal' || kind === 'behind') {
-      if (this.#differs.get(id) === true) logger.info('keys match the Go etcd member again', fields);
-      this.#differs.set(id, false);
+      return 'differed';
     }
+    if (kind !== 'equal' && kind !== 'behind') return 'inconclusive';
+    if (this.#differs.get(id) === true) logger.info('keys match the Go etcd member again', fields);
+    this.#differs.set(id, false);
+    return 'agreed';
+  }
+
+  #count(result: Result, revision = 0): void {
+    const totals = this.#asking.member.goComparisons;
+    if (totals === undefined) return;
+    totals[result]++;
+    totals.sinceMs ||= this.#clock.wallMs();
+    if (result === 'agreed') totals.revision = Math.max(totals.revision, revision);
   }
 }

@@ -7,6 +7,7 @@ import { MemoryFullError } from '../../contracts/memory.ts';
 import { isCapped, type Quota } from '../../state/apply/quota.ts';
 import type { Lessor } from '../../state/lease/lessor.ts';
 import { MAX_LEASES } from '../../state/lease/limits.ts';
+import { isAllowedWhilePassive } from '../features/passive-learner.ts';
 import { earlyRefusal, mayNarrow, type RefusalState } from './early-refusal.ts';
 import type { Ticket } from './ticket.ts';
 import { diskCostOf, storeCostOf } from './write-cost.ts';
@@ -21,6 +22,7 @@ export interface Conditions extends RefusalState {
   readonly quota: Quota;
   readonly v2Memory: { reserve(request: V2Request): number | EtcdError; release(bytes: number): void };
   readonly files?: { readonly isLost: boolean };
+  isPassive?(): boolean;
   hasLeader(): boolean;
   isUnresponsive(): boolean;
   hasEarlierTerm(): boolean;
@@ -59,6 +61,7 @@ interface Check {
 
 /** The first verdict decides. A write that waits holds back the later ones of its connection, and is checked again from the top. */
 export const CHECKS: readonly Check[] = [
+  { judge: passiveLearner, isCounted: false },
   { judge: filesInPlace, isCounted: true },
   { judge: connectionOrder, isCounted: false },
   { judge: currentState, isCounted: false },
@@ -75,6 +78,12 @@ export const CHECKS: readonly Check[] = [
   { judge: diskSpace, isCounted: true },
   { judge: storeQuota, isCounted: true },
 ];
+
+function passiveLearner(ticket: Ticket, member: Conditions): Verdict {
+  return isAllowedWhilePassive(ticket) || member.isPassive?.() !== true
+    ? undefined
+    : errors.notSupportedForLearner;
+}
 
 const filesLost = new EtcdError(GrpcCode.Unavailable, sickText('files-lost'));
 

@@ -37,7 +37,16 @@ export interface InboxTarget {
   readonly lifecycle: Lifecycle;
   readonly context: Pick<
     MemberContext,
-    'cluster' | 'transport' | 'statistics' | 'features' | 'files' | 'v2' | 'contact' | 'kv' | 'room'
+    | 'cluster'
+    | 'transport'
+    | 'statistics'
+    | 'features'
+    | 'files'
+    | 'v2'
+    | 'contact'
+    | 'kv'
+    | 'room'
+    | 'isPassive'
   >;
   readonly log: Log;
   readonly historyWatch: HistoryWatch;
@@ -194,7 +203,15 @@ export class PeerInbox implements PeerReceiver {
     const report = historyWatch.report(asker);
     const { compactRevision } = context.kv;
     const { candidacy } = leading.succession;
-    return { ...report, compactRevision, candidacy, ...(context.room.isFull ? { isDiskFull: true } : {}) };
+    // A Quorate voter that no majority backs would raise an alarm over a different digest.
+    const digest = context.isPassive() ? undefined : report.digest;
+    return {
+      ...report,
+      digest,
+      compactRevision,
+      candidacy,
+      ...(context.room.isFull ? { isDiskFull: true } : {}),
+    };
   }
 
   admit(sender: PeerReport): Rejection | undefined {

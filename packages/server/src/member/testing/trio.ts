@@ -57,6 +57,22 @@ export class Trio {
     return { member: again, directory: place.directory };
   }
 
+  /** Starts a fourth member, which has been added with the peer URL `http://NAME:2380`. */
+  async join(name: string): Promise<Member> {
+    const { clusterId, membership } = this.leaders()[0] as Member;
+    this.#places.push(new TestPlace({ clock: this.clock }));
+    const member = await this.#launch(names.length, name, {
+      initialCluster: [...names, name].map((one) => `${one}=http://${one}:2380`).join(),
+      initialClusterState: 'existing',
+      inquirer: {
+        members: async () => ({ clusterId, members: membership.members() }),
+        versions: async () => ({ server: '3.7.0', cluster: membership.clusterVersion() ?? '' }),
+      },
+    });
+    this.members.push(member);
+    return member;
+  }
+
   #launch(at: number, name: string, overrides: Partial<MemberOptions> = {}): Promise<Member> {
     return (this.#places[at] as TestPlace).start({
       name,

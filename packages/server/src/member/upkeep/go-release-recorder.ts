@@ -4,12 +4,17 @@ import { recordHeader } from '../../state/membership/go-release.ts';
 import type { MemberContext } from '../member-parts.ts';
 import type { Submit } from './quota-alarm.ts';
 
-type Context = Pick<MemberContext, 'cluster' | 'transport' | 'goRelease' | 'logger' | 'settings'>;
+type Context = Pick<
+  MemberContext,
+  'cluster' | 'transport' | 'goRelease' | 'logger' | 'settings' | 'isPassive'
+>;
 
 export class GoReleaseRecorder {
   readonly #context: Context;
   readonly #submit: Submit;
   #nextMs = 0;
+  /** Whether the log may lack the record that this member's store has. */
+  #isLocalOnly = false;
 
   constructor(context: Context, submit: Submit) {
     this.#context = context;
@@ -17,9 +22,17 @@ export class GoReleaseRecorder {
   }
 
   tick(nowMs: number): void {
-    const release = nowMs < this.#nextMs ? undefined : this.#releaseToRecord();
+    if (nowMs < this.#nextMs) return;
+    const { logger, settings, goRelease, isPassive } = this.#context;
+    const changed = this.#releaseToRecord();
+    if (isPassive()) {
+      // After a restart, the learner replays its log before it hears from any Go member.
+      if (changed !== undefined) goRelease.store(changed);
+      this.#isLocalOnly = true;
+      return;
+    }
+    const release = changed ?? (this.#isLocalOnly ? goRelease.recorded : undefined);
     if (release === undefined) return;
-    const { logger, settings } = this.#context;
     this.#nextMs = Number.POSITIVE_INFINITY;
     const settled = (): void => {
       this.#nextMs = nowMs + settings.electionTimeoutMs;
@@ -28,6 +41,7 @@ export class GoReleaseRecorder {
     this.#submit(
       { kind: 'alarm', request, raw: undefined, requester: recordHeader(release) },
       () => {
+        this.#isLocalOnly = false;
         logger.info('recorded the release of the Go etcd members', { release: release || 'none' });
         settled();
       },

@@ -25,6 +25,7 @@ export interface QuotaAlarmOptions {
   readonly submit: Submit;
   readonly cluster: { member(id: bigint): object | undefined };
   readonly isLeader: () => boolean;
+  readonly isPassive: () => boolean;
   /** Whether a peer would disarm its own alarm, but has long been silent. */
   readonly isAbsent: (id: bigint) => boolean;
 }
@@ -46,8 +47,8 @@ export class QuotaAlarm {
 
   /** Raises the alarm, then fails `sink` with noSpace. */
   raise(sink: ResultSink | undefined): void {
-    const { alarms, quota, logger } = this.#options;
-    if (alarms.noSpace) {
+    const { alarms, quota, logger, isPassive } = this.#options;
+    if (alarms.noSpace || isPassive()) {
       if (sink !== undefined && !sink.cancelled) sink.failed(errors.noSpace);
       return;
     }
@@ -77,7 +78,7 @@ export class QuotaAlarm {
     const { alarms, memberId, quota, logger } = this.#options;
     this.#clearOrphans();
     if (this.#clearing || !this.#isOwn || alarms.find(memberId, AlarmType.NOSPACE) === undefined) return;
-    if (!quota.hasRecovered()) return;
+    if (!quota.hasRecovered() || this.#options.isPassive()) return;
     this.#clearing = true;
     logger.info('usage is below the quota again; disarming alarm', { alarm: 'NOSPACE' });
     this.#submit(AlarmAction.DEACTIVATE, () => {

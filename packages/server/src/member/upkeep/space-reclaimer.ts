@@ -1,10 +1,13 @@
 // Watches how much of the quota is in use. It warns at 80 %, and with --auto-compaction-mode=space compacts the oldest
 // history. Unlike the timed compactors it is part of the member, because a write that outruns it has to wait for it.
 import { CompactionRequest } from '@quorate/proto';
-import type { MemberParts } from '../member-parts.ts';
+import type { MemberContext } from '../member-parts.ts';
 import type { Submit } from './quota-alarm.ts';
 
-type Parts = Pick<MemberParts, 'settings' | 'quota' | 'kv' | 'backend' | 'alarms' | 'node' | 'logger'>;
+type Parts = Pick<
+  MemberContext,
+  'settings' | 'quota' | 'kv' | 'backend' | 'alarms' | 'node' | 'logger' | 'isPassive'
+>;
 
 const HIGH_SHARE = 0.8;
 /** A follower gives the leader time to act, but does not rely on it: the leader may have other settings. */
@@ -31,10 +34,14 @@ export class SpaceReclaimer {
     this.#submit = submit;
   }
 
+  get #compacts(): boolean {
+    return this.#parts.settings.compactsForSpace && !this.#parts.isPassive();
+  }
+
   /** Called for a write that does not fit. True if compaction may still make room, so no alarm is due yet. */
   requestSpace(costBytes: number): boolean {
-    const { settings, alarms, kv, quota } = this.#parts;
-    if (!settings.compactsForSpace || alarms.noSpace || costBytes >= quota.limitBytes) return false;
+    const { alarms, kv, quota } = this.#parts;
+    if (!this.#compacts || alarms.noSpace || costBytes >= quota.limitBytes) return false;
     if (this.#settledRevision >= kv.revision || this.#futileCompactions >= MAX_FUTILE_COMPACTIONS)
       return false;
     this.#wantedBytes = Math.max(this.#wantedBytes, costBytes, 1);
@@ -42,15 +49,12 @@ export class SpaceReclaimer {
   }
 
   tick(nowMs: number): void {
-    const { settings, backend, kv, alarms, quota, node } = this.#parts;
+    const { backend, kv, alarms, quota, node } = this.#parts;
     const usedBytes = backend.size().quotaBytes;
-    if (
-      (settings.compactsForSpace ? Math.min(usedBytes, this.#floorBytes) : usedBytes) >=
-      HIGH_SHARE * quota.limitBytes
-    )
+    if ((this.#compacts ? Math.min(usedBytes, this.#floorBytes) : usedBytes) >= HIGH_SHARE * quota.limitBytes)
       this.#warn(usedBytes, nowMs);
     if (usedBytes >= HIGH_SHARE * quota.limitBytes || this.#wantedBytes > 0) kv.expediteCompaction?.();
-    if (!settings.compactsForSpace || this.#isBusy || kv.compacting) return;
+    if (!this.#compacts || this.#isBusy || kv.compacting) return;
     if (kv.compactRevision !== this.#settledRevision) {
       this.#settle();
       return;
@@ -72,10 +76,12 @@ export class SpaceReclaimer {
   #warn(usedBytes: number, nowMs: number): void {
     if (nowMs < this.#nextWarningMs) return;
     this.#nextWarningMs = nowMs + WARNING_INTERVAL_MS;
-    const { settings, logger, quota } = this.#parts;
-    const advice = settings.compactsForSpace
-      ? ' after compaction; delete keys or raise --quota-backend-bytes'
-      : '; compact the history or set --auto-compaction-mode=space, or writes will fail with NOSPACE';
+    const { logger, quota } = this.#parts;
+    const advice = this.#parts.isPassive()
+      ? '; raise --quota-backend-bytes before you promote this learner'
+      : this.#compacts
+        ? ' after compaction; delete keys or raise --quota-backend-bytes'
+        : '; compact the history or set --auto-compaction-mode=space, or writes will fail with NOSPACE';
     logger.warn(`over 80% of the backend quota is in use${advice}`, {
       'size-in-use-bytes': usedBytes,
       'quota-size-bytes': quota.limitBytes,

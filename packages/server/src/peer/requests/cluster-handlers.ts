@@ -3,6 +3,7 @@
 import { type EtcdError, errors, hex64 } from '@quorate/base';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import type { ReadSink } from '../../contracts/member-api.ts';
+import { compareVersions, parseVersion } from '../../state/membership/version.ts';
 import { headerText, senderReport } from '../http/headers.ts';
 import { PROMOTE_PATH } from '../http/paths.ts';
 import { rejectionIn } from '../http/refusal.ts';
@@ -40,8 +41,12 @@ export function serveReport(
 
 export function serveVersion(parts: PeerPortParts, request: HttpRequest, response: HttpResponse): void {
   if (!requireMethod(request, response, 'GET')) return;
-  const etcdserver = parts.transport.identity.serverVersion;
+  const { serverVersion } = parts.transport.identity;
   const etcdcluster = parts.member.membership.clusterVersion() ?? 'not_decided';
+  // A leader of etcd 3.5 would lower the cluster version to a learner's --cluster-version-limit.
+  const [own, agreed] = [parseVersion(serverVersion), parseVersion(etcdcluster)];
+  const isLower = own !== undefined && agreed !== undefined && compareVersions(own, agreed) < 0;
+  const etcdserver = isLower && parts.member.isPassive?.() === true ? etcdcluster : serverVersion;
   respond(response, 200, JSON_TYPE, JSON.stringify({ etcdserver, etcdcluster }));
 }
 
@@ -129,6 +134,11 @@ export function serveHash(parts: PeerPortParts, request: HttpRequest, response: 
   readBody(request, MAX_LEASE_REQUEST_BYTES, (body) => {
     if (body === undefined) {
       fail(response, 400, 'error reading body');
+      return;
+    }
+    // Over a different hash, a Go leader stops all writes and a Go member refuses to start. Every release skips a peer that gives none.
+    if (parts.member.isPassive?.() === true) {
+      fail(response, 503, 'a Quorate learner gives no hash; it compares the hashes itself');
       return;
     }
     const { kv, clusterId } = parts.member;

@@ -82,7 +82,12 @@ export class GoRelease {
   /** Applies the header of an alarm entry, if it is a record. */
   apply(header: Requester | undefined): void {
     if (header?.authRevision !== 0 || !header.username.startsWith(RECORD_USER)) return;
-    this.#recorded = header.username.slice(RECORD_USER.length) || undefined;
+    this.store(header.username.slice(RECORD_USER.length));
+  }
+
+  /** Changes the record in this member's store. */
+  store(release: string): void {
+    this.#recorded = release || undefined;
     if (this.#recorded === undefined) this.#backend.delete('cluster', RECORD_KEY);
     else this.#backend.put('cluster', RECORD_KEY, utf8Bytes(this.#recorded));
   }

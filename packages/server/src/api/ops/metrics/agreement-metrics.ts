@@ -1,6 +1,6 @@
 // quorate_history_* and quorate_digest_*: whether the peers have this member's history and data.
 import { hex64 } from '@quorate/base';
-import type { Agreement } from '../../../contracts/agreement.ts';
+import type { Agreement, GoComparisons } from '../../../contracts/agreement.ts';
 import type { MembershipApi } from '../../../contracts/member-api.ts';
 import type { Exposition } from './exposition.ts';
 
@@ -33,4 +33,20 @@ export function addAgreementMetrics(
       [{ result: 'different' }, different.length],
     ];
   });
+}
+
+/** These have no samples until the member has compared itself with a Go member. */
+export function addGoComparisonMetrics(page: Exposition, totals: GoComparisons): void {
+  const results = ['agreed', 'differed', 'inconclusive'] as const;
+  page.counters('quorate_go_comparisons_total', 'Comparisons of keys with Go etcd members, by result.', () =>
+    totals.sinceMs === 0 ? [] : results.map((result) => [{ result }, totals[result]]),
+  );
+  page.gauges('quorate_go_comparisons_start_timestamp_seconds', 'When the first comparison ended.', () =>
+    totals.sinceMs === 0 ? [] : [[{}, totals.sinceMs / 1000]],
+  );
+  page.gauges(
+    'quorate_go_comparisons_agreed_revision',
+    'The highest revision at which a comparison agreed.',
+    () => (totals.agreed === 0 ? [] : [[{}, totals.revision]]),
+  );
 }

@@ -1,9 +1,11 @@
 // etcd_server_*, etcd_cluster_*, leases, and the log's and snapshots' times: what the member says of itself.
 import { API_LEVEL, hex64 } from '@quorate/base';
+import type { HasAgreement } from '../../../contracts/agreement.ts';
 import type { MemberApi, MemberObserver } from '../../../contracts/member-api.ts';
 import { heapRoom } from '../../../contracts/memory.ts';
 import type { HasUpkeep } from '../../../contracts/upkeep.ts';
 import { DISK_BOUNDS, exponentialBounds, Histogram } from '../../../logging/histogram.ts';
+import { V2AuthState } from '../../../state/auth/v2/state.ts';
 import { MAX_LEASES } from '../../../state/lease/limits.ts';
 import type { Exposition, Sample } from './exposition.ts';
 import { RecentSyncs } from './recent-syncs.ts';
@@ -64,7 +66,7 @@ const flag = (value: boolean): number => (value ? 1 : 0);
 
 export function addMemberMetrics(
   page: Exposition,
-  member: MemberApi & HasUpkeep,
+  member: MemberApi & HasUpkeep & HasAgreement & { readonly auth?: { readonly enabled: boolean } },
   times: MemberTimes,
   features: readonly Feature[],
 ): void {
@@ -88,6 +90,11 @@ export function addMemberMetrics(
   page.gauge('etcd_server_has_leader', 'Whether there is a leader.', () => flag(counters.hasLeader));
   page.gauge('etcd_server_is_leader', 'Whether this member is the leader.', () => flag(counters.isLeader));
   page.gauge('etcd_server_is_learner', 'Whether this member is a learner.', () => flag(counters.isLearner));
+  page.gauge(
+    'quorate_learner_passive',
+    'Whether this is a learner of a Go cluster, which changes nothing by itself.',
+    () => flag(member.isPassive?.() === true),
+  );
   page.counter(
     'etcd_server_leader_changes_seen_total',
     'Total leader changes seen by this member.',
@@ -154,6 +161,10 @@ export function addMemberMetrics(
         ],
       ),
   );
+  page.gauges('quorate_auth_enabled', 'Whether each API requires authentication.', () => [
+    [{ api: 'v2' }, flag(new V2AuthState(member.v2).enabled)],
+    [{ api: 'v3' }, flag(member.auth?.enabled === true)],
+  ]);
   page.gauge('etcd_debugging_auth_revision', 'The revision of the auth store.', () => authRevision(member));
 
   page.counter(

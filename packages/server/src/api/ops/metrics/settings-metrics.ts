@@ -7,6 +7,7 @@ const onOrOff = (isOn: boolean): string => (isOn ? 'on' : 'off');
 export function addSettingsMetrics(page: Exposition, config: ServerConfig): void {
   const labels = {
     auto_compaction: config.compactsForSpace ? 'space' : config.autoCompaction.mode,
+    cluster_version_limit: config.clusterVersionLimit || 'off',
     self_heal: onOrOff(config.selfHeal !== undefined),
     v2: onOrOff(config.enableV2),
     wal_dir: onOrOff(config.walDir !== ''),
