@@ -13,6 +13,7 @@ export * from './doctor/facts.ts';
 export { roomForCopy } from './doctor/reclaim.ts';
 export { settingsOf } from './doctor/settings.ts';
 export { isFillingUp, QUOTA_CLEAR_SHARE } from './doctor/space.ts';
+export { describeTrial, trialsOf } from './doctor/trial.ts';
 export * from './edits/commit-edits.ts';
 export * from './edits/describe-edits.ts';
 export { KeyFileError } from './edits/key-file-source.ts';

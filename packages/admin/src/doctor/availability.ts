@@ -14,6 +14,7 @@ import {
 import {
   type ClusterFacts,
   type Finding,
+  isOnTrial,
   isQuorate,
   leaderOf,
   type MemberFacts,
@@ -25,6 +26,7 @@ import { isReceivingEntries, MTU_ADVICE } from './large-packets.ts';
 import { isSaturated, loadOf, travelMs } from './load.ts';
 import { moveToConnected, oneWayLink } from './peer-links.ts';
 import { settingsOf } from './settings.ts';
+import { mayPromote } from './trial.ts';
 
 /** A member lags if it has not applied this many entries that were committed at the earlier scrape. */
 const LAG_ENTRIES = 1000;
@@ -259,8 +261,15 @@ function describeWorking(facts: ClusterFacts, member: RespondingMember): Descrip
   return {
     check: 'learner',
     problem: `${name} has caught up, but is still a learner: it does not vote, and adds no failure tolerance.`,
-    advice: 'Promote it, unless it is meant to stay a read replica.',
-    command: atCluster(facts, ['member', 'promote', id]),
+    ...(isOnTrial(member) && !mayPromote(facts, member)
+      ? {
+          advice:
+            'That is expected during a trial. Promote it only once its comparisons agree and doctor lists nothing to change before a switch.',
+        }
+      : {
+          advice: 'Promote it, unless it is meant to stay a read replica.',
+          command: atCluster(facts, ['member', 'promote', id]),
+        }),
   };
 }
 

@@ -108,6 +108,11 @@ export function softwareOf({ metrics }: Pick<MemberFacts, 'metrics'>): Software 
   return release === undefined ? undefined : { name: 'Go etcd', release };
 }
 
+/** Whether a member is a Quorate learner of a Go cluster. It then changes nothing by itself, whatever its settings and faults. */
+export function isOnTrial({ metrics }: Pick<MemberFacts, 'metrics'>): boolean {
+  return (metrics?.sum('quorate_learner_passive') ?? 0) > 0;
+}
+
 export function describeSoftware(member: Pick<MemberFacts, 'metrics'>): string {
   const software = softwareOf(member);
   return software === undefined ? 'unknown' : `${software.name} ${software.release ?? '0.4 or earlier'}`;

@@ -6,6 +6,7 @@ import {
   type ClusterFacts,
   etcdctl,
   type Finding,
+  isOnTrial,
   type MemberFacts,
   namesOf,
   type OpenPort,
@@ -68,7 +69,9 @@ function* checkVersions(facts: ClusterFacts): Generator<Finding> {
     severity: 'warning',
     members: namesOf(members),
     problem: `Members run different versions: ${members.map(({ name }, at) => `${name} ${versions[at]}`).join(', ')}.`,
-    advice: 'The cluster offers only the features of the oldest. Finish the upgrade or migration.',
+    advice: members.some(isOnTrial)
+      ? 'That is expected of a learner during a trial. The other members should all run one version.'
+      : 'The cluster offers only the features of the oldest. Finish the upgrade or migration.',
     command: statusTable(facts),
   };
 }

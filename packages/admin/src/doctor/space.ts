@@ -7,6 +7,7 @@ import { isCutOff, replicating, withFullDisk } from './condition.ts';
 import {
   type ClusterFacts,
   type Finding,
+  isOnTrial,
   isQuorate,
   namesOf,
   type RespondingMember,
@@ -41,7 +42,7 @@ const KEPT_REVISIONS = 1000;
 /** A compaction makes undo impossible, so it is not suggested for a smaller share of the data. */
 const WORTHWHILE_HISTORY_SHARE = 0.01;
 
-function isNearQuota(member: RespondingMember): boolean {
+export function isNearQuota(member: RespondingMember): boolean {
   const { quota, counted } = usageOf(member);
   return quota > 0 && counted >= QUOTA_WARNING_SHARE * quota;
 }
@@ -87,7 +88,7 @@ function blocked(facts: ClusterFacts): Remedy {
 /** The mildest step that may still help. Deleting keys comes last. */
 function remedy(facts: ClusterFacts, witness: RespondingMember, isAlarmed: boolean): Remedy {
   if (replicating(facts).length === 0) return blocked(facts);
-  const full = responding(facts).filter(isNearQuota);
+  const full = responding(facts).filter((member) => isNearQuota(member) && !isOnTrial(member));
   const top = topSpace(facts);
   const disarm = isAlarmed ? atCluster(facts, ['alarm', 'disarm']) : undefined;
   const recovered = { advice: 'The store is below its quota now.', command: chain(disarm) };
@@ -139,7 +140,7 @@ function remedy(facts: ClusterFacts, witness: RespondingMember, isAlarmed: boole
 /** A compaction can be run only once, so this one is left to the finding about the quota if there is one. */
 function compactionForDisk(facts: ClusterFacts): string | undefined {
   const [witness] = replicating(facts);
-  if (witness === undefined || withFullDisk(facts).length === 0 || responding(facts).some(isNearQuota))
+  if (witness === undefined || withFullDisk(facts).every(isOnTrial) || responding(facts).some(isNearQuota))
     return undefined;
   const isWorthwhile =
     (facts.space?.total.historyBytes ?? 0) >= WORTHWHILE_DISK_BYTES.compaction &&
@@ -188,6 +189,11 @@ function* checkCompaction(facts: ClusterFacts, witness: RespondingMember): Gener
   };
 }
 
+function describeUsage(member: RespondingMember): string {
+  const { counted, quota } = usageOf(member);
+  return `${member.name} uses ${formatSize(counted)} of its ${formatSize(quota)} quota.`;
+}
+
 export function* checkSpace(all: ClusterFacts, witness: RespondingMember): Generator<Finding> {
   // The size and alarms of a member that is cut off are out of date, and no command changes them.
   const facts = {
@@ -205,11 +211,18 @@ export function* checkSpace(all: ClusterFacts, witness: RespondingMember): Gener
       problem: `The NOSPACE alarm is raised for ${members.join(', ') || 'a member'}, so the cluster rejects writes.${culprit}`,
       ...remedy(facts, witness, true),
     };
+  } else if (full.length > 0 && full.every(isOnTrial)) {
+    yield {
+      check: 'quota',
+      severity: 'warning',
+      members: namesOf(full),
+      problem: full.map(describeUsage).join(' '),
+      advice:
+        'The quota of a learner does not affect a Go cluster. Raise its --quota-backend-bytes before you promote it.',
+      command: checkAgain(facts),
+    };
   } else if (full.length > 0) {
-    const uses = full.map((member) => {
-      const { counted, quota } = usageOf(member);
-      return `${member.name} uses ${formatSize(counted)} of its ${formatSize(quota)} quota.`;
-    });
+    const uses = full.map(describeUsage);
     yield {
       check: 'quota',
       severity: 'warning',

@@ -5,6 +5,7 @@ import {
   conditionOf,
   hasTooFewSlowSyncs,
   isFillingUp,
+  isOnTrial,
   isQuorate,
   type MemberFacts,
   namesOf,
@@ -172,9 +173,12 @@ async function examineCluster(
   try {
     const found = await findMembers(endpoints, settings, clientAt, (text) => unchecked.add(text));
     const observed = await Promise.all(found.map(observe));
-    // A stalled member would not respond with a hash, and its revision may be compacted on the others.
+    // A stalled member would not respond with a hash, and its revision may be compacted on the others. A learner on trial
+    // reports its own comparisons.
     const isComparable = ({ metrics, read }: MemberFacts): boolean =>
-      metrics !== undefined && (!(read && 'error' in read) || metrics.sum('etcd_server_has_leader') === 0);
+      metrics !== undefined &&
+      !isOnTrial({ metrics }) &&
+      (!(read && 'error' in read) || metrics.sum('etcd_server_has_leader') === 0);
     const revisions = observed
       .filter(isComparable)
       .flatMap(({ earlierMetrics }) => earlierMetrics?.sum('etcd_debugging_mvcc_current_revision') ?? []);

@@ -4,12 +4,14 @@ import {
   type ClusterFacts,
   conditionOf,
   describeSoftware,
+  describeTrial,
   diagnose,
   namesOf,
   plural,
   responding,
   softwareOf,
   toleranceOf,
+  trialsOf,
 } from '@quorate/admin';
 import { EndpointError } from '@quorate/client';
 import type { Invocation } from '../../cli/command.ts';
@@ -45,6 +47,7 @@ function report(
   const findings = diagnose(facts);
   // A wait may be the operator's own doing, as after move-leader, and a fault that causes one has its own finding.
   const problems = findings.filter(({ check }) => check !== 'postponed');
+  const trials = trialsOf(facts);
   const { title, detail } = toleranceOf(facts);
   const isReachable = facts.members.some(({ metrics }) => metrics !== undefined);
   const summary = isReachable
@@ -63,7 +66,7 @@ function report(
       software: softwareOf(member),
     }));
     stdout.write(
-      `${JSON.stringify({ healthy: problems.length === 0, summary, members, findings, unchecked })}\n`,
+      `${JSON.stringify({ healthy: problems.length === 0, summary, members, findings, unchecked, ...(trials.length > 0 && { trials }) })}\n`,
     );
   } else {
     for (const { severity, problem, advice, command } of findings) {
@@ -72,6 +75,7 @@ function report(
     }
     if (!findings.some(({ problem }) => problem.startsWith(summary))) printLine(summary);
     if (isReachable) printLine(softwareLine(facts));
+    for (const line of trials.flatMap(describeTrial)) printLine(line);
     for (const reason of unchecked) printLine(`Not checked: ${reason}`);
     printLine(`${problems.length === 0 ? 'No problems' : plural(problems.length, 'problem')} found.`);
   }

@@ -1,0 +1,129 @@
+// The verdict on a Quorate learner of a Go cluster. It is information, so it adds no finding.
+import { formatCount, formatSize, plural } from '../format.ts';
+import {
+  type ClusterFacts,
+  isOnTrial,
+  isQuorate,
+  leaderOf,
+  type RespondingMember,
+  responding,
+} from './facts.ts';
+import { usageOf } from './reclaim.ts';
+import { settingsOf } from './settings.ts';
+import { isNearQuota } from './space.ts';
+
+export interface Trial {
+  readonly member: string;
+  readonly comparisons: Readonly<Record<'agreed' | 'differed' | 'inconclusive', number>>;
+  readonly agreedRevision: number | undefined;
+  /** The time of the first comparison, in RFC 3339. */
+  readonly since: string | undefined;
+  /** Entries that the leader had committed at the first scrape, and the learner had not applied at the second. */
+  readonly lagEntries: number | undefined;
+  readonly residentBytes: number | undefined;
+  /** What to change on the learner before it is promoted. */
+  readonly beforeSwitch: readonly { readonly flag: string; readonly advice: string }[];
+}
+
+function quotaAdvice(facts: ClusterFacts, learner: RespondingMember): string | undefined {
+  const limitOf = (member: RespondingMember): number => {
+    const { quota } = usageOf(member);
+    return quota > 0 ? quota : Number.POSITIVE_INFINITY;
+  };
+  const own = limitOf(learner);
+  const theirs = responding(facts)
+    .filter((member) => !isQuorate(member))
+    .map(limitOf);
+  // The smallest quota is the one that stops the writes.
+  const wanted = theirs.length > 0 ? Math.min(...theirs) : own;
+  const reason = `As a voter, it would compact the history or stop all writes at ${formatSize(own)}.`;
+  if (own < wanted)
+    return `Set --quota-backend-bytes=${Number.isFinite(wanted) ? wanted : -1} on ${learner.name}, as on Go etcd. ${reason}`;
+  return isNearQuota(learner) ? `Raise --quota-backend-bytes on ${learner.name}. ${reason}` : undefined;
+}
+
+function versionAdvice({ name, metrics }: RespondingMember): string | undefined {
+  const version = metrics.label('etcd_cluster_version', 'cluster_version');
+  const limit = /^\d+\.\d+/.exec(metrics.label('quorate_settings_info', 'cluster_version_limit') ?? '')?.[0];
+  const newest = /^\d+\.\d+/.exec(metrics.label('etcd_server_version', 'server_version') ?? '')?.[0];
+  if (version === undefined || version === (limit ?? newest)) return undefined;
+  return `Set --cluster-version-limit=${version} on ${name}. That keeps the cluster at its version, so that you can go back to Go etcd ${version}.`;
+}
+
+function v2Advice(learner: RespondingMember): string | undefined {
+  const hasAuth = (api: string): boolean =>
+    learner.metrics.sum('quorate_auth_enabled', (labels) => labels['api'] === api) > 0;
+  if (settingsOf(learner).servesV2 !== true || !hasAuth('v3') || hasAuth('v2')) return undefined;
+  return `Set --enable-v2=false on ${learner.name}, or enable v2 authentication. v3 authentication does not protect the v2 API.`;
+}
+
+function trialOf(facts: ClusterFacts, learner: RespondingMember): Trial {
+  const { name, metrics } = learner;
+  const read = (metric: string): number | undefined => metrics.samples(metric)[0]?.value;
+  const count = (result: string): number =>
+    metrics.sum('quorate_go_comparisons_total', (labels) => labels['result'] === result);
+  const sinceSeconds = read('quorate_go_comparisons_start_timestamp_seconds');
+  const committed = leaderOf(facts)?.earlierMetrics?.sum('etcd_server_proposals_committed_total');
+  const changes = {
+    'quota-backend-bytes': quotaAdvice(facts, learner),
+    'cluster-version-limit': versionAdvice(learner),
+    'enable-v2': v2Advice(learner),
+  };
+  return {
+    member: name,
+    comparisons: {
+      agreed: count('agreed'),
+      differed: count('differed'),
+      inconclusive: count('inconclusive'),
+    },
+    agreedRevision: read('quorate_go_comparisons_agreed_revision'),
+    since:
+      sinceSeconds === undefined ? undefined : new Date(sinceSeconds * 1000).toJSON()?.replace(/\.\d+/, ''),
+    lagEntries: committed && Math.max(0, committed - metrics.sum('etcd_server_proposals_applied_total')),
+    residentBytes: read('process_resident_memory_bytes'),
+    beforeSwitch: Object.entries(changes).flatMap(([flag, advice]) =>
+      advice === undefined ? [] : { flag, advice },
+    ),
+  };
+}
+
+export function trialsOf(facts: ClusterFacts): Trial[] {
+  return responding(facts)
+    .filter(isOnTrial)
+    .map((learner) => trialOf(facts, learner));
+}
+
+/** As a voter, its quota and its hash can stop the cluster's writes. */
+export function mayPromote(facts: ClusterFacts, learner: RespondingMember): boolean {
+  const { comparisons, beforeSwitch } = trialOf(facts, learner);
+  return comparisons.agreed > 0 && comparisons.differed === 0 && beforeSwitch.length === 0;
+}
+
+function describeComparisons({ comparisons, agreedRevision, since }: Trial): string {
+  const { agreed, differed, inconclusive } = comparisons;
+  if (since === undefined) return 'It has not compared its keys with Go etcd yet.';
+  return [
+    `${formatCount(agreed)} of ${plural(agreed + differed, 'comparison')} with Go etcd agreed since ${since}`,
+    agreedRevision === undefined ? '.' : `, up to revision ${agreedRevision}.`,
+    inconclusive === 0 ? '' : ` ${formatCount(inconclusive)} more had no result.`,
+    differed === 0 ? '' : ' Do not promote it.',
+  ].join('');
+}
+
+/** The lines that `etcdctl doctor` prints. */
+export function describeTrial(trial: Trial): string[] {
+  const { member, lagEntries, residentBytes, beforeSwitch } = trial;
+  const lag =
+    lagEntries === undefined
+      ? 'Its lag is unknown'
+      : `It is ${plural(lagEntries, 'write')} behind the leader`;
+  const memory =
+    residentBytes === undefined
+      ? ''
+      : `, and it uses ${formatSize(residentBytes)} of memory, including mapped files`;
+  return [
+    `Learner ${member}: ${describeComparisons(trial)}`,
+    `  ${lag}${memory}.`,
+    ...beforeSwitch.map(({ advice }) => `  Before a switch: ${advice}`),
+  ];
+}
