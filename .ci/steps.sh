@@ -203,6 +203,12 @@ mixed_releases() {
   npm test -- switch-back/round-trip
 }
 
+# A learner beside every Go release, and its guide under kube-apiserver.
+trial() {
+  TEST_EXHAUSTIVE=1 TEST_TIMEOUT_SECONDS=1200 npm test -- mixed/learner &&
+    PATH=$tools/conda/bin:$PATH npm run --silent conformance -- trial
+}
+
 released_tests() {
   # The tests of 0.4 and 0.5 find outside programs by these variables.
   export QUORATE_RELEASES=$tools QUORATE_NEWER_GO_ETCD=$tools/etcd-newest

@@ -4,7 +4,7 @@ import type { ChildProcess } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parse } from 'yaml';
-import { programOf } from '../../harness/cluster.ts';
+import { type MemberKind, programOf } from '../../harness/cluster.ts';
 import { run, start, whenOk, writeDocuments } from './scenario.ts';
 
 export const KUBERNETES_PROGRAMS = ['kubeadm', 'kube-apiserver', 'kubectl'];
@@ -98,9 +98,12 @@ function staticPod(name: string): Container {
 }
 
 /** Starts or restarts the control plane's member. */
-export async function startStore(flags: readonly string[] = []): Promise<ChildProcess> {
+export async function startStore(
+  flags: readonly string[] = [],
+  kind: MemberKind = 'ours',
+): Promise<ChildProcess> {
   const container = staticPod('etcd');
-  const member = start('etcd', [...programOf('ours'), ...container.command.slice(1), ...flags]);
+  const member = start('etcd', [...programOf(kind), ...container.command.slice(1), ...flags]);
   await passProbes(container, '127.0.0.1');
   return member;
 }
@@ -109,9 +112,10 @@ export async function startStore(flags: readonly string[] = []): Promise<ChildPr
 export async function startControlPlane(
   apiServerFlags: readonly string[] = [],
   storeFlags: readonly string[] = [],
+  kind: MemberKind = 'ours',
 ): Promise<{ member: ChildProcess; apiServer: ChildProcess }> {
   await generateFiles();
-  const member = await startStore(storeFlags);
+  const member = await startStore(storeFlags, kind);
   const apiServer = await startApiServer([...staticPod('kube-apiserver').command, ...apiServerFlags]);
   return { member, apiServer };
 }

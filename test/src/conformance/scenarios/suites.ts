@@ -25,6 +25,7 @@ import { patroni } from './patroni.ts';
 import { CHECK_PREFIX, type Scenario } from './scenario.ts';
 import { apiServerIncidents } from './shedding/api-server.ts';
 import { clientLibraries } from './shedding/client-libraries.ts';
+import { trial } from './trial.ts';
 
 const SCENARIO_TIMEOUT_MS = 900_000;
 const LOG_TAIL_CHARACTERS = 1500;
@@ -45,6 +46,7 @@ export const SCENARIO_SUITES: Readonly<Record<string, readonly Scenario[]>> = {
   kubernetes: [kubernetes, kubernetesObjects, kubernetesFlood, kubernetesQuota, apiServerIncidents],
   shedding: [clientLibraries, shortIncidents],
   incidents: allIncidents,
+  trial: [trial],
   patroni: [patroni],
   etcd33: [etcd33],
 };
