@@ -7,7 +7,7 @@ import { MemoryFullError } from '../../contracts/memory.ts';
 import { isCapped, type Quota } from '../../state/apply/quota.ts';
 import type { Lessor } from '../../state/lease/lessor.ts';
 import { MAX_LEASES } from '../../state/lease/limits.ts';
-import { isAllowedWhilePassive } from '../features/passive-learner.ts';
+import { memberOfAttributesPath } from '../../state/membership/cluster.ts';
 import { earlyRefusal, mayNarrow, type RefusalState } from './early-refusal.ts';
 import type { Ticket } from './ticket.ts';
 import { diskCostOf, storeCostOf } from './write-cost.ts';
@@ -78,6 +78,14 @@ export const CHECKS: readonly Check[] = [
   { judge: diskSpace, isCounted: true },
   { judge: storeQuota, isCounted: true },
 ];
+
+/** A passive learner announces itself, and passes on what others request. Anything that is not listed here is refused. */
+function isAllowedWhilePassive({ op, caller, isInternal }: Ticket): boolean {
+  if (caller !== undefined || op.kind === 'clusterMemberAttrSet') return true;
+  if (isInternal) return op.kind === 'v2' && memberOfAttributesPath(op.request.path) !== undefined;
+  // These requests of clients and of --self-heal have no caller, because they bypass the fair queue.
+  return op.kind === 'v2' || op.kind === 'authenticate' || op.kind.startsWith('member');
+}
 
 function passiveLearner(ticket: Ticket, member: Conditions): Verdict {
   return isAllowedWhilePassive(ticket) || member.isPassive?.() !== true
