@@ -5,6 +5,7 @@ const INTERNALS = [
   [/\bsetFlagsFromString\b|\bglobalThis\.gc\b/, "V8's flags or collector"],
   [/['"]node:vm['"]|\bprocess\.binding\b|\bgetOwnPropertySymbols\b/, "the runtime's internals"],
   [/\._(?!tcp\b)[a-z]|\[['"]_[a-z]\w*['"]\]|\{ _[a-z]\w*:|\bhttpAllowHalfOpen\b/, 'a private field'],
+  [/\bawait \w+\.(data)?sync\(\)/, "a FileHandle's sync, which Plug'n'Play lacks; call syncHandle"],
   [
     /\b(rename|rm|rmdir|unlink)(Sync)?\b[^;]*\} from 'node:fs|\bfs\.(rename|rm|unlink)/,
     'node:fs to rename or delete; its own functions retry on Windows',

@@ -2,7 +2,10 @@
 // final name holds either its old contents or all of the new ones.
 //
 // The simulator can run the functions that take a `Disk`. The others use the real file system.
+
+import { fdatasync, fsync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
+import { promisify } from 'node:util';
 import {
   type Disk,
   type DiskCallback,
@@ -48,7 +51,7 @@ export function syncFile(disk: Disk, path: string): void {
 export async function syncFileAsync(path: string): Promise<void> {
   const file = await open(path, 'r+');
   try {
-    await file.sync();
+    await syncHandle(file);
   } finally {
     await file.close();
   }
@@ -126,7 +129,7 @@ export async function writeFileDurablyAsync(
   try {
     try {
       await write(file);
-      await file.sync();
+      await syncHandle(file);
     } finally {
       await file.close();
     }
@@ -181,4 +184,9 @@ function removeIfPossible(disk: Disk, path: string): void {
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
   }
+}
+
+/** Under Yarn's Plug'n'Play, a handle's own `sync` and `datasync` throw. The caller keeps the handle open until this has settled. */
+export function syncHandle({ fd }: FileHandle, what: 'all' | 'data' = 'all'): Promise<void> {
+  return promisify(what === 'all' ? fsync : fdatasync)(fd);
 }

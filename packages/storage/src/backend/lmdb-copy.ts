@@ -5,7 +5,7 @@ import { accessSync, mkdirSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { assert, keyFromLatin1, latin1Key } from '@quorate/base';
-import { nodeDisk, rmSync, syncFile } from '@quorate/host';
+import { nodeDisk, rmSync, syncFile, syncHandle } from '@quorate/host';
 import { pieceBytes, syncEveryBytes } from '../pages/limits.ts';
 import { PagePacker, readNewestMeta } from '../pages/packer.ts';
 import { defragmentSliceBytes, defragmentSliceRecords, repackSlackShare } from './limits.ts';
@@ -145,7 +145,8 @@ export class LmdbCopy {
         await target.writeFile(piece);
         writtenBytes += piece.length;
         // One large flush would delay the WAL's syncs, and the commits of this thread.
-        if (writtenBytes % syncEveryBytes === 0 || writtenBytes === packer.sizeBytes) await target.datasync();
+        if (writtenBytes % syncEveryBytes === 0 || writtenBytes === packer.sizeBytes)
+          await syncHandle(target, 'data');
       }
     } finally {
       transaction.done();

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { assert, type Clock, sleep } from '@quorate/base';
-import { rename, renameSync, rm } from '@quorate/host';
+import { rename, renameSync, rm, syncHandle } from '@quorate/host';
 import { defragmentPollMs } from './limits.ts';
 import type { LmdbEnvironment } from './lmdb-environment.ts';
 import { checkRoomForCopy, copyDirectory, storeFilePath, storePlacement } from './store-directory.ts';
@@ -160,7 +160,7 @@ export class LmdbExchange {
     await this.orFail(async () => {
       void before.close();
       // The writer commits nothing to the copy before its name is durable.
-      await names.sync().catch((cause: Error) => {
+      await syncHandle(names).catch((cause: Error) => {
         throw new Error(`cannot sync ${directory}: ${cause.message}`, { cause });
       });
       await this.resumeWriter('adopt');

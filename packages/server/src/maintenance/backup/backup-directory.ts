@@ -2,7 +2,7 @@
 // stall the member, and a file gets its final name only after it has been verified.
 import { type FileHandle, mkdir, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { measureSpace, rm, TaskThread, workerUrl, writeFileDurablyAsync } from '@quorate/host';
+import { measureSpace, rm, syncHandle, TaskThread, workerUrl, writeFileDurablyAsync } from '@quorate/host';
 import type { StoreFile } from '../../peer/snapshot-files/store-source.ts';
 import type { VerifyTasks } from './backup-verify-worker.ts';
 import { SHARED_DISK_SPARE_BYTES, SYNC_BYTES, WRITE_BYTES } from './limits.ts';
@@ -89,7 +89,7 @@ async function writeSnapshot(snapshot: StoreFile, file: FileHandle): Promise<voi
     await file.writeFile(piece);
     unsyncedBytes += piece.length;
     if (unsyncedBytes < SYNC_BYTES) continue;
-    await file.datasync();
+    await syncHandle(file, 'data');
     unsyncedBytes = 0;
   }
   await file.writeFile(await snapshot.digest());
