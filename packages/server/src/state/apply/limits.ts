@@ -9,8 +9,6 @@ export const MAX_ANSWER_BYTES = Math.min(DEFAULT_LIMITS.maxSendMessageBytes, MAX
 
 /** A request that deletes more keys than this is applied in steps of this size. */
 export const DELETE_STEP_KEYS = 128;
-/** Items sorted or merged in one step. */
-export const SORT_STEP_ITEMS = 256;
 
 /** A step of a large range reads this many bytes at most, or counts this many keys at an older revision. */
 export const RANGE_STEP_BYTES = 1024 * 1024;

@@ -1,8 +1,8 @@
 // The keys that a lease has at one moment, copied, sorted and encoded in steps while writes go on. Nothing is kept on the heap for a key.
 import { ByteCollector } from '@quorate/base';
 import { varintSize, writeVarint } from '@quorate/proto';
-import { SlicedSort } from '../apply/sliced-sort.ts';
 import { Column } from '../tables/column.ts';
+import { SlicedSort } from '../tables/sliced-sort.ts';
 import { TAG_KEYS } from './key-fields.ts';
 import { KEYS_LISTED_PER_STEP } from './limits.ts';
 

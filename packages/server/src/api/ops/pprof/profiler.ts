@@ -70,10 +70,10 @@ class InspectorProfiler implements Profiler {
 async function connect(): Promise<InspectorProfiler> {
   // Not an import, which a bundler could hoist: the module throws in a Node.js that was built without it.
   const session = new (process.getBuiltinModule('node:inspector/promises').Session)();
-  const encoders = await import('./encode.ts');
+  const { encodeCpuProfile, encodeHeapProfile } = await import('./encode.ts');
   session.connect();
   await session.post('HeapProfiler.startSampling', { samplingInterval: HEAP_INTERVAL_BYTES });
-  return new InspectorProfiler(session, encoders);
+  return new InspectorProfiler(session, { encodeCpuProfile, encodeHeapProfile });
 }
 
 /** A thread has one heap sampler, so the members that are embedded in it share one profiler. */

@@ -2,8 +2,8 @@
 // the log all use it, each at its own pace.
 import { type RangeRequest, SortTarget } from '@quorate/proto';
 import type { MvccStore, OnCold, RangeScan } from '@quorate/storage';
+import type { SlicedSort } from '../../tables/sliced-sort.ts';
 import { COUNT_STEP_KEYS, LOOKED_UP_KEYS, RANGE_STEP_BYTES } from '../limits.ts';
-import type { SlicedSort } from '../sliced-sort.ts';
 import { type ChunkSource, RangeBody } from './range-body.ts';
 import { isInKeyOrder, readLimit } from './range-order.ts';
 import { RangeRows } from './range-rows.ts';

@@ -2,7 +2,7 @@
 // row, because the garbage collector would have to copy hundreds of thousands of them.
 import { KeyValue, type RangeRequest, SortOrder, SortTarget } from '@quorate/proto';
 import { KeyValueReader } from '@quorate/storage';
-import { SlicedSort } from '../sliced-sort.ts';
+import { SlicedSort } from '../../tables/sliced-sort.ts';
 import { type ChunkSource, RangeBody } from './range-body.ts';
 
 const reader = new KeyValueReader();

@@ -1,5 +1,7 @@
 // Merge sort in small steps, so that sorting a large range never holds the loop. What is sorted are the numbers of rows.
-import { SORT_STEP_ITEMS } from './limits.ts';
+
+/** Items sorted or merged in one step. */
+export const SORT_STEP_ITEMS = 256;
 
 /** Compares two rows; never 0 for two different ones. */
 export type RowOrder = (a: number, b: number) => number;

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededRandom } from '@quorate/base';
-import { SORT_STEP_ITEMS } from './limits.ts';
-import { SlicedSort } from './sliced-sort.ts';
+import { SlicedSort, SORT_STEP_ITEMS } from './sliced-sort.ts';
 
 test('sorts rows like Array.sort, in bounded steps', () => {
   const random = seededRandom(7);
