@@ -105,6 +105,18 @@ export class StoredEvent implements WatchEvent {
   }
 }
 
+/** Copies the records that the events borrow. @returns the size of all their records */
+export function keepEvents(events: readonly WatchEvent[]): number {
+  let bytes = 0;
+  for (const event of events) {
+    if (event instanceof StoredEvent) {
+      event.keep();
+      bytes += event.recordBytes;
+    } else bytes += event.encodedWithPrev.length;
+  }
+  return bytes;
+}
+
 /** The kv of a deletion: nothing but key and revision. */
 export function deletionKeyValue(key: Uint8Array, revision: number): Uint8Array {
   return encodeKeyValue(key, 0, revision, 0, noBytes, 0n);

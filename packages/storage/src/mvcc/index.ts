@@ -1,6 +1,6 @@
 // The multi-version store: key index, records, transactions, compaction, hash and watch.
 
-export { eventFieldSize, writeEventField } from './events.ts';
+export { eventFieldSize, keepEvents, writeEventField } from './events.ts';
 export { IndexBuilder } from './index-builder.ts';
 export {
   type DecodedKeyValue,

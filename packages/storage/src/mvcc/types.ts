@@ -310,7 +310,7 @@ export interface Watcher {
 export interface WatchSink {
   /** Whether events of a very large revision may arrive packed into runs, which take far less memory and time. */
   readonly acceptsRuns?: boolean;
-  /** Whether the sink is done with the events' bytes when `events` returns true. Otherwise the hub copies them for it. */
+  /** Whether the sink is done with the events' bytes, or has called `keepEvents`, when `events` returns true. Otherwise the hub copies them. */
   readonly borrowsEvents?: boolean;
   /**
    * Delivers the events of one or more whole revisions, in order, to each of these watchers. `revision` is for the

@@ -1,7 +1,7 @@
 // Hands the events of watcher groups to their sinks, and yields when a turn's budget is spent. A sink gets whole revisions.
 import { type Clock, DELIVERY_TURN_MS, DELIVERY_TURN_RECEIVERS } from '@quorate/base';
 import { EventBatch } from './event-batch.ts';
-import { StoredEvent } from './events.ts';
+import { keepEvents } from './events.ts';
 import type { HubWatcher } from './hub-watcher.ts';
 import { countEvents, listOf } from './large-revision.ts';
 import type { WatchEvent, WatchSink } from './types.ts';
@@ -63,7 +63,7 @@ export class WatchDelivery {
   flush(group: WatcherGroup<HubWatcher>, sink: WatchSink, through: number): void {
     const events = (group.delivering ?? []).concat(group.gathered);
     const watchers = [...(group.listOf(sink) ?? [])];
-    keepAll(events);
+    keepEvents(events);
     for (let from = 0; from < events.length; ) {
       const batch = new EventBatch(events, from, through);
       from += batch.events.length;
@@ -107,13 +107,9 @@ export class WatchDelivery {
     }
     for (const watcher of watchers) watcher.next = through + 1;
     this.eventsSent += watchers.length * countEvents(events);
-    if (sink.borrowsEvents !== true) keepAll(events);
+    if (sink.borrowsEvents !== true) keepEvents(events);
     if (sink.events(watchers, events, through)) return;
-    keepAll(events);
+    keepEvents(events);
     this.#receivers.pause(watchers);
   }
-}
-
-function keepAll(events: readonly WatchEvent[]): void {
-  for (const event of events) if (event instanceof StoredEvent) event.keep();
 }

@@ -1,13 +1,20 @@
 // The limits of the v3 API. The relations between them are asserted at load.
 import { assert } from '@quorate/base';
 import { DEFAULT_LIMITS } from '@quorate/wire';
-import { memoryShare, PENDING_EVENTS_BYTES } from '../../contracts/memory.ts';
+import { memoryShare } from '../../contracts/memory.ts';
 
 /** The wire layer accepts `--max-request-bytes` plus this overhead, as in etcd. */
 export const requestOverheadBytes = 512 * 1024;
 
-/** Events that all blocked Watch streams hold, at up to 1 KiB of the heap each. Further ones are read from history later. */
-export const maxHeldEvents = PENDING_EVENTS_BYTES / 1024;
+/** The most heap that a blocked Watch stream needs to hold a batch, each of its events, and each of its watchers. */
+export const heldBatchBytes = 256;
+export const heldEventBytes = 1024;
+export const heldWatcherBytes = 8;
+
+/** Events of this size can block the stream of a client that reads at full speed. */
+export const largeWatchBatchBytes = 64 * 1024;
+/** The memory of the batches that may queue after those before the stream's watchers are paused. */
+export const watchBacklogBytes = 4 * 2 ** 20;
 
 /** Default of `--max-txn-ops`. */
 export const defaultMaxTxnOps = 128;

@@ -76,3 +76,41 @@ test('streams that drain together send their held events over several turns', as
   await settle();
   assert.deepEqual(received(), [2, 2, 2]);
 });
+
+for (const fragment of [false, true]) {
+  test(`a compaction spares a watcher that is receiving a large revision (fragment: ${fragment})`, async (t) => {
+    const { open, put, member, settle } = await setUp(t);
+    const stream = open({ fragment, prevKv: true }, 2);
+    // The rounds exceed one backlog in total.
+    for (let round = 0; round < 4; round++) {
+      stream.highWaterBytes = 0;
+      await put('12', 'v'.repeat(300_000));
+      for (const value of 'abc') await put('12', value);
+      await member.kv.compact(member.kv.revision);
+      stream.highWaterBytes = Number.POSITIVE_INFINITY;
+      stream.drain();
+      await settle();
+      const seen = ['', ''];
+      for (const { watchId, canceled, events } of stream.received.splice(0))
+        seen[watchId] += canceled ? ' cancelled' : events.map(({ kv }) => `${kv?.value}`[0]).join('');
+      assert.deepEqual(seen, ['vvaabbcc', 'vvaabbcc']);
+    }
+  });
+}
+
+test('beyond its backlog, a watcher is paused and reads the rest from history', async (t) => {
+  const { open, put, member, clock } = await setUp(t);
+  const stream = open();
+  stream.highWaterBytes = 0;
+  const paused: number[] = [];
+  for (const value of 'abcdef') {
+    await put('1', value.repeat(1_500_000));
+    paused.push(member.kv.watchHub.stats.paused);
+  }
+  assert.deepEqual(paused, [0, 0, 0, 1, 1, 1]);
+  stream.highWaterBytes = Number.POSITIVE_INFINITY;
+  stream.drain();
+  await clock.turns(20);
+  const values = stream.received.flatMap(({ events }) => events.map(({ kv }) => `${kv?.value}`[0]));
+  assert.equal(values.join(''), 'abcdef');
+});

@@ -1,15 +1,19 @@
 // The responses of one Watch stream: their order, their fragments and backpressure. Its memory does not grow with a slow client.
 //
 // A blocked stream holds at most one more batch per watcher, by reference to the shared events, and tells the hub to
-// pause those watchers. They catch up from history once the stream has drained. Beyond `maxHeldEvents`, it declines that batch too.
+// pause those watchers. They catch up from history once the stream has drained. If `HeldEvents` is full, it declines that batch too.
+//
+// A large batch blocks even a fast client, and a compaction would cancel its paused watchers. After such a batch, the stream
+// therefore holds a backlog of `watchBacklogBytes` before it pauses them.
 import { type EtcdError, equalBytes, keyFromLatin1, type TurnBudget } from '@quorate/base';
 import { countEvents, eventFieldSize, type WatchEvent, type Watcher } from '@quorate/storage';
 import { messageLength, type ServerStream } from '@quorate/wire';
 import type { Caller } from '../../dispatch/caller.ts';
 import type { V3Context } from '../context.ts';
-import { maxHeldEvents, requestOverheadBytes } from '../limits.ts';
+import { largeWatchBatchBytes, requestOverheadBytes, watchBacklogBytes } from '../limits.ts';
 import { refusalOf } from '../mvcc-errors.ts';
 import { type EventsPartCache, takeAtLeast } from './encoded-events.ts';
+import type { HeldEvents } from './held-events.ts';
 import { RepeatedMessage } from './repeated-message.ts';
 import type { StreamWatcher } from './stream-watcher.ts';
 import { type Control, controlBody, isAlike } from './watch-response.ts';
@@ -25,8 +29,7 @@ export interface SharedBySenders {
   readonly parts: EventsPartCache;
   /** For the work that the hub does not pace. */
   readonly budget: TurnBudget;
-  /** Of all held batches. */
-  heldEvents: number;
+  readonly heldEvents: HeldEvents;
 }
 
 /** A batch that waits for the stream to drain. */
@@ -62,6 +65,8 @@ export class WatchSender {
   #held: (HeldBatch | HeldControl)[] = [];
   /** Watchers that the hub was told to pause. */
   #paused: Watcher[] = [];
+  /** What remains of the backlog; undefined without one. It is renewed only once nothing is held. */
+  #backlogRoomBytes: number | undefined;
   #blocked = false;
   #ended = false;
 
@@ -84,6 +89,10 @@ export class WatchSender {
     return this.#blocked;
   }
 
+  get isHolding(): boolean {
+    return this.#held.length > 0;
+  }
+
   /** Whether events delivered by the hub are still waiting here. */
   get hasPendingEvents(): boolean {
     return this.#blocked || this.#held.length > 0;
@@ -93,20 +102,22 @@ export class WatchSender {
   sendBatch(watchers: readonly Watcher[], events: readonly WatchEvent[], revision: number): boolean {
     this.#sendToAll(watchers, 0, events, revision);
     if (this.#held.length === 0) return true;
+    const hasRoom = (this.#backlogRoomBytes ?? 0) > 0 && this.#shared.heldEvents.hasRoomForBacklog;
+    if (hasRoom && this.#paused.length === 0 && watchers[0]?.synced) return true;
     for (const watcher of watchers) this.#paused.push(watcher);
     return false;
   }
 
   /** Whether the hub must pause these watchers without giving them their events; the sender resumes them. */
   declines(watchers: readonly Watcher[]): boolean {
-    if (!this.#blocked || this.#shared.heldEvents < maxHeldEvents) return false;
+    if (!this.#blocked || !this.#shared.heldEvents.isFull) return false;
     for (const watcher of watchers) this.#paused.push(watcher);
     return true;
   }
 
   close(): void {
     this.#ended = true;
-    for (const held of this.#held) if ('events' in held) this.#shared.heldEvents -= held.events.length;
+    for (const held of this.#held) if ('events' in held) this.#shared.heldEvents.remove(held);
     this.#held = [];
     this.#paused = [];
   }
@@ -135,7 +146,10 @@ export class WatchSender {
 
   #hold(batch: HeldBatch): void {
     if (this.#ended) return;
-    this.#shared.heldEvents += batch.events.length;
+    const bytes = this.#shared.heldEvents.add(batch);
+    // The rest of the batch that blocked the stream is not a part of the backlog.
+    if (this.#backlogRoomBytes !== undefined && batch.first === 0 && batch.from === 0)
+      this.#backlogRoomBytes -= bytes;
     this.#held.push(batch);
   }
 
@@ -210,7 +224,7 @@ export class WatchSender {
       return;
     }
     const { watchers, first, events, revision, from } = held;
-    this.#shared.heldEvents -= events.length;
+    this.#shared.heldEvents.remove(held);
     if (from > 0)
       this.#sendFragments((watchers[first] as Watcher).data as StreamWatcher, events, revision, from);
     else this.#sendToAll(watchers, first, events, revision);
@@ -280,6 +294,7 @@ export class WatchSender {
   }
 
   #countSent(state: StreamWatcher, bytes: number): void {
+    if (bytes >= largeWatchBatchBytes) this.#backlogRoomBytes ??= watchBacklogBytes;
     const { activity } = this.#context;
     const weight = activity.weighSent(bytes);
     if (weight === 0) return;
@@ -314,6 +329,8 @@ export class WatchSender {
     this.#held = this.#held.concat(held.slice(sent));
     if (this.#ended) this.close();
     if (this.#held.length > 0) return;
+    this.#backlogRoomBytes =
+      this.#blocked && this.#backlogRoomBytes !== undefined ? watchBacklogBytes : undefined;
     const paused = this.#paused;
     this.#paused = [];
     for (const watcher of paused) watchHub.resume(watcher);

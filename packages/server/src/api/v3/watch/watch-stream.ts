@@ -288,7 +288,7 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
   /** Responds to a progress request once every watcher of the stream has caught up. */
   #respondToProgress(): void {
     if (this.#ended) return;
-    const revision = this.#sender.hasPendingEvents ? undefined : this.#progressOf(this.#watchers.values());
+    const revision = this.#progressOf(this.#watchers.values());
     if (revision !== undefined) {
       this.#progressRequested = false;
       for (const state of this.#watchers.values()) state.resumeRevision = revision;
@@ -330,14 +330,17 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
   }
 
   #sendProgress(state: StreamWatcher): void {
-    const revision = this.#sender.hasPendingEvents ? undefined : this.#progressOf([state]);
+    const revision = this.#progressOf([state]);
     if (revision === undefined) return;
     state.resumeRevision = revision;
     this.#sender.sendControl(this.#context.headers.field(revision), { watchId: state.id });
   }
 
   #progressOf(states: Iterable<StreamWatcher>): number | undefined {
-    return this.#context.member.kv.watchHub.progress(watchersOf(states));
+    if (this.#sender.hasPendingEvents) return undefined;
+    const revision = this.#context.member.kv.watchHub.progress(watchersOf(states));
+    // The hub may just have delivered events.
+    return this.#sender.isHolding ? undefined : revision;
   }
 
   #close(): void {

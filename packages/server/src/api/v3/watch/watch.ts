@@ -4,6 +4,7 @@ import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';
 import type { V3Context } from '../context.ts';
 import { EventsPartCache } from './encoded-events.ts';
+import { HeldEvents } from './held-events.ts';
 import { type CarriedWatches, type WatchService, WatchStream } from './watch-stream.ts';
 
 /** Registers the Watch service. */
@@ -17,7 +18,7 @@ export function registerWatch(dispatcher: Dispatcher, context: V3Context<'kv' | 
   const service: WatchService = {
     parts: new EventsPartCache(context.options.maxAnswerBytes),
     budget: new TurnBudget(context.options.clock),
-    heldEvents: 0,
+    heldEvents: new HeldEvents(),
     opened(stream) {
       if (streams.size === 0) unsubscribe = context.auth.onChange(cancelRevoked);
       streams.add(stream);
