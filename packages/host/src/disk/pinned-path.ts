@@ -1,5 +1,5 @@
 // Makes a relative path independent of an application's later `process.chdir`.
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import { threadOwner } from '../threads/thread-parking.ts';
 
@@ -13,7 +13,8 @@ const MAX_SOCKET_PATH_BYTES = process.platform === 'linux' ? 107 : 103;
 export function pinningDirectory(): string | undefined {
   if (threadOwner() === 'command') return undefined;
   try {
-    const directory = process.cwd();
+    // `process.cwd()` may be mocked, or cached from before a rename. On Windows, some volumes have no real path.
+    const directory = process.platform === 'win32' ? process.cwd() : realpathSync.native('.');
     return existsSync(directory) ? directory : undefined;
   } catch {
     return undefined;
