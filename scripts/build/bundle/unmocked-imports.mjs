@@ -14,10 +14,11 @@ export const unmockedImports = {
     onLoad({ filter: MODULES, namespace: 'unmocked' }, ({ path }) => ({
       resolveDir: compiled('host', 'runtime'),
       contents: [
+        `import * as imported from '${path}';`,
         "import { unmocked } from './unmocked.js';",
         ...Object.keys(process.getBuiltinModule(path))
           .sort()
-          .map((name) => `export const ${name} = /* @__PURE__ */ unmocked('${path}', '${name}');`),
+          .map((name) => `export const ${name} = /* @__PURE__ */ unmocked('${path}', '${name}', imported);`),
       ].join('\n'),
     }));
   },

@@ -27,6 +27,7 @@ const log: string[] = [];
 const note = (message: string): number => log.push(message);
 const count = (text: string): number => log.filter((message) => message.includes(text)).length;
 
+habit.beforeImport?.();
 const { startMember } = await import(pathToFileURL(resolve(checkout, 'dist/server.js')).href);
 habit.beforeStart?.();
 const logger = { debug: note, info: note, warn: note, error: note };

@@ -9,6 +9,7 @@ import type { RunningMember, StartOptions } from '@quorate/server';
 export interface Habit {
   readonly nodeOptions?: string;
   readonly options?: Partial<StartOptions>;
+  beforeImport?(): void;
   beforeStart?(): void;
   /** @returns a function that ends the habit, and makes its own assertions */
   begin?(member: RunningMember): () => unknown;
@@ -40,7 +41,10 @@ function mockFiles(): () => void {
 }
 
 export const HABITS: Readonly<Record<string, Habit>> = {
-  'mocks modules': { begin: mockFiles },
+  'mocks modules': {
+    beforeImport: () => void mock.method(fs, 'mkdirSync', () => {}),
+    begin: mockFiles,
+  },
   'changes its directory': {
     options: {
       flags: {

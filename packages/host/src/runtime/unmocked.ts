@@ -1,12 +1,21 @@
 // Keeps the mocks of an application's tests away from a member. The build of the libraries routes the imports of some built-in modules
 // through this function (scripts/build/bundle/unmocked-imports.mjs).
 
-/** An export of a built-in module as it is now, whatever replaces the module or the export later. */
-export function unmocked(moduleName: string, name: string): unknown {
+function isOriginal(value: unknown, name: string): boolean {
+  if (typeof value !== 'function') return false;
+  return value.name === name && !Reflect.get(value, 'mock') && !Reflect.get(value, 'isSinonProxy');
+}
+
+/**
+ * An export of a built-in module as it is now, whatever replaces the module or the export later.
+ * @param imported the module's ES namespace, which keeps the original when a spy replaces a property of the default export
+ */
+export function unmocked(moduleName: string, name: string, imported: Record<string, unknown> = {}): unknown {
   const exports = process.getBuiltinModule(moduleName) as Record<string, (...args: unknown[]) => unknown>;
   const value = exports[name];
-  if (typeof value !== 'function') return value;
-  if (value.name === name && !Reflect.get(value, 'mock') && !Reflect.get(value, 'isSinonProxy')) return value;
+  if (typeof value !== 'function' || isOriginal(value, name)) return value;
+  // Vitest's mock of a module throws if a missing export is read.
+  if (name in imported && isOriginal(imported[name], name)) return imported[name];
   // It is already replaced. A spy stops working when it is restored, so each call looks the function up.
   return new Proxy(value, { apply: (_target, _this, args) => exports[name]?.(...args) });
 }
