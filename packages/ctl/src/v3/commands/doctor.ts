@@ -16,7 +16,7 @@ import {
 import { EndpointError } from '@quorate/client';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
-import { printable, stdout as realStdout } from '../../cli/output.ts';
+import { printable, stdout } from '../../cli/output.ts';
 import { type Examination, gatherFacts } from '../../doctor/gather.ts';
 import { CommandContext } from '../context.ts';
 
@@ -31,7 +31,7 @@ export async function doctor(invocation: Invocation): Promise<void> {
     throw error instanceof EndpointError ? badArgs(error.message) : error;
   });
   const { text, isHealthy } = report(examination, format);
-  realStdout.write(text);
+  stdout.write(text);
   if (bundle !== '')
     await (await import('../../doctor/bundle/write.ts')).writeBundle(bundle, context, examination, report);
   if (!isHealthy) throw new ExitError(ExitCode.Error);
@@ -41,12 +41,10 @@ function report(
   { facts, unchecked }: Examination,
   format: 'simple' | 'json',
 ): { text: string; isHealthy: boolean } {
-  const lines: string[] = [];
-  const stdout = { write: (text: string): void => void lines.push(text) };
-  const printLine = (text: string): void => stdout.write(`${printable(text)}\n`);
   const findings = diagnose(facts);
   // A wait may be the operator's own doing, as after move-leader, and a fault that causes one has its own finding.
   const problems = findings.filter(({ check }) => check !== 'postponed');
+  const isHealthy = problems.length === 0;
   const trials = trialsOf(facts);
   const { title, detail } = toleranceOf(facts);
   const isReachable = facts.members.some(({ metrics }) => metrics !== undefined);
@@ -65,21 +63,27 @@ function report(
       condition: conditionOf(facts, member),
       software: softwareOf(member),
     }));
-    stdout.write(
-      `${JSON.stringify({ healthy: problems.length === 0, summary, members, findings, unchecked, ...(trials.length > 0 && { trials }) })}\n`,
-    );
-  } else {
-    for (const { severity, problem, advice, command } of findings) {
-      for (const line of [`${severity.toUpperCase()}: ${problem}`, `  ${advice}`, `  $ ${command}`, ''])
-        printLine(line);
-    }
-    if (!findings.some(({ problem }) => problem.startsWith(summary))) printLine(summary);
-    if (isReachable) printLine(softwareLine(facts));
-    for (const line of trials.flatMap(describeTrial)) printLine(line);
-    for (const reason of unchecked) printLine(`Not checked: ${reason}`);
-    printLine(`${problems.length === 0 ? 'No problems' : plural(problems.length, 'problem')} found.`);
+    const json = {
+      healthy: isHealthy,
+      summary,
+      members,
+      findings,
+      unchecked,
+      ...(trials.length > 0 && { trials }),
+    };
+    return { text: `${JSON.stringify(json)}\n`, isHealthy };
   }
-  return { text: lines.join(''), isHealthy: problems.length === 0 };
+  const lines: string[] = [];
+  for (const { severity, problem, advice, command } of findings)
+    lines.push(`${severity.toUpperCase()}: ${problem}`, `  ${advice}`, `  $ ${command}`, '');
+  if (!findings.some(({ problem }) => problem.startsWith(summary))) lines.push(summary);
+  if (isReachable) lines.push(softwareLine(facts));
+  lines.push(
+    ...trials.flatMap(describeTrial),
+    ...unchecked.map((reason) => `Not checked: ${reason}`),
+    `${isHealthy ? 'No problems' : plural(problems.length, 'problem')} found.`,
+  );
+  return { text: lines.map((line) => `${printable(line)}\n`).join(''), isHealthy };
 }
 
 function softwareLine(facts: ClusterFacts): string {
