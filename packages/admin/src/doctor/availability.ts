@@ -135,6 +135,13 @@ function connectionLimit({ name, metrics, error }: MemberFacts): Description {
 
 function unreachable({ name, url, clientPort, error = 'no response' }: MemberFacts): Description {
   const check = 'member-unreachable';
+  // A new member announces its client URL only once it has caught up.
+  if (url === undefined)
+    return {
+      check,
+      problem: `${name} is connected to its peers, but has not announced a client URL yet.`,
+      advice: "A new member first loads the leader's data. Its log shows the progress.",
+    };
   const patience = 'It may be far away or busy: run doctor nearer to it, or with a longer --dial-timeout.';
   if (clientPort === 'small-only')
     return {
@@ -150,7 +157,7 @@ function unreachable({ name, url, clientPort, error = 'no response' }: MemberFac
     };
   return {
     check,
-    problem: `${name} does not respond at ${url ?? 'a known URL'} (${error}), although its peers are connected to it.`,
+    problem: `${name} does not respond at ${url} (${error}), although its peers are connected to it.`,
     advice:
       clientPort === 'silent'
         ? `${patience} If it stays silent, check its limit of open files.`
@@ -180,7 +187,8 @@ function describe(facts: ClusterFacts, member: MemberFacts, condition: Condition
         ...(toleranceOf(facts).tone === 'bad'
           ? { advice: 'Start it.' }
           : {
-              advice: 'Start it. If it was added by mistake, this command removes it.',
+              advice:
+                "Start it. If it runs already, read its log: it may be loading the leader's data. If it was added by mistake, this command removes it.",
               command: atCluster(facts, ['member', 'remove', id]),
             }),
       };

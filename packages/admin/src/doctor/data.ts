@@ -1,6 +1,7 @@
 // Findings about members that disagree: different clusters, histories or data.
 import { alarmed } from './alarms.ts';
 import { AS_TABLE, atCluster, atMembers, checkAgain, LONG_TIMEOUT, statusTable } from './commands.ts';
+import { conditionOf } from './condition.ts';
 import {
   type ClusterFacts,
   type Finding,
@@ -41,13 +42,17 @@ function* checkGoMembers(facts: ClusterFacts): Generator<Finding> {
     for (const { labels, value } of metrics.samples(GO_DIFFERS)) {
       if (value === 0) continue;
       const id = labels['member'] ?? '';
-      const other = facts.members.find((member) => member.id === id)?.name ?? id;
+      const peer = facts.members.find((member) => member.id === id);
+      const other = peer?.name ?? id;
+      const mayOnlyLag = peer !== undefined && conditionOf(facts, peer) !== 'working';
       yield {
         check: 'members-differ',
         severity: 'critical',
         members: [name, other],
         problem: `The keys of ${other} (Go etcd) differ from those of ${name} (Quorate).`,
-        advice: MIXED_ADVICE,
+        advice: mayOnlyLag
+          ? `${other} is not working, so it may only be behind. If so, this finding ends with the first comparison after it has caught up. ${MIXED_ADVICE}`
+          : MIXED_ADVICE,
         command: hashTable(facts),
       };
     }

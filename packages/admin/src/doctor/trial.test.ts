@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MemberFacts } from './facts.ts';
-import { connection, member, QUORATE, report } from './testing/members.ts';
+import { connection, lacks, member, QUORATE, report } from './testing/members.ts';
 import { describeTrial, trialsOf } from './trial.ts';
 
 type Values = Record<string, number>;
@@ -85,4 +85,25 @@ test("a learner's full quota is no reason to compact the cluster's history", () 
   assert.match(report(...cluster(full))[0]?.problem ?? '', /^b uses 4 GiB of its 2 GiB quota\.$/);
   assert.doesNotMatch(suggested(cluster(full)), /compact|defrag/);
   assert.match(suggested(cluster({ ...full, quorate_learner_passive: 0 })), /compact/);
+});
+
+test('a Go member that stands still holds back the promotion, and doctor says if it may only be behind', () => {
+  const members = cluster({ ...COMPARED, 'quorate_go_member_differs{member="c"}': 1 });
+  const advice = (values: Values): string =>
+    report(...members, member('c', values), member('d')).find(({ check }) => check === 'members-differ')
+      ?.advice ?? '';
+  assert.match(advice({ etcd_server_has_leader: 0 }), /^c is not working, so it may only be behind/);
+  assert.match(advice({}), /^Neither side/);
+  assert.match(verdict(members).join(), /Do not promote/);
+  assert.doesNotMatch(suggested(members), /promote/);
+});
+
+test('a learner that has announced no URL may be loading its snapshot', () => {
+  const joining = { id: 'b', name: 'b', isLearner: true, url: undefined };
+  const [connected] = report(member('a'), joining);
+  assert.match(
+    `${connected?.problem} ${connected?.advice}`,
+    /not announced a client URL.*loads the leader's data/,
+  );
+  assert.match(report(member('a', lacks('b')), joining)[0]?.advice ?? '', /may be loading the leader's data/);
 });

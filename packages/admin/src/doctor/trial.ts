@@ -15,6 +15,8 @@ import { isNearQuota } from './space.ts';
 export interface Trial {
   readonly member: string;
   readonly comparisons: Readonly<Record<'agreed' | 'differed' | 'inconclusive', number>>;
+  /** Whether a comparison has differed, or a Go member lacks writes and is not catching up. */
+  readonly hasDifference: boolean;
   readonly agreedRevision: number | undefined;
   /** The time of the first comparison, in RFC 3339. */
   readonly since: string | undefined;
@@ -76,6 +78,7 @@ function trialOf(facts: ClusterFacts, learner: RespondingMember): Trial {
       differed: count('differed'),
       inconclusive: count('inconclusive'),
     },
+    hasDifference: count('differed') > 0 || metrics.sum('quorate_go_member_differs') > 0,
     agreedRevision: read('quorate_go_comparisons_agreed_revision'),
     since:
       sinceSeconds === undefined ? undefined : new Date(sinceSeconds * 1000).toJSON()?.replace(/\.\d+/, ''),
@@ -95,18 +98,18 @@ export function trialsOf(facts: ClusterFacts): Trial[] {
 
 /** As a voter, its quota and its hash can stop the cluster's writes. */
 export function mayPromote(facts: ClusterFacts, learner: RespondingMember): boolean {
-  const { comparisons, beforeSwitch } = trialOf(facts, learner);
-  return comparisons.agreed > 0 && comparisons.differed === 0 && beforeSwitch.length === 0;
+  const { comparisons, hasDifference, beforeSwitch } = trialOf(facts, learner);
+  return comparisons.agreed > 0 && !hasDifference && beforeSwitch.length === 0;
 }
 
-function describeComparisons({ comparisons, agreedRevision, since }: Trial): string {
+function describeComparisons({ comparisons, hasDifference, agreedRevision, since }: Trial): string {
   const { agreed, differed, inconclusive } = comparisons;
   if (since === undefined) return 'It has not compared its keys with Go etcd yet.';
   return [
     `${formatCount(agreed)} of ${plural(agreed + differed, 'comparison')} with Go etcd agreed since ${since}`,
     agreedRevision === undefined ? '.' : `, up to revision ${agreedRevision}.`,
     inconclusive === 0 ? '' : ` ${formatCount(inconclusive)} more had no result.`,
-    differed === 0 ? '' : ' Do not promote it.',
+    hasDifference ? ' Do not promote it.' : '',
   ].join('');
 }
 

@@ -30,7 +30,7 @@ export interface Agreement {
 export interface GoComparisons {
   agreed: number;
   differed: number;
-  /** The peer did not respond, a compaction intervened, or a difference had yet to be confirmed. */
+  /** The peer did not respond or stood still, a compaction intervened, or a difference had yet to be confirmed. */
   inconclusive: number;
   /** The highest revision at which one agreed. */
   revision: number;

@@ -78,6 +78,18 @@ test('a Go member that lags is reported only when it stands still', async (t) =>
   assert.equal(await round(), false);
 });
 
+test('a Go member that stands still counts as different only once its hash differs', async (t) => {
+  const { cluster, own, go, round, goComparisons } = await beside(t);
+  put(own, 'b', '1');
+  assert.deepEqual([await round(), await round()], [false, true]);
+  put(go, 'b', '1');
+  assert.deepEqual([await round(), goComparisons.differed], [false, 0]);
+  put(own, 'skipped', '1');
+  assert.deepEqual([await round(), await round()], [false, true]);
+  cluster.putAll('c', '1');
+  assert.deepEqual([await round(), await round(), goComparisons.differed], [true, true, 1]);
+});
+
 test('a compaction is no difference', async (t) => {
   const { cluster, own, go, round } = await beside(t);
   cluster.putAll('a', '2');

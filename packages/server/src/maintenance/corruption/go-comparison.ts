@@ -141,7 +141,8 @@ export class GoComparison {
         reason: kind === 'different' ? 'it applied an entry differently' : 'it skipped a write, or is stuck',
         advice: 'save a snapshot of each member, then follow "If members differ" in the migration guide',
       });
-      return 'differed';
+      // A peer that is only cut off from its leader stands still too, and a count cannot be taken back when it catches up.
+      return kind === 'different' ? 'differed' : 'inconclusive';
     }
     if (kind !== 'equal' && kind !== 'behind') return 'inconclusive';
     if (this.#differs.get(id) === true) logger.info('keys match the Go etcd member again', fields);
