@@ -5,15 +5,9 @@ import { setFlagsFromString } from 'node:v8';
 import { assert } from '@quorate/base';
 
 function makeDrain(): () => void {
-  // V8's own checkpoint has no other door to JavaScript; the flag matters only while the function is compiled.
+  // Only this syntax reaches V8's checkpoint. The flag stays set, because V8 compiles a function again after it has long been unused.
   setFlagsFromString('--allow-natives-syntax');
-  try {
-    const drain = new Function('%PerformMicrotaskCheckpoint()') as () => void;
-    drain();
-    return drain;
-  } finally {
-    setFlagsFromString('--no-allow-natives-syntax');
-  }
+  return new Function('%PerformMicrotaskCheckpoint()') as () => void;
 }
 
 /** Runs all microtasks that wait, and those that they queue. */
