@@ -322,8 +322,8 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   {
     name: 'the alarm NOSPACE stays',
     file: 'server/dist/member/upkeep/quota-alarm.js',
-    find: 'if (!quota.hasRecovered())',
-    replace: 'if (true)',
+    find: 'if (!quota.hasRecovered() ||',
+    replace: 'if (true ||',
     profile: 'quota',
   },
   {

@@ -28,19 +28,24 @@ function setUp() {
       reply: (_, sent) => events.push('reply') && sent?.(),
       fail: (_, message) => events.push(message),
     };
-    runLargeRead(context as unknown as V3Context, call as UnaryCall, { peer: {} } as Caller, {
-      denial: () => undefined,
-      mayRestart: true,
-      begin: () => ({
-        heldBytes: 0,
-        size: 100,
-        step: () => false,
-        parts: () => [],
-        release: () => events.push('release'),
-        ...attempt,
-      }),
-      ...plan,
-    });
+    runLargeRead(
+      context as unknown as V3Context,
+      call as UnaryCall,
+      { peer: { remoteAddress: '' } } as Caller,
+      {
+        denial: () => undefined,
+        mayRestart: true,
+        begin: () => ({
+          heldBytes: 0,
+          size: 100,
+          step: () => false,
+          parts: () => [],
+          release: () => events.push('release'),
+          ...attempt,
+        }),
+        ...plan,
+      },
+    );
     return { events, cancel: () => Object.assign(call, { cancelled: true }).onCancel?.() };
   };
   return { clock, answers, read };
