@@ -4,3 +4,4 @@ const lmdb = require('lmdb');
 
 const { open } = lmdb;
 lmdb.open = (options) => open({ pageSize: 16_384, ...options });
+require('./in-threads.cjs')(__filename);

@@ -8,6 +8,7 @@ import { projectRoot } from '../harness/tools.ts';
 
 /** Preloaded into the member: the v2 response for the key `bug` throws. */
 const BUG = `
+require(${JSON.stringify(join(projectRoot, 'scripts/test/emulate/in-threads.cjs'))})(__filename);
 const { byteLength } = Buffer;
 Buffer.byteLength = (text, ...rest) => {
   if (typeof text === 'string' && text.includes('"key":"/bug"')) throw new TypeError('a planted bug');
