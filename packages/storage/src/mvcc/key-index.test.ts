@@ -423,3 +423,24 @@ test('a key that a store begins twice is one key with a history', () => {
     assert.equal(index.count(bytes('\0'), undefined), between + 3);
   }
 });
+
+test('a range does not visit the leaves that hold only deleted keys', (t) => {
+  const index = new KeyIndex(seededRandom(1));
+  const keyOf = (n: number): Uint8Array => bytes(String(n).padStart(5, '0'));
+  const kept = [5, 6, 9000, 9100, 19_999];
+  for (let n = 0; n < 20_000; n++) {
+    const slot = index.put(keyOf(n), 2 * n + 1, 0);
+    if (!kept.includes(n)) index.tombstone(slot, 2 * n + 2, 0);
+  }
+  const { mock } = t.mock.method(index.tree, 'leafPage');
+  const slots = new IntList();
+  for (const from of [0, 7, 9000, 9101]) {
+    mock.resetCalls();
+    index.rangeLive(keyOf(from), undefined, 0, slots);
+    assert.deepEqual(
+      [...slots.values.subarray(0, slots.length)].map((slot) => Number(text(index.keyOf(slot)))),
+      kept.filter((n) => n >= from),
+    );
+    assert.ok(mock.callCount() <= slots.length + 1, `${mock.callCount()} leaves`);
+  }
+});

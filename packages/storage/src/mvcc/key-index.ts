@@ -157,6 +157,11 @@ export class KeyIndex {
     let leaf = this.startLeaf;
     let at = this.startAt;
     while (out.length < wanted) {
+      // A queue or a lock leaves deleted keys until the next compaction, and there can be millions in a row.
+      if (tree.leafLive(leaf) === 0) {
+        leaf = tree.leafOfRank(this.startRank + out.length);
+        at = 0;
+      }
       const page = tree.leafPage(leaf);
       const base = tree.leafBase(leaf);
       const count = tree.leafCount(leaf);

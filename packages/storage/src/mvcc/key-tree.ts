@@ -125,6 +125,20 @@ export class KeyTree {
     return rank;
   }
 
+  /** The leaf of the live key that has `rank` live keys before it. */
+  leafOfRank(rank: number): number {
+    assert(rank < this.liveTotal, 'a live key has that rank');
+    let node = this.root;
+    let left = rank;
+    for (let level = 0; level < this.height; level++) {
+      const page = this.branches.page(node);
+      let at = this.branches.base(node);
+      while (left >= (page[at + LIVES] as number)) left -= page[at++ + LIVES] as number;
+      node = page[at + CHILDREN] as number;
+    }
+    return node;
+  }
+
   /** Adds a live key at the position of the last `seek`, which must not have found it. */
   insert(slot: number): void {
     assert(!this.found, 'key is not in the tree');
@@ -194,6 +208,9 @@ export class KeyTree {
   }
   leafCount(leaf: number): number {
     return this.leaves.page(leaf)[this.leaves.base(leaf) + COUNT] as number;
+  }
+  leafLive(leaf: number): number {
+    return this.leaves.page(leaf)[this.leaves.base(leaf) + LIVE] as number;
   }
   /** The next leaf in key order, or none. */
   next(leaf: number): number {
