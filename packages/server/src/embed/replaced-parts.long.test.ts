@@ -13,6 +13,7 @@ import { eventually, freePort, testDirectory, until } from '@quorate/base/testin
 import { storeFilePath } from '@quorate/storage';
 import { clientTls, connectTls, selfSignedFiles } from '@quorate/tls';
 import { dataPaths } from '../datadir/data-dir.ts';
+import { ClientGate } from '../lifecycle/instance/client-gate.ts';
 import { RunningInstance } from '../lifecycle/instance/instance.ts';
 import type { Member } from '../member/member.ts';
 import { EtcdTransport } from '../peer/transport.ts';
@@ -34,8 +35,17 @@ const environmentOf = ({ backend }: Member): object => Reflect.get(backend, 'lay
 /** The instances of each member, oldest first. The test runner's mocks would keep their arguments and results alive. */
 const opened = new Map<string, WeakParts[]>();
 const { open } = RunningInstance;
+/** As after a handover that took too long, the next instance then finds its predecessor's gate closed. */
+let isGateDropped = false;
+const gates = new Map<string, WeakRef<ClientGate>>();
+const openGate = ClientGate.prototype.open;
+ClientGate.prototype.open = function (target) {
+  gates.set(target.member.name, new WeakRef(this));
+  return openGate.call(this, target);
+};
 RunningInstance.open = async (...args) => {
   const instance = await open(...args);
+  if (isGateDropped) await gates.get(instance.member.name)?.deref()?.close(0);
   const { member } = instance;
   const { name, kv, backend, v2, lease, auth } = member;
   const index = Reflect.get(kv, 'index');
@@ -130,7 +140,8 @@ test('a member of a cluster frees its predecessors', async (t) => {
     fetch(`${first.endpoints[0]}/v2/members/${id.toString(16)}`, { method: 'DELETE' });
 
   await t.test('after snapshots', async () => {
-    for (let round = 0; round < 2; round++) {
+    for (const keepsGate of [true, false, true]) {
+      isGateDropped = !keepsGate;
       await use(third);
       // After sending a snapshot, the leader holds its log until a snapshot of its own finds the follower replicating.
       await writeUntil('a snapshot of the leader');

@@ -33,6 +33,8 @@ const RESTART_CLOSE_TIMEOUT_MS = 100;
 
 export class RunningInstance implements Instance {
   readonly #parts: InstanceParts;
+  /** Without this instance's disk, through which a gate that outlives the instance would keep its member alive. */
+  readonly #gateParts: InstanceParts;
   readonly #events: InstanceEvents;
   readonly #paths: DataPaths;
   readonly #rootPassword: string | undefined;
@@ -85,6 +87,7 @@ export class RunningInstance implements Instance {
     this.#parts = disk === platform.disk ? parts : { ...parts, platform: { ...platform, disk } };
     this.#rootPassword = readRootPassword(config.rootPasswordFile, logger);
     this.#ports = platform.createPorts(config, logger, state);
+    this.#gateParts = parts;
     this.#gate = new ClientGate(parts);
     this.#network = platform.createNetwork(config, logger);
     this.#damage = new DamageResponse({
@@ -133,7 +136,7 @@ export class RunningInstance implements Instance {
     if (!this.#isReady) return false;
     if (this.#gate.isClosed) {
       await this.#gate.close(0);
-      this.#gate = new ClientGate(this.#parts);
+      this.#gate = new ClientGate(this.#gateParts);
     }
     await this.#api.listen(this.#gate);
     return true;
