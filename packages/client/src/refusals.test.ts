@@ -96,7 +96,7 @@ let namespaces = 0;
 async function survive(
   cluster: MemoryCluster,
   recipe: (scene: Scene) => Promise<unknown>,
-  refuse: { readonly before?: () => void; readonly later?: () => void },
+  refuse: { readonly before?: () => void; readonly later?: () => void; readonly isLasting?: true },
 ): Promise<string> {
   const prefix = `${namespaces++}/`;
   const [keys, other] = ['a', 'b'].map((name) => new Keyspace(cluster.connect(name)).namespace(prefix)) as [
@@ -127,7 +127,7 @@ async function survive(
   cluster.write(`${prefix}r`);
   await other.queue('q').push('');
   await cluster.pass(1000);
-  cluster.watchRefusal = undefined;
+  if (refuse.isLasting !== true) cluster.watchRefusal = undefined;
   cluster.intercept = (_request, apply) => apply();
   await cluster.pass(REFUSED_WATCH_MAX_MS + 1000);
   stopping.abort();
@@ -159,6 +159,14 @@ for (const [name, recipe] of Object.entries(RECIPES)) {
     }
   });
 }
+
+// Others wait behind these, so a refusal at one member would otherwise stop the clients of every member.
+for (const name of 'withLock withLeadership semaphore lead schedule consume take Mutex Election'.split(' '))
+  test(`${name} takes its turn while its watches are refused`, async (t) => {
+    const { cluster } = setUp(t);
+    const before = (): void => refuseWatches(cluster, canceled(NO_MEMORY));
+    await survive(cluster, RECIPES[name]!, { before, isLasting: true });
+  });
 
 test('a claim without a watch is kept, and is lost promptly with its key, lease or permission', async (t) => {
   const { cluster, scope } = setUp(t);

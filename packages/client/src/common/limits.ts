@@ -62,7 +62,7 @@ export const STREAM_RESUME_MAX_MS = 1_000;
 /** Pause before a recipe's refused watch is tried again; doubles up to the maximum. */
 export const REFUSED_WATCH_MIN_MS = 50;
 export const REFUSED_WATCH_MAX_MS = 2_000;
-/** How often a claim reads its key while it has no watch. */
+/** How often a claim or a waiter reads while it has no watch. */
 export const CLAIM_CHECK_MS = 500;
 /** How long a lock or live view retries its first request at an overloaded member, before its caller gets the error. */
 export const OVERLOADED_START_MS = 5_000;

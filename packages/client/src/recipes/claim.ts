@@ -1,9 +1,8 @@
 /** A key held under its own lease: the handle of a lock, a leadership or a service registration. */
 
-import { setTimeout as delay } from 'node:timers/promises';
 import { keepAliveTimers, sleep } from '@quorate/base';
 import { onAbort } from '../common/abort.ts';
-import { CLAIM_CHECK_MS, RELIST_PAUSE_MS } from '../common/limits.ts';
+import { RELIST_PAUSE_MS } from '../common/limits.ts';
 import { quoted } from '../common/range.ts';
 import { sharedController } from '../common/shared-controller.ts';
 import { isHistoryLost, isTransient } from '../connection/request-error.ts';
@@ -11,6 +10,7 @@ import type { Codec } from '../keyspace/codec.ts';
 import { type RequestOptions, revisionOf } from '../keyspace/scope.ts';
 import { stillHeld } from '../keyspace/transaction.ts';
 import { follow } from '../keyspace/watcher.ts';
+import { pollWhileStale } from './poll-while-stale.ts';
 import type { Session } from './session.ts';
 
 /** A lock, leadership or registration ended without being released. */
@@ -40,8 +40,6 @@ export class Claim<Input = never> implements AsyncDisposable {
   readonly #codec: Codec<unknown, Input>;
   readonly #end = sharedController();
   #released: Promise<void> | undefined;
-  #isWatchStale = false;
-  #isPolling = false;
 
   constructor(
     session: Session,
@@ -108,12 +106,13 @@ export class Claim<Input = never> implements AsyncDisposable {
     const { key, lease, signal } = this;
     const { client } = this.#session;
     let revision = this.token;
-    const onStale = (isStale: boolean): void => {
-      this.#isWatchStale = isStale;
-      if (isStale && !this.#isPolling) void this.#poll();
-    };
+    const onStale = pollWhileStale(signal, () =>
+      this.#check().catch((cause: unknown) => {
+        if (!signal.aborted && !isTransient(cause)) this.#lose(UNWATCHABLE, { cause });
+      }),
+    );
     while (!signal.aborted) {
-      this.#isWatchStale = false;
+      onStale(false);
       try {
         const options = { startRevision: revision + 1, signal, onStale, onObstacle };
         for await (const { events } of follow(client, { key }, options)) {
@@ -127,21 +126,6 @@ export class Claim<Input = never> implements AsyncDisposable {
         else revision = checked;
       }
     }
-  }
-
-  /** Stands in for the watch until that has resumed. */
-  async #poll(): Promise<void> {
-    const { signal } = this;
-    this.#isPolling = true;
-    while (this.#isWatchStale && !signal.aborted) {
-      try {
-        await delay(CLAIM_CHECK_MS, undefined, { signal });
-        if (this.#isWatchStale) await this.#check();
-      } catch (cause) {
-        if (!signal.aborted && !isTransient(cause)) this.#lose(UNWATCHABLE, { cause });
-      }
-    }
-    this.#isPolling = false;
   }
 
   /** Loses the claim unless the key is still its own. Returns the revision of the read. */

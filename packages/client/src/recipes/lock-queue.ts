@@ -11,6 +11,7 @@ import {
   type KeyValue,
   PutRequest,
   RangeRequest,
+  type RangeResponse,
   RequestOp,
   type ResponseHeader,
   SortOrder,
@@ -23,6 +24,7 @@ import type { CallSettings } from '../connection/caller.ts';
 import { isHistoryLost } from '../connection/request-error.ts';
 import { type OnObstacle, RetryingWatch } from '../connection/retrying-watch.ts';
 import { Waits } from '../connection/waits.ts';
+import { pollWhileStale } from './poll-while-stale.ts';
 import type { Session } from './session.ts';
 
 /** The session's lease ended while waiting. */
@@ -120,14 +122,7 @@ export async function waitForTurn(
       return response.header;
     }
     if (!hasReported) hasReported = reportLeaseless(session, [before], onObstacle);
-    await waitInSession(
-      session,
-      { key: before.key },
-      (response.header?.revision ?? 0) + 1,
-      signal,
-      isDeletion,
-      onObstacle,
-    );
+    await waitInSession(session, { key: before.key }, response, signal, isDeletion, onObstacle);
   }
 }
 
@@ -161,11 +156,14 @@ export function olderThan(prefix: Uint8Array, place: Place, limit: number): Rang
   });
 }
 
-/** Waits for a matching event at or after the revision. Rejects like `waitForTurn`. */
+/**
+ * Waits for a matching event on the queue or on one of its keys, after the read of the queue that `seen` responded to. Others wait
+ * behind this waiter, so without a watch it returns once any key that it saw has changed. Rejects like `waitForTurn`.
+ */
 export function waitInSession(
   session: Session,
   range: { readonly key: Uint8Array; readonly rangeEnd?: Uint8Array },
-  startRevision: number,
+  seen: Pick<RangeResponse, 'header' | 'count'>,
   signal: AbortSignal | undefined,
   matches: (event: Event) => boolean,
   onObstacle?: OnObstacle,
@@ -176,11 +174,19 @@ export function waitInSession(
     const ends = [session.endSignal, client.closeSignal];
     signal?.throwIfAborted();
     if (ends.some((end) => end.aborted)) throw new SessionExpiredError();
+    const revision = seen.header?.revision ?? 0;
+    const finished = new AbortController();
+    const check = async (): Promise<void> => {
+      const unchanged = { ...range, keysOnly: true, maxModRevision: revision };
+      const { kvs } = await client.kv.range(unchanged, { signal: finished.signal });
+      if (kvs.length < (range.rangeEnd === undefined ? 1 : seen.count)) finish(resolve);
+    };
     const watch = new RetryingWatch(
       client,
-      { ...range, startRevision },
+      { ...range, startRevision: revision + 1 },
       {
         onObstacle,
+        onStale: pollWhileStale(finished.signal, check),
         onResponse: (response: WatchResponse) => {
           // Where history is missing the caller looks again.
           if (response.events.some(matches) || isHistoryLost(watch.error)) finish(resolve);
@@ -193,6 +199,7 @@ export function waitInSession(
     const finish = (then: () => void): void => {
       removeAbortListener(signal, aborted);
       for (const end of ends) removeAbortListener(end, expired);
+      finished.abort();
       watch.cancel();
       then();
     };

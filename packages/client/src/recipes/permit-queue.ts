@@ -6,7 +6,6 @@
  * without the promise, such as that of a 0.3 client, watches the whole queue too.
  */
 import { prefixRange } from '../common/range.ts';
-import { revisionOf } from '../keyspace/scope.ts';
 import type { OnObstacle } from './acquire.ts';
 import {
   createdAt,
@@ -53,10 +52,9 @@ export async function waitForPermit(
     const [predecessor] = older;
     if (predecessor === undefined || older.length < permits) break;
     if (!hasReported) hasReported = reportLeaseless(session, [place.owner, ...older]);
-    const next = revisionOf(response) + 1;
     if (older.length > permits && promise.equals(predecessor.value))
-      await waitInSession(session, { key: predecessor.key }, next, signal, () => true, onObstacle);
-    else await waitInSession(session, prefixRange(prefix), next, signal, isDeletion, onObstacle);
+      await waitInSession(session, { key: predecessor.key }, response, signal, () => true, onObstacle);
+    else await waitInSession(session, prefixRange(prefix), response, signal, isDeletion, onObstacle);
   }
   const { key, createRevision } = place;
   const { succeeded } = await kv.txn(

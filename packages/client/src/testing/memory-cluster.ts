@@ -185,13 +185,21 @@ export class MemoryCluster {
   }
 
   #range(request: Range & Partial<Omit<RangeRequest, keyof Range>>) {
-    const { minCreateRevision = 0, maxCreateRevision, sortTarget, sortOrder, limit } = request;
+    const {
+      minCreateRevision = 0,
+      maxCreateRevision,
+      maxModRevision,
+      sortTarget,
+      sortOrder,
+      limit,
+    } = request;
     const all = [...this.#keys.values()].filter((kv) => covers(request, kv));
     const kvs = all
       .filter(
         ({ createRevision }) =>
           minCreateRevision <= createRevision && createRevision <= (maxCreateRevision || Infinity),
       )
+      .filter(({ modRevision }) => modRevision <= (maxModRevision || Infinity))
       .sort((a, b) =>
         sortTarget === SortTarget.CREATE ? a.createRevision - b.createRevision : Buffer.compare(a.key, b.key),
       );

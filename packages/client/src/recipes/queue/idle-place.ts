@@ -17,6 +17,7 @@ import { follow } from '../../keyspace/watcher.ts';
 import { acquireOnce, type OnObstacle, persevere } from '../acquire.ts';
 import { Claim } from '../claim.ts';
 import { askForPermit, waitForPermit } from '../permit-queue.ts';
+import { pollWhileStale } from '../poll-while-stale.ts';
 import { parseKey, type QueueScope } from './layout.ts';
 import type { Survey } from './survey.ts';
 
@@ -32,6 +33,8 @@ export class IdlePlace {
   /** The latest revisions at which a job may have become free, and at which an idle client left. */
   #jobRevision = 0;
   #leaveRevision = 0;
+  /** Set at intervals while the watch is stale. */
+  #isSurveyDue = false;
   #failure: { readonly error: unknown } | undefined;
   #wake = (): void => {};
 
@@ -120,8 +123,9 @@ export class IdlePlace {
     if (!this.#isWatching) void this.#watch(revision);
     if (candidates.length === 0) {
       this.#backlogSinceMs = undefined;
+      this.#isSurveyDue = false;
       await this.#wait(signal, () =>
-        this.#jobRevision > revision || !this.#isWatching ? 0 : nextDueMs - Date.now(),
+        this.#jobRevision > revision || this.#isSurveyDue || !this.#isWatching ? 0 : nextDueMs - Date.now(),
       );
       return false;
     }
@@ -143,6 +147,10 @@ export class IdlePlace {
       after,
       signal: this.#claim.signal,
       onObstacle: this.#onObstacle,
+      onStale: pollWhileStale(this.#claim.signal, () => {
+        this.#isSurveyDue = true;
+        this.#wake();
+      }),
     };
     let removedId: string | undefined;
     try {
