@@ -1,4 +1,4 @@
-// `undo --time` with an archive that ends before the changes that it is asked about.
+// `undo` with an archive that lags behind the cluster, or differs from it.
 import assert from 'node:assert/strict';
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -59,4 +59,34 @@ test('undo does not report success about a time that the archive cannot see', as
   assert.equal(await member.get('/other/key'), 'value');
   const restore = ['archive', 'restore', `file://${current}`, time, `--output=${join(directory, 'db')}`];
   assert.match(await run('etcdutl', restore), /Warning: .*after a restart/);
+});
+
+test('undo warns if the archive and the cluster have other keys at one revision', async (t) => {
+  const url = `file://${scratch(t)}`;
+  const cluster = new TestCluster([]);
+  t.after(() => cluster.dispose());
+  const member = await cluster.make('ours');
+  cluster.startMember(member, 'new', [member], [`--archive-url=${url}`]);
+  await cluster.healthy();
+  const undo = (): Promise<string> =>
+    run('etcdctl', [
+      `--endpoints=${member.clientURL}`,
+      'undo',
+      `--archive-url=${url}`,
+      'key',
+      '--rev=2',
+      '--dry-run',
+    ]);
+  for (const value of ['good', 'bad']) {
+    await member.put('key', value);
+    await archived(url, member);
+  }
+  assert.doesNotMatch(await undo(), /warning/);
+
+  await member.end('SIGTERM');
+  cluster.wipe(member);
+  cluster.startMember(member, 'new');
+  await cluster.healthy();
+  for (const value of ['other', 'bad']) await member.put('key', value);
+  assert.match(await undo(), /warning: at revision 2, the archive has other keys than the cluster/);
 });

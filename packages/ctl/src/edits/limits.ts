@@ -11,3 +11,6 @@ export const MAX_DELETE_PAUSE_MS = 10_000;
 /** How long `undo --time` waits for an archive that ends before that time, and how often it looks. Members upload every second. */
 export const ARCHIVE_WAIT_MS = 10_000;
 export const ARCHIVE_POLL_MS = 1000;
+
+/** How many keys of the prefix undo compares between the archive and the cluster. */
+export const COMPARED_KEYS = 100;

@@ -1,5 +1,6 @@
 /** undo: lists the changes under a prefix, or reverts one. It refuses to guess which change was the mistake. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import {
   type Bytes,
   describePastChange,
@@ -22,10 +23,11 @@ import { etcdctlAdvice } from '../../cli/advice.ts';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import type { Flags } from '../../cli/flag-set.ts';
-import { stdout } from '../../cli/output.ts';
+import { stderr, stdout } from '../../cli/output.ts';
 import {
   ARCHIVE_POLL_MS,
   ARCHIVE_WAIT_MS,
+  COMPARED_KEYS,
   LISTED_PAST_CHANGES,
   MAX_DELETE_PAUSE_MS,
 } from '../../edits/limits.ts';
@@ -147,11 +149,27 @@ async function listArchivedChanges({ prefix, matches }: Undo, archive: ArchiveHi
     throw new ExitError(ExitCode.Error, `a part of the archive was not searched: ${skipped.join('\n')}`);
 }
 
-function plan({ live, prefix, matches, flags }: Undo, past: KeyHistory, revision: number): Promise<UndoPlan> {
+/** A member that has diverged from its cluster goes on archiving. That shows only while the cluster still has the revision. */
+async function warnIfDifferent({ live, prefix }: Undo, archive: KeyHistory, revision: number): Promise<void> {
+  const firstKeys = async (history: KeyHistory): Promise<unknown[]> => {
+    const { keys } = await history.page(prefixRange(prefix), revision, COMPARED_KEYS);
+    return keys.map(({ key, value, modRevision }) => [key, value, modRevision]);
+  };
+  // The plan reports what is wrong with the revision.
+  const own = await firstKeys(live).catch(() => undefined);
+  if (own === undefined || isDeepStrictEqual(own, await firstKeys(archive))) return;
+  stderr.write(
+    `warning: at revision ${revision}, the archive has other keys than the cluster. It holds another history, or comes from a member whose data differs. To use the cluster's own history, omit --archive-url.\n`,
+  );
+}
+
+async function plan(job: Undo, past: KeyHistory, revision: number): Promise<UndoPlan> {
+  const { live, prefix, matches, flags } = job;
   const until = flags.changed('until') ? flags.int('until') : undefined;
   if (revision < 1) throw badArgs('--rev must be at least 1');
   if (until !== undefined && until <= revision)
     throw badArgs(`--until must be greater than --rev, which is ${revision}`);
+  if (past !== live && !flags.changed('span')) await warnIfDifferent(job, past, revision);
   const maxPauseMs = flags.changed('time') ? MAX_DELETE_PAUSE_MS : undefined;
   const request = { prefix, revision, until, matches, maxPauseMs, overwrite: flags.bool('overwrite') };
   return planUndo(live, past, request).catch((error: unknown) => {
