@@ -21,6 +21,7 @@ import {
   namesOf,
   type RespondingMember,
   responding,
+  softwareOf,
 } from './facts.ts';
 import { isReceivingEntries, MTU_ADVICE } from './large-packets.ts';
 import { isSaturated, loadOf, travelMs } from './load.ts';
@@ -104,15 +105,21 @@ function stall(facts: ClusterFacts, member: RespondingMember): Description {
   };
 }
 
-function wait({ name, waiting }: MemberFacts): Description {
+function wait(facts: ClusterFacts, { id, name, waiting }: MemberFacts): Description {
   const what = waiting?.state === 'halted' ? 'waiting for an operator' : 'waiting';
   const why = waiting
     ? `(${waiting.state}): ${waiting.reason.replace(/\.$/, '')}`
     : 'and does not serve clients yet';
+  const hasOnlyGoPeers =
+    facts.members.length > 1 &&
+    facts.members.every((one) => one.id === id || softwareOf(one)?.name === 'Go etcd');
   return {
     check: 'member-waiting',
     problem: `${name} is running, but ${what} ${why}.`,
-    advice: 'Its log has the details. A restart with the same flags does not help.',
+    advice:
+      waiting?.state === 'resyncing' && hasOnlyGoPeers
+        ? 'Its store is damaged, and Go etcd cannot send it a new one. Remove the member, and add it again with an empty directory.'
+        : 'Its log has the details. A restart with the same flags does not help.',
   };
 }
 
@@ -223,7 +230,7 @@ function describe(facts: ClusterFacts, member: MemberFacts, condition: Condition
         advice: 'Its process is suspended, swapping or stalled on its disk. Check its host, then restart it.',
       };
     case 'waiting':
-      return wait(member);
+      return wait(facts, member);
     case 'out-of-connections':
       return connectionLimit(member);
     case 'stalled':

@@ -5,6 +5,7 @@ import { conditionOf } from './condition.ts';
 import {
   type ClusterFacts,
   type Finding,
+  isOnTrial,
   type MemberFacts,
   namesOf,
   type RespondingMember,
@@ -27,6 +28,9 @@ const describeGroups = (parts: readonly MemberFacts[][]): string =>
 const MIXED_ADVICE =
   'Neither side is proven right, even if it is the majority, and nothing was overwritten. Do not migrate any more members. Keep the data of every member, save a snapshot of each, and follow "If members differ" in docs/MIGRATION.md.';
 
+const TRIAL_ADVICE =
+  'The learner has no vote, so it does not affect the cluster. Do not promote it, or undo from its archive. If this command shows that the voters agree, remove the learner, keep its directory, and please report it.';
+
 const GO_DIFFERS = 'quorate_go_member_differs';
 
 /** A Go member that does not respond is still known from its peers' comparisons. */
@@ -45,14 +49,15 @@ function* checkGoMembers(facts: ClusterFacts): Generator<Finding> {
       const peer = facts.members.find((member) => member.id === id);
       const other = peer?.name ?? id;
       const mayOnlyLag = peer !== undefined && conditionOf(facts, peer) !== 'working';
+      const advice = isOnTrial({ metrics }) ? TRIAL_ADVICE : MIXED_ADVICE;
       yield {
         check: 'members-differ',
         severity: 'critical',
         members: [name, other],
         problem: `The keys of ${other} (Go etcd) differ from those of ${name} (Quorate).`,
         advice: mayOnlyLag
-          ? `${other} is not working, so it may only be behind. If so, this finding ends with the first comparison after it has caught up. ${MIXED_ADVICE}`
-          : MIXED_ADVICE,
+          ? `${other} is not working, so it may only be behind. If so, this finding ends with the first comparison after it has caught up. ${advice}`
+          : advice,
         command: hashTable(facts),
       };
     }

@@ -93,7 +93,7 @@ test('a Go member that stands still holds back the promotion, and doctor says if
     report(...members, member('c', values), member('d')).find(({ check }) => check === 'members-differ')
       ?.advice ?? '';
   assert.match(advice({ etcd_server_has_leader: 0 }), /^c is not working, so it may only be behind/);
-  assert.match(advice({}), /^Neither side/);
+  assert.match(advice({}), /^The learner has no vote.* remove the learner/);
   assert.match(verdict(members).join(), /Do not promote/);
   assert.doesNotMatch(suggested(members), /promote/);
 });
@@ -106,4 +106,20 @@ test('a learner that has announced no URL may be loading its snapshot', () => {
     /not announced a client URL.*loads the leader's data/,
   );
   assert.match(report(member('a', lacks('b')), joining)[0]?.advice ?? '', /may be loading the leader's data/);
+});
+
+test('the verdict says that a learner with --self-heal can make itself a voter', () => {
+  const withSelfHeal = (value: string): string =>
+    verdict(cluster({ ...COMPARED, [`quorate_settings_info{self_heal="${value}"}`]: 1 })).join();
+  assert.match(withSelfHeal('on'), /--self-heal.* joins as a voter/);
+  assert.doesNotMatch(withSelfHeal('off'), /--self-heal/);
+});
+
+test('a member that can resync only from Go etcd must be added again', () => {
+  const waiting = { state: 'resyncing', reason: 'fetching the store' };
+  const damaged = { id: 'b', name: 'b', isLearner: true, url: 'http://b:2379', waiting };
+  const advice = (values: Values) =>
+    report(member('a', values), damaged).find(({ check }) => check === 'member-waiting')?.advice ?? '';
+  assert.match(advice({ 'etcd_server_version{server_version="3.7.0"}': 1 }), /^Its store is damaged/);
+  assert.match(advice(QUORATE), /^Its log has the details/);
 });

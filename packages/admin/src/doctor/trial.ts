@@ -23,9 +23,14 @@ export interface Trial {
   /** Entries that the leader had committed at the first scrape, and the learner had not applied at the second. */
   readonly lagEntries: number | undefined;
   readonly residentBytes: number | undefined;
+  /** Whether it has --self-heal, with which it would return as a voter after its removal. */
+  readonly healsItself: boolean;
   /** What to change on the learner before it is promoted. */
   readonly beforeSwitch: readonly { readonly flag: string; readonly advice: string }[];
 }
+
+const SELF_HEAL_NOTE =
+  '  It has --self-heal, so if it restarts after a removal or with an empty disk, it joins as a voter. Turn that off during a trial.';
 
 function quotaAdvice(facts: ClusterFacts, learner: RespondingMember): string | undefined {
   const limitOf = (member: RespondingMember): number => {
@@ -84,6 +89,7 @@ function trialOf(facts: ClusterFacts, learner: RespondingMember): Trial {
       sinceSeconds === undefined ? undefined : new Date(sinceSeconds * 1000).toJSON()?.replace(/\.\d+/, ''),
     lagEntries: committed && Math.max(0, committed - metrics.sum('etcd_server_proposals_applied_total')),
     residentBytes: read('process_resident_memory_bytes'),
+    healsItself: settingsOf(learner).healsItself === true,
     beforeSwitch: Object.entries(changes).flatMap(([flag, advice]) =>
       advice === undefined ? [] : { flag, advice },
     ),
@@ -115,7 +121,7 @@ function describeComparisons({ comparisons, hasDifference, agreedRevision, since
 
 /** The lines that `etcdctl doctor` prints. */
 export function describeTrial(trial: Trial): string[] {
-  const { member, lagEntries, residentBytes, beforeSwitch } = trial;
+  const { member, lagEntries, residentBytes, healsItself, beforeSwitch } = trial;
   const lag =
     lagEntries === undefined
       ? 'Its lag is unknown'
@@ -127,6 +133,7 @@ export function describeTrial(trial: Trial): string[] {
   return [
     `Learner ${member}: ${describeComparisons(trial)}`,
     `  ${lag}${memory}.`,
+    ...(healsItself ? [SELF_HEAL_NOTE] : []),
     ...beforeSwitch.map(({ advice }) => `  Before a switch: ${advice}`),
   ];
 }

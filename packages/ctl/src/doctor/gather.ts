@@ -202,8 +202,11 @@ async function examineCluster(
     const hasBackups = members.some(({ metrics }) =>
       ['backup', 'archive'].some((kind) => metrics?.samples(`quorate_${kind}_failures_total`).length),
     );
-    if (members.some(({ metrics }) => metrics !== undefined) && !hasBackups)
-      unchecked.add('backups: no member has --archive-url or --backup-dir');
+    const silent = members.filter(({ metrics }) => metrics === undefined).length;
+    if (silent < members.length && !hasBackups)
+      unchecked.add(
+        `backups: no member ${silent > 0 ? 'that responds ' : ''}has --archive-url or --backup-dir`,
+      );
     const facts = { members, nowMs: Date.now(), connection: connectionOf(context) };
     const space = await scanSpace(facts);
     return { facts: { ...facts, space }, unchecked: [...unchecked] };

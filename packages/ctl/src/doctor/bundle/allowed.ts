@@ -20,7 +20,7 @@ const CAUSES = new RegExp(
     'HTTP \\d{3}\\b|responds? there instead|memberID:\\d+\\s+alarm:(NOSPACE|CORRUPT)',
     '\\btls: |bad certificate|certificate (required|has expired)|unknown authority|does not serve TLS|expects TLS',
     '\\bENOENT: |\\bE(ACCES|AI_AGAIN|CONNREFUSED|CONNRESET|HOSTUNREACH|IO|NETUNREACH|NOSPC|NOTFOUND|TIMEDOUT)\\b',
-    'no member has --archive-url or --backup-dir|could cause an election|another profile is running|no inspector',
+    'no member (that responds )?has --archive-url or --backup-dir|could cause an election|another profile is running|no inspector',
   ].join('|'),
   'g',
 );
