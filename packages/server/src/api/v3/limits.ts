@@ -1,7 +1,7 @@
 // The limits of the v3 API. The relations between them are asserted at load.
 import { assert } from '@quorate/base';
 import { DEFAULT_LIMITS } from '@quorate/wire';
-import { memoryShare } from '../../contracts/memory.ts';
+import { memoryShare, PENDING_EVENTS_BYTES } from '../../contracts/memory.ts';
 
 /** The wire layer accepts `--max-request-bytes` plus this overhead, as in etcd. */
 export const requestOverheadBytes = 512 * 1024;
@@ -13,8 +13,11 @@ export const heldWatcherBytes = 8;
 
 /** Events of this size can block the stream of a client that reads at full speed. */
 export const largeWatchBatchBytes = 64 * 1024;
-/** The memory of the batches that may queue after those before the stream's watchers are paused. */
-export const watchBacklogBytes = 4 * 2 ** 20;
+/**
+ * The memory of the batches that may queue after those before the stream's watchers are paused. Go etcd queues 128 responses of any
+ * size, which takes its watchers through a bulk load.
+ */
+export const watchBacklogBytes = Math.max(4 * 2 ** 20, PENDING_EVENTS_BYTES / 4);
 
 /** Default of `--max-txn-ops`. */
 export const defaultMaxTxnOps = 128;

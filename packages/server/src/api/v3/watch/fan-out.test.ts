@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { FilterType, services, WatchCreateRequest } from '@quorate/proto';
 import { messageLength } from '@quorate/wire';
+import { PENDING_EVENTS_BYTES } from '../../../contracts/memory.ts';
+import { watchBacklogBytes } from '../limits.ts';
 import { FakeStream } from '../testing/fake-calls.ts';
 import { startApi } from '../testing/test-api.ts';
 
@@ -98,13 +100,29 @@ for (const fragment of [false, true]) {
   });
 }
 
+const skip = PENDING_EVENTS_BYTES < 64 * 2 ** 20 && 'it needs a memory budget of 4 GiB';
+test('a compaction spares a watcher that is behind a bulk load of 10,000 keys', { skip }, async (t) => {
+  const { open, put, member, settle } = await setUp(t);
+  const stream = open();
+  stream.highWaterBytes = 0;
+  for (let from = 10_000; from < 20_000; from += 500) {
+    const keys = Array.from({ length: 500 }, (_, at) => `${from + at}`);
+    await put(keys, 'v'.repeat(200));
+  }
+  await member.kv.compact(member.kv.revision);
+  stream.highWaterBytes = Number.POSITIVE_INFINITY;
+  stream.drain();
+  await settle();
+  assert.equal(stream.received.flatMap(({ events }) => events).length, 10_000);
+});
+
 test('beyond its backlog, a watcher is paused and reads the rest from history', async (t) => {
   const { open, put, member, clock } = await setUp(t);
   const stream = open();
   stream.highWaterBytes = 0;
   const paused: number[] = [];
   for (const value of 'abcdef') {
-    await put('1', value.repeat(1_500_000));
+    await put('1', value.repeat(0.36 * watchBacklogBytes));
     paused.push(member.kv.watchHub.stats.paused);
   }
   assert.deepEqual(paused, [0, 0, 0, 1, 1, 1]);
