@@ -48,7 +48,7 @@ export async function openArchive(url: string, flags?: Flags, target?: Target): 
   const store = flags === undefined ? openObjectStore(url) : retryingStore(url);
   const time = target?.kind === 'time' ? { wallMs: target.wallMs, nowMs: Date.now() } : undefined;
   const open = async (logs: 'newest' | 'all'): Promise<OpenArchive> => {
-    const progress = new Progress('Listing the archive', (count) => `${count} names`);
+    const progress = new Progress('Listing the archive', (count) => `${count} names read`);
     const opening = ArchiveReader.open(store, decrypt, {
       logs,
       time,
