@@ -93,6 +93,16 @@ export class WatchSender {
     return this.#held.length > 0;
   }
 
+  /** For each watcher with held batches, the revision after the first. It would be paused there if the stream had no backlog. */
+  backlogStarts(): Map<Watcher, number> {
+    const revisions = new Map<Watcher, number>();
+    for (const held of this.#held.toReversed()) {
+      if ('body' in held) continue;
+      for (const watcher of held.watchers.slice(held.first)) revisions.set(watcher, held.revision + 1);
+    }
+    return revisions;
+  }
+
   /** Whether events delivered by the hub are still waiting here. */
   get hasPendingEvents(): boolean {
     return this.#blocked || this.#held.length > 0;

@@ -121,9 +121,11 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
 
   *openWatchers(): Iterable<OpenWatcher> {
     const { bufferedBytes } = this.#stream;
+    const starts = this.#sender.backlogStarts();
+    const end = this.#context.member.kv.revision + 1;
     for (const state of this.#watchers.values()) {
-      const { synced, nextRevision } = state.watcher as Watcher;
-      const lag = synced ? 0 : Math.max(0, this.#context.member.kv.revision + 1 - nextRevision);
+      const watcher = state.watcher as Watcher;
+      const lag = Math.max(0, end - (starts.get(watcher) ?? (watcher.synced ? end : watcher.nextRevision)));
       yield { api: 'v3', caller: this.#caller, ...state.range, lag, bufferedBytes };
     }
   }
