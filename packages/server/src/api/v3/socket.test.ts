@@ -27,7 +27,7 @@ import {
   GrpcRouter,
   type WireServer,
 } from '@quorate/wire';
-import { snapshotChunkBytes } from './limits.ts';
+import { snapshotChunkBytes, watchBacklogBytes } from './limits.ts';
 import { registerV3 } from './register.ts';
 import { createMemoryMember, type MemoryMember, testWorld } from './testing/memory-member.ts';
 
@@ -146,9 +146,9 @@ test('watch: a client that stops reading for a while misses nothing', async () =
   while (created === 0) await sleep(5);
   stream.pause();
   const revisions: number[] = [];
-  const value = Buffer.alloc(100_000, 'w');
+  const value = Buffer.alloc((watchBacklogBytes + 6_000_000) / 100, 'w');
   for (let i = 0; i < 100; i++) revisions.push((await put('w', value)).header?.revision as number);
-  assert.equal(member.api.kv.watchHub.stats.paused, 1, 'ten megabytes do not fit: the watcher waits');
+  assert.equal(member.api.kv.watchHub.stats.paused, 1, 'the events exceed the backlog: the watcher waits');
   stream.resume();
   while (seen.length < 100) await sleep(5);
   assert.deepEqual(seen, revisions);
