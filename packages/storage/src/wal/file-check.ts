@@ -1,11 +1,14 @@
 // Checks that the files under an open WAL's path are still the ones that it writes. No call blocks this thread.
 import { probeBytes, probeNames } from '@quorate/host';
 import { isGone } from '../backend/written-file.ts';
+import { FRAME_ALIGNMENT_BYTES, FRAME_HEADER_BYTES } from './limits.ts';
 import { parseSegmentName } from './names.ts';
 import type { Wal } from './wal.ts';
 
 /** The length and the running checksum of a record. No record is shorter. */
 const SAMPLE_BYTES = 16;
+/** How much of what was written since the previous check is searched for a gap. */
+const SEARCH_BYTES = 64 * 1024;
 
 /** The start of a record, as one check has found it. */
 interface Sample {
@@ -24,7 +27,8 @@ export class WalFileCheck {
   }
 
   /**
-   * A segment that is overwritten in place keeps its inode and takes later writes, so the previous sample is read again too.
+   * A segment that is overwritten in place keeps its inode and takes later writes, so the previous sample is read
+   * again too. A copy that is newer than that sample leaves a gap after it.
    * @returns the path of a segment that was deleted, replaced or overwritten while it was the last one
    * @throws (rejects) if a call fails in a way that proves nothing
    */
@@ -39,7 +43,9 @@ export class WalFileCheck {
     }
     if (end === undefined || (end.path === last?.path && end.offset === last.offset)) return undefined;
     const next = await sample(end);
+    const isBroken = await hasGap(end.path, end.path === last?.path ? last.offset : 0, end.offset);
     if (!isOpen(end.path)) return undefined;
+    if (isBroken) return end.path;
     if (next?.bytes.some(Boolean) !== true || (end.path === last?.path && next.inode !== last.inode))
       return end.path;
     this.#last = next;
@@ -56,10 +62,25 @@ export class WalFileCheck {
   }
 }
 
+/** Whether the records that begin at `from` end before `to`, where a later one was written. */
+async function hasGap(path: string, from: number, to: number): Promise<boolean> {
+  if (to <= from) return false;
+  const bytes = (await sample({ path, offset: from }, Math.min(to - from, SEARCH_BYTES)))?.bytes;
+  for (let at = 0; bytes !== undefined && at + FRAME_HEADER_BYTES <= bytes.length; ) {
+    const length = bytes.readUInt32LE(at);
+    if (length === 0) return true;
+    at += FRAME_HEADER_BYTES + length + (-length & (FRAME_ALIGNMENT_BYTES - 1));
+  }
+  return false;
+}
+
 /** Undefined if the file is gone. */
-async function sample({ path, offset }: Pick<Sample, 'path' | 'offset'>): Promise<Sample | undefined> {
+async function sample(
+  { path, offset }: Pick<Sample, 'path' | 'offset'>,
+  length = SAMPLE_BYTES,
+): Promise<Sample | undefined> {
   try {
-    const { inode, bytes } = await probeBytes(path, offset, SAMPLE_BYTES);
+    const { inode, bytes } = await probeBytes(path, offset, length);
     return { path, offset, inode, bytes: Buffer.from(bytes) };
   } catch (error) {
     if (isGone(error)) return undefined;

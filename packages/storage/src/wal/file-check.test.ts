@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { type TestContext, test } from 'node:test';
+import { FakeClock, testDirectory } from '@quorate/base/testing';
+import { nodeDisk } from '@quorate/host';
+import { Entry } from '@quorate/proto';
+import { WalFileCheck } from './file-check.ts';
+import { Wal } from './wal.ts';
+
+function setUp(t: TestContext) {
+  const options = { clock: new FakeClock(), segmentBytes: 256 * 1024, unsafeNoSync: true };
+  const wal = Wal.create(nodeDisk, testDirectory(), Buffer.from('m'), options);
+  t.after(() => wal.close());
+  const write = (bytes = 1): void => {
+    wal.save(undefined, [Entry.create({ term: 1, index: wal.lastIndex + 1, data: Buffer.alloc(bytes) })]);
+    wal.sync();
+  };
+  return { wal, write, check: new WalFileCheck(wal) };
+}
+
+for (const checksBefore of [0, 1]) {
+  for (const writesAfter of [0, 1, 3]) {
+    test(`an earlier copy is noticed after ${checksBefore} checks and before ${writesAfter} writes`, async (t) => {
+      const { wal, write, check } = setUp(t);
+      const { path } = wal.end!;
+      if (checksBefore > 0) assert.equal(await check.findLost(), undefined);
+      write();
+      const copy = readFileSync(path);
+      write();
+      writeFileSync(path, copy);
+      for (let count = 0; count < writesAfter; count++) write();
+      assert.equal(await check.findLost(), path);
+      write();
+      assert.equal(await check.findLost(), path, 'a later write does not hide the loss');
+    });
+  }
+}
+
+test('entries full of zeros, of any length and across segments, are no loss', async (t) => {
+  const { wal, write, check } = setUp(t);
+  const first = wal.end!.path;
+  for (const length of [0, 4000, 65_400, 70_000]) {
+    for (let extra = 0; extra < 9; extra++) {
+      for (let count = 0; count <= extra % 3; count++) write(length + extra);
+      assert.equal(await check.findLost(), undefined);
+    }
+  }
+  assert.notEqual(wal.end!.path, first);
+});
