@@ -19,8 +19,8 @@ export interface Question {
   readonly figures: readonly (readonly [string, RegExp, string?])[];
   /** The names of the figures whose ratios are plotted, in one column. Default: all. */
   readonly plotted?: RegExp;
-  /** Where the overview says enough, the plot of the ratios is only linked, or not drawn. */
-  readonly ratios?: 'linked' | 'none';
+  /** Where the overview says enough, the plot of the ratios is not drawn. */
+  readonly ratios?: 'none';
 }
 
 const MIX_FIGURES = /: ((get|keepalive) p50|\w+ p99)$/;
@@ -44,11 +44,11 @@ connections × clients, and "first" means new members. A slow disk delays every 
   {
     title: 'Reads beside writes',
     text: `Go clients send 1000 linearizable gets and puts a second to all members, at random times and without TLS,
-beside a watch and 50 keepalives a second. Busy writers put without a pause, beside 200 gets a second. Each row is measured for only 1.5 s (\`--seconds 0.5\`),
-so a p99 rests on 75 to 2000 requests. The rows with 10 % reads run first, while Quorate is still compiling its code.`,
+beside a watch and 50 keepalives a second. Busy writers put without a pause, beside 200 gets a second. Each row is measured for 10 s,
+on members that have first served a heavier load for 6 s.`,
     layout: 'workloads',
     overview: (results) => mixGrid(findSeries(results, 'mixes', MIX_FIGURES)),
-    ratios: 'linked',
+    ratios: 'none',
     figures: [['mixes', MIX_FIGURES]],
   },
   {

@@ -4,10 +4,13 @@ import type { RunningServer } from '../servers.ts';
 import type { AnyWorkload, Figure } from '../workload.ts';
 
 const RATE = 1000;
-const READ_PERCENTS = [10, 50, 90];
-const SYNC_DELAYS_MS = [0, 1, 5];
+const READ_PERCENTS = [10, 90];
+const SYNC_DELAYS_MS = [0, 5];
 /** A p99 of the rarer requests needs more than the default length. */
-const LENGTH_FACTOR = 3;
+const LENGTH_FACTOR = 5;
+/** Sends every kind of request thousands of times, so that no row measures the compiler. */
+const WARM_UP: Mix = { rate: RATE, readShare: 1, clients: 16 };
+const WARM_UP_SECONDS = 4;
 const BESIDE = 'a prefix watch and 50 keepalives a second';
 
 async function measure(members: readonly RunningServer[], mix: Mix, seconds: number): Promise<Figure[]> {
@@ -21,6 +24,7 @@ async function measure(members: readonly RunningServer[], mix: Mix, seconds: num
 function gridLine(size: 1 | 3, syncDelayMs: number): AnyWorkload {
   const name = `${size === 1 ? '1 member' : '3 members'}, syncs +${syncDelayMs} ms`;
   const run = async (members: readonly RunningServer[], seconds: number): Promise<Figure[]> => {
+    await mixedLoad(members, WARM_UP, WARM_UP_SECONDS);
     const figures: Figure[] = [];
     for (const percent of READ_PERCENTS) {
       const measured = await measure(members, { rate: RATE, readShare: percent / 100, clients: 0 }, seconds);
@@ -43,7 +47,10 @@ export const mixes: readonly AnyWorkload[] = [
     name: '1 member, syncs +1 ms, 4 busy writers',
     what: `200 linearizable gets a second, beside four clients that put without a pause, ${BESIDE}`,
     syncDelayMs: 1,
-    run: (member, seconds) => measure([member], { rate: 200, readShare: 1, clients: 4 }, seconds),
+    async run(member, seconds) {
+      await mixedLoad([member], WARM_UP, WARM_UP_SECONDS);
+      return measure([member], { rate: 200, readShare: 1, clients: 4 }, seconds);
+    },
   },
   ...([1, 3] as const).flatMap((size) => SYNC_DELAYS_MS.map((delayMs) => gridLine(size, delayMs))),
 ];
