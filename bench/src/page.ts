@@ -1,7 +1,7 @@
 // Generates docs/reference/BENCHMARKS.md. Every figure in its plots and tables comes from the results.
 
 import { otherLosses } from './losses.ts';
-import { image, type Picture } from './plots/picture.ts';
+import { image, type Picture, pathOf } from './plots/picture.ts';
 import { ratioPlot } from './plots/ratios.ts';
 import { type Question, questions } from './questions.ts';
 import { summaryPlot } from './readme.ts';
@@ -76,9 +76,14 @@ function answer(question: Question, results: Results): string[] {
   const sources = figures
     .filter(([id]) => id in results)
     .map(([id]) => `\`${id}\`${markOfEarlierVersion(results[id])}`);
-  const images = picturesOf(question, results).map((picture) => image(picture));
+  const linked = question.ratios === 'linked' ? ratiosOf(question, results).map(pathOf) : [];
+  const links = linked.map((path) => `[The table as a plot](${path})`);
+  const images = picturesOf(question, results)
+    .filter((picture) => !linked.includes(pathOf(picture)))
+    .map((picture) => image(picture));
   const table = layout === 'workloads' ? workloadTable(series) : figureTable(series);
-  const shown = images.length === 0 ? [table] : ['<details><summary>Table</summary>', table, '</details>'];
+  const shown =
+    images.length === 0 ? [table] : ['<details><summary>Table</summary>', table, ...links, '</details>'];
   return [`## ${title}`, ...images, `${text}\nThe rows come from ${sources.join(', ')}.`, ...shown];
 }
 

@@ -19,8 +19,8 @@ export interface Question {
   readonly figures: readonly (readonly [string, RegExp, string?])[];
   /** The names of the figures whose ratios are plotted, in one column. Default: all. */
   readonly plotted?: RegExp;
-  /** Where the overview says enough, the plot of the ratios is not drawn. */
-  readonly ratios?: 'none';
+  /** Where the overview says enough, the plot of the ratios is only linked, or not drawn. */
+  readonly ratios?: 'linked' | 'none';
 }
 
 const MIX_FIGURES = /: ((get|keepalive) p50|\w+ p99)$/;
@@ -48,7 +48,7 @@ beside a watch and 50 keepalives a second. Busy writers put without a pause, bes
 on members that have first served a heavier load for 6 s.`,
     layout: 'workloads',
     overview: (results) => mixGrid(findSeries(results, 'mixes', MIX_FIGURES)),
-    ratios: 'none',
+    ratios: 'linked',
     figures: [['mixes', MIX_FIGURES]],
   },
   {
