@@ -6,10 +6,8 @@ import { parseArgs } from 'node:util';
 import { find } from '../../test/dist/harness/tools.js';
 import { conditions, measureSteal } from './conditions.ts';
 import { incidents } from './incidents.ts';
-import { pictures, renderPage } from './page.ts';
 import { pathOf } from './plots/picture.ts';
 import { type Contender, goVersionOf, memberNode, programOf, root } from './programs.ts';
-import { renderReadme } from './readme.ts';
 import {
   joinSeries,
   pool,
@@ -164,7 +162,10 @@ async function measureRound(
   return series;
 }
 
-function writePage(): void {
+async function writePage(): Promise<void> {
+  // The plotting library takes seconds to load.
+  const { pictures, renderPage } = await import('./page.ts');
+  const { renderReadme } = await import('./readme.ts');
   const results = readResults();
   const reference = join(root, 'docs', 'reference');
   writeFileSync(join(reference, 'BENCHMARKS.md'), renderPage(results));
@@ -215,7 +216,7 @@ async function runSection(section: Section): Promise<void> {
     stealPercent.push(steal());
     if (stored === undefined) continue;
     saveResult(id, pool(stored, { ...stored, stealPercent, series }) as SectionResult);
-    writePage();
+    await writePage();
   }
   console.log(`\n${id}\n${figureTable(series, opponent?.label)}\n`);
   console.log(`Steal time in each round (%): ${stealPercent.join(', ')}\n`);
@@ -244,6 +245,6 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => p
 const selected =
   positionals.length > 0 ? positionals.map(sectionNamed) : sections.filter(({ onDemand }) => !onDemand);
 if (values.help) console.log(HELP);
-else if (values.render) writePage();
+else if (values.render) await writePage();
 else if (values.show) showStored();
 else for (const section of selected) await runSection(section);
