@@ -45,12 +45,10 @@ async function start(t: TestContext, options: Partial<StartOptions> = {}) {
 
 const remove = (path: string): void => rmSync(path, { recursive: true, maxRetries: 5 });
 
+/** The tests of `WalFileCheck` have the other losses of a segment. */
 const LOSSES: Record<string, (dataDir: string, copy: string) => void> = {
   'data directory is deleted': remove,
-  'WAL is deleted': (dataDir) => remove(join(dataDir, SEGMENT)),
-  'store is deleted': (dataDir) => remove(join(dataDir, STORE)),
   'store is replaced': (dataDir, copy) => renameSync(join(copy, STORE), join(dataDir, STORE)),
-  'WAL is replaced': (dataDir, copy) => renameSync(join(copy, SEGMENT), join(dataDir, SEGMENT)),
   'WAL is overwritten': (dataDir, copy) =>
     writeFileSync(join(dataDir, SEGMENT), readFileSync(join(copy, SEGMENT))),
 };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
-import { FakeClock, testDirectory } from '@quorate/base/testing';
+import { combinations, FakeClock, needsUnix, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { Entry } from '@quorate/proto';
 import { WalFileCheck } from './file-check.ts';
@@ -18,22 +18,35 @@ function setUp(t: TestContext) {
   return { wal, write, check: new WalFileCheck(wal) };
 }
 
-for (const checksBefore of [0, 1]) {
-  for (const writesAfter of [0, 1, 3]) {
-    test(`an earlier copy is noticed after ${checksBefore} checks and before ${writesAfter} writes`, async (t) => {
+const LOSSES: Record<string, (path: string, copy: Buffer) => void> = {
+  deleted: (path) => rmSync(path),
+  replaced(path, copy) {
+    writeFileSync(`${path}.copy`, copy);
+    renameSync(`${path}.copy`, path);
+  },
+  overwritten: (path, copy) => writeFileSync(path, copy),
+};
+
+const CASES = combinations({ loss: Object.keys(LOSSES), checksBefore: [0, 1], writesAfter: [0, 1, 3] });
+
+for (const { loss, checksBefore, writesAfter } of CASES) {
+  test(
+    `a segment that is ${loss} is noticed after ${checksBefore} checks and before ${writesAfter} writes`,
+    needsUnix('replacing open files'),
+    async (t) => {
       const { wal, write, check } = setUp(t);
       const { path } = wal.end!;
       if (checksBefore > 0) assert.equal(await check.findLost(), undefined);
       write();
       const copy = readFileSync(path);
       write();
-      writeFileSync(path, copy);
+      LOSSES[loss]!(path, copy);
       for (let count = 0; count < writesAfter; count++) write();
       assert.equal(await check.findLost(), path);
       write();
       assert.equal(await check.findLost(), path, 'a later write does not hide the loss');
-    });
-  }
+    },
+  );
 }
 
 test('entries full of zeros, of any length and across segments, are no loss', async (t) => {
