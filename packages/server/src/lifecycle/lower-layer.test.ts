@@ -11,7 +11,7 @@ import { clearDefragmentation, storeFilePath } from '@quorate/storage';
 import { silentLogger } from '../contracts/logger.ts';
 import { dataPaths, hasData } from '../datadir/data-dir.ts';
 import { recoverStore, switchStore } from '../peer/snapshot-files/install.ts';
-import { describeStore, makeStore } from '../peer/snapshot-files/testing/fixtures.ts';
+import { makeStore } from '../peer/snapshot-files/testing/fixtures.ts';
 import { setAside, setAsideDirectories } from './local-data.ts';
 
 class Crash extends Error {}
@@ -76,7 +76,7 @@ test('a start finishes any replacement of a store in a lower layer, wherever it 
     await withCrashes(t, files, start, async (root) => {
       await start(root);
       assert.deepEqual(readdirSync(root), ['db']);
-      assert.deepEqual(await describeStore(join(root, 'db')), { index: 9, revisions: 3, value: 'any' });
+      assert.ok(readFileSync(storeFilePath(join(root, 'db'))).equals(fresh));
     });
   }
 });

@@ -232,14 +232,16 @@ function rawPost(t: TestContext, path: string, body: string | readonly string[])
     received += data.toString('latin1');
   });
   socket.on('error', () => {});
+  const complete: string[] = [];
+  let parsed: number | undefined;
   const chunks = (): string[] => {
-    const complete: string[] = [];
-    for (let at = received.indexOf('\r\n\r\n') + 4; at > 3; ) {
+    for (let at = parsed ?? received.indexOf('\r\n\r\n') + 4; at > 3; ) {
       const start = received.indexOf('\r\n', at) + 2;
       const end = start + Number.parseInt(received.slice(at, start), 16);
       if (start < 2 || received.slice(end, end + 2) !== '\r\n') break;
       complete.push(received.slice(start, end));
       at = end + 2;
+      parsed = at;
     }
     return complete;
   };
