@@ -89,7 +89,8 @@ previous_release() {
     git cat-file -e "$commit" || skip "this clone lacks the history of ${release%=*}"
     rm -rf "$directory"
     mkdir -p "$directory"
-    git archive "$commit" | tar -x -C "$directory"
+    # Only `released_tests` needs a release's tests, and adds them.
+    git archive "$commit" | tar -x -C "$directory" --exclude='*.test.ts'
     # Type checking is most of a build's time, and does not change the JavaScript.
     sed -i 's/"composite": true,/& "noCheck": true,/' "$directory/tsconfig.base.json"
     (cd "$directory" && npm ci --prefer-offline --ignore-scripts --no-audit --no-fund && npm run --silent build)
@@ -99,7 +100,7 @@ previous_release() {
 
 # Other steps run the excepted files, or more of the same.
 long_tests() {
-  npm test -- .long.test --except={kill-cycles,robustness.long,test/src/cluster/,storage/upgrade} "${slow_files[@]/#/--except=}"
+  npm test -- .long.test --except={kill-cycles,robustness.long,test/src/cluster/,storage/upgrade,/simulation/} "${slow_files[@]/#/--except=}"
 }
 
 # The release runs arm64's Node.js to make its code caches.
@@ -126,7 +127,9 @@ release_tests() { npm run --silent test:release; }
 cluster_tests() {
   use_archive_runtime
   # node:http differs between releases of Node.js, so its tests run here again.
-  npm test -- wire/src/{http,server/node-http}.test test/src/cluster/ storage/upgrade "${slow_cluster_files[@]/#/--except=}"
+  # The long simulations run here because this Node.js is faster at them.
+  npm test -- wire/src/{http,server/node-http}.test test/src/cluster/ storage/upgrade "${slow_cluster_files[@]/#/--except=}" \
+    {packages/simulator/src/simulation/scenarios,test/src/simulation}/*.long.test.ts
 }
 
 slow_tests() {
@@ -214,7 +217,11 @@ released_tests() {
   export QUORATE_RELEASES=$tools QUORATE_NEWER_GO_ETCD=$tools/etcd-newest
   export QUORATE_WEED=$tools/seaweedfs/bin/weed QUORATE_MINIO=$tools/minio/bin/minio
   local release status=0
-  for release in 0.4 0.5 0.6 0.7; do offline node scripts/test/released-tests.mjs "$tools/quorate-$release" || status=1; done
+  for release in "$tools"/quorate-0.{4,5,6,7}; do
+    git archive "$(cat "$release/.built")" | tar -x -m -C "$release" --wildcards '*.test.ts'
+    (cd "$release" && npm run --silent build)
+    offline node scripts/test/released-tests.mjs "$release" || status=1
+  done
   return $status
 }
 
