@@ -44,6 +44,8 @@ const EDITS = [
   ['packages/server/dist/embed/initial-auth.test.js', "'secret\\n'", "'two\\nlines'"],
   // Two helpers that the package does not export have moved.
   ['packages/testing/dist/test-cluster.long.test.js', './test-member.js', './temporary-directory.js'],
+  // The test may cut the connection before the event that this call waits for, and asserts nothing about its result.
+  ['packages/testing/dist/async-context.test.js', "map.has('key'));", "map.has('key')).catch(() => {});"],
 ];
 
 /** Internal modules that the releases' tests import: the former file, and what now has some or all of its exports. */
@@ -73,7 +75,7 @@ function assembleTree() {
   for (const path of ['test', 'examples', 'docs']) copy(release, path);
   for (const file of filesUnder(join(release, 'packages')).filter(isTestCode))
     copy(release, relative(release, file));
-  for (const [path, before, after] of EDITS)
+  for (const [path, before, after] of EDITS.filter(([path]) => existsSync(join(release, path))))
     writeFileSync(join(tree, path), readFileSync(join(tree, path), 'utf8').replace(before, after));
   for (const [path, successor] of FORWARDED) {
     mkdirSync(dirname(join(tree, path)), { recursive: true });

@@ -35,6 +35,7 @@ test('watches, live maps and leases call back in the context that registered the
     onStale: failing.callback(`${name} onStale`),
     onError: failing.callback(`${name} onError`),
   });
+  const waits: Promise<void>[] = [];
   for (const name of ['a', 'b']) {
     const { map, leaders, ID } = await tenant.run(name, async () => {
       etcd.watch(
@@ -56,10 +57,11 @@ test('watches, live maps and leases call back in the context that registered the
         onLost() {},
       });
       const condition = working.callback('waitFor');
-      void map.waitFor(() => condition() ?? map.has('key'));
+      waits.push(map.waitFor(() => condition() ?? map.has('key')));
     });
   }
   await etcd.put('key', '1');
+  await Promise.all(waits);
   await working.verify();
   relay.stop();
   await failing.verify();
