@@ -153,7 +153,9 @@ const INCIDENTS: Record<string, (hosts: Hosts) => Promise<void>> = {
   'FULL-STORE.md': (hosts) =>
     hosts.run(
       ['admin'],
-      'for n in $(seq 20); do yes | head -c 1000000 | ETCDCTL_ENDPOINTS=https://10.0.0.1:2379 etcdctl put /jobs/$n || break; done',
+      `for n in $(seq 20); do
+        printed=$(yes | head -c 1000000 | ETCDCTL_ENDPOINTS=https://10.0.0.1:2379 etcdctl put /jobs/$n 2>&1) || break
+      done; echo "$printed"; [[ $printed = *'database space exceeded'* ]]`,
     ),
   'MOVE-MEMBER.md': async () => {},
   'DIAGNOSE.md': (hosts) => hosts.run(['m2'], 'systemctl crash'),
