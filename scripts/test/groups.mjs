@@ -1,5 +1,4 @@
 // Lets the unit tests of one package share a process. Loading and warming up the product costs most files more than their tests.
-import { subscribe } from 'node:diagnostics_channel';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe } from 'node:test';
@@ -50,11 +49,7 @@ function writeGroup(path, files) {
 
 /** Runs each file as a suite, to which its hooks belong. A file is loaded only when the one before has finished. */
 export async function runGroup(files) {
-  // With other flags than the default ones, each new thread would compile Node.js's own modules again.
-  subscribe('worker_threads', () => setFlagsFromString('--turbo-inlining'));
-  for (const file of files) {
-    // Unit tests end before inlining repays the compiler's time.
-    setFlagsFromString('--no-turbo-inlining');
-    await describe(file, () => import(pathToFileURL(resolve(root, file)).href));
-  }
+  // Unit tests end before inlining repays the compiler's time.
+  setFlagsFromString('--no-turbo-inlining');
+  for (const file of files) await describe(file, () => import(pathToFileURL(resolve(root, file)).href));
 }
