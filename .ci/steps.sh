@@ -89,8 +89,8 @@ previous_release() {
     git cat-file -e "$commit" || skip "this clone lacks the history of ${release%=*}"
     rm -rf "$directory"
     mkdir -p "$directory"
-    # Only `released_tests` needs a release's tests, and adds them.
-    git archive "$commit" | tar -x -C "$directory" --exclude='*.test.ts'
+    # Only `released_tests` needs the packages' tests, and adds them.
+    git archive "$commit" | tar -x -C "$directory" --exclude='packages/*.test.ts'
     # Type checking is most of a build's time, and does not change the JavaScript.
     sed -i 's/"composite": true,/& "noCheck": true,/' "$directory/tsconfig.base.json"
     (cd "$directory" && npm ci --prefer-offline --ignore-scripts --no-audit --no-fund && npm run --silent build)
@@ -218,7 +218,7 @@ released_tests() {
   export QUORATE_WEED=$tools/seaweedfs/bin/weed QUORATE_MINIO=$tools/minio/bin/minio
   local release status=0
   for release in "$tools"/quorate-0.{4,5,6,7}; do
-    git archive "$(cat "$release/.built")" | tar -x -m -C "$release" --wildcards '*.test.ts'
+    git archive "$(cat "$release/.built")" | tar -x -m -C "$release" --wildcards 'packages/*.test.ts'
     (cd "$release" && npm run --silent build)
     offline node scripts/test/released-tests.mjs "$release" || status=1
   done
