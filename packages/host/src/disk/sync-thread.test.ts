@@ -89,3 +89,13 @@ test(
         assert.equal(await failedCall((done) => thread.write(file, write, waitMs, done)), 'fdatasync');
   },
 );
+
+test('a thread that is ended at once finishes loading first', async () => {
+  let hasRun = false;
+  const thread: SyncThread = new SyncThread(() => {
+    hasRun ||= thread.isRunning;
+  });
+  await thread.end();
+  assert.ok(hasRun);
+  assert.equal(thread.isRunning, false);
+});
