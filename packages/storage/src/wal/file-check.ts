@@ -1,7 +1,7 @@
 // Checks that the files under an open WAL's path are still the ones that it writes. No call blocks this thread.
 import { probeBytes, probeNames } from '@quorate/host';
 import { isGone } from '../backend/written-file.ts';
-import { FRAME_ALIGNMENT_BYTES, FRAME_HEADER_BYTES } from './limits.ts';
+import { FRAME_HEADER_BYTES, paddingAfter } from './limits.ts';
 import { parseSegmentName } from './names.ts';
 import type { Wal } from './wal.ts';
 
@@ -69,7 +69,7 @@ async function hasGap(path: string, from: number, to: number): Promise<boolean> 
   for (let at = 0; bytes !== undefined && at + FRAME_HEADER_BYTES <= bytes.length; ) {
     const length = bytes.readUInt32LE(at);
     if (length === 0) return true;
-    at += FRAME_HEADER_BYTES + length + (-length & (FRAME_ALIGNMENT_BYTES - 1));
+    at += FRAME_HEADER_BYTES + length + paddingAfter(length);
   }
   return false;
 }

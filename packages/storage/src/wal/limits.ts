@@ -9,6 +9,8 @@ export const SECTOR_BYTES = 512;
 export const FRAME_HEADER_BYTES = 8;
 /** Records are padded to a multiple of this, so that a length field never straddles a sector. */
 export const FRAME_ALIGNMENT_BYTES = 8;
+/** The bytes that follow this many, up to the next frame. */
+export const paddingAfter = (bytes: number): number => -bytes & (FRAME_ALIGNMENT_BYTES - 1);
 /** The longest record that is written or accepted. etcd's request size limit is far lower. */
 export const MAX_RECORD_BYTES = 512 * 1024 * 1024;
 /** An encode buffer that has grown beyond this is dropped after its write. */

@@ -13,6 +13,7 @@ import {
   FRAME_ALIGNMENT_BYTES,
   FRAME_HEADER_BYTES,
   MAX_RECORD_BYTES,
+  paddingAfter,
   READ_CHUNK_BYTES,
   SECTOR_BYTES,
 } from './limits.ts';
@@ -74,7 +75,7 @@ export class RecordReader {
     const blank = Buffer.alloc(64 * SECTOR_BYTES);
     // The failed read may have moved the chunk past the start of its record.
     this.#chunkOffset = this.#chunkLength = 0;
-    const first = this.endOffset + (-this.endOffset & (FRAME_ALIGNMENT_BYTES - 1));
+    const first = this.endOffset + paddingAfter(this.endOffset);
     // A segment's CRC record is intact, and only fails to match, if the previous segment has lost its end.
     for (
       let offset = first && first + FRAME_ALIGNMENT_BYTES;
@@ -92,7 +93,7 @@ export class RecordReader {
       )
         offset += blank.length - FRAME_ALIGNMENT_BYTES;
       if (length === 0 || length > MAX_RECORD_BYTES) continue;
-      const padding = -length & (FRAME_ALIGNMENT_BYTES - 1);
+      const padding = paddingAfter(length);
       const end = offset + FRAME_HEADER_BYTES + length + padding;
       if (u32(this.bytes, header + 4) !== (padding && (0x80 | padding) * 2 ** 24) || end > this.#fileSize)
         continue;
@@ -147,7 +148,7 @@ export class RecordReader {
     // 56 bits of length (never more than 31 used), then 0x80 | padding or nothing.
     const top = lengthHigh >>> 24;
     const padding = top & 0x07;
-    const aligned = padding === (-lengthLow & (FRAME_ALIGNMENT_BYTES - 1));
+    const aligned = padding === paddingAfter(lengthLow);
     const wellFormed =
       (lengthHigh & 0xffffff) === 0 && (top === 0 || (top === (0x80 | padding) && padding !== 0 && aligned));
     if (!wellFormed || lengthLow > MAX_RECORD_BYTES || lengthLow === 0) {

@@ -11,6 +11,7 @@ import {
   FRAME_HEADER_BYTES,
   INITIAL_WRITE_BUFFER_BYTES,
   MAX_RECORD_BYTES,
+  paddingAfter,
   WRITE_BUFFER_BYTES,
 } from './limits.ts';
 import { RecordType } from './record-type.ts';
@@ -162,7 +163,7 @@ export class RecordWriter {
       at += size;
     }
     const recordLength = at - frame - FRAME_HEADER_BYTES;
-    const padding = -recordLength & (FRAME_ALIGNMENT_BYTES - 1);
+    const padding = paddingAfter(recordLength);
     buffer[frame] = recordLength;
     buffer[frame + 1] = recordLength >>> 8;
     buffer[frame + 2] = recordLength >>> 16;
