@@ -43,7 +43,8 @@ async function hashAt({ member }: SimNode, revision: number, url: string): Promi
   if (member === undefined) return { kind: 'failed', error: 'not up' };
   try {
     const { hash, compactRevision, currentRevision } = await member.kv.hashByRevision(revision);
-    return { kind: 'hash', url, found: { hash, compactRevision, revision: currentRevision } };
+    const found = { hash, compactRevision, revision: currentRevision };
+    return { kind: 'hash', url, found, responder: member.receiver.report() };
   } catch (error) {
     if (error instanceof MvccError && error.kind === MvccErrorKind.compacted) return { kind: 'compacted' };
     if (error instanceof MvccError && error.kind === MvccErrorKind.futureRevision) return { kind: 'future' };

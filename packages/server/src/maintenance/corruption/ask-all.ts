@@ -1,7 +1,7 @@
 // One question to all other members.
 import { hex64 } from '@quorate/base';
 import type { Logger } from '../../contracts/logger.ts';
-import { type AskHash, hashTimeoutMs, type PeerHash } from '../../peer/requests/hash.ts';
+import { type AskHash, hashTimeoutMs, onlyFrom, type PeerHash } from '../../peer/requests/hash.ts';
 import type { CheckedMember } from './checked-member.ts';
 
 export interface Asking {
@@ -20,7 +20,8 @@ export async function askAll(asking: Asking, revision: number): Promise<Map<bigi
   const answers = new Map<bigint, PeerHash>();
   const questions = member.membership.members().map(async ({ id, peerURLs }) => {
     if (id === memberId || member.agreement?.isForeign(id) === true) return;
-    const answer = await ask({ urls: peerURLs, clusterId, revision, timeoutMs, probe: false });
+    const response = await ask({ urls: peerURLs, clusterId, revision, timeoutMs, probe: false });
+    const answer = onlyFrom(id, member.agreement?.history(), response);
     if (answer.kind === 'hash') {
       // It may have turned out to have another history while it was hashing.
       if (member.agreement?.isForeign(id) !== true) answers.set(id, answer.found);

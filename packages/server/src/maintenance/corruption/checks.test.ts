@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errors } from '@quorate/base';
 import type { MvccStore } from '@quorate/storage';
+import type { Agreement } from '../../contracts/agreement.ts';
+import type { PeerReport } from '../../contracts/peer-report.ts';
 import { TestClock } from '../../member/testing/test-clock.ts';
 import { HASH_BYTES_PER_MS } from '../../peer/limits.ts';
 import { answerHash } from '../../peer/requests/hash.ts';
@@ -31,6 +33,29 @@ test('identical members raise no alarm, and a divergent member raises exactly on
     );
     assert.deepEqual(alarmed(cluster), [3n]);
   }
+});
+
+test('a hash from another member or another history at a member’s URL raises no alarm', async (t) => {
+  const cluster = await openCluster(3);
+  t.after(() => cluster.close());
+  const history = { id: 'a', origin: 'a', kind: 'founded', ancestors: [], beganMs: 1 } as const;
+  const agreement = { history: () => history, isForeign: () => false } as unknown as Agreement;
+  cluster.putAll('a', '1');
+  put(cluster.stores[2] as MvccStore, 'b', 'only on the old disk');
+  const compareWith = (responder: Pick<PeerReport, 'memberId' | 'history'>) =>
+    compareData({
+      ...cluster.asking,
+      member: { ...cluster.member, agreement },
+      ask: async (question) => {
+        const answer = await cluster.asking.ask(question);
+        return question.urls[0] === 'http://m3:2380' ? { ...answer, responder } : answer;
+      },
+    });
+  await compareWith({ memberId: 9n, history });
+  await compareWith({ memberId: 3n, history: { ...history, id: 'b' } });
+  assert.deepEqual(alarmed(cluster), []);
+  await compareWith({ memberId: 3n, history });
+  assert.deepEqual(alarmed(cluster), [3n]);
 });
 
 test('the hash request timeout grows with the size of the store', async (t) => {

@@ -154,6 +154,8 @@ test('a member starts unless a peer has a different hash for the same revisions'
   await initialCheck([answered(10), answered(10)]);
   await initialCheck([{ kind: 'failed', error: 'refused' }, { kind: 'compacted' }]);
   await initialCheck([{ kind: 'future' }, answered(11, 4)]);
+  const fromAnother = { ...answered(11), responder: { memberId: 9n, history: undefined } };
+  await initialCheck([answered(10), fromAnother]);
   await assert.rejects(
     initialCheck([answered(10), answered(11)]),
     (error) => error instanceof FatalError && error.message === '1 found data inconsistency with peers',

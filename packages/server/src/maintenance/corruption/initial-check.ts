@@ -2,7 +2,7 @@
 import { FatalError, hex64 } from '@quorate/base';
 import type { Logger } from '../../contracts/logger.ts';
 import type { StartingMember } from '../../contracts/startup.ts';
-import { type AskHash, type HashAnswer, hashTimeoutMs } from '../../peer/requests/hash.ts';
+import { type AskHash, type HashAnswer, hashTimeoutMs, onlyFrom } from '../../peer/requests/hash.ts';
 
 export interface InitialCheckOptions {
   readonly ask: AskHash;
@@ -56,7 +56,8 @@ export async function checkInitially(member: StartingMember, options: InitialChe
       } else logger.warn('skipping the hash of a peer with another compact revision', both);
     }
   };
-  for (const [at, { id, peerURLs }] of others.entries()) report(id, peerURLs, answers[at] as HashAnswer);
+  for (const [at, { id, peerURLs }] of others.entries())
+    report(id, peerURLs, onlyFrom(id, undefined, answers[at] as HashAnswer));
   if (differing > 0) throw new FatalError(`${hex64(memberId)} found data inconsistency with peers`);
   logger.info('the startup hash comparison found no corruption', local);
 }

@@ -4,7 +4,7 @@ import { type EtcdError, errors, hex64 } from '@quorate/base';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import type { ReadSink } from '../../contracts/member-api.ts';
 import { compareVersions, parseVersion } from '../../state/membership/version.ts';
-import { headerText, senderReport } from '../http/headers.ts';
+import { extensionHeaders, headerText, senderReport } from '../http/headers.ts';
 import { PROMOTE_PATH } from '../http/paths.ts';
 import { rejectionIn } from '../http/refusal.ts';
 import { fail, JSON_TYPE, requireMethod, respond } from '../http/respond.ts';
@@ -145,6 +145,8 @@ export function serveHash(parts: PeerPortParts, request: HttpRequest, response: 
     const requestClusterId = headerText(request.headers, 'x-etcd-cluster-id');
     void answerHash(kv, clusterId, requestClusterId, body).then(({ status, body: text }) => {
       if (status === 200) {
+        for (const [name, value] of Object.entries(extensionHeaders(parts.transport.identity)))
+          response.setHeader(name, value);
         respond(response, 200, JSON_TYPE, text);
         return;
       }

@@ -1,11 +1,19 @@
 // Both sides of etcd's `GET /members/hashkv`, which has a JSON body.
 import { errors, hex64 } from '@quorate/base';
-import { MvccError, MvccErrorKind, type MvccStore, type RevisionHash } from '@quorate/storage';
+import {
+  compareHistories,
+  type History,
+  MvccError,
+  MvccErrorKind,
+  type MvccStore,
+  type RevisionHash,
+} from '@quorate/storage';
+import type { PeerReport } from '../../contracts/peer-report.ts';
 import type { SizedStore } from '../../contracts/startup.ts';
 import type { PeerAnswer, PeerHttpClient } from '../http/client.ts';
-import { headerText } from '../http/headers.ts';
+import { headerText, senderReport } from '../http/headers.ts';
 import { HASH_PATH, VERSION_PATH } from '../http/paths.ts';
-import { CLUSTER_ID_MISMATCH } from '../http/refusal.ts';
+import { CLUSTER_ID_MISMATCH, HISTORY_MISMATCH } from '../http/refusal.ts';
 import { HASH_BYTES_PER_MS, HASH_PROBE_TIMEOUT_MS } from '../limits.ts';
 
 /** etcd's error texts. Members distinguish the two cases by the text alone. */
@@ -22,7 +30,13 @@ export interface PeerHash {
 
 /** A member's hash, or the reason that there is none. */
 export type HashAnswer =
-  | { readonly kind: 'hash'; readonly url: string; readonly found: PeerHash }
+  | {
+      readonly kind: 'hash';
+      readonly url: string;
+      readonly found: PeerHash;
+      /** Go etcd and Quorate up to 0.7 do not say who responds. */
+      readonly responder?: Pick<PeerReport, 'memberId' | 'history'>;
+    }
   /** The member has compacted the requested revision. */
   | { readonly kind: 'compacted' }
   /** The member has not reached the requested revision. */
@@ -153,7 +167,18 @@ async function fetchHash(client: PeerHttpClient, url: string, request: HashQuest
   if (response.status !== 200) throw new Error(`unknown error: ${text}`);
   const responseClusterId = headerText(response.headers, 'x-etcd-cluster-id');
   if (responseClusterId !== '' && responseClusterId !== clusterId) throw new Error(CLUSTER_ID_MISMATCH);
-  return { kind: 'hash', url, found: parseHash(response) };
+  const responder = senderReport(response.headers);
+  return { kind: 'hash', url, found: parseHash(response), ...(responder === undefined ? {} : { responder }) };
+}
+
+/** Discards a hash that is not this member's. An old disk at its URL has the same cluster ID, and would look corrupt. */
+export function onlyFrom(id: bigint, history: History | undefined, answer: HashAnswer): HashAnswer {
+  if (answer.kind !== 'hash' || answer.responder === undefined) return answer;
+  const { responder, url } = answer;
+  if (responder.memberId !== id)
+    return { kind: 'failed', error: `member ${hex64(responder.memberId)} responds at ${url}` };
+  const relation = compareHistories(history, responder.history);
+  return relation === 'same' || relation === 'unknown' ? answer : { kind: 'failed', error: HISTORY_MISMATCH };
 }
 
 export function createHashAsker(client: PeerHttpClient): AskHash {
