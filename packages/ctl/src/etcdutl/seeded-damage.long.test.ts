@@ -23,6 +23,7 @@ import {
 
 const SEED = commitSeed();
 const ROUNDS = Number(process.env['TEST_ROUNDS'] ?? 8);
+const LMDB_MAGIC = 0xbeefc0de;
 
 /** @param earlier the file before its last commit @returns what it did */
 function damageStore(path: string, earlier: Buffer, random: Random, round: number): string {
@@ -66,6 +67,12 @@ function damageStore(path: string, earlier: Buffer, random: Random, round: numbe
     return `${way} in page ${number}`;
   });
   return done.join(', ');
+}
+
+/** Flipped bits, a blank sector or a dropped write can leave both meta pages usable. */
+function hasBothMetaPages(path: string, pageBytes: number): boolean {
+  const file = readFileSync(path);
+  return [0, pageBytes].every((start) => file.readUInt32LE(start + 24) === LMDB_MAGIC);
 }
 
 function damageWal(dataDir: string, random: Random): string {
@@ -125,6 +132,7 @@ for (const kind of ['young store', 'old store', 'store and WAL']) {
       const damage =
         damageStore(store, earlier, random, round) +
         (kind === 'store and WAL' ? damageWal(dataDir, random) : '');
+      const mayBeHarmless = round === 0 && hasBothMetaPages(store, earlier.readUInt32LE(48));
       let report = '';
       try {
         report = await repair(dataDir, kind === 'young store' ? [] : ['--accept-data-loss']);
@@ -136,7 +144,8 @@ for (const kind of ['young store', 'old store', 'store and WAL']) {
         const outcome =
           report === '' ? 'harmless' : report.includes('is complete') ? 'complete' : 'incomplete';
         outcomes[outcome]++;
-        if (round === 0 && kind !== 'store and WAL') assert.equal(outcome, 'complete');
+        if (round === 0 && kind !== 'store and WAL')
+          assert.match(outcome, mayBeHarmless ? /^(complete|harmless)$/ : /^complete$/);
         if (outcome === 'incomplete') checkIncomplete(report, found, truth);
         else assert.deepEqual(found, truth);
       } catch (cause) {
