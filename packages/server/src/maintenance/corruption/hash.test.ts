@@ -1,12 +1,24 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { FatalError } from '@quorate/base';
 import { MvccError, MvccErrorKind, type MvccStore, type RevisionHash } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { silentLogger } from '../../contracts/logger.ts';
-import type { PeerAnswer, PeerHttpClient, PeerRequest } from '../../peer/http/client.ts';
+import { stoppedReport } from '../../contracts/peer-report.ts';
+import { type PeerAnswer, PeerHttpClient, type PeerRequest } from '../../peer/http/client.ts';
 import { HASH_BYTES_PER_MS } from '../../peer/limits.ts';
-import { answerHash, createHashAsker, type HashAnswer, type PeerHash } from '../../peer/requests/hash.ts';
+import type { PeerPortParts } from '../../peer/port-parts.ts';
+import { serveHash } from '../../peer/requests/cluster-handlers.ts';
+import {
+  answerHash,
+  createHashAsker,
+  type HashAnswer,
+  onlyFrom,
+  type PeerHash,
+} from '../../peer/requests/hash.ts';
 import { UNKNOWN_MEMBER } from './alarm.ts';
 import { differences } from './compare.ts';
 import { checkInitially } from './initial-check.ts';
@@ -93,6 +105,35 @@ test('a hash request tries the URLs of a member in order and classifies the resp
   assert.equal((await answerOf(['g'])).kind, 'hash');
   assert.deepEqual(await answerOf(['h'], true), { kind: 'failed', error: 'the member is starting' });
   assert.deepEqual(await answerOf([]), { kind: 'failed', error: 'the member has no URL' });
+});
+
+test('a hash response names the member and the history that it comes from', async (t) => {
+  const history = {
+    id: 'a'.repeat(16),
+    origin: 'b'.repeat(16),
+    kind: 'founded',
+    ancestors: [],
+    beganMs: 1,
+  } as const;
+  const parts = {
+    member: { clusterId: CLUSTER, kv: storeWith(found) },
+    transport: { identity: { report: () => stoppedReport(9n, CLUSTER, history) } },
+  } as unknown as PeerPortParts;
+  const server = createServer((request, response) => serveHash(parts, request, response));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const client = new PeerHttpClient();
+  t.after(() => {
+    client.close();
+    server.close().closeAllConnections();
+  });
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const answer = await createHashAsker(client)({ ...question, urls: [url], timeoutMs: 60_000 });
+  assert.equal(onlyFrom(9n, history, answer).kind, 'hash');
+  assert.deepEqual(onlyFrom(2n, history, answer), { kind: 'failed', error: `member 9 responds at ${url}` });
+  assert.deepEqual(onlyFrom(9n, { ...history, id: 'c'.repeat(16) }, answer), {
+    kind: 'failed',
+    error: 'cluster history mismatch',
+  });
 });
 
 function compared(answers: readonly PeerHash[], own: Partial<PeerHash> = {}, members = answers.length + 1) {
