@@ -127,7 +127,7 @@ export function dataMarkOf(
 
 function markOf({ member, stored, tree }: Life, inDetail: boolean): string {
   const rest = inDetail ? detailsOf(member) : `members ${member.membership.members().length}`;
-  return `term ${member.term()} ${dataMarkOf(member, stored, tree, member.lease.leases().length)} ${rest}`;
+  return `term ${member.term()} ${dataMarkOf(member, stored, tree, member.lease.count!())} ${rest}`;
 }
 
 /** Checksums of the leases with their keys, and of the members. */

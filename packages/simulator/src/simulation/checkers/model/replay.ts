@@ -79,7 +79,7 @@ export class Replay {
       {
         revision: member.revision(),
         compacted: member.kv.compactRevision,
-        leases: member.lease.leases().length,
+        leases: member.lease.count!(),
         auth: member.auth.revision,
         v2: member.v2.index,
       },
