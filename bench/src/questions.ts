@@ -124,7 +124,7 @@ is a wait for its election timer, so on a slow or throttled CPU it starts sooner
   {
     title: 'What the memory consists of',
     text: `This is one member 5 s after its start, after 20 s of the load of 5000 Kubernetes nodes, and 30 s later.
-Each figure is one sample, so compare it with the peak for 5000 nodes in the Kubernetes table, and plan with the higher figure.
+Each round takes one sample, so compare it with the peak for 5000 nodes in the Kubernetes table, and plan with the higher figure.
 RSS includes mapped files, which the kernel can drop, so the private memory is what a container's limit must hold. It consists of V8's heaps and of
 native memory: the Raft log, the record cache, the key index, dead buffers that await a collection, and what Node.js, OpenSSL and LMDB allocate.`,
     layout: 'workloads',

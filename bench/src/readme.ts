@@ -13,6 +13,7 @@ const ROWS: readonly (readonly [string, string, RegExp])[] = [
   ['Small puts from one client, through a follower', 'production', /^put 256 B to a follower.*: throughput$/],
   ['Median get among 900 gets and 100 puts a second', 'mixes', /^3 members, syncs \+0 ms, 90 .*: get p50$/],
   ['Median put under that load', 'mixes', /^3 members, syncs \+0 ms, 90 .*: put p50$/],
+  ['p99 put among 100 gets and 900 puts a second', 'mixes', /^3 members, syncs \+0 ms, 10 .*: put p99$/],
   ['A get at a follower, with regions 60 ms apart', 'distance', /^60 ms apart, get at a follower: latency$/],
   ["Failed requests while the leader's disk hangs", 'incidents', /^the leader's disk hangs: failed$/],
   ['p99 watch delay for 5000 Kubernetes nodes', 'kube-nodes', /^5000 nodes, 3 .*: watch delay/],
