@@ -6,11 +6,13 @@ import { pathToFileURL } from 'node:url';
 import { setFlagsFromString } from 'node:v8';
 import { root } from '../setup.mjs';
 
-/** A file that changes or measures its process keeps one of its own. */
+/** A file that changes or measures its process keeps one of its own. A module named `process.js`, or a copy of the environment, does not count. */
 const USES_PROCESS =
-  /process\.(?!platform|execPath|argv|p?pid|nextTick|env\['TEST_)|globalThis|node:v8|\/proc\/self/;
+  /(?<![/-]|\.\.\.)process\.(?=\w)(?!platform|execPath|argv|p?pid|nextTick|env\['TEST_)|globalThis|node:v8|\/proc\/self/;
 /** A larger package has several groups, which run in parallel. */
 const MAX_GROUP_FILES = 60;
+/** The files in test/ start last, and wait for their child processes. */
+const MAX_END_TO_END_FILES = 10;
 /** The recipes' tests replace the timers, so they share a process only with each other. The fuzzer measures its process's coverage. */
 const GROUP_NAME = /^packages\/client\/dist\/(recipes)\/|^packages\/([^/]+)|^(test)\/dist\/(?!fuzz\/)/;
 
@@ -23,7 +25,7 @@ export function inGroups(files, directory) {
   }
   return [...packages].flatMap(([name, members]) => {
     if (members.length === 1) return members;
-    const count = Math.ceil(members.length / MAX_GROUP_FILES);
+    const count = Math.ceil(members.length / (name === 'test' ? MAX_END_TO_END_FILES : MAX_GROUP_FILES));
     return Array.from({ length: count }, (_, group) =>
       writeGroup(
         join(directory, `${name}-${group + 1}.test.mjs`),
