@@ -465,7 +465,8 @@ const REASONS: Readonly<Record<Rejection | 'copy', string>> = {
   predecessor:
     'it has data from before the cluster was restored or recovered; restore or replace it, unless this cluster was copied from it',
   successor: 'it was restored or recovered without this member',
-  unrelated: 'it has another history; restore all members from one file, or replace it',
+  unrelated:
+    'it has another history; replace it, or, if no majority shares one history, restore all members from one file',
   forked: 'it has committed other entries; a majority of the disks was rolled back',
   'data-lost': 'it was wiped or restored after it had started; replace it',
   stranger: 'it has data from before the cluster was restored or founded again; replace it',
