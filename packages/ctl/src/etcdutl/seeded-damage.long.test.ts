@@ -15,6 +15,7 @@ import {
   put,
   repair,
   segmentsOf,
+  storedKeysOf,
   storeOf,
   takeSnapshot,
   withMember,
@@ -24,6 +25,8 @@ import {
 const SEED = commitSeed();
 const ROUNDS = Number(process.env['TEST_ROUNDS'] ?? 8);
 const LMDB_MAGIC = 0xbeefc0de;
+/** Commits by a timer would give a seed another page layout in each run. */
+const EXPLICIT_COMMITS = { backendBatchIntervalMs: 3_600_000 };
 
 /** @param earlier the file before its last commit @returns what it did */
 function damageStore(path: string, earlier: Buffer, random: Random, round: number): string {
@@ -84,15 +87,16 @@ function damageWal(dataDir: string, random: Random): string {
   return `, offset ${position} of ${path}`;
 }
 
-/** Whatever differs from the truth must be in the report. */
-function checkIncomplete(report: string, found: Contents, truth: Contents): void {
+/** Whatever differs from the truth must be in the report. @param repaired the keys before the first start */
+function checkIncomplete(report: string, repaired: Contents['keys'], found: Contents, truth: Contents): void {
   const ranges = [...report.matchAll(/Revisions in doubt: ([^.]*)\./g)]
     .flatMap(([, list]) => String(list).split(', '))
     .map((text) => text.replace(' and later', ' to Infinity').split(' to ').map(Number));
   const isInDoubt = (revision = 0): boolean =>
     ranges.some(([first = 0, last = first]) => revision >= first && revision <= last);
   for (const key of new Set([...truth.keys.keys(), ...found.keys.keys()])) {
-    const [right, got] = [truth.keys.get(key), found.keys.get(key)];
+    const [right, got] = [truth.keys.get(key), repaired.get(key)];
+    assert.equal(found.keys.get(key)?.record, got?.record, `the start changed ${key}`);
     assert.ok(
       right?.record === got?.record || isInDoubt(right?.revision) || isInDoubt(got?.revision),
       `${key} has revision ${got?.revision} instead of ${right?.revision}`,
@@ -110,19 +114,27 @@ for (const kind of ['young store', 'old store', 'store and WAL']) {
     const directory = testDirectory(t);
     const [original, dataDir] = [join(directory, 'original'), join(directory, 'data')];
     const random = seededRandom(SEED);
-    const index = await withMember(original, async (member) => {
-      await writeAtRandom(member, random, 150);
-      return member.appliedIndex();
-    });
+    const index = await withMember(
+      original,
+      async (member) => {
+        await writeAtRandom(member, random, 150);
+        return member.appliedIndex();
+      },
+      EXPLICIT_COMMITS,
+    );
     await takeSnapshot(original, index);
     let earlier = Buffer.alloc(0);
-    const truth = await withMember(original, async (member) => {
-      await writeAtRandom(member, random, 150);
-      await member.backend.forceCommit();
-      earlier = readFileSync(storeOf(original));
-      for (let at = 0; at < 5; at++) await put(member, `key-${at}`, 'last');
-      return contentsOf(member);
-    });
+    const truth = await withMember(
+      original,
+      async (member) => {
+        await writeAtRandom(member, random, 150);
+        await member.backend.forceCommit();
+        earlier = readFileSync(storeOf(original));
+        for (let at = 0; at < 5; at++) await put(member, `key-${at}`, 'last');
+        return contentsOf(member);
+      },
+      EXPLICIT_COMMITS,
+    );
     if (kind === 'old store') purge(original, 2);
     const outcomes = { harmless: 0, complete: 0, incomplete: 0 };
     for (let round = 0; round < ROUNDS; round++) {
@@ -140,13 +152,14 @@ for (const kind of ['young store', 'old store', 'store and WAL']) {
         const scan = await scanStoreFile(store, () => {});
         if (report === '' && scan.freeListDamage !== undefined)
           await rewriteStore(dirname(store), scan, scan.format);
-        const found = await withMember(dataDir, contentsOf);
         const outcome =
           report === '' ? 'harmless' : report.includes('is complete') ? 'complete' : 'incomplete';
+        const repaired = outcome === 'incomplete' ? await storedKeysOf(dataDir) : undefined;
+        const found = await withMember(dataDir, contentsOf);
         outcomes[outcome]++;
         if (round === 0 && kind !== 'store and WAL')
           assert.match(outcome, mayBeHarmless ? /^(complete|harmless)$/ : /^complete$/);
-        if (outcome === 'incomplete') checkIncomplete(report, found, truth);
+        if (repaired !== undefined) checkIncomplete(report, repaired, found, truth);
         else assert.deepEqual(found, truth);
       } catch (cause) {
         throw new Error(`round ${round}: ${damage}\n${report}\n${String(cause).slice(0, 2000)}`, { cause });

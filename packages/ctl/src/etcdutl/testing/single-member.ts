@@ -44,7 +44,7 @@ type Op = Parameters<Member['propose']>[0];
 export async function withMember<T>(
   dataDir: string,
   work: (member: Member) => Promise<T> | T,
-  snapshotCount = 100_000,
+  tuning: { readonly snapshotCount?: number; readonly backendBatchIntervalMs?: number } = {},
 ): Promise<T> {
   const keepAlive = setInterval(() => {}, 1000);
   let member: Member | undefined;
@@ -63,9 +63,10 @@ export async function withMember<T>(
       logger: silentLogger,
       onFatal: assert.ifError,
       walSegmentBytes: 2 ** 15,
-      snapshotCount,
+      snapshotCount: 100_000,
       maxWals: 0,
       unsafeNoFsync: true,
+      ...tuning,
     });
     await new Promise<void>((resolve) => member?.onReady(resolve));
     return await work(member);
@@ -86,7 +87,9 @@ export function takeSnapshot(dataDir: string, appliedIndex: number): Promise<voi
         .map(snapFileIndex),
     );
   const previous = newest();
-  return withMember(dataDir, () => until(() => newest() > previous, 60_000), appliedIndex - previous);
+  return withMember(dataDir, () => until(() => newest() > previous, 60_000), {
+    snapshotCount: appliedIndex - previous,
+  });
 }
 
 export function submit(member: Member, kind: Op['kind'], request: Op['request']): Promise<unknown> {
@@ -151,23 +154,39 @@ export interface Contents {
   readonly v2: string[];
 }
 
-export async function contentsOf(member: Member): Promise<Contents> {
-  const { backend, kv, v2 } = member;
-  await until(() => !kv.compacting, 60_000);
-  const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
-  const records = (...buckets: Parameters<typeof backend.range>[0][]): string[] =>
-    buckets.flatMap((bucket) =>
-      backend.range(bucket, emptyBytes, undefined, 0).map(({ key, value }) => `${hex(key)} ${hex(value)}`),
-    );
+const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
+
+function lastChanges(records: Iterable<readonly [key: Uint8Array, value: Uint8Array]>): Contents['keys'] {
   const keys: Contents['keys'] = new Map();
-  for (const { key, value } of backend.range('key', emptyBytes, undefined, 0)) {
+  for (const [key, value] of records) {
     const name = Buffer.from(decodeKeyValue(value).key).toString();
     if (name !== '')
       keys.set(name, { revision: mainOf(key), record: isTombstoneKey(key) ? undefined : hex(value) });
   }
+  return keys;
+}
+
+/** The keys of a stopped member. After an incomplete repair, the next start compacts their deletes away. */
+export async function storedKeysOf(dataDir: string): Promise<Contents['keys']> {
+  const view = new StoreView(dirname(storeOf(dataDir)));
+  try {
+    view.pin();
+    return lastChanges(view.entries('key'));
+  } finally {
+    await view.close();
+  }
+}
+
+export async function contentsOf(member: Member): Promise<Contents> {
+  const { backend, kv, v2 } = member;
+  await until(() => !kv.compacting, 60_000);
+  const records = (...buckets: Parameters<typeof backend.range>[0][]): string[] =>
+    buckets.flatMap((bucket) =>
+      backend.range(bucket, emptyBytes, undefined, 0).map(({ key, value }) => `${hex(key)} ${hex(value)}`),
+    );
   return {
     revision: kv.revision,
-    keys,
+    keys: lastChanges(backend.range('key', emptyBytes, undefined, 0).map(({ key, value }) => [key, value])),
     history: await backend.hashRevisions({
       revision: kv.revision,
       compactRevision: 0,
