@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { type Random, seededRandom } from '@quorate/base';
 import { commitSeed, testDirectory } from '@quorate/base/testing';
+import type { Member } from '@quorate/server/internal';
 import { rewriteStore, scanStoreFile } from '@quorate/storage';
 import {
   type Contents,
@@ -114,10 +115,15 @@ for (const kind of ['young store', 'old store', 'store and WAL']) {
     const directory = testDirectory(t);
     const [original, dataDir] = [join(directory, 'original'), join(directory, 'data')];
     const random = seededRandom(SEED);
+    const deletes: Contents['keys'] = new Map();
+    const write = async (member: Member): Promise<void> => {
+      for (const [key, change] of await writeAtRandom(member, random, 150))
+        if (change.record === undefined) deletes.set(key, change);
+    };
     const index = await withMember(
       original,
       async (member) => {
-        await writeAtRandom(member, random, 150);
+        await write(member);
         return member.appliedIndex();
       },
       EXPLICIT_COMMITS,
@@ -127,7 +133,7 @@ for (const kind of ['young store', 'old store', 'store and WAL']) {
     const truth = await withMember(
       original,
       async (member) => {
-        await writeAtRandom(member, random, 150);
+        await write(member);
         await member.backend.forceCommit();
         earlier = readFileSync(storeOf(original));
         for (let at = 0; at < 5; at++) await put(member, `key-${at}`, 'last');
@@ -135,6 +141,8 @@ for (const kind of ['young store', 'old store', 'store and WAL']) {
       },
       EXPLICIT_COMMITS,
     );
+    // A lost delete is in doubt even if a compaction has since removed its record.
+    const withDeletes = { ...truth, keys: new Map([...deletes, ...truth.keys]) };
     if (kind === 'old store') purge(original, 2);
     const outcomes = { harmless: 0, complete: 0, incomplete: 0 };
     for (let round = 0; round < ROUNDS; round++) {
@@ -159,7 +167,7 @@ for (const kind of ['young store', 'old store', 'store and WAL']) {
         outcomes[outcome]++;
         if (round === 0 && kind !== 'store and WAL')
           assert.match(outcome, mayBeHarmless ? /^(complete|harmless)$/ : /^complete$/);
-        if (repaired !== undefined) checkIncomplete(report, repaired, found, truth);
+        if (repaired !== undefined) checkIncomplete(report, repaired, found, withDeletes);
         else assert.deepEqual(found, truth);
       } catch (cause) {
         throw new Error(`round ${round}: ${damage}\n${report}\n${String(cause).slice(0, 2000)}`, { cause });

@@ -100,8 +100,16 @@ export function submit(member: Member, kind: Op['kind'], request: Op['request'])
 export const put = (member: Member, key: string, value: string): Promise<unknown> =>
   submit(member, 'put', PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) }));
 
-/** Every kind of write. Users change in the first half only, and a compaction comes after a third. */
-export async function writeAtRandom(member: Member, random: Random, count: number): Promise<void> {
+/**
+ * Every kind of write. Users change in the first half only, and a compaction comes after a third.
+ * @returns the keys just before that compaction
+ */
+export async function writeAtRandom(
+  member: Member,
+  random: Random,
+  count: number,
+): Promise<Contents['keys']> {
+  let uncompacted: Contents['keys'] = new Map();
   const leases: bigint[] = [];
   const key = (): Buffer => Buffer.from(`key-${random.nextBelow(120)}`);
   const somePut = (): PutRequest => {
@@ -133,14 +141,17 @@ export async function writeAtRandom(member: Member, random: Random, count: numbe
         TxnRequest.create({ compare: [Compare.create({ key: key() })], success: ops(3), failure: ops(1) }),
       );
     else await submit(member, 'put', somePut());
-    if (at === Math.floor(count / 3))
+    if (at === Math.floor(count / 3)) {
+      uncompacted = keysOf(member);
       await submit(
         member,
         'compaction',
         CompactionRequest.create({ revision: member.revision(), physical: true }),
       );
+    }
     if (at % 20 === 10) await member.backend.forceCommit();
   }
+  return uncompacted;
 }
 
 export interface Contents {
@@ -166,6 +177,9 @@ function lastChanges(records: Iterable<readonly [key: Uint8Array, value: Uint8Ar
   return keys;
 }
 
+const keysOf = ({ backend }: Member): Contents['keys'] =>
+  lastChanges(backend.range('key', emptyBytes, undefined, 0).map(({ key, value }) => [key, value]));
+
 /** The keys of a stopped member. After an incomplete repair, the next start compacts their deletes away. */
 export async function storedKeysOf(dataDir: string): Promise<Contents['keys']> {
   const view = new StoreView(dirname(storeOf(dataDir)));
@@ -186,7 +200,7 @@ export async function contentsOf(member: Member): Promise<Contents> {
     );
   return {
     revision: kv.revision,
-    keys: lastChanges(backend.range('key', emptyBytes, undefined, 0).map(({ key, value }) => [key, value])),
+    keys: keysOf(member),
     history: await backend.hashRevisions({
       revision: kv.revision,
       compactRevision: 0,
