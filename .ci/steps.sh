@@ -17,7 +17,7 @@ system_packages() {
   local packages=(etcd-server etcd-client etcd-discovery golang-etcd-server-dev golang-github-stretchr-testify-dev
     golang-1.19-go python3-etcd python3-etcd3 python3-etcd3gw dnsmasq-base nghttp2-client wrk curl procps iproute2 nftables strace
     libfaketime e2fsprogs gcc libc6-dev openssl chromium fonts-dejavu-core patroni postgresql prometheus systemd age
-    libatomic1 buildah mmdebstrap haproxy)
+    libatomic1 buildah mmdebstrap haproxy nginx)
   export DEBIAN_FRONTEND=noninteractive
   for attempt in 1 2 3; do
     dpkg -s "${packages[@]}" >/dev/null 2>&1 && break
