@@ -12,7 +12,7 @@ const STEPS = [
 
 /** Debian's packages, by program. */
 const PACKAGES = new Map([
-  ...['age', 'chromium', 'curl', 'gcc', 'haproxy', 'openssl', 'python3', 'strace'].map((name) => [
+  ...['age', 'chromium', 'curl', 'gcc', 'haproxy', 'nginx', 'openssl', 'python3', 'strace'].map((name) => [
     name,
     name,
   ]),

@@ -62,7 +62,8 @@ const respond = (stream: ServerHttp2Stream) => {
 };
 /** What the server does with the second of two writes, and the result of that write. */
 const SERVERS: [string, (stream: ServerHttp2Stream) => void, string][] = [
-  ['refuses its stream', (stream) => stream.close(constants.NGHTTP2_REFUSED_STREAM), 'applied'],
+  // HAProxy also refuses a stream whose request a member has applied.
+  ['refuses its stream', (stream) => stream.close(constants.NGHTTP2_REFUSED_STREAM), 'OutcomeUnknownError'],
   ['excludes it in GOAWAY', (stream) => stream.session?.goaway(0, 1), 'applied'],
   ['includes it in GOAWAY', (stream) => stream.session?.destroy(), 'OutcomeUnknownError'],
   ['never responds', () => {}, 'OutcomeUnknownError'],

@@ -138,7 +138,7 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
     this.#endWithoutStatus(code, message);
   }
 
-  /** Ends a call whose stream the server has declared unprocessed. */
+  /** Ends a call whose stream is above the last stream of a GOAWAY. */
   refuse(reason: string): void {
     this.#isRefused = true;
     this.abort(GrpcCode.Unavailable, reason);
@@ -353,7 +353,7 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
       // A server may reset a call at its deadline, and its timer may fire first.
       this.#end(DEADLINE_EXCEEDED);
     } else {
-      this.#isRefused ||= code === ErrorCode.refusedStream;
+      // REFUSED_STREAM proves nothing, despite RFC 9113 §8.7: HAProxy sends it when its connection to the server breaks.
       this.#endWithoutStatus(codeOfReset(code), textOfReset(code));
     }
   }

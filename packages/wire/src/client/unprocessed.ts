@@ -3,7 +3,7 @@ import type { CallStatus } from '../types.ts';
 /** The metadata of a call that no handler has seen. It is compared by identity, so no response can imitate it. */
 export const UNPROCESSED: ReadonlyMap<string, string> = new Map();
 
-/** Whether the call was never sent, or the server guarantees that it did not process it (RFC 9113 §8.7). */
+/** Whether the call was never sent, or its stream is above the last stream of a GOAWAY (RFC 9113 §6.8). */
 export function isUnprocessed({ metadata }: Pick<CallStatus, 'metadata'>): boolean {
   return metadata === UNPROCESSED;
 }
