@@ -25,7 +25,7 @@ export class HubWatcher implements Watcher, Watching {
   state: WatchState = WatchState.unsynced;
   /** First revision not yet given to the sink (of a synced watcher: as of its last event). */
   next: number;
-  private readonly hub: Hub;
+  readonly hub: Hub;
 
   constructor(query: WatchQuery, sink: WatchSink, hub: Hub, revision: number) {
     const end = query.rangeEnd;

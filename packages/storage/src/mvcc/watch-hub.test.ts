@@ -87,6 +87,14 @@ test('the statistics follow a watcher that pauses, catches up and ends', async (
   expect();
 });
 
+test('a hub refuses the watcher of another hub', async () => {
+  const [{ hub }, other] = [await setUp(), await setUp()];
+  const watcher = other.watch({});
+  for (const use of [() => hub.cancel(watcher), () => hub.resume(watcher), () => hub.progress([watcher])])
+    assert.throws(use, { name: 'AssertionError' });
+  assert.equal(watcher.synced, true);
+});
+
 test('a watcher that its sink cancels during a delivery gets nothing more', async () => {
   const { hub, client, put, watch, delivered } = await setUp();
   put('a');

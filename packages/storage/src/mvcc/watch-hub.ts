@@ -133,13 +133,13 @@ export class StoreWatchHub implements WatchHub {
   }
 
   cancel(watcher: Watcher): void {
-    assert(watcher instanceof HubWatcher, 'a watcher of this hub');
+    this.assertOwn(watcher);
     this.leave(watcher);
     watcher.state = WatchState.ended;
   }
 
   resume(watcher: Watcher): void {
-    assert(watcher instanceof HubWatcher, 'a watcher of this hub');
+    this.assertOwn(watcher);
     if (watcher.state !== WatchState.paused) return;
     this.paused--;
     if (watcher.next > this.source.revision) this.toSynced(watcher);
@@ -161,9 +161,9 @@ export class StoreWatchHub implements WatchHub {
     this.deliverGathered();
     const { revision } = this.source;
     for (const watcher of watchers) {
+      this.assertOwn(watcher);
       // Under load there may always be a delivery under way, so progress cannot wait for its end.
       if (watcher.synced && watcher.nextRevision <= revision && !this.closed) {
-        assert(watcher instanceof HubWatcher, 'a watcher of this hub');
         this.liveDelivery.flush(
           this.syncedSet.groupOf(watcher) as WatcherGroup<HubWatcher>,
           watcher.sink,
@@ -223,6 +223,10 @@ export class StoreWatchHub implements WatchHub {
     this.closed = true;
     clearTimer(this.resyncTimer);
     this.resyncTimer = undefined;
+  }
+
+  private assertOwn(watcher: Watcher): asserts watcher is HubWatcher {
+    assert(watcher instanceof HubWatcher && watcher.hub === this, 'a watcher of this hub');
   }
 
   private match(event: StoredEvent): void {

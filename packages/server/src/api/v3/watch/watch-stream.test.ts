@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { errors } from '@quorate/base';
+import { DELIVERY_TURN_MS, errors } from '@quorate/base';
 import {
   FilterType,
   PermissionType,
@@ -175,6 +175,24 @@ test('a stream continues after a snapshot with its options, unless it was blocke
   assert.deepEqual(
     [slow.status?.message, idle.read(), client.state, counts.streams],
     [errors.stopped.message, [], undefined, 2],
+  );
+});
+
+test('every watch of a large stream continues after a snapshot', async (t) => {
+  const { router, member, clock, put, replace, settle } = await startApi(t);
+  const count = 1000;
+  const clients = [new Client(router), new Client(router)];
+  for (const client of clients) for (let at = 0; at < count; at++) client.watch('a');
+  await settle();
+  for (const client of clients) assert.equal(client.read().length, count);
+  // Each step spends the turn, so the new streams take over while the old ones still cancel their watchers.
+  let nowMs = clock.nowMs();
+  const slowClock = t.mock.method(clock, 'nowMs', () => (nowMs += DELIVERY_TURN_MS));
+  await replace(() => slowClock.mock.restore());
+  await put('a');
+  assert.deepEqual(
+    [...clients.map((client) => client.read().length), member.kv.watchHub.stats.watchers],
+    [count, count, 2 * count],
   );
 });
 

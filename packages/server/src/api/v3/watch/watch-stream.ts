@@ -318,7 +318,7 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
   }
 
   #notifyProgress(): void {
-    this.#forEachInSteps((state) => {
+    this.#forEachInSteps(this.#watchers.values(), (state) => {
       if (!state.progressNotify || this.#watchers.get(state.idField) !== state) return;
       const due = state.progressDue;
       state.progressDue = true;
@@ -326,9 +326,9 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
     });
   }
 
-  /** Visits the current watchers, over several turns if there are very many. */
-  #forEachInSteps(visit: (state: StreamWatcher) => void): void {
-    this.#service.budget.run(visitInSteps([...this.#watchers.values()], visit));
+  /** Copies the items now, and visits them over several turns if there are very many. */
+  #forEachInSteps<Item>(items: Iterable<Item>, visit: (item: Item) => void): void {
+    this.#service.budget.run(visitInSteps([...items], visit));
   }
 
   #sendProgress(state: StreamWatcher): void {
@@ -350,7 +350,8 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
     this.#ended = true;
     this.#sender.close();
     const { watchHub } = this.#context.member.kv;
-    this.#forEachInSteps((state) => watchHub.cancel(state.watcher as Watcher));
+    // After a snapshot, the next instance stores its own watchers in these records, possibly before the last step.
+    this.#forEachInSteps(watchersOf(this.#watchers.values()), (watcher) => watchHub.cancel(watcher));
     this.#context.options.observer?.watchers(-this.#watchers.size);
     this.#watchers.clear();
     this.#progressTimer?.cancel();
@@ -363,13 +364,10 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
   }
 }
 
-function* visitInSteps(
-  states: readonly StreamWatcher[],
-  visit: (state: StreamWatcher) => void,
-): Generator<void> {
+function* visitInSteps<Item>(items: readonly Item[], visit: (item: Item) => void): Generator<void> {
   let visited = 0;
-  for (const state of states) {
-    visit(state);
+  for (const item of items) {
+    visit(item);
     if (++visited % watchersPerStep === 0) yield;
   }
 }
