@@ -30,7 +30,7 @@ const { values: options, positionals: names } = parseArgs({
 });
 setUp();
 const { bundleSimulator, forkSimulator } = await import('./simulation-bundle.mjs');
-const { MUTATIONS, profileOf, SIMULATION_NODE_OPTIONS } = await import(
+const { FULL_SIZE, MUTATIONS, profileOf, SIMULATION_NODE_OPTIONS } = await import(
   '../../packages/simulator/dist/index.js'
 );
 
@@ -60,13 +60,14 @@ function control(seed, settings) {
   return controls.get(key);
 }
 
-/** The recorded seeds are those of new clusters. */
-const settingsOf = ({ provoke }) => ({ startsBelow: 0, ...provoke?.settings });
+/** Most recorded seeds are those of new clusters with the product's limits, so a change to a small limit does not shift them. */
+const settingsOf = ({ profile, provoke }) =>
+  profile === 'any' ? {} : { startsBelow: 0, ...FULL_SIZE, ...provoke?.settings };
 
 function candidateSeeds({ profile, provoke }, count) {
   const seeds = [];
   for (let seed = 1; seeds.length < count; seed++)
-    if (provoke || profileOf(seed) === profile) seeds.push(seed);
+    if (provoke || profile === 'any' || profileOf(seed) === profile) seeds.push(seed);
   return seeds;
 }
 

@@ -36,6 +36,7 @@ setUp();
 const { bundleSimulator, forkSimulator } = await import('./simulation-bundle.mjs');
 const {
   changedSettings,
+  drawSettings,
   PROFILE_NAMES,
   PROFILE_PERIOD,
   profileOf,
@@ -157,7 +158,8 @@ async function tellFailure(seed, settings, result) {
   const { checker, message, atMs } = result.violation;
   console.log(`\nseed ${seed}: ${checker} at ${(atMs / 1000).toFixed(3)} s of virtual time\n${message}\n`);
   console.log(result.timeline.slice(-50).join('\n'));
-  console.log(`\n${replayOf(seed, settings)}`);
+  console.log(`\nsmall limits: ${JSON.stringify(drawSettings(seed, settings).smallLimits)}`);
+  console.log(replayOf(seed, settings));
   // Shrinking runs in this process, which would crash or hang too.
   if (options['no-shrink'] || checker === 'process') return;
   const small = await shrink(seed, settings, result);

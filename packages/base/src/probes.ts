@@ -1,43 +1,50 @@
-// The simulator's two probes in the product. Nothing else installs them, so in a server each is one test of an unset variable.
+// The two probes that tests have in the product: coverage marks, and limits that a test makes small. A server installs neither.
+import { assert } from './assert.ts';
 
-/** The limits that a simulated run makes small enough to reach. */
-export type TunableLimit =
-  | 'appendBytes'
-  | 'inflightAppends'
-  | 'reserveBytes'
-  | 'queuedRequests'
-  | 'queuedLogins'
-  | 'windowUnits'
-  | 'spareUnits'
-  | 'readTurnMs'
-  | 'hashThreads'
-  | 'pacedBytes'
-  | 'unscreenedBytes'
-  | 'waitingBytes';
+/** Values by the name of their limit. */
+export type LimitValues = Readonly<Record<string, number>>;
 
 export interface Probes {
-  readonly limits: { readonly [Name in TunableLimit]?: number | undefined };
-  readonly marks: Set<string>;
+  readonly limits: LimitValues;
+  readonly marks: Pick<Set<string>, 'add'>;
 }
 
 let probes: Probes | undefined;
 
-/** Names a rare branch. CI fails unless a simulated run reaches it. `name` must be a string literal. */
+/** By name, what sets a limit to the value of the current probes. */
+const updates = new Map<string, () => void>();
+
+/** Names a rare branch. CI fails unless a test run reaches it. `name` must be a string literal. */
 export function coverageMark(name: string): void {
   probes?.marks.add(name);
 }
 
-/** `value`, unless a simulated run has drawn another. Call it where the limit is used, not when a module loads. */
-export function tunable(name: TunableLimit, value: number): number {
-  return probes?.limits[name] ?? value;
+/**
+ * Lets tests replace a limit that its module declares with `let`. Importers see the new value through their live bindings, so
+ * reading it costs a server nothing. A value that is derived from it when a module loads does not follow.
+ *
+ *     export let stepKeys = 256;
+ *     tunable({ stepKeys }, (value) => (stepKeys = value));
+ */
+export function tunable(limit: LimitValues, assign: (value: number) => void): void {
+  const [name, usual] = Object.entries(limit)[0] as [string, number];
+  const update = (): void => assign(probes?.limits[name] ?? usual);
+  updates.set(name, update);
+  if (probes !== undefined) update();
 }
 
 /** Installs the probes for one synchronous call. */
 export function withProbes<Result>(given: Probes, run: () => Result): Result {
-  probes = given;
+  for (const name of Object.keys(given.limits)) assert(updates.has(name), `${name} is not a tunable limit`);
+  install(given);
   try {
     return run();
   } finally {
-    probes = undefined;
+    install(undefined);
   }
+}
+
+function install(next: Probes | undefined): void {
+  probes = next;
+  for (const update of updates.values()) update();
 }

@@ -1,10 +1,13 @@
 // Limits how much of one event loop turn goes to sending the same news to many clients.
 import type { Clock } from './clock.ts';
+import { coverageMark, tunable } from './probes.ts';
 import { BoundedQueue } from './queue.ts';
 
-export const DELIVERY_TURN_MS = 10;
+export let DELIVERY_TURN_MS = 10;
 /** Sockets are written at the end of the turn, which the clock does not show in time. So the receivers are counted too. */
-export const DELIVERY_TURN_RECEIVERS = 1024;
+export let DELIVERY_TURN_RECEIVERS = 1024;
+tunable({ DELIVERY_TURN_MS }, (value) => (DELIVERY_TURN_MS = value));
+tunable({ DELIVERY_TURN_RECEIVERS }, (value) => (DELIVERY_TURN_RECEIVERS = value));
 
 /** Unlike a queue of tasks, it delays nothing until the budget of the turn is spent. */
 export class TurnBudget {
@@ -28,6 +31,7 @@ export class TurnBudget {
 
   /** Runs a step that was not admitted in a later turn, after those that already wait. */
   wait(step: () => void): void {
+    coverageMark('a delivery waits for a later turn');
     this.#waiting.push(step);
   }
 

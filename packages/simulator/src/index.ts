@@ -35,6 +35,7 @@ export {
   drawSettings,
   type FaultKind,
   type FaultWeights,
+  FULL_SIZE,
   type GivenSettings,
   type OperationKind,
   type OperationWeights,
@@ -42,5 +43,6 @@ export {
 } from './simulation/settings.ts';
 export { changedSettings, type ShrinkOptions, type Shrunk, shrink } from './simulation/shrink.ts';
 export { SIMULATION_NODE_OPTIONS, type SimulateOptions, simulate } from './simulation/simulate.ts';
+export { drawLimits, SIMULATED_LIMITS, UNSIMULATED_LIMITS } from './simulation/small-limits.ts';
 export type { Report, Violation } from './simulation/violation.ts';
 export type { SimResult } from './simulation/world.ts';

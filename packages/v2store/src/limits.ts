@@ -1,4 +1,5 @@
 // Every bound of the v2 store, by name.
+import { tunable } from '@quorate/base';
 
 /** Events kept for watchers that ask for a past index (etcd: 1000). */
 export const eventHistoryCapacity = 1000;
@@ -16,21 +17,21 @@ export const minExpirationSeconds = 946_684_800;
 export const storeVersion = 2;
 
 /** Children of one directory sorted in one go; larger directories are sorted in runs and merged. */
-export const sortRunLength = 2048;
+export let sortRunLength = 2048;
 /** A run also ends once its names have this many characters. */
-export const sortRunChars = 256 * 1024;
+export let sortRunChars = 256 * 1024;
 
 /** Bytes of JSON text gathered before it is encoded into a chunk of a saved store. */
-export const saveChunkChars = 64 * 1024;
+export let saveChunkChars = 64 * 1024;
 
 /** Characters of a path and value that cost about as much to write down as a node: long ones count as several nodes. */
 export const charsPerNode = 512;
 
 /** Nodes that servers list in one go; larger listings are made in slices of this size (about two milliseconds). */
-export const inlineListingNodes = 2000;
+export let inlineListingNodes = 2000;
 
 /** Bytes of JSON that are parsed in one go; their text is on the heap beside the tree that is being built. */
-export const jsonPartBytes = 8 * 1024 * 1024;
+export let jsonPartBytes = 8 * 1024 * 1024;
 
 /** What a node costs beside its path and value. */
 export const nodeOverheadBytes = 320;
@@ -39,7 +40,15 @@ export const nodeOverheadBytes = 320;
 export const shortKeyChars = 256;
 
 /** Nodes of deleted directories that are released in one step. */
-export const sweepStepNodes = 2000;
+export let sweepStepNodes = 2000;
 
 /** Nodes that expire with one SYNC entry, apart from ties. */
-export const expiryBatchNodes = 2000;
+export let expiryBatchNodes = 2000;
+
+tunable({ sortRunLength }, (value) => (sortRunLength = value));
+tunable({ sortRunChars }, (value) => (sortRunChars = value));
+tunable({ saveChunkChars }, (value) => (saveChunkChars = value));
+tunable({ inlineListingNodes }, (value) => (inlineListingNodes = value));
+tunable({ jsonPartBytes }, (value) => (jsonPartBytes = value));
+tunable({ sweepStepNodes }, (value) => (sweepStepNodes = value));
+tunable({ expiryBatchNodes }, (value) => (expiryBatchNodes = value));

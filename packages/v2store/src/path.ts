@@ -1,4 +1,5 @@
 // Slash-separated paths: absolute, no empty, `.` or `..` segment, no slash at the end.
+import { tunable } from '@quorate/base';
 
 /** The shortest equal absolute path (`//a/./b/../c/` → `/a/c`); `..` stops at the root. */
 export function cleanPath(path: string): string {
@@ -32,7 +33,8 @@ export function isHiddenBelow(watchPath: string, keyPath: string): boolean {
 }
 
 /** After a common prefix of this length, the built-in comparison is faster. Its order differs only for surrogates. */
-const longPrefixChars = 32;
+let longPrefixChars = 32;
+tunable({ longPrefixChars }, (value) => (longPrefixChars = value));
 const surrogate = /[\ud800-\udfff]/;
 
 /** Order of two strings by their UTF-8 bytes, which is Go's; differs from JavaScript's only beyond U+FFFF. */

@@ -1,7 +1,7 @@
 // The memory that a member plans with. Budgets are shares of it, so that they follow the container.
 
 import { getHeapStatistics } from 'node:v8';
-import { EtcdError, GrpcCode } from '@quorate/base';
+import { EtcdError, GrpcCode, tunable } from '@quorate/base';
 import { HeapRoom, memoryLimitBytes, spaceFlagBytes } from '@quorate/host';
 
 /** V8's heap limit includes the young generation, where nothing can stay; the flag, if given, is more exact. */
@@ -33,7 +33,8 @@ const SHORT_KEY_BYTES = 512;
 const LAGGING_BYTES = 32;
 
 /** The heap for events on their way to watchers, and again for those that blocked streams hold. */
-export const PENDING_EVENTS_BYTES = memoryShare(1 / 64);
+export let PENDING_EVENTS_BYTES = memoryShare(1 / 64);
+tunable({ PENDING_EVENTS_BYTES }, (value) => (PENDING_EVENTS_BYTES = value));
 
 /** Whether a member that has `count` streams, watches or waiters can take another. */
 export function hasRoomToWait(count: number, keyBytes = 0): boolean {

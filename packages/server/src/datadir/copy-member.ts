@@ -1,11 +1,12 @@
 // Copies a stopped member's files into a new data directory.
 
-import { type Disk, FatalError, joinPath, makeDirectoryDurable, parentPath } from '@quorate/base';
+import { type Disk, FatalError, joinPath, makeDirectoryDurable, parentPath, tunable } from '@quorate/base';
 import { renameDurably, writeFileDurably } from '@quorate/host';
 import { type DataPaths, dataPaths } from './data-dir.ts';
 import { sideFilesOf, sidePath } from './side-files.ts';
 
-const CHUNK_BYTES = 2 ** 20;
+let COPY_CHUNK_BYTES = 2 ** 20;
+tunable({ COPY_CHUNK_BYTES }, (value) => (COPY_CHUNK_BYTES = value));
 /** Locks, reserved space, unfinished stores, and the WAL's preallocated segments. */
 const SKIPPED = /^reserve$|^\.lock|^lock\.mdb$|^lost\+found$|\.tmp$|\.building$/;
 
@@ -56,7 +57,7 @@ function* chunksOf(disk: Disk, path: string): Generator<Uint8Array> {
   const file = disk.open(path, 'read');
   try {
     const size = file.size();
-    const chunk = Buffer.allocUnsafe(Math.min(size, CHUNK_BYTES));
+    const chunk = Buffer.allocUnsafe(Math.min(size, COPY_CHUNK_BYTES));
     for (let position = 0; position < size; position += chunk.length) {
       yield chunk.subarray(0, file.read(chunk, 0, chunk.length, position));
     }

@@ -14,7 +14,8 @@ import {
 import type { DataPaths } from './data-dir.ts';
 import { sidePath } from './side-files.ts';
 
-const MAX_RESERVE_BYTES = 32 * 1024 * 1024;
+let MAX_RESERVE_BYTES = 32 * 1024 * 1024;
+tunable({ MAX_RESERVE_BYTES }, (value) => (MAX_RESERVE_BYTES = value));
 const MAX_SHARE_OF_DISK = 1 / 16;
 /** Written and synced at a time. A larger flush would delay the WAL's own sync. */
 const CHUNK_BYTES = 1024 * 1024;
@@ -54,7 +55,7 @@ export class SpaceReserve {
   }
 
   sizeFor({ totalBytes }: DiskSpace): number {
-    return Math.min(tunable('reserveBytes', MAX_RESERVE_BYTES), Math.floor(MAX_SHARE_OF_DISK * totalBytes));
+    return Math.min(MAX_RESERVE_BYTES, Math.floor(MAX_SHARE_OF_DISK * totalBytes));
   }
 
   /** Fills the file in the background, unless it exists. @throws DiskError */

@@ -1,25 +1,25 @@
 // The member's limits and intervals. Defaults of flags are in the flag table.
 
-import { assert } from '@quorate/base';
+import { assert, tunable } from '@quorate/base';
 import { DEFAULT_LIMITS, HUNG_WRITE_TIMEOUTS } from '@quorate/raft';
 import { memoryShare } from '../contracts/memory.ts';
 
 /** Proposals in the log that have no response yet. */
-export const MAX_PENDING_PROPOSALS = 65_536;
+export let MAX_PENDING_PROPOSALS = 65_536;
 /** Reads that may wait for a read index. */
 export const MAX_QUEUED_READS = 100_000;
 /** A batch of entries given to the log at once. */
-export const MAX_BATCH_ENTRIES = 4096;
-export const MAX_BATCH_BYTES = 16 * 1024 * 1024;
+export let MAX_BATCH_ENTRIES = 4096;
+export let MAX_BATCH_BYTES = 16 * 1024 * 1024;
 /** Committed entries that may wait to be applied before new writes wait too (etcd's maxGapBetweenApplyAndCommitIndex). */
-export const MAX_APPLY_LAG_ENTRIES = 5000;
+export let MAX_APPLY_LAG_ENTRIES = 5000;
 
 /** A request times out after this plus two election timeouts. */
 export const REQUEST_TIMEOUT_BASE_MS = 5000;
 /** An unconfirmed read index request is retried after this time. */
 export const READ_INDEX_RETRY_MS = 500;
 /** Batches of reads that may wait for their read indexes at once. */
-export const MAX_ROUNDS_IN_FLIGHT = 16;
+export let MAX_ROUNDS_IN_FLIGHT = 16;
 /** Rounds overlap only if they take this long, and then start at least the spacing apart. */
 export const LONG_ROUND_MS = 5;
 export const MIN_ROUND_SPACING_MS = 2;
@@ -111,21 +111,21 @@ export const RESERVE_DELAY_MS = 60_000;
 export const RESERVE_AT_ONCE_BELOW_BYTES = 4 * 1024 * 1024 * 1024;
 
 /** Apply yields to the event loop after this time. */
-export const APPLY_SLICE_MS = 8;
+export let APPLY_SLICE_MS = 8;
 /** Apply pauses while the backend holds this much uncommitted data, and polls at this interval. */
-export const MAX_UNCOMMITTED_BYTES = memoryShare(1 / 8, 256 * 1024 * 1024);
+export let MAX_UNCOMMITTED_BYTES = memoryShare(1 / 8, 256 * 1024 * 1024);
 export const STORE_POLL_MS = 10;
 /** Clients with a backlog are held back well before that, so that the pause does not hit the others. */
-export const BUSY_STORE_BYTES = MAX_UNCOMMITTED_BYTES / 2;
+export let BUSY_STORE_BYTES = MAX_UNCOMMITTED_BYTES / 2;
 /** Forwarded proposals that cannot be appended yet are retried at this interval, and dropped beyond these limits. */
 export const FOLLOWERS_RETRY_MS = 10;
-export const MAX_WAITING_REQUESTS = 1000;
-export const MAX_WAITING_REQUEST_BYTES = 64 * 1024 * 1024;
+export let MAX_WAITING_REQUESTS = 1000;
+export let MAX_WAITING_REQUEST_BYTES = 64 * 1024 * 1024;
 /** A leader holds forwarded proposals back while its unapplied entries take this much memory, and checks at this interval. */
-export const PACED_UNAPPLIED_BYTES = 1024 * 1024;
+export let PACED_UNAPPLIED_BYTES = 1024 * 1024;
 export const PACED_RETRY_MS = 2;
 /** While unapplied entries take this much memory, nothing is proposed and entries from peers are dropped. */
-export const MAX_UNAPPLIED_BYTES = memoryShare(1 / 8, 1024 * 1024 * 1024);
+export let MAX_UNAPPLIED_BYTES = memoryShare(1 / 8, 1024 * 1024 * 1024);
 
 /** Raft's own bounds. */
 export const RAFT_LIMITS = {
@@ -134,17 +134,17 @@ export const RAFT_LIMITS = {
 };
 
 /** A snapshot is also due when the entries since the last one hold so many bytes: a restart reads them all. */
-export const SNAPSHOT_LOG_BYTES = 64 * 1024 * 1024;
+export let SNAPSHOT_LOG_BYTES = 64 * 1024 * 1024;
 /** … and so many times what the last snapshot held, so that a large v2 tree is not written over and over. */
 export const SNAPSHOT_LOG_FACTOR = 4;
 /** … but no later than at this size: the entries stay in memory until then. */
-export const MAX_SNAPSHOT_LOG_BYTES = memoryShare(1 / 16);
+export let MAX_SNAPSHOT_LOG_BYTES = memoryShare(1 / 16);
 /** Snapshots that are due by count are at least so far apart. */
 export const SNAPSHOT_MIN_INTERVAL_MS = 1000;
 /** Catch-up entries are kept in memory up to this many bytes. */
-export const CATCH_UP_BYTES = memoryShare(1 / 32, 64 * 1024 * 1024);
+export let CATCH_UP_BYTES = memoryShare(1 / 32, 64 * 1024 * 1024);
 /** The most that the store keeps of recently used records. */
-export const RECORD_CACHE_BYTES = memoryShare(1 / 16, 64 * 1024 * 1024);
+export let RECORD_CACHE_BYTES = memoryShare(1 / 16, 64 * 1024 * 1024);
 /** The log in memory is trimmed whenever it has grown by this share of the catch-up window. */
 export const TRIM_SHARE = 1 / 4;
 /** After a snapshot transfer, the log is kept this long for the follower to resume replication, as in etcd … */
@@ -153,11 +153,11 @@ export const LOG_HOLD_MS = 30_000;
  * … unless the retained entries exceed this size: a transfer may last as long as it makes progress, and a failed one is retried
  * immediately.
  */
-export const LOG_HOLD_BYTES = memoryShare(1 / 4, 1024 * 1024 * 1024);
+export let LOG_HOLD_BYTES = memoryShare(1 / 4, 1024 * 1024 * 1024);
 /** Approximate memory of an entry, without its payload. */
 export const ENTRY_OVERHEAD_BYTES = 256;
 /** Nodes of the v2 tree serialized in one slice of a snapshot. */
-export const SNAPSHOT_NODES_PER_SLICE = 2000;
+export let SNAPSHOT_NODES_PER_SLICE = 2000;
 
 /**
  * Default of `--quota-v2-bytes`. The rest of the memory is for garbage, the log, and the copies that saving or loading a
@@ -165,7 +165,7 @@ export const SNAPSHOT_NODES_PER_SLICE = 2000;
  */
 export const DEFAULT_V2_QUOTA_BYTES = memoryShare(1 / 8, 1536 * 1024 * 1024);
 /** Size of the events kept for v2 watches. */
-export const V2_HISTORY_BYTES = memoryShare(1 / 32, 256 * 1024 * 1024);
+export let V2_HISTORY_BYTES = memoryShare(1 / 32, 256 * 1024 * 1024);
 /** Size of one v2 value as JSON: its event and its response hold it twice each. */
 export const MAX_V2_VALUE_BYTES = memoryShare(1 / 96);
 /** v2 keys with a TTL are expired at this pace (etcd's SYNC). */
@@ -225,11 +225,46 @@ export const REPORT_RETRY_MS = 200;
 /** How long peers must call a member a duplicate before it exits. They notice a restart within two polls. */
 export const DUPLICATE_EXIT_MS = 4 * REPORT_POLL_MS;
 /** The digests after this many of the latest entries are remembered, for peers that lag. */
-export const DIGEST_ENTRIES = 32_768;
+export let DIGEST_ENTRIES = 32_768;
 
 /** While the store is cold, the records that this many entries will read are fetched together. */
-export const PREFETCHED_ENTRIES = 256;
+export let PREFETCHED_ENTRIES = 256;
 /** A txn with more comparisons and operations than this is checked for cold pages even if the store seems cached. */
-export const NARROW_TXN_OPS = 16;
+export let NARROW_TXN_OPS = 16;
 /** Then apply reads on its own thread, so that a leader whose disk hangs falls silent and is replaced. */
 export const MAX_FETCH_WAIT_MS = 3000;
+
+/** Messages that wait for the check of a history. The sender repeats those that are dropped. */
+export let MAX_HELD_MESSAGES = 64;
+/** The terms whose first index a member remembers. */
+export let MAX_TERM_STARTS = 10_000;
+/** A prefix quota does not predict a compare over more keys, because it would hold up the member. */
+export let MAX_PREDICTED_KEYS = 1000;
+
+tunable({ MAX_PENDING_PROPOSALS }, (value) => (MAX_PENDING_PROPOSALS = value));
+tunable({ MAX_BATCH_ENTRIES }, (value) => (MAX_BATCH_ENTRIES = value));
+tunable({ MAX_BATCH_BYTES }, (value) => (MAX_BATCH_BYTES = value));
+tunable({ MAX_APPLY_LAG_ENTRIES }, (value) => (MAX_APPLY_LAG_ENTRIES = value));
+tunable({ MAX_ROUNDS_IN_FLIGHT }, (value) => (MAX_ROUNDS_IN_FLIGHT = value));
+tunable({ APPLY_SLICE_MS }, (value) => (APPLY_SLICE_MS = value));
+tunable({ MAX_UNCOMMITTED_BYTES }, (value) => (MAX_UNCOMMITTED_BYTES = value));
+tunable({ BUSY_STORE_BYTES }, (value) => (BUSY_STORE_BYTES = value));
+tunable({ MAX_WAITING_REQUESTS }, (value) => (MAX_WAITING_REQUESTS = value));
+tunable({ MAX_WAITING_REQUEST_BYTES }, (value) => (MAX_WAITING_REQUEST_BYTES = value));
+tunable({ PACED_UNAPPLIED_BYTES }, (value) => (PACED_UNAPPLIED_BYTES = value));
+tunable({ MAX_UNAPPLIED_BYTES }, (value) => (MAX_UNAPPLIED_BYTES = value));
+tunable({ SNAPSHOT_LOG_BYTES }, (value) => (SNAPSHOT_LOG_BYTES = value));
+tunable({ MAX_SNAPSHOT_LOG_BYTES }, (value) => (MAX_SNAPSHOT_LOG_BYTES = value));
+tunable({ CATCH_UP_BYTES }, (value) => (CATCH_UP_BYTES = value));
+tunable({ RECORD_CACHE_BYTES }, (value) => (RECORD_CACHE_BYTES = value));
+tunable({ LOG_HOLD_BYTES }, (value) => (LOG_HOLD_BYTES = value));
+tunable({ SNAPSHOT_NODES_PER_SLICE }, (value) => (SNAPSHOT_NODES_PER_SLICE = value));
+tunable({ V2_HISTORY_BYTES }, (value) => (V2_HISTORY_BYTES = value));
+tunable({ DIGEST_ENTRIES }, (value) => (DIGEST_ENTRIES = value));
+tunable({ PREFETCHED_ENTRIES }, (value) => (PREFETCHED_ENTRIES = value));
+tunable({ NARROW_TXN_OPS }, (value) => (NARROW_TXN_OPS = value));
+tunable({ MAX_HELD_MESSAGES }, (value) => (MAX_HELD_MESSAGES = value));
+tunable({ MAX_TERM_STARTS }, (value) => (MAX_TERM_STARTS = value));
+tunable({ MAX_PREDICTED_KEYS }, (value) => (MAX_PREDICTED_KEYS = value));
+for (const name of ['appendBytes', 'windowAppends', 'windowBytes', 'applyBytes'] as const)
+  tunable({ [name]: RAFT_LIMITS[name] }, (value) => (RAFT_LIMITS[name] = value));

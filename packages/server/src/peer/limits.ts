@@ -1,5 +1,5 @@
 // Limits and timeouts of the peer transport.
-import { assert } from '@quorate/base';
+import { assert, tunable } from '@quorate/base';
 import { RAFT_LIMITS } from '../member/limits.ts';
 
 /**
@@ -18,17 +18,17 @@ export const REDIAL_MAX_MS = 500;
 export const DIAL_TIMEOUT_MS = 5000;
 
 /** Messages queued for a stream under backpressure. */
-export const STREAM_QUEUE_MESSAGES = 4096;
+export let STREAM_QUEUE_MESSAGES = 4096;
 /** Total payload of those messages. */
 export const STREAM_QUEUE_BYTES = 64 * 1024 * 1024;
 /** Bytes encoded for one write to a stream. */
-export const STREAM_BATCH_BYTES = 1024 * 1024;
+export let STREAM_BATCH_BYTES = 1024 * 1024;
 /** Larger messages are written in pieces, so that the socket holds no second copy of them. */
-export const STREAM_PIECE_BYTES = 2 * STREAM_BATCH_BYTES;
+export let STREAM_PIECE_BYTES = 2 * STREAM_BATCH_BYTES;
 
 /** Concurrent POSTs to one peer, and the messages queued for them. */
-export const PIPELINE_CONNECTIONS = 4;
-export const PIPELINE_QUEUE_MESSAGES = 64;
+export let PIPELINE_CONNECTIONS = 4;
+export let PIPELINE_QUEUE_MESSAGES = 64;
 /** Total payload of the queued messages. */
 export const PIPELINE_QUEUE_BYTES = 16 * 1024 * 1024;
 /** A POST fails after this long without progress. */
@@ -41,7 +41,7 @@ export const MAX_SNAPSHOT_MESSAGE_BYTES = 4 * 1024 * 1024 * 1024;
 /** Entries in one append message. */
 export const MAX_MESSAGE_ENTRIES = 1024 * 1024;
 /** Idle connections kept for each peer URL. */
-export const MAX_IDLE_CONNECTIONS = 64;
+export let MAX_IDLE_CONNECTIONS = 64;
 /** Largest buffered response. */
 export const MAX_ANSWER_BYTES = 4 * 1024 * 1024;
 /** Largest response that lists the keys of a lease. */
@@ -82,10 +82,10 @@ export const SNAPSHOT_STORED_PER_MS = 4096;
 /** The connection is idle during that wait, so TCP keep-alive detects a dead host. */
 export const SNAPSHOT_KEEP_ALIVE_MS = 5000;
 /** Concurrent snapshots sent by the leader, and concurrent snapshot downloads served. */
-export const MAX_SNAPSHOTS_SENDING = 2;
+export let MAX_SNAPSHOTS_SENDING = 2;
 export const MAX_SNAPSHOT_DOWNLOADS = 1;
 /** Size of one read from the store. */
-export const SNAPSHOT_CHUNK_BYTES = 256 * 1024;
+export let SNAPSHOT_CHUNK_BYTES = 256 * 1024;
 
 /** How long `/downgrade/enabled` waits for a read index before it responds from local state. */
 export const QUORUM_WAIT_MS = 500;
@@ -107,3 +107,25 @@ assert(PROBE_INTERVAL_MS + SWEEP_MS < IDLE_CONNECTION_MS, 'probes keep a connect
 export const HASH_PROBE_TIMEOUT_MS = 1000;
 /** The slowest hash rate that timeouts allow for: a quarter of an idle member's. */
 export const HASH_BYTES_PER_MS = 32 * 1024;
+
+/** The first buffer for frames is small, because one entry in the Raft log keeps its whole buffer alive. */
+export let MIN_FRAME_BUFFER_BYTES = 1024;
+/** How much is allocated for the announced part of a frame that has not arrived. */
+export let MAX_ANNOUNCED_BYTES = 2 * 1024 * 1024;
+/** Size of one read from a stream. */
+export let STREAM_READ_BYTES = 64 * 1024;
+/** Renewals of a batch that are retried singly. Each takes a connection, so more of them are sent as a batch again. */
+export let MAX_SINGLE_RETRIES = 32;
+
+tunable({ STREAM_BATCH_BYTES }, (value) => (STREAM_BATCH_BYTES = value));
+tunable({ STREAM_PIECE_BYTES }, (value) => (STREAM_PIECE_BYTES = value));
+tunable({ PIPELINE_CONNECTIONS }, (value) => (PIPELINE_CONNECTIONS = value));
+tunable({ MAX_IDLE_CONNECTIONS }, (value) => (MAX_IDLE_CONNECTIONS = value));
+tunable({ MAX_SNAPSHOTS_SENDING }, (value) => (MAX_SNAPSHOTS_SENDING = value));
+tunable({ SNAPSHOT_CHUNK_BYTES }, (value) => (SNAPSHOT_CHUNK_BYTES = value));
+tunable({ MIN_FRAME_BUFFER_BYTES }, (value) => (MIN_FRAME_BUFFER_BYTES = value));
+tunable({ MAX_ANNOUNCED_BYTES }, (value) => (MAX_ANNOUNCED_BYTES = value));
+tunable({ STREAM_READ_BYTES }, (value) => (STREAM_READ_BYTES = value));
+tunable({ MAX_SINGLE_RETRIES }, (value) => (MAX_SINGLE_RETRIES = value));
+tunable({ STREAM_QUEUE_MESSAGES }, (value) => (STREAM_QUEUE_MESSAGES = value));
+tunable({ PIPELINE_QUEUE_MESSAGES }, (value) => (PIPELINE_QUEUE_MESSAGES = value));

@@ -6,6 +6,7 @@ import type { Member } from '@quorate/server';
 import { tryElsewhere } from '@quorate/server/internal';
 import { toPlain } from '../drawn/messages.ts';
 import type { Call } from '../model/model.ts';
+import type { LeaseCheck } from './checkers/raft/reads.ts';
 import type { Draw } from './draw.ts';
 import { type Operation, writtenValues } from './history.ts';
 import { LOGIN_ERRORS, type SimClient } from './sim-client.ts';
@@ -130,9 +131,7 @@ export class ClientCalls {
 
   /** An answer leaves the member; it says nothing if the power has gone meanwhile. */
   isAlive(asked: ClientCall, life: number): boolean {
-    return (
-      !asked.node.disk.crashed && asked.node.clock.life === life && asked.operation.outcome === 'pending'
-    );
+    return !asked.node.disk.crashed && asked.node.life === life && asked.operation.outcome === 'pending';
   }
 
   fail(asked: ClientCall, error: unknown): void {
@@ -170,22 +169,22 @@ export class ClientCalls {
   }
 
   /** Like `call`, for a request about a lease that only a confirmed leader may serve. */
-  callLeader<Request extends { readonly ID: bigint }, Result>(
+  callLeader<Request extends { readonly ID: bigint }, Result extends { readonly TTL: number }>(
     asked: ClientCall,
     method: MethodInfo<Request, Result>,
     request: Request,
     done: (response: Result) => void,
   ): void {
-    let check: (() => void) | undefined;
+    let check: LeaseCheck | undefined;
     const respond = (outcome: Result | EtcdError): void => {
       if (outcome instanceof EtcdError) this.fail(asked, outcome);
       else {
-        check?.();
+        check?.({ isRenewed: method.path === services.Lease.LeaseKeepAlive.path && outcome.TTL > 0 });
         done(outcome);
       }
     };
     this.dispatch(asked, method, request, respond, () => {
-      check = this.#world.readChecker(asked.node)?.leaseRequest(request.ID);
+      check = this.#world.leaseRequestArrived(asked.node, request.ID);
     });
   }
 
@@ -213,7 +212,7 @@ export class ClientCalls {
       isRepeatable: REPEATABLE.has(method),
       arrived: (connection) => {
         asked.node = connection.node;
-        if (exchange) exchange.arrivedIndex = asked.node.member!.appliedIndex();
+        if (exchange) exchange.arrivedIndex = asked.node.member?.appliedIndex() ?? 0;
         quota.measure(asked.node);
         if (operation.values.length > 0) acknowledged = order.arrived(connection, operation);
         arrived?.();

@@ -364,7 +364,7 @@ export class Clients {
     const { member } = node;
     if (member === undefined || this.#probed.has(member)) return;
     this.#probed.add(member);
-    const life = node.clock.life;
+    const life = node.life;
     this.#world.onNode(node, () => {
       const request = op('put', put(`probe/${node.name}`, `probe${number}`));
       member.propose(
@@ -372,7 +372,7 @@ export class Clients {
         {
           cancelled: false,
           done: () => {
-            if (node.clock.life === life && !node.disk.crashed) done();
+            if (node.life === life && !node.disk.crashed) done();
           },
           failed: () => this.#probed.delete(member),
         },

@@ -10,6 +10,7 @@ import type { World } from './world.ts';
 
 const TOO_MANY_REQUESTS = 429;
 const WATCHER_CLEARED = 400;
+const INDEX_CLEARED = 401;
 const WATCH_MS = 3000;
 
 const indexOf = (response: SimResponse): number => Number(response.getHeader('x-etcd-index'));
@@ -35,7 +36,7 @@ export function sendDrawnV2(
       return asked.settle('ok', 'watching');
     }
     const { clock } = node;
-    const { life } = clock;
+    const { life } = node;
     const exchange = model.sent({ method: 'v2', request, user: '' });
     const arrivedMs = clock.nowMs();
     exchange.arrivedIndex = member.appliedIndex();
@@ -60,10 +61,12 @@ export function sendDrawnV2(
 /** A watch that is still open must have had every event that its member has applied. One that has ended must have had the first of them. */
 function follow(world: World, node: SimNode, request: V2Call, response: SimResponse): void {
   const model = world.model!;
+  const { life } = node;
+  const member = node.member!;
   const judge = (): void => {
     const { body, headersSent, writableEnded } = response;
-    const appliedIndex = model.replay.indexOf(node.member!.appliedIndex());
-    const isOpen = node.isUp && !writableEnded;
+    const appliedIndex = model.replay.indexOf(member.appliedIndex());
+    const isOpen = node.isUp && node.life === life && !writableEnded;
     response.destroy();
     if (!headersSent || isUnmodelled(response)) return;
     // An event in the history keeps the TTL that some member gave it earlier.
@@ -73,7 +76,14 @@ function follow(world: World, node: SimNode, request: V2Call, response: SimRespo
       .slice(0, -1)
       .map((line) => parseV2Body(line, times));
     // A member that installs a snapshot may end its watches with this error.
-    if (node.member!.isReplaced && events.at(-1)?.['errorCode'] === WATCHER_CLEARED) events.pop();
+    if (member.isReplaced && events.at(-1)?.['errorCode'] === WATCHER_CLEARED) events.pop();
+    // The model's history has no limit on its bytes.
+    if (
+      'V2_HISTORY_BYTES' in world.settings.smallLimits &&
+      request.since &&
+      events[0]?.['errorCode'] === INDEX_CLEARED
+    )
+      return;
     model.afterApply(node, () => {
       const due = v2Events(model.replay.states[appliedIndex]!.v2, request, indexOf(response));
       const problem = difference(isOpen ? due : due.slice(0, events.length), events);

@@ -1,5 +1,6 @@
 // Deliberate bugs that the simulator must catch. Each replaces one piece of text in a bundle of the build. A text that
 // is no longer found fails too, so that the list stays current.
+
 import { ADMISSION_MUTATIONS } from './admission-mutations.ts';
 import { API_MUTATIONS } from './api-mutations.ts';
 import { HEAL_MUTATIONS } from './healing/mutations.ts';
@@ -8,6 +9,7 @@ import type { Profile } from './profiles.ts';
 import { RAFT_MUTATIONS } from './raft-mutations.ts';
 import type { GivenSettings } from './settings.ts';
 import { STEP_MUTATIONS } from './step-mutations.ts';
+import { THRESHOLD_MUTATIONS } from './threshold-mutations.ts';
 
 export interface Mutation {
   readonly name: string;
@@ -15,8 +17,8 @@ export interface Mutation {
   readonly file: string;
   readonly find: string;
   readonly replace: string;
-  /** The search for a seed tries those of this profile. */
-  readonly profile: Profile;
+  /** The search for a seed tries those of this profile. With `any`, it tries CI's fixed seeds, and gives them no settings. */
+  readonly profile: Profile | 'any';
   /** For a bug that those seeds rarely catch: settings under which most seeds do, and how many the search tries. */
   readonly provoke?: { readonly seeds: number; readonly settings: GivenSettings };
 }
@@ -25,6 +27,7 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   ...RAFT_MUTATIONS,
   ...ADMISSION_MUTATIONS,
   ...STEP_MUTATIONS,
+  ...THRESHOLD_MUTATIONS,
   ...HEAL_MUTATIONS,
   {
     name: 'a watch ignores prev_kv',
@@ -425,7 +428,9 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
 
 /** Its recorded seed then survives a change to the request generator, and a checker other than the model has to catch it. */
 function withoutDrawnRequests(mutation: Mutation): Mutation {
-  const { profile, provoke = { seeds: 100, settings: { profile } } } = mutation;
+  const { profile } = mutation;
+  if (profile === 'any') return mutation;
+  const { provoke = { seeds: 100, settings: { profile } } } = mutation;
   return { ...mutation, provoke: { ...provoke, settings: { ...provoke.settings, drawnShare: 0 } } };
 }
 

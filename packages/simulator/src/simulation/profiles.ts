@@ -16,22 +16,27 @@ const tinyAppends = (draw: Draw): Focus => ({
 });
 
 /** Limits that a few dozen small requests reach. Reads take no virtual time, so only a budget of none is ever spent. */
-export function smallLimits(draw: Draw): RunSettings['limits'] {
+export function smallQueues(draw: Draw): RunSettings['limits'] {
+  const maxQueuedRequests = draw.pick([8, 16]);
+  const windowUnits = draw.pick([2, 4, 8]);
   return {
-    queuedRequests: draw.pick([8, 16]),
-    queuedLogins: 4,
-    windowUnits: draw.pick([2, 4, 8]),
+    maxQueuedRequests,
+    MAX_WAITING_HASHES: 4,
+    initialWindowUnits: windowUnits,
+    minWindowUnits: windowUnits,
+    smallestWindowUnits: windowUnits,
+    probeUnits: windowUnits,
     spareUnits: draw.pick([1, 4]),
     readTurnMs: 0,
-    pacedBytes: 0,
-    unscreenedBytes: 600,
-    waitingBytes: draw.pick([1500, 20_000]),
+    PACED_UNAPPLIED_BYTES: 0,
+    maxUnscreenedBytes: 600,
+    maxWaitingRequestBytes: draw.pick([1500, 20_000]),
   };
 }
 
 /** Full queues, on a network that keeps the order of forwarded writes. */
 const saturated = (draw: Draw): Focus => ({
-  limits: smallLimits(draw),
+  limits: smallQueues(draw),
   prefixQuotaKeys: 15,
   deleteStepKeys: 1,
   networkMinMs: 0.1,

@@ -1,9 +1,11 @@
 // What a run is made of besides its seed. Drawn from the seed (swarm testing: each seed leaves most kinds of trouble out,
 // so that some are quiet, some have one trouble in abundance, and some are storms), or given in part by hand.
-import type { Probes } from '@quorate/base';
+import type { LimitValues } from '@quorate/base';
 import { Draw } from './draw.ts';
 import type { Moment } from './moments.ts';
-import { drawProfile, type Profile, profileOf, smallLimits } from './profiles.ts';
+import { drawProfile, type Profile, profileOf, smallQueues } from './profiles.ts';
+import { TURN_MS } from './scheduler.ts';
+import { drawLimits, SIMULATED_LIMITS } from './small-limits.ts';
 
 /** Kinds of faults, each with its weight among the others; 0 leaves it out. */
 export interface FaultWeights {
@@ -147,7 +149,15 @@ export interface RunSettings {
   /** Append messages in flight to a follower; 0: the product's limit. */
   readonly inflightAppends: number;
   /** The limits of queues and windows that differ from the product's. */
-  readonly limits: Probes['limits'];
+  readonly limits: LimitValues;
+  /** The other limits that differ; see `small-limits.ts`. */
+  readonly smallLimits: LimitValues;
+  /** How long deferred work waits for the next turn of the event loop. */
+  readonly turnMs: number;
+  /** Whether the backend often takes only a part of a compaction's batch, as LMDB's does. */
+  readonly partialRemovals: boolean;
+  /** Watches of an unused key that the first watcher keeps on its stream. */
+  readonly idleWatches: number;
   /** The prefix quota on the keys that floods write; 0: none. */
   readonly prefixQuotaKeys: number;
   /** Clocks run at rates between 1 − drift and 1 + drift. */
@@ -283,6 +293,20 @@ function drawPhases(seed: number, busyMs: number): Pick<SimSettings, 'durationMs
   return { durationMs: restMs === 0 ? busyMs : bursts * (burstMs + restMs), burstMs, restMs };
 }
 
+/** The product's own limits, on an idle machine. */
+export const FULL_SIZE = { smallLimits: {}, turnMs: TURN_MS, partialRemovals: false, idleWatches: 0 };
+
+/** What makes a small run take the paths of a huge cluster. */
+function drawThresholds(seed: number): Pick<SimSettings, keyof typeof FULL_SIZE> {
+  const draw = new Draw(seed, 'thresholds');
+  return {
+    turnMs: draw.pick([TURN_MS, 0.5]),
+    partialRemovals: draw.chance(0.7),
+    idleWatches: draw.pick([0, 3, 150]),
+    smallLimits: drawLimits(seed, SIMULATED_LIMITS, draw.pick([0.05, 0.2, 0.5, 0.8])),
+  };
+}
+
 /** The settings of the `mixed` profile. */
 function drawMixed(seed: number): SimSettings {
   const draw = new Draw(seed, 'settings');
@@ -314,7 +338,8 @@ function drawMixed(seed: number): SimSettings {
     snapshotStallMs: 0,
     appendBytes: 0,
     inflightAppends: 0,
-    limits: load.chance(0.3) ? smallLimits(load) : {},
+    limits: load.chance(0.3) ? smallQueues(load) : {},
+    ...FULL_SIZE,
     prefixQuotaKeys: load.pick([0, 0, 15]),
     clockDrift: draw.pick([0, 0, 0.01]),
     leaseCheckpointIntervalMs: draw.pick([2000, 10_000, 300_000]),
@@ -386,10 +411,11 @@ export function drawSettings(seed: number, given: GivenSettings = {}): SimSettin
   // Compaction cannot reclaim the space of users and roles, so they would fill a tiny quota for good.
   const hasQuota = (given.quotaBytes ?? drawn.quotaBytes) > 0;
   // Regressions give such settings, so their recorded seeds keep their timelines.
-  const isAged =
-    seed % AGED_ONE_IN === 0 && !isScripted && !(given.profile || given.selfHeal || given.runbook);
+  const isRecorded = isScripted || given.profile !== undefined;
+  const isAged = seed % AGED_ONE_IN === 0 && !(isRecorded || given.selfHeal || given.runbook);
   return {
     ...drawn,
+    ...(isRecorded ? {} : drawThresholds(seed)),
     ...(isAged ? { startsBelow: seed % 2 === 1 ? 2 ** 31 : 2 ** 32 } : {}),
     ...(isScripted || hasQuota ? { tenants: 0 } : {}),
     ...(isScripted ? { drawnShare: 0 } : {}),

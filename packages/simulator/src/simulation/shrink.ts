@@ -1,4 +1,4 @@
-// Makes a failure smaller: leaves out rests, kinds of faults and operations, clients, time and single faults, as long as the
+// Makes a failure smaller: leaves out small limits, rests, kinds of faults and operations, clients, time and single faults, as long as the
 // same checker still complains.
 import { drawSettings, type GivenSettings, type SimSettings } from './settings.ts';
 import { simulate } from './simulate.ts';
@@ -52,6 +52,9 @@ export async function shrink(
     await attempt({ restMs: 0, durationMs: busyMs });
   }
   await cut();
+  await leaveOut(Object.entries(settings.smallLimits), (kept) =>
+    attempt({ smallLimits: Object.fromEntries(kept) }),
+  );
   await attempt({ watchers: 0 });
   for (const kind of Object.keys(settings.faults) as (keyof SimSettings['faults'])[]) {
     if (settings.faults[kind] > 0) await attempt({ faults: { ...settings.faults, [kind]: 0 } });
@@ -69,23 +72,30 @@ export async function shrink(
   await cut();
   return { settings, result, runs };
 
-  /** Halves first, then quarters, down to single faults: most of many are of no importance. */
   async function leaveOutFaults(): Promise<void> {
     const struck = [...result.counts].reduce(
       (sum, [name, count]) => sum + (name.startsWith('fault ') ? count : 0),
       0,
     );
     const skipped = new Set(settings.skipFaults);
-    let left = Array.from({ length: struck + skipped.size }, (_, number) => number).filter(
+    const left = Array.from({ length: struck + skipped.size }, (_, number) => number).filter(
       (number) => !skipped.has(number),
     );
-    for (let size = left.length; size >= 1; size = Math.floor(size / 2)) {
-      for (let at = 0; at < left.length; ) {
-        const part = left.slice(at, at + size);
-        if (await attempt({ skipFaults: [...settings.skipFaults, ...part] })) {
-          left = left.filter((number) => !part.includes(number));
-        } else at += size;
-      }
+    await leaveOut(left, (_, part) => attempt({ skipFaults: [...settings.skipFaults, ...part] }));
+  }
+}
+
+/** Tries without all items, then without halves and quarters, down to single items: most of many are of no importance. */
+async function leaveOut<Item>(
+  items: readonly Item[],
+  stillFails: (kept: Item[], part: Item[]) => Promise<boolean>,
+): Promise<void> {
+  let left = items;
+  for (let size = left.length; size >= 1; size = Math.floor(size / 2)) {
+    for (let at = 0; at < left.length; ) {
+      const kept = left.toSpliced(at, size);
+      if (await stillFails(kept, left.slice(at, at + size))) left = kept;
+      else at += size;
     }
   }
 }

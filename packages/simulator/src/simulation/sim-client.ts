@@ -73,7 +73,7 @@ export class SimClient {
 
   /** Undefined if the member's client port is closed. */
   connect(node: SimNode): Connection | undefined {
-    if (!node.isUp || node.router === undefined) return undefined;
+    if (node.router === undefined || node.disk.crashed) return undefined;
     const current = this.#connections.get(node);
     if (current?.isOpen !== true || current.isDraining) {
       const tlsCommonName = this.kind.credentials === 'certificate' ? (this.kind.user ?? 'root') : undefined;

@@ -15,11 +15,18 @@ export class SimClock implements Clock, EventOwner {
   #latestOffsetMs = 0;
   #earliestOffsetMs = 0;
   readonly #scheduler: Scheduler;
+  readonly #turnMs: number;
   readonly #uptimeMs: number;
   /** The wall clock when `nowMs` was 0. */
   readonly #wallStartMs: number;
 
-  constructor(scheduler: Scheduler, rate: number, { uptimeMs, wallMs }: Age = NEW_CLUSTER) {
+  constructor(
+    scheduler: Scheduler,
+    rate: number,
+    { uptimeMs, wallMs }: Age = NEW_CLUSTER,
+    turnMs: number = TURN_MS,
+  ) {
+    this.#turnMs = turnMs;
     this.#uptimeMs = uptimeMs;
     this.#wallStartMs = wallMs - uptimeMs;
     this.#scheduler = scheduler;
@@ -71,7 +78,7 @@ export class SimClock implements Clock, EventOwner {
   }
 
   defer(fn: () => void): void {
-    this.#scheduler.at(this.worldMs + TURN_MS, this, fn);
+    this.#scheduler.at(this.worldMs + this.#turnMs, this, fn);
   }
 
   /** The machine's process does nothing else for so long (world time). */

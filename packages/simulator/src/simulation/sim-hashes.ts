@@ -16,10 +16,10 @@ export function askHash(
   revision: number,
 ): Promise<HashAnswer> {
   const { network } = world;
-  const { life } = node.clock;
+  const { life } = node;
   return new Promise((resolve) => {
     const answered = (answer: HashAnswer): void => {
-      if (node.clock.life === life) resolve(answer);
+      if (node.life === life) resolve(answer);
     };
     node.clock.setTimer(ANSWER_TIMEOUT_MS, () => answered({ kind: 'failed', error: 'timeout' }));
     const index = machineAt(url);
@@ -27,9 +27,9 @@ export function askHash(
     if (target === undefined) return answered({ kind: 'failed', error: 'nobody there' });
     network.carry(node.index, target.index, node.clock.worldMs, QUESTION, () => {
       world.onNode(target, () => {
-        const targetLife = target.clock.life;
+        const targetLife = target.life;
         void hashAt(target, revision, url).then((answer) => {
-          if (target.clock.life !== targetLife || target.disk.crashed) return;
+          if (target.life !== targetLife || target.disk.crashed) return;
           network.carry(target.index, node.index, target.clock.worldMs, QUESTION, () => {
             world.onNode(node, () => answered(answer));
           });

@@ -51,9 +51,9 @@ export class SimInquirer implements ClusterInquirer {
   ): Promise<T | undefined> {
     const { network } = this.#world;
     const node = this.#node;
-    const { life } = node.clock;
+    const { life } = node;
     const settle = (resolve: (answer: T | undefined) => void, answer: T): void => {
-      if (node.clock.life === life) resolve(answer);
+      if (node.life === life) resolve(answer);
     };
     return new Promise<T | undefined>((resolve) => {
       node.clock.setTimer(timeoutMs, () => resolve(undefined));

@@ -21,6 +21,7 @@ import {
   withFlagDefaults,
 } from '@quorate/server/internal';
 import {
+  type Backend,
   type BackendOptions,
   MemoryBackend,
   type MemoryBackendOptions,
@@ -69,6 +70,8 @@ export interface NodeWorld extends InquirerWorld {
   started(node: SimNode): void;
   /** The process ends, and its machine says so to whoever is connected. */
   connectionsBroke(node: SimNode): void;
+  /** Its member has stopped to install a snapshot. The process and its client connections go on. */
+  retired?(node: SimNode): void;
   /** The process is gone, for whatever reason. */
   wentDown(node: SimNode): void;
   /** The process has ended by itself, or could not start. */
@@ -121,7 +124,9 @@ export class SimNode {
   timing = { heartbeatIntervalMs: 0, electionTimeoutMs: 0 };
   /** What its metrics say about the fair queues. */
   heldBack: Parameters<ReturnType<typeof createMetrics>['bindQueues']>[0] | undefined;
-  /** Starts so far. */
+  /** Changes when its member ends: with the process, or to install a snapshot. */
+  life = 0;
+  /** Starts of the process so far. */
   starts = 0;
   /** World time of the last start that worked. */
   upSinceMs = 0;
@@ -148,6 +153,8 @@ export class SimNode {
   /** A store that came with a leader's snapshot, durable, to be taken once the log names the snapshot. */
   #staged: DiskImage['staged'];
   #replaced = false;
+  /** Opens the next instance in this process. Undefined under a supervisor, which starts the node again instead. */
+  #reopen: ((previous: RunningInstance) => void) | undefined;
 
   constructor(index: number, world: NodeWorld) {
     const { seed, settings, scheduler } = world;
@@ -157,7 +164,12 @@ export class SimNode {
     this.name = `m${index}`;
     this.url = addressOf(index);
     const draw = new Draw(seed, 'node', index);
-    this.clock = new SimClock(scheduler, 1 + settings.clockDrift * draw.between(-1, 1), ageOf(world));
+    this.clock = new SimClock(
+      scheduler,
+      1 + settings.clockDrift * draw.between(-1, 1),
+      ageOf(world),
+      settings.turnMs,
+    );
     this.#diskDraw = new Draw(seed, 'disk', index);
     this.disk = this.#emptyDisk();
   }
@@ -262,23 +274,27 @@ export class SimNode {
         this.#world.unsettled();
       },
     };
-    RunningInstance.open({ ...shared, config }, events, undefined).then(
-      (instance) => {
-        if (!current()) return;
-        const { member } = instance;
-        instance.serve(events.signal).catch(events.onFatal);
-        this.instance = instance;
-        this.member = member;
-        slowDownSlicedWrites(member, this.clock);
-        this.memberId = member.memberId;
-        this.state = 'up';
-        this.upSinceMs = this.clock.worldMs;
-        this.#world.started(this);
-      },
-      (error: unknown) => {
-        if (current() && !this.disk.crashed) this.#end(error);
-      },
-    );
+    const open = (previous: RunningInstance | undefined): void => {
+      RunningInstance.open({ ...shared, config }, events, previous).then(
+        (instance) => {
+          if (!current()) return;
+          const { member } = instance;
+          instance.serve(events.signal).catch(events.onFatal);
+          this.instance = instance;
+          this.member = member;
+          slowDownSlicedWrites(member, this.clock);
+          this.memberId = member.memberId;
+          this.state = 'up';
+          this.upSinceMs = this.clock.worldMs;
+          this.#world.started(this);
+        },
+        (error: unknown) => {
+          if (current() && !this.disk.crashed) this.#end(error);
+        },
+      );
+    };
+    this.#reopen = supervision === undefined ? open : undefined;
+    open(undefined);
   }
 
   /** The store as the last process left it. */
@@ -293,6 +309,12 @@ export class SimNode {
         this.clock.setTimer(draw.exponential(MEAN_FETCH_MS), finish),
       ).evict(Number.POSITIVE_INFINITY);
     }
+    if (settings.partialRemovals)
+      limitRemovals(
+        this.#backend,
+        this.clock,
+        new Draw(this.#world.seed, `removals of ${this.name}`, this.life),
+      );
     keepFigures(this.#backend, this.clock);
     log.attach(this.#backend, this.name);
     return this.#backend;
@@ -306,7 +328,8 @@ export class SimNode {
     } else if (this.fatal !== undefined && this.state !== 'down') this.#end(this.fatal);
     else if (this.#replaced) {
       this.#replaced = false;
-      this.stop();
+      if (this.#reopen === undefined) this.stop();
+      else this.#replace(this.#reopen);
     }
   }
 
@@ -351,17 +374,36 @@ export class SimNode {
 
   /** Stops gracefully; `down` once it has. */
   stop(): void {
+    this.#stopInstance('stop', () => this.kill());
+  }
+
+  /** As the product's supervisor does: the client ports stay open, and hold calls and streams for the next instance. */
+  #replace(reopen: (previous: RunningInstance) => void): void {
+    this.#stopInstance('retire', (previous) => {
+      this.#world.connectionsBroke(this);
+      this.#forgetMember();
+      this.state = 'starting';
+      this.heard.clear();
+      this.#world.retired?.(this);
+      reopen(previous);
+    });
+  }
+
+  #stopInstance(how: 'stop' | 'retire', stopped: (instance: RunningInstance) => void): void {
     if (!this.isUp) return;
     this.state = 'stopping';
-    const life = this.clock.life;
-    const ended = (): void => {
-      if (life !== this.clock.life) return;
-      this.kill();
-    };
-    (this.instance as RunningInstance).stop().then(ended, (error: unknown) => {
-      if (life !== this.clock.life || this.disk.crashed) return;
-      this.#end(error);
-    });
+    const { life } = this;
+    const instance = this.instance as RunningInstance;
+    instance[how]().then(
+      () => {
+        if (life !== this.life) return;
+        if (this.disk.crashed) this.kill();
+        else stopped(instance);
+      },
+      (error: unknown) => {
+        if (life === this.life && !this.disk.crashed) this.#end(error);
+      },
+    );
   }
 
   /** What a power loss leaves of the disk is decided now. */
@@ -378,14 +420,19 @@ export class SimNode {
   #reset(): void {
     this.clock.kill();
     this.state = 'down';
-    this.instance = undefined;
     this.router = undefined;
-    this.member = undefined;
-    this.receiver = undefined;
+    this.#forgetMember();
     this.fatal = undefined;
     this.#replaced = false;
     this.failedLives = this.diskErrors > 0 ? this.failedLives + 1 : 0;
     this.#world.wentDown(this);
+  }
+
+  #forgetMember(): void {
+    this.life++;
+    this.instance = undefined;
+    this.member = undefined;
+    this.receiver = undefined;
   }
 
   #syncMs(): number {
@@ -424,6 +471,12 @@ export class SimNode {
     };
     return { debug() {}, info: line('info'), warn: line('warn'), error: line('error') };
   }
+}
+
+/** LMDB's backend takes as many removals as fit its commit and its disk, which it measures in the background. */
+function limitRemovals(backend: Backend, clock: SimClock, draw: Draw): void {
+  backend.removalAllowance = () => draw.pick([0, 1, 2, 10, Number.POSITIVE_INFINITY]);
+  backend.prepareRemovals = (done) => clock.setTimer(draw.exponential(MEAN_FETCH_MS), done);
 }
 
 /** Longer than a slice of the apply loop. */

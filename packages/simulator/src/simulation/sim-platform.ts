@@ -42,13 +42,16 @@ export function simPlatform(
 
 function simPorts(node: SimNode): InstancePorts {
   const { life } = node.clock;
+  let hasClients = false;
   const close = (): void => {
-    if (node.clock.life === life) node.router = undefined;
+    if (hasClients && node.clock.life === life) node.router = undefined;
+    hasClients = false;
   };
   return {
     clientServers: [],
     open: async () => {},
     openToClients: async (http, router) => {
+      hasClients = true;
       if (node.clock.life === life) [node.http, node.router] = [http, router];
       return [];
     },

@@ -53,7 +53,7 @@ export class SimTransport implements PeerTransport {
     this.#world = world;
     this.#node = node;
     this.#receiver = receiver;
-    this.#life = node.clock.life;
+    this.#life = node.life;
     this.#remotes = remotes;
     for (const id of remotes) this.#peers.add(id);
     this.#dial();
@@ -79,7 +79,7 @@ export class SimTransport implements PeerTransport {
   }
 
   get #isDead(): boolean {
-    return this.#life !== this.#node.clock.life || this.#node.disk.crashed;
+    return this.#life !== this.#node.life || this.#node.disk.crashed;
   }
 
   send(messages: readonly Message[]): void {
@@ -327,11 +327,14 @@ export class SimTransport implements PeerTransport {
   }
 
   #askAboutLease<T>(leader: bigint, leaseId: bigint, put: Question<T>): Promise<T> {
+    const { member } = this.#node;
+    if (member !== undefined && member.appliedIndex() < member.committedIndex())
+      coverageMark('a follower whose apply lags forwards a lease request');
     const forwarding = this.#world.readChecker?.(this.#node)?.forwardLeaseRequest(leaseId);
     return this.#ask(leader, (target, resolve, reject) => {
       const check = this.#world.readChecker?.(target)?.leaseRequest(leaseId, forwarding);
       const respond = (response: T): void => {
-        check?.();
+        check?.({ isRenewed: typeof response === 'number' && response > 0 });
         forwarding?.served();
         resolve(response);
       };

@@ -1,5 +1,5 @@
 // One run: a seed in, a result out.
-import { type Probes, withProbes } from '@quorate/base';
+import { type LimitValues, withProbes } from '@quorate/base';
 import { ageCluster } from './aged-cluster.ts';
 import { HealWorld } from './healing/heal-world.ts';
 import { compareRunbook } from './healing/runbooks/compare.ts';
@@ -64,13 +64,14 @@ export async function simulate(
   }
 }
 
-function limitsOf({ appendBytes, inflightAppends, limits }: SimSettings): Probes['limits'] {
+function limitsOf({ appendBytes, inflightAppends, smallLimits, limits }: SimSettings): LimitValues {
   return {
-    appendBytes: appendBytes || undefined,
-    inflightAppends: inflightAppends || undefined,
-    reserveBytes: 16 * 1024,
+    ...(appendBytes > 0 && { appendBytes }),
+    ...(inflightAppends > 0 && { windowAppends: inflightAppends }),
+    MAX_RESERVE_BYTES: 16 * 1024,
     // The product's number depends on the machine's cores.
-    hashThreads: 1,
+    HASH_THREADS: 1,
+    ...smallLimits,
     ...limits,
   };
 }

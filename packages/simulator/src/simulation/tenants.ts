@@ -149,14 +149,14 @@ export class Tenants {
     const node = draw.pick(this.#world.nodes);
     if (this.#stopped || !node.isUp) return Promise.resolve(undefined);
     return new Promise((resolve) => {
-      const { life } = node.clock;
+      const { life } = node;
       this.#world.after(TIMEOUT_MS, () => resolve(undefined));
       this.#world.onNode(node, () => {
         if (node.member === undefined) return;
         arrive(
           node.member,
           (outcome) => {
-            if (node.clock.life === life && !node.disk.crashed) resolve(outcome);
+            if (node.life === life && !node.disk.crashed) resolve(outcome);
           },
           node,
         );

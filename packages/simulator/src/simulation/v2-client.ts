@@ -28,7 +28,7 @@ export class V2Client {
     done: (result: ApplyResult) => void,
   ) {
     this.#calls.deliver(asked, draw, (member) => {
-      const life = asked.node.clock.life;
+      const life = asked.node.life;
       member.propose(
         { ...op('v2', request), requester: member.auth.asRoot() },
         {

@@ -44,7 +44,7 @@ class V2Follower {
   /** Looks after the watch; called from time to time. */
   tend(): void {
     const node = this.#node;
-    if (node === undefined || !node.isUp || node.clock.life !== this.#life) {
+    if (node === undefined || !node.isUp || node.life !== this.#life) {
       this.#watcher = undefined;
       this.#begin(this.#draw.pick(this.#world.nodes));
       return;
@@ -68,7 +68,7 @@ class V2Follower {
 
   #begin(node: SimNode): void {
     this.#node = node;
-    this.#life = node.clock.life;
+    this.#life = node.life;
     const v2 = node.isUp ? node.member?.v2 : undefined;
     if (v2 === undefined) return;
     const { path, recursive } = this.judge;
@@ -77,7 +77,11 @@ class V2Follower {
       const watcher = v2.watch(path, recursive, this.#stream, this.judge.nextIndex);
       if (watcher instanceof V2Error) {
         this.#world.count('v2 watch refused');
-        this.judge.refused(watcher, v2.index);
+        this.judge.refused(
+          watcher,
+          v2.index,
+          'V2_HISTORY_BYTES' in this.#world.settings.smallLimits ? 1 : undefined,
+        );
         return;
       }
       this.#world.count('v2 watch begun');
@@ -89,7 +93,7 @@ class V2Follower {
 
   #read(): void {
     const node = this.#node;
-    if (node === undefined || node.disk.crashed || node.clock.life !== this.#life) return;
+    if (node === undefined || node.disk.crashed || node.life !== this.#life) return;
     if (this.#stalledUntilMs > this.#world.scheduler.nowMs) return;
     for (let event = this.#watcher?.take(); event !== undefined; event = this.#watcher?.take())
       this.judge.take(event);
@@ -124,7 +128,7 @@ export class V2Watchers {
   follow(node: SimNode): void {
     const v2 = node.member?.v2;
     if (v2 === undefined || this.#world.settings.v2Watchers === 0) return;
-    const { life } = node.clock;
+    const { life } = node;
     const all = v2.watch('/', true, true, Math.min(this.#log.last, v2.index) + 1);
     if (all instanceof V2Error) {
       this.#world.report(
@@ -134,7 +138,7 @@ export class V2Watchers {
       return;
     }
     const read = (): void => {
-      if (node.clock.life !== life || node.disk.crashed) return;
+      if (node.life !== life || node.disk.crashed) return;
       for (let event = all.take(); event !== undefined; event = all.take()) this.#log.note(node.name, event);
     };
     all.onReady = read;

@@ -16,18 +16,22 @@ import type { World } from './world.ts';
 
 const RETRY_MS = 300;
 const PROGRESS_REQUEST = WatchRequest.create({ progressRequest: {} });
+const IDLE_WATCH = watch('idle', '', 0);
 
 export class Watcher {
   readonly judge: WatchJudge;
   readonly #world: World;
   readonly #draw: Draw;
   readonly #client: SimClient;
+  /** They come first on each stream, so the ID of the judged watch is their number. */
+  readonly #idleWatches: number;
   #stream: { readonly node: SimNode; readonly call: OpenCall<WatchRequest> } | undefined;
   #streamToken: string | undefined;
 
   constructor(world: World, number: number) {
     this.#world = world;
     this.#draw = new Draw(world.seed, 'watcher', number);
+    this.#idleWatches = number === 0 ? world.settings.idleWatches : 0;
     const one = `e0000/k${this.#draw.whole(0, world.settings.keys - 1)}`;
     const [start, end] = this.#draw.pick<[string, string]>([
       ['e', 'f'],
@@ -69,11 +73,16 @@ export class Watcher {
     this.#close();
     this.#streamToken = this.#client.headers({})['token'];
     // A member that lags is asked for a future revision, and must hold the watch until then.
-    const call = this.#client.connect(node)?.open(services.Watch.Watch, watch(start, end, nextRevision), {
+    const requests = [
+      ...Array<WatchRequest>(this.#idleWatches).fill(IDLE_WATCH),
+      watch(start, end, nextRevision),
+    ];
+    const call = this.#client.connect(node)?.open(services.Watch.Watch, requests.shift()!, {
       headers: this.#client.headers({ requiresLeader: this.#draw.chance(0.5) }),
       respond: (outcome) =>
         outcome instanceof EtcdError ? this.#ended(node, outcome) : this.#take(node, outcome),
     });
+    for (const request of requests) call?.send(request);
     this.#stream = call && { node, call };
   }
 
@@ -98,10 +107,11 @@ export class Watcher {
 
   #take(
     node: SimNode,
-    { header, created, canceled, cancelReason, compactRevision, events }: WatchResponse,
+    { header, watchId, created, canceled, cancelReason, compactRevision, events }: WatchResponse,
   ): void {
     const { judge } = this;
     const revision = header?.revision ?? 0;
+    if (watchId >= 0 && watchId < this.#idleWatches) return;
     if (canceled) {
       this.#close();
       if (compactRevision > 0) judge.compacted(compactRevision, this.#world.compaction.asked);

@@ -16,7 +16,7 @@ import { OrderChecker } from './checkers/order.ts';
 import { backlogOf } from './checkers/queues.ts';
 import { hasAlarm, QuotaChecker } from './checkers/quota.ts';
 import { RaftChecker } from './checkers/raft/cluster.ts';
-import type { ReadChecker } from './checkers/raft/reads.ts';
+import type { Arrival, LeaseCheck, ReadChecker } from './checkers/raft/reads.ts';
 import { checkRegisters } from './checkers/registers.ts';
 import { StateChecker } from './checkers/states.ts';
 import { checkWrites } from './checkers/writes.ts';
@@ -267,7 +267,25 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
 
   /** A linearizable read arrives at a machine. @returns the check to run when the member responds */
   readArrived(node: SimNode): () => void {
-    return this.raft.of(node)!.reads.clientRead();
+    return this.#checkOfServer(node, (reads, arrival) => reads.clientRead(arrival));
+  }
+
+  /** The same for a request about a lease. */
+  leaseRequestArrived(node: SimNode, lease: bigint): LeaseCheck {
+    return this.#checkOfServer(node, (reads, arrival) => reads.leaseRequest(lease, undefined, arrival));
+  }
+
+  /** For the instance that serves it, a request that was held during a snapshot arrived before all others. */
+  #checkOfServer<Response = void>(
+    node: SimNode,
+    checkOf: (reads: ReadChecker, arrival?: Arrival) => (response: Response) => void,
+  ): (response: Response) => void {
+    const first = this.readChecker(node);
+    const check = first && checkOf(first);
+    return (response) => {
+      const reads = this.readChecker(node)!;
+      (reads === first ? check : checkOf(reads, reads.firstArrival))?.(response);
+    };
   }
 
   readChecker(node: SimNode): ReadChecker | undefined {
@@ -373,6 +391,11 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
         });
       });
     }
+  }
+
+  retired(node: SimNode): void {
+    this.raft.stopped(node);
+    this.trace(node.name, 'restarts on the snapshot');
   }
 
   /** Every process that ends is started again after a while, later each time as long as its disk lets it down. */

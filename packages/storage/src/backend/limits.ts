@@ -1,23 +1,24 @@
 // Bounds of the backend.
+import { tunable } from '@quorate/base';
 
 /** A commit is due this long after the first uncommitted write, as etcd's backend-batch-interval. */
 export const defaultCommitIntervalMs = 100;
 /** A commit is due when this many records wait, as etcd's backend-batch-limit. */
-export const defaultCommitRecords = 10_000;
+export let defaultCommitRecords = 10_000;
 /** A new buffer for a commit has this multiple of the size needed, so that the next commits fit too, */
 export const commitBufferGrowth = 1.5;
 /** and at least this size. */
-export const minCommitBufferBytes = 128 * 1024;
+export let minCommitBufferBytes = 128 * 1024;
 /** It is dropped when it is more than this many times as large as a new one would be. */
 export const maxCommitBufferSlack = 8;
 /** A larger one is not reused: V8 would count each arrival as growth, and run a full collection of the writer's heap. */
-export const maxReusedCommitBytes = 4 * 2 ** 20;
+export let maxReusedCommitBytes = 4 * 2 ** 20;
 /** As many commits as are usually under way. */
-export const maxFreeCommitBuffers = 2;
+export let maxFreeCommitBuffers = 2;
 /** Longest key LMDB takes with 4 KiB pages. */
 export const maxKeyBytes = 1978;
 /** The smallest map of the data file where address space is unlimited: twice the default quota. It grows with the file. */
-export const defaultMapSizeBytes = 4 * 2 ** 30;
+export let defaultMapSizeBytes = 4 * 2 ** 30;
 /** Room in the map for the pages that one transaction copies. */
 export const mapHeadroomBytes = 64 * 2 ** 20;
 /** Disk space that a copy of the store leaves for the writes that go on meanwhile, */
@@ -29,47 +30,47 @@ export const maxLmdbReaders = 254;
 /** Named databases in the environment: the buckets and some room. */
 export const maxLmdbDatabases = 32;
 /** Bytes that the writer hashes before it looks at its messages again. */
-export const hashSliceBytes = 2 ** 20;
+export let hashSliceBytes = 2 ** 20;
 /** A hash in the background has slices of this size instead, */
-export const pacedHashSliceBytes = 2 ** 18;
+export let pacedHashSliceBytes = 2 ** 18;
 /** with this pause after each. */
 export const hashPauseMs = 5;
 /** It keeps freed pages from being reused, so it stops pausing after this time, */
 export const maxPacedHashMs = 2000;
 /** or when this many bytes have been committed meanwhile. */
-export const maxPacedHashCommitBytes = 2 * 2 ** 20;
+export let maxPacedHashCommitBytes = 2 * 2 ** 20;
 /** Revisions in one portion while the index is rebuilt, */
-export const indexPortionRecords = 8192;
+export let indexPortionRecords = 8192;
 /** or bytes of their keys, */
-export const indexPortionKeyBytes = 4 * 2 ** 20;
+export let indexPortionKeyBytes = 4 * 2 ** 20;
 /** and how many portions are asked for ahead. */
-export const indexPortionsAhead = 4;
+export let indexPortionsAhead = 4;
 /** A defragmentation copies record by record, which is slower than page by page, if that saves this share of the store. */
-export const repackSlackShare = 0.1;
+export let repackSlackShare = 0.1;
 /** Records moved by one transaction when a defragmented copy catches up, */
-export const defragmentSliceRecords = 20_000;
+export let defragmentSliceRecords = 20_000;
 /** or bytes of them. */
-export const defragmentSliceBytes = 8 * 2 ** 20;
+export let defragmentSliceBytes = 8 * 2 ** 20;
 /** Records read through the range interface of LMDB at a time. */
-export const readChunkRecords = 1_000;
+export let readChunkRecords = 1_000;
 /** How often a defragmentation looks whether open snapshots have been closed. */
 export const defragmentPollMs = 20;
 /** Records that are verified together are copied into buffers of this size, */
-export const checksumChainBytes = 32 * 1024;
+export let checksumChainBytes = 32 * 1024;
 /** unless they are longer than this. */
-export const maxChainedRecordBytes = checksumChainBytes / 4;
+export let maxChainedRecordBytes = checksumChainBytes / 4;
 /** The pages that uncommitted removals copy may take this share of the free disk space. Three commits pass before any is reused. */
-export const removalSpaceShare = 1 / 16;
+export let removalSpaceShare = 1 / 16;
 /** The store's free pages count too, up to this multiple of the disk space, so that three commits fit even without them. */
 export const maxFreePagesFactor = 3;
 /** A removal copies its leaf page, and perhaps a neighbour or a branch. */
 export const pagesPerRemoval = 2;
 /** The pages that the removals of one commit copy may take this share of the store's file, */
-export const removalFileShare = 1 / 32;
+export let removalFileShare = 1 / 32;
 /** plus this share of its free pages. */
-export const removalFreePagesShare = 1 / 4;
+export let removalFreePagesShare = 1 / 4;
 /** A commit may always have this many removals, */
-export const minRemovalsPerCommit = 250;
+export let minRemovalsPerCommit = 250;
 /** or this many for each new revision in it, so that a compaction outpaces the writes on a slow disk. */
 export const removalsPerAppend = 2;
 /** With less free disk space nothing is removed, */
@@ -83,14 +84,43 @@ export const spacePollMs = 200;
 /** and is retried after this many polls even without more space, because a quota or a reader may have been the cause. */
 export const spacePollsPerRetry = 50;
 /** A read of one record that takes this long is checked for a page fault. */
-export const slowReadMs = 0.1;
+export let slowReadMs = 0.1;
 /** The store is cold after this many such reads in a row had one, since a single fault may be another thread's, */
-export const coldAfterFaults = 2;
+export let coldAfterFaults = 2;
 /** and until no fetch has needed the disk for this long. */
 export const coldForMs = 2000;
 /** Further reads wait for the disk on the member's thread, which slows their clients down. */
-export const maxPendingFetches = 4096;
+export let maxPendingFetches = 4096;
 /** The thread that fetches pages exits after this time without work. */
 export const fetchThreadIdleMs = 30_000;
 /** How long after the start of that thread a command's reads still wait for it to load. */
 export const fetchThreadLoadMs = 500;
+
+/** Rounds in which a defragmented copy catches up. The rest, whatever its size, is copied while commits wait. */
+export let maxDefragmentRounds = 8;
+
+tunable({ defaultCommitRecords }, (value) => (defaultCommitRecords = value));
+tunable({ minCommitBufferBytes }, (value) => (minCommitBufferBytes = value));
+tunable({ maxReusedCommitBytes }, (value) => (maxReusedCommitBytes = value));
+tunable({ maxFreeCommitBuffers }, (value) => (maxFreeCommitBuffers = value));
+tunable({ defaultMapSizeBytes }, (value) => (defaultMapSizeBytes = value));
+tunable({ hashSliceBytes }, (value) => (hashSliceBytes = value));
+tunable({ pacedHashSliceBytes }, (value) => (pacedHashSliceBytes = value));
+tunable({ maxPacedHashCommitBytes }, (value) => (maxPacedHashCommitBytes = value));
+tunable({ indexPortionRecords }, (value) => (indexPortionRecords = value));
+tunable({ indexPortionKeyBytes }, (value) => (indexPortionKeyBytes = value));
+tunable({ indexPortionsAhead }, (value) => (indexPortionsAhead = value));
+tunable({ repackSlackShare }, (value) => (repackSlackShare = value));
+tunable({ defragmentSliceRecords }, (value) => (defragmentSliceRecords = value));
+tunable({ defragmentSliceBytes }, (value) => (defragmentSliceBytes = value));
+tunable({ readChunkRecords }, (value) => (readChunkRecords = value));
+tunable({ checksumChainBytes }, (value) => (checksumChainBytes = value));
+tunable({ maxChainedRecordBytes }, (value) => (maxChainedRecordBytes = value));
+tunable({ removalSpaceShare }, (value) => (removalSpaceShare = value));
+tunable({ removalFileShare }, (value) => (removalFileShare = value));
+tunable({ removalFreePagesShare }, (value) => (removalFreePagesShare = value));
+tunable({ minRemovalsPerCommit }, (value) => (minRemovalsPerCommit = value));
+tunable({ slowReadMs }, (value) => (slowReadMs = value));
+tunable({ coldAfterFaults }, (value) => (coldAfterFaults = value));
+tunable({ maxPendingFetches }, (value) => (maxPendingFetches = value));
+tunable({ maxDefragmentRounds }, (value) => (maxDefragmentRounds = value));

@@ -8,16 +8,18 @@ import { assert, keyFromLatin1, latin1Key } from '@quorate/base';
 import { nodeDisk, rmSync, syncFile, syncHandle } from '@quorate/host';
 import { pieceBytes, syncEveryBytes } from '../pages/limits.ts';
 import { PagePacker, readNewestMeta } from '../pages/packer.ts';
-import { defragmentSliceBytes, defragmentSliceRecords, repackSlackShare } from './limits.ts';
+import {
+  defragmentSliceBytes,
+  defragmentSliceRecords,
+  maxDefragmentRounds,
+  repackSlackShare,
+} from './limits.ts';
 import { dataFileName, LmdbEnvironment, type ScanVisitor } from './lmdb-environment.ts';
 import type { LmdbTransaction } from './lmdb-module.ts';
 import type { CommitRequest } from './lmdb-protocol.ts';
 import { encodeRevisionKey } from './revision-key.ts';
 import { roomForCopy } from './store-directory.ts';
 import { type BucketName, bucketNames } from './types.ts';
-
-/** Rounds of carrying over before the rest, whatever its size, is done with commits held. */
-const MAX_ROUNDS = 8;
 
 /** What commits touched. Appended revisions are found by their order, so only the first one is kept. */
 class Touched {
@@ -100,7 +102,7 @@ export class LmdbCopy {
       this.to = new LmdbEnvironment(this.directory, this.mapSizeBytes, { format: from.format });
       if (repacks) for (const name of bucketNames) await this.carryRecords(name, undefined);
       this.to.beginFreePages();
-      for (let round = 0; round < MAX_ROUNDS && this.touched.isMuch; round++) {
+      for (let round = 0; round < maxDefragmentRounds && this.touched.isMuch; round++) {
         const { touched } = this;
         this.touched = new Touched();
         await this.carryOver(touched);

@@ -1,12 +1,14 @@
 // The v2 store inside a snapshot file: a bucket of its own, which Go etcd ignores. The record `manifest` is JSON, and
 // the records `tree/<number>` are the pieces of the v2 store in the JSON of a .snap file.
+import { tunable } from '@quorate/base';
 import { StoreFormatError } from '../backend/store-format.ts';
 import { BboltBucket, BboltError, type EtcdSnapshot, type ExtraBucket } from '../bbolt/index.ts';
 import { readPosition, type StorePosition } from './position.ts';
 
 export const v2BucketName = 'quorate_v2';
 const FORMAT = 1;
-const PIECE_BYTES = 2 ** 20;
+let TREE_PIECE_BYTES = 2 ** 20;
+tunable({ TREE_PIECE_BYTES }, (value) => (TREE_PIECE_BYTES = value));
 const manifestKey = Buffer.from('manifest');
 
 /** The saved v2 store; `withheld` if v2 authentication kept it from the caller. */
@@ -29,10 +31,10 @@ export function v2Bucket(backup: V2Backup, { index, term }: StorePosition): Extr
     bytes: tree.length,
   };
   const records: [Uint8Array, Uint8Array][] = [[manifestKey, Buffer.from(JSON.stringify(manifest))]];
-  for (let at = 0; at < tree.length; at += PIECE_BYTES) {
+  for (let at = 0; at < tree.length; at += TREE_PIECE_BYTES) {
     records.push([
       Buffer.from(`tree/${String(records.length).padStart(8, '0')}`),
-      tree.subarray(at, at + PIECE_BYTES),
+      tree.subarray(at, at + TREE_PIECE_BYTES),
     ]);
   }
   return { name: v2BucketName, records };

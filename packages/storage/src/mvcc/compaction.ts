@@ -12,7 +12,7 @@
 import { type Clock, clearTimer, coverageMark, type Timer } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import { DroppedRevisions, type KeyIndex } from './key-index.ts';
-import { indexSliceKeys, maxCompactionPassKeys, sliceMs } from './limits.ts';
+import { compactionClockSteps, indexSliceKeys, maxCompactionPassKeys, sliceMs } from './limits.ts';
 import { writeFinishedCompact } from './meta.ts';
 import { ObsoleteRevisions } from './obsolete-revisions.ts';
 import type { MvccCounters, MvccObserver } from './types.ts';
@@ -35,9 +35,6 @@ interface Waiter {
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
 }
-
-/** How many steps are taken between checks of the time budget. */
-const CLOCK_STEPS = 256;
 
 export class Compaction {
   private readonly options: CompactionOptions;
@@ -187,9 +184,10 @@ export class Compaction {
     for (let steps = 1; !obsolete.isDone && mains.length < batchLimit; steps++) {
       obsolete.step(this.dropped);
       if (steps - mains.length >= indexSliceKeys) break;
-      if (steps % CLOCK_STEPS === 0 && clock.nowMs() - startedMs >= sliceMs) break;
+      if (steps % compactionClockSteps === 0 && clock.nowMs() - startedMs >= sliceMs) break;
     }
     if (obsolete.isDone) this.obsolete = undefined;
+    else coverageMark('a compaction scans the index over several turns');
     this.observer?.indexSlice(clock.nowMs() - startedMs);
     return mains.length > 0 && this.fetchDropped();
   }
@@ -214,6 +212,7 @@ export class Compaction {
     const end = Math.min(mains.length, this.droppedAt + allowance);
     const count = end - this.droppedAt;
     this.options.counters.compactedRevisions += count;
+    if (end < mains.length) coverageMark('the backend takes only a part of a batch of removals');
     this.hasRemoved ||= count > 0;
     for (; this.droppedAt < end; this.droppedAt++) {
       const subMark = subMarks[this.droppedAt] as number;

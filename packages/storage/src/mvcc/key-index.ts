@@ -4,6 +4,7 @@ import { assert, type Random } from '@quorate/base';
 import { KeyHash } from './key-hash.ts';
 import { KeySlab, SearchKey } from './key-slab.ts';
 import { KeyTree } from './key-tree.ts';
+import { keysHashedTogether } from './limits.ts';
 import { RevisionHistory } from './revision-history.ts';
 import { none, SlotTable } from './slot-table.ts';
 import { sortSlots } from './sort-slots.ts';
@@ -34,9 +35,6 @@ export class IntList {
     this.values[this.length++] = value;
   }
 }
-
-/** The batch size for hash table inserts during a rebuild. */
-const HASHED_TOGETHER = 65_536;
 
 export class KeyIndex {
   readonly slots = new SlotTable();
@@ -318,7 +316,7 @@ export class KeyIndex {
       this.sorted = keys.compare(search, slots.keyPosition(last), slots.keyLength(last)) > 0;
     }
     // Flush before allocating, so that every slot in the batch is fully initialized.
-    if (slots.capacity - this.unhashed >= HASHED_TOGETHER) this.hashRest();
+    if (slots.capacity - this.unhashed >= keysHashedTogether) this.hashRest();
     return slots.allocate(keys.add(search), search.length, search.hash);
   }
 

@@ -6,12 +6,11 @@
 // removing a key updates the branches too.
 import { assert } from '@quorate/base';
 import type { KeySlab, SearchKey } from './key-slab.ts';
+import { leavesPerStep } from './limits.ts';
 import { NodePool } from './node-pool.ts';
 import { none, type SlotTable } from './slot-table.ts';
 
 const FANOUT = 64;
-/** How many leaves one step of a bulk load creates. */
-const LEAVES_PER_STEP = 64;
 
 // Leaf: [count, live, next leaf, previous leaf, 64 slots]
 const LEAF_INTS = 4 + FANOUT;
@@ -252,7 +251,7 @@ export class KeyTree {
       page[base + LIVE] = live;
       this.liveTotal += live;
       level.push(leaf);
-      if (level.length % LEAVES_PER_STEP === 0) yield;
+      if (level.length % leavesPerStep === 0) yield;
     }
     while (level.length > 1) {
       const above: number[] = [];

@@ -1,12 +1,12 @@
 // Bounds of the multi-version store.
-import { assert } from '@quorate/base';
+import { assert, tunable } from '@quorate/base';
 
 /** Recently used records kept in memory. */
 export const recordCacheBytes = 64 * 2 ** 20;
 /** The cache starts with this limit, and grows toward the one above as reads miss it. */
-export const initialRecordCacheBytes = 4 * 2 ** 20;
+export let initialRecordCacheBytes = 4 * 2 ** 20;
 /** The segment size of the record cache. */
-export const recordSegmentBytes = 2 ** 20;
+export let recordSegmentBytes = 2 ** 20;
 /** A record above this share of a segment would leave too much of it unused, so it gets a segment that is cut to fit. */
 export const maxPooledRecordShare = 1 / 4;
 /** Reads copy records out of a segment until they have copied this share of it. Then they get views, and it is not reused. */
@@ -14,18 +14,18 @@ export const maxCopiedSegmentShare = 1 / 4;
 /** The size of a key slab. A longer key gets its own slab. */
 export const keySlabBytes = 2 ** 20;
 /** Ranges with more keys than this do not populate the record cache. */
-export const maxCachedRangeKeys = 1_000;
+export let maxCachedRangeKeys = 1_000;
 
 /** Revisions removed in one slice of a compaction, as etcd's compaction-batch-limit. */
-export const defaultCompactionBatchLimit = 1_000;
+export let defaultCompactionBatchLimit = 1_000;
 /** Pause between slices of a compaction, as etcd's compaction-sleep-interval. */
 export const defaultCompactionSleepIntervalMs = 10;
 /** Keys whose obsolete revisions a compaction merges in one pass over the store. Each takes 16 bytes meanwhile. */
-export const maxCompactionPassKeys = 2 ** 21;
+export let maxCompactionPassKeys = 2 ** 21;
 /** Keys looked at in one slice of a walk over the whole index. */
-export const indexSliceKeys = 20_000;
+export let indexSliceKeys = 20_000;
 /** Sliced work yields to the event loop after this time. */
-export const sliceMs = 5;
+export let sliceMs = 5;
 /** Hashes of compactions that are kept, as in etcd. */
 export const maxCompactionHashes = 10;
 /** A compaction waits this long for open scans before it makes them fail. */
@@ -33,44 +33,89 @@ export const scanGraceMs = 5_000;
 /** The grace period for a scan on which `hold` was called. */
 export const heldScanGraceMs = 60_000;
 /** If startup reads at least this many revisions, the pages of the memory map are released afterwards. */
-export const releaseMemoryRevisions = 100_000;
+export let releaseMemoryRevisions = 100_000;
 
 /** Unsynced watchers that share one reading of the history. etcd's maxWatchersPerSync is 512. */
-export const maxWatchersPerSync = 2048;
+export let maxWatchersPerSync = 2048;
 /** Pairs of an event and a watched range that a catch-up collects without yielding. */
-export const maxMatchesPerStep = 2 ** 17;
+export let maxMatchesPerStep = 2 ** 17;
 /** Pause between rounds over unsynced watchers while some stay unsynced, as etcd. */
 export const watchResyncMs = 100;
 /** Revisions read from history in one slice of a catch-up. */
-export const watchSyncRecords = 500;
+export let watchSyncRecords = 500;
 /** Bytes of records read from history in one slice of a catch-up. */
-export const watchSyncBytes = 2 * 2 ** 20;
+export let watchSyncBytes = 2 * 2 ** 20;
 /** The time budget for syncing watchers in one event loop turn. */
-export const watchSyncMs = 2;
+export let watchSyncMs = 2;
 /**
  * How long one batch of unsynced watchers is served before the next. It must advance by far more revisions than are
  * written meanwhile. Rotating after every slice would leave many watchers unsynced forever under load.
  */
-export const watchTurnMs = 100;
+export let watchTurnMs = 100;
 
 assert(recordCacheBytes >= 2 * recordSegmentBytes, 'the record cache holds at least two segments');
 /** A batch of events ends at the first revision boundary after this many bytes. */
-export const watchBatchBytes = 256 * 2 ** 10;
+export let watchBatchBytes = 256 * 2 ** 10;
 /** Estimates of the heap: for a group's list of undelivered events, for each entry, and for an event that only the list keeps. */
 export const gatheredGroupBytes = 200;
 export const gatheredEventBytes = 12;
 export const keptEventBytes = 600;
 /** Events of a sliced txn that are matched against the watchers at a time. */
-export const eventStepCount = 128;
+export let eventStepCount = 128;
 /** Fewer events than this are not worth packing into a run. */
-export const minEventRunLength = 16;
+export let minEventRunLength = 16;
 /** Size of a run of events. A fragmented response is split between runs, so this is far below the fragment size. */
-export const eventRunBytes = 64 * 2 ** 10;
+export let eventRunBytes = 64 * 2 ** 10;
 /** Keys whose records are fetched from the disk together. */
-export const fetchStepKeys = 256;
+export let fetchStepKeys = 256;
 /** Before a write reads many records of a store that seems cached, one in this many is read as a sample. */
-export const sampledOneIn = 8;
+export let sampledOneIn = 8;
 /** Slices of a catch-up that are fetched together, so that it outpaces the writes. */
-export const fetchedWatchSlices = 4;
+export let fetchedWatchSlices = 4;
 /** Revisions in one step of a usage report while the store is cold. */
-export const coldReportRecords = 4;
+export let coldReportRecords = 4;
+
+/** Steps of a compaction between checks of its time budget. */
+export let compactionClockSteps = 256;
+/** Keys that a hash visits between checks of its time budget. */
+export let hashClockSlots = 1024;
+/** The batch size for hash table inserts during a rebuild. */
+export let keysHashedTogether = 65_536;
+/** How many leaves one step of a bulk load creates. */
+export let leavesPerStep = 64;
+/** Keys that the usage of a prefix takes from the index at a time. */
+export let usageStepKeys = 256;
+/** Keys that a scan reads before it counts their bytes. */
+export let scanStepKeys = 64;
+/** Keys that a scan counts at a time. */
+export let countStepKeys = 65_536;
+
+tunable({ initialRecordCacheBytes }, (value) => (initialRecordCacheBytes = value));
+tunable({ recordSegmentBytes }, (value) => (recordSegmentBytes = value));
+tunable({ maxCachedRangeKeys }, (value) => (maxCachedRangeKeys = value));
+tunable({ defaultCompactionBatchLimit }, (value) => (defaultCompactionBatchLimit = value));
+tunable({ maxCompactionPassKeys }, (value) => (maxCompactionPassKeys = value));
+tunable({ indexSliceKeys }, (value) => (indexSliceKeys = value));
+tunable({ sliceMs }, (value) => (sliceMs = value));
+tunable({ releaseMemoryRevisions }, (value) => (releaseMemoryRevisions = value));
+tunable({ maxWatchersPerSync }, (value) => (maxWatchersPerSync = value));
+tunable({ maxMatchesPerStep }, (value) => (maxMatchesPerStep = value));
+tunable({ watchSyncRecords }, (value) => (watchSyncRecords = value));
+tunable({ watchSyncBytes }, (value) => (watchSyncBytes = value));
+tunable({ watchSyncMs }, (value) => (watchSyncMs = value));
+tunable({ watchTurnMs }, (value) => (watchTurnMs = value));
+tunable({ watchBatchBytes }, (value) => (watchBatchBytes = value));
+tunable({ eventStepCount }, (value) => (eventStepCount = value));
+tunable({ minEventRunLength }, (value) => (minEventRunLength = value));
+tunable({ eventRunBytes }, (value) => (eventRunBytes = value));
+tunable({ fetchStepKeys }, (value) => (fetchStepKeys = value));
+tunable({ sampledOneIn }, (value) => (sampledOneIn = value));
+tunable({ fetchedWatchSlices }, (value) => (fetchedWatchSlices = value));
+tunable({ coldReportRecords }, (value) => (coldReportRecords = value));
+tunable({ compactionClockSteps }, (value) => (compactionClockSteps = value));
+tunable({ hashClockSlots }, (value) => (hashClockSlots = value));
+tunable({ keysHashedTogether }, (value) => (keysHashedTogether = value));
+tunable({ leavesPerStep }, (value) => (leavesPerStep = value));
+tunable({ usageStepKeys }, (value) => (usageStepKeys = value));
+tunable({ scanStepKeys }, (value) => (scanStepKeys = value));
+tunable({ countStepKeys }, (value) => (countStepKeys = value));

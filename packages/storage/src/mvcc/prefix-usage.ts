@@ -1,12 +1,10 @@
 // Counts the live keys under chosen prefixes, and their key and value bytes. It reads only the index, never a record.
 import { assert, compareBytes, prefixRangeEnd } from '@quorate/base';
 import { IntList, type KeyIndex } from './key-index.ts';
+import { usageStepKeys } from './limits.ts';
 import { rangeBound } from './range.ts';
 import { none } from './slot-table.ts';
 import type { PrefixUsage } from './types.ts';
-
-/** Keys that `sizes` takes from the index at a time. */
-const PAGE_KEYS = 256;
 
 interface Tally {
   readonly prefix: Uint8Array;
@@ -50,7 +48,7 @@ export class StorePrefixUsage implements PrefixUsage {
   *sizes(key: Uint8Array, end: Uint8Array | undefined): Generator<readonly [Uint8Array, number]> {
     const page = new IntList();
     for (let from = key; ; ) {
-      const total = this.#index.rangeLive(from, end, PAGE_KEYS, page);
+      const total = this.#index.rangeLive(from, end, usageStepKeys, page);
       for (const slot of page.values.subarray(0, page.length)) {
         from = this.#index.keyOf(slot);
         yield [from, this.#sizeAt(slot)];

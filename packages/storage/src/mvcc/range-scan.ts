@@ -1,6 +1,7 @@
 // Reads a large range in batches at one revision. Compaction waits for an open scan, up to a grace period.
 import { type Allocator, assert, emptyBytes, Scratch } from '@quorate/base';
 import { keyOf } from './key-value.ts';
+import { countStepKeys, scanStepKeys } from './limits.ts';
 import type { RangeReader } from './range.ts';
 import { rangeBound } from './range.ts';
 import {
@@ -24,10 +25,6 @@ export interface ScanSource {
   readonly prefetcher?: Prefetcher | undefined;
   unpin(scan: StoreRangeScan): void;
 }
-
-/** Keys looked at by one step of `next` before the bytes are counted. */
-const STEP_KEYS = 64;
-const COUNT_STEP_KEYS = 65_536;
 
 const scratch = /* @__PURE__ */ new Scratch();
 
@@ -152,7 +149,7 @@ export class StoreRangeScan implements RangeScan {
     const out: Uint8Array[] = [];
     let bytes = 0;
     while (!this.ended && out.length < maxKeys && (out.length === 0 || bytes < maxBytes)) {
-      if (this.held.length === 0 && !this.fillUnlessCold(Math.min(STEP_KEYS, this.left), memory)) break;
+      if (this.held.length === 0 && !this.fillUnlessCold(Math.min(scanStepKeys, this.left), memory)) break;
       const kv = this.held.pop() as Uint8Array;
       out.push(kv);
       bytes += kv.length;
@@ -172,7 +169,7 @@ export class StoreRangeScan implements RangeScan {
   }
 
   private finishCount(): void {
-    while (this.countSome(COUNT_STEP_KEYS));
+    while (this.countSome(countStepKeys));
   }
 
   private addCount(count: number, nextKey: Uint8Array | undefined): void {

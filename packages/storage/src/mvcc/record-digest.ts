@@ -1,13 +1,14 @@
 // A KeyValue's share of the store's digest. Every put computes one, so short records get a multiplicative hash over whole words,
 // which is faster than a CRC from tables. Each step is reversible, so a change of any one word changes the result.
 // Members compare these: a release that computes them differently must not report them under the same name.
-import { crc32c } from '@quorate/base';
+import { crc32c, tunable } from '@quorate/base';
 
 /** From here on, the processor's CRC instruction pays for the call. */
 const CRC_FROM_BYTES = 2048;
 const MULTIPLIER = 0x9e3779b1 | 0;
 /** Records mostly come from one buffer, so its view is kept, unless that would retain much memory. */
-const MAX_KEPT_BYTES = 8 * 2 ** 20;
+let MAX_KEPT_BYTES = 8 * 2 ** 20;
+tunable({ MAX_KEPT_BYTES }, (value) => (MAX_KEPT_BYTES = value));
 let keptBytes: Uint8Array | undefined;
 let keptView: DataView = new DataView(new ArrayBuffer(0));
 

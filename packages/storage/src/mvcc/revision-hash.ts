@@ -4,14 +4,12 @@
 // a key's state at the requested revision. If no key exists at that revision, it includes all that the compaction kept.
 // A compaction's own hash has no such exception, because there etcd counts the tombstones of that revision as kept.
 // Tombstones at exactly the compact revision are excluded (older versions removed them, newer ones keep them).
-import type { Clock } from '@quorate/base';
+import { type Clock, coverageMark } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import type { Compaction } from './compaction.ts';
 import type { KeyIndex } from './key-index.ts';
-import { indexSliceKeys, sliceMs } from './limits.ts';
+import { hashClockSlots, indexSliceKeys, sliceMs } from './limits.ts';
 import { MvccError, MvccErrorKind, type RevisionHash } from './types.ts';
-
-const CLOCK_SLOTS = 1024;
 
 export interface HashSource {
   readonly backend: Backend;
@@ -83,7 +81,8 @@ function walk(
         if (!index.slots.isFree(slot) && index.supersededAt(slot, compactRevision, revision, skip))
           exists = true;
         slot++;
-        if (slot === untilSlot || (slot % CLOCK_SLOTS === 0 && clock.nowMs() >= untilMs)) {
+        if (slot === untilSlot || (slot % hashClockSlots === 0 && clock.nowMs() >= untilMs)) {
+          coverageMark('a hash scans the index over several turns');
           clock.defer(slice);
           return;
         }

@@ -1,13 +1,16 @@
 // An MSD radix sort of slots by key, which sorts a million keys in a fraction of a second. Each group is sorted by the
 // next four bytes of its keys, read once as a number. Ties are then sorted by the following four bytes.
+import { tunable } from '@quorate/base';
 import type { KeySlab } from './key-slab.ts';
 import type { SlotTable } from './slot-table.ts';
 
 const STEP = 4;
 /** Groups up to this size are sorted by insertion. */
-const SMALL = 32;
+let SMALL_GROUP = 32;
+tunable({ SMALL_GROUP }, (value) => (SMALL_GROUP = value));
 /** The radix width. Small groups use fewer bits, because clearing the counters would cost more than sorting. */
-const LARGE = 4096;
+let LARGE_GROUP = 4096;
+tunable({ LARGE_GROUP }, (value) => (LARGE_GROUP = value));
 const LARGE_BITS = 12;
 const FEW_BITS = 8;
 
@@ -52,7 +55,7 @@ class SlotSorter {
       const from = groups.pop() as number;
       this.sortGroup(from, to, depth);
       sorted += to - from;
-      if (sorted < LARGE) continue;
+      if (sorted < LARGE_GROUP) continue;
       sorted = 0;
       yield;
     }
@@ -60,10 +63,10 @@ class SlotSorter {
 
   private sortGroup(from: number, to: number, startDepth: number): void {
     if (to - from < 2) return;
-    const depth = to - from > SMALL ? startDepth + this.commonBytes(from, to, startDepth) : startDepth;
+    const depth = to - from > SMALL_GROUP ? startDepth + this.commonBytes(from, to, startDepth) : startDepth;
     const { list, heads } = this;
     for (let at = from; at < to; at++) heads[at] = this.head(list[at] as number, depth);
-    if (to - from <= SMALL) this.insertion(from, to);
+    if (to - from <= SMALL_GROUP) this.insertion(from, to);
     else this.radix(from, to);
     // Runs of equal heads.
     for (let at = from; at < to; ) {
@@ -156,7 +159,7 @@ class SlotSorter {
     const first = heads[from] as number;
     let differing = 0;
     for (let at = from + 1; at < to; at++) differing |= (heads[at] as number) ^ first;
-    const bits = to - from >= LARGE ? LARGE_BITS : FEW_BITS;
+    const bits = to - from >= LARGE_GROUP ? LARGE_BITS : FEW_BITS;
     let fromHeads = heads;
     let fromList = list;
     let toHeads = otherHeads;

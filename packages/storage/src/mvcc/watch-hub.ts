@@ -3,7 +3,15 @@
 //   a delivery to many of them takes several turns, and the events of those turns go into the next one;
 // - unsynced: lags, and catches up from history in time slices, sharing each read with other watchers;
 // - paused: its sink is full; nothing is buffered, and only the revision to resume from is kept.
-import { assert, type Clock, clearTimer, type Random, Scratch, type Timer } from '@quorate/base';
+import {
+  assert,
+  type Clock,
+  clearTimer,
+  coverageMark,
+  type Random,
+  Scratch,
+  type Timer,
+} from '@quorate/base';
 import { EventReader, type WatchSource } from './event-reader.ts';
 import type { StoredEvent } from './events.ts';
 import { HubWatcher, WatchState } from './hub-watcher.ts';
@@ -244,6 +252,7 @@ export class StoreWatchHub implements WatchHub {
 
   /** Makes a synced watcher read the history from its first undelivered event on, or else from `revision`. */
   private setBack(watcher: HubWatcher, revision: number): void {
+    coverageMark('a synced watcher is set back to the history');
     const { delivering, gathered } = this.syncedSet.groupOf(watcher) as WatcherGroup<HubWatcher>;
     this.leave(watcher);
     watcher.next = Math.max(watcher.next, (delivering ?? gathered)[0]?.modRevision ?? revision);
@@ -268,8 +277,10 @@ export class StoreWatchHub implements WatchHub {
       isDone = this.round?.steps.next().done !== false;
     } finally {
       if (isDone) this.round = undefined;
-      if (!isDone) this.clock.defer(() => this.guarded(() => this.continueRound()));
-      else if (this.touched.length > 0) this.clock.defer(this.deliverLater);
+      if (!isDone) {
+        coverageMark('a delivery to synced watchers continues in a later turn');
+        this.clock.defer(() => this.guarded(() => this.continueRound()));
+      } else if (this.touched.length > 0) this.clock.defer(this.deliverLater);
       this.endBorrowing();
     }
   }
@@ -348,8 +359,10 @@ export class StoreWatchHub implements WatchHub {
       this.catchingUp ??= this.catchUp();
       if (this.catchingUp.next().done === true || this.unsynced.size === 0) this.catchingUp = undefined;
     } while (this.unsynced.size > 0 && this.clock.nowMs() < untilMs && !this.historyDelivery.isTurnOver);
-    if (this.unsynced.size > 0) this.scheduleSync();
-    else {
+    if (this.unsynced.size > 0) {
+      coverageMark('a catch-up continues in a later turn');
+      this.scheduleSync();
+    } else {
       this.lastStep = undefined;
       this.pausedInStep.clear();
       this.watchersPerStep = maxWatchersPerSync;
@@ -413,6 +426,7 @@ export class StoreWatchHub implements WatchHub {
         if (portion.events.length === 0) break;
         yield* this.history.preparePrevious(portion.events, members);
         for (let at = 0; at < portion.events.length; at += stepEvents) {
+          coverageMark('a catch-up reads one revision in several steps');
           large.add(portion.events.slice(at, at + stepEvents));
           yield;
         }

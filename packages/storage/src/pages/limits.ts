@@ -1,26 +1,35 @@
 // Bounds of stores that are read and written page by page.
+import { tunable } from '@quorate/base';
 
 /** Pages go from part to part in pieces of this many bytes, a multiple of any page size. */
-export const pieceBytes = 512 * 1024;
+export let pieceBytes = 512 * 1024;
 /** How often a moment of the store is looked for anew because a commit came in between. */
 export const maxPinTries = 100;
 /** Levels of a tree. LMDB's own bound. */
 export const maxDepth = 32;
 /** A store that comes in is written to stable storage each time so many bytes of it have come. */
-export const syncEveryBytes = 32 * 2 ** 20;
+export let syncEveryBytes = 32 * 2 ** 20;
 /** Pages read at once where they follow each other. */
-export const pagesAhead = 16;
+export let pagesAhead = 16;
 /** A run of records ends with the leaf that takes it to this size. */
-export const entryRunBytes = 64 * 1024;
+export let entryRunBytes = 64 * 1024;
 /** A read of a page that takes this long has probably come from the disk. */
-export const uncachedReadMs = 0.05;
+export let uncachedReadMs = 0.05;
 /** A pass over a store that is not cached reads the file in extents of this size, */
-export const extentBytes = 4 * 2 ** 20;
+export let extentBytes = 4 * 2 ** 20;
 /** if it needs at least this share of the file's pages, */
 export const minPassShare = 1 / 16;
 /** and the file takes at most this share of the memory. */
 export const maxCachedMemoryShare = 3 / 4;
 /** A fetch of several records reads this much around each missing page, as a fault in the memory map would. */
-export const fetchAroundBytes = 128 * 1024;
+export let fetchAroundBytes = 128 * 1024;
 /** How often a fetch starts again from the root because commits have reused its pages. */
 export const maxFetchRestarts = 16;
+
+tunable({ pieceBytes }, (value) => (pieceBytes = value));
+tunable({ syncEveryBytes }, (value) => (syncEveryBytes = value));
+tunable({ pagesAhead }, (value) => (pagesAhead = value));
+tunable({ entryRunBytes }, (value) => (entryRunBytes = value));
+tunable({ uncachedReadMs }, (value) => (uncachedReadMs = value));
+tunable({ extentBytes }, (value) => (extentBytes = value));
+tunable({ fetchAroundBytes }, (value) => (fetchAroundBytes = value));

@@ -3,6 +3,7 @@
 import {
   assert,
   type Clock,
+  coverageMark,
   crc32c,
   type Disk,
   DiskError,
@@ -98,6 +99,7 @@ export class Snapshotter {
     const totalBytes = payload.reduce((sum, { length }) => sum + length, 0);
     let crc = 0;
     for (const chunk of chunksOf(payload, totalBytes)) {
+      if (chunk.length < totalBytes) coverageMark('a snapshot file is checksummed over several turns');
       yield (done) => this.#clock.defer(() => done(undefined));
       crc = crc32c(chunk, crc);
     }

@@ -1,7 +1,7 @@
 // Puts a handler on the router behind its row of the method table. gRPC, the JSON gateway and WebSocket share that
 // router, and services never see it, so no call reaches a handler any other way.
 
-import { coverageMark, type EtcdError, GrpcCode, tunable } from '@quorate/base';
+import { coverageMark, type EtcdError, GrpcCode } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
 import type { CallContext, GrpcRouter, ServerStream, UnaryCall } from '@quorate/wire';
 import type { MemberApi } from '../../contracts/member-api.ts';
@@ -44,7 +44,6 @@ export class Dispatcher {
   readonly #member: DispatchingMember;
   readonly #policy: Policy;
   readonly #validation: ValidationContext;
-  readonly #unscreenedBytes = tunable('unscreenedBytes', maxUnscreenedBytes);
   /** By path, for the unary methods that need credentials. */
   readonly #screens = new Map<string, (call: CallContext, bytes: number, decide: Verdict) => void>();
 
@@ -133,7 +132,7 @@ export class Dispatcher {
     if (method.permission !== 'public') this.#addScreen(endpoint);
     this.#router.unary(method.codec.path, (call, bytes) => {
       const meter = meterOf(endpoint, call, bytes.length);
-      if (bytes.length <= this.#unscreenedBytes) return dispatch(call, bytes, meter);
+      if (bytes.length <= maxUnscreenedBytes) return dispatch(call, bytes, meter);
       keepPlace(call, meter);
       this.screen(call, bytes.length, (refusal) =>
         refusal === undefined ? dispatch(call, bytes, meter) : refuse(call, meter, refusal),
@@ -143,7 +142,7 @@ export class Dispatcher {
 
   /** Decides whether a unary request of this size may be decoded. The gateway asks before it parses JSON. */
   screen(call: CallContext, bytes: number, decide: Verdict): void {
-    const screen = bytes > this.#unscreenedBytes ? this.#screens.get(call.path) : undefined;
+    const screen = bytes > maxUnscreenedBytes ? this.#screens.get(call.path) : undefined;
     if (screen === undefined) decide(undefined);
     else screen(call, bytes, decide);
   }

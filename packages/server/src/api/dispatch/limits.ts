@@ -1,4 +1,5 @@
 // Limits of request validation and admission.
+import { tunable } from '@quorate/base';
 
 /** Nesting of transactions: each level uses up budget, so this only bounds recursion for a huge budget. */
 export const maxTxnDepth = 64;
@@ -23,7 +24,7 @@ export const maxCountedVersionLength = 32;
 export const leaderlessElectionTimeouts = 3;
 
 /** While auth is enabled, a larger request is decoded only once its caller is known. */
-export const maxUnscreenedBytes = 16 * 1024;
+export let maxUnscreenedBytes = 16 * 1024;
 
 /** How often etcd's Go client sends a call before it gives up. */
 export const goClientAttempts = 100;
@@ -34,7 +35,10 @@ export const maxRefusalPauseMs = 250;
 export const refusalsBeforeServing = 6;
 export const repeatedWithinMs = 1_000;
 export const sameDeadlineMs = 50;
-export const maxRememberedRefusals = 10_000;
+export let maxRememberedRefusals = 10_000;
 /** In election timeouts: how long a call waits for a late refusal, and how often open watches are judged again. */
 export const lateRefusalTimeouts = 4;
 export const watchReviewTimeouts = 3;
+
+tunable({ maxUnscreenedBytes }, (value) => (maxUnscreenedBytes = value));
+tunable({ maxRememberedRefusals }, (value) => (maxRememberedRefusals = value));

@@ -1,4 +1,5 @@
 // Limits of the JSON gateway.
+import { tunable } from '@quorate/base';
 
 /** A JSON request may be this many times larger than `--max-request-bytes`, because of base64 and field names. */
 export const JSON_BYTES_PER_MESSAGE_BYTE = 4;
@@ -11,15 +12,15 @@ export const MAX_JSON_VALUES = 10_000;
 export const MAX_EMPTY_REQUESTS_PER_SECOND = 2_000;
 
 /** Unsent response bytes at which a stream applies backpressure. */
-export const STREAM_HIGH_WATER_BYTES = 256 * 1024;
+export let STREAM_HIGH_WATER_BYTES = 256 * 1024;
 
 /** Responses up to this size are converted to JSON in one step. */
-export const JSON_AT_ONCE_BYTES = 64 * 1024;
+export let JSON_AT_ONCE_BYTES = 64 * 1024;
 /** Larger ones are converted in pieces of this size, so that they do not block the event loop. */
-export const JSON_PIECE_BYTES = 4 * 1024;
+export let JSON_PIECE_BYTES = 4 * 1024;
 
 /** Lines of watch events that are kept for the next watchers, which differ in their filters and in `prev_kv`. */
-export const RECENT_WATCH_LINES = 6;
+export let RECENT_WATCH_LINES = 6;
 
 /** Response parts below this size must be copied, because they may change once `reply` returns (see `MessageBytes` in wire). */
 export const KEPT_PART_BYTES = 4096;
@@ -32,3 +33,8 @@ export const WEBSOCKET_READ_BYTES = 512;
 
 /** A pause of this length resets a stream's fragment count, so that a client may send white space as a heartbeat. */
 export const HEARTBEAT_GAP_MS = 100;
+
+tunable({ STREAM_HIGH_WATER_BYTES }, (value) => (STREAM_HIGH_WATER_BYTES = value));
+tunable({ JSON_AT_ONCE_BYTES }, (value) => (JSON_AT_ONCE_BYTES = value));
+tunable({ JSON_PIECE_BYTES }, (value) => (JSON_PIECE_BYTES = value));
+tunable({ RECENT_WATCH_LINES }, (value) => (RECENT_WATCH_LINES = value));

@@ -1,4 +1,5 @@
 // Bounds of the v2 HTTP API.
+import { tunable } from '@quorate/base';
 import { memoryShare } from '../../contracts/memory.ts';
 
 /** Largest form body; Go's net/http has the same bound. */
@@ -14,10 +15,16 @@ export const maxJsonBytes = 1024 * 1024;
 export const maxTransferBytes = memoryShare(1 / 8);
 
 /** Bodies above this size count as large, and are sent in pieces of this size. */
-export const transferPieceBytes = 64 * 1024;
+export let transferPieceBytes = 64 * 1024;
 
 /** When memory is short, a transfer that has made no progress for this long is disconnected. */
 export const stalledTransferMs = 5000;
 
 /** The approximate memory that one step of a large listing needs. */
 export const listingStepBytes = 1024 * 1024;
+
+/** The encoded events that are kept for watchers with a backlog. */
+export let maxCachedLineBytes = 4 * 2 ** 20;
+
+tunable({ transferPieceBytes }, (value) => (transferPieceBytes = value));
+tunable({ maxCachedLineBytes }, (value) => (maxCachedLineBytes = value));

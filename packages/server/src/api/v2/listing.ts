@@ -1,6 +1,6 @@
 // Streams a large listing with backpressure, one slice per event loop turn.
 
-import { countRefusal } from '@quorate/base';
+import { countRefusal, coverageMark } from '@quorate/base';
 import { inlineListingNodes, type ListingJob } from '@quorate/v2store';
 import type { V2Response } from '../dispatch/v2-call.ts';
 import { maxTransferBytes } from './limits.ts';
@@ -30,6 +30,7 @@ export class Listings {
         response.end('\n');
         return;
       }
+      if (job.nodeCount > 0) coverageMark('a v2 listing continues in a later turn');
       const before = job.nodeCount;
       isComplete = job.step(inlineListingNodes);
       response.countKeys?.(job.nodeCount - before);

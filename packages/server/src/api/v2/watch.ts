@@ -1,18 +1,16 @@
 // A watch over HTTP. Sends the headers immediately, then one JSON line per event, with backpressure.
 
-import { type EtcdError, TurnBudget } from '@quorate/base';
+import { coverageMark, type EtcdError, TurnBudget } from '@quorate/base';
 import { eventJson, type V2Error, type V2Event, type V2Watcher } from '@quorate/v2store';
 import type { OpenWatcher, WatcherSource } from '../dispatch/activity/recorder.ts';
 import type { V2Call, V2Response } from '../dispatch/v2-call.ts';
 import { keysNamespace } from './key-request.ts';
-import { transferPieceBytes } from './limits.ts';
+import { maxCachedLineBytes, transferPieceBytes } from './limits.ts';
 import type { V2Needs } from './needs.ts';
 import { keyErrorJson, keyErrorOf } from './respond.ts';
 import { PacedWriter, type Transfers } from './transfers.ts';
 
 type Line = string | Uint8Array;
-
-const maxCachedLineBytes = 4 * 2 ** 20;
 
 /** What the watches of a member share: a time budget, and the JSON of recent events. */
 class Delivery {
@@ -147,6 +145,7 @@ class WatchResponse implements WatcherSource {
     this.#isQueued = true;
     this.#watcher.onUrgent = () => this.#pump();
     budget.wait(() => {
+      coverageMark('a v2 watch sends its events in a later turn');
       this.#isQueued = false;
       this.#watcher.onUrgent = undefined;
       this.#pump();

@@ -1,10 +1,10 @@
 // The limits of the v3 API. The relations between them are asserted at load.
-import { assert } from '@quorate/base';
+import { assert, tunable } from '@quorate/base';
 import { DEFAULT_LIMITS } from '@quorate/wire';
 import { memoryShare, PENDING_EVENTS_BYTES } from '../../contracts/memory.ts';
 
 /** The wire layer accepts `--max-request-bytes` plus this overhead, as in etcd. */
-export const requestOverheadBytes = 512 * 1024;
+export let requestOverheadBytes = 512 * 1024;
 
 /** The most heap that a blocked Watch stream needs to hold a batch, each of its events, and each of its watchers. */
 export const heldBatchBytes = 256;
@@ -12,12 +12,12 @@ export const heldEventBytes = 1024;
 export const heldWatcherBytes = 8;
 
 /** Events of this size can block the stream of a client that reads at full speed. */
-export const largeWatchBatchBytes = 64 * 1024;
+export let largeWatchBatchBytes = 64 * 1024;
 /**
  * The memory of the batches that may queue after those before the stream's watchers are paused. Go etcd queues 128 responses of any
  * size, which takes its watchers through a bulk load.
  */
-export const watchBacklogBytes = Math.max(4 * 2 ** 20, PENDING_EVENTS_BYTES / 4);
+export let watchBacklogBytes = Math.max(4 * 2 ** 20, PENDING_EVENTS_BYTES / 4);
 
 /** Default of `--max-txn-ops`. */
 export const defaultMaxTxnOps = 128;
@@ -32,21 +32,21 @@ export const defaultSessionTtlSeconds = 60;
 export const cleanupRetryMs = 1_000;
 
 /** A range of at most this many keys is read in one step. */
-export const rangeAtOnceKeys = 256;
+export let rangeAtOnceKeys = 256;
 /** A range with more bytes than this is also read in time slices. */
-export const rangeAtOnceBytes = 4 * 1024 * 1024;
+export let rangeAtOnceBytes = 4 * 1024 * 1024;
 
 /** How many keys a large range reads between checks of its time budget. */
-export const rangeStepKeys = 64;
+export let rangeStepKeys = 64;
 
 /** How long all large ranges together may block the event loop in one turn. */
-export const rangeSliceBudgetMs = 0.5;
+export let rangeSliceBudgetMs = 0.5;
 
 /** Size of the pooled chunks that hold large responses. */
-export const responseChunkBytes = 256 * 1024;
+export let responseChunkBytes = 256 * 1024;
 
 /** Responses from this size count against the memory budget. The wire layer bounds how many smaller ones wait. */
-export const countedResponseBytes = 64 * 1024;
+export let countedResponseBytes = 64 * 1024;
 
 /** Small ranges proceed up to this multiple of the budget, so slow readers of large responses do not block them. */
 export const smallRangesShare = 1.5;
@@ -63,10 +63,10 @@ export const responseMemoryTimeoutMs = 90_000;
 export const responseMemoryGraceMs = 5_000;
 
 /** First chunk of a RangeStream; later chunks double while they stay below the byte goal. */
-export const rangeStreamFirstKeys = 10;
+export let rangeStreamFirstKeys = 10;
 
 /** No chunk of a RangeStream holds more keys than this. */
-export const rangeStreamMaxKeys = 64 * 1024;
+export let rangeStreamMaxKeys = 64 * 1024;
 
 /** Default and minimum of `--watch-progress-notify-interval`. */
 export const defaultWatchProgressIntervalMs = 10 * 60_000;
@@ -79,18 +79,18 @@ export const maxWatchersPerStream = 100_000;
 export const progressRetryMs = 100;
 
 /** Pending keep-alive requests of one stream before it is paused. */
-export const maxPendingKeepAlives = 1_024;
+export let maxPendingKeepAlives = 1_024;
 /** Renewals of one stream that run together, so that those which need a log write share it. */
-export const maxConcurrentKeepAlives = 32;
+export let maxConcurrentKeepAlives = 32;
 /** The same at a follower far from its leader, where it is the number of renewals per round trip. */
-export const maxDistantKeepAlives = 500;
+export let maxDistantKeepAlives = 500;
 /** So many keep-alive streams, of about 2 KiB each, are accepted even if the heap is full: a refusal may cost a client its leases. */
 export const assuredKeepAliveStreams = Math.floor(memoryShare(1 / 64) / 2048);
 /** How long after a grant a stopping member still serves keep-alive streams. */
 export const firstRenewalMs = 750;
 
 /** Bytes of one snapshot message, as etcd sends them. */
-export const snapshotChunkBytes = 32 * 1024;
+export let snapshotChunkBytes = 32 * 1024;
 
 /** Concurrent snapshot downloads. Each uses a thread. */
 export const maxSnapshots = 2;
@@ -110,4 +110,40 @@ assert(minWatchProgressIntervalMs <= defaultWatchProgressIntervalMs, 'the defaul
 export const maxActivityReports = 16;
 export const maxSpaceScans = 1;
 /** How many watchers or leases an activity report visits between checks of its time budget. */
-export const activityStepItems = 256;
+export let activityStepItems = 256;
+
+/** Watchers of a stream that are cancelled, or sent their progress, in one step. */
+export let watchersPerStep = 256;
+/** A batch of events below this size is encoded in reused memory, and a larger one in shared pieces. */
+export let reusedBatchBytes = 64 * 1024;
+/** A piece ends once it has this size, at which transports queue it by reference. */
+export let eventPieceBytes = 4 * 1024;
+/** Filters and ranges may make different pieces start with one event. */
+export let maxPiecesPerEvent = 4;
+/** The buffer in which one response is repeated for many watchers. A message larger than half of it is not worth repeating. */
+export let repeatedMessageBytes = 60 * 1024;
+/** A range response up to this size is encoded in one reused buffer, because one part is cheaper to send than many. */
+export let rangeScratchBytes = 64 * 1024;
+
+tunable({ requestOverheadBytes }, (value) => (requestOverheadBytes = value));
+tunable({ largeWatchBatchBytes }, (value) => (largeWatchBatchBytes = value));
+tunable({ watchBacklogBytes }, (value) => (watchBacklogBytes = value));
+tunable({ rangeAtOnceKeys }, (value) => (rangeAtOnceKeys = value));
+tunable({ rangeAtOnceBytes }, (value) => (rangeAtOnceBytes = value));
+tunable({ rangeStepKeys }, (value) => (rangeStepKeys = value));
+tunable({ rangeSliceBudgetMs }, (value) => (rangeSliceBudgetMs = value));
+tunable({ responseChunkBytes }, (value) => (responseChunkBytes = value));
+tunable({ countedResponseBytes }, (value) => (countedResponseBytes = value));
+tunable({ rangeStreamFirstKeys }, (value) => (rangeStreamFirstKeys = value));
+tunable({ rangeStreamMaxKeys }, (value) => (rangeStreamMaxKeys = value));
+tunable({ maxPendingKeepAlives }, (value) => (maxPendingKeepAlives = value));
+tunable({ maxConcurrentKeepAlives }, (value) => (maxConcurrentKeepAlives = value));
+tunable({ maxDistantKeepAlives }, (value) => (maxDistantKeepAlives = value));
+tunable({ snapshotChunkBytes }, (value) => (snapshotChunkBytes = value));
+tunable({ activityStepItems }, (value) => (activityStepItems = value));
+tunable({ watchersPerStep }, (value) => (watchersPerStep = value));
+tunable({ reusedBatchBytes }, (value) => (reusedBatchBytes = value));
+tunable({ eventPieceBytes }, (value) => (eventPieceBytes = value));
+tunable({ maxPiecesPerEvent }, (value) => (maxPiecesPerEvent = value));
+tunable({ repeatedMessageBytes }, (value) => (repeatedMessageBytes = value));
+tunable({ rangeScratchBytes }, (value) => (rangeScratchBytes = value));

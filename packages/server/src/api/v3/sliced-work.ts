@@ -1,7 +1,7 @@
 // Runs long work in time slices: tasks step until the budget is spent, then yield to the event loop. All tasks share
 // one budget per turn, so many tasks do not block the loop longer than one. Slices go round by user, connection and task.
 
-import type { Clock } from '@quorate/base';
+import { type Clock, coverageMark } from '@quorate/base';
 import type { Fetch } from '@quorate/storage';
 import { FairQueue } from '../../member/admission/fair-queue.ts';
 import type { QueuedCaller } from '../../member/admission/held-back.ts';
@@ -70,7 +70,8 @@ export class Slices {
       const { task } = runnable;
       let more = true;
       try {
-        while (more && this.#clock.nowMs() < until) more = this.#step(task);
+        do more = this.#step(task);
+        while (more && this.#clock.nowMs() < until);
       } catch (thrown) {
         if (task.threw === undefined) throw thrown;
         task.threw(thrown);
@@ -81,6 +82,7 @@ export class Slices {
       if (!this.#isBusy) return;
       if (more || this.#clock.nowMs() >= until) break;
     }
+    coverageMark('a sliced read continues in a later turn');
     this.#clock.defer(this.#slice);
   }
 }

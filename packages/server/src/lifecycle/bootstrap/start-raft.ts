@@ -1,6 +1,5 @@
 // Creates the Raft core from the opened log.
 
-import { tunable } from '@quorate/base';
 import { SnapshotMetadata } from '@quorate/proto';
 import { Consensus, committedByChanges, type Options, type Stored } from '@quorate/raft';
 import { foundingEntries } from '@quorate/storage';
@@ -43,11 +42,7 @@ export function startRaft(
     preVote: settings.preVote,
     random: options.random,
     logger: options.logger,
-    limits: {
-      ...RAFT_LIMITS,
-      appendBytes: tunable('appendBytes', RAFT_LIMITS.appendBytes),
-      windowAppends: tunable('inflightAppends', RAFT_LIMITS.windowAppends),
-    },
+    limits: RAFT_LIMITS,
     // The transport is created later.
     firstWithheld: withholdV2Entries((id) => startup.transport?.softwareOf(id)),
     isQuorate: (peer) => startup.transport?.softwareOf(peer)?.isOurs === true,

@@ -1,6 +1,6 @@
 // The client ports, which outlive a member that installs a snapshot. Until its successor is ready, the gate holds new calls, open
 // streams, and the calls that the old member certainly did not propose. See ../DESIGN.md.
-import { type EtcdError, errors, type Timer } from '@quorate/base';
+import { coverageMark, type EtcdError, errors, type Timer } from '@quorate/base';
 import { services } from '@quorate/proto';
 import {
   GrpcRouter,
@@ -171,6 +171,7 @@ export class ClientGate {
   }
 
   #holdCall(call: UnaryCall, request: Uint8Array, arrival: number, unreported: Complete | undefined): void {
+    coverageMark('a call is held during a snapshot');
     const ready = (): void => this.#attempt(call, request, arrival);
     const failed = ({ code, message }: EtcdError): void => {
       this.#leaveQueue(call);

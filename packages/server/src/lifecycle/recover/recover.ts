@@ -1,7 +1,7 @@
 // `etcdutl recover`: makes a stopped survivor the only member of a new history. Every step checks whether it is already done,
 // so a run after a crash continues the earlier one. See ../../member/history/DESIGN.md.
 
-import { assert, emptyBytes, FatalError, joinPath } from '@quorate/base';
+import { assert, emptyBytes, FatalError, joinPath, tunable } from '@quorate/base';
 import { AlarmMember, ConfState, WalMetadata } from '@quorate/proto';
 import { type Backend, bumpRevision, readMeta, Snapshotter } from '@quorate/storage';
 import { memberFields } from '../../config/flag-fields.ts';
@@ -32,7 +32,8 @@ import { chooseSurvivor, needsRecovery, surveyMember } from './survey.ts';
 import { completeRecovery, recordRecovery } from './survivor-position.ts';
 
 /** Entries that are applied before the store may commit. */
-const APPLY_BATCH_ENTRIES = 1000;
+let APPLY_BATCH_ENTRIES = 1000;
+tunable({ APPLY_BATCH_ENTRIES }, (value) => (APPLY_BATCH_ENTRIES = value));
 
 export interface RecoverOptions
   extends Pick<

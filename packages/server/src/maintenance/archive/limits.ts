@@ -1,5 +1,5 @@
 // Limits of the archive.
-import { assert } from '@quorate/base';
+import { assert, tunable } from '@quorate/base';
 
 const MIB = 2 ** 20;
 
@@ -20,23 +20,23 @@ export const FINAL_UPLOAD_MS = 3000;
 export const BUFFER_BYTES = 64 * MIB;
 export const SEGMENT_BYTES = 256 * 1024;
 /** The size of a full log object or base part. A single entry may exceed it. */
-export const OBJECT_BYTES = 4 * MIB;
+export let OBJECT_BYTES = 4 * MIB;
 /** Released segments that are kept for reuse. */
-export const SPARE_SEGMENTS = (2 * OBJECT_BYTES) / SEGMENT_BYTES;
+export let SPARE_SEGMENTS = (2 * OBJECT_BYTES) / SEGMENT_BYTES;
 /** Pending entries are dated in at most this many groups. */
-export const MAX_AGE_GROUPS = 1000;
+export let MAX_AGE_GROUPS = 1000;
 
 /** A new base is due after this share of the retention, but at least every `MAX_BASE_INTERVAL_MS`. */
 export const BASES_PER_RETENTION = 4;
 export const MAX_BASE_INTERVAL_MS = 6 * 3_600_000;
 /** It is also due when the log after it is larger than the base and than this. */
-export const MIN_LOG_BYTES_PER_BASE = 256 * MIB;
+export let MIN_LOG_BYTES_PER_BASE = 256 * MIB;
 /** Another member's unfinished base is kept this long after the retention, unless a later base is complete. */
 export const ABANDONED_BASE_MS = 24 * 3_600_000;
 export const MAX_UPKEEP_INTERVAL_MS = 3_600_000;
 export const MAX_UPKEEP_RETRY_MS = 600_000;
 /** A head gets a new name after this many writes. Versioned buckets allow 1000 versions of an object, or more. */
-export const MAX_HEAD_WRITES = 100;
+export let MAX_HEAD_WRITES = 100;
 /** The uploader checks the archive at an interval that grows with the names listed. For other members it grows faster. */
 export const MIN_INSPECTION_INTERVAL_MS = 30_000;
 export const MAX_INSPECTION_INTERVAL_MS = 900_000;
@@ -48,7 +48,7 @@ export const OTHER_CLUSTER_MS = 3_600_000;
 export const CLOCK_TOLERANCE_MS = 60_000;
 
 /** Objects that a restore downloads ahead. */
-export const READ_AHEAD_OBJECTS = 8;
+export let READ_AHEAD_OBJECTS = 8;
 /** Attempts of one request. The pause between them doubles from `S3_RETRY_MS` to `S3_MAX_RETRY_MS`. */
 export const S3_ATTEMPTS = 4;
 export const S3_RETRY_MS = 100;
@@ -60,16 +60,16 @@ export const S3_STALL_MS = 30_000;
 /** Temporary credentials are renewed this long before they expire. */
 export const CREDENTIAL_RENEWAL_MS = 300_000;
 export const S3_PARALLEL_DELETES = 8;
-export const LIST_PAGE_NAMES = 1000;
+export let LIST_PAGE_NAMES = 1000;
 /** No log object has more entries, since a record takes over 20 bytes. */
 export const MAX_OBJECT_ENTRIES = Math.ceil((OBJECT_BYTES + SEGMENT_BYTES) / 20);
 /** A member's routine listings resume this many entries before the newest base. */
-export const LOOKBACK_ENTRIES = 1000;
+export let LOOKBACK_ENTRIES = 1000;
 /** Runs of log objects that a command, or a member, holds. One pass over a directory covers four times as many objects. */
-export const MAX_LOG_RUNS = 2 ** 17;
-export const MAX_MEMBER_LOG_RUNS = 2 ** 14;
+export let MAX_LOG_RUNS = 2 ** 17;
+export let MAX_MEMBER_LOG_RUNS = 2 ** 14;
 /** A replay lists this many log objects ahead. */
-export const LOG_WINDOW_OBJECTS = 40_000;
+export let LOG_WINDOW_OBJECTS = 40_000;
 /** Names of other formats that a listing keeps as examples. */
 export const MAX_UNKNOWN_NAMES = 5;
 /** A directory archive leaves this much free, which is room for two WAL segments if the disk is shared. */
@@ -82,3 +82,19 @@ assert(
   'an uploader acts before the others',
 );
 assert(SEGMENT_BYTES < OBJECT_BYTES && 4 * OBJECT_BYTES <= BUFFER_BYTES, 'the buffer holds several objects');
+
+/** A chunk of a sorted list of runs is split beyond this length. */
+export let CHUNK_RUNS = 256;
+
+tunable({ OBJECT_BYTES }, (value) => (OBJECT_BYTES = value));
+tunable({ SPARE_SEGMENTS }, (value) => (SPARE_SEGMENTS = value));
+tunable({ MAX_AGE_GROUPS }, (value) => (MAX_AGE_GROUPS = value));
+tunable({ MIN_LOG_BYTES_PER_BASE }, (value) => (MIN_LOG_BYTES_PER_BASE = value));
+tunable({ MAX_HEAD_WRITES }, (value) => (MAX_HEAD_WRITES = value));
+tunable({ READ_AHEAD_OBJECTS }, (value) => (READ_AHEAD_OBJECTS = value));
+tunable({ LIST_PAGE_NAMES }, (value) => (LIST_PAGE_NAMES = value));
+tunable({ LOOKBACK_ENTRIES }, (value) => (LOOKBACK_ENTRIES = value));
+tunable({ LOG_WINDOW_OBJECTS }, (value) => (LOG_WINDOW_OBJECTS = value));
+tunable({ CHUNK_RUNS }, (value) => (CHUNK_RUNS = value));
+tunable({ MAX_LOG_RUNS }, (value) => (MAX_LOG_RUNS = value));
+tunable({ MAX_MEMBER_LOG_RUNS }, (value) => (MAX_MEMBER_LOG_RUNS = value));

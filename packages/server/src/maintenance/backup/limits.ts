@@ -1,4 +1,5 @@
 // Limits of scheduled backups.
+import { tunable } from '@quorate/base';
 
 /** A failed backup is retried after this long, or after the interval if that is shorter. */
 export const RETRY_MS = 60_000;
@@ -6,6 +7,9 @@ export const RETRY_MS = 60_000;
 export const MAX_TIMER_MS = 2 ** 30;
 /** Space left free on a disk that also holds the member's data: room for two WAL segments. */
 export const SHARED_DISK_SPARE_BYTES = 128_000_000;
-export const WRITE_BYTES = 512 * 1024;
+export let WRITE_BYTES = 512 * 1024;
 /** The file is flushed this often, so that one large flush does not delay the WAL's. */
-export const SYNC_BYTES = 8 * 2 ** 20;
+export let SYNC_BYTES = 8 * 2 ** 20;
+
+tunable({ WRITE_BYTES }, (value) => (WRITE_BYTES = value));
+tunable({ SYNC_BYTES }, (value) => (SYNC_BYTES = value));

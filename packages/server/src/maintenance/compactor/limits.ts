@@ -1,4 +1,5 @@
 // Bounds and intervals of automatic compaction.
+import { tunable } from '@quorate/base';
 
 /** How often the revision mode looks at the store (etcd: every five minutes). */
 export const revisionCheckIntervalMs = 5 * 60_000;
@@ -12,10 +13,12 @@ export const samplesPerInterval = 10;
 /** --auto-defrag looks at the store after this long, plus a random time of up to the same. */
 export const DEFRAG_CHECK_MS = 2000;
 /** Less free space is not worth a defragmentation. */
-export const DEFRAG_MIN_FREE_BYTES = 2 ** 20;
+export let DEFRAG_MIN_FREE_BYTES = 2 ** 20;
 /** After a defragmentation that failed. */
 export const DEFRAG_RETRY_MS = 60 * 60_000;
 /** The same while writes are refused. It doubles with each failure, up to `DEFRAG_RETRY_MS`. */
 export const DEFRAG_URGENT_RETRY_MS = 10_000;
 /** On a full disk, this share of the file is worth a defragmentation. */
 export const DEFRAG_MIN_GAIN_SHARE = 0.1;
+
+tunable({ DEFRAG_MIN_FREE_BYTES }, (value) => (DEFRAG_MIN_FREE_BYTES = value));

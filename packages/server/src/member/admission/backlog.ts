@@ -1,6 +1,6 @@
 // The one place where a write waits until it is proposed, and to which it returns if it certainly had no effect. It is fair among
 // callers, in order within a connection, and bounded. checks.ts has the reasons to wait or to refuse.
-import { assert, type Clock, type EtcdError, errors, refusedBy, type Timer, tunable } from '@quorate/base';
+import { assert, type Clock, type EtcdError, errors, refusedBy, type Timer } from '@quorate/base';
 import type { MvccStore } from '@quorate/storage';
 import type { Sickness } from '../../contracts/fitness.ts';
 import type { RaftOp, ReadSink, ResultSink } from '../../contracts/member-api.ts';
@@ -64,7 +64,7 @@ export class Backlog {
       name: 'writes',
       clock,
       heldBack: this.heldBack,
-      capacity: tunable('queuedRequests', maxQueuedRequests),
+      capacity: maxQueuedRequests,
       refuse: (ticket) => this.#refuse(ticket, errors.tooManyRequests),
     });
   }

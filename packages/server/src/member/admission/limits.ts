@@ -1,5 +1,5 @@
 // Limits of admission. None of them is a setting; DESIGN.md gives the reasons.
-import { assert } from '@quorate/base';
+import { assert, tunable } from '@quorate/base';
 import { memoryShare } from '../../contracts/memory.ts';
 
 /** Election timeouts after the loss of a leader during which new `hasleader` calls wait for the next one. */
@@ -7,13 +7,13 @@ export const electionWaitTimeouts = 2;
 
 /** The calls in one waiting room, and their requests. */
 export const maxWaitingCalls = 20_000;
-export const maxWaitingRequestBytes = memoryShare(1 / 8, 256 * 1024 * 1024);
+export let maxWaitingRequestBytes = memoryShare(1 / 8, 256 * 1024 * 1024);
 /** Requests up to this size are not counted. */
-export const usualRequestBytes = 512;
+export let usualRequestBytes = 512;
 
 /** Requests that may wait in the write queue, and in the read queue, and the memory that they may take in each. */
-export const maxQueuedRequests = 65_536;
-export const maxQueuedBytes = memoryShare(1 / 8);
+export let maxQueuedRequests = 65_536;
+export let maxQueuedBytes = memoryShare(1 / 8);
 /** Memory of a waiting request, without its content. */
 export const queuedRequestOverheadBytes = 1024;
 /** Admin calls are refused while this many writes wait for the next batch. */
@@ -28,16 +28,16 @@ export const bytesPerUnit = 4 * 1024;
 export const operationsPerUnit = 4;
 export const keysPerUnit = 32;
 /** Txns in flight are not charged for this many keys in branches that they are not expected to take. One alone may have more. */
-export const maxWaivedKeys = 500_000;
+export let maxWaivedKeys = 500_000;
 /** No write costs more. */
 export const maxWriteUnits = 4096;
 
 /** The units that may be in flight. Smaller batches than the minimum cost noticeably more CPU time for each write. */
-export const minWindowUnits = 512;
+export let minWindowUnits = 512;
 /** If so many take longer than this, latency matters more, and the window may shrink further. */
 export const tolerableLatencyMs = 50;
-export const smallestWindowUnits = 64;
-export const initialWindowUnits = 1024;
+export let smallestWindowUnits = 64;
+export let initialWindowUnits = 1024;
 export const maxWindowUnits = 16_384;
 /** The window is sized so that a write takes this multiple of the lowest recent latency, plus the slack. */
 export const targetLatencyFactor = 3;
@@ -45,7 +45,7 @@ export const targetLatencySlackMs = 15;
 /** The lowest latency is measured again in each such period. */
 export const latencyPeriodMs = 10_000;
 /** A full window shrinks to this size for that, until so many writes have been timed or their latencies add up to this. */
-export const probeUnits = 32;
+export let probeUnits = 32;
 export const probeSamples = 4;
 export const probeMs = 40;
 /** It also probes when writes take twice the target, at most this often. */
@@ -53,25 +53,42 @@ export const probeIntervalMs = 2000;
 /** A probe replaces the lowest latency if at most this many entries, of all members, were applied during each of its writes. */
 export const probeEntries = 256;
 /** Units beyond the window for connections that have nothing waiting, and for lease revocations. */
-export const spareUnits = 64;
-export const revocationUnits = 256;
+export let spareUnits = 64;
+export let revocationUnits = 256;
 
 /** Reads may take this long in one turn of the event loop. The first few never wait. */
-export const readTurnMs = 4;
-export const freeReadsPerTurn = 8;
+export let readTurnMs = 4;
+export let freeReadsPerTurn = 8;
 /** A stream with many waiting requests is served for this long, and that ends the turn. */
-export const streamTurnMs = 0.5;
+export let streamTurnMs = 0.5;
 /** Read costs are in units of this time. The limit keeps a pause of the process from being charged to one caller. */
 export const readUnitMs = 0.02;
 export const maxReadUnits = 256;
 
 /** Connections that `top` tells apart, and how long it shows one after its last request was held back. */
-export const maxHeldBackConnections = 1024;
+export let maxHeldBackConnections = 1024;
 export const heldBackMemoryMs = 60_000;
 /** Combinations of queue and host that the metrics tell apart. */
-export const maxHeldBackSeries = 100;
+export let maxHeldBackSeries = 100;
 
 assert(
   minWindowUnits <= initialWindowUnits && initialWindowUnits <= maxWindowUnits,
   'the window starts in range',
 );
+
+tunable({ maxWaitingRequestBytes }, (value) => (maxWaitingRequestBytes = value));
+tunable({ usualRequestBytes }, (value) => (usualRequestBytes = value));
+tunable({ maxQueuedRequests }, (value) => (maxQueuedRequests = value));
+tunable({ maxQueuedBytes }, (value) => (maxQueuedBytes = value));
+tunable({ maxWaivedKeys }, (value) => (maxWaivedKeys = value));
+tunable({ minWindowUnits }, (value) => (minWindowUnits = value));
+tunable({ smallestWindowUnits }, (value) => (smallestWindowUnits = value));
+tunable({ initialWindowUnits }, (value) => (initialWindowUnits = value));
+tunable({ probeUnits }, (value) => (probeUnits = value));
+tunable({ spareUnits }, (value) => (spareUnits = value));
+tunable({ revocationUnits }, (value) => (revocationUnits = value));
+tunable({ readTurnMs }, (value) => (readTurnMs = value));
+tunable({ freeReadsPerTurn }, (value) => (freeReadsPerTurn = value));
+tunable({ streamTurnMs }, (value) => (streamTurnMs = value));
+tunable({ maxHeldBackConnections }, (value) => (maxHeldBackConnections = value));
+tunable({ maxHeldBackSeries }, (value) => (maxHeldBackSeries = value));

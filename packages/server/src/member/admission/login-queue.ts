@@ -1,5 +1,5 @@
 // Shares bcrypt's threads among callers, so that a flood of wrong passwords does not keep others from logging in.
-import { type Clock, coverageMark, tunable } from '@quorate/base';
+import { type Clock, coverageMark } from '@quorate/base';
 import { MAX_WAITING_HASHES, USUAL_NAME_LENGTH } from '../../state/auth/limits.ts';
 import { HASH_THREADS, type InTurn, tooManyPasswordChecks } from '../../state/auth/passwords.ts';
 import type { HeldBack, QueuedCaller } from './held-back.ts';
@@ -13,7 +13,7 @@ interface WaitingCheck {
 export class LoginQueue {
   readonly #clock: Clock;
   readonly #waiting: RequestQueue<WaitingCheck>;
-  #freeThreads = tunable('hashThreads', HASH_THREADS);
+  #freeThreads = HASH_THREADS;
 
   constructor(clock: Clock, heldBack: HeldBack) {
     this.#clock = clock;
@@ -21,7 +21,7 @@ export class LoginQueue {
       name: 'logins',
       clock,
       heldBack,
-      capacity: tunable('queuedLogins', MAX_WAITING_HASHES),
+      capacity: MAX_WAITING_HASHES,
       refuse: ({ refuse }) => refuse(tooManyPasswordChecks),
     });
   }

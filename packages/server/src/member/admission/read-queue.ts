@@ -1,6 +1,6 @@
 // Shares the event loop among reads. Each turn of the loop has a budget for them; when it is spent, further reads wait and are
 // served fairly in later turns, so that sockets, Raft and the disk get their turn in between. Nothing here depends on a leader.
-import { type Clock, coverageMark, type EtcdError, errors, tunable } from '@quorate/base';
+import { type Clock, coverageMark, type EtcdError, errors } from '@quorate/base';
 import type { HeldBack, QueuedCaller } from './held-back.ts';
 import {
   freeReadsPerTurn,
@@ -21,7 +21,6 @@ export interface WaitingRead {
 export class ReadQueue {
   readonly #clock: Clock;
   readonly #waiting: RequestQueue<WaitingRead>;
-  readonly #turnMs = tunable('readTurnMs', readTurnMs);
   /** Reads of this turn, and when the first began. */
   #reads = 0;
   #startedMs = 0;
@@ -35,7 +34,7 @@ export class ReadQueue {
       name: 'reads',
       clock,
       heldBack,
-      capacity: tunable('queuedRequests', maxQueuedRequests),
+      capacity: maxQueuedRequests,
       refuse: (read) => read.failed(errors.tooManyRequests),
     });
   }
@@ -48,7 +47,7 @@ export class ReadQueue {
       this.#startedMs = this.#clock.nowMs();
       this.#schedule();
     }
-    return this.#reads <= freeReadsPerTurn || this.#clock.nowMs() - this.#startedMs < this.#turnMs;
+    return this.#reads <= freeReadsPerTurn || this.#clock.nowMs() - this.#startedMs < readTurnMs;
   }
 
   add(caller: QueuedCaller, read: WaitingRead, bytes: number): void {
@@ -84,11 +83,11 @@ export class ReadQueue {
       const read = this.#waiting.next(nowMs);
       if (read === undefined) return;
       const beganMs = nowMs;
-      this.#streamUntilMs = nowMs + Math.min(streamTurnMs, this.#turnMs);
+      this.#streamUntilMs = nowMs + Math.min(streamTurnMs, readTurnMs);
       read.takeTurn();
       this.#streamUntilMs = undefined;
       nowMs = this.#clock.nowMs();
       this.#waiting.charge(Math.min((nowMs - beganMs) / readUnitMs, maxReadUnits));
-    } while (nowMs - this.#startedMs < this.#turnMs);
+    } while (nowMs - this.#startedMs < readTurnMs);
   }
 }

@@ -1,6 +1,6 @@
 // The one way in which a call waits for an event: within a count and a memory budget, and only until it is cancelled. Every front
 // end cancels a call at its deadline. DESIGN.md lists the waits.
-import { type Clock, type EtcdError, errors, refusedBy, type Timer, tunable } from '@quorate/base';
+import { type Clock, type EtcdError, errors, refusedBy, type Timer } from '@quorate/base';
 import type { CallContext } from '@quorate/wire';
 import type { Sickness } from '../../contracts/fitness.ts';
 import type { ReadSink } from '../../contracts/member-api.ts';
@@ -72,7 +72,7 @@ export class WaitingRoom<Held extends Waiter = Waiter> {
   hasRoomFor(bytes: number): boolean {
     if (this.places.size >= this.#capacity) return false;
     if (bytes <= usualRequestBytes || this.#heldBytes === 0) return true;
-    return this.#heldBytes + bytes <= tunable('waitingBytes', maxWaitingRequestBytes);
+    return this.#heldBytes + bytes <= maxWaitingRequestBytes;
   }
 
   /** @returns undefined if there is no room. The waiter has then failed with `tooManyRequests`. */

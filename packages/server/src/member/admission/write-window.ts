@@ -1,6 +1,6 @@
 // How much may be proposed and not yet applied. The window follows the latency of writes: it is as large as the disks and the
 // network need to stay busy, and no larger, because whatever is in flight delays every later write of every client.
-import { assert, type Clock, coverageMark, tunable } from '@quorate/base';
+import { assert, type Clock, coverageMark } from '@quorate/base';
 import {
   initialWindowUnits,
   latencyPeriodMs,
@@ -45,7 +45,7 @@ export class WriteWindow {
   /** Units in flight, by pool. */
   readonly #used = [0, 0, 0];
   #waivedKeys = 0;
-  #limit = tunable('windowUnits', initialWindowUnits);
+  #limit = initialWindowUnits;
   #sample: Sample | undefined;
   /** Whether the window has been full during the current sample. */
   #wasFull = false;
@@ -64,19 +64,13 @@ export class WriteWindow {
 
   /** The window takes a write of any cost while it is not full, so that large ones are not starved. */
   hasRoom(): boolean {
-    if (
-      this.#used[Pool.window]! <
-      (this.#probe === undefined ? this.#limit : tunable('windowUnits', probeUnits))
-    )
-      return true;
+    if (this.#used[Pool.window]! < (this.#probe === undefined ? this.#limit : probeUnits)) return true;
     this.#wasFull = true;
     return false;
   }
 
   fitsBeyond(pool: Pool, units: number): boolean {
-    return (
-      this.#used[pool]! + units <= (pool === Pool.spare ? tunable('spareUnits', spareUnits) : revocationUnits)
-    );
+    return this.#used[pool]! + units <= (pool === Pool.spare ? spareUnits : revocationUnits);
   }
 
   /** Bounds the unexpected work if every txn in flight takes its other branch, as in a race for one key. */
@@ -147,7 +141,7 @@ export class WriteWindow {
       const limit = Math.round(this.#limit * Math.max(0.5, Math.min(ratio, Math.sqrt(ratio), 2)));
       const tolerable = Math.floor((this.#limit * tolerableLatencyMs) / Math.max(latencyMs, 1));
       const least = Math.max(smallestWindowUnits, Math.min(tolerable, minWindowUnits));
-      this.#limit = Math.max(tunable('windowUnits', least), Math.min(limit, maxWindowUnits));
+      this.#limit = Math.max(least, Math.min(limit, maxWindowUnits));
     }
     // By the wall clock, so that all members probe together: each would otherwise take the others' backlog for the disk's latency.
     const period = Math.floor(this.#clock.wallMs() / latencyPeriodMs);

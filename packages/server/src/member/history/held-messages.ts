@@ -1,10 +1,7 @@
 // Holds Raft messages back until a peer has been asked for its report. A leader's entries would hide a fork, and an election
 // would pass over a peer that has applied more. To Raft this is a slow network.
 import { type Message, MessageType } from '@quorate/raft';
-import { REPORT_POLL_MS } from '../limits.ts';
-
-/** The sender repeats what is dropped beyond this. */
-const MAX_HELD_MESSAGES = 64;
+import { MAX_HELD_MESSAGES, REPORT_POLL_MS } from '../limits.ts';
 
 const FROM_LEADER: ReadonlySet<number> = new Set([MessageType.MsgApp, MessageType.MsgHeartbeat]);
 

@@ -12,7 +12,8 @@ import { type PeerReport, stoppedReport } from '../../contracts/peer-report.ts';
 import { rejectionOf } from '../../datadir/evidence/history-rules.ts';
 import { testProcess } from '../../lifecycle/testing/fixtures.ts';
 import { encodeReport, parseReport } from '../../peer/requests/report.ts';
-import { MAX_TERM_STARTS, TermStarts } from './term-starts.ts';
+import { MAX_TERM_STARTS } from '../limits.ts';
+import { TermStarts } from './term-starts.ts';
 
 /** Each entry is its term and a letter for its data. */
 function memberWith(log: string, directory = '') {

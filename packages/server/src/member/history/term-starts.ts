@@ -7,8 +7,8 @@ import type { Logger } from '../../contracts/logger.ts';
 import { type LogPosition, parseTermStarts, type TermStart } from '../../contracts/peer-report.ts';
 import { fingerprintOf } from '../../datadir/evidence/log-position.ts';
 import { type SideFile, sideFile } from '../../datadir/side-files.ts';
+import { MAX_TERM_STARTS } from '../limits.ts';
 
-export const MAX_TERM_STARTS = 10_000;
 /** In every report, and in one response to a peer that lacks the earlier ones. */
 const REPORTED = 4;
 const PASSED_ON = 256;

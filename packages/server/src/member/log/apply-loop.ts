@@ -2,7 +2,7 @@
 // (restart, catch-up) does not block the event loop. Apply pauses while the backend lags, because uncommitted data is held in
 // memory.
 
-import { assert, type Clock } from '@quorate/base';
+import { assert, type Clock, coverageMark } from '@quorate/base';
 import { type Entry, EntryType, payloadBytes } from '@quorate/raft';
 import type { Fetch } from '@quorate/storage';
 import type { Steps } from '../../state/apply/large-deletes.ts';
@@ -108,6 +108,7 @@ export class ApplyLoop {
 
   #slice(budgetMs: number): void {
     if (Number.isFinite(budgetMs) && this.#hooks.isStoreBehind()) {
+      coverageMark('apply waits for the store to commit');
       this.#poll();
       return;
     }
@@ -191,6 +192,7 @@ export class ApplyLoop {
   #schedule(): void {
     if (this.#scheduled) return;
     this.#scheduled = true;
+    coverageMark('apply continues in a later turn');
     this.#clock.defer(this.#next);
   }
 

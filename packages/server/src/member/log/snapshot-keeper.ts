@@ -1,6 +1,6 @@
 // Takes snapshots of the v2 store and the membership, so that the log can be compacted. The key-value store is not included:
 // the backend commits the snapshot's index, or a later one, before the snapshot is recorded.
-import { assert, type Clock } from '@quorate/base';
+import { assert, type Clock, coverageMark } from '@quorate/base';
 import type { ConfState, Consensus, Snapshot } from '@quorate/raft';
 import type { Backend, MvccStore, Snapshotter, Wal, WalSnapshotRecord } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
@@ -184,6 +184,7 @@ export class SnapshotKeeper {
     // Begun in the turn in which `index` was applied: it sees the tree as of then, whatever happens meanwhile.
     const job = v2.beginSave();
     while (!job.step(SNAPSHOT_NODES_PER_SLICE)) {
+      coverageMark('a snapshot of the v2 tree continues in a later turn');
       await nextTurn(clock);
       if (this.#stopped) return job.cancel();
     }

@@ -1,5 +1,5 @@
 // Receives Raft messages and the transport's reports about peers.
-import { coverageMark, hex64, tunable } from '@quorate/base';
+import { coverageMark, hex64 } from '@quorate/base';
 import { type Consensus, type Message, MessageType } from '@quorate/raft';
 import { UnusableData } from '../../contracts/healing.ts';
 import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
@@ -74,7 +74,7 @@ export class PeerInbox implements PeerReceiver {
       isBehind: () =>
         replica.lifecycle.isRunning &&
         this.#node.isLeader &&
-        replica.log.loop.waitingBytes > tunable('pacedBytes', PACED_UNAPPLIED_BYTES),
+        replica.log.loop.waitingBytes > PACED_UNAPPLIED_BYTES,
       accept: (message) => this.#accept(message),
     });
     this.#messages = new PeerMessages({

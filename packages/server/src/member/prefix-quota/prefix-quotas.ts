@@ -10,6 +10,7 @@ import { comparesHold, compareWork } from '../../state/apply/compares.ts';
 import { unpredictable } from '../../state/apply/txn-forecast.ts';
 import type { Verdict } from '../admission/checks.ts';
 import type { Ticket } from '../admission/ticket.ts';
+import { MAX_PREDICTED_KEYS } from '../limits.ts';
 import type { Proposals } from '../requests/proposals.ts';
 import type { MemberSettings } from '../settings.ts';
 import { type Effect, effectsOf, isKeyWrite, type KeyWrite, visitWrites } from './effects.ts';
@@ -19,8 +20,6 @@ import { QueueReserve } from './queue-reserve.ts';
 
 /** The least time between two warnings about one prefix. */
 const WARNING_INTERVAL_MS = 60_000;
-/** A compare over more keys is not predicted, because it would hold up the member. */
-const MAX_PREDICTED_KEYS = 1000;
 const RESOURCES = ['keys', 'bytes'] as const;
 
 export interface PrefixQuotasOptions {

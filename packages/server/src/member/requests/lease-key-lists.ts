@@ -1,5 +1,5 @@
 // Lists the keys of leases in time slices. Long lists are made one at a time, which bounds their memory.
-import { type EtcdError, errors, refusedBy } from '@quorate/base';
+import { coverageMark, type EtcdError, errors, refusedBy } from '@quorate/base';
 import { MAX_ANSWER_BYTES } from '../../state/apply/limits.ts';
 import { answerTooLarge } from '../../state/apply/range.ts';
 import type { ListedKeys } from '../../state/lease/key-listing.ts';
@@ -46,7 +46,11 @@ export class LeaseKeyLists {
   #slice(step: () => boolean): void {
     const { nowMs, defer } = this.#options;
     const untilMs = nowMs() + KEY_LIST_SLICE_MS;
-    while (step()) if (nowMs() >= untilMs) return void defer(() => this.#slice(step));
+    while (step()) {
+      if (nowMs() < untilMs) continue;
+      coverageMark('the keys of a lease are listed over several turns');
+      return void defer(() => this.#slice(step));
+    }
     defer(() => {
       this.#isBusy = false;
       while (!this.#isBusy && this.#waiting.length > 0) this.#waiting.shift()?.resume();

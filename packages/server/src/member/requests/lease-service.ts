@@ -316,6 +316,7 @@ export class LeaseService implements LeaseApi {
     if (readIndex === undefined && !this.#hasLedSince(arrival, nowMs)) this.#confirm(request);
     else if (!lessor.isPrimary) this.retryLater(request);
     else if (this.#lagsBehind(arrival) && request.needsReadIndex(lessor)) {
+      coverageMark('a lease request waits for the leader to apply');
       if (arrival.readIndex === undefined) this.#awaitReadIndex(request);
       else this.retryLater(request);
     } else if (request.withKeys === true && isMidEntry()) this.retryLater(request);

@@ -1,6 +1,6 @@
 // Accepts requests. Those of one event loop turn are handled together, in one flush at its end.
 
-import { type Clock, EtcdError, errors, refusedBy } from '@quorate/base';
+import { type Clock, coverageMark, EtcdError, errors, refusedBy } from '@quorate/base';
 import type { Consensus } from '@quorate/raft';
 import type { MvccStore } from '@quorate/storage';
 import type {
@@ -120,7 +120,9 @@ export class Requests {
       (this.#backlog.length > 0 && this.#options.room.holdsProposals(nowMs));
     const hasMore = !mustWait && this.#proposals.flush();
     this.#driver.pump();
-    if (hasMore) this.scheduleFlush();
+    if (!hasMore) return;
+    coverageMark('proposals beyond one batch continue in a later turn');
+    this.scheduleFlush();
   }
 
   /** Forwards a promotion, because only the leader knows the learner's progress. False if it cannot or need not be forwarded. */

@@ -1,7 +1,7 @@
 // Keeps the v2 tree within its quota. Writes are refused before they are proposed: whatever is in the log is applied by
 // every member, so replicas stay identical whatever their limits.
 
-import { type Clock, type EtcdError, refusedBy } from '@quorate/base';
+import { type Clock, coverageMark, type EtcdError, refusedBy } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import { textBytes, type V2Store } from '@quorate/v2store';
 import { V2SpaceError } from '../../contracts/memory.ts';
@@ -46,6 +46,7 @@ export class V2Memory {
   /** Entries were applied: releases the directories that they deleted, a step per turn. */
   sweep(): void {
     if (this.#isSweeping || !this.#store.sweep()) return;
+    coverageMark('deleted v2 directories are released in a later turn');
     this.#isSweeping = true;
     this.#clock.defer(() => {
       this.#isSweeping = false;

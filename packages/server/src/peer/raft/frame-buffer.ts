@@ -1,5 +1,6 @@
 // Splits a stream of bytes into frames. Chunks are appended to a buffer that is replaced when full and never overwritten,
 // because decoded entries are views of it.
+import { MAX_ANNOUNCED_BYTES, MIN_FRAME_BUFFER_BYTES } from '../limits.ts';
 
 /** Parses the frames of one stream format. */
 export interface FrameReader {
@@ -10,11 +11,6 @@ export interface FrameReader {
    */
   readFrame(bytes: Buffer, at: number): number;
 }
-
-/** Small, because one entry in the Raft log keeps its whole buffer alive. */
-const MIN_BUFFER_BYTES = 1024;
-/** How much is allocated for the announced part of a frame that has not arrived. */
-const MAX_ANNOUNCED_BYTES = 2 * 1024 * 1024;
 
 export class FrameBuffer {
   readonly #reader: FrameReader;
@@ -47,7 +43,7 @@ export class FrameBuffer {
     const unread = this.#end - this.#start;
     // An append reveals its length entry by entry, so only doubling keeps the copying linear.
     const expected = Math.max(2 * unread, Math.min(this.#needed, MAX_ANNOUNCED_BYTES));
-    const grown = Buffer.allocUnsafeSlow(Math.max(MIN_BUFFER_BYTES, expected + chunkBytes));
+    const grown = Buffer.allocUnsafeSlow(Math.max(MIN_FRAME_BUFFER_BYTES, expected + chunkBytes));
     this.#buffer.copy(grown, 0, this.#start, this.#end);
     this.#buffer = grown;
     this.#start = 0;

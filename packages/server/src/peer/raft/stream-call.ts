@@ -5,8 +5,7 @@ import { Socket } from 'node:net';
 import type { ClientTlsOptions } from '@quorate/tls';
 import { ResponseError, type ResponseEvents, ResponseReader } from '@quorate/wire';
 import { addressOf, dial } from '../http/address.ts';
-
-const READ_BUFFER_BYTES = 64 * 1024;
+import { STREAM_READ_BYTES } from '../limits.ts';
 
 export interface StreamRequest {
   readonly url: string;
@@ -91,7 +90,7 @@ function sendRequest(
   tls: ClientTlsOptions | undefined,
   onData: (chunk: Buffer) => void,
 ): Socket {
-  const buffer = Buffer.allocUnsafeSlow(READ_BUFFER_BYTES);
+  const buffer = Buffer.allocUnsafeSlow(STREAM_READ_BYTES);
   const callback = (length: number): boolean => {
     onData(buffer.subarray(0, length));
     return true;

@@ -1,18 +1,22 @@
 // Forwards many lease renewals to the leader in one request. This is an addition to etcd's peer protocol.
 //
 // The request is a sequence of lease ids and the response has a TTL for each, all 64-bit big-endian integers.
-import type { Clock, Timer } from '@quorate/base';
+import { type Clock, type Timer, tunable } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
 import type { Forwarder, LeaseApi } from '../../contracts/member-api.ts';
 import { RoundPacer } from '../../member/requests/round-pacer.ts';
-import { MAX_LEASE_REQUEST_BYTES, RENEWAL_BATCH_RETRY_MS, RENEWAL_BATCH_WAIT_MS } from '../limits.ts';
+import {
+  MAX_LEASE_REQUEST_BYTES,
+  MAX_SINGLE_RETRIES,
+  RENEWAL_BATCH_RETRY_MS,
+  RENEWAL_BATCH_WAIT_MS,
+} from '../limits.ts';
 
 const FIELD_BYTES = 8;
-const MAX_BATCH_RENEWALS = MAX_LEASE_REQUEST_BYTES / FIELD_BYTES;
+let MAX_BATCH_RENEWALS = MAX_LEASE_REQUEST_BYTES / FIELD_BYTES;
+tunable({ MAX_BATCH_RENEWALS }, (value) => (MAX_BATCH_RENEWALS = value));
 /** In place of a TTL: the follower must renew this lease in a request of its own. */
 const UNDECIDED = -1;
-/** Each such request takes a connection, so more of them are sent as a batch again. */
-const MAX_SINGLE_RETRIES = 32;
 
 /**
  * The leader's side. Live leases are all renewed in the same turn, when leadership is confirmed. The response does not

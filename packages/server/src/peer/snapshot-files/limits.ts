@@ -1,11 +1,12 @@
 // Limits for store snapshots.
+import { tunable } from '@quorate/base';
 
 /** Pieces of a file (512 KiB each) that a worker prefetches for the reader. */
-export const PIECES_AHEAD = 4;
+export let PIECES_AHEAD = 4;
 /** Maximum attempts to pin the store consistently with the v2 store. A concurrent commit can invalidate an attempt. */
 export const MAX_PIN_TRIES = 50;
 /** Nodes of the v2 tree that are encoded before yielding to the event loop. */
-export const V2_NODES_PER_SLICE = 2_000;
+export let V2_NODES_PER_SLICE = 2_000;
 /** Bytes per read from a view of an in-memory backend, which uses no worker. */
 export const VIEW_PORTION_BYTES = 256 * 1024;
 /** Records between progress reports of an import. */
@@ -15,7 +16,13 @@ export const WORKER_LIMITS = { maxYoungGenerationSizeMb: 8 } as const;
 /** Size of the CRC-32 that follows the pages of a store in a transfer. */
 export const SUM_BYTES = 4;
 /** Watermarks for pieces in flight to the intake worker: the sender pauses at the first and resumes at the second. */
-export const PIECES_TAKEN_IN = 8;
-export const PIECES_RESUME = 4;
+export let PIECES_TAKEN_IN = 8;
+export let PIECES_RESUME = 4;
 /** Time spent sorting the keys of an index before yielding to the event loop. */
-export const ORDERING_SLICE_MS = 5;
+export let ORDERING_SLICE_MS = 5;
+
+tunable({ PIECES_AHEAD }, (value) => (PIECES_AHEAD = value));
+tunable({ V2_NODES_PER_SLICE }, (value) => (V2_NODES_PER_SLICE = value));
+tunable({ PIECES_TAKEN_IN }, (value) => (PIECES_TAKEN_IN = value));
+tunable({ PIECES_RESUME }, (value) => (PIECES_RESUME = value));
+tunable({ ORDERING_SLICE_MS }, (value) => (ORDERING_SLICE_MS = value));

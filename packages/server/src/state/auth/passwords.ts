@@ -37,7 +37,8 @@ export interface Cancellable {
 export type InTurn = (check: () => Promise<boolean>) => Promise<boolean>;
 
 /** One core is left to the event loop. */
-export const HASH_THREADS: number = Math.max(1, Math.min(MAX_RUNNING_HASHES, availableParallelism() - 1));
+export let HASH_THREADS: number = Math.max(1, Math.min(MAX_RUNNING_HASHES, availableParallelism() - 1));
+tunable({ HASH_THREADS }, (value) => (HASH_THREADS = value));
 
 let loaded: typeof Bcrypt | undefined;
 
@@ -66,7 +67,7 @@ export class Passwords {
   readonly #hasher: PasswordHasher;
   readonly #cost: number;
   readonly #waiting = new BoundedQueue<() => void>(MAX_WAITING_HASHES);
-  #freeThreads = tunable('hashThreads', HASH_THREADS);
+  #freeThreads = HASH_THREADS;
 
   constructor(cost: number = DEFAULT_BCRYPT_COST, hasher: PasswordHasher = bcryptHasher) {
     this.#hasher = hasher;

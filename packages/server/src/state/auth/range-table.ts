@@ -1,5 +1,6 @@
 // Sorts and merges the key ranges of permissions outside the heap, which could not hold an object for each.
 import { PackedBounds } from './bounds.ts';
+import { LONG_PERMISSION_KEY_BYTES } from './limits.ts';
 
 export interface KeyRange {
   readonly key: Uint8Array;
@@ -12,8 +13,6 @@ const START = 0;
 const END = 2;
 const TYPE = 4;
 const COLUMNS = 5;
-/** From this length on, `Buffer.compare` is worth the cost of its call. */
-const LONG_KEY_BYTES = 64;
 
 export class RangeTable {
   readonly #bytes: Buffer;
@@ -73,7 +72,8 @@ export class RangeTable {
     const lengthB = this.#rows[b + 1]! - fromB;
     const length = Math.min(lengthA, lengthB);
     if (length === 0) return lengthB - lengthA;
-    if (length >= LONG_KEY_BYTES) return bytes.compare(bytes, fromB, fromB + lengthB, fromA, fromA + lengthA);
+    if (length >= LONG_PERMISSION_KEY_BYTES)
+      return bytes.compare(bytes, fromB, fromB + lengthB, fromA, fromA + lengthA);
     for (let at = 0; at < length; at++)
       if (bytes[fromA + at] !== bytes[fromB + at]) return bytes[fromA + at]! - bytes[fromB + at]!;
     return lengthA - lengthB;

@@ -14,15 +14,14 @@ import { type AuthRecordBucket, authRecordKey, type Backend } from '@quorate/sto
 import { compareUtf8 } from '@quorate/v2store';
 import { bucketEntries } from '../tables/bucket-entries.ts';
 import { BoundedCache } from './bounded-cache.ts';
-import { AUTH_CACHE_BYTES, DECODED_RECORD_BYTES } from './limits.ts';
+import {
+  AUTH_CACHE_BYTES,
+  DECODED_RECORD_BYTES,
+  MAX_STRING_RECORD_BYTES,
+  MIN_MEASURED_BYTES,
+} from './limits.ts';
 
 export type AuthBackend = Pick<Backend, 'get' | 'put' | 'delete' | 'range'>;
-
-/** A record up to this length is a latin-1 string, which then takes less of the heap than the header of a buffer. */
-const MAX_STRING_BYTES = 160;
-
-/** A shorter record is decoded again to measure it. */
-const MIN_MEASURED_BYTES = 4096;
 
 type Encoded = string | Uint8Array;
 
@@ -178,13 +177,13 @@ export class Records<T extends { readonly name: Uint8Array }> {
   /** Keeps a private copy, so that no record keeps a network or log buffer alive. */
   #remember(record: T, encoded: Uint8Array): void {
     const name = utf8Text(record.name);
-    const own = encoded.length <= MAX_STRING_BYTES ? encoded : new Uint8Array(encoded);
+    const own = encoded.length <= MAX_STRING_RECORD_BYTES ? encoded : new Uint8Array(encoded);
     if (this.has(name)) this.#uncount(name);
     this.#keep(name, own, countFields(own), this.#itemBytesOf(record));
   }
 
   #keep(name: string, encoded: Uint8Array, fields: number, itemBytes: number): void {
-    this.#byName.set(name, encoded.length <= MAX_STRING_BYTES ? latin1Key(encoded) : encoded);
+    this.#byName.set(name, encoded.length <= MAX_STRING_RECORD_BYTES ? latin1Key(encoded) : encoded);
     if (encoded.length >= MIN_MEASURED_BYTES) this.#itemBytes.set(encoded, itemBytes);
     this.encodedBytes += encoded.length;
     this.fields += fields;

@@ -4,10 +4,7 @@ import { varintSize, writeVarint } from '@quorate/proto';
 import { Column } from '../tables/column.ts';
 import { SlicedSort } from '../tables/sliced-sort.ts';
 import { TAG_KEYS } from './key-fields.ts';
-import { KEYS_LISTED_PER_STEP } from './limits.ts';
-
-/** From this length on, `Buffer.compare` is worth the cost of its call. */
-const LONG_KEY_BYTES = 128;
+import { KEYS_LISTED_PER_STEP, LONG_LISTED_KEY_BYTES } from './limits.ts';
 
 /** The keys in byte order, as key fields. */
 export type ListedKeys = Uint8Array | 'too large' | 'revoked';
@@ -76,7 +73,7 @@ export class KeyListing {
 
 function compare(bytes: Buffer, a: number, endA: number, b: number, endB: number): number {
   const length = Math.min(endA - a, endB - b);
-  if (length >= LONG_KEY_BYTES) return bytes.compare(bytes, b, endB, a, endA);
+  if (length >= LONG_LISTED_KEY_BYTES) return bytes.compare(bytes, b, endB, a, endA);
   for (let at = 0; at < length; at++)
     if (bytes[a + at] !== bytes[b + at]) return bytes[a + at]! - bytes[b + at]!;
   return endA - a - (endB - b);

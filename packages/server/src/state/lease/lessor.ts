@@ -407,7 +407,9 @@ export class Lessor {
    * normally.
    */
   #enterAll(epoch: Epoch): void {
-    if (epoch === this.#table.epoch && this.#enterBatch()) this.#clock.defer(() => this.#enterAll(epoch));
+    if (epoch !== this.#table.epoch || !this.#enterBatch()) return;
+    coverageMark('a new leader queues its leases over several turns');
+    this.#clock.defer(() => this.#enterAll(epoch));
   }
 
   /** @returns whether leases may be left */

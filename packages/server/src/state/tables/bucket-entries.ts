@@ -1,8 +1,9 @@
 // Reads a bucket in pages, so that loading millions of records does not put them all on the heap.
-import { emptyBytes } from '@quorate/base';
+import { emptyBytes, tunable } from '@quorate/base';
 import type { Backend, BackendEntry, BucketName } from '@quorate/storage';
 
-const PAGE_ENTRIES = 1000;
+let PAGE_ENTRIES = 1000;
+tunable({ PAGE_ENTRIES }, (value) => (PAGE_ENTRIES = value));
 
 export function* bucketEntries(backend: Pick<Backend, 'range'>, bucket: BucketName): Generator<BackendEntry> {
   let page = backend.range(bucket, emptyBytes, undefined, PAGE_ENTRIES);

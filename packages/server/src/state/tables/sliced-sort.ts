@@ -1,7 +1,9 @@
 // Merge sort in small steps, so that sorting a large range never holds the loop. What is sorted are the numbers of rows.
+import { tunable } from '@quorate/base';
 
 /** Items sorted or merged in one step. */
-export const SORT_STEP_ITEMS = 256;
+export let SORT_STEP_ITEMS = 256;
+tunable({ SORT_STEP_ITEMS }, (value) => (SORT_STEP_ITEMS = value));
 
 /** Compares two rows; never 0 for two different ones. */
 export type RowOrder = (a: number, b: number) => number;

@@ -44,7 +44,9 @@ export class StateChecker {
     const { member, backend } = node;
     assert(member !== undefined && backend !== undefined, 'the member is up');
     const [stored, tree] = [new StoredHash(backend), new TreeHash(member.v2)];
-    this.#lives.set(node, { member, stored, tree, index: 0, revision: 0, term: 0 });
+    // A member that has more to apply may be in the middle of an entry, so the comparison starts with the next index.
+    const index = member.appliedIndex() < member.committedIndex() ? member.appliedIndex() : 0;
+    this.#lives.set(node, { member, stored, tree, index, revision: 0, term: 0 });
     // The member reports whole runs of entries. Within a run, each entry makes one of these calls before it changes anything.
     const { kv } = member;
     const observing =

@@ -108,8 +108,9 @@ export class V2WatchJudge {
   }
 
   /** The member refused, its newest index being `storeIndex`. */
-  refused(error: V2Error, storeIndex: number): void {
-    const isGone = this.nextIndex <= storeIndex - HISTORY_EVENTS;
+  /** @param keptEvents how many events the history must hold */
+  refused(error: V2Error, storeIndex: number, keptEvents: number = HISTORY_EVENTS): void {
+    const isGone = this.nextIndex <= storeIndex - keptEvents;
     if (error.errorCode !== V2ErrorCode.eventIndexCleared || !isGone)
       this.#report(
         'v2-watch',

@@ -2,14 +2,13 @@
 import { varintSize, writeVarint } from '@quorate/proto';
 import type { MessageBytes } from '@quorate/wire';
 import { bytesTag, varintTag } from '../encoding/protobuf-bytes.ts';
+import { rangeScratchBytes } from '../limits.ts';
 
 const kvsTag = bytesTag(2);
 const moreTag = varintTag(3);
 const countTag = varintTag(4);
 
-/** A response up to this size is encoded in one reused buffer, because one part is cheaper to send than many. */
-const scratchBytes = 64 * 1024;
-const scratch = Buffer.allocUnsafeSlow(scratchBytes);
+const scratch = Buffer.allocUnsafeSlow(rangeScratchBytes);
 /** Views of the scratch buffer by length, so that the smallest responses allocate nothing. */
 const scratchViews: Uint8Array[] = Array.from({ length: 1024 }, (_, length) => scratch.subarray(0, length));
 
@@ -21,7 +20,7 @@ export function rangeResponse(
   count: number,
 ): MessageBytes {
   const size = header.length + rangeBodySize(kvs) + (more ? 2 : 0) + (count > 0 ? 1 + varintSize(count) : 0);
-  if (size > scratchBytes) return [header, layOutKvs(kvs), rangeTail(more, count)];
+  if (size > rangeScratchBytes) return [header, layOutKvs(kvs), rangeTail(more, count)];
   scratch.set(header, 0);
   const at = writeTail(scratch, writeKvs(scratch, header.length, kvs), more, count);
   return scratchViews[at] ?? scratch.subarray(0, at);

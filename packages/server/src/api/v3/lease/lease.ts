@@ -1,7 +1,7 @@
 // The Lease service. Grants and revocations go through the log. Only the leader can serve keep-alives and TTL requests,
 // so the member forwards them.
 
-import { countRefusal, type EtcdError, errors, type Timer } from '@quorate/base';
+import { countRefusal, coverageMark, type EtcdError, errors, type Timer } from '@quorate/base';
 import { LeaseGrantResponse, LeaseKeepAliveRequest, LeaseKeepAliveResponse } from '@quorate/proto';
 import type { ServerStream, UnaryCall } from '@quorate/wire';
 import type { KeepAliveSink, LeaseGrantResult, LeaseRevokeResult } from '../../../contracts/member-api.ts';
@@ -266,6 +266,7 @@ class KeepAliveStream implements LeaderBound {
 
   #takeOver({ caller, ids, isHalfClosed }: CarriedRenewals): void {
     this.#stream.state = undefined;
+    coverageMark('a keep-alive stream continues after a snapshot');
     this.#access.continueAs(caller);
     for (const ID of ids) this.#receive(LeaseKeepAliveRequest.encode({ ID }));
     this.#halfClosed = isHalfClosed;
@@ -313,6 +314,7 @@ class KeepAliveStream implements LeaderBound {
     }
     this.#deferRenewals = false;
     if (this.#reading === 'paused' && this.#waiting.length <= maxPendingKeepAlives >> 1) {
+      coverageMark('a keep-alive stream resumes reading in a later turn');
       this.#reading = 'resuming';
       // Deferred: the client's backlog may be many times this queue, and would block the event loop if read at once.
       this.#context.options.clock.defer(() => this.#resume());

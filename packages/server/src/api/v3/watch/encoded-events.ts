@@ -3,13 +3,7 @@ import { type Allocator, emptyBytes, refusedBy, Scratch } from '@quorate/base';
 import { eventFieldSize, type WatchEvent, writeEventField } from '@quorate/storage';
 import type { ServerStream } from '@quorate/wire';
 import { answerTooLarge } from '../../../state/apply/range.ts';
-
-/** A batch below this size is encoded in reused memory, and a larger one in shared pieces. */
-const reusedBatchBytes = 64 * 1024;
-/** A piece ends once it has this size, at which transports queue it by reference. */
-const pieceBytes = 4 * 1024;
-/** Filters and ranges may make different pieces start with one event. */
-const maxPiecesPerEvent = 4;
+import { eventPieceBytes, maxPiecesPerEvent, reusedBatchBytes } from '../limits.ts';
 
 /** The encoded fields of events[from, to). @throws EtcdError answerTooLarge if they exceed `maxBytes` */
 export function layOutEvents(
@@ -140,7 +134,7 @@ function makePiece(
   let to = from + 1;
   for (
     let size = eventFieldSize(first, withPrev);
-    size < pieceBytes && to < all.length && !known.has(all[to]!);
+    size < eventPieceBytes && to < all.length && !known.has(all[to]!);
   )
     size += eventFieldSize(all[to++]!, withPrev);
   const events = all.slice(from, to);

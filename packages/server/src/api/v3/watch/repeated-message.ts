@@ -1,17 +1,15 @@
 // Encodes one WatchResponse for many watchers of a stream, where only the watch ID differs. The message is encoded once
 // and replicated by doubling, then the IDs are patched in, which costs a few bytes per watcher.
 import { PREFIX_BYTES, writeMessagePrefix } from '@quorate/wire';
-
-/** Size of the output buffer. A message larger than half of it is not worth repeating. */
-const pieceBytes = 60 * 1024;
+import { repeatedMessageBytes } from '../limits.ts';
 
 /** Bytes are valid until the next call. */
 export class RepeatedMessage {
-  readonly #piece = Buffer.allocUnsafeSlow(pieceBytes);
+  readonly #piece = Buffer.allocUnsafeSlow(repeatedMessageBytes);
 
   /** How many messages of `messageBytes` fit the buffer. */
   static atOnce(messageBytes: number): number {
-    return Math.floor(pieceBytes / (PREFIX_BYTES + messageBytes));
+    return Math.floor(repeatedMessageBytes / (PREFIX_BYTES + messageBytes));
   }
 
   /**

@@ -5,7 +5,7 @@
 //
 // A large batch blocks even a fast client, and a compaction would cancel its paused watchers. After such a batch, the stream
 // therefore holds a backlog of `watchBacklogBytes` before it pauses them.
-import { type EtcdError, equalBytes, keyFromLatin1, type TurnBudget } from '@quorate/base';
+import { coverageMark, type EtcdError, equalBytes, keyFromLatin1, type TurnBudget } from '@quorate/base';
 import { countEvents, eventFieldSize, type WatchEvent, type Watcher } from '@quorate/storage';
 import { messageLength, type ServerStream } from '@quorate/wire';
 import type { Caller } from '../../dispatch/caller.ts';
@@ -298,7 +298,9 @@ export class WatchSender {
       from = to;
       if (open) continue;
       this.#block();
-      if (!last) this.#hold({ watchers: [state.watcher as Watcher], first: 0, events, revision, from });
+      if (last) return;
+      coverageMark('a blocked stream holds fragments');
+      this.#hold({ watchers: [state.watcher as Watcher], first: 0, events, revision, from });
       return;
     }
   }
@@ -323,8 +325,9 @@ export class WatchSender {
 
   #drained(): void {
     const { budget } = this.#shared;
-    if (this.#held.length === 0 || budget.admits()) this.#unblock();
-    else budget.wait(() => this.#unblock());
+    if (this.#held.length === 0 || budget.admits()) return void this.#unblock();
+    coverageMark('a drained stream sends its held events in a later turn');
+    budget.wait(() => this.#unblock());
   }
 
   #unblock(): void {

@@ -1,5 +1,5 @@
 // One Watch stream: its requests, its watchers and their progress. `WatchSender` writes the responses.
-import { countRefusal, type EtcdError, errors, type Timer } from '@quorate/base';
+import { countRefusal, coverageMark, type EtcdError, errors, type Timer } from '@quorate/base';
 import { type ExactWatchCreateRequest, ExactWatchRequest, FilterType } from '@quorate/proto';
 import {
   MvccError,
@@ -18,7 +18,7 @@ import type { Caller } from '../../dispatch/caller.ts';
 import { undecodable } from '../../dispatch/status.ts';
 import type { StreamAccess } from '../../dispatch/stream-access.ts';
 import type { V3Context } from '../context.ts';
-import { maxWatchersPerStream, progressRetryMs } from '../limits.ts';
+import { maxWatchersPerStream, progressRetryMs, watchersPerStep } from '../limits.ts';
 import type { CarryStream } from '../long-running-calls.ts';
 import { emptyWatchRangeText } from '../mvcc-errors.ts';
 import { StreamWatcher } from './stream-watcher.ts';
@@ -27,7 +27,6 @@ import { noWatchId, watchIdField } from './watch-response.ts';
 import { type SharedBySenders, WatchSender } from './watch-sender.ts';
 
 const firstKey = Uint8Array.of(0);
-const watchersPerStep = 256;
 
 /** What a stream needs to continue after a snapshot. */
 export interface CarriedWatches {
@@ -88,6 +87,7 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
 
   takeOver({ watchers, nextId, progressRequested }: CarriedWatches): void {
     if (this.#ended) return;
+    coverageMark('a watch stream continues after a snapshot');
     this.#nextId = nextId;
     for (const [state, query] of watchers)
       this.#add(state, this.#context.member.kv.watchHub.watch(query, this));
@@ -368,7 +368,9 @@ function* visitInSteps<Item>(items: readonly Item[], visit: (item: Item) => void
   let visited = 0;
   for (const item of items) {
     visit(item);
-    if (++visited % watchersPerStep === 0) yield;
+    if (++visited % watchersPerStep > 0) continue;
+    coverageMark('a stream visits its watchers in several steps');
+    yield;
   }
 }
 

@@ -2,8 +2,7 @@
 // as many runs as objects exist at once, so the highest runs are dropped at a limit, and their objects must be listed again.
 import type { LogRun } from '../catalog.ts';
 import type { LogObject } from '../format/names.ts';
-
-const CHUNK_RUNS = 256;
+import { CHUNK_RUNS } from '../limits.ts';
 
 /** The mark is that of the last object. */
 interface Run {

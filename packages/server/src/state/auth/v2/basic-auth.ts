@@ -3,11 +3,9 @@
 
 import { hash, randomUUID } from 'node:crypto';
 import { StringMap } from '@quorate/base';
+import { MAX_CACHED_LOGINS } from '../limits.ts';
 import type { InTurn, Passwords } from '../passwords.ts';
 import type { V2AuthState } from './state.ts';
-
-/** Verified credentials kept in memory. The oldest are verified again. */
-const MAX_CACHED_LOGINS = 10_000;
 
 export interface Credentials {
   readonly name: string;

@@ -2,6 +2,7 @@
 // members and snapshots need no notification.
 import { StringMap } from '@quorate/base';
 import { compareUtf8, type V2Store } from '@quorate/v2store';
+import { MAX_CACHED_CHARACTERS, MAX_CACHED_RECORDS } from '../limits.ts';
 import {
   ALL_KEYS,
   covers,
@@ -16,11 +17,6 @@ import {
   USERS_PATH,
   type User,
 } from './records.ts';
-
-/** Parsed users, and parsed roles, kept in memory. A full cache is emptied. */
-const MAX_CACHED_RECORDS = 10_000;
-/** The same for their text. The cache outlives deleted records, which the v2 quota no longer counts. */
-const MAX_CACHED_CHARACTERS = 4 * 2 ** 20;
 
 const rootRole: Role = { role: ROOT, permissions: ALL_KEYS };
 const guestRoles = [GUEST];

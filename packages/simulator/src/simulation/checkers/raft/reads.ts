@@ -8,8 +8,10 @@ const contextOf = ({ entries }: Message): string => latin1Key(entries[0]?.data ?
 const roundOf = ({ term, context }: Message): string => `${term} ${latin1Key(context)}`;
 
 /** A read of a client or of a follower. They are numbered from 1 in the order of their arrival. */
-interface Arrival {
+export interface Arrival {
   readonly number: number;
+  /** The last entry that some member had announced as committed. */
+  readonly floor: number;
   readonly configuration: number;
 }
 
@@ -17,10 +19,15 @@ interface Arrival {
 interface Forwarding {
   readonly from: bigint;
   readonly term: number;
+  readonly floor: number;
   served(): void;
 }
 
+export type LeaseCheck = (response: { readonly isRenewed: boolean }) => void;
+
 export class ReadChecker {
+  /** Stands for the requests that were waiting when the member started. */
+  readonly firstArrival: Arrival;
   readonly #view: MemberView;
   #arrived = 0;
   /** The requests of followers, by context. */
@@ -37,6 +44,7 @@ export class ReadChecker {
 
   constructor(view: MemberView) {
     this.#view = view;
+    this.firstArrival = this.#arrive();
   }
 
   elected(term: number): void {
@@ -48,9 +56,8 @@ export class ReadChecker {
    * or by a leader that has committed in its term and that a quorum has confirmed after now.
    * @returns the check to run when the member responds
    */
-  clientRead(): () => void {
-    const arrival = this.#arrive();
-    const floor = this.#view.tree.announced;
+  clientRead(arrival: Arrival = this.#arrive()): () => void {
+    const { floor } = arrival;
     return () => {
       const { applied, id, report } = this.#view;
       if (applied.index < floor)
@@ -69,13 +76,19 @@ export class ReadChecker {
   /**
    * A renewal or a TTL request arrives. It may be served by a leader that a quorum has confirmed after now, or with the response to
    * a request that is forwarded after now. Its own forwarder counts for that quorum, unless it had seen a later term.
+   * Only the renewal of a known lease need not wait until the leader has applied what was committed before the request.
    * @returns the check to run when the member responds
    */
-  leaseRequest(lease: bigint, forwarding?: Forwarding): () => void {
-    const arrival = this.#arrive();
-    return () => {
-      const { id, ledTerm, host, report } = this.#view;
+  leaseRequest(lease: bigint, forwarding?: Forwarding, arrival: Arrival = this.#arrive()): LeaseCheck {
+    return ({ isRenewed }) => {
+      const { applied, id, ledTerm, host, report } = this.#view;
       if ((this.#forwarded.get(lease) ?? 0) >= arrival.number) return;
+      const { floor } = forwarding ?? arrival;
+      if (!isRenewed && applied.index < floor)
+        report(
+          'lease-path',
+          `reads a lease at entry ${applied.index}; ${floor} was committed before the request`,
+        );
       const requester = forwarding !== undefined && forwarding.term <= ledTerm ? forwarding.from : id;
       if (this.#isConfirmed(arrival, requester)) return;
       // It was still a follower after the arrival, so its election is the confirmation.
@@ -90,6 +103,7 @@ export class ReadChecker {
     return {
       from: this.#view.id,
       term: this.#view.wal.written.term,
+      floor: this.#view.tree.announced,
       served: () => this.#forwarded.set(lease, Math.max(covered, this.#forwarded.get(lease) ?? 0)),
     };
   }
@@ -126,7 +140,11 @@ export class ReadChecker {
   }
 
   #arrive(): Arrival {
-    return { number: ++this.#arrived, configuration: this.#view.configuration };
+    return {
+      number: ++this.#arrived,
+      floor: this.#view.tree.announced,
+      configuration: this.#view.configuration,
+    };
   }
 
   #cover(key: string): void {
