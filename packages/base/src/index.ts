@@ -15,6 +15,7 @@ export * from './errors.ts';
 export * from './go-bool.ts';
 export * from './heap.ts';
 export * from './host-port.ts';
+export * from './is-error.ts';
 export * from './json-string.ts';
 export * from './memory-limits.ts';
 export * from './probes.ts';

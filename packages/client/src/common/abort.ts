@@ -1,6 +1,6 @@
 /** Helpers for AbortSignal that leave no listeners on long-lived signals. */
 
-import { addAbortListener, removeAbortListener } from '@quorate/base';
+import { addAbortListener, isError, removeAbortListener } from '@quorate/base';
 import { CLEANUP_WAIT_MS } from './limits.ts';
 import { sharedController } from './shared-controller.ts';
 
@@ -44,6 +44,11 @@ export function linkedController(signals: readonly (AbortSignal | undefined)[]):
 /** Resolves when the signal aborts. */
 export function aborted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => onAbort([signal], () => resolve()));
+}
+
+/** Node.js rejects with such an error when a signal aborts, whatever the signal's reason. */
+export function isAbortError(error: unknown): boolean {
+  return isError(error) && error.name === 'AbortError';
 }
 
 /** Waits for a cleanup that never rejects. During an outage it continues in the background. */

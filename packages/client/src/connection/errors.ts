@@ -1,5 +1,5 @@
 /** How failed calls read: etcd's own errors by their text, others with their gRPC code, as etcd's Go client shows them. */
-import { errors, GRPC_CODE_NAMES, GrpcCode } from '@quorate/base';
+import { errors, GRPC_CODE_NAMES, GrpcCode, isError } from '@quorate/base';
 import { GrpcError } from '@quorate/wire';
 
 /** etcd's errors are known by their text: it is API. */
@@ -39,7 +39,7 @@ export function hasCode(error: unknown, code: number): boolean {
 
 /** The text shown to a person. */
 export function describeError(error: unknown): string {
-  if (!(error instanceof GrpcError)) return error instanceof Error ? error.message : String(error);
+  if (!(error instanceof GrpcError)) return isError(error) ? error.message : String(error);
   if (etcdTexts.has(withoutAdvice(error.message))) return error.message;
   const context = CONTEXT_TEXTS[error.code];
   if (context !== undefined) return context;

@@ -1,7 +1,7 @@
 /** The rule of every background task: it works, or says why not to `onError` or else in a process warning, without flooding. */
 
 import { inspect } from 'node:util';
-import { CallerContext } from '@quorate/base';
+import { CallerContext, isError } from '@quorate/base';
 import { callBack } from '@quorate/wire';
 import { MAX_WARNINGS, OBSTACLE_GONE_MS, REPORT_INTERVAL_MS } from '../common/limits.ts';
 import { type Bytes, quoted } from '../common/range.ts';
@@ -16,7 +16,7 @@ export function labelOf(method: string, name: Bytes): string {
 
 /** The text of anything that can be thrown. */
 export function describe(error: unknown): string {
-  return error instanceof Error || typeof error === 'string' ? String(error) : inspect(error);
+  return isError(error) || typeof error === 'string' ? String(error) : inspect(error);
 }
 
 export class Reporter {
@@ -128,5 +128,5 @@ export class Reporter {
 /** Messages vary with the endpoint, so they cannot identify an obstacle. */
 function kindOf(error: unknown): string {
   if (error instanceof RequestError) return error.reason;
-  return error instanceof Error ? error.name : 'other';
+  return isError(error) ? error.name : 'other';
 }

@@ -1,7 +1,7 @@
 /** A loop that runs until it is stopped, and waits out outages. */
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { linkedController } from '../common/abort.ts';
+import { isAbortError, linkedController } from '../common/abort.ts';
 import type { OptionNames } from '../common/ignored-options.ts';
 import type { Reporter } from '../connection/reporter.ts';
 import { hasKind } from '../connection/request-error.ts';
@@ -61,12 +61,11 @@ export function withTimeout(
 /** Whether the error only says that the work noticed the abort of its signal. */
 export function isCausedByAbort(error: unknown, signal: AbortSignal): boolean {
   if (!signal.aborted) return false;
-  return (
-    error === signal.reason || (error instanceof Error && error.name === 'AbortError') || isSurvivable(error)
-  );
+  return error === signal.reason || isAbortError(error) || isSurvivable(error);
 }
 
-function isSurvivable(error: unknown): boolean {
+/** Whether a task tries again after the error. */
+export function isSurvivable(error: unknown): boolean {
   return isRecoverable(error) || error instanceof ClaimLostError || hasKind(error, 'prefixFull');
 }
 

@@ -3,6 +3,7 @@
 import { inCallerContext, StringMap } from '@quorate/base';
 import { CompareTarget, EventType, type KeyValue } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
+import { isAbortError } from '../common/abort.ts';
 import { warnOfIgnoredOptions } from '../common/ignored-options.ts';
 import { OVERLOADED_START_MS, SLOW_HANDLER_MS } from '../common/limits.ts';
 import { type Bytes, bytesOf } from '../common/range.ts';
@@ -177,8 +178,7 @@ export async function holding<Held extends Claim, Result>(
     throwIfLost();
     return result;
   } catch (error) {
-    // Node's APIs wrap the signal's reason in an AbortError.
-    if (error instanceof Error && error.name === 'AbortError') throwIfLost();
+    if (isAbortError(error)) throwIfLost();
     throw error;
   } finally {
     await claim.release();

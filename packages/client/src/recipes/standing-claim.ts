@@ -8,8 +8,15 @@ import type { Bytes } from '../common/range.ts';
 import { labelOf, Reporter } from '../connection/reporter.ts';
 import { revisionOf, type Scope } from '../keyspace/scope.ts';
 import { waitForEvent } from '../keyspace/watcher.ts';
-import { type BackgroundTask, startTask, TASK_OPTIONS, type TaskOptions } from './background-task.ts';
-import type { Claim } from './claim.ts';
+import {
+  type BackgroundTask,
+  isCausedByAbort,
+  isSurvivable,
+  startTask,
+  TASK_OPTIONS,
+  type TaskOptions,
+} from './background-task.ts';
+import { type Claim, ClaimLostError } from './claim.ts';
 import { campaign, holding, queueOf, register, registerIfUnchanged } from './coordination.ts';
 import { RegisteredValue } from './registered-value.ts';
 
@@ -117,6 +124,12 @@ export function keepHolding<Input>(
         if (!controller.signal.aborted) await task(controller.signal, held);
         // A task that has returned may have left timers running, which rely on the claim until the signal aborts.
         await aborted(controller.signal);
+      } catch (error) {
+        if (stopping.aborted || held.held || isSurvivable(error)) throw error;
+        if (isCausedByAbort(error, controller.signal)) return;
+        if (!(held.signal.reason instanceof ClaimLostError)) throw error;
+        // Each library has its own error for a cancellation, so no error ends the task after a loss.
+        reporter.failure(`${reporter.label} failed after it lost its claim`, error);
       } finally {
         returned();
         unlink();

@@ -12,6 +12,7 @@ import {
   type DiskStat,
   type DiskWrite,
   FatalError,
+  isError,
   parentPath,
 } from '@quorate/base';
 import { callOnSyncThread, MAX_CALL_BYTES, writeInPool, writeWithin } from './bounded-write.ts';
@@ -36,7 +37,7 @@ const OPEN_FLAGS: Readonly<Record<DiskOpenMode, number>> = {
 function diskError(cause: unknown, operation: string, path: string): DiskError {
   if (cause instanceof DiskError) return cause;
   const code = (cause as NodeJS.ErrnoException | null)?.code;
-  const text = cause instanceof Error ? cause.message : String(cause);
+  const text = isError(cause) ? cause.message : String(cause);
   return new DiskError(typeof code === 'string' ? code : 'EUNKNOWN', operation, path, {
     detail: text,
     cause,

@@ -1,4 +1,5 @@
 // Names the flag of Node.js that caused a failure. The flags are not refused in advance, because some programs work with them.
+import { isError } from '@quorate/base';
 
 /** Errors lose their codes between threads, and when they are wrapped. */
 const FLAGS_BY_TEXT: readonly (readonly [RegExp, readonly string[]])[] = [
@@ -19,10 +20,8 @@ export function nodeFlagAdvice(text: string): string | undefined {
 
 /** Adds that advice to the error's message in place, which keeps its class. */
 export function nameNodeFlagIn<Thrown>(error: Thrown): Thrown {
-  if (!(error instanceof Error)) return error;
-  const advice = nodeFlagAdvice(
-    `${error.message} ${error.cause instanceof Error ? error.cause.message : ''}`,
-  );
+  if (!isError(error)) return error;
+  const advice = nodeFlagAdvice(`${error.message} ${isError(error.cause) ? error.cause.message : ''}`);
   if (advice === undefined) return error;
   const message = `${error.message} (${advice})`;
   if (error.stack !== undefined) error.stack = error.stack.replace(error.message, () => message);

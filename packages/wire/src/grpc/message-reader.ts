@@ -2,7 +2,7 @@
 // paused readers and compressed messages. Memory grows with the bytes received, not with the declared length.
 
 import { gunzipSync } from 'node:zlib';
-import { GrpcCode } from '@quorate/base';
+import { GrpcCode, isError } from '@quorate/base';
 import { BodyBuffer } from '../h2/body-buffer.ts';
 import { isFragmented } from '../limits.ts';
 
@@ -291,13 +291,13 @@ function inflate(bytes: Buffer, maxBytes: number): Uint8Array | MessageError {
   try {
     return gunzipSync(bytes, { maxOutputLength: limit });
   } catch (error) {
-    if (error instanceof RangeError && (error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') {
+    if (isError(error) && (error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') {
       return new MessageError(
         GrpcCode.ResourceExhausted,
         `grpc: received message after decompression larger than max (${limit + 1} vs. ${maxBytes})`,
       );
     }
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = isError(error) ? error.message : String(error);
     return new MessageError(GrpcCode.Internal, `grpc: failed to decompress the received message: ${reason}`);
   }
 }
