@@ -2,6 +2,7 @@
 import { inCallerContext } from '@quorate/base';
 import type { MessageInit, WatchCreateRequest } from '@quorate/proto';
 import type { ClientOptions } from './client-options.ts';
+import { numberOption } from './common/ignored-options.ts';
 import {
   DEFAULT_DIAL_TIMEOUT_MS,
   DEFAULT_ENDPOINT,
@@ -53,12 +54,15 @@ export class EtcdClient extends Keyspace<string, Bytes> {
     const settings = {
       endpoints: endpointsOf(options),
       tls: options.tls,
-      dialTimeoutMs: options.dialTimeoutMs ?? DEFAULT_DIAL_TIMEOUT_MS,
-      keepaliveTimeMs: options.keepaliveTimeMs ?? DEFAULT_KEEPALIVE_TIME_MS,
-      keepaliveTimeoutMs: options.keepaliveTimeoutMs ?? DEFAULT_KEEPALIVE_TIMEOUT_MS,
+      dialTimeoutMs: numberOption('dialTimeoutMs', options.dialTimeoutMs) ?? DEFAULT_DIAL_TIMEOUT_MS,
+      keepaliveTimeMs: numberOption('keepaliveTimeMs', options.keepaliveTimeMs) ?? DEFAULT_KEEPALIVE_TIME_MS,
+      keepaliveTimeoutMs:
+        numberOption('keepaliveTimeoutMs', options.keepaliveTimeoutMs) ?? DEFAULT_KEEPALIVE_TIMEOUT_MS,
       userAgent: options.userAgent,
       dial: options.dial,
-      healthCheckIntervalMs: options.healthCheckIntervalMs ?? DEFAULT_HEALTH_CHECK_INTERVAL_MS,
+      healthCheckIntervalMs:
+        numberOption('healthCheckIntervalMs', options.healthCheckIntervalMs) ??
+        DEFAULT_HEALTH_CHECK_INTERVAL_MS,
       unref: true,
     };
     this.#connection = new Connection({
@@ -70,11 +74,12 @@ export class EtcdClient extends Keyspace<string, Bytes> {
     });
     this.#configuredEndpoints = this.#connection.endpoints;
     warnOfUnknownOptions(options);
-    const caller = new Caller(this.#connection, options, options.timeoutMs, options.noSpaceAdvice);
+    const timeoutMs = numberOption('timeoutMs', options.timeoutMs);
+    const caller = new Caller(this.#connection, options, timeoutMs, options.noSpaceAdvice);
     this.#caller = caller;
     const connect = inCallerContext(
       (endpoints: readonly string[]) =>
-        new Caller(new Connection({ ...settings, endpoints }), options, options.timeoutMs),
+        new Caller(new Connection({ ...settings, endpoints }), options, timeoutMs),
     );
     this.#background = new Background(this, caller);
     Waits.of(this).detour = new Detour(caller, connect);
@@ -88,7 +93,7 @@ export class EtcdClient extends Keyspace<string, Bytes> {
     // The others stay until their member fails a health check.
     this.#connection.onExchange = () => this.#leaderWatches.follow();
     this.#connection.onReturn = () => this.#watches.follow();
-    const { syncIntervalMs: intervalMs = 0 } = options;
+    const intervalMs = numberOption('syncIntervalMs', options.syncIntervalMs) ?? 0;
     if (intervalMs > 0) {
       const configured = (): readonly string[] => this.#configuredEndpoints;
       startEndpointSync(this.#connection, this.cluster, {

@@ -1,4 +1,4 @@
-/** Warns of options that have no effect. The warning omits their values, which may be secrets. */
+/** Warns of options that have no effect. The value of an unknown option is omitted, because it may be a secret. */
 import { nearestName } from '@quorate/base';
 import { MAX_OPTION_WARNINGS } from './limits.ts';
 
@@ -34,12 +34,35 @@ export function warnOfIgnoredOptions(
   for (const [name, value] of Object.entries(options)) {
     if (Object.hasOwn(known, name) || value === undefined) continue;
     const problem = `${owner} ignores the option ${JSON.stringify(name)}`;
-    if (warned.has(problem) || warned.size >= MAX_OPTION_WARNINGS) continue;
-    warned.add(problem);
+    if (!isNew(problem)) continue;
     process.emitWarning(`${problem}; use ${replacementOf(name, Object.keys(known))}`, {
       code: 'QUORATE_UNKNOWN_OPTION',
     });
   }
+}
+
+/**
+ * For options that have always accepted any value. A string such as `'2000'`, which comes from the environment, is converted.
+ * Anything else that is not a number causes a warning, and counts as absent.
+ */
+export function numberOption(name: string, value: number | undefined): number | undefined {
+  if (value === undefined || value === null) return undefined;
+  const number = Number(value);
+  if (!Number.isNaN(number)) return number;
+  const problem = `${name} must be a number, got ${describeNumber(value)}; using its default`;
+  if (isNew(problem)) process.emitWarning(problem, { code: 'QUORATE_INVALID_OPTION' });
+  return undefined;
+}
+
+/** Tells `'5'` from 5. */
+export function describeNumber(value: unknown): string {
+  return typeof value === 'string' ? `the string ${JSON.stringify(value)}` : String(value);
+}
+
+function isNew(problem: string): boolean {
+  if (warned.has(problem) || warned.size >= MAX_OPTION_WARNINGS) return false;
+  warned.add(problem);
+  return true;
 }
 
 function replacementOf(name: string, known: readonly string[]): string {

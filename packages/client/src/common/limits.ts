@@ -199,5 +199,5 @@ export const MAX_TICK_GAPS = 4;
 export const SECRET_TIMEOUT_MS = 10_000;
 /** How many keys without a lease a client warns of. */
 export const MAX_KEY_WARNINGS = 100;
-/** Different warnings about unknown options in one process. */
+/** Different warnings about unknown or invalid options in one process. */
 export const MAX_OPTION_WARNINGS = 100;

@@ -1,4 +1,5 @@
 /** Makes unary calls and opens streams on a Connection: credentials, deadlines, retries. */
+
 import { GrpcCode, inCallerContext, keepAliveTimers, sleep, systemClock } from '@quorate/base';
 import { type AnyMethodInfo, type MethodInfo, services } from '@quorate/proto';
 import {
@@ -9,6 +10,7 @@ import {
   isUnprocessed,
   setPausableTimeout,
 } from '@quorate/wire';
+import { numberOption } from '../common/ignored-options.ts';
 import {
   MAX_ATTEMPTS,
   MAX_LOGINS,
@@ -131,7 +133,8 @@ export class Caller {
 
   /** Opens a stream on whichever endpoint is connected. Its owner reports the final status to `streamEnded`. */
   async stream(path: string, settings: CallSettings = {}): Promise<ClientStream> {
-    const deadlineMs = settings.timeoutMs === undefined ? Number.POSITIVE_INFINITY : this.#deadline(settings);
+    const timeoutMs = numberOption('timeoutMs', settings.timeoutMs);
+    const deadlineMs = timeoutMs === undefined ? Number.POSITIVE_INFINITY : this.#deadline(settings);
     const route = await this.#holding(this.#route(deadlineMs, settings));
     const stream = route.channel.stream(path, {
       metadata: route.metadata,
@@ -235,7 +238,7 @@ export class Caller {
   }
 
   #deadline(settings: CallSettings): number {
-    const timeoutMs = settings.timeoutMs ?? this.defaultTimeoutMs;
+    const timeoutMs = numberOption('timeoutMs', settings.timeoutMs) ?? this.defaultTimeoutMs;
     return timeoutMs === undefined || timeoutMs <= 0
       ? Number.POSITIVE_INFINITY
       : performance.now() + timeoutMs;

@@ -1,7 +1,9 @@
 /** Renews one lease, and reports when it is lost. */
+
 import { Backoff, CallerContext, systemClock, type Timer } from '@quorate/base';
 import type { LeaseKeepAliveResponse } from '@quorate/proto';
 import { callBack, setPausableTimeout } from '@quorate/wire';
+import { numberOption } from '../common/ignored-options.ts';
 import {
   FAILOVER_WAIT_MS,
   FIRST_RENEWAL_MS,
@@ -55,9 +57,10 @@ export class LeaseKeeper {
     this.#caller = caller;
     this.#id = id;
     this.#options = options;
-    this.#expiresMs = options.expiresMs ?? performance.now() + FIRST_RENEWAL_MS;
+    const expiresMs = numberOption('expiresMs', options.expiresMs);
+    this.#expiresMs = expiresMs ?? performance.now() + FIRST_RENEWAL_MS;
     this.#intervalMs = intervalOf(this.#expiresMs - performance.now());
-    if (options.expiresMs === undefined) {
+    if (expiresMs === undefined) {
       this.#firstRenewal = setPausableTimeout(systemClock, FIRST_RENEWAL_MS, () => this.#lost());
       // This keeps the process alive meanwhile.
       this.#expiryTimer = setTimeout(() => {}, MAX_TIMER_MS);

@@ -1,4 +1,5 @@
 /** The lease service. */
+
 import { errors } from '@quorate/base';
 import {
   LeaseGrantRequest,
@@ -15,6 +16,7 @@ import {
   wrongType,
 } from '@quorate/proto';
 import { GrpcError } from '@quorate/wire';
+import { numberOption } from '../common/ignored-options.ts';
 import type { Caller, CallSettings } from './caller.ts';
 import { type KeepAliveOptions, LeaseKeeper } from './lease-keeper.ts';
 import { NotAppliedError } from './request-error.ts';
@@ -55,7 +57,7 @@ export class Leases {
     const answers = this.#caller.read(Service.LeaseKeepAlive, request, {
       requireLeader: true,
       ...settings,
-      timeoutMs: settings?.timeoutMs ?? this.#caller.defaultTimeoutMs,
+      timeoutMs: numberOption('timeoutMs', settings?.timeoutMs) ?? this.#caller.defaultTimeoutMs,
     });
     for await (const message of answers) {
       const response = LeaseKeepAliveResponse.decode(message);

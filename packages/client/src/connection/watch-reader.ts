@@ -1,8 +1,10 @@
 /** A watch as an async sequence of responses, with bounded memory for a slow consumer. */
+
 import { GrpcCode, inCallerContext, systemClock } from '@quorate/base';
 import type { MessageInit, WatchCreateRequest, WatchResponse } from '@quorate/proto';
 import { callBack, GrpcError } from '@quorate/wire';
 import { onAbort } from '../common/abort.ts';
+import { numberOption } from '../common/ignored-options.ts';
 import { EVENT_OVERHEAD_BYTES, MAX_WATCH_BUFFER_BYTES } from '../common/limits.ts';
 import { asNotApplied } from './request-error.ts';
 import type { Services } from './services.ts';
@@ -42,13 +44,9 @@ export class WatchReader implements AsyncIterable<WatchResponse> {
     request: MessageInit<Omit<WatchCreateRequest, 'fragment'>>,
     options: WatchReaderOptions = {},
   ) {
-    const {
-      signal,
-      requireLeader = false,
-      maxBufferBytes = MAX_WATCH_BUFFER_BYTES,
-      timeoutMs = 0,
-      onStale,
-    } = options;
+    const { signal, requireLeader = false, onStale } = options;
+    const maxBufferBytes = numberOption('maxBufferBytes', options.maxBufferBytes) ?? MAX_WATCH_BUFFER_BYTES;
+    const timeoutMs = numberOption('timeoutMs', options.timeoutMs) ?? 0;
     this.#onEnd = options.onEnd && inCallerContext(options.onEnd);
     this.ready = new Promise((resolve, reject) => {
       const expire = (): void =>

@@ -1,6 +1,6 @@
 /** What every keyspace operation works with: a client, a key prefix and a codec. Not part of the public API. */
 import { type KeyValue, type RangeResponse, type ResponseHeader, SortOrder } from '@quorate/proto';
-import type { OptionNames } from '../common/ignored-options.ts';
+import { describeNumber, type OptionNames } from '../common/ignored-options.ts';
 import { DEFAULT_PAGE_SIZE, MAX_DURATION_MS } from '../common/limits.ts';
 import { type Bytes, bytesOf, prefixRange, ZERO_KEY } from '../common/range.ts';
 import type { CallSettings } from '../connection/caller.ts';
@@ -186,14 +186,16 @@ export function revisionOf(response: { readonly header: ResponseHeader | undefin
 
 export function positiveInteger(name: string, value: number): number {
   if (!Number.isSafeInteger(value) || value < 1)
-    throw new RangeError(`${name} must be a positive integer, got ${String(value)}`);
+    throw new RangeError(`${name} must be a positive integer, got ${describeNumber(value)}`);
   return value;
 }
 
 /** A length of time, which need not be whole. */
 export function duration(name: string, valueMs: number): number {
   if (typeof valueMs !== 'number' || !(valueMs >= 0 && valueMs <= MAX_DURATION_MS))
-    throw new RangeError(`${name} must be between 0 and ${MAX_DURATION_MS} ms, got ${String(valueMs)}`);
+    throw new RangeError(
+      `${name} must be between 0 and ${MAX_DURATION_MS} ms, got ${describeNumber(valueMs)}`,
+    );
   return valueMs;
 }
 

@@ -1,6 +1,6 @@
 /** The changes of a key or prefix as an async iterable of decoded events. */
 import { type Event, EventType } from '@quorate/proto';
-import { type OptionNames, warnOfIgnoredOptions } from '../common/ignored-options.ts';
+import { numberOption, type OptionNames, warnOfIgnoredOptions } from '../common/ignored-options.ts';
 import { SLOW_HANDLER_MS } from '../common/limits.ts';
 import { labelOf, Reporter } from '../connection/reporter.ts';
 import { isHistoryLost } from '../connection/request-error.ts';
@@ -112,7 +112,7 @@ export function createWatcher<T>(
   const reporter = new Reporter(scope.client, labelOf(method, range.key), options.onError);
   const reader = openReader(scope.client, range, {
     ...options,
-    timeoutMs: options.timeoutMs ?? scope.client.timeoutMs,
+    timeoutMs: numberOption('timeoutMs', options.timeoutMs) ?? scope.client.timeoutMs,
     onEnd: (error) => {
       reporter.stop();
       // The iteration throws it, so it needs no warning.

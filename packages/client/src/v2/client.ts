@@ -1,6 +1,6 @@
 /** A client of etcd's v2 API: HTTP and JSON. */
 
-import { type OptionNames, warnOfIgnoredOptions } from '../common/ignored-options.ts';
+import { numberOption, type OptionNames, warnOfIgnoredOptions } from '../common/ignored-options.ts';
 import { DEFAULT_V2_HEADER_TIMEOUT_MS } from '../common/limits.ts';
 import type { Secret, TlsSource } from '../common/secrets.ts';
 import { V2Auth } from './auth.ts';
@@ -44,7 +44,8 @@ export class V2Client {
       tls: options.tls,
       username: options.username,
       password: options.password,
-      headerTimeoutMs: options.headerTimeoutMs ?? DEFAULT_V2_HEADER_TIMEOUT_MS,
+      headerTimeoutMs:
+        numberOption('headerTimeoutMs', options.headerTimeoutMs) ?? DEFAULT_V2_HEADER_TIMEOUT_MS,
       onRequest: options.onRequest,
     });
     this.keys = new V2Keys(this.#http);

@@ -11,6 +11,7 @@ import {
   setPausableTimeout,
 } from '@quorate/wire';
 import { abortable, linkedController } from '../common/abort.ts';
+import { numberOption } from '../common/ignored-options.ts';
 import { LastUse } from '../common/last-use.ts';
 import { MAX_REDIRECTS, MAX_V2_BODY_BYTES, MAX_V2_REDIALS } from '../common/limits.ts';
 import { PasswordForms } from '../common/password-forms.ts';
@@ -203,7 +204,8 @@ export class V2Http {
     };
     closeLongIdle(url.protocol === 'https:' ? this.#tlsAgent : globalAgent);
     return new Promise((resolve, reject) => {
-      const remaining = (request.deadlineMs ?? Number.POSITIVE_INFINITY) - performance.now();
+      const remaining =
+        (numberOption('deadlineMs', request.deadlineMs) ?? Number.POSITIVE_INFINITY) - performance.now();
       const sent =
         url.protocol === 'https:'
           ? openRequest({ ...settings, tls: tls ?? {}, agent: this.#tlsAgent })

@@ -1,4 +1,5 @@
 /** The v2 keys API: directories, time-to-live, conditions, long-polling watches. */
+import { numberOption } from '../common/ignored-options.ts';
 import { V2Error } from './errors.ts';
 import type { V2Headers, V2Http, V2Response } from './http.ts';
 
@@ -75,7 +76,7 @@ export class V2Keys {
     if (options.prevExist !== undefined) query.set('prevExist', String(options.prevExist));
     if ((options.prevIndex ?? 0) !== 0) query.set('prevIndex', String(options.prevIndex));
     if (options.prevValue !== undefined && options.dir !== true) query.set('prevValue', options.prevValue);
-    if ((options.ttl ?? 0) > 0) form.set('ttl', String(options.ttl));
+    if ((numberOption('ttl', options.ttl) ?? 0) > 0) form.set('ttl', String(options.ttl));
     if (options.refresh === true) form.set('refresh', 'true');
     const body = form.toString();
     return readEvent(await this.#http.send({ ...settings, method: 'PUT', path: keyPath(key, query), body }));
@@ -89,7 +90,7 @@ export class V2Keys {
     settings: V2CallSettings = {},
   ): Promise<V2Event> {
     const form = new URLSearchParams({ value });
-    if ((options.ttl ?? 0) > 0) form.set('ttl', String(options.ttl));
+    if ((numberOption('ttl', options.ttl) ?? 0) > 0) form.set('ttl', String(options.ttl));
     const body = form.toString();
     return readEvent(await this.#http.send({ ...settings, method: 'POST', path: keyPath(directory), body }));
   }
@@ -118,7 +119,8 @@ export class V2Keys {
     options: { recursive?: boolean; afterIndex?: number } = {},
     signal?: AbortSignal,
   ): AsyncGenerator<V2Event> {
-    let waitIndex = (options.afterIndex ?? 0) > 0 ? (options.afterIndex as number) + 1 : 0;
+    const afterIndex = numberOption('afterIndex', options.afterIndex) ?? 0;
+    let waitIndex = afterIndex > 0 ? afterIndex + 1 : 0;
     const path = (): string => {
       const query = new URLSearchParams({
         recursive: String(options.recursive ?? false),
