@@ -229,7 +229,7 @@ export class Keyspace<T, Input = T> {
    * await etcd.txn().ifHeld(lock).put('report', 'done').commit();
    */
   lock(name: Bytes, options?: ClaimOptions): Promise<Claim> {
-    return this.bytes().campaign(name, '', options);
+    return campaign(this.#scope.derive(bytesCodec, ''), name, '', options ?? {}, { permits: 1 });
   }
 
   /**

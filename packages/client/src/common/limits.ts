@@ -186,6 +186,8 @@ export const REFUSED_PAUSE_MS = 1_000;
 /** A handler without a timeout is reported after this time, and sooner if its signal has aborted. */
 export const SLOW_HANDLER_MS = 30_000;
 export const ABORTED_HANDLER_MS = 10_000;
+/** How often a stop or an acquisition checks whether the handler that it waits for is awaiting it. */
+export const AWAITER_CHECK_MS = 1_000;
 /** A smaller difference between clocks is waited out. */
 export const CLOCK_JUMP_MS = 10_000;
 

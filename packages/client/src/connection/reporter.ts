@@ -26,6 +26,7 @@ export class Reporter {
   readonly #onError: ((error: unknown) => void) | undefined;
   readonly #checks = new Set<(observation: Observation) => void>();
   readonly #obstacles = new Map<string, { readonly reportedMs: number; readonly seenMs: number }>();
+  readonly #noticed = new Set<string>();
   /** The failures that were warned of since `#warnedSinceMs`, and the number of those that were not. */
   readonly #warned = new Set<string>();
   #warnedSinceMs = 0;
@@ -60,6 +61,11 @@ export class Reporter {
   /** For what a healthy application may see. It bypasses `onError`, which may exit or page someone. */
   notice(text: string): void {
     this.#context.run(() => warn(`${this.label}: ${text}`));
+  }
+
+  noticeOnce(text: string): void {
+    if (!this.#noticed.has(text)) this.notice(text);
+    this.#noticed.add(text);
   }
 
   /** A single event, such as a failed job. `onError` receives each, and warnings are limited. */

@@ -2,7 +2,9 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { isAbortError, linkedController } from '../common/abort.ts';
+import { waitChecking } from '../common/awaiters.ts';
 import type { OptionNames } from '../common/ignored-options.ts';
+import { SLOW_HANDLER_MS } from '../common/limits.ts';
 import type { Reporter } from '../connection/reporter.ts';
 import { hasKind } from '../connection/request-error.ts';
 import type { Services } from '../connection/services.ts';
@@ -69,6 +71,23 @@ export function isSurvivable(error: unknown): boolean {
   return isRecoverable(error) || error instanceof ClaimLostError || hasKind(error, 'prefixFull');
 }
 
+/** Waits for `ended`, unless the task's own handler awaits this call. Handlers must run through `runHandler`. Never rejects. */
+export function waitForStop(reporter: Reporter, ended: Promise<unknown>): Promise<void> {
+  return waitChecking(ended, (isAwaitedBy, waitedMs) => {
+    if (isAwaitedBy(reporter)) {
+      reporter.noticeOnce(
+        'the handler awaits stop() of its own task, so stop() returns before the task has ended; call it without await',
+      );
+      return true;
+    }
+    if (waitedMs >= SLOW_HANDLER_MS)
+      reporter.noticeOnce(
+        `stop() has waited ${SLOW_HANDLER_MS / 1000} s; check that the handler does not wait for the end of its own task`,
+      );
+    return false;
+  });
+}
+
 interface Loop {
   readonly reporter: Reporter;
   /** How many rounds run at a time. Default: 1. */
@@ -117,7 +136,7 @@ export function startTask(client: Services, options: TaskOptions, loop: Loop): D
   });
   const stop = (how?: StopOptions): Promise<void> => {
     (how?.drain === true ? draining : stopping).abort();
-    return done.catch(() => {});
+    return waitForStop(reporter, done);
   };
   return { done, stop, [Symbol.asyncDispose]: () => stop() };
 }

@@ -4,6 +4,7 @@ import { inCallerContext, StringMap } from '@quorate/base';
 import { CompareTarget, EventType, type KeyValue } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
 import { isAbortError } from '../common/abort.ts';
+import { runHandler } from '../common/awaiters.ts';
 import { warnOfIgnoredOptions } from '../common/ignored-options.ts';
 import { OVERLOADED_START_MS, SLOW_HANDLER_MS } from '../common/limits.ts';
 import { type Bytes, bytesOf } from '../common/range.ts';
@@ -24,6 +25,7 @@ import {
   withinLimit,
 } from './acquire.ts';
 import { Claim, ClaimLostError } from './claim.ts';
+import { noteHeld, warnIfNested } from './held-claims.ts';
 import { enter, olderThan, type Place, reportLeaseless, waitForTurn } from './lock-queue.ts';
 import { askForPermit, waitForPermit } from './permit-queue.ts';
 import { Session } from './session.ts';
@@ -44,7 +46,7 @@ export async function campaign<Input>(
   name: Bytes,
   value: Input,
   options: ClaimOptions,
-  { permits = 1, onObstacle }: { readonly permits?: number; readonly onObstacle?: OnObstacle } = {},
+  { permits, onObstacle }: { readonly permits?: number; readonly onObstacle?: OnObstacle } = {},
 ): Promise<Claim<Input>> {
   const { client, codec } = scope;
   const prefix = scope.key(queueOf(name));
@@ -58,7 +60,7 @@ export async function campaign<Input>(
     else if (isOverload(error)) Waits.of(client).warnOfRefusal(prefix, error);
   };
   const wait = async (session: Session, signal: AbortSignal): Promise<Claim<Input>> => {
-    const place = await (permits > 1
+    const place = await (permits !== undefined && permits > 1
       ? waitForPermit(
           session,
           prefix,
@@ -68,7 +70,7 @@ export async function campaign<Input>(
           onObstacle,
         )
       : waitForLock(session, prefix, bytes, signal, onObstacle));
-    return new Claim(session, codec, place.key, place.createRevision, onObstacle);
+    return noteHeld(client, prefix, new Claim(session, codec, place.key, place.createRevision, onObstacle));
   };
   const queueUp = async (signal: AbortSignal): Promise<Claim<Input>> => {
     const session = await Session.open(client, ttlOf(options), { signal });
@@ -79,9 +81,10 @@ export async function campaign<Input>(
       persevere(client, untilLost, () => wait(session, untilLost), isTransient, report),
     );
   };
-  return withinLimit(options, (signal) =>
+  const acquisition = withinLimit(options, (signal) =>
     persevere(client, signal, () => queueUp(signal), mayQueueAgain, report),
   );
+  return warnIfNested(client, prefix, permits, acquisition);
 }
 
 async function waitForLock(
@@ -112,7 +115,9 @@ export async function tryLock(
       (permits > 1 &&
         (await client.kv.range(olderThan(prefix, place, permits), { signal })).kvs.length < permits);
     if (!isFree) reportLeaseless(session, [place.owner]);
-    return isFree ? new Claim(session, bytesCodec, place.key, place.createRevision) : undefined;
+    return isFree
+      ? noteHeld(client, prefix, new Claim(session, bytesCodec, place.key, place.createRevision))
+      : undefined;
   });
 }
 
@@ -174,7 +179,7 @@ export async function holding<Held extends Claim, Result>(
     if (!claim.held && claim.signal.reason instanceof ClaimLostError) throw claim.signal.reason;
   };
   try {
-    const result = await body(claim);
+    const result = await runHandler(claim, () => body(claim));
     throwIfLost();
     return result;
   } catch (error) {

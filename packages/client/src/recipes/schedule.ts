@@ -8,6 +8,7 @@
 import { hostname } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { linkedController } from '../common/abort.ts';
+import { runHandler } from '../common/awaiters.ts';
 import { warnOfIgnoredOptions } from '../common/ignored-options.ts';
 import {
   CLOCK_CHECK_MS,
@@ -27,6 +28,7 @@ import {
   type StopOptions,
   TASK_OPTIONS,
   type TaskOptions,
+  waitForStop,
   withTimeout,
 } from './background-task.ts';
 import type { Claim } from './claim.ts';
@@ -101,9 +103,9 @@ export function schedule(
     get claim() {
       return standing.claim;
     },
-    async stop(how?: StopOptions) {
-      if (how?.drain === true) await runner.drain();
-      return standing.stop();
+    stop(how?: StopOptions) {
+      if (how?.drain !== true) return standing.stop();
+      return waitForStop(reporter, runner.drain().then(standing.stop));
     },
     [Symbol.asyncDispose]: standing.stop,
   };
@@ -231,7 +233,7 @@ class Runner {
     const stopPolling = this.#reporter.poll(noteSkipped);
     try {
       await withTimeout(`the tick of ${scheduledAt.toISOString()}`, this.#timeoutMs, controller, () =>
-        this.#task({ scheduledAt, signal, claim }),
+        runHandler(this.#reporter, () => this.#task({ scheduledAt, signal, claim })),
       );
     } catch (error) {
       if (!isCausedByAbort(error, leading))

@@ -2,6 +2,7 @@
 
 import { EventType } from '@quorate/proto';
 import { aborted, linkedController } from '../common/abort.ts';
+import { runHandler } from '../common/awaiters.ts';
 import { warnOfIgnoredOptions } from '../common/ignored-options.ts';
 import { ABORTED_HANDLER_MS } from '../common/limits.ts';
 import type { Bytes } from '../common/range.ts';
@@ -121,7 +122,7 @@ export function keepHolding<Input>(
         () => controller.signal.aborted,
       );
       try {
-        if (!controller.signal.aborted) await task(controller.signal, held);
+        if (!controller.signal.aborted) await runHandler(reporter, () => task(controller.signal, held));
         // A task that has returned may have left timers running, which rely on the claim until the signal aborts.
         await aborted(controller.signal);
       } catch (error) {

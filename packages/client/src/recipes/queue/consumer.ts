@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { backoffMs, StringMap } from '@quorate/base';
 import { linkedController, waitBriefly } from '../../common/abort.ts';
+import { runHandler } from '../../common/awaiters.ts';
 import { type OptionNames, warnOfIgnoredOptions } from '../../common/ignored-options.ts';
 import {
   JOB_CANDIDATES,
@@ -171,7 +172,7 @@ class Consumer<T> {
     try {
       controller.signal.throwIfAborted();
       await withTimeout(`job ${job.id}`, jobTimeoutMs, controller, () =>
-        this.#handler(job, controller.signal),
+        runHandler(this.#reporter, () => this.#handler(job, controller.signal)),
       );
     } finally {
       returned();

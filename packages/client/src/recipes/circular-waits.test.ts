@@ -1,0 +1,128 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { keepAliveTimers, sleep } from '@quorate/base';
+import { combinations } from '@quorate/base/testing';
+import { AWAITER_CHECK_MS, SLOW_HANDLER_MS } from '../common/limits.ts';
+import { Keyspace } from '../keyspace.ts';
+import { setUp } from '../testing/memory-cluster.ts';
+import type { DrainableTask } from './background-task.ts';
+
+type Start = (etcd: Keyspace<string>, handler: () => unknown) => DrainableTask;
+
+/** Each calls its handler within a second. */
+const TASKS: Readonly<Record<string, Start>> = {
+  lead: (etcd, handler) => etcd.lead('task', '', handler),
+  schedule: (etcd, handler) => etcd.schedule('task', '* * * * * *', handler),
+  consume(etcd, handler) {
+    void etcd.queue('task').push('job');
+    return etcd.queue('task').consume(handler, { concurrency: 2 });
+  },
+};
+
+const STOPS: Readonly<Record<string, (task: DrainableTask) => unknown>> = {
+  returned: (task) => task.stop(),
+  drained: async (task) => void (await task.stop({ drain: true })),
+  disposed: async (task) => void (await task[Symbol.asyncDispose]()),
+  withOthers: (task) => Promise.all([task.stop(), task.stop()]),
+  async awaitedLater(task) {
+    const stopped = task.stop();
+    await sleep(keepAliveTimers, 1.5 * AWAITER_CHECK_MS);
+    await stopped;
+  },
+};
+
+test('a handler that awaits the stop of its own task gets a warning, and the task ends', async (t) => {
+  const { cluster, scope } = setUp(t);
+  for (const { recipe, how } of combinations({ recipe: Object.keys(TASKS), how: Object.keys(STOPS) })) {
+    let isDone = false;
+    const task: DrainableTask = TASKS[recipe]!(new Keyspace(scope), () => STOPS[how]!(task));
+    void task.done.then(() => (isDone = true));
+    await cluster.pass(1000 + 2 * AWAITER_CHECK_MS);
+    const warnings = cluster.warnings.splice(0).filter((text) => !text.includes('TicksSkippedError'));
+    assert.match(
+      warnings.join('\n'),
+      /^.*the handler awaits stop\(\) of its own task.*$/,
+      `${recipe} ${how}`,
+    );
+    assert.deepEqual([isDone, cluster.keepers.size, cluster.values('task/jobs/')], [true, 0, []]);
+  }
+  await cluster.expectIdle();
+});
+
+test('a stop that its handler does not await still waits for the handler', async (t) => {
+  const { cluster, scope } = setUp(t);
+  for (const [recipe, start] of Object.entries(TASKS)) {
+    const events: string[] = [];
+    const task: DrainableTask = start(new Keyspace(scope), async () => {
+      void task.stop().then(() => events.push('stopped inside'));
+      await sleep(keepAliveTimers, 5000);
+      events.push('returned');
+    });
+    await cluster.pass(1000);
+    const other = new Keyspace(scope).lead('other', '', () => task.stop().then(() => events.push('stopped')));
+    await cluster.pass(5000);
+    await other.stop();
+    assert.deepEqual(events, ['returned', 'stopped inside', 'stopped'], recipe);
+  }
+  assert.doesNotMatch(cluster.warnings.join(), /stop\(\)/);
+  await cluster.expectIdle();
+});
+
+test('a stop that waits for long says so once', async (t) => {
+  const { cluster, scope } = setUp(t);
+  const task: DrainableTask = TASKS['lead']!(new Keyspace(scope), () => {
+    void task.stop();
+    return task.done;
+  });
+  const warnings = (): string[] => cluster.warnings.filter((text) => text.includes('stop() has waited'));
+  await cluster.pass(SLOW_HANDLER_MS - 1);
+  assert.equal(warnings().length, 0);
+  await cluster.pass(3 * SLOW_HANDLER_MS);
+  assert.equal(warnings().length, 1);
+});
+
+test('a claim that is requested inside itself warns once, and keeps waiting', async (t) => {
+  const { cluster } = setUp(t);
+  const timeoutMs = 2 * SLOW_HANDLER_MS;
+  const nested: ((etcd: Keyspace<string>) => Promise<unknown>)[] = [
+    (etcd) => etcd.withLock('a/l', () => etcd.namespace('a/').withLock('l', () => {}, { timeoutMs })),
+    (etcd) => etcd.withLeadership('a/l', '', () => etcd.campaign('a/l', '', { timeoutMs })),
+    (etcd) => etcd.semaphore('a/l', 1).withPermit(() => etcd.semaphore('a/l', 1).acquire({ timeoutMs })),
+  ];
+  for (const request of nested) {
+    const etcd = new Keyspace(cluster.connect());
+    for (let count = 0; count < 2; count++) {
+      const outcome = assert.rejects(request(etcd), { name: 'TimeoutError' });
+      await cluster.pass(AWAITER_CHECK_MS);
+      assert.equal(cluster.warnings.length, 1);
+      await Promise.all([outcome, cluster.pass(timeoutMs)]);
+    }
+    assert.match(cluster.warnings.splice(0).join('\n'), /^"a\/l" is requested inside itself.*$/);
+  }
+  await cluster.expectIdle();
+});
+
+test('a lock that waits for its own client warns only if one holder keeps it for long', async (t) => {
+  const { cluster, scope } = setUp(t);
+  const etcd = new Keyspace(scope);
+  const hold = (): Promise<void> => etcd.withLock('l', () => sleep(keepAliveTimers, SLOW_HANDLER_MS - 1));
+  let next: Promise<unknown> | undefined;
+  const first = etcd.withLock('l', () => {
+    next = Promise.all([hold(), hold()]);
+    return sleep(keepAliveTimers, SLOW_HANDLER_MS - 1);
+  });
+  const leadership = await etcd.campaign('e', '');
+  const standby = etcd.campaign('e', '');
+  await cluster.pass(3 * SLOW_HANDLER_MS);
+  await Promise.all([first, next, leadership.release(), (await standby).release()]);
+  assert.deepEqual(cluster.warnings, []);
+
+  for (const lock of [await etcd.lock('m'), await etcd.tryLock('n')]) {
+    const again = etcd.lock(String(lock!.key).slice(0, 1));
+    await cluster.pass(2 * SLOW_HANDLER_MS);
+    assert.match(cluster.warnings.splice(0).join('\n'), /^.*has waited 30 s .* not reentrant.*$/);
+    await lock!.release();
+    await (await again).release();
+  }
+  await cluster.expectIdle();
+});
