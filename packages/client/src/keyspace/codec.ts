@@ -24,6 +24,8 @@ export class ValidationError extends Error {
   /** Including the namespace. */
   readonly key: string;
   readonly issues: readonly SchemaIssue[];
+  /** Only from `watchKey` and `watchPrefix`: the revision of the value. A watch that starts at the next one misses nothing else. */
+  declare readonly revision?: number;
 
   constructor(key: Uint8Array, issues: readonly SchemaIssue[]) {
     const name = Buffer.from(key).toString();

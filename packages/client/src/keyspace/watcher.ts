@@ -8,11 +8,12 @@ import { type OnObstacle, RetryingWatch, type RetryingWatchOptions } from '../co
 import type { Services } from '../connection/services.ts';
 import { advance } from '../connection/watch-position.ts';
 import { WatchReader, type WatchReaderOptions } from '../connection/watch-reader.ts';
+import { ValidationError } from './codec.ts';
 import type { KeyRange, Scope } from './scope.ts';
 
 /** One change. `key` is relative to the namespace. */
 export type Change<T> = {
-  /** Only with the `previous` option. Undefined if the key did not exist or that revision is compacted. */
+  /** Only with the `previous` option. Undefined if the key did not exist, that value is invalid, or its revision is compacted. */
   readonly previous?: T | undefined;
 } & (
   | { readonly type: 'put'; readonly key: string; readonly value: T; readonly revision: number }
@@ -129,24 +130,44 @@ export function createWatcher<T>(
     [Symbol.asyncDispose]: async () => reader.close(),
     async *[Symbol.asyncIterator]() {
       for await (const { events } of reader) {
+        let invalid: ValidationError | undefined;
         for (const [index, { type, kv, prevKv }] of events.entries()) {
           if (reader.closed) return;
           if (kv === undefined) continue;
+          // The rest of an invalid value's transaction is still delivered, because the next watch starts after its revision.
+          if (invalid !== undefined && invalid.revision !== kv.modRevision) break;
           const isAwaited = (): boolean => index < events.length - 1 || reader.hasBacklog;
           const returned = reporter.expect('the body of the loop', SLOW_HANDLER_MS, isAwaited);
-          const change = {
-            key: scope.relative(kv.key),
-            revision: kv.modRevision,
-            ...(options.previous === true && {
-              previous: prevKv && (await scope.codec.decode(prevKv.value, kv.key)),
-            }),
-          };
-          yield type === EventType.DELETE
-            ? { type: 'delete', ...change, value: undefined }
-            : { type: 'put', ...change, value: await scope.codec.decode(kv.value, kv.key) };
+          let change: Change<T> | undefined;
+          try {
+            const common = {
+              key: scope.relative(kv.key),
+              revision: kv.modRevision,
+              ...(options.previous === true && {
+                previous: prevKv && (await scope.codec.decode(prevKv.value, kv.key).catch(ignoreInvalid)),
+              }),
+            };
+            change =
+              type === EventType.DELETE
+                ? { type: 'delete', ...common, value: undefined }
+                : { type: 'put', ...common, value: await scope.codec.decode(kv.value, kv.key) };
+          } catch (error) {
+            const isInvalid = error instanceof ValidationError;
+            if (isInvalid) Object.assign(error, { revision: kv.modRevision });
+            if (options.onError !== undefined) reporter.report(reporter.label, error);
+            if (!isInvalid) throw error;
+            invalid ??= error;
+          }
+          if (change !== undefined) yield change;
           returned();
         }
+        if (invalid !== undefined) throw invalid;
       }
     },
   };
+}
+
+/** An invalid value must not fail the change that corrects it. */
+function ignoreInvalid(error: unknown): undefined {
+  if (!(error instanceof ValidationError)) throw error;
 }

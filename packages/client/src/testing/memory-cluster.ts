@@ -215,6 +215,7 @@ export class MemoryCluster {
       const [stored, wanted] = [this.#keys.get(text(condition.key)), condition].map((one) =>
         Number(one?.[field] ?? 0),
       );
+      if (condition.result === CompareResult.NOT_EQUAL) return stored !== wanted;
       return condition.result === CompareResult.GREATER ? stored! > wanted! : stored === wanted;
     });
     const operations = succeeded ? success : failure;
@@ -230,7 +231,8 @@ export class MemoryCluster {
   }
 
   #change(key: Uint8Array, put: Partial<PutRequest> | undefined, modRevision: number): void {
-    const { createRevision = modRevision, version = 0 } = this.#keys.get(text(key)) ?? {};
+    const prevKv = this.#keys.get(text(key));
+    const { createRevision = modRevision, version = 0 } = prevKv ?? {};
     const kv = KeyValue.create({
       key,
       modRevision,
@@ -239,7 +241,7 @@ export class MemoryCluster {
     if (put !== undefined) this.#keys.set(text(key), kv);
     else if (!this.#keys.delete(text(key))) return;
     this.#revision = modRevision;
-    this.#events.push(Event.create({ type: put ? EventType.PUT : EventType.DELETE, kv }));
+    this.#events.push(Event.create({ type: put ? EventType.PUT : EventType.DELETE, kv, prevKv }));
     for (const { deliver } of this.watches) queueMicrotask(deliver);
   }
 
