@@ -25,8 +25,9 @@ import {
 } from '../background-task.ts';
 import { ClaimLostError } from '../claim.ts';
 import { bury } from './dead-letters.ts';
-import { type Delivery, expedite, moveJob } from './delivery.ts';
+import { type Delivery, DeliveryWithheldError, expedite, moveJob } from './delivery.ts';
 import { takeJob } from './dispatcher.ts';
+import { Isolation, type Turn } from './isolation.ts';
 import { type Job, jobOf } from './job.ts';
 import { delayedKey } from './layout.ts';
 
@@ -89,6 +90,8 @@ class Consumer<T> {
   readonly #retryDelayMs: number;
   readonly #maxRetryDelayMs: number;
   readonly #maxDeliveries: number;
+  /** Undefined if no job can lose its last delivery to another job's crash, or if that is also its first. */
+  readonly #isolation: Isolation | undefined;
   /** The keys of the latest jobs that were delayed by default, by ID. */
   readonly #retries = new StringMap<Uint8Array>();
 
@@ -112,13 +115,50 @@ class Consumer<T> {
         ? Number.POSITIVE_INFINITY
         : positiveInteger('maxDeliveries', maxDeliveries);
     if (jobTimeoutMs !== undefined) atMost('jobTimeoutMs', jobTimeoutMs, MAX_TIMER_MS);
+    if ((options.concurrency ?? 1) > 1 && (maxDeliveries ?? 0) > 1) this.#isolation = new Isolation();
   }
 
+  /** After a crash, a job's last delivery runs alone, so that only the job that causes the crashes becomes a dead letter. */
   async handleOne(stopping: AbortSignal, draining: AbortSignal): Promise<void> {
-    const delivery = await takeJob(this.#scope, ttlOf(this.#options), stopping, {
-      draining,
-      onObstacle: (error) => this.#reporter.obstacle(error),
-    });
+    const turn = await this.#isolation?.enter(draining);
+    let timer: NodeJS.Timeout | undefined;
+    try {
+      const delivery = await this.#take(turn, stopping, draining);
+      if (delivery === undefined) return;
+      if (delivery.deliveries !== this.#maxDeliveries) turn?.share();
+      // Such a job may never end, or may wait for another job of this queue.
+      if (turn !== undefined && this.#options.jobTimeoutMs === undefined)
+        timer = setTimeout(turn.end, SLOW_HANDLER_MS);
+      await this.#handle(delivery, stopping);
+    } finally {
+      clearTimeout(timer);
+      turn?.end();
+    }
+  }
+
+  /** Undefined if a round must run alone first. */
+  async #take(
+    turn: Turn | undefined,
+    stopping: AbortSignal,
+    draining: AbortSignal,
+  ): Promise<Delivery | undefined> {
+    const { controller, unlink } = linkedController([draining, turn?.yielding]);
+    try {
+      return await takeJob(this.#scope, ttlOf(this.#options), stopping, {
+        draining: controller.signal,
+        onObstacle: (error) => this.#reporter.obstacle(error),
+        withheldDelivery: turn?.isAlone === false ? this.#maxDeliveries : undefined,
+      });
+    } catch (error) {
+      if (error instanceof DeliveryWithheldError) this.#isolation?.request();
+      else if (turn?.yielding?.aborted !== true || error !== turn.yielding.reason) throw error;
+      return undefined;
+    } finally {
+      unlink();
+    }
+  }
+
+  async #handle(delivery: Delivery, stopping: AbortSignal): Promise<void> {
     const { claim, deliveries } = delivery;
     if (deliveries > this.#maxDeliveries) {
       const error = new Error(`job ${delivery.id} was not acknowledged in ${deliveries - 1} deliveries`);

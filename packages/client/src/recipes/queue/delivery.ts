@@ -1,5 +1,5 @@
 /** The transactions that claim a job, and that move a claimed job elsewhere. */
-import type { MessageInit, RequestOp } from '@quorate/proto';
+import { type Compare, CompareResult, CompareTarget, type MessageInit, type RequestOp } from '@quorate/proto';
 import { sendRelease } from '../../connection/release.ts';
 import { bytesCodec } from '../../keyspace/codec.ts';
 import { stillHeld } from '../../keyspace/transaction.ts';
@@ -19,13 +19,22 @@ export interface Delivery {
   readonly held: boolean;
 }
 
-/** Undefined if another consumer was faster. */
+export interface ClaimSettings {
+  readonly onObstacle?: OnObstacle | undefined;
+  /** The number of a delivery that is not made if the previous one was interrupted, as by a crash. */
+  readonly withheldDelivery?: number | undefined;
+}
+
+/** The job was not claimed, because of `withheldDelivery`. */
+export class DeliveryWithheldError extends Error {}
+
+/** Undefined if another consumer was faster. Throws DeliveryWithheldError. */
 export async function claimJob(
   scope: QueueScope,
   session: Session,
   { id, key, dueMs, createRevision }: Candidate,
   signal: AbortSignal,
-  onObstacle?: OnObstacle,
+  { onObstacle, withheldDelivery }: ClaimSettings,
 ): Promise<Delivery | undefined> {
   const { kv } = scope.client;
   const [jobKey, claimKey, counterKey] = [
@@ -39,10 +48,20 @@ export async function claimJob(
     if (delayed === undefined) return undefined;
     move.push({ requestDeleteRange: { key } }, { requestPut: { key: jobKey, value: delayed.value } });
   }
+  const compare: MessageInit<Compare>[] = [createdAt(key, createRevision), createdAt(claimKey, 0)];
+  // A job that has failed waits in `delayed/`, so the previous delivery of one in `jobs/` was interrupted.
+  const version = dueMs > 0 || withheldDelivery === undefined ? undefined : withheldDelivery - 1;
+  if (version !== undefined)
+    compare.push({
+      key: counterKey,
+      target: CompareTarget.VERSION,
+      result: CompareResult.NOT_EQUAL,
+      version,
+    });
   const reads = [jobKey, claimKey, counterKey].map((key) => ({ requestRange: { key } }));
   const { responses } = await kv.txn(
     {
-      compare: [createdAt(key, createRevision), createdAt(claimKey, 0)],
+      compare,
       success: [
         ...move,
         { requestPut: { key: claimKey, lease: session.leaseId } },
@@ -57,7 +76,10 @@ export async function claimJob(
   const [job, owner, counter] = responses
     .slice(-reads.length)
     .map(({ responseRange }) => responseRange?.kvs[0]);
-  if (job === undefined || owner?.lease !== session.leaseId) return undefined;
+  if (job === undefined) return undefined;
+  if (owner === undefined && version !== undefined && counter?.version === version)
+    throw new DeliveryWithheldError();
+  if (owner?.lease !== session.leaseId) return undefined;
   const claim = new Claim(session, bytesCodec, claimKey, owner.createRevision, onObstacle);
   return { id, deliveries: counter?.version ?? 1, claim, bytes: job.value, held: claim.held };
 }

@@ -10,18 +10,16 @@ import { isRefusal } from '../../connection/request-error.ts';
 import type { Services } from '../../connection/services.ts';
 import { Waits } from '../../connection/waits.ts';
 import { acquireOnce, isRecoverable, type OnObstacle, persevere } from '../acquire.ts';
-import { claimJob, type Delivery } from './delivery.ts';
+import { type ClaimSettings, claimJob, type Delivery } from './delivery.ts';
 import { IdlePlace } from './idle-place.ts';
 import type { QueueScope } from './layout.ts';
 import { type Candidate, survey } from './survey.ts';
 
-interface ConsumerHooks {
+interface ConsumerHooks extends ClaimSettings {
   readonly draining?: AbortSignal;
-  readonly onObstacle?: OnObstacle;
 }
 
-interface Taker {
-  readonly onObstacle: OnObstacle | undefined;
+interface Taker extends ClaimSettings {
   readonly ttlSeconds: number;
   /** Runs in the taker's async context, which its claim inherits. */
   readonly serve: (candidates: Candidate[]) => Promise<void>;
@@ -84,7 +82,7 @@ class Dispatcher {
   async take(
     ttlSeconds: number,
     stopping: AbortSignal,
-    { draining, onObstacle }: ConsumerHooks,
+    { draining, ...settings }: ConsumerHooks,
   ): Promise<Delivery> {
     const { controller, unlink } = linkedController([stopping]);
     const { signal } = controller;
@@ -94,7 +92,7 @@ class Dispatcher {
     };
     const serve = inCallerContext((candidates: Candidate[]) => this.#serve(taker, candidates));
     const delivery = new Promise<Delivery>((resolve, reject) => {
-      taker = { onObstacle, ttlSeconds, serve, signal, leaveIfDraining, resolve, reject };
+      taker = { ...settings, ttlSeconds, serve, signal, leaveIfDraining, resolve, reject };
     });
     this.#takers.add(taker);
     const unsubscribe = onAbort([signal], (reason) => {
@@ -179,7 +177,7 @@ class Dispatcher {
       const delivery = await acquireOnce(scope.client, { ttlSeconds, signal }, async (session, untilLost) => {
         for (let candidate = first; candidate !== undefined; candidate = candidates.shift()) {
           taker.isClaiming = true;
-          const claimed = await claimJob(scope, session, candidate, untilLost, taker.onObstacle);
+          const claimed = await claimJob(scope, session, candidate, untilLost, taker);
           if (claimed !== undefined) return claimed;
           taker.isClaiming = false;
           taker.leaveIfDraining();
@@ -193,7 +191,7 @@ class Dispatcher {
     } catch (error) {
       if (signal.aborted) return;
       if (isRecoverable(error)) throw error;
-      // The cause may be this taker's own TTL, so the others keep waiting.
+      // The cause may be this taker's own TTL or `withheldDelivery`, so the others keep waiting.
       if (this.#remove(taker)) taker.reject(error);
     } finally {
       taker.isClaiming = false;

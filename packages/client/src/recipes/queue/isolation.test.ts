@@ -1,0 +1,121 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { keepAliveTimers, sleep } from '@quorate/base';
+import { abortable } from '../../common/abort.ts';
+import { SLOW_HANDLER_MS } from '../../common/limits.ts';
+import { setUp } from '../../testing/memory-cluster.ts';
+import type { ConsumeOptions } from './consumer.ts';
+import { WorkQueue } from './work-queue.ts';
+
+/** A job's value is its name, a colon and its duration in milliseconds. The job `bad` fails. */
+function workers(t: TestContext) {
+  const { cluster, scope, onError, reports } = setUp(t);
+  const queue = new WorkQueue(scope, 'q');
+  const started: string[] = [];
+  return {
+    cluster,
+    queue,
+    reports,
+    /** Pushes a job, as consumers leave it that have crashed during that many deliveries. */
+    async push(value: string, crashes = 0): Promise<void> {
+      const id = await queue.push(value);
+      for (let count = 0; count < crashes; count++) cluster.write(`q/deliveries/${id}`, '');
+    },
+    consume: (options: ConsumeOptions = {}) =>
+      queue.consume(
+        async ({ value }, signal) => {
+          const [name, durationMs] = value.split(':');
+          started.push(`${name}@${cluster.clock.nowMs()}`);
+          await abortable(signal, sleep(keepAliveTimers, Number(durationMs)));
+          assert.notEqual(name, 'bad');
+        },
+        { concurrency: 4, maxDeliveries: 3, onError, ...options },
+      ),
+    async startedIn(ms: number): Promise<string> {
+      await cluster.pass(ms);
+      return started.splice(0).join(' ');
+    },
+  };
+}
+
+test('after a crash, each last delivery runs alone, and then the jobs run together again', async (t) => {
+  const { cluster, push, consume, startedIn, reports } = workers(t);
+  cluster.resends = true;
+  for (const name of 'abc') await push(`${name}:100`, 2);
+  const task = consume();
+  assert.equal(await startedIn(250), 'a@0 b@100 c@200');
+  for (const name of 'wxyz') await push(`${name}:100`, 1);
+  assert.equal(await startedIn(49), '');
+  assert.deepEqual(cluster.values('q/claims/'), [''], 'a crash now would count for one job');
+  assert.equal(await startedIn(1000), 'w@300 x@300 y@300 z@300');
+  await task.stop();
+  assert.deepEqual([cluster.values('q/de'), reports()], [[], '']);
+  await cluster.expectIdle();
+});
+
+test('a last delivery is not claimed before the running jobs have finished', async (t) => {
+  const { cluster, push, consume, startedIn } = workers(t);
+  await push('a:500');
+  await push('last:100', 2);
+  await using _task = consume();
+  assert.equal(await startedIn(100), 'a@0');
+  await push('b:100');
+  assert.deepEqual([await startedIn(300), cluster.values('q/claims/')], ['', ['']]);
+  assert.equal(await startedIn(1000), 'last@500 b@600');
+});
+
+test('a consumer returns to its concurrency if another one has taken the last delivery', async (t) => {
+  const { cluster, queue, push, consume, startedIn } = workers(t);
+  await push('a:500');
+  await push('last:100', 2);
+  await using _task = consume();
+  await cluster.pass(100);
+  await (await queue.take()).ack();
+  assert.equal(await startedIn(900), 'a@0');
+  for (const name of 'xy') await push(`${name}:100`);
+  assert.equal(await startedIn(0), 'x@1000 y@1000');
+});
+
+test('first deliveries and the retries of failed jobs run together, even if they are the last', async (t) => {
+  const { push, consume, startedIn } = workers(t);
+  for (const [maxDeliveries, expected] of [
+    [1, 'bad@0 bad@0'],
+    [2, 'bad@1000 bad@1000 bad@1200 bad@1200'],
+  ] as const) {
+    for (let count = 0; count < 2; count++) await push('bad:100');
+    await using _task = consume({ maxDeliveries, retryDelayMs: 100 });
+    assert.equal(await startedIn(1000), expected);
+  }
+});
+
+test('a job without a timeout holds up the others for a limited time', async (t) => {
+  const { cluster, push, consume, startedIn } = workers(t);
+  const longMs = 3 * SLOW_HANDLER_MS;
+  for (const [jobTimeoutMs, waitMs] of [
+    [undefined, SLOW_HANDLER_MS],
+    [2 * longMs, longMs],
+  ] as const) {
+    const startMs = cluster.clock.nowMs();
+    await push(`a:${longMs}`);
+    await push(`last:${longMs}`, 2);
+    await using _task = consume({ jobTimeoutMs });
+    await cluster.pass();
+    await push('b:1');
+    assert.equal(
+      await startedIn(3 * longMs),
+      `a@${startMs} last@${startMs + waitMs} b@${startMs + 2 * waitMs}`,
+    );
+  }
+});
+
+test('a drain does not start the last delivery that it was waiting for', async (t) => {
+  const { cluster, queue, push, consume, startedIn, reports } = workers(t);
+  await push('a:500');
+  await push('last:100', 2);
+  const task = consume();
+  await cluster.pass(100);
+  const [started] = await Promise.all([startedIn(400), task.stop({ drain: true }), task.done]);
+  await cluster.expectIdle();
+  await using job = await queue.take();
+  assert.deepEqual([started, job.deliveries, reports()], ['a@0', 3, '']);
+});
