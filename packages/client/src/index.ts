@@ -61,6 +61,7 @@ export type { ConsumeOptions, JobHandler } from './recipes/queue/consumer.ts';
 export type { DeadLetter, DeadLetters } from './recipes/queue/dead-letters.ts';
 export type { Job } from './recipes/queue/job.ts';
 export type { PushOptions, WorkQueue } from './recipes/queue/work-queue.ts';
+export type { Registration } from './recipes/registration.ts';
 export type { Schedule, ScheduledTask, ScheduleOptions, Tick } from './recipes/schedule.ts';
 export type { Semaphore } from './recipes/semaphore.ts';
 export { TicksSkippedError } from './recipes/skipped-ticks.ts';

@@ -36,9 +36,10 @@ import type { Claim } from './recipes/claim.ts';
 import { campaign, holding, observeLeader, queueOf, register, tryLock } from './recipes/coordination.ts';
 import { oldestOf } from './recipes/lock-queue.ts';
 import { WorkQueue } from './recipes/queue/work-queue.ts';
+import { keepRegistered, type Registration } from './recipes/registration.ts';
 import { type Schedule, type ScheduledTask, type ScheduleOptions, schedule } from './recipes/schedule.ts';
 import { Semaphore } from './recipes/semaphore.ts';
-import { keepRegistered, type LeaderTask, lead, type StandingClaim } from './recipes/standing-claim.ts';
+import { type LeaderTask, lead, type StandingClaim } from './recipes/standing-claim.ts';
 
 export interface PutOptions extends RequestOptions, ExpiryOptions {}
 
@@ -337,9 +338,10 @@ export class Keyspace<T, Input = T> {
    * Registers a key until stopped, and again after each loss.
    * @example
    * const task = etcd.keepRegistered('instances/a', '10.0.0.1:8080');
+   * await task.ready;
    * process.once('SIGTERM', () => task.stop());
    */
-  keepRegistered(key: Bytes, value: Input, options: TaskOptions = {}): StandingClaim<Input> {
+  keepRegistered(key: Bytes, value: Input, options: TaskOptions = {}): Registration<Input> {
     return keepRegistered(this.#scope, key, value, options);
   }
 

@@ -88,14 +88,14 @@ export function waitForStop(reporter: Reporter, ended: Promise<unknown>): Promis
   });
 }
 
-interface Loop {
+export interface Loop {
   readonly reporter: Reporter;
   /** How many rounds run at a time. Default: 1. */
   readonly concurrency?: number;
   /** `draining` aborts on any stop, and `stopping` on one that does not drain. */
   readonly round: (stopping: AbortSignal, draining: AbortSignal) => Promise<void>;
-  /** Runs after the last round. Must not reject. */
-  readonly cleanUp?: () => Promise<void>;
+  /** Runs after the last round, with the error that ended the task or the reason for its stop. Must not reject. */
+  readonly cleanUp?: ((reason: unknown) => unknown) | undefined;
 }
 
 /** Calls `round` again and again. The first permanent error stops all rounds. */
@@ -130,7 +130,7 @@ export function startTask(client: Services, options: TaskOptions, loop: Loop): D
   const done = Promise.all(Array.from({ length: loop.concurrency ?? 1 }, run)).then(async () => {
     unlink();
     stopping.abort();
-    await loop.cleanUp?.();
+    await loop.cleanUp?.(stopping.signal.reason);
     reporter.stop();
     if (failures.length > 0) throw failures[0];
   });

@@ -15,9 +15,10 @@ import { type Claim, ClaimLostError } from './claim.ts';
 import { campaign, holding, observeLeader, register, tryLock } from './coordination.ts';
 import { Election } from './election.ts';
 import { RegisteredValue } from './registered-value.ts';
+import { keepRegistered } from './registration.ts';
 import { Semaphore } from './semaphore.ts';
 import { Session } from './session.ts';
-import { keepRegistered, lead } from './standing-claim.ts';
+import { lead } from './standing-claim.ts';
 
 test('a claim ends as soon as it may be lost, and leaves its lease to run out', async (t) => {
   const { cluster } = setUp(t);

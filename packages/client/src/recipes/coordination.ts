@@ -28,6 +28,7 @@ import { Claim, ClaimLostError } from './claim.ts';
 import { noteHeld, warnIfNested } from './held-claims.ts';
 import { enter, olderThan, type Place, reportLeaseless, waitForTurn } from './lock-queue.ts';
 import { askForPermit, waitForPermit } from './permit-queue.ts';
+import type { Given } from './registered-value.ts';
 import { Session } from './session.ts';
 
 /** The prefix of the candidates' keys, relative to the namespace. */
@@ -121,16 +122,24 @@ export async function tryLock(
   });
 }
 
+interface RegisterHooks<Input> {
+  readonly onObstacle?: OnObstacle;
+  /** Returns a value that has replaced the given one during the wait for a lease, which can last as long as an outage. */
+  readonly newer?: () => Given<Input> | undefined;
+}
+
 export async function register<Input>(
   scope: Scope<unknown, Input>,
   relative: Bytes,
   input: Input,
   options: ClaimOptions,
-  onObstacle?: OnObstacle,
+  { onObstacle, newer }: RegisterHooks<Input> = {},
 ): Promise<Claim<Input>> {
   const key = scope.key(relative);
-  const value = await scope.codec.encode(input, key);
+  const encoded = await scope.codec.encode(input, key);
   return acquireOnce(scope.client, options, async (session, signal) => {
+    const given = newer?.();
+    const value = given === undefined ? encoded : await scope.codec.encode(given.value, key);
     const lease = session.leaseId;
     // The condition keeps a delayed duplicate from undoing an update of the value.
     const response = await scope.client.kv.txn(
@@ -151,10 +160,12 @@ export async function registerIfUnchanged<Input>(
   input: Input,
   modRevision: number,
   options: ClaimOptions,
-  onObstacle?: OnObstacle,
+  { onObstacle, newer }: RegisterHooks<Input> = {},
 ): Promise<Claim<Input> | undefined> {
-  const value = await scope.codec.encode(input, key);
+  const encoded = await scope.codec.encode(input, key);
   return acquireOnce(scope.client, options, async (session, signal) => {
+    const given = newer?.();
+    const value = given === undefined ? encoded : await scope.codec.encode(given.value, key);
     const lease = session.leaseId;
     const response = await scope.client.kv.txn(
       {

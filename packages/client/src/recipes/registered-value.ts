@@ -1,20 +1,32 @@
-/** The value with which `keepRegistered` comes back: the last one given to `update()`, even during an outage, unless it is refused. */
+/** The value of `keepRegistered`: the last one given to an `update()`, even during an outage, unless it is refused. */
 import { hasKind } from '../connection/request-error.ts';
 import { isRecoverable } from './acquire.ts';
 import { type Claim, ClaimLostError } from './claim.ts';
 
-interface Given<Input> {
+export interface Given<Input> {
   readonly value: Input;
+}
+
+interface Version<Input> extends Given<Input> {
+  /** What applies if this one is refused. Default: the accepted one. */
+  fallback?: Version<Input> | undefined;
+  /** The call of `set` that waits for the first attempt to write this value. */
+  caller?: { resolve(isStored: boolean): void; reject(error: unknown): void } | undefined;
 }
 
 function isRefusal(error: unknown): boolean {
   return !isRecoverable(error) && !(error instanceof ClaimLostError);
 }
 
+/** A full prefix is waited out. */
+function isFinalRefusal(error: unknown): boolean {
+  return isRefusal(error) && !hasKind(error, 'prefixFull');
+}
+
 export class RegisteredValue<Input> {
-  #latest: Given<Input>;
+  #latest: Version<Input>;
   /** The last one that the cluster has taken, or else the first. */
-  #accepted: Given<Input>;
+  #accepted: Version<Input>;
   readonly #onRefused: (error: unknown) => void;
 
   constructor(value: Input, onRefused: (error: unknown) => void) {
@@ -23,33 +35,84 @@ export class RegisteredValue<Input> {
     this.#onRefused = onRefused;
   }
 
-  /** Calls `register` with the value, and follows the updates of its claim. Undefined: try again. */
-  async publish(
-    signal: AbortSignal,
-    register: (value: Input) => Promise<Claim<Input> | undefined>,
-  ): Promise<Claim<Input> | undefined> {
-    const given = this.#latest;
-    try {
-      const claim = await register(given.value);
-      if (claim === undefined) return undefined;
-      this.#accepted = given;
-      if (given === this.#latest) return this.follow(claim);
-      // The lost claim was updated meanwhile.
-      await claim.release();
-    } catch (error) {
-      if (signal.aborted || given === this.#accepted || !isRefusal(error) || hasKind(error, 'prefixFull'))
-        throw error;
-      if (given === this.#latest) this.#latest = this.#accepted;
-      this.#onRefused(error);
-    }
-    return undefined;
+  get isStored(): boolean {
+    return this.#latest === this.#accepted;
   }
 
-  follow(claim: Claim<Input>): Claim<Input> {
+  /** Replaces the value. Resolves true if the next `store` writes it, and false if that fails or does not happen. */
+  set(value: Input): Promise<boolean> {
+    return new Promise((resolve, reject) => {
+      const fallback = this.#latest;
+      fallback.fallback = undefined;
+      this.postpone();
+      this.#latest = { value, fallback, caller: { resolve, reject } };
+    });
+  }
+
+  /** Tells the caller of `set` that its value is not stored yet. */
+  postpone(): void {
+    this.#latest.caller?.resolve(false);
+    this.#latest.caller = undefined;
+  }
+
+  /** Calls `write` with the value. Throws its error, unless the value was refused and has been dropped. */
+  async store(write: (value: Input) => Promise<void>): Promise<void> {
+    const given = this.#latest;
+    const { caller } = given;
+    given.caller = undefined;
+    try {
+      await write(given.value);
+      this.#accepted = given;
+      caller?.resolve(true);
+    } catch (error) {
+      if (!isFinalRefusal(error)) {
+        caller?.resolve(false);
+        throw error;
+      }
+      this.#drop(given);
+      if (caller === undefined) this.#onRefused(error);
+      else caller.reject(error);
+    }
+  }
+
+  /**
+   * Calls `register` with the value, and follows the updates of its claim. `register` calls `newer` just before its write, and
+   * uses what that returns, if anything. Undefined: try again.
+   */
+  async publish(
+    signal: AbortSignal,
+    register: (value: Input, newer: () => Given<Input> | undefined) => Promise<Claim<Input> | undefined>,
+  ): Promise<Claim<Input> | undefined> {
+    let given = this.#latest;
+    const newer = (): Given<Input> | undefined => {
+      if (given === this.#latest) return undefined;
+      given = this.#latest;
+      return given;
+    };
+    try {
+      const claim = await register(given.value, newer);
+      if (claim === undefined) return undefined;
+      this.#accepted = given;
+      return this.#follow(claim);
+    } catch (error) {
+      if (signal.aborted || given === this.#accepted || !isFinalRefusal(error)) throw error;
+      this.#drop(given);
+      this.#onRefused(error);
+      return undefined;
+    }
+  }
+
+  #drop(refused: Version<Input>): void {
+    if (this.#latest === refused) this.#latest = refused.fallback ?? this.#accepted;
+    else if (this.#latest.fallback === refused) this.#latest.fallback = undefined;
+  }
+
+  #follow(claim: Claim<Input>): Claim<Input> {
     const update = claim.update.bind(claim);
     claim.update = async (value, options) => {
       const previous = this.#latest;
       const given = { value };
+      this.postpone();
       this.#latest = given;
       try {
         await update(value, options);

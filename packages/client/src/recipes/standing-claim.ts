@@ -1,25 +1,23 @@
-/** Leadership and registration that are acquired again after a loss. */
+/** A claim that is acquired again after a loss. */
 
-import { EventType } from '@quorate/proto';
 import { aborted, linkedController } from '../common/abort.ts';
 import { runHandler } from '../common/awaiters.ts';
 import { warnOfIgnoredOptions } from '../common/ignored-options.ts';
 import { ABORTED_HANDLER_MS } from '../common/limits.ts';
 import type { Bytes } from '../common/range.ts';
 import { labelOf, Reporter } from '../connection/reporter.ts';
-import { revisionOf, type Scope } from '../keyspace/scope.ts';
-import { waitForEvent } from '../keyspace/watcher.ts';
+import type { Scope } from '../keyspace/scope.ts';
 import {
   type BackgroundTask,
   isCausedByAbort,
   isSurvivable,
+  type Loop,
   startTask,
   TASK_OPTIONS,
   type TaskOptions,
 } from './background-task.ts';
 import { type Claim, ClaimLostError } from './claim.ts';
-import { campaign, holding, queueOf, register, registerIfUnchanged } from './coordination.ts';
-import { RegisteredValue } from './registered-value.ts';
+import { campaign, holding, queueOf } from './coordination.ts';
 
 export interface StandingClaim<Input> extends BackgroundTask {
   /** The claim while it is held. */
@@ -51,58 +49,6 @@ export function lead<Input>(
   );
 }
 
-export function keepRegistered<Input>(
-  scope: Scope<unknown, Input>,
-  relative: Bytes,
-  value: Input,
-  options: TaskOptions,
-): StandingClaim<Input> {
-  const { client } = scope;
-  const { ttlSeconds } = options;
-  const key = scope.key(relative);
-  const reporter = new Reporter(client, labelOf('keepRegistered', relative), options.onError);
-  warnOfIgnoredOptions(reporter.label, options, TASK_OPTIONS);
-  const registered = new RegisteredValue(value, (error) =>
-    reporter.failure(`${reporter.label} returns to its previous value`, error),
-  );
-  const onObstacle = (error: unknown): void => reporter.obstacle(error);
-  let last: Claim<Input> | undefined;
-  // Taking the key back from a successor would make the two replace each other forever.
-  const registerAgain = async (lostLease: bigint, signal: AbortSignal): Promise<Claim<Input>> => {
-    for (;;) {
-      // With `keysOnly`, etcd 3.7 omits the lease.
-      const response = await client.kv.range({ key }, { signal });
-      const { lease = lostLease, modRevision = 0 } = response.kvs[0] ?? {};
-      if (lease === lostLease) {
-        const claim = await registered.publish(signal, (latest) =>
-          registerIfUnchanged(scope, key, latest, modRevision, { ttlSeconds, signal }, onObstacle),
-        );
-        if (claim !== undefined) return claim;
-      } else {
-        reporter.obstacle(new Error('another process has written the key; waiting until it is deleted'));
-        await waitForEvent(
-          client,
-          { key },
-          revisionOf(response),
-          signal,
-          ({ type }) => type === EventType.DELETE,
-          onObstacle,
-        );
-      }
-    }
-  };
-  const acquire = async (signal: AbortSignal): Promise<Claim<Input>> => {
-    const acquired: Claim<Input> = await (last === undefined
-      ? register(scope, relative, value, { ttlSeconds, signal }, onObstacle).then((claim) =>
-          registered.follow(claim),
-        )
-      : registerAgain(last.lease, signal));
-    last = acquired;
-    return acquired;
-  };
-  return keepHolding(scope, options, reporter, acquire, () => {});
-}
-
 /** Runs `task` with each claim that `acquire` yields, and keeps the claim until it is lost or the task is stopped. */
 export function keepHolding<Input>(
   { client }: Scope<unknown, Input>,
@@ -110,6 +56,7 @@ export function keepHolding<Input>(
   reporter: Reporter,
   acquire: (stopping: AbortSignal) => Promise<Claim<Input>>,
   task: LeaderTask<Input>,
+  cleanUp?: Loop['cleanUp'],
 ): StandingClaim<Input> {
   let claim: Claim<Input> | undefined;
   const round = async (stopping: AbortSignal): Promise<void> => {
@@ -138,7 +85,7 @@ export function keepHolding<Input>(
       }
     });
   };
-  const background = startTask(client, options, { reporter, round });
+  const background = startTask(client, options, { reporter, round, cleanUp });
   return {
     ...background,
     // A claim has no work to drain.

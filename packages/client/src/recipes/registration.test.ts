@@ -1,0 +1,135 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { REACQUIRE_PAUSE_MS } from '../common/limits.ts';
+import { ValidationError } from '../keyspace/codec.ts';
+import { Keyspace } from '../keyspace.ts';
+import { refusal, setUp } from '../testing/memory-cluster.ts';
+
+function registrations(t: TestContext) {
+  const world = setUp(t);
+  const etcd = new Keyspace(world.scope);
+  return {
+    ...world,
+    etcd,
+    start: () => etcd.keepRegistered('k', 'ready', { onError: world.onError }),
+    /** Every value that the key has had; undefined for a delete. */
+    async history(): Promise<unknown[]> {
+      const values: unknown[] = [];
+      const watcher = etcd.watchKey('k', { startRevision: 1 });
+      void world.cluster.pass().then(() => watcher.close());
+      for await (const { value } of watcher) values.push(value);
+      return values;
+    },
+  };
+}
+
+test('a registration is ready when its key exists, also if it starts during an outage', async (t) => {
+  const { cluster, start } = registrations(t);
+  cluster.fail(/grant/, refusal('noLeader'), 3);
+  const task = start();
+  const seen = task.ready.then(() => [cluster.clock.nowMs(), cluster.values('k'), task.claim?.held]);
+  await cluster.pass(1000);
+  assert.deepEqual(await seen, [3 * REACQUIRE_PAUSE_MS, ['ready'], true]);
+  assert.deepEqual([await task.update('draining'), cluster.values('k')], [true, ['draining']]);
+  await task.stop();
+  assert.deepEqual([await task.update('late'), cluster.values('k')], [false, []]);
+  await cluster.expectIdle();
+});
+
+test('ready rejects if the task ends first, and need not be handled', async (t) => {
+  const { cluster, etcd, start } = registrations(t);
+  cluster.fail(/txn/, refusal('permissionDenied'));
+  const { ready, done } = start();
+  await assert.rejects(done, { reason: 'permissionDenied' });
+  await cluster.pass();
+  await assert.rejects(ready, { reason: 'permissionDenied' });
+  const signal = AbortSignal.abort(new Error('shutdown'));
+  await assert.rejects(etcd.keepRegistered('k', '', { signal }).ready, /shutdown/);
+});
+
+test('an instance that drains during an outage never comes back as ready', async (t) => {
+  const { cluster, start, history } = registrations(t);
+  await using task = start();
+  await task.ready;
+  cluster.fail(/./, refusal('noLeader'), 5);
+  cluster.revoke(task.claim!.lease);
+  await cluster.pass(500);
+  assert.deepEqual([task.claim, await task.update('draining')], [undefined, false]);
+  await cluster.pass(2000);
+  assert.deepEqual(await history(), ['ready', undefined, 'draining']);
+});
+
+test('an update while the registration waits for its lease replaces the first value', async (t) => {
+  const { cluster, start, history } = registrations(t);
+  cluster.delay(/grant/, 1000);
+  await using task = start();
+  await cluster.pass(500);
+  await task.update('draining');
+  await cluster.pass(500);
+  assert.deepEqual(await history(), ['draining']);
+});
+
+test('an update while the key is being written follows that write', async (t) => {
+  const { cluster, start, history } = registrations(t);
+  cluster.delay(/txn/, 100);
+  await using task = start();
+  await cluster.pass(50);
+  await task.update('draining');
+  await cluster.pass(500);
+  assert.deepEqual(await history(), ['ready', 'draining']);
+});
+
+test('an update is repeated if the claim survives the outage, and a late write cannot undo a newer one', async (t) => {
+  const { cluster, start, history } = registrations(t);
+  await using task = start();
+  await task.ready;
+  const delayed: (() => unknown)[] = [];
+  cluster.intercept = (_request, apply) => Promise.reject(delayed.push(apply) && refusal('noLeader'));
+  assert.equal(await task.update('busy'), false);
+  const [skipped, last] = [task.update('idle'), task.update('draining')];
+  await cluster.pass(1000);
+  assert.deepEqual([await skipped, await last], [false, false]);
+  cluster.resends = true;
+  cluster.intercept = (_request, apply) => apply();
+  await cluster.pass(1000);
+  for (const apply of delayed) apply();
+  await task.update('stopping');
+  assert.deepEqual(await history(), ['ready', 'draining', 'stopping']);
+});
+
+test('updates of the task and of its claim follow each other', async (t) => {
+  const { start, history } = registrations(t);
+  await using task = start();
+  await task.ready;
+  await task.claim!.update('busy');
+  assert.equal(await task.update('draining'), true);
+  assert.deepEqual(await history(), ['ready', 'busy', 'draining']);
+});
+
+test('a refused update leaves the one before it in force', async (t) => {
+  const { cluster, etcd, onError, reports } = registrations(t);
+  await using task = etcd.json().keepRegistered('k', 1, { onError });
+  await task.ready;
+  cluster.fail(/txn/, refusal('noLeader'), 1);
+  await task.update(2);
+  await assert.rejects(task.update(undefined), ValidationError);
+  cluster.fail(/txn/, refusal('requestTooLarge'), 1);
+  await Promise.all([assert.rejects(task.update(3), { reason: 'requestTooLarge' }), cluster.pass(1000)]);
+  assert.deepEqual([cluster.values('k'), reports()], [['2'], '']);
+
+  cluster.fail(/txn/, refusal('noLeader'), 1);
+  await task.update(4);
+  cluster.fail(/txn/, refusal('requestTooLarge'), 1);
+  await cluster.pass(1000);
+  assert.deepEqual([cluster.values('k'), reports()], [['2'], String(refusal('requestTooLarge'))]);
+});
+
+test('an update does not touch the key of a successor', async (t) => {
+  const { cluster, start } = registrations(t);
+  await using task = start();
+  await task.ready;
+  await cluster.pass();
+  cluster.watches.clear();
+  cluster.write('k', 'successor');
+  assert.deepEqual([await task.update('draining'), cluster.values('k')], [false, ['successor']]);
+});
