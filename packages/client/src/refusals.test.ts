@@ -297,7 +297,7 @@ test('each kind of waiter warns once of a key without a lease, wherever that is 
   for (const wait of waits) {
     for (const hasHolder of [false, true]) {
       const name = `users/${namespaces++}`;
-      const holder = hasHolder ? await keys.lock(name) : undefined;
+      const holder = hasHolder ? await new Keyspace(cluster.connect('b')).lock(name) : undefined;
       for (const field of ['x', 'y']) cluster.write(`${name}/${field}`, 'data');
       const waiting = Promise.all([wait(name), wait(name)]);
       await cluster.pass(100_000);
