@@ -119,3 +119,16 @@ test('a drain does not start the last delivery that it was waiting for', async (
   await using job = await queue.take();
   assert.deepEqual([started, job.deliveries, reports()], ['a@0', 3, '']);
 });
+
+test('the idle rounds of a consumer do not each try to claim a last delivery', async (t) => {
+  const { cluster, queue, push, consume, startedIn } = workers(t);
+  await push('last:100', 1);
+  const interrupted = await queue.take();
+  await using _task = consume({ concurrency: 50 });
+  await cluster.pass(1000);
+  cluster.requests.length = 0;
+  await interrupted.release();
+  assert.equal(await startedIn(1000), 'last@1000');
+  const claims = cluster.requests.filter((request) => request.includes('claims/')).length;
+  assert.ok(claims <= 3, `${claims} attempts`);
+});
