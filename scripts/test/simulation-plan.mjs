@@ -19,9 +19,10 @@ export function seedOffset(source, period) {
 
 /**
  * The marks in the source that runs with these settings must reach. A mark that starts with `self-heal: ` belongs to the runs
- * with that setting, and one that a regression names to that regression.
+ * with that setting, one with `real member: ` to the robustness run with small limits, and one that a regression names to that regression.
  */
-export function requiredMarks({ selfHeal = false }) {
+export function requiredMarks({ selfHeal = false, isReal = false }) {
+  const prefix = isReal ? 'real member: ' : selfHeal ? 'self-heal: ' : '';
   const read = (file) => readFileSync(file, 'utf8');
   const ofRegressions = filesUnder(join(root, 'test', 'simulation', 'regressions')).map(
     (file) => JSON.parse(read(file)).mark,
@@ -30,5 +31,8 @@ export function requiredMarks({ selfHeal = false }) {
     .flatMap((name) => filesUnder(join(root, 'packages', name, 'src')))
     .filter((file) => !file.endsWith('.test.ts'))
     .flatMap((file) => [...read(file).matchAll(/coverageMark\(\s*(['"])(.+?)\1/g)].map((match) => match[2]))
-    .filter((mark) => mark.startsWith('self-heal: ') === selfHeal && !ofRegressions.includes(mark));
+    .filter(
+      (mark) =>
+        (/^(self-heal|real member): /.exec(mark)?.[0] ?? '') === prefix && !ofRegressions.includes(mark),
+    );
 }

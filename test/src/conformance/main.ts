@@ -28,6 +28,7 @@ const { values: options, positionals: wanted } = parseArgs({
 const SUITES = [
   'etcdctl',
   'random',
+  'small-limits',
   'clients',
   'eetcd',
   'http',
@@ -89,9 +90,10 @@ if (wants('etcdctl')) {
     await withMember((one) => withMember(async (other) => record(...(await bothEtcdctls(one, other)))));
   }
 }
-if (wants('random')) {
+for (const suite of ['random', 'small-limits'].filter(wants)) {
   for (let round = 0; round < Number(options.rounds); round++) {
-    record(await randomRequests(Number(options.seed) + round, Number(options.requests)));
+    const smallLimits = suite === 'small-limits';
+    record(await randomRequests(Number(options.seed) + round, Number(options.requests), { smallLimits }));
   }
 }
 if (wants('clients')) record(...(await withMember(({ clientPort }) => foreignClients(clientPort))));

@@ -15,6 +15,8 @@ export interface ClusterOptions {
   readonly args?: readonly string[];
   /** For members of ours alone. */
   readonly ourArgs?: readonly string[];
+  /** Replaces the command of the Quorate members. */
+  readonly ourProgram?: TestMember['program'];
 }
 
 export class TestCluster {
@@ -32,7 +34,10 @@ export class TestCluster {
   static async start(options: ClusterOptions): Promise<TestCluster> {
     const cluster = new TestCluster(options.args ?? [], options.ourArgs);
     for (const kind of options.kinds) await cluster.make(kind);
-    for (const member of cluster.members) cluster.startMember(member, 'new');
+    for (const member of cluster.members) {
+      if (member.kind === 'ours') member.program = options.ourProgram;
+      cluster.startMember(member, 'new');
+    }
     try {
       await cluster.healthy();
     } catch (error) {

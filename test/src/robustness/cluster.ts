@@ -1,4 +1,5 @@
 // The members of a run as processes, the network between them, and what is wrong with both at the moment.
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
@@ -7,6 +8,7 @@ import type { StatusResponse } from '@quorate/proto';
 import { eventually, type MemberKind, sleep } from '../harness/cluster.ts';
 import { initialCluster } from '../harness/member.ts';
 import { ignoresRequest } from '../harness/member-checks.ts';
+import type { SmallBuild } from '../harness/small-build.ts';
 import { Availability } from './availability.ts';
 import { clockEnvironment, clockFile } from './clock-trouble.ts';
 import { RobustMember } from './member.ts';
@@ -73,7 +75,8 @@ export class RobustCluster {
     return this.members.filter(({ kind }) => kind === 'ours');
   }
 
-  async start(kinds: readonly MemberKind[]): Promise<void> {
+  /** @param builds by position, for the members that do not run the usual command */
+  async start(kinds: readonly MemberKind[], builds: readonly (SmallBuild | undefined)[] = []): Promise<void> {
     mkdirSync(join(this.#directory, 'logs'));
     const { deployment } = this.#world;
     await deployment.startCollector(this.network.ownHost);
@@ -94,6 +97,7 @@ export class RobustCluster {
       const member = new RobustMember({
         name,
         kind,
+        program: builds[at]?.program,
         place,
         volume,
         network: this.network,

@@ -20,6 +20,7 @@ const HELP = `npm run robustness -- [options]
   --newer-go      use etcd-newest from the tools folder, and skip the v2 API
   --faults a,b    inject only these: ${FAULT_KINDS.join(' ')}
   --network W     namespaces or loopback (default: namespaces where the machine allows them)
+  --small-limits  run builds with small limits, and fail unless they reach the marks of real members
   --trace         print the timeline as it runs
   --keep          keep the timeline, logs and data of a passed run too
 `;
@@ -35,6 +36,7 @@ const { values } = parseArgs({
     features: { type: 'string' },
     faults: { type: 'string' },
     network: { type: 'string', default: 'auto' },
+    'small-limits': { type: 'boolean', default: false },
     keep: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
@@ -90,15 +92,29 @@ for (const [at, features] of runs.entries()) {
     durationMs: Number(values.minutes) * 60_000,
     faults,
     network,
+    smallLimits: values['small-limits'],
     keep: values.keep,
     signal: interrupted.signal,
     ...(values.trace ? { onTrace: (line: string) => process.stdout.write(`${line}\n`) } : {}),
   });
   tell(result);
   if (result.violation !== undefined) process.exitCode = 1;
+  else if (values['small-limits']) await requireMarks(result);
   if (interrupted.signal.aborted) break;
 }
 process.exit();
+
+async function requireMarks({ builds }: RunResult): Promise<void> {
+  const { requiredMarks } = await import(
+    new URL('../../../scripts/test/simulation-plan.mjs', import.meta.url).href
+  );
+  const reached = builds.flatMap((build) => build.marks());
+  for (const mark of requiredMarks({ isReal: true })) {
+    if (reached.includes(mark)) continue;
+    process.stdout.write(`FAILED: no member reached the mark "${mark}"\n`);
+    process.exitCode = 1;
+  }
+}
 
 function tell({
   network: where,
@@ -114,7 +130,10 @@ function tell({
     ...[...counts].sort().map(([name, number]) => `  ${name.padEnd(34)} ${number}`),
     `longest time without a write while there was a quorum: ${worstGap.ms.toFixed(0)} ms (at ${(worstGap.atMs / 1000).toFixed(1)} s, this process up to ${worstGap.lateMs.toFixed(0)} ms late itself); ${gapsOverThreeSeconds} over 3 s on a machine that kept up`,
   ];
-  if (rest.violation !== undefined) lines.push(...rest.timeline.slice(-TIMELINE_LINES), '');
+  if (rest.violation !== undefined) {
+    lines.push(...rest.timeline.slice(-TIMELINE_LINES), '');
+    lines.push(...rest.builds.map(({ limits }) => `small limits: ${JSON.stringify(limits)}`));
+  }
   if (rest.kept !== undefined) lines.push(`timeline, logs and data: ${rest.kept}`);
   if (rest.violation === undefined) lines.push(`passed: seed ${rest.seed}`);
   else {

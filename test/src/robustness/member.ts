@@ -11,6 +11,8 @@ import type { Volume } from './volume.ts';
 export interface MemberParts {
   readonly name: string;
   readonly kind: MemberKind;
+  /** Replaces the command of its kind. */
+  readonly program: TestMember['program'];
   readonly place: Place;
   readonly volume: Volume;
   readonly network: Network;
@@ -42,7 +44,8 @@ export class RobustMember extends TestMember {
     this.clientHost = place.host;
     this.peerHost = place.host;
     this.peerListenPort = place.peerListenPort;
-    if (place.inside !== undefined) this.program = [...place.inside, ...programOf(kind)];
+    this.program =
+      place.inside === undefined ? parts.program : [...place.inside, ...(parts.program ?? programOf(kind))];
     this.volume = volume;
     this.slowWrites = parts.slowWrites;
     this.#parts = parts;

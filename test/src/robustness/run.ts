@@ -1,4 +1,5 @@
 // One run: a cluster of real processes under real faults, with clients of all APIs, judged in the end.
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,6 +12,7 @@ import { StreamLoad } from '../features/stream-load.ts';
 import { QUEUE_PREFIX } from '../features/stream-users.ts';
 import { eventually, type MemberKind, sleep } from '../harness/cluster.ts';
 import { reportedBug } from '../harness/member-checks.ts';
+import { type SmallBuild, smallBuild } from '../harness/small-build.ts';
 import type { Gap } from './availability.ts';
 import { canStepClocks } from './clock-trouble.ts';
 import { RobustCluster } from './cluster.ts';
@@ -52,6 +54,8 @@ export interface RunOptions {
   readonly faults?: readonly FaultKind[];
   readonly times?: FaultTimes;
   readonly network?: 'auto' | 'namespaces' | 'loopback';
+  /** Whether each Quorate member runs a build with small limits of its own. */
+  readonly smallLimits?: boolean;
   readonly v3Clients?: number;
   readonly v2Clients?: number;
   /** Keeps timeline, logs and data of a run that passes, too. */
@@ -75,6 +79,8 @@ export interface RunResult {
   readonly timeline: readonly string[];
   /** Where timeline, logs and data are. */
   readonly kept: string | undefined;
+  /** Those with small limits. */
+  readonly builds: readonly SmallBuild[];
 }
 
 const DISK_FAULTS: readonly FaultKind[] = ['fullDisk', 'readOnlyDisk'];
@@ -106,10 +112,13 @@ export async function runRobustness(options: RunOptions): Promise<RunResult> {
       canSlowWrites &&
       (options.faults ?? FAULT_KINDS).some((kind) => kind === 'slowWrites' || kind === 'snapshots'),
   });
+  const builds = options.kinds.map((kind, at) =>
+    options.smallLimits === true && kind === 'ours' ? smallBuild(options.seed + at) : undefined,
+  );
   let kept: string | undefined;
   let faultKinds: readonly FaultKind[] = [];
   try {
-    await cluster.start(options.kinds);
+    await cluster.start(options.kinds, builds);
     const faults = new Faults(world, cluster, options.faults ?? FAULT_KINDS, options.times ?? DEFAULT_TIMES);
     faultKinds = faults.kinds;
     const snapshots = new Snapshots(world, directory);
@@ -140,6 +149,7 @@ export async function runRobustness(options: RunOptions): Promise<RunResult> {
     gapsOverThreeSeconds: gaps.filter(({ ms, lateMs }) => ms > 3000 && lateMs < BUSY_MS).length,
     timeline: world.timeline,
     kept,
+    builds: builds.filter((build) => build !== undefined),
   };
 }
 

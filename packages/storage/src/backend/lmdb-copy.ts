@@ -4,7 +4,7 @@
 import { accessSync, mkdirSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { assert, keyFromLatin1, latin1Key } from '@quorate/base';
+import { assert, coverageMark, keyFromLatin1, latin1Key } from '@quorate/base';
 import { nodeDisk, rmSync, syncFile, syncHandle } from '@quorate/host';
 import { pieceBytes, syncEveryBytes } from '../pages/limits.ts';
 import { PagePacker, readNewestMeta } from '../pages/packer.ts';
@@ -188,6 +188,7 @@ export class LmdbCopy {
         const last = this.carrySlice(name, start, transaction);
         if (last === undefined) return;
         start = Buffer.concat([last, Buffer.alloc(1)]);
+        coverageMark('real member: a defragmentation copies records in a later turn');
         await new Promise((resolve) => setImmediate(resolve));
       }
     } finally {

@@ -2,7 +2,7 @@
 
 import { closeSync, fdatasyncSync, fstatSync, ftruncateSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { assert, FatalError } from '@quorate/base';
+import { assert, coverageMark, FatalError } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { bucketRuns } from '../pages/bucket-runs.ts';
 import { readNewestMeta } from '../pages/packer.ts';
@@ -336,6 +336,7 @@ export class LmdbWriter {
           if (step.done === true) return step.value;
           bytes += step.value;
         }
+        coverageMark('real member: a hash of the store continues in a later turn');
         if (isPaced) await sleep(hashPauseMs);
       }
     } catch (error) {

@@ -1,6 +1,6 @@
 // Receives a store as pages into a directory next to the member's own store. A worker thread verifies and writes the pages;
 // this thread forwards the bytes and builds the key index during the transfer.
-import type { Random } from '@quorate/base';
+import { coverageMark, type Random } from '@quorate/base';
 import { rm, TaskThread, workerUrl } from '@quorate/host';
 import type { Message } from '@quorate/raft';
 import {
@@ -191,6 +191,7 @@ export class StoreIntake {
     while (this.#failure === undefined) {
       if (!this.#index.orderStep()) return;
       if (performance.now() >= until) {
+        coverageMark('real member: the keys of a received store are sorted in a later turn');
         setImmediate(() => this.#orderKeys());
         return;
       }

@@ -1,6 +1,6 @@
 // Snapshots for peers: the whole state at one place of the log. The key-value store goes as a file, the v2 store and the
 // configuration in the raft message before it, and all three are of the same entry.
-import type { Clock } from '@quorate/base';
+import { type Clock, coverageMark } from '@quorate/base';
 import type { ConfState, Snapshot } from '@quorate/raft';
 import type { Backend, StorePosition } from '@quorate/storage';
 import type { SaveJob, V2Store } from '@quorate/v2store';
@@ -81,6 +81,9 @@ export class SnapshotProvider {
 
 /** Finishes a save of the v2 store, in slices. */
 export async function encodeV2(job: SaveJob, clock: Clock): Promise<Uint8Array> {
-  while (!job.step(V2_NODES_PER_SLICE)) await new Promise<void>((resolve) => clock.defer(resolve));
+  while (!job.step(V2_NODES_PER_SLICE)) {
+    coverageMark('real member: the v2 tree for a peer is encoded in a later turn');
+    await new Promise<void>((resolve) => clock.defer(resolve));
+  }
   return Buffer.concat(job.chunks);
 }
