@@ -353,7 +353,7 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
       // A server may reset a call at its deadline, and its timer may fire first.
       this.#end(DEADLINE_EXCEEDED);
     } else {
-      // REFUSED_STREAM proves nothing, despite RFC 9113 §8.7: HAProxy sends it when its connection to the server breaks.
+      this.#isRefused ||= code === ErrorCode.refusedStream && this.connection.trustsRefusals;
       this.#endWithoutStatus(codeOfReset(code), textOfReset(code));
     }
   }

@@ -6,7 +6,7 @@ import { type Clock, GrpcCode } from '@quorate/base';
 import type { DeadlineWheel } from '../grpc/deadline-wheel.ts';
 import { encodeMetadata, type MetadataPair } from '../grpc/metadata.ts';
 import { Http2Connection } from '../h2/connection.ts';
-import { writeGoAway, writePingAck } from '../h2/control-frames.ts';
+import { GRACEFUL_STOP, writeGoAway, writePingAck } from '../h2/control-frames.ts';
 import { ConnectionError, ErrorCode, errorCodeName, Flag, PREFACE, Setting } from '../h2/frame.ts';
 import { HeaderCache } from '../h2/header-cache.ts';
 import { formatTimeout, parseResponseHead, type ResponseHead } from '../h2/heads.ts';
@@ -52,6 +52,11 @@ export class ClientConnection extends Http2Connection {
   roundTripMs = 0;
   /** The largest window that a unary call has needed. The next one starts with it, since it buffers its response anyway. */
   unaryWindowBytes = 0;
+  /**
+   * Whether REFUSED_STREAM proves that a request was not processed, as RFC 9113 §8.7 demands. HAProxy also sends it when its connection
+   * to the server breaks, so it counts only once a GOAWAY has shown that the peer is a gRPC server.
+   */
+  trustsRefusals = false;
   readonly #options: ClientConnectionOptions;
   readonly #heads = new HeaderCache<ResponseHead>();
   readonly #requests = new Map<string, RequestTemplate>();
@@ -255,6 +260,7 @@ export class ClientConnection extends Http2Connection {
 
   /** RFC 9113 §6.8: streams beyond `lastStreamId` were not processed. */
   override onGoAway(lastStreamId: number, code: number, debug: string): void {
+    this.trustsRefusals ||= debug === GRACEFUL_STOP;
     this.#goAwayText =
       code === ErrorCode.noError
         ? DRAINING

@@ -73,3 +73,6 @@ export function writeSettingsAck(sender: FrameOutput): void {
   out.frameHeader(0, FrameType.settings, Flag.ack, 0);
   sender.scheduleFlush();
 }
+
+/** The debug data of the GOAWAY with which a server of grpc-go or Quorate begins to drain a connection. */
+export const GRACEFUL_STOP = 'graceful_stop';

@@ -4,6 +4,9 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isUnprocessed } from '../client/unprocessed.ts';
+import { connectGrpc } from '../client.ts';
+import { GrpcRouter } from '../grpc/router.ts';
 import { createServer } from '../server.ts';
 
 test('a server accepts nothing while all servers of the process have as many connections as they may', async (t) => {
@@ -60,4 +63,17 @@ test('beyond the limit a server serves probes, refuses other requests, and count
   await closed;
   assert.equal(await get(regular, '/keys'), '200');
   assert.equal(server.stats().connectionsRefused, 3);
+});
+
+test('a client learns that its calls beyond the limit were not processed', async (t) => {
+  const server = createServer({
+    grpc: new GrpcRouter().unary('/s/Put', () => assert.fail('the call was processed')),
+    limits: { maxConnections: 0 },
+    probes: { connections: 1, isProbe: () => false },
+  });
+  t.after(() => server.destroy());
+  const channel = connectGrpc(await server.listen({ host: '127.0.0.1', port: 0 }), {});
+  t.after(() => channel.close({ force: true }));
+  const put = (): Promise<unknown> => channel.unary('/s/Put', new Uint8Array()).catch(isUnprocessed);
+  assert.deepEqual(await Promise.all([put(), put()]), [true, true]);
 });

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { countRefusal, GrpcCode, isTlsSocket } from '@quorate/base';
 import { verifiedCommonName } from '@quorate/tls';
 import { Http2Connection } from '../h2/connection.ts';
-import { writeGoAway, writePing, writeReset } from '../h2/control-frames.ts';
+import { GRACEFUL_STOP, writeGoAway, writePing, writeReset } from '../h2/control-frames.ts';
 import { ConnectionError, ErrorCode, MAX_STREAM_ID, PREFACE, Setting } from '../h2/frame.ts';
 import { HeaderCache } from '../h2/header-cache.ts';
 import { checkTrailers, parseRequestHead, type RequestHead } from '../h2/heads.ts';
@@ -203,8 +203,9 @@ export class ServerConnection extends Http2Connection {
       case Disposition.grpc: {
         const { context } = this;
         if (context.probeReserve.refuses(this.peer, head.path)) {
-          this.streams.fail(id, ErrorCode.refusedStream, 'too many client connections');
+          // Quorate's client believes the refusal only after this GOAWAY.
           this.drain();
+          this.streams.fail(id, ErrorCode.refusedStream, 'too many client connections');
           return;
         }
         context.counters.callsStarted++;
@@ -376,7 +377,7 @@ export class ServerConnection extends Http2Connection {
     if (delaysReturn !== undefined) this.#owner.delayReturn?.(this, delaysReturn);
     this.#drainStage = 1;
     this.#drainStartedMs = this.clock.nowMs();
-    writeGoAway(this.sender, MAX_STREAM_ID, ErrorCode.noError, 'graceful_stop');
+    writeGoAway(this.sender, MAX_STREAM_ID, ErrorCode.noError, GRACEFUL_STOP);
     writePing(this.sender, DRAIN_PING);
     for (const stream of [...this.streams.values()]) if (stream instanceof HttpExchange) stream.drain();
   }
