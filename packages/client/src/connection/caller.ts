@@ -295,7 +295,7 @@ export class Caller {
           return method.response.decode(response);
         } catch (error) {
           if (!(error instanceof GrpcError)) throw error;
-          mayBeApplied ||= !readOnly && !isRejection(error) && !isUnprocessed(error);
+          mayBeApplied ||= !readOnly && !isRejection(error, bytes.length) && !isUnprocessed(error);
           const isTurnedAway = dedicated === undefined && needsAnotherChannel(error);
           const retry = { ...settings, repeatable: repeatable || isTurnedAway, mayMove };
           if (!this.#mayRetry(error, attempt, retry, route)) throw error;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { errors } from '@quorate/base';
+import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import { type ClientOptions, EtcdClient, NotAppliedError, OutcomeUnknownError } from '../index.ts';
 import { FakeMember } from '../testing/fake-member.ts';
 
@@ -45,6 +45,19 @@ test('a read, a rejected write and an unsent write are not applied', async (t) =
   await assert.rejects(etcd.put('a', '1', { signal: AbortSignal.abort() }), NotAppliedError);
   etcd.close();
   await assert.rejects(etcd.put('a', '1'), NotAppliedError);
+});
+
+test('a size limit proves a rejection only if the request exceeds it', async (t) => {
+  const [member, etcd] = await start(t);
+  const tooLarge = new EtcdError(
+    GrpcCode.ResourceExhausted,
+    'grpc: received message larger than max (2006 vs. 1000)',
+  );
+  member.failures.push(tooLarge);
+  await assert.rejects(etcd.put('a', 'v'.repeat(2000)), NotAppliedError);
+  // A gRPC proxy reports a response above its --max-recv-bytes in the same words.
+  member.lostAnswers.push(tooLarge);
+  await assert.rejects(etcd.kv.put('a', '1', { prevKv: true }), OutcomeUnknownError);
 });
 
 test('a login that is interrupted by a failover is repeated', async (t) => {

@@ -72,11 +72,15 @@ export function isSentElsewhere(status: GrpcError): boolean {
   return status.code === GrpcCode.Unavailable && classify(status).kind === 'sentElsewhere';
 }
 
-/** Whether the status proves that the server did not apply the request. */
-export function isRejection(status: GrpcError): boolean {
+/**
+ * Whether the status proves that the server did not apply the request.
+ * @param requestBytes the size of the request, if it is known
+ */
+export function isRejection(status: GrpcError, requestBytes: number = Number.POSITIVE_INFINITY): boolean {
   const sizeLimit = /^grpc: received message larger than max \(\d+ vs\. (\d+)\)/.exec(status.message)?.[1];
-  // The client's own limit applies to the response, which comes after the write.
-  if (sizeLimit !== undefined) return Number(sizeLimit) !== MAX_RECEIVE_BYTES;
+  // The limits of the client and of a gRPC proxy apply to the response, which comes after the write.
+  if (sizeLimit !== undefined)
+    return Number(sizeLimit) !== MAX_RECEIVE_BYTES && requestBytes > Number(sizeLimit);
   return isSentElsewhere(status) || classify(status).isRejection;
 }
 
