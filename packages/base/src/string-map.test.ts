@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { inspect, types } from 'node:util';
 import fc from 'fast-check';
 import { StringMap, StringSet } from './string-map.ts';
 import { longKey, unhashedInsertions } from './testing/long-keys.ts';
@@ -39,4 +40,24 @@ test('StringMap and StringSet behave like Map and Set, in insertion order', () =
 test('no long key is left to V8 to hash', async () => {
   assert.equal((await unhashedInsertions(() => new Set(keys))).length, 1);
   assert.deepEqual(await unhashedInsertions(() => new StringMap(new StringSet(keys).entries())), []);
+});
+
+test('their iterators print, resume and see later keys as those of Map and Set do', () => {
+  const observe = (map: Map<string, number>, set: Set<string>): unknown[] => {
+    const add = (key: string): unknown => [map.set(key, 1), set.add(key)];
+    ['a', 'b'].forEach(add);
+    const iterators = [map, set].flatMap((one) => [
+      one.keys(),
+      one.values(),
+      one.entries(),
+      one[Symbol.iterator](),
+    ]);
+    add(longKey(0));
+    return iterators.map((iterator) => {
+      const [first] = iterator;
+      const printed = inspect(iterator, { maxStringLength: 9, breakLength: Number.POSITIVE_INFINITY });
+      return [first, printed, String(iterator), types.isMapIterator(iterator), [...iterator]];
+    });
+  };
+  assert.deepEqual(observe(new StringMap(), new StringSet()), observe(new Map(), new Set()));
 });

@@ -2,13 +2,24 @@
 // each lookup compares all such keys of that length. These classes store an object in place of a long key, and find it by a digest.
 // structuredClone would copy those objects, so send the entries to another thread instead.
 import { createHash } from 'node:crypto';
+import { type InspectOptions, inspect } from 'node:util';
 
 /** V8's String::kMaxHashCalcLength. */
 export const MAX_HASHED_LENGTH = 16_383;
 
-interface LongKey {
+class LongKey {
   readonly text: string;
   readonly digest: string;
+
+  constructor(text: string, digest: string) {
+    this.text = text;
+    this.digest = digest;
+  }
+
+  /** A printed iterator shows the keys as they are stored. */
+  [inspect.custom](_depth: number, options: InspectOptions): string {
+    return inspect(this.text, options);
+  }
 }
 
 /** Distinct for distinct strings of one length. UTF-8 would merge unpaired surrogates. */
@@ -22,6 +33,31 @@ function textOf(key: string | LongKey): string {
   return typeof key === 'string' ? key : key.text;
 }
 
+/**
+ * Returns a function that makes a native iterator restore each of its items. It stays native, unlike a generator, so it prints its
+ * contents and goes on after a loop has left it. It gets a new prototype, because an own `next` would deoptimize all iterators in V8.
+ */
+function restoring<Item>(sample: Iterator<unknown>, restore: (item: Item) => Item) {
+  const native: Iterator<Item> = Object.getPrototypeOf(sample);
+  const prototype: Iterator<Item> = Object.create(native);
+  Object.defineProperty(prototype, 'next', {
+    value(this: Iterator<Item>): IteratorResult<Item> {
+      const result = native.next.call(this);
+      if (result.done !== true) result.value = restore(result.value);
+      return result;
+    },
+    writable: true,
+    configurable: true,
+  });
+  return <Native extends Iterator<Item>>(iterator: Native): Native =>
+    Object.setPrototypeOf(iterator, prototype);
+}
+
+const mapKeys = restoring<string>(new Map().keys(), textOf);
+const mapEntries = restoring<[string, unknown]>(new Map().keys(), (entry) => [textOf(entry[0]), entry[1]]);
+const setKeys = restoring<string>(new Set().keys(), textOf);
+const setEntries = restoring<[string, string]>(new Set().keys(), ([key]) => [textOf(key), textOf(key)]);
+
 /** The substitutes for a collection's long keys. They are typed as strings, because that is how the collection stores them. */
 class LongKeys {
   /** Most lookups of absent keys end at the length, without a digest. */
@@ -34,7 +70,7 @@ class LongKeys {
   add(text: string): string {
     const byDigest = this.#byLength.get(text.length) ?? new Map<string, LongKey>();
     const digest = digestOf(text);
-    const key = byDigest.get(digest) ?? { text, digest };
+    const key = byDigest.get(digest) ?? new LongKey(text, digest);
     this.#byLength.set(text.length, byDigest.set(digest, key));
     return key as unknown as string;
   }
@@ -79,18 +115,15 @@ export class StringMap<V> extends Map<string, V> {
     super.clear();
   }
 
-  override *keys(): Generator<string, undefined> {
-    for (const key of super.keys()) yield textOf(key);
+  override keys(): ReturnType<Map<string, V>['keys']> {
+    return mapKeys(super.keys());
   }
 
-  override *entries(): Generator<[string, V], undefined> {
-    for (const entry of super.entries()) {
-      entry[0] = textOf(entry[0]);
-      yield entry;
-    }
+  override entries(): ReturnType<Map<string, V>['entries']> {
+    return mapEntries(super.entries());
   }
 
-  override [Symbol.iterator](): Generator<[string, V], undefined> {
+  override [Symbol.iterator](): ReturnType<Map<string, V>['entries']> {
     return this.entries();
   }
 
@@ -126,19 +159,19 @@ export class StringSet extends Set<string> {
     super.clear();
   }
 
-  override *keys(): Generator<string, undefined> {
-    for (const key of super.keys()) yield textOf(key);
+  override keys(): ReturnType<Set<string>['keys']> {
+    return setKeys(super.keys());
   }
 
-  override values(): Generator<string, undefined> {
+  override values(): ReturnType<Set<string>['keys']> {
     return this.keys();
   }
 
-  override *entries(): Generator<[string, string], undefined> {
-    for (const key of this) yield [key, key];
+  override entries(): ReturnType<Set<string>['entries']> {
+    return setEntries(super.entries());
   }
 
-  override [Symbol.iterator](): Generator<string, undefined> {
+  override [Symbol.iterator](): ReturnType<Set<string>['keys']> {
     return this.keys();
   }
 

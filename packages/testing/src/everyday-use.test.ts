@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { getEventListeners, once } from 'node:events';
 import { after, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { inspect } from 'node:util';
 import * as client from '@quorate/client';
 import { startTestMember } from './test-member.ts';
 
@@ -85,6 +86,18 @@ test('a live map is a ReadonlyMap', async () => {
     seen.push(args);
   });
   assert.deepEqual(seen, [['1', 'a', live]]);
+});
+
+test('a live map and its iterators print their contents, and an iterator goes on after a loop', async () => {
+  const json = etcd.namespace('printed/').json<object>();
+  for (const key of ['a', 'b']) await json.put(key, { key });
+  await using live = await json.liveMap();
+  assert.equal(inspect(live), "LiveMap(2) { 'a' => { key: 'a' }, 'b' => { key: 'b' } }");
+  assert.equal(inspect([live], { depth: 1 }), "[ LiveMap(2) { 'a' => [Object], 'b' => [Object] } ]");
+  assert.equal(inspect([live], { depth: 0 }), '[ [LiveMap] ]');
+  const keys = live.keys();
+  const [first] = keys;
+  assert.deepEqual([first, inspect(keys), [...keys]], ['a', "[Map Iterator] { 'b' }", ['b']]);
 });
 
 test('a take with an invalid TTL does not fail the other takes of its client', async () => {

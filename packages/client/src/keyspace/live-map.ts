@@ -1,4 +1,5 @@
 /** An in-memory copy of a prefix that follows the cluster. */
+import { type InspectOptions, inspect } from 'node:util';
 import { inCallerContext, StringMap } from '@quorate/base';
 import { EventType } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
@@ -44,6 +45,20 @@ export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
   #hasFailed = false;
   #isStale = false;
   #isPreloaded = false;
+
+  // It is not declared as a method, which would make the public type depend on the types of Node.js.
+  static {
+    Object.defineProperty(LiveMap.prototype, inspect.custom, {
+      value(this: LiveMap<unknown>, depth: number | null, options: InspectOptions): unknown {
+        // The prototype is printed too, and has no contents.
+        if (!(#values in this)) return this;
+        if (depth !== null && depth < 0) return '[LiveMap]';
+        return inspect(this.#values, { ...options, depth }).replace(/^\w*(\(\d+\))( \[Map\])?/, 'LiveMap$1');
+      },
+      writable: true,
+      configurable: true,
+    });
+  }
 
   private constructor() {}
 
