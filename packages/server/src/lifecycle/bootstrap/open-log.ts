@@ -4,6 +4,7 @@ import { coverageMark, type Disk, FatalError, hex64 } from '@quorate/base';
 import { WalMetadata } from '@quorate/proto';
 import type { Snapshot } from '@quorate/raft';
 import {
+  computeClusterId,
   type FoundedCluster,
   foundCluster,
   type Snapshotter,
@@ -183,6 +184,12 @@ async function resumeAs(
   const identity = await findIdentity(options, true);
   if (identity.founding !== undefined) reportingDiskErrors(() => expectNoEarlierMember(options.disk, paths));
   if (identity.memberId === memberId && identity.clusterId === clusterId) return identity;
+  // A cluster's ID derives from its founders, so this WAL was begun by a sole founder, which no other member can know before its
+  // first entry. It keeps its IDs although its peer URL has changed, as it would have after a complete start.
+  if (identity.founding?.members.length === 1 && clusterId === computeClusterId([memberId])) {
+    const local = { ...identity.founding.local, id: memberId };
+    return { memberId, clusterId, founding: { local, clusterId, members: [local] }, remotes: [] };
+  }
   throw new FatalError(
     `the WAL in ${paths.walDir} belongs to member ${hex64(memberId)} of cluster ${hex64(clusterId)}, but --initial-cluster identifies this member as ${hex64(identity.memberId)} of cluster ${hex64(identity.clusterId)}`,
   );
