@@ -50,6 +50,35 @@ for (const thread of [false, true]) {
     assert.deepEqual(later, [before, before]);
   });
 
+  test(`a member follows its renamed directory, and names it, with thread: ${thread}`, { skip }, (t) => {
+    const { directory, ending, stdout, stderr } = runApplication(
+      t,
+      `${prelude(thread)}
+      import { inspect } from 'node:util';
+      import { setTimeout as delay } from 'node:timers/promises';
+      const log = (message, fields) => console.log(message, inspect(fields));
+      const logger = { debug: log, info: log, warn: log, error: log };
+      const flags = { 'backup-dir': 'backups', 'backup-interval': '1s', 'listen-client-urls': 'unix://client:1' };
+      fs.mkdirSync('app');
+      process.chdir('app');
+      const member = await startMember({ dataDir: 'data', clientPort: 0, thread: ${thread}, flags, logger });
+      await start().catch((error) => console.log(error));
+      fs.renameSync('../app', '../moved');
+      process.chdir('..');
+      const isBackedUp = (sinceMs) => fs.existsSync('moved/backups') && fs.readdirSync('moved/backups').some((name) =>
+        name.endsWith('.db') && fs.statSync('moved/backups/' + name, { throwIfNoEntry: false })?.mtimeMs > sinceMs);
+      await member.client.put('key', 'value');
+      for (const nowMs = Date.now(); !isBackedUp(nowMs) && !fs.existsSync('app'); ) await delay(20);
+      await member.stop();
+      const held = fs.readdirSync('/proc/self/fd').map((fd) => '/proc/self/fd/' + fd).filter(fs.existsSync);
+      console.error(held.map((path) => fs.readlinkSync(path)).filter((path) => path.includes('moved')));`,
+    );
+    assert.deepEqual([ending, stderr, readdirSync(directory)], [0, '[]\n', ['moved']]);
+    assert.match(stdout, /the data directory is in use: .*\/app\/data/);
+    assert.match(stdout, /closing etcd server [^}]*\/moved\/data/);
+    assert.doesNotMatch(stdout, /\/proc\/self/);
+  });
+
   test(`an exit during a defragmentation keeps its code, with thread: ${thread}`, (t) => {
     const { ending, stderr } = runApplication(
       t,
@@ -101,4 +130,23 @@ test('a test member leaves no directory when a supervisor terminates every proce
   );
   assert.equal(ending, 'SIGTERM', stderr);
   await until(() => readdirSync(directory).length === 0, 10_000);
+});
+
+test('a failed start names the preloads that its thread has skipped', (t) => {
+  const { stdout, stderr } = runApplication(
+    t,
+    `import fs from 'node:fs';
+    import { startMember } from ${bundle('server')};
+    fs.writeFileSync('file', '');
+    const start = (thread) => startMember({ dataDir: 'file/data', clientPort: 0, thread }).catch((error) => console.log(String(error)));
+    await start(true);
+    process.env.NODE_OPTIONS = '--no-warnings --require ./hosts.cjs';
+    await start(false);
+    await start(true);`,
+  );
+  const [plain, unthreaded, threaded] = stdout.split('\n');
+  assert.match(String(plain), /^FatalError: cannot access data directory/, stderr);
+  assert.equal(unthreaded, plain);
+  assert.ok(threaded?.startsWith(`${plain} (`), threaded);
+  assert.match(String(threaded), /--require \.\/hosts\.cjs in NODE_OPTIONS/);
 });

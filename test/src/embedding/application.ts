@@ -34,7 +34,7 @@ const logger = { debug: note, info: note, warn: note, error: note };
 const member: RunningMember = await startMember({ dataDir: 'data', clientPort: 0, logger, ...habit.options });
 const { client } = member;
 for (let key = 0; key < COLD_KEYS; key++) await client.put(`cold/${key}`, VALUE);
-const walDir = resolve(String(habit.options?.flags?.['wal-dir'] ?? 'data/member/wal'));
+const walDir = `/proc/self/fd/${openSync(String(habit.options?.flags?.['wal-dir'] ?? 'data/member/wal'), 'r')}`;
 const store = openSync('data/member/snap/db.lmdb/data.mdb', 'r');
 
 const ACTIVITIES: Record<string, () => Promise<unknown>> = {

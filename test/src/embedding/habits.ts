@@ -40,23 +40,42 @@ function mockFiles(): () => void {
   return () => assert.deepEqual(calls, []);
 }
 
+/** As a tracing agent does, which keeps none of the functions' properties. */
+function wrapFiles(): void {
+  for (const exports of [fs, fs.promises]) {
+    for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(exports))) {
+      if (typeof value === 'function' && /^[a-z]/.test(name))
+        Reflect.set(exports, name, (...args: unknown[]) => value(...args));
+    }
+  }
+  syncBuiltinESMExports();
+}
+
+const RELATIVE_PATHS = {
+  'wal-dir': 'data/log',
+  'listen-client-urls': 'unix://client:1',
+  'audit-log': 'audit.log',
+  'backup-dir': 'backups',
+};
+
 export const HABITS: Readonly<Record<string, Habit>> = {
   'mocks modules': {
     beforeImport: () => void mock.method(fs, 'mkdirSync', () => {}),
     begin: mockFiles,
   },
-  'changes its directory': {
-    options: {
-      flags: {
-        'wal-dir': 'data/log',
-        'listen-client-urls': 'unix://client:1',
-        'audit-log': 'audit.log',
-        'backup-dir': 'backups',
-      },
-    },
+  'wraps node:fs, and changes and renames its directory': {
+    options: { flags: RELATIVE_PATHS },
+    beforeImport: wrapFiles,
+    beforeStart: () => process.chdir(fs.mkdtempSync('app')),
     begin() {
+      const directory = process.cwd();
       process.chdir(fs.mkdtempSync('job'));
-      return () => assert.deepEqual([fs.readdirSync('.'), fs.existsSync('../client:1')], [[], false]);
+      fs.renameSync(directory, `${directory}.previous`);
+      return () =>
+        assert.deepEqual(
+          [fs.readdirSync('.'), fs.existsSync('../client:1'), fs.existsSync(directory)],
+          [[], false, false],
+        );
     },
   },
   'nearly fills the heap': {

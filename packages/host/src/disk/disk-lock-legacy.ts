@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import * as net from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { type DiskLock, lockedError } from '@quorate/base';
+import { realPath } from './real-path.ts';
 
 const LOCK_PREFIX = '.lock';
 /** How long another owner's socket may take to answer before it counts as alive (it exists, so: better not start). */
@@ -11,7 +12,7 @@ const PROBE_TIMEOUT_MS = 15_000;
 
 /** Refuses a directory that Quorate 0.1 holds, and keeps 0.1 out of it. @throws DiskError ELOCKED, or a system error */
 export function lockAgainstLegacy(directory: string): DiskLock {
-  const real = fs.realpathSync.native(directory);
+  const real = realPath(directory);
   const { dev, ino } = fs.statSync(real, { bigint: true });
   const name = `quorate-dir-${dev}-${ino}`;
   if (isBound(name) || hasLiveSocketFile(real)) throw lockedError(directory, 'Quorate 0.1');

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { type DiskLock, lockedError } from '@quorate/base';
 import { rmSync } from './busy-retry.ts';
+import { realPath } from './real-path.ts';
 
 /** A second line, which older releases ignore: the writer also holds a kernel lock, so that lock tells if it is alive. */
 const KERNEL_LOCK_MARK = 'kernel-lock';
@@ -13,7 +14,7 @@ const heldHere = new Set<string>();
 
 /** @throws DiskError ELOCKED, or a system error */
 export function lockPidFile(directory: string, { hasKernelLock }: { hasKernelLock: boolean }): DiskLock {
-  const path = `${fs.realpathSync.native(directory)}/.lock`;
+  const path = `${realPath(directory)}/.lock`;
   const content = `${process.pid}\n${hasKernelLock ? `${KERNEL_LOCK_MARK}\n` : ''}`;
   for (let attempt = 1; ; attempt++) {
     try {

@@ -1,7 +1,9 @@
 // Makes a relative path independent of an application's later `process.chdir`.
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import { threadOwner } from '../threads/thread-parking.ts';
+import { namedPath } from './held-directory.ts';
+import { realPath } from './real-path.ts';
 
 /** Node.js truncates or refuses a longer path. */
 const MAX_SOCKET_PATH_BYTES = process.platform === 'linux' ? 107 : 103;
@@ -14,20 +16,20 @@ export function pinningDirectory(): string | undefined {
   if (threadOwner() === 'command') return undefined;
   try {
     // `process.cwd()` may be mocked, or cached from before a rename. On Windows, some volumes have no real path.
-    const directory = process.platform === 'win32' ? process.cwd() : realpathSync.native('.');
+    const directory = process.platform === 'win32' ? process.cwd() : realPath('.');
     return existsSync(directory) ? directory : undefined;
   } catch {
     return undefined;
   }
 }
 
-/** An empty path means that there is none. */
+/** An empty path means that there is none. The directory may be the path of a `HeldDirectory`. */
 export function pinPath(directory: string | undefined, path: string): string {
   if (directory === undefined || path === '' || isAbsolute(path)) return path;
+  // `path.join` would resolve `..` within the descriptor's own path.
+  const base = path.split('/').includes('..') ? namedPath(directory) : directory;
   // After a symbolic link, only the kernel knows where `..` leads.
-  return process.platform !== 'win32' && /[^.]\/\.\./.test(path)
-    ? `${directory}/${path}`
-    : resolve(directory, path);
+  return process.platform !== 'win32' && /[^.]\/\.\./.test(path) ? `${base}/${path}` : resolve(base, path);
 }
 
 /** An abstract name stays as it is, and so does a path that would become too long. */

@@ -1,6 +1,7 @@
 // A store into a shared file mapping is a write to the file system, and blocks while that is frozen.
-import { closeSync, openSync, realpathSync } from 'node:fs';
+import { closeSync, openSync } from 'node:fs';
 import { FatalError } from '@quorate/base';
+import { realPath } from '../disk/real-path.ts';
 import { readKernelFile } from '../system/kernel-files.ts';
 import { cErrorCode, cFunction } from './c-library.ts';
 
@@ -27,8 +28,7 @@ export function makeMappingPrivate(path: string): void {
 }
 
 function sharedMappings(path: string): { start: bigint; end: bigint }[] {
-  // Unlike the native call, Node.js's own resolves against a cached working directory, which may have been renamed.
-  const suffix = ` ${realpathSync.native(path)}`;
+  const suffix = ` ${realPath(path)}`;
   return readKernelFile('/proc/self/maps')
     .split('\n')
     .flatMap((line) => {

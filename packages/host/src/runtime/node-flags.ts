@@ -18,11 +18,15 @@ export function nodeFlagAdvice(text: string): string | undefined {
   return `the Node.js flag ${flag} forbids this; remove it from the command line or NODE_OPTIONS`;
 }
 
-/** Adds that advice to the error's message in place, which keeps its class. */
+/** Adds that advice to the error's message. */
 export function nameNodeFlagIn<Thrown>(error: Thrown): Thrown {
   if (!isError(error)) return error;
   const advice = nodeFlagAdvice(`${error.message} ${isError(error.cause) ? error.cause.message : ''}`);
-  if (advice === undefined) return error;
+  return advice === undefined ? error : addAdvice(error, advice);
+}
+
+/** Changes the error in place, which keeps its class. */
+export function addAdvice<Thrown extends Error>(error: Thrown, advice: string): Thrown {
   const message = `${error.message} (${advice})`;
   if (error.stack !== undefined) error.stack = error.stack.replace(error.message, () => message);
   error.message = message;

@@ -10,15 +10,31 @@ const PLUG_AND_PLAY = /\.pnp\.(c?js|loader\.mjs)"?$/;
 /** A thread copies the real environment, even after a test has assigned another object to `process.env`. */
 const environment = /* @__PURE__ */ (() => hostProcess().env)();
 
-export function removePreloads(nodeOptions: string): string {
-  const words: string[] = nodeOptions.match(WORD) ?? [];
+/** Separates the preloads from the other options. */
+function sortOptions(given: readonly string[]): { kept: string[]; skipped: string[] } {
+  const words = [...given];
   const kept: string[] = [];
+  const skipped: string[] = [];
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
     const preload = PRELOAD.exec(word.replaceAll('"', ''));
     const option = preload?.[1] === '' ? `${word} ${words.shift()}` : word;
-    if (preload === null || PLUG_AND_PLAY.test(option)) kept.push(option);
+    (preload === null || PLUG_AND_PLAY.test(option) ? kept : skipped).push(option);
   }
-  return kept.join(' ');
+  return { kept, skipped };
+}
+
+export function removePreloads(nodeOptions: string): string {
+  return sortOptions(nodeOptions.match(WORD) ?? []).kept.join(' ');
+}
+
+/** The preloads of this process that a new thread does not run, each with the place where it was given. */
+export function skippedPreloads(): string[] {
+  if ('deno' in process.versions) return [];
+  const words = environment['NODE_OPTIONS']?.match(WORD) ?? [];
+  return [
+    ...sortOptions(words).skipped.map((option) => `${option} in NODE_OPTIONS`),
+    ...sortOptions(process.execArgv).skipped.map((option) => `${option} on the command line`),
+  ];
 }
 
 /**

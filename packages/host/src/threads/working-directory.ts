@@ -1,6 +1,6 @@
 // Node.js cannot start a worker thread in a working directory that has been deleted, as an installer's unpacked folder often is.
-import { realpathSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
+import { realPath } from '../disk/real-path.ts';
 
 /** Nobody can create a file there, so relative paths go on failing as they do in a deleted directory. */
 const UNWRITABLE_DIRECTORY = '/sys';
@@ -41,7 +41,7 @@ export function deletedDirectoryFlags(): string[] {
 function isDeleted(): boolean {
   try {
     // `process.cwd()` is cached.
-    realpathSync.native('.');
+    realPath('.');
     return false;
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'ENOENT';

@@ -5,7 +5,7 @@ import type { ServerConfig } from './server-config.ts';
 import type { ListenUrl } from './url-settings.ts';
 
 export interface PinnedConfig extends ServerConfig {
-  /** The working directory at the start. */
+  /** The working directory at the start, by its name or through a descriptor. */
   readonly pinnedTo?: string;
 }
 

@@ -1,6 +1,6 @@
 // Starts the server of an embedded member in a worker thread.
 import { addAbortListener, FatalError, removeAbortListener } from '@quorate/base';
-import { ManagedWorker, workerUrl } from '@quorate/host';
+import { addAdvice, ManagedWorker, skippedPreloads, workerUrl } from '@quorate/host';
 import type { LaunchedServer, LaunchOptions } from './launch.ts';
 import { type ThreadData, type ThreadMessage, unpackError } from './thread-messages.ts';
 
@@ -17,6 +17,7 @@ export async function launchThread({
     workerData,
     name: 'member',
   });
+  const skipped = skippedPreloads();
   const requestStop = (): void => worker.postMessage('stop');
 
   let hasEnded = false;
@@ -46,7 +47,7 @@ export async function launchThread({
     await exited;
     throw signal.reason;
   }
-  if (!hasStarted) throw crash();
+  if (!hasStarted) throw namePreloadsIn(crash(), skipped);
   void exited.then(() => hasEnded || onFatal(crash()));
   return {
     isLeader: () => Atomics.load(leadership, 0) === 1,
@@ -56,4 +57,13 @@ export async function launchThread({
       if (hasEnded && failure !== undefined) throw failure;
     },
   };
+}
+
+/** Nothing in a failure shows whether a preload, such as a resolver of host names, would have prevented it. */
+function namePreloadsIn(error: Error, skipped: readonly string[]): Error {
+  if (skipped.length === 0) return error;
+  return addAdvice(
+    error,
+    `the member's thread has skipped ${skipped.join(' and ')}; if the member needs a preload, remove the option "thread"`,
+  );
 }

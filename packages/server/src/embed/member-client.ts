@@ -1,17 +1,35 @@
 // The client that an embedded member offers to its application.
 import { readFileSync } from 'node:fs';
 import { type ClientOptions, type ClientTlsOptions, EtcdClient } from '@quorate/client';
+import { namedPath } from '@quorate/host';
+import { connectGrpc } from '@quorate/wire';
 import type { ServerConfig } from '../config/index.ts';
 import { type PinnedConfig, pinUrl } from '../config/pinned-paths.ts';
 
 export function memberClient(config: PinnedConfig, options: Partial<ClientOptions> = {}): EtcdClient {
-  const endpoints = config.advertiseClientUrls.map((url) => pinUrl(config.pinnedTo, url));
   return new EtcdClient({
-    endpoints,
+    ...routesOf(config),
     noSpaceAdvice: noSpaceAdvice(config),
     ...options,
     tls: options.tls ?? (config.clientTls.certFile === '' ? undefined : () => ownTls(config)),
   });
+}
+
+/** The endpoints name a socket's directory, because the application may use them later. The client dials through the descriptor. */
+function routesOf({
+  advertiseClientUrls,
+  pinnedTo,
+}: PinnedConfig): Pick<ClientOptions, 'endpoints' | 'dial'> {
+  const directory = pinnedTo && namedPath(pinnedTo);
+  const pathOf = (url: string): string => url.replace(/^unixs?:(\/\/)?/, '');
+  const heldPaths = new Map(
+    advertiseClientUrls.map((url) => [pathOf(pinUrl(directory, url)), pathOf(pinUrl(pinnedTo, url))]),
+  );
+  return {
+    endpoints: advertiseClientUrls.map((url) => pinUrl(directory, url)),
+    dial: (target, options) =>
+      connectGrpc('path' in target ? { path: heldPaths.get(target.path) ?? target.path } : target, options),
+  };
 }
 
 function noSpaceAdvice({ autoCompaction, compactsForSpace }: ServerConfig): string {

@@ -3,11 +3,11 @@ import { FatalError } from '@quorate/base';
 import { holdSyncThreads, nameNodeFlagIn, pinningDirectory, threadOwner } from '@quorate/host';
 import { isWriterThreadInstalled } from '@quorate/storage';
 import type { ServerConfig } from '../config/index.ts';
-import { pinPaths } from '../config/pinned-paths.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import { type AssembledServer, assembleServer } from '../lifecycle/assemble.ts';
 import { withBugLog } from '../logging/bug-log.ts';
 import type { Logger } from '../logging/logger.ts';
+import { holdPaths, loggerWithNames, namePathsIn } from './held-paths.ts';
 
 /** A running server. */
 export interface EmbeddedServer {
@@ -45,11 +45,15 @@ export async function startServer(
   }
   const hold = threadOwner() === 'command' ? undefined : holdSyncThreads();
   let server: AssembledServer | undefined;
-  const close = (): Promise<void> => Promise.resolve(server?.close()).finally(hold?.release);
+  const paths = holdPaths(config, pinningDirectory());
+  const close = (): Promise<void> =>
+    Promise.resolve(server?.close()).finally(hold?.release).finally(paths.release);
   try {
-    server = await assembleServer(pinPaths(config, pinningDirectory()), withBugLog(logger), onFatal);
+    const log = withBugLog(loggerWithNames(logger, paths.config));
+    server = await assembleServer(paths.config, log, (error) => onFatal(namePathsIn(error)));
     await server.supervisor.run(signal);
   } catch (error) {
+    namePathsIn(error);
     await close();
     throw nameNodeFlagIn(error);
   }
@@ -62,6 +66,10 @@ export async function startServer(
     get isBetweenMembers() {
       return supervisor.isBetweenMembers;
     },
-    stop: () => supervisor.stop().finally(close),
+    stop: () =>
+      supervisor
+        .stop()
+        .catch((error: unknown) => Promise.reject(namePathsIn(error)))
+        .finally(close),
   };
 }

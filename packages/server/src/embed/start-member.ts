@@ -4,7 +4,7 @@ import type { EtcdClient } from '@quorate/client';
 import { nameNodeFlagIn, pinningDirectory } from '@quorate/host';
 import { isWriterThreadInstalled } from '@quorate/storage';
 import { type ServerConfig, SettingsError } from '../config/index.ts';
-import { pinPaths } from '../config/pinned-paths.ts';
+import { holdPaths } from './held-paths.ts';
 import { launch, loggerFor } from './launch.ts';
 import { launchThread } from './launch-thread.ts';
 import { memberClient } from './member-client.ts';
@@ -69,7 +69,7 @@ async function run(
   directory: string | undefined,
   options: StartOptions,
 ): Promise<RunningMember> {
-  const config = pinPaths(given, directory);
+  const { config, release } = holdPaths(given, directory);
   let end: (failure?: Error) => void = () => {};
   const ending = new Promise<Error | undefined>((resolve) => {
     end = resolve;
@@ -84,6 +84,9 @@ async function run(
     logger,
     onFatal: end,
     signal,
+  }).catch((error: unknown) => {
+    release();
+    throw error;
   });
   let isRunning = true;
   let client: EtcdClient | undefined;
@@ -91,7 +94,7 @@ async function run(
   const closed = ending.then(() => {
     isRunning = false;
     client?.close();
-    return server.stop();
+    return server.stop().finally(release);
   });
   const stopped = Promise.allSettled([closed]).then(async () => {
     const failure = await ending;

@@ -15,7 +15,7 @@ import { basename, dirname, extname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { createGzip } from 'node:zlib';
-import { pinningDirectory, pinPath, rename, rm } from '@quorate/host';
+import { namedPath, pinningDirectory, pinPath, rename, rm } from '@quorate/host';
 import { LineFile, type LineOptions } from './line-file.ts';
 
 /** `--log-rotation-config-json`. */
@@ -57,7 +57,7 @@ interface Backup {
 }
 
 export class RotatingFile {
-  readonly #path: string;
+  #path: string;
   readonly #settings: RotationSettings;
   readonly #wallMs: () => number;
   readonly #file: LineFile;
@@ -70,7 +70,7 @@ export class RotatingFile {
     this.#path = pinPath(pinningDirectory(), path);
     this.#settings = settings;
     this.#wallMs = wallMs;
-    mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
+    mkdirSync(dirname(namedPath(path)), { recursive: true, mode: 0o755 });
     const descriptor = openSync(path, 'a', 0o600);
     this.#file = new LineFile(descriptor, {
       maxBytes: (settings.maxSizeMib || DEFAULT_SIZE_MIB) * MIB,
@@ -94,6 +94,8 @@ export class RotatingFile {
   }
 
   close(): void {
+    // A rotation may outlast the member that holds the directory.
+    this.#path = namedPath(this.#path);
     this.#file.close();
   }
 
@@ -163,12 +165,13 @@ export class RotatingFile {
     const extension = extname(this.#path);
     const prefix = `${basename(this.#path, extension)}-`;
     const backups: Backup[] = [];
-    for (const name of await readdir(dirname(this.#path))) {
+    const directory = dirname(namedPath(this.#path));
+    for (const name of await readdir(directory)) {
       const isCompressed = name.endsWith(extension + COMPRESSED);
       const suffix = isCompressed ? extension + COMPRESSED : extension;
       if (!name.startsWith(prefix) || !name.endsWith(suffix)) continue;
       const timeMs = timeOf(name.slice(prefix.length, name.length - suffix.length), this.#settings.localTime);
-      if (timeMs !== undefined) backups.push({ path: join(dirname(this.#path), name), timeMs, isCompressed });
+      if (timeMs !== undefined) backups.push({ path: join(directory, name), timeMs, isCompressed });
     }
     return backups.sort((a, b) => b.timeMs - a.timeMs);
   }

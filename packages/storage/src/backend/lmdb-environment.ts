@@ -3,7 +3,7 @@
 // one memory map.
 
 import { closeSync, existsSync, fchmodSync, fstatSync, mkdirSync, openSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { type Allocator, copyBytes, crc32c } from '@quorate/base';
 import { requireParking } from '@quorate/host';
 import { PageError } from '../pages/errors.ts';
@@ -177,7 +177,7 @@ export class LmdbEnvironment {
     requireParking();
     this.options = options;
     this.file = join(directory, dataFileName);
-    if (!existsSync(directory)) mkdirSync(directory, { recursive: true, mode: 0o700 });
+    makeDirectories(directory);
     this.root = openLmdb(this.file, {
       path: directory,
       noSubdir: false,
@@ -398,5 +398,16 @@ export class LmdbEnvironment {
   close(): Promise<void> {
     if (this.isOpen) release(this.openFile.descriptor);
     return closeLmdb(this.root);
+  }
+}
+
+/** With `recursive`, Node.js loops forever if the path starts at a deleted directory, through a descriptor or as a relative path. */
+function makeDirectories(directory: string): void {
+  if (existsSync(directory)) return;
+  if (dirname(directory) !== directory) makeDirectories(dirname(directory));
+  try {
+    mkdirSync(directory, { mode: 0o700 });
+  } catch (error) {
+    if (!existsSync(directory)) throw error;
   }
 }

@@ -1,7 +1,8 @@
 // Address space for the memory map of the store. LMDB doubles a full map by itself, but crashes if the system refuses
 // the mapping, so a limit (`ulimit -v`, systemd's LimitAS) is checked beforehand.
-import { readFileSync, realpathSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { FatalError } from '@quorate/base';
+import { realPath } from '@quorate/host';
 import { mapHeadroomBytes } from './limits.ts';
 
 /** Under a limit, a map takes at most this part of what is left: heaps, threads and a second store need the rest. */
@@ -39,8 +40,7 @@ export function initialMapBytes(file: string, fileBytes: number, preferredBytes:
   const allowed = Math.max(fileBytes + mapHeadroomBytes, freeBytes * SHARE_OF_FREE_SPACE);
   const mapBytes = Math.ceil(Math.min(allowed, Math.max(preferredBytes, 2 * fileBytes)) / MIB) * MIB;
   // Threads share the map of a file that is open already.
-  const isMapped = (): boolean =>
-    fileBytes > 0 && readProc('maps').includes(`${realpathSync.native(file)}\n`);
+  const isMapped = (): boolean => fileBytes > 0 && readProc('maps').includes(`${realPath(file)}\n`);
   if (mapBytes > freeBytes && !isMapped()) checkAddressSpace(file, mapBytes);
   return mapBytes;
 }

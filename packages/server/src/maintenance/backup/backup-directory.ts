@@ -2,7 +2,15 @@
 // stall the member, and a file gets its final name only after it has been verified.
 import { type FileHandle, mkdir, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { measureSpace, rm, syncHandle, TaskThread, workerUrl, writeFileDurablyAsync } from '@quorate/host';
+import {
+  measureSpace,
+  namedPath,
+  rm,
+  syncHandle,
+  TaskThread,
+  workerUrl,
+  writeFileDurablyAsync,
+} from '@quorate/host';
 import type { StoreFile } from '../../peer/snapshot-files/store-source.ts';
 import type { VerifyTasks } from './backup-verify-worker.ts';
 import { SHARED_DISK_SPARE_BYTES, SYNC_BYTES, WRITE_BYTES } from './limits.ts';
@@ -16,19 +24,23 @@ export interface Backup {
 }
 
 export class BackupDirectory {
-  readonly #path: string;
+  readonly #pinnedPath: string;
+  /** Its name at the start of the current backup, which may outlast the member that holds the directory. */
+  #path: string;
   readonly #prefix: string;
   readonly #dataDirectories: readonly string[];
 
   /** @param dataDirectories those whose disk a backup must not fill */
   constructor(path: string, prefix: string, dataDirectories: readonly string[]) {
-    this.#path = path;
+    this.#pinnedPath = path;
+    this.#path = namedPath(path);
     this.#prefix = prefix;
     this.#dataDirectories = dataDirectories;
   }
 
   /** Creates the directory, and removes what an interrupted backup left. @returns the backups, oldest first */
   async prepare(): Promise<Backup[]> {
+    this.#path = namedPath(this.#pinnedPath);
     await mkdir(this.#path, { recursive: true, mode: 0o700 });
     const backups: Backup[] = [];
     for (const name of (await readdir(this.#path)).sort()) {
