@@ -111,6 +111,10 @@ export const HABITS: Readonly<Record<string, Habit>> = {
       return () => assert.equal(fs.existsSync(dataDir), false);
     },
     // These writes would be lost.
-    refuses: { writing: /files-lost/, 'a new WAL segment': /files-lost/, 'a defragmentation': /was deleted/ },
+    refuses: {
+      writing: /files-lost/,
+      'a new WAL segment': /files-lost/,
+      'a defragmentation': /\/quorate-test-.* was deleted/,
+    },
   },
 };

@@ -1,5 +1,6 @@
 // Maps storage errors to request errors.
 import { AssertionError, EtcdError, errors, FatalError, GrpcCode } from '@quorate/base';
+import { withNamedPaths } from '@quorate/host';
 import { MvccError, MvccErrorKind, StoreDamageError } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
 import { answerTooLarge } from '../../state/apply/range.ts';
@@ -36,5 +37,5 @@ export function failureOf(thrown: unknown, method: string, logger: Logger): Etcd
   if (thrown instanceof AssertionError || thrown instanceof FatalError) throw thrown;
   const error = thrown instanceof Error ? thrown.message : String(thrown);
   logger.warn('failed to serve a request', { method, error });
-  return new EtcdError(GrpcCode.Unknown, error);
+  return new EtcdError(GrpcCode.Unknown, withNamedPaths(error));
 }

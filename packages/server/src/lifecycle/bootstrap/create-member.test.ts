@@ -5,7 +5,7 @@ import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { FatalError, MIN_CLUSTER_VERSION, systemClock } from '@quorate/base';
-import { ConfState, Entry, V2Request } from '@quorate/proto';
+import { ConfState, Entry, V2Request, WalMetadata } from '@quorate/proto';
 import {
   type ClusterMember,
   foundCluster,
@@ -106,6 +106,23 @@ test('a founder needs flags that agree, and no sign that it has run before', asy
   await assert.rejects(run(), /belongs to member .* but --initial-cluster/);
   assert.equal((await run(listing([]))).memberId, local.id);
   assert.deepEqual([file('catch-up').exists(), readHistory(disk, paths.memberDir)?.originIndex], [false, 2]);
+});
+
+test("a sole founder's empty WAL keeps its IDs at another URL, unless it has had data or gains founders", async (t) => {
+  const { run, file, disk, paths, clock } = setUp(t);
+  const { local, clusterId } = foundCluster(parseInitialCluster(FLAGS.initialCluster), 'etcd-cluster', 'm1');
+  const metadata = WalMetadata.encode(WalMetadata.create({ nodeID: local.id, clusterID: clusterId }));
+  Wal.create(disk, paths.walDir, metadata, { clock, segmentBytes: 2 ** 15 }).close();
+  const moved = { peerURLs: peerUrlsOf(4), initialCluster: `m1=${peerUrlsOf(4)}` };
+  await assert.rejects(
+    run({ ...moved, initialCluster: `${moved.initialCluster},m2=${peerUrlsOf(2)}` }),
+    /belongs to member/,
+  );
+  file('terms').write('');
+  await assert.rejects(run(moved), /had data/);
+  file('terms').remove();
+  const member = await run(moved);
+  assert.deepEqual([member.memberId, member.clusterId], [local.id, clusterId]);
 });
 
 test('--self-heal learns why its data is unusable, and its identity replaces the flags', async (t) => {

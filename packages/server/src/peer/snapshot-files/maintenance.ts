@@ -1,6 +1,7 @@
 // What Maintenance.Snapshot streams.
 
 import { API_LEVEL, EtcdError, GrpcCode } from '@quorate/base';
+import { withNamedPaths } from '@quorate/host';
 import { type ExtraBucket, lineageMeta, lineageOf } from '@quorate/storage';
 import type { HasAgreement } from '../../contracts/agreement.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
@@ -47,5 +48,8 @@ export async function openMaintenanceSnapshot(
 
 function refuse(error: unknown): never {
   if (error instanceof EtcdError) throw error;
-  throw new EtcdError(GrpcCode.Unknown, `etcdserver: snapshot failed: ${(error as Error).message}`);
+  throw new EtcdError(
+    GrpcCode.Unknown,
+    `etcdserver: snapshot failed: ${withNamedPaths((error as Error).message)}`,
+  );
 }
