@@ -14,11 +14,27 @@ let frameCount = 0;
 
 /** Calls a handler of the application on behalf of `owner`, which is a task's reporter or a claim. */
 export function runHandler<Result>(owner: object, handler: () => Result | Promise<Result>): Promise<Result> {
+  return frameOf(owner, handler)();
+}
+
+/** Like `runHandler`, for an owner that may stop waiting for the handler. After `abandon`, its waits are not circular. */
+export function startHandler(
+  owner: object,
+  handler: () => unknown,
+): { result: Promise<unknown>; abandon(): void } {
+  const frame = frameOf(owner, handler);
+  return {
+    result: frame(),
+    abandon: () => void Object.defineProperty(frame, 'name', { value: 'abandoned' }),
+  };
+}
+
+function frameOf<Result>(owner: object, handler: () => Result | Promise<Result>): () => Promise<Result> {
   const name = frameNames.get(owner) ?? `quorateHandler${++frameCount}`;
   frameNames.set(owner, name);
   // Without the `await`, the function would not be in the trace.
   const frame = async (): Promise<Result> => await handler();
-  return Object.defineProperty(frame, 'name', { value: name })();
+  return Object.defineProperty(frame, 'name', { value: name });
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { isAbortError, linkedController } from '../common/abort.ts';
-import { waitChecking } from '../common/awaiters.ts';
+import { startHandler, waitChecking } from '../common/awaiters.ts';
 import type { OptionNames } from '../common/ignored-options.ts';
 import { SLOW_HANDLER_MS } from '../common/limits.ts';
 import type { Reporter } from '../connection/reporter.ts';
@@ -41,22 +41,25 @@ export interface DrainableTask extends BackgroundTask {
   stop(): Promise<void>;
 }
 
-/** Awaits the work. After `timeoutMs`, aborts the controller and rejects with a `TimeoutError` instead. */
+/** Awaits a handler of the task. After `timeoutMs`, aborts the controller and rejects with a `TimeoutError` instead. */
 export function withTimeout(
+  reporter: Reporter,
   what: string,
   timeoutMs: number | undefined,
   controller: AbortController,
-  work: () => unknown,
+  handler: () => unknown,
 ): Promise<unknown> {
   let timer: NodeJS.Timeout | undefined;
   return new Promise((resolve, reject) => {
     const expire = (): void => {
       const error = new DOMException(`${what} did not finish within ${timeoutMs} ms`, 'TimeoutError');
+      abandon();
       reject(error);
       controller.abort(error);
     };
     if (timeoutMs !== undefined) timer = setTimeout(expire, timeoutMs);
-    Promise.resolve(work()).then(resolve, reject);
+    const { result, abandon } = startHandler(reporter, handler);
+    result.then(resolve, reject);
   }).finally(() => clearTimeout(timer));
 }
 
@@ -71,7 +74,7 @@ export function isSurvivable(error: unknown): boolean {
   return isRecoverable(error) || error instanceof ClaimLostError || hasKind(error, 'prefixFull');
 }
 
-/** Waits for `ended`, unless the task's own handler awaits this call. Handlers must run through `runHandler`. Never rejects. */
+/** Waits for `ended`, unless the task's own handler awaits this call. Handlers must run through `runHandler` or `withTimeout`. Never rejects. */
 export function waitForStop(reporter: Reporter, ended: Promise<unknown>): Promise<void> {
   return waitChecking(ended, (isAwaitedBy, waitedMs) => {
     if (isAwaitedBy(reporter)) {

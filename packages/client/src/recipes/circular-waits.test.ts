@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keepAliveTimers, sleep } from '@quorate/base';
 import { combinations } from '@quorate/base/testing';
+import { aborted } from '../common/abort.ts';
 import { AWAITER_CHECK_MS, SLOW_HANDLER_MS } from '../common/limits.ts';
 import { Keyspace } from '../keyspace.ts';
 import { setUp } from '../testing/memory-cluster.ts';
@@ -65,6 +66,28 @@ test('a stop that its handler does not await still waits for the handler', async
     assert.deepEqual(events, ['returned', 'stopped inside', 'stopped'], recipe);
   }
   assert.doesNotMatch(cluster.warnings.join(), /stop\(\)/);
+  await cluster.expectIdle();
+});
+
+test('a handler that has timed out can await a drain, which waits for the other jobs', async (t) => {
+  const { cluster, scope, onError } = setUp(t);
+  const queue = new Keyspace(scope).queue('q');
+  const events: string[] = [];
+  const task: DrainableTask = queue.consume(
+    async ({ value }, signal) => {
+      if (value === 'stuck') {
+        await aborted(signal);
+        await task.stop({ drain: true });
+      } else await sleep(keepAliveTimers, 9000);
+      events.push(value);
+    },
+    { concurrency: 2, jobTimeoutMs: 10_000, onError },
+  );
+  await queue.push('stuck');
+  await cluster.pass(5000);
+  await queue.push('sound');
+  await cluster.pass(10_000);
+  assert.deepEqual([events, cluster.warnings], [['sound', 'stuck'], []]);
   await cluster.expectIdle();
 });
 

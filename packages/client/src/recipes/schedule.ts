@@ -8,7 +8,6 @@
 import { hostname } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { linkedController } from '../common/abort.ts';
-import { runHandler } from '../common/awaiters.ts';
 import { warnOfIgnoredOptions } from '../common/ignored-options.ts';
 import {
   CLOCK_CHECK_MS,
@@ -232,8 +231,12 @@ class Runner {
     };
     const stopPolling = this.#reporter.poll(noteSkipped);
     try {
-      await withTimeout(`the tick of ${scheduledAt.toISOString()}`, this.#timeoutMs, controller, () =>
-        runHandler(this.#reporter, () => this.#task({ scheduledAt, signal, claim })),
+      await withTimeout(
+        this.#reporter,
+        `the tick of ${scheduledAt.toISOString()}`,
+        this.#timeoutMs,
+        controller,
+        () => this.#task({ scheduledAt, signal, claim }),
       );
     } catch (error) {
       if (!isCausedByAbort(error, leading))

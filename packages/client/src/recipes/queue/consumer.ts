@@ -2,7 +2,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { backoffMs, StringMap } from '@quorate/base';
 import { linkedController, waitBriefly } from '../../common/abort.ts';
-import { runHandler } from '../../common/awaiters.ts';
 import { type OptionNames, warnOfIgnoredOptions } from '../../common/ignored-options.ts';
 import {
   JOB_CANDIDATES,
@@ -211,8 +210,8 @@ class Consumer<T> {
     );
     try {
       controller.signal.throwIfAborted();
-      await withTimeout(`job ${job.id}`, jobTimeoutMs, controller, () =>
-        runHandler(this.#reporter, () => this.#handler(job, controller.signal)),
+      await withTimeout(this.#reporter, `job ${job.id}`, jobTimeoutMs, controller, () =>
+        this.#handler(job, controller.signal),
       );
     } finally {
       returned();
