@@ -4,7 +4,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { isAbortError, linkedController } from '../common/abort.ts';
 import { startHandler, waitChecking } from '../common/awaiters.ts';
 import type { OptionNames } from '../common/ignored-options.ts';
-import { SLOW_HANDLER_MS } from '../common/limits.ts';
 import type { Reporter } from '../connection/reporter.ts';
 import { hasKind } from '../connection/request-error.ts';
 import type { Services } from '../connection/services.ts';
@@ -76,18 +75,12 @@ export function isSurvivable(error: unknown): boolean {
 
 /** Waits for `ended`, unless the task's own handler awaits this call. Handlers must run through `runHandler` or `withTimeout`. Never rejects. */
 export function waitForStop(reporter: Reporter, ended: Promise<unknown>): Promise<void> {
-  return waitChecking(ended, (isAwaitedBy, waitedMs) => {
-    if (isAwaitedBy(reporter)) {
-      reporter.noticeOnce(
-        'the handler awaits stop() of its own task, so stop() returns before the task has ended; call it without await',
-      );
-      return true;
-    }
-    if (waitedMs >= SLOW_HANDLER_MS)
-      reporter.noticeOnce(
-        `stop() has waited ${SLOW_HANDLER_MS / 1000} s; check that the handler does not wait for the end of its own task`,
-      );
-    return false;
+  return waitChecking(ended, (isAwaitedBy) => {
+    if (!isAwaitedBy(reporter)) return false;
+    reporter.noticeOnce(
+      'the handler awaits stop() of its own task, so stop() returns before the task has ended; call it without await',
+    );
+    return true;
   });
 }
 

@@ -91,17 +91,27 @@ test('a handler that has timed out can await a drain, which waits for the other 
   await cluster.expectIdle();
 });
 
-test('a stop that waits for long says so once', async (t) => {
+test('a long drain does not warn', async (t) => {
   const { cluster, scope } = setUp(t);
-  const task: DrainableTask = TASKS['lead']!(new Keyspace(scope), () => {
-    void task.stop();
-    return task.done;
-  });
-  const warnings = (): string[] => cluster.warnings.filter((text) => text.includes('stop() has waited'));
-  await cluster.pass(SLOW_HANDLER_MS - 1);
-  assert.equal(warnings().length, 0);
-  await cluster.pass(3 * SLOW_HANDLER_MS);
-  assert.equal(warnings().length, 1);
+  const queue = new Keyspace(scope).queue('q');
+  const longMs = 3 * SLOW_HANDLER_MS;
+  const task = queue.consume(() => sleep(keepAliveTimers, longMs), { jobTimeoutMs: 2 * longMs });
+  await queue.push('job');
+  await cluster.pass(1000);
+  await Promise.all([task.stop({ drain: true }), cluster.pass(longMs)]);
+  assert.deepEqual([cluster.values('q/jobs/'), cluster.warnings], [[], []]);
+});
+
+test('a circular wait that is not in the stack trace is reported as a slow handler', async (t) => {
+  const { cluster, scope } = setUp(t);
+  for (const [recipe, start] of Object.entries(TASKS)) {
+    const task: DrainableTask = start(new Keyspace(scope).namespace(recipe), () => {
+      void task.stop();
+      return task.done;
+    });
+    await cluster.pass(SLOW_HANDLER_MS + 2000);
+    assert.match(cluster.warnings.splice(0).join('\n'), new RegExp(`^${recipe}.* has not returned for`, 'm'));
+  }
 });
 
 test('a claim that is requested inside itself warns once, and keeps waiting', async (t) => {
