@@ -29,6 +29,10 @@ export function startHandler(
   };
 }
 
+export function hasHandler(owner: object): boolean {
+  return frameNames.has(owner);
+}
+
 function frameOf<Result>(owner: object, handler: () => Result | Promise<Result>): () => Promise<Result> {
   const name = frameNames.get(owner) ?? `quorateHandler${++frameCount}`;
   frameNames.set(owner, name);

@@ -135,18 +135,21 @@ test('a claim that is requested inside itself warns once, and keeps waiting', as
   await cluster.expectIdle();
 });
 
-test('a lock that waits for its own client warns only if one holder keeps it for long', async (t) => {
+test('a lock that waits for its own client warns only if one holder without a body keeps it for long', async (t) => {
   const { cluster, scope } = setUp(t);
   const etcd = new Keyspace(scope);
-  const hold = (): Promise<void> => etcd.withLock('l', () => sleep(keepAliveTimers, SLOW_HANDLER_MS - 1));
+  const hold = async (): Promise<void> => {
+    await using _lock = await etcd.lock('l');
+    await sleep(keepAliveTimers, SLOW_HANDLER_MS - 1);
+  };
   let next: Promise<unknown> | undefined;
   const first = etcd.withLock('l', () => {
     next = Promise.all([hold(), hold()]);
-    return sleep(keepAliveTimers, SLOW_HANDLER_MS - 1);
+    return sleep(keepAliveTimers, 2 * SLOW_HANDLER_MS);
   });
   const leadership = await etcd.campaign('e', '');
   const standby = etcd.campaign('e', '');
-  await cluster.pass(3 * SLOW_HANDLER_MS);
+  await cluster.pass(4 * SLOW_HANDLER_MS);
   await Promise.all([first, next, leadership.release(), (await standby).release()]);
   assert.deepEqual(cluster.warnings, []);
 

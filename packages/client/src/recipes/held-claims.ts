@@ -1,6 +1,6 @@
 /** The locks, permits and leaderships that a client holds, for the warning about one that is requested inside itself. */
 import { StringMap } from '@quorate/base';
-import { waitChecking } from '../common/awaiters.ts';
+import { hasHandler, waitChecking } from '../common/awaiters.ts';
 import { SLOW_HANDLER_MS } from '../common/limits.ts';
 import { quoted } from '../common/range.ts';
 import type { Services } from '../connection/services.ts';
@@ -26,7 +26,7 @@ export function noteHeld<Held extends Claim>(client: Services, prefix: Buffer, c
 
 /**
  * Awaits an acquisition, and warns once if the body of one of its holders awaits it. A claim from `lock()` or `acquire()` has no
- * body, so a long wait for this client's own claims is reported too. An election has no `permits`: its candidates wait for long.
+ * body, so a long wait for such claims of this client is reported too. An election has no `permits`: its candidates wait for long.
  */
 export async function warnIfNested<Held>(
   client: Services,
@@ -39,7 +39,10 @@ export async function warnIfNested<Held>(
   await waitChecking(acquisition, (isAwaitedBy, waitedMs) => {
     const holders = earlier.filter(({ signal }) => !signal.aborted);
     const isNested = holders.some(isAwaitedBy);
-    const isStuck = permits !== undefined && holders.length >= permits && waitedMs >= SLOW_HANDLER_MS;
+    const isStuck =
+      permits !== undefined &&
+      waitedMs >= SLOW_HANDLER_MS &&
+      holders.filter((claim) => !hasHandler(claim)).length >= permits;
     if (!isNested && !isStuck) return holders.length === 0;
     const name = quoted(prefix.subarray(0, -1));
     const problem = isNested
