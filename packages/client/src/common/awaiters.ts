@@ -63,13 +63,17 @@ export async function waitChecking(
       wake = resolve;
     });
     timer.cancel();
+    let awaiters: ReadonlySet<unknown> | undefined;
+    const isAwaitedBy = (owner: object): boolean => {
+      if (!hasHandler(owner)) return false;
+      awaiters ??= namesInTrace();
+      return awaiters.has(frameNames.get(owner));
+    };
     if (!isSettled && mayLeave(isAwaitedBy, performance.now() - startMs)) return;
   }
 }
 
-function isAwaitedBy(owner: object): boolean {
-  const name = frameNames.get(owner);
-  if (name === undefined) return false;
+function namesInTrace(): ReadonlySet<unknown> {
   const { prepareStackTrace, stackTraceLimit } = Error;
   // Source maps rename the functions in a formatted trace. `Reflect.set` does not throw under `--frozen-intrinsics`.
   Reflect.set(Error, 'stackTraceLimit', Number.POSITIVE_INFINITY);
@@ -79,5 +83,5 @@ function isAwaitedBy(owner: object): boolean {
   const names: unknown = new Error().stack;
   Reflect.set(Error, 'prepareStackTrace', prepareStackTrace);
   Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
-  return Array.isArray(names) && names.includes(name);
+  return new Set(Array.isArray(names) ? names : []);
 }

@@ -162,3 +162,22 @@ test('a lock that waits for its own client warns only if one holder without a bo
   }
   await cluster.expectIdle();
 });
+
+test('a check takes one stack trace for any number of holders, and restores the settings of Error', async (t) => {
+  const { cluster, scope } = setUp(t);
+  const semaphore = new Keyspace(scope).semaphore('s', 5);
+  const hold = (): Promise<void> => semaphore.withPermit(() => sleep(keepAliveTimers, 5000));
+  const holders = Array.from({ length: 5 }, hold);
+  await cluster.pass();
+  holders.push(hold());
+  const { prepareStackTrace, stackTraceLimit } = Error;
+  const set = t.mock.method(Reflect, 'set');
+  await cluster.pass(AWAITER_CHECK_MS);
+  const limits = set.mock.calls.filter((call) => call.arguments[1] === 'stackTraceLimit');
+  assert.deepEqual(
+    limits.map((call) => call.arguments[2]),
+    [Number.POSITIVE_INFINITY, stackTraceLimit],
+  );
+  assert.equal(Error.prepareStackTrace, prepareStackTrace);
+  await Promise.all([...holders, cluster.pass(10_000)]);
+});
