@@ -133,3 +133,17 @@ test('an update does not touch the key of a successor', async (t) => {
   cluster.write('k', 'successor');
   assert.deepEqual([await task.update('draining'), cluster.values('k')], [false, ['successor']]);
 });
+
+test('an update that waits for the next attempt resolves false when the task stops', async (t) => {
+  const { cluster, start } = registrations(t);
+  const task = start();
+  await task.ready;
+  cluster.fail(/txn/, refusal('noLeader'), 1);
+  await task.update('busy');
+  const outcomes: boolean[] = [];
+  void task.update('draining').then((isStored) => outcomes.push(isStored));
+  await cluster.pass();
+  await task.stop();
+  await cluster.pass();
+  assert.deepEqual([outcomes, cluster.values('k')], [[false], []]);
+});
