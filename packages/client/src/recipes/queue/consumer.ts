@@ -125,9 +125,10 @@ class Consumer<T> {
       const delivery = await this.#take(turn, stopping, draining);
       if (delivery === undefined) return;
       if (delivery.deliveries !== this.#maxDeliveries) turn?.share();
-      // Such a job may never end, or may wait for another job of this queue.
-      if (turn !== undefined && this.#options.jobTimeoutMs === undefined)
-        timer = setTimeout(turn.end, SLOW_HANDLER_MS);
+      // A job may never end, or may wait for another job of this queue, which must then start before it times out.
+      const { jobTimeoutMs } = this.#options;
+      if (turn !== undefined)
+        timer = setTimeout(turn.end, jobTimeoutMs === undefined ? SLOW_HANDLER_MS : jobTimeoutMs / 2);
       await this.#handle(delivery, stopping);
     } finally {
       clearTimeout(timer);

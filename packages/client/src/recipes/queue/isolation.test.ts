@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { keepAliveTimers, sleep } from '@quorate/base';
-import { abortable } from '../../common/abort.ts';
+import { abortable, aborted } from '../../common/abort.ts';
 import { SLOW_HANDLER_MS } from '../../common/limits.ts';
 import { setUp } from '../../testing/memory-cluster.ts';
 import type { ConsumeOptions } from './consumer.ts';
@@ -15,6 +15,7 @@ function workers(t: TestContext) {
   return {
     cluster,
     queue,
+    onError,
     reports,
     /** Pushes a job, as consumers leave it that have crashed during that many deliveries. */
     async push(value: string, crashes = 0): Promise<void> {
@@ -88,12 +89,13 @@ test('first deliveries and the retries of failed jobs run together, even if they
   }
 });
 
-test('a job without a timeout holds up the others for a limited time', async (t) => {
+test('a job holds up the others for a limited time', async (t) => {
   const { cluster, push, consume, startedIn } = workers(t);
   const longMs = 3 * SLOW_HANDLER_MS;
   for (const [jobTimeoutMs, waitMs] of [
     [undefined, SLOW_HANDLER_MS],
     [2 * longMs, longMs],
+    [1.5 * longMs, 0.75 * longMs],
   ] as const) {
     const startMs = cluster.clock.nowMs();
     await push(`a:${longMs}`);
@@ -131,4 +133,20 @@ test('the idle rounds of a consumer do not each try to claim a last delivery', a
   assert.equal(await startedIn(1000), 'last@1000');
   const claims = cluster.requests.filter((request) => request.includes('claims/')).length;
   assert.ok(claims <= 3, `${claims} attempts`);
+});
+
+test('a last delivery that waits for another job of its queue does not time out', async (t) => {
+  const { cluster, queue, push, reports, onError } = workers(t);
+  await push('parent', 1);
+  const child = new AbortController();
+  await using _task = queue.consume(
+    async ({ value }) => {
+      if (value === 'child') return child.abort();
+      await queue.push('child');
+      await aborted(child.signal);
+    },
+    { concurrency: 2, maxDeliveries: 2, jobTimeoutMs: 3000, onError },
+  );
+  await cluster.pass(4000);
+  assert.deepEqual([cluster.values('q/jobs/'), cluster.values('q/dead/'), reports()], [[], [], '']);
 });
