@@ -158,6 +158,13 @@ export class Maintainer {
     }
   }
 
+  /** Compacts, and then hashes and defragments every member. */
+  async visitAll(): Promise<void> {
+    for (const member of this.#cluster.members)
+      for (const kind of ['compact', 'hashKv', 'defragment'] as const)
+        await this.#attempt(kind, member, () => this.#do(kind, member));
+  }
+
   /** Members that are down or cut off refuse; what they answer otherwise is judged. */
   async #attempt(kind: Kind, member: RobustMember, act: () => Promise<void>): Promise<void> {
     const world = this.#world;

@@ -54,7 +54,7 @@ export interface RunOptions {
   readonly faults?: readonly FaultKind[];
   readonly times?: FaultTimes;
   readonly network?: 'auto' | 'namespaces' | 'loopback';
-  /** Whether each Quorate member runs a build with small limits of its own. */
+  /** Whether each Quorate member runs a build with small limits of its own. Snapshots and defragmentations then precede the run. */
   readonly smallLimits?: boolean;
   readonly v3Clients?: number;
   readonly v2Clients?: number;
@@ -161,6 +161,7 @@ class Run {
   readonly #durationMs: number;
   readonly #signal: AbortSignal | undefined;
   readonly #hasV2: boolean;
+  readonly #hasSmallLimits: boolean;
   readonly #v2Log: V2Log;
   readonly #followers: readonly Follower[];
   readonly #waiters: readonly V2Waiter[];
@@ -183,6 +184,7 @@ class Run {
     this.#snapshots = snapshots;
     this.#durationMs = options.durationMs;
     this.#signal = options.signal;
+    this.#hasSmallLimits = options.smallLimits === true;
     const { members } = cluster;
     const numbers = (count: number): number[] => Array.from({ length: count }, (_, at) => at);
     this.#hasV2 = !options.kinds.includes('newer-go');
@@ -214,7 +216,9 @@ class Run {
     }, TICK_MS);
     try {
       const load = [...this.#v3, ...this.#v2].map((client) => this.#watched(client.run()));
-      if (this.#durationMs >= LONG_RUN_MS) await this.#watched(this.#faults.once('snapshots', LONG_RUN_MS));
+      if (this.#durationMs >= LONG_RUN_MS || this.#hasSmallLimits)
+        await this.#watched(this.#faults.once('snapshots', LONG_RUN_MS));
+      if (this.#hasSmallLimits) await this.#maintainers[0]?.visitAll();
       load.push(...this.#maintainers.map((maintainer) => this.#watched(maintainer.run())));
       const troubled = this.#watched(this.#faults.run());
       const untilMs = performance.now() + this.#durationMs;

@@ -84,7 +84,7 @@ function follow(world: World, node: SimNode, request: V2Call, response: SimRespo
       events[0]?.['errorCode'] === INDEX_CLEARED
     )
       return;
-    model.afterApply(node, () => {
+    model.afterApply({ member }, () => {
       const due = v2Events(model.replay.states[appliedIndex]!.v2, request, indexOf(response));
       const problem = difference(isOpen ? due : due.slice(0, events.length), events);
       world.count('v2 watches judged by the model');

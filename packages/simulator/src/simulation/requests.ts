@@ -98,6 +98,7 @@ export function watch(key: string, end: string, startRevision: number): WatchReq
     rangeEnd: bytes(end),
     startRevision,
     prevKv: true,
+    fragment: true,
   });
   return WatchRequest.create({ createRequest });
 }

@@ -26,6 +26,8 @@ export class Watcher {
   /** They come first on each stream, so the ID of the judged watch is their number. */
   readonly #idleWatches: number;
   #stream: { readonly node: SimNode; readonly call: OpenCall<WatchRequest> } | undefined;
+  /** The events of a response whose last fragment has not arrived. */
+  #fragments: Event[] = [];
   #streamToken: string | undefined;
 
   constructor(world: World, number: number) {
@@ -103,11 +105,12 @@ export class Watcher {
   #close(): void {
     this.#stream?.call.cancel();
     this.#stream = undefined;
+    this.#fragments = [];
   }
 
   #take(
     node: SimNode,
-    { header, watchId, created, canceled, cancelReason, compactRevision, events }: WatchResponse,
+    { header, watchId, created, canceled, cancelReason, compactRevision, fragment, events }: WatchResponse,
   ): void {
     const { judge } = this;
     const revision = header?.revision ?? 0;
@@ -120,7 +123,8 @@ export class Watcher {
       else if (LOGIN_ERRORS.some(({ message }) => cancelReason.endsWith(message))) this.#logIn(node);
     } else if (created) this.#world.count('watch begun');
     else if (events.length > 0) {
-      judge.take(events.map(seen), revision);
+      this.#fragments.push(...events);
+      if (!fragment) judge.take(this.#fragments.splice(0).map(seen), revision);
       if (this.#draw.chance(0.05)) this.#stream?.call.stall();
     } else {
       judge.progress(revision);

@@ -80,7 +80,7 @@ export class ModelChecker {
   }
 
   /** A member responds in the middle of an entry, so `judge` runs once the model has applied that too. It gets the entry's index. */
-  afterApply({ member }: SimNode, judge: (index: number) => void): void {
+  afterApply({ member }: Pick<SimNode, 'member'>, judge: (index: number) => void): void {
     const index = this.replay.indexOf(Math.max(member!.appliedIndex(), member!.kv.consistentIndex));
     this.#waiting.push({ index, revision: member!.revision(), judge: () => judge(index) });
   }
