@@ -156,7 +156,7 @@ export interface RunSettings {
   readonly turnMs: number;
   /** Whether the backend often takes only a part of a compaction's batch, as LMDB's does. */
   readonly partialRemovals: boolean;
-  /** Watches of an unused key that the first watcher keeps on its stream. */
+  /** Watches of an unused key that each of the first two watchers keeps on its stream. */
   readonly idleWatches: number;
   /** The prefix quota on the keys that floods write; 0: none. */
   readonly prefixQuotaKeys: number;
@@ -302,7 +302,7 @@ function drawThresholds(seed: number): Pick<SimSettings, keyof typeof FULL_SIZE>
   return {
     turnMs: draw.pick([TURN_MS, 0.5]),
     partialRemovals: draw.chance(0.7),
-    idleWatches: draw.pick([0, 3, 150]),
+    idleWatches: draw.pick([0, 100, 100]),
     smallLimits: drawLimits(seed, SIMULATED_LIMITS, draw.pick([0.05, 0.2, 0.5, 0.8])),
   };
 }

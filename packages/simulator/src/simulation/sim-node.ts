@@ -1,7 +1,7 @@
 // One simulated machine: disk, clock, backend, and the process on it, which may be down. Crashes come in two kinds: the
 // power goes (what was not synced is lost or torn) or the process ends (what it wrote is in the page cache).
 
-import { assert, coverageMark, type FatalError } from '@quorate/base';
+import { assert, type Clock, coverageMark, type FatalError } from '@quorate/base';
 import type {
   ClusterInquirer,
   Member,
@@ -275,10 +275,18 @@ export class SimNode {
       },
     };
     const open = (previous: RunningInstance | undefined): void => {
-      RunningInstance.open({ ...shared, config }, events, previous).then(
+      let opened: Member | undefined;
+      const isSlow = (): boolean => settings.idleWatches > 0 && opened?.isReplaced === true;
+      const parts = {
+        ...shared,
+        config,
+        platform: { ...platform, clock: withSlowTurns(this.clock, isSlow) },
+      };
+      RunningInstance.open(parts, events, previous).then(
         (instance) => {
           if (!current()) return;
           const { member } = instance;
+          opened = member;
           instance.serve(events.signal).catch(events.onFatal);
           this.instance = instance;
           this.member = member;
@@ -471,6 +479,18 @@ export class SimNode {
     };
     return { debug() {}, info: line('info'), warn: line('warn'), error: line('error') };
   }
+}
+
+const SLOW_TURN_MS = 50;
+
+/** Work takes no virtual time, so what a replaced instance leaves to later turns would otherwise end long before its successor serves. */
+function withSlowTurns(clock: SimClock, isSlow: () => boolean): Clock {
+  return {
+    nowMs: () => clock.nowMs(),
+    wallMs: () => clock.wallMs(),
+    setTimer: (delayMs, fn) => clock.setTimer(delayMs, fn),
+    defer: (fn) => void (isSlow() ? clock.setTimer(SLOW_TURN_MS, fn) : clock.defer(fn)),
+  };
 }
 
 /** LMDB's backend takes as many removals as fit its commit and its disk, which it measures in the background. */

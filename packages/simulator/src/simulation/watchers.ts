@@ -33,7 +33,7 @@ export class Watcher {
   constructor(world: World, number: number) {
     this.#world = world;
     this.#draw = new Draw(world.seed, 'watcher', number);
-    this.#idleWatches = number === 0 ? world.settings.idleWatches : 0;
+    this.#idleWatches = number < 2 ? world.settings.idleWatches : 0;
     const one = `e0000/k${this.#draw.whole(0, world.settings.keys - 1)}`;
     const [start, end] = this.#draw.pick<[string, string]>([
       ['e', 'f'],
