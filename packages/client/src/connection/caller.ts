@@ -26,7 +26,7 @@ import { classify } from './error-table.ts';
 import { hasCode, withNoSpaceAdvice } from './errors.ts';
 import { type RequestTrace, traceRequest } from './events.ts';
 import { IdleCheck } from './idle-check.ts';
-import { isReadOnly } from './methods.ts';
+import { asksForValues, isReadOnly } from './methods.ts';
 import {
   asNotApplied,
   awaitingRotation,
@@ -295,7 +295,10 @@ export class Caller {
           return method.response.decode(response);
         } catch (error) {
           if (!(error instanceof GrpcError)) throw error;
-          mayBeApplied ||= !readOnly && !isRejection(error, bytes.length) && !isUnprocessed(error);
+          if (!readOnly && !isUnprocessed(error)) {
+            const returnsValues = asksForValues(request as object);
+            mayBeApplied ||= !isRejection(error, { bytes: bytes.length, returnsValues });
+          }
           const isTurnedAway = dedicated === undefined && needsAnotherChannel(error);
           const retry = { ...settings, repeatable: repeatable || isTurnedAway, mayMove };
           if (!this.#mayRetry(error, attempt, retry, route)) throw error;

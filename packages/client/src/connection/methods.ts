@@ -1,5 +1,5 @@
 /** What the client must know about each unary RPC, one row each. The compiler rejects an RPC without a row. */
-import { AlarmAction, type MethodInfo, services, type TxnRequest } from '@quorate/proto';
+import { AlarmAction, type MethodInfo, type PutRequest, services, type TxnRequest } from '@quorate/proto';
 
 interface Row<Request> {
   /** The request changes nothing, so it is safe to retry, and its failure never has an unknown outcome. */
@@ -80,5 +80,17 @@ export function isReadOnly<Request, Response>(
 function onlyReads(txn: TxnRequest): boolean {
   return [...txn.success, ...txn.failure].every(
     (op) => op.requestRange !== undefined || (op.requestTxn !== undefined && onlyReads(op.requestTxn)),
+  );
+}
+
+/** Whether the response to a write can contain stored values. */
+export function asksForValues({ prevKv, success, failure }: Partial<PutRequest & TxnRequest>): boolean {
+  return (
+    prevKv === true ||
+    [...(success ?? []), ...(failure ?? [])].some(
+      (op) =>
+        op.requestRange !== undefined ||
+        asksForValues(op.requestPut ?? op.requestDeleteRange ?? op.requestTxn ?? {}),
+    )
   );
 }

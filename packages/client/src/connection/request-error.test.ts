@@ -60,6 +60,22 @@ test('a size limit proves a rejection only if the request exceeds it', async (t)
   await assert.rejects(etcd.kv.put('a', '1', { prevKv: true }), OutcomeUnknownError);
 });
 
+test('a large write that returns values is rejected only if the reported size is its own', async (t) => {
+  const [member, etcd] = await start(t);
+  const tooLarge = (bytes: number): EtcdError =>
+    new EtcdError(GrpcCode.ResourceExhausted, `grpc: received message larger than max (${bytes} vs. 1000)`);
+  const value = 'v'.repeat(2000);
+  member.lostAnswers.push(tooLarge(3043));
+  await assert.rejects(etcd.kv.put('a', value, { prevKv: true }), OutcomeUnknownError);
+  member.failures.push(tooLarge(3043));
+  await assert.rejects(etcd.txn().put('a', value).get('b').commit(), OutcomeUnknownError);
+  member.failures.push(tooLarge(2008));
+  await assert.rejects(etcd.kv.put('a', value, { prevKv: true }), NotAppliedError);
+  // A proxy with a namespace makes the request longer.
+  member.failures.push(tooLarge(2020));
+  await assert.rejects(etcd.txn().put('a', value).commit(), NotAppliedError);
+});
+
 test('a login that is interrupted by a failover is repeated', async (t) => {
   const [member, etcd] = await start(t, { username: 'root', password: 'pw' });
   member.tokens = new Set();

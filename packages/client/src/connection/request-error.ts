@@ -72,16 +72,22 @@ export function isSentElsewhere(status: GrpcError): boolean {
   return status.code === GrpcCode.Unavailable && classify(status).kind === 'sentElsewhere';
 }
 
-/**
- * Whether the status proves that the server did not apply the request.
- * @param requestBytes the size of the request, if it is known
- */
-export function isRejection(status: GrpcError, requestBytes: number = Number.POSITIVE_INFINITY): boolean {
-  const sizeLimit = /^grpc: received message larger than max \(\d+ vs\. (\d+)\)/.exec(status.message)?.[1];
+/** What distinguishes a request that is too large from a response that is. */
+interface SentRequest {
+  readonly bytes: number;
+  readonly returnsValues: boolean;
+}
+
+/** Whether the status proves that the server did not apply the request. */
+export function isRejection(status: GrpcError, request?: SentRequest): boolean {
+  const sizes = /^grpc: received message larger than max \((\d+) vs\. (\d+)\)/.exec(status.message);
+  if (sizes === null) return isSentElsewhere(status) || classify(status).isRejection;
+  const [size, limit] = [Number(sizes[1]), Number(sizes[2])];
   // The limits of the client and of a gRPC proxy apply to the response, which comes after the write.
-  if (sizeLimit !== undefined)
-    return Number(sizeLimit) !== MAX_RECEIVE_BYTES && requestBytes > Number(sizeLimit);
-  return isSentElsewhere(status) || classify(status).isRejection;
+  if (limit === MAX_RECEIVE_BYTES) return false;
+  if (request === undefined) return true;
+  // A proxy's namespace lengthens a request, so the size must match only if the response can be large too.
+  return request.returnsValues ? size === request.bytes : request.bytes > limit;
 }
 
 /** Set by the client. It is in the metadata because that survives each reclassification of an error. */
