@@ -7,6 +7,7 @@
 // - data is durable after `dataSync` of its file *and* `syncDirectory` of the directories that name it;
 // - an error is always a DiskError; a failed write may have written any part of its bytes.
 import { win32 } from 'node:path';
+import { isError } from './is-error.ts';
 
 /** A failed disk operation. `code` is the system's (`ENOENT`, `ENOSPC`, `EIO`, ...), or `ELOCKED`. */
 export class DiskError extends Error {
@@ -41,7 +42,7 @@ export function lockedError(directory: string, who: string): DiskError {
 /** Whether the disk failed a read, or such a failure caused the error. */
 export function isBadSector(error: unknown): error is Error {
   if (error instanceof DiskError) return error.code === 'EIO' && error.operation === 'read';
-  return error instanceof Error && isBadSector(error.cause);
+  return isError(error) && isBadSector(error.cause);
 }
 
 /** Completion of an asynchronous operation: undefined on success. */

@@ -1,6 +1,6 @@
 // Confines a bug to the request that ran into it: the request fails with INTERNAL, and the member keeps serving.
 // Apply and Raft never come here, because a member whose replicated state is in doubt must crash.
-import { AssertionError, EtcdError, FatalError, GrpcCode } from '@quorate/base';
+import { AssertionError, EtcdError, FatalError, GrpcCode, isError } from '@quorate/base';
 import type { Logger } from './logger.ts';
 
 /** The text omits the cause, which may quote data that the caller must not see. */
@@ -23,7 +23,7 @@ export class InternalErrors {
     if (thrown instanceof EtcdError) return thrown;
     if (thrown instanceof FatalError) throw thrown;
     this.count++;
-    const error = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
+    const error = isError(thrown) ? (thrown.stack ?? thrown.message) : String(thrown);
     this.#logger.error('a request failed with an internal error; please report this bug', { method, error });
     return internalError;
   }

@@ -1,5 +1,5 @@
 // A member inside an application. It installs no signal handlers, sets no V8 flags and never exits the process.
-import { inCallerContext } from '@quorate/base';
+import { inCallerContext, isError } from '@quorate/base';
 import type { EtcdClient } from '@quorate/client';
 import { nameNodeFlagIn, pinningDirectory } from '@quorate/host';
 import { isWriterThreadInstalled } from '@quorate/storage';
@@ -99,7 +99,7 @@ async function run(
   const stopped = Promise.allSettled([closed]).then(async () => {
     const failure = await ending;
     // Until it is formatted, a stack trace refers to the objects in its frames, and so to the whole member.
-    for (let error: unknown = failure; error instanceof Error; error = error.cause) void error.stack;
+    for (let error: unknown = failure; isError(error); error = error.cause) void error.stack;
     if (failure !== undefined) throw nameOptionsIn(failure, options.flags);
   });
   const stop = (): Promise<void> => {

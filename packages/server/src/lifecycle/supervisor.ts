@@ -1,6 +1,6 @@
 // The one owner of a server's life: it asks its route for a place, runs the member, restarts it on a new store, and heals or
 // halts when it fails. It does no I/O of its own, so the simulator runs it unchanged. See DESIGN.md.
-import { assert, type FatalError } from '@quorate/base';
+import { assert, type FatalError, isError } from '@quorate/base';
 import { MAX_ATTEMPTS } from './limits.ts';
 import type { Attempt, Host, Instance, Learner, Route, StartSettings } from './route.ts';
 import type { LifecycleState } from './state.ts';
@@ -240,4 +240,4 @@ export class Supervisor<I extends Instance> {
 
 const SERVING = 'the member serves clients';
 
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const messageOf = (error: unknown): string => (isError(error) ? error.message : String(error));

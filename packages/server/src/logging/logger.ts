@@ -1,7 +1,7 @@
 // Structured logs with etcd's field names: one JSON object a line (level, ts, caller, msg, fields), or, for
 // people, one coloured line.
 import { closeSync, fstatSync, openSync, writeSync } from 'node:fs';
-import { FatalError } from '@quorate/base';
+import { FatalError, isError } from '@quorate/base';
 import type { SpinOrder } from '@quorate/host';
 import { recordIfBug } from './bug-log.ts';
 import { LineFile } from './line-file.ts';
@@ -54,7 +54,7 @@ export interface LogOptions {
 function toJson(value: unknown): string {
   return JSON.stringify(value, (_key, item: unknown) => {
     if (typeof item === 'bigint') return item.toString(16);
-    return item instanceof Error ? item.message : item;
+    return isError(item) ? item.message : item;
   });
 }
 

@@ -1,6 +1,6 @@
 // The three ways in which a member halts: a graceful stop, a fatal error, and a restart from a received snapshot.
 
-import { AssertionError, type Clock, FatalError, sleep } from '@quorate/base';
+import { AssertionError, type Clock, FatalError, isError, sleep } from '@quorate/base';
 import type { Backend, MvccStore, Wal } from '@quorate/storage';
 import { diagnosisOf } from '../contracts/healing.ts';
 import type { Logger } from '../contracts/logger.ts';
@@ -70,7 +70,7 @@ export class Shutdown {
     const error =
       cause instanceof FatalError
         ? cause
-        : new FatalError(cause instanceof Error ? cause.message : String(cause), { cause });
+        : new FatalError(isError(cause) ? cause.message : String(cause), { cause });
     lifecycle.failed(error);
     driver.stop();
     lessor.demote();

@@ -1,5 +1,5 @@
 // /v2/members: the list, the leader, and changes of the membership.
-import { type EtcdError, errors, FatalError, hex64, parseHex64 } from '@quorate/base';
+import { type EtcdError, errors, FatalError, hex64, isError, parseHex64 } from '@quorate/base';
 import { jsonString } from '@quorate/v2store';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { ApplyResult, ResultSink } from '../../contracts/member-api.ts';
@@ -96,7 +96,7 @@ export class MembersApi {
       if (body === undefined) throw new FatalError('http: request body too large');
       urls = parseMemberUrls(readPeerUrls(body));
     } catch (error) {
-      this.#send(response, 400, error instanceof Error ? error.message : String(error));
+      this.#send(response, 400, isError(error) ? error.message : String(error));
       return;
     }
     call.target = { peer_urls: urls.join() };

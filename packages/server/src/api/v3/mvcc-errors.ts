@@ -1,5 +1,5 @@
 // Maps storage errors to request errors.
-import { AssertionError, EtcdError, errors, FatalError, GrpcCode } from '@quorate/base';
+import { AssertionError, EtcdError, errors, FatalError, GrpcCode, isError } from '@quorate/base';
 import { withNamedPaths } from '@quorate/host';
 import { MvccError, MvccErrorKind, StoreDamageError } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
@@ -35,7 +35,7 @@ export function failureOf(thrown: unknown, method: string, logger: Logger): Etcd
   if (thrown instanceof EtcdError || thrown instanceof MvccError || thrown instanceof StoreDamageError)
     return refusalOf(thrown);
   if (thrown instanceof AssertionError || thrown instanceof FatalError) throw thrown;
-  const error = thrown instanceof Error ? thrown.message : String(thrown);
+  const error = isError(thrown) ? thrown.message : String(thrown);
   logger.warn('failed to serve a request', { method, error });
   return new EtcdError(GrpcCode.Unknown, withNamedPaths(error));
 }

@@ -1,6 +1,6 @@
 // An inbound stream: this member dials, and reads the peer's messages from the response. It redials when the stream
 // ends.
-import { Backoff, type Clock, hex64, type Timer } from '@quorate/base';
+import { Backoff, type Clock, hex64, isError, type Timer } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
 import type { Message } from '@quorate/raft';
 import type { Logger } from '../../contracts/logger.ts';
@@ -148,7 +148,7 @@ export class StreamReader {
       frames.push(bytes);
     } catch (error) {
       // After a malformed frame, the rest of the stream cannot be trusted. Any other error is a local bug.
-      if (!(error instanceof DecodeError || error instanceof RangeError)) throw error;
+      if (!(error instanceof DecodeError || (isError(error) && error.name === 'RangeError'))) throw error;
       call.destroy(error);
     }
   }

@@ -1,5 +1,5 @@
 // Both sides of etcd's `GET /members/hashkv`, which has a JSON body.
-import { errors, hex64 } from '@quorate/base';
+import { errors, hex64, isError } from '@quorate/base';
 import {
   compareHistories,
   type History,
@@ -124,7 +124,7 @@ export async function answerHash(
     if (error instanceof MvccError && error.kind === MvccErrorKind.futureRevision) {
       return { status: 400, body: FUTURE_REVISION };
     }
-    return { status: 500, body: error instanceof Error ? error.message : String(error) };
+    return { status: 500, body: isError(error) ? error.message : String(error) };
   }
 }
 
@@ -188,7 +188,7 @@ export function createHashAsker(client: PeerHttpClient): AskHash {
       try {
         return await fetchHash(client, url, request);
       } catch (thrown) {
-        error = thrown instanceof Error ? thrown.message : String(thrown);
+        error = isError(thrown) ? thrown.message : String(thrown);
       }
     }
     return { kind: 'failed', error };

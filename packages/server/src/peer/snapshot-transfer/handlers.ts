@@ -1,5 +1,5 @@
 // Serves `/raft/snapshot`: POST receives a snapshot, GET downloads one, and OPTIONS lists the accepted formats.
-import { errors, parseHex64 } from '@quorate/base';
+import { errors, isError, parseHex64 } from '@quorate/base';
 import { deliveredBytes } from '@quorate/host';
 import { DecodeError } from '@quorate/proto';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
@@ -37,7 +37,7 @@ export function serveSnapshot(parts: PeerPortParts, request: HttpRequest, respon
       if (!isRejected) noContent(response);
     },
     (error: unknown) => {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = isError(error) ? error.message : String(error);
       logger.warn('failed to save incoming database snapshot', { error: reason });
       request.resume();
       fail(response, error instanceof DecodeError ? 400 : 500, `failed to save KV snapshot (${reason})`);

@@ -1,7 +1,7 @@
 // Sends a snapshot to a lagging follower: the v2 store inside the MsgSnap, then the key-value store as a bbolt file, or
 // as pages if the follower accepts them. Both are the current state, not the older snapshot that Raft chose.
 import type { ClientRequest } from 'node:http';
-import { backoffMs, type Clock, hex64, systemClock, type Timer } from '@quorate/base';
+import { backoffMs, type Clock, hex64, isError, systemClock, type Timer } from '@quorate/base';
 import { deliveredBytes, writeProgress } from '@quorate/host';
 import type { Message, Snapshot } from '@quorate/raft';
 import type { Logger } from '../../contracts/logger.ts';
@@ -91,7 +91,7 @@ export class SnapshotSender {
         counters.snapshotsSending--;
         counters.snapshotSendFailures++;
         if (this.#stopped) return;
-        const reason = error instanceof Error ? error.message : String(error);
+        const reason = isError(error) ? error.message : String(error);
         logger.warn('failed to send database snapshot', { 'remote-peer-id': hex64(peer.id), error: reason });
         receiver.reportUnreachable(peer.id);
         this.#reportFailure(peer);
