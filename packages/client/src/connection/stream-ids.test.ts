@@ -64,6 +64,14 @@ const respond = (stream: ServerHttp2Stream) => {
 const SERVERS: [string, (stream: ServerHttp2Stream) => void, string][] = [
   // HAProxy also refuses a stream whose request a member has applied.
   ['refuses its stream', (stream) => stream.close(constants.NGHTTP2_REFUSED_STREAM), 'OutcomeUnknownError'],
+  [
+    'drains as a load balancer does, and then refuses its stream',
+    (stream) => {
+      stream.session?.goaway(0, stream.id);
+      stream.session?.ping(() => stream.close(constants.NGHTTP2_REFUSED_STREAM));
+    },
+    'OutcomeUnknownError',
+  ],
   ['excludes it in GOAWAY', (stream) => stream.session?.goaway(0, 1), 'applied'],
   ['includes it in GOAWAY', (stream) => stream.session?.destroy(), 'OutcomeUnknownError'],
   ['never responds', () => {}, 'OutcomeUnknownError'],
