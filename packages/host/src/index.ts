@@ -5,6 +5,7 @@ export { measureSpace } from './disk/disk-space.ts';
 export * from './disk/durable-file.ts';
 export * from './disk/file-probes.ts';
 export * from './disk/held-directory.ts';
+export { makeDirectories } from './disk/make-directories.ts';
 export { moveDirectory, renameOrLinkDirectory } from './disk/move-directory.ts';
 export * from './disk/pinned-path.ts';
 export { realPath } from './disk/real-path.ts';

@@ -1,7 +1,8 @@
 // The self-signed certificates of --auto-tls and --peer-auto-tls, kept on disk so that they survive a restart.
+
 import { createPrivateKey, type KeyObject } from 'node:crypto';
-import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { makeDirectories } from '@quorate/host';
 import { TlsError } from './errors.ts';
 import { earliestExpiry, readKeyPair } from './files.ts';
 import { generateKey, issueCertificate, writePem } from './issue.ts';
@@ -51,7 +52,7 @@ export async function selfSignedFiles(
         usages,
         hosts,
       });
-      mkdirSync(directory, { recursive: true, mode: 0o700 });
+      makeDirectories(directory);
       if (oldKey === undefined) writePem(keyFile, key);
       writePem(certFile, cert);
     } catch (cause) {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, realpathSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { testDirectory } from '@quorate/base/testing';
-import { nodeDisk } from '@quorate/host';
-import { dataPaths, makeDataDirs } from './data-dir.ts';
+import { holdDirectory, nodeDisk } from '@quorate/host';
+import { dataPaths, hasSeparateWal, makeDataDirs } from './data-dir.ts';
 
 for (const part of ['dataDir', 'memberDir', 'snapDir'] as const) {
   test(`a link whose target is missing is refused with advice: ${part}`, () => {
@@ -16,3 +16,12 @@ for (const part of ['dataDir', 'memberDir', 'snapDir'] as const) {
     assert.equal(existsSync(target), false);
   });
 }
+
+test('the usual WAL directory is not separate when only one path leads through a descriptor', (t) => {
+  const directory = realpathSync(testDirectory(t));
+  const held = holdDirectory(directory);
+  if (held !== undefined) t.after(held.release);
+  const isSeparate = (walDir: string) =>
+    hasSeparateWal(dataPaths(`${held?.path ?? directory}/data`, `${directory}/${walDir}`));
+  assert.deepEqual([isSeparate('data/member/wal'), isSeparate('wal')], [false, true]);
+});

@@ -9,6 +9,7 @@ import {
   makeDirectoryDurable,
   parentPath,
 } from '@quorate/base';
+import { namedPath } from '@quorate/host';
 import { Wal } from '@quorate/storage';
 
 export interface DataPaths {
@@ -36,7 +37,7 @@ export function dataPaths(dataDir: string, walDir: string | undefined): DataPath
 }
 
 export function hasSeparateWal({ memberDir, walDir }: DataPaths): boolean {
-  return walDir !== joinPath(memberDir, 'wal');
+  return namedPath(walDir) !== namedPath(joinPath(memberDir, 'wal'));
 }
 
 /** Whether there is anything to restart from. Only a start can tell whether it is usable. Side files alone are not data. */

@@ -2,10 +2,10 @@
 // The main thread, the writer thread and readers elsewhere each open the same directory; within a process they share
 // one memory map.
 
-import { closeSync, existsSync, fchmodSync, fstatSync, mkdirSync, openSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { closeSync, existsSync, fchmodSync, fstatSync, openSync } from 'node:fs';
+import { join } from 'node:path';
 import { type Allocator, copyBytes, crc32c } from '@quorate/base';
-import { requireParking } from '@quorate/host';
+import { makeDirectories, requireParking } from '@quorate/host';
 import { PageError } from '../pages/errors.ts';
 import { readNewestMeta } from '../pages/packer.ts';
 import type { ChecksumChain } from './checksum-chain.ts';
@@ -398,16 +398,5 @@ export class LmdbEnvironment {
   close(): Promise<void> {
     if (this.isOpen) release(this.openFile.descriptor);
     return closeLmdb(this.root);
-  }
-}
-
-/** With `recursive`, Node.js loops forever if the path starts at a deleted directory, through a descriptor or as a relative path. */
-function makeDirectories(directory: string): void {
-  if (existsSync(directory)) return;
-  if (dirname(directory) !== directory) makeDirectories(dirname(directory));
-  try {
-    mkdirSync(directory, { mode: 0o700 });
-  } catch (error) {
-    if (!existsSync(directory)) throw error;
   }
 }
