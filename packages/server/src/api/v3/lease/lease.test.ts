@@ -102,6 +102,15 @@ test('pending renewals are repeated after a snapshot, although their token has e
   );
 });
 
+test('a flood that was paused before a snapshot is paused again after it', async (t) => {
+  const { open, replace } = await setUp(t);
+  const stream = open(3 * maxPendingKeepAlives);
+  await replace();
+  // As the client gate does, once the next handler has the stream.
+  stream.resume();
+  assert.equal(stream.paused, true);
+});
+
 test('a grant records its owner', async (t) => {
   const { member, router } = await setUp(t);
   const { mock } = t.mock.method(member.lease, 'setOwner');

@@ -293,9 +293,10 @@ class KeepAliveStream implements LeaderBound {
     this.#renewals ??= { waiting: [], started: [] };
     this.#waiting.push({ id: request.ID, arrivedMs: this.#context.options.clock.nowMs() });
     const load = Math.max(this.#waiting.length + this.#started.length, ++this.#unpausedRequests);
-    if (load >= maxPendingKeepAlives && this.#reading === 'on') {
+    if (load >= maxPendingKeepAlives) {
       this.#unpausedRequests = 0;
-      this.#reading = 'paused';
+      if (this.#reading === 'on') this.#reading = 'paused';
+      // Even if it was paused before, because the client gate resumes a stream that `#takeOver` has paused.
       this.#stream.pause();
     }
     this.#next();
