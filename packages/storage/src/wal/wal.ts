@@ -251,9 +251,14 @@ export class Wal {
         end.offset,
         this.#keepsErased ? this.#warn : undefined,
       );
-      // Likewise, the previous process may have been killed before it synced the directory entries.
-      this.#disk.syncDirectory(this.directory);
-      this.#disk.syncDirectory(parentPath(this.directory));
+      try {
+        // Likewise, the previous process may have been killed before it synced the directory entries.
+        this.#disk.syncDirectory(this.directory);
+        this.#disk.syncDirectory(parentPath(this.directory));
+      } catch (error) {
+        file.close();
+        throw error;
+      }
       this.#writer = new RecordWriter(end.crc);
       this.#tail = { file, segment, offset: end.offset };
       this.#metadata = contents.metadata;
