@@ -164,6 +164,46 @@ test('a web identity token is exchanged once, and again when the session ends', 
   await assert.rejects(withRole('arn:other'), /cannot assume the role arn:other at .*AccessDenied$/);
 });
 
+test('a session outlasts failed renewals until it expires, and a refusal by S3 does not end it', async (t) => {
+  const directory = scratch(t);
+  const tokenFile = join(directory, 'token');
+  writeFileSync(tokenFile, 'token');
+  let nowMs = Date.now();
+  const expiresAtMs = nowMs + 3_600_000;
+  t.mock.method(Date, 'now', () => nowMs);
+  let exchanges = 0;
+  const sts = await serve(t, (_, response) =>
+    ++exchanges > 1
+      ? refuse(response, 403, 'AccessDenied')
+      : response.end(
+          `<Credentials><AccessKeyId>id</AccessKeyId><SecretAccessKey>key</SecretAccessKey><SessionToken>session</SessionToken><Expiration>${new Date(expiresAtMs).toISOString()}</Expiration></Credentials>`,
+        ),
+  );
+  const endpoint = await serve(t, ({ url, headers }, response) =>
+    url?.endsWith('forbidden')
+      ? refuse(response, 403, 'AccessDenied')
+      : response.end(headers['x-amz-security-token']),
+  );
+  const environment = {
+    AWS_SHARED_CREDENTIALS_FILE: join(directory, 'absent'),
+    AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile,
+    AWS_ROLE_ARN: 'arn:role',
+    AWS_ENDPOINT_URL_STS: sts,
+  };
+  const store = storeAt(endpoint, { environment });
+  await assert.rejects(store.get('a/forbidden'), /AccessDenied/);
+  assert.deepEqual([String(await store.get('a/b')), exchanges], ['session', 1]);
+
+  // A second renewal begins only after the first has failed. An unhandled rejection would fail this test, as it would crash a member.
+  nowMs = expiresAtMs - 1;
+  for (let reads = 0; exchanges < 3; reads++) {
+    assert.ok(reads < 1000, 'the renewal is repeated');
+    assert.equal(String(await store.get('a/b')), 'session');
+  }
+  nowMs = expiresAtMs;
+  await assert.rejects(store.get('a/b'), /cannot assume the role/);
+});
+
 test('a listing follows its pages, and an incomplete one is an error', async (t) => {
   const page = (key: string, isTruncated: boolean, token = ''): string =>
     `<Key>${key}</Key><IsTruncated>${isTruncated}</IsTruncated><NextContinuationToken>${token}</NextContinuationToken></ListBucketResult>`;

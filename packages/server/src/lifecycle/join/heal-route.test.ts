@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { DiskError, FatalError } from '@quorate/base';
 import { combinations } from '@quorate/base/testing';
-import { type ClusterMember, foundCluster } from '@quorate/storage';
+import { type ClusterMember, computeClusterId, foundCluster } from '@quorate/storage';
 import { type MemberStanding, RelocatedData, UnusableData } from '../../contracts/healing.ts';
 import { hasData, makeDataDirs } from '../../datadir/data-dir.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
@@ -415,6 +415,27 @@ test('a member keeps asking whether it was removed until its attempt is over', a
     assert.deepEqual(
       [world.ending.signal.reason?.trouble, world.asked.length],
       ending === 'none' ? ['removed', 4] : [undefined, 2],
+    );
+  }
+});
+
+test('a survivor keeps its data beside a restored minority that has grown, and gives way to a restored majority', async (t) => {
+  for (const founders of [[2n], [2n, 3n]]) {
+    const world = setUp(t);
+    world.writeData();
+    await world.attempt();
+    world.peersRun({
+      members: [memberOf(2), memberOf(3)],
+      clusterId: computeClusterId(founders),
+      history: { ...historyOf(2, HISTORY), kind: 'restored' },
+    });
+    await world.pass(START_WATCH_INTERVAL_MS);
+    assert.deepEqual(
+      [
+        world.ending.signal.reason?.trouble,
+        /0\.2:2380 belongs to a restored minority/.test(world.state.reason),
+      ],
+      founders.length === 1 ? [undefined, true] : ['superseded', false],
     );
   }
 });

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { foundCluster } from '@quorate/storage';
 import { silentLogger } from '../../logging/logger.ts';
 import { createDiscovery } from '../../peer/discovery/discover.ts';
 import type { DnsResolver } from '../../peer/discovery/dns-srv.ts';
 import { hurriedClock } from '../../peer/discovery/testing/hurried-clock.ts';
+import { parseInitialCluster } from '../../state/membership/urls.ts';
 import { readSeeds } from './seeds.ts';
 
 const config = {
@@ -48,6 +50,25 @@ test('a member that --initial-cluster omits may only join, and a wrong entry is 
     }),
     { name: 'FatalError' },
   );
+});
+
+test('every spelling of its own address gives a founder the IDs that the other founders compute', async () => {
+  const spellings = ['http://127.0.0.1:2380', 'http://localhost:2380'];
+  for (const listed of spellings)
+    for (const advertised of spellings) {
+      const initialCluster = `me=${listed},b=http://127.0.0.2:2380`;
+      const seeds = await readSeeds({
+        ...config,
+        initialAdvertisePeerUrls: [advertised],
+        initialCluster,
+        discovery: { kind: 'none' },
+      });
+      assert.deepEqual(seeds, {
+        ownUrls: [listed],
+        others: [['http://127.0.0.2:2380']],
+        plan: foundCluster(parseInitialCluster(initialCluster), 'token', 'me'),
+      });
+    }
 });
 
 test('discovery without --self-heal waits for names too, and logs each', async () => {

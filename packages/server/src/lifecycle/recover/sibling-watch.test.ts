@@ -113,6 +113,20 @@ test('a survivor gives way only once it could record that', async (t) => {
   assert.deepEqual(own.failures, ['sibling']);
 });
 
+test('a survivor that cannot compare its data for another reason than the disk stops, and records nothing', async (t) => {
+  const own = setUp(t);
+  const error = new Error('the store is unreadable');
+  const reportFailure = t.mock.method(own.member, 'reportFailure');
+  t.mock.method(own.member.backend, 'get', () => assert.fail(error));
+  own.standings.set(2, sibling(11));
+  own.watch();
+  await own.pass(2 * SIBLING_WATCH_INTERVAL_MS);
+  assert.deepEqual(
+    [reportFailure.mock.calls.map((call) => call.arguments[0]), own.file('superseded').exists()],
+    [[error], false],
+  );
+});
+
 test('a first start waits for a worse survivor to decide, and is checked only once', async (t) => {
   const own = setUp(t);
   own.standings.set(2, {
