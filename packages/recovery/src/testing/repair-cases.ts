@@ -158,6 +158,11 @@ export const CASES: Record<string, Case> = {
     doubts: B_IN_DOUBT,
     leaves: 'acde xy 106',
   },
+  'the same, if its download fails for a local reason': {
+    ...LOST_B,
+    archive: { log: LOG.slice(0, 4), failure: { index: 3, error: new Error('no space left') } },
+    refusal: /no space left/,
+  },
   'a store that a backup replaces': {
     stored: [],
     purgedTo: 4,

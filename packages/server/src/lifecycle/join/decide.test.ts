@@ -263,6 +263,25 @@ test('a place that was added is taken, unless its member may have voted', () => 
   assert.equal(outcome(seeing(learner, silent, { isJoining: true })), 'join, replacing [5]');
 });
 
+test('a place that any peer lists is never removed, and is taken only once all of them list it', () => {
+  const place = { ...plan.local, id: 5n, name: '' };
+  const lists = {
+    added: [place],
+    'added again': [{ ...place, id: 6n }],
+    'not yet removed': named('a'),
+    'not yet added': [],
+  };
+  for (const [b, ofB] of Object.entries(lists))
+    for (const [c, ofC] of Object.entries(lists)) {
+      const [first, second] = [ofB, ofC].map((own) =>
+        member({ hasQuorum: undefined, members: [...named('b', 'c'), ...own] }),
+      );
+      const isListed = [b, c].some((list) => list.startsWith('added'));
+      const expected = !isListed ? /^join/ : b === c ? /^take place/ : /^wait.*do not agree/;
+      assert.match(outcome(seeing(first!, second!)), expected, `${b}, ${c}`);
+    }
+});
+
 test('a member that does not become ready learns from a quorum that it never will', () => {
   const verdict = (standing: Standing, memberId = plan.local.id): string | undefined => {
     const error = judgeStart({ memberId, clusterId: plan.clusterId, history: old, members: started }, [

@@ -69,7 +69,9 @@ test('only a failure that may pass is repeated, and a wrong port or a missing lo
 });
 
 test('a refused promotion goes to the leader, but never from TLS to plain text', async (t) => {
-  await setUp(t, [errors.permissionDenied]).client.promote(7n, [SECURE]);
+  const { client, calls } = setUp(t, [errors.permissionDenied]);
+  await client.promote(7n, [SECURE]);
+  assert.deepEqual(calls, Array(2).fill(['MemberPromote', { ID: 7n }]));
   await assert.rejects(setUp(t, [errors.permissionDenied]).client.promote(7n, [PLAIN]), /permission denied$/);
   await assert.rejects(setUp(t, [errors.learnerNotReady]).client.promote(7n, [SECURE]), NotYet);
 });
