@@ -174,6 +174,13 @@ robustness() {
   offline npm run --silent robustness -- --minutes 0.25 --members 3 --go 1 --newer-go
 }
 
+# Real members whose limits are small, for the code that the simulator does not run.
+small_limits() {
+  use_archive_runtime
+  offline npm run --silent conformance -- small-limits --requests 1000
+  offline npm run --silent robustness -- --minutes 0.25 --members 3 --features none --seed 1 --small-limits
+}
+
 more_robustness() {
   offline npm run --silent robustness -- --minutes 0.4 --members 3 --features pairs
   offline npm run --silent robustness -- --minutes 0.5 --members 5 --network loopback
