@@ -15,8 +15,11 @@ import { basename, join } from 'node:path';
 import { drawLimits, SIMULATED_LIMITS, UNSIMULATED_LIMITS } from '@quorate/simulator';
 import { projectRoot } from './tools.ts';
 
-/** Clients would see a shorter v2 history than Go etcd's. */
-const { V2_HISTORY_BYTES: _, ...CHOICES } = { ...SIMULATED_LIMITS, ...UNSIMULATED_LIMITS };
+/** With these, clients would see a shorter v2 history than Go etcd's, expired tokens, and refusals. */
+const VISIBLE = ['V2_HISTORY_BYTES', 'MAX_SIMPLE_TOKENS', 'maxQueuedBytes'];
+const CHOICES = Object.fromEntries(
+  Object.entries({ ...SIMULATED_LIMITS, ...UNSIMULATED_LIMITS }).filter(([name]) => !VISIBLE.includes(name)),
+);
 const SHARE = 0.5;
 /** These lead to the marks that start with `real member: `. */
 const ALWAYS = {

@@ -1,5 +1,8 @@
 // The intervals and limits of the lifecycle.
 
+import { tunable } from '@quorate/base';
+import { DEFAULT_LIMITS } from '@quorate/wire';
+
 /** The pause between two surveys of the peers … */
 export const SURVEY_INTERVAL_MS = 250;
 /** … and the pause once the member has waited for `SLOW_SURVEY_AFTER_MS`. */
@@ -34,3 +37,14 @@ export const QUIET_WAIT_MS = 5000;
 export const MAX_HANDOVER_MS = 30_000;
 /** A call that its client would send to another member waits for the installation only this long. */
 export const HANDOVER_REFUSAL_MS = 250;
+
+/** Where the client ports apply flow control and backpressure. */
+export let streamWindowBytes = DEFAULT_LIMITS.streamWindowBytes;
+export let connectionWindowBytes = DEFAULT_LIMITS.connectionWindowBytes;
+export let outputHighWaterBytes = DEFAULT_LIMITS.outputHighWaterBytes;
+export let streamHighWaterBytes = DEFAULT_LIMITS.streamHighWaterBytes;
+
+tunable({ streamWindowBytes }, (value) => (streamWindowBytes = value));
+tunable({ connectionWindowBytes }, (value) => (connectionWindowBytes = value));
+tunable({ outputHighWaterBytes }, (value) => (outputHighWaterBytes = value));
+tunable({ streamHighWaterBytes }, (value) => (streamHighWaterBytes = value));

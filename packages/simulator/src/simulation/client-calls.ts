@@ -179,7 +179,7 @@ export class ClientCalls {
     const respond = (outcome: Result | EtcdError): void => {
       if (outcome instanceof EtcdError) this.fail(asked, outcome);
       else {
-        check?.({ isRenewed: method.path === services.Lease.LeaseKeepAlive.path && outcome.TTL > 0 });
+        check?.({ isRenewal: method.path === services.Lease.LeaseKeepAlive.path, isFound: outcome.TTL > 0 });
         done(outcome);
       }
     };

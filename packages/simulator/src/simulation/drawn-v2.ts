@@ -81,6 +81,7 @@ function follow(world: World, node: SimNode, request: V2Call, response: SimRespo
     if (
       'V2_HISTORY_BYTES' in world.settings.smallLimits &&
       request.since &&
+      request.since <= indexOf(response) &&
       events[0]?.['errorCode'] === INDEX_CLEARED
     )
       return;

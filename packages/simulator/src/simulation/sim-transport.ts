@@ -334,7 +334,7 @@ export class SimTransport implements PeerTransport {
     return this.#ask(leader, (target, resolve, reject) => {
       const check = this.#world.readChecker?.(target)?.leaseRequest(leaseId, forwarding);
       const respond = (response: T): void => {
-        check?.({ isRenewed: typeof response === 'number' && response > 0 });
+        check?.({ isRenewal: typeof response === 'number', isFound: Boolean(response) });
         forwarding?.served();
         resolve(response);
       };

@@ -35,7 +35,7 @@ export const SIMULATED_LIMITS: Choices = {
     indexSliceKeys releaseMemoryRevisions maxWatchersPerSync maxMatchesPerStep watchSyncRecords eventStepCount minEventRunLength
     fetchStepKeys sampledOneIn fetchedWatchSlices compactionClockSteps hashClockSlots keysHashedTogether leavesPerStep
     usageStepKeys scanStepKeys countStepKeys SPARE_SEGMENTS MAX_AGE_GROUPS MAX_HEAD_WRITES READ_AHEAD_OBJECTS LOOKBACK_ENTRIES
-    LOG_WINDOW_OBJECTS SMALL_GROUP longPrefixChars`,
+    LOG_WINDOW_OBJECTS SMALL_GROUP longPrefixChars PASSED_ON`,
     [1, 2, 5],
   ),
   // Bytes in a step, a batch or a cache. One item always fits.
@@ -97,6 +97,8 @@ export const UNSIMULATED_LIMITS: Choices = {
     'pieceBytes syncEveryBytes extentBytes fetchAroundBytes OUTPUT_CHUNK_BYTES SEGMENT_BYTES',
     [65_536],
   ),
+  ...each('streamWindowBytes outputHighWaterBytes streamHighWaterBytes', [512, 8192]),
+  connectionWindowBytes: [65_535],
   PIECES_RESUME: [0],
   ...each('maxWorkingRows STREAM_QUEUE_MESSAGES PIPELINE_QUEUE_MESSAGES', [2, 16]),
   ...each('DEFRAG_MIN_FREE_BYTES COPY_CHUNK_BYTES TREE_PIECE_BYTES', [200, 2000]),

@@ -114,7 +114,10 @@ export class Watcher {
   ): void {
     const { judge } = this;
     const revision = header?.revision ?? 0;
-    if (watchId >= 0 && watchId < this.#idleWatches) return;
+    if (watchId >= 0 && watchId < this.#idleWatches) {
+      if (events.length > 0) this.#world.report('watch', `an idle watch of ${judge.name} got an event`);
+      return;
+    }
     if (canceled) {
       this.#close();
       if (compactRevision > 0) judge.compacted(compactRevision, this.#world.compaction.asked);

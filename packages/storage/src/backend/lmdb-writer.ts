@@ -369,8 +369,10 @@ export class LmdbWriter {
   private async checkPages(): Promise<number> {
     const { path, descriptor } = this.file;
     let slackPages = 0;
-    for (slackPages of checkPinnedPages(path, descriptor, () => readNewestMeta(descriptor)))
+    for (slackPages of checkPinnedPages(path, descriptor, () => readNewestMeta(descriptor))) {
+      coverageMark('real member: a check of the pages continues in a later turn');
       await this.nextTurn();
+    }
     return slackPages;
   }
 

@@ -1,6 +1,8 @@
 // Reads and verifies a whole store file with plain reads. LMDB trusts its file and crashes on a damaged one, so this
 // comes before LMDB maps it. Nobody may write to the file meanwhile.
+
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
+import { coverageMark } from '@quorate/base';
 import { currentStoreFormat, StoreDamageError, type StoreFormat } from '../backend/store-format.ts';
 import { type CheckerOptions, PageChecker, type RecordVisitor } from './checker.ts';
 import { PageError } from './errors.ts';
@@ -47,6 +49,7 @@ export async function scanStoreFile(
   const steps = scanSteps(path, visit, options);
   for (let step = steps.next(); ; step = steps.next()) {
     if (step.done === true) return step.value;
+    coverageMark('real member: a scan of the store continues in a later turn');
     await new Promise((resolve) => setImmediate(resolve));
   }
 }

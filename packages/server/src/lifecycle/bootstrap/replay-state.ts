@@ -1,6 +1,6 @@
 // The replicated state without a member around it: no Raft, no WAL and no lease expiry. Archived entries, and those of
 // a recovery, go through the same state machine as on a member.
-import { type Clock, seededRandom, sleep } from '@quorate/base';
+import { type Clock, coverageMark, seededRandom, sleep } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { ConfState } from '@quorate/proto';
 import type { Entry } from '@quorate/raft';
@@ -126,6 +126,7 @@ export async function openReplayState(
       while (steps?.next().done === false);
     },
     async drain() {
+      coverageMark('self-heal: a replay of the log continues in a later turn');
       if (backend.pendingBytes > MAX_UNCOMMITTED_BYTES) await backend.forceCommit();
       else await new Promise<void>((resolve) => clock.defer(resolve));
       if (failure !== undefined) throw failure;

@@ -1,4 +1,5 @@
 // The server that clients talk to, with the limits that the settings ask for.
+
 import { systemClock } from '@quorate/base';
 import {
   createServer,
@@ -13,6 +14,12 @@ import { createUpgradeGuard, type MemberUrls } from '../../api/ops/http-guard.ts
 import type { ServerConfig } from '../../config/index.ts';
 import type { Logger } from '../../logging/logger.ts';
 import { MAX_ANSWERS_BYTES } from '../../state/apply/limits.ts';
+import {
+  connectionWindowBytes,
+  outputHighWaterBytes,
+  streamHighWaterBytes,
+  streamWindowBytes,
+} from '../limits.ts';
 import { CLIENT_CONNECTIONS, PEER_CONNECTIONS, PROBE_ROOM, refusalLog } from './connection-limits.ts';
 import { connectionErrorLog } from './listeners.ts';
 
@@ -49,6 +56,10 @@ export function createClientServer(
       ),
       // Who takes nothing is cut before its answers, on however many connections, leave no room for those of others.
       maxAllUntakenAnswerBytes: MAX_ANSWERS_BYTES / 2,
+      streamWindowBytes,
+      connectionWindowBytes,
+      outputHighWaterBytes,
+      streamHighWaterBytes,
       maxConcurrentStreams: config.maxConcurrentStreams,
       keepaliveMinTimeMs: config.grpcKeepaliveMinTimeMs,
       keepaliveIntervalMs: config.grpcKeepaliveIntervalMs || Number.POSITIVE_INFINITY,

@@ -1,7 +1,7 @@
 // Where each term of the committed log began. Unlike the entries, this outlives compaction, in the file `member/terms`. A reverted
 // majority must elect a leader, so every fork begins a term at an index where the other side has none, or with another request.
 
-import { crc32c, type Disk, DiskError, utf8Bytes } from '@quorate/base';
+import { crc32c, type Disk, DiskError, tunable, utf8Bytes } from '@quorate/base';
 import type { Entry } from '@quorate/raft';
 import type { Logger } from '../../contracts/logger.ts';
 import { type LogPosition, parseTermStarts, type TermStart } from '../../contracts/peer-report.ts';
@@ -11,7 +11,8 @@ import { MAX_TERM_STARTS } from '../limits.ts';
 
 /** In every report, and in one response to a peer that lacks the earlier ones. */
 const REPORTED = 4;
-const PASSED_ON = 256;
+let PASSED_ON = 256;
+tunable({ PASSED_ON }, (value) => (PASSED_ON = value));
 
 export class TermStarts {
   readonly #file: SideFile;

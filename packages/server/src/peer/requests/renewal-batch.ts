@@ -1,7 +1,7 @@
 // Forwards many lease renewals to the leader in one request. This is an addition to etcd's peer protocol.
 //
 // The request is a sequence of lease ids and the response has a TTL for each, all 64-bit big-endian integers.
-import { type Clock, type Timer, tunable } from '@quorate/base';
+import { type Clock, coverageMark, type Timer, tunable } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
 import type { Forwarder, LeaseApi } from '../../contracts/member-api.ts';
 import { RoundPacer } from '../../member/requests/round-pacer.ts';
@@ -95,6 +95,8 @@ export class RenewalBatcher {
     if (this.#hold !== undefined || this.#waiting.length === 0) return;
     const release = (): void => {
       if (this.#hold !== hold) return;
+      if (this.#waiting.length > 0)
+        coverageMark('real member: forwarded renewals wait for the previous batch');
       hold.cancel();
       this.#hold = undefined;
       this.#clock.defer(() => this.#flush());

@@ -16,7 +16,7 @@ export interface RaftHost {
   readonly isRotten: boolean;
   readonly timing: { readonly heartbeatIntervalMs: number; readonly electionTimeoutMs: number };
   /** Undefined while the process starts. */
-  readonly member: Pick<Member, 'committedIndex' | 'leaderId' | 'membership'> | undefined;
+  readonly member: Pick<Member, 'committedIndex' | 'leaderId' | 'membership' | 'lease'> | undefined;
 }
 
 export class MemberView {

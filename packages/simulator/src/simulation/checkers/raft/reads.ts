@@ -23,7 +23,7 @@ interface Forwarding {
   served(): void;
 }
 
-export type LeaseCheck = (response: { readonly isRenewed: boolean }) => void;
+export type LeaseCheck = (response: { readonly isRenewal: boolean; readonly isFound: boolean }) => void;
 
 export class ReadChecker {
   /** Stands for the requests that were waiting when the member started. */
@@ -80,11 +80,14 @@ export class ReadChecker {
    * @returns the check to run when the member responds
    */
   leaseRequest(lease: bigint, forwarding?: Forwarding, arrival: Arrival = this.#arrive()): LeaseCheck {
-    return ({ isRenewed }) => {
+    const wasKnown = this.#view.host.member?.lease.attachedKeys(lease) !== undefined;
+    return ({ isRenewal, isFound }) => {
       const { applied, id, ledTerm, host, report } = this.#view;
       if ((this.#forwarded.get(lease) ?? 0) >= arrival.number) return;
       const { floor } = forwarding ?? arrival;
-      if (!isRenewed && applied.index < floor)
+      // The renewal of a lease that has expired ends when its revocation is applied.
+      const mayLag = isRenewal && (isFound || wasKnown);
+      if (!mayLag && applied.index < floor)
         report(
           'lease-path',
           `reads a lease at entry ${applied.index}; ${floor} was committed before the request`,
