@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { WatchCreateRequest, WatchResponse } from '@quorate/proto';
 import { difference, header, inAnyOrder, show } from './expected.ts';
+import { EMPTY_STATE } from './state.ts';
+import { WatchStreamModel } from './watch-stream.ts';
 
 test('the model runs no code from outside its folder', () => {
   const folder = new URL('.', import.meta.url);
@@ -29,4 +32,29 @@ test('a response differs if it lacks an expected field, or has another', () => {
     [header(2), { revision: 2 }],
   ])
     assert.notEqual(difference(expected, actual), undefined, show(actual));
+});
+
+test('a watch may lack only the put that a txn has deleted at the revision of a compaction', () => {
+  const put = { key: 'a', value: '', createRevision: 2, modRevision: 2, version: 1, lease: 0n };
+  const deletion = { ...put, createRevision: 0, version: 0 };
+  const other = { ...put, key: 'b' };
+  const keys = { revision: 2, kvs: [other], changes: [put, deletion, other], previous: EMPTY_STATE.keys };
+  const accepts = (compacted: number, kvs: (typeof put)[]): boolean => {
+    const model = new WatchStreamModel([{ ...EMPTY_STATE, keys, compacted }], 'root');
+    const request = { ...WatchCreateRequest.create(), key: 'a', rangeEnd: 'c', startRevision: 2 };
+    const respond = (fields: object): string | undefined =>
+      model.received({
+        ...WatchResponse.create(),
+        header: { clusterId: 1n, memberId: 1n, raftTerm: 1, revision: 2 },
+        ...fields,
+      } as never);
+    model.sent({ createRequest: request }, 0);
+    assert.equal(respond({ created: true }), undefined);
+    return respond({ events: kvs.map((kv) => ({ type: kv.version === 0 ? 1 : 0, kv })) }) === undefined;
+  };
+  assert.equal(accepts(2, [put, deletion, other]), true);
+  assert.equal(accepts(2, [deletion, other]), true);
+  assert.equal(accepts(2, [put, other]), false);
+  assert.equal(accepts(2, [put, deletion]), false);
+  assert.equal(accepts(1, [deletion, other]), false);
 });

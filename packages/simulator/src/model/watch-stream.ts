@@ -3,7 +3,7 @@
 import type { WatchCreateRequest, WatchRequest, WatchResponse } from '@quorate/proto';
 import { between, difference, type Expected, header, type Plain, show } from './expected.ts';
 import { Permissions } from './permissions.ts';
-import { contains, type Kv, type State } from './state.ts';
+import { contains, type Keys, type Kv, type State } from './state.ts';
 
 const NO_WATCH = -1;
 const DUPLICATE = 'mvcc: duplicate watch ID provided on the WatchStream';
@@ -149,7 +149,7 @@ export class WatchStreamModel {
     const events = [...watch.fragments, ...response.events];
     const fragment = response.fragment && watch.request.fragment;
     const revision = events.at(-1)?.kv?.modRevision ?? 0;
-    const due = this.#due(watch, revision).slice(0, fragment ? events.length : undefined);
+    const due = this.#due(watch, revision, events).slice(0, fragment ? events.length : undefined);
     watch.fragments = fragment ? events : [];
     if (!fragment) watch.nextRevision = revision + 1;
     const expected = { header: this.#headerFrom(revision), watchId: response.watchId, fragment, events: due };
@@ -172,8 +172,19 @@ export class WatchStreamModel {
     return watch && `the event ${show(this.#due(watch, revision)[0])} of ${show(watch.request)}`;
   }
 
-  /** The events up to a revision that a watch has not had. */
-  #due({ request, nextRevision }: Watch, revision: number): Expected[] {
+  /**
+   * A compaction keeps only the last change of each key at its own revision. So if a txn puts a key and then deletes it, a watch
+   * that starts at that revision gets the put only until the compaction has removed it.
+   */
+  #mayBeRemoved({ revision, changes }: Keys, kv: Kv): boolean {
+    return (
+      changes.findLast(({ key }) => key === kv.key) !== kv &&
+      this.#states.some(({ compacted }) => compacted === revision)
+    );
+  }
+
+  /** The events up to a revision that a watch has not had. One that a compaction may have removed is due only if it has `arrived`. */
+  #due({ request, nextRevision }: Watch, revision: number, arrived: Response['events'] = []): Expected[] {
     const events: Expected[] = [];
     for (let { keys } = this.#newest; keys.previous && keys.revision >= nextRevision; keys = keys.previous) {
       if (keys.revision > revision) continue;
@@ -181,6 +192,7 @@ export class WatchStreamModel {
         // Each filter has the number of the event type that it removes.
         const type = kv.version === 0 ? 1 : 0;
         if (!contains(request, kv.key) || request.filters.includes(type)) continue;
+        if (this.#mayBeRemoved(keys, kv) && arrived.every((event) => difference(kv, event.kv))) continue;
         const old =
           request.prevKv && kv.version !== 1
             ? keys.previous.kvs.find(({ key }) => key === kv.key)
