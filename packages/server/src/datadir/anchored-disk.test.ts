@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type Disk, systemClock } from '@quorate/base';
+import { type Disk, type DiskCallback, systemClock } from '@quorate/base';
 import { combinations, needsUnix, testDirectory, until } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { EntryType, SnapshotMetadata } from '@quorate/proto';
@@ -26,6 +26,7 @@ function setUp(t: TestContext, mounted: string) {
   mkdirSync(join(root, 'empty'));
   renameSync(join(root, mounted), join(root, 'volume'));
   mount('volume');
+  t.after(() => disk.stopWaiting());
   const state = { isAbsent: false, isDone: false };
   disk.anchor(wal.end?.path ?? '', () => {
     state.isAbsent = true;
@@ -105,3 +106,31 @@ test(
     assert.deepEqual(created(), []);
   },
 );
+
+test(
+  'an operation is repeated if the volume is back before it has failed',
+  needsUnix('symbolic links'),
+  async (t) => {
+    const { wal, work, mount } = setUp(t, 'data');
+    const real = nodeDisk as Required<Disk>;
+    const { mock } = t.mock.method(real, 'renameAsync', (from: string, to: string, done: DiskCallback) => {
+      mock.restore();
+      mount('empty');
+      real.renameAsync(from, to, (error) => {
+        mount('volume');
+        done(error);
+      });
+    });
+    await work['a side file']();
+    wal.close();
+  },
+);
+
+test('files that were absent when they were anchored can return', needsUnix('symbolic links'), async (t) => {
+  const { disk, wal, mount } = setUp(t, 'data');
+  mount('empty');
+  disk.anchor(wal.end?.path ?? '', () => {});
+  mount('volume');
+  assert.equal(await disk.resumeIf(async () => true), true);
+  wal.close();
+});

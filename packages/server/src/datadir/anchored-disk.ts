@@ -2,7 +2,7 @@
 //
 // For example, the volume of --wal-dir is detached just before a segment is full. A new segment in the empty mount point would take
 // acknowledged writes, and be hidden when the volume returns. Here its creation waits, as on a stalled disk.
-import { statSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
 import { normalize } from 'node:path';
 import {
   type Disk,
@@ -15,8 +15,8 @@ import {
   parentPath,
 } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
-import { isGone } from '@quorate/storage';
-import type { DataPaths } from './data-dir.ts';
+import { isGone, Wal } from '@quorate/storage';
+import { type DataPaths, hasStore } from './data-dir.ts';
 
 /** Every method of the real disk. */
 const real = nodeDisk as Required<Disk>;
@@ -43,13 +43,22 @@ const holds = ({ path, identity }: Anchor): boolean =>
 const absence = (path: string): DiskError =>
   new DiskError('ENOENT', 'access', path, { detail: 'the files of this member are missing' });
 
+/** Whether a start would find a WAL and a store. An error other than absence is left for that start to report. */
+export function hasFiles(paths: DataPaths): boolean {
+  try {
+    return Wal.exists(real, paths.walDir) && hasStore(real, paths);
+  } catch (error) {
+    return !isGone(error);
+  }
+}
+
 /** Any other disk than the real one is returned as it is. */
 export function anchorable(disk: Disk, paths: DataPaths): Disk {
   return disk === nodeDisk ? new AnchoredDisk(paths) : disk;
 }
 
 export class AnchoredDisk implements Disk {
-  readonly stat: Disk['stat'] = (path) => real.stat(path);
+  readonly stat: Disk['stat'] = (path) => real.stat(this.#checkedInRestart(path));
   readonly makeDirectory: Disk['makeDirectory'] = (path) => real.makeDirectory(this.#checked(path));
   readonly remove: Disk['remove'] = (path) => real.remove(this.#checked(path));
   readonly removeTree: Disk['removeTree'] = (path) => real.removeTree(this.#checked(path));
@@ -57,6 +66,7 @@ export class AnchoredDisk implements Disk {
   readonly space: Disk['space'] = (path) => real.space(path);
   readonly spaceAsync: Required<Disk>['spaceAsync'] = (path, done) => real.spaceAsync(path, done);
 
+  readonly #paths: DataPaths;
   readonly #snapDir: string;
   readonly #directories: readonly string[];
   /** Until it is set, this is the plain disk. */
@@ -66,14 +76,55 @@ export class AnchoredDisk implements Disk {
   /** Locks the new segment. That needs its path, so it is put off until just before the rename, which can wait. */
   #lockSegment: (() => void) | undefined;
 
-  constructor({ memberDir, snapDir, walDir }: DataPaths) {
+  /** Set between `expectFiles` and `anchor`. */
+  #restart: { hasMissedFiles: boolean } | undefined;
+  /** Of the anchored segment, until the member stops. Its link count tells a deletion from an absent volume. */
+  #descriptor: number | undefined;
+  #wasDeleted = false;
+
+  constructor(paths: DataPaths) {
+    const { memberDir, snapDir, walDir } = paths;
+    this.#paths = paths;
     this.#snapDir = snapDir;
     this.#directories = [memberDir, snapDir, walDir].map((path) => normalize(`${path}/`));
   }
 
-  /** @param segment the WAL's last @param onAbsent told whenever an operation finds the files absent */
+  /** Whether the WAL's last segment has no name left, so that no remount brings it back. */
+  get isWalDeleted(): boolean {
+    try {
+      return this.#descriptor === undefined ? this.#wasDeleted : fstatSync(this.#descriptor).nlink === 0;
+    } catch {
+      return false;
+    }
+  }
+
+  /** Whether the directory of the store is the one that the member has opened. */
+  get hasOwnSnapDir(): boolean {
+    return this.#anchors !== undefined && holds(this.#anchors.snapDir);
+  }
+
+  /**
+   * For a restart within the process. Until `anchor`, every operation fails while the files are absent, also one that only reads:
+   * the start would take the empty mount point for a new member's directory.
+   */
+  expectFiles(): { readonly hasMissedFiles: boolean } {
+    this.#hold(undefined);
+    this.#anchors = undefined;
+    this.#waiting = [];
+    this.#restart = { hasMissedFiles: false };
+    return this.#restart;
+  }
+
+  /**
+   * @param segment the WAL's last
+   * @param onAbsent told whenever an operation finds the files absent
+   * @throws DiskError after `expectFiles`
+   */
   anchor(segment: string, onAbsent: (path: string) => void): void {
+    this.#checkedInRestart(segment);
+    this.#restart = undefined;
     this.#anchors = { segment: anchorAt(segment), snapDir: anchorAt(this.#snapDir), onAbsent };
+    this.#hold(segment);
   }
 
   /**
@@ -83,9 +134,12 @@ export class AnchoredDisk implements Disk {
   async resumeIf(verify: () => Promise<boolean>): Promise<boolean> {
     const snapDir = anchorAt(this.#snapDir);
     const anchors = this.#anchors;
-    if (!(await verify()) || anchors === undefined || !holds(snapDir) || !holds(anchors.segment))
-      return false;
+    if (!(await verify()) || anchors === undefined || !holds(snapDir)) return false;
+    // The files were absent when they were anchored.
+    if (anchors.segment.identity === undefined) anchors.segment = anchorAt(anchors.segment.path);
+    if (!holds(anchors.segment)) return false;
     anchors.snapDir = snapDir;
+    if (this.#descriptor === undefined) this.#hold(anchors.segment.path);
     for (const attempt of this.#waiting?.splice(0) ?? []) attempt();
     return this.#waiting?.length === 0;
   }
@@ -94,6 +148,8 @@ export class AnchoredDisk implements Disk {
   stopWaiting(): void {
     const waiting = this.#waiting ?? [];
     this.#waiting = undefined;
+    this.#wasDeleted = this.isWalDeleted;
+    this.#hold(undefined);
     for (const attempt of waiting) attempt();
   }
 
@@ -102,13 +158,13 @@ export class AnchoredDisk implements Disk {
     try {
       return real.list(this.#checked(path));
     } catch (error) {
-      if (this.#isAbsent(path)) return [];
+      if (this.#restart === undefined && this.#isAbsent(path)) return [];
       throw error;
     }
   }
 
   open(path: string, mode: DiskOpenMode): DiskFile {
-    return real.open(mode === 'read' ? path : this.#checked(path), mode);
+    return real.open(mode === 'read' ? this.#checkedInRestart(path) : this.#checked(path), mode);
   }
 
   openAsync(
@@ -175,8 +231,20 @@ export class AnchoredDisk implements Disk {
 
   /** Some file systems derive an inode number from the name. */
   #renamed(source: Anchor | undefined, path: string): void {
-    if (source !== undefined && this.#anchors !== undefined)
-      this.#anchors.segment = { path, identity: anchorAt(path).identity ?? source.identity };
+    if (source === undefined || this.#anchors === undefined) return;
+    this.#anchors.segment = { path, identity: anchorAt(path).identity ?? source.identity };
+    this.#hold(path);
+  }
+
+  #hold(segment: string | undefined): void {
+    const previous = this.#descriptor;
+    this.#descriptor = undefined;
+    try {
+      if (previous !== undefined) closeSync(previous);
+      if (segment !== undefined && this.#waiting !== undefined) this.#descriptor = openSync(segment, 'r');
+    } catch {
+      // A deletion then counts as an absence.
+    }
   }
 
   /** Only an operation that did not find its path is repeated, never a write or a sync that the disk has failed. */
@@ -184,13 +252,19 @@ export class AnchoredDisk implements Disk {
     path: string,
     start: (ended: (error: DiskError | undefined, result?: T) => void) => void,
     done: (error: DiskError | undefined, result?: T) => void,
+    isRepeat = false,
   ): void {
     const wait = (): void => {
-      if (this.#waiting === undefined) setImmediate(done, absence(path));
+      if (this.#waiting === undefined || this.#restart !== undefined) setImmediate(done, absence(path));
       else this.#waiting.push(() => this.#whenPresent(path, start, done));
     };
-    const ended: typeof done = (error, result) =>
-      isGone(error) && this.#isAbsent(path) ? wait() : done(error, result);
+    const ended: typeof done = (error, result) => {
+      if (isGone(error) && this.#isAbsent(path)) wait();
+      // The files may have been away for only as long as the operation took.
+      else if (isGone(error) && !isRepeat && this.#anchors !== undefined)
+        this.#whenPresent(path, start, done, true);
+      else done(error, result);
+    };
     try {
       if (this.#isAbsent(path)) wait();
       else start(ended);
@@ -205,7 +279,15 @@ export class AnchoredDisk implements Disk {
     return path;
   }
 
+  #checkedInRestart(path: string): string {
+    return this.#restart === undefined ? path : this.#checked(path);
+  }
+
   #isAbsent(path: string): boolean {
+    if (this.#restart !== undefined && !hasFiles(this.#paths)) {
+      this.#restart.hasMissedFiles = true;
+      return true;
+    }
     if (this.#anchors === undefined) return false;
     if (![path, parentPath(path)].some((one) => this.#directories.includes(normalize(`${one}/`))))
       return false;

@@ -14,9 +14,16 @@ const STORE = 'member/snap/db.lmdb/data.mdb';
 const SEGMENT = 'member/wal/0000000000000000-0000000000000000.wal';
 const TIMEOUT_MS = 60_000;
 
-async function start(t: TestContext, options: Partial<StartOptions> = {}) {
+async function start(
+  t: TestContext,
+  options: Partial<StartOptions> = {},
+  onLog = (_text: string): void => {},
+) {
   const lines: string[] = [];
-  const log = (text: string): number => lines.push(text);
+  const log = (text: string): void => {
+    lines.push(text);
+    onLog(text);
+  };
   const logger = { ...silentLogger, info: log, warn: log, error: log };
   const member = await startMember({
     dataDir: join(testDirectory(), 'data'),
@@ -214,3 +221,75 @@ test('a defragmentation that loses the volume fails alone, and creates nothing i
   assert.equal((await post('maintenance/defragment', {})).ok, true);
   assert.equal(await member.client.get('a'), '1');
 });
+
+test('a member that loses the volume at the very end of a defragmentation restarts when it is back', async (t) => {
+  const { member, dataDir, post, logs } = await start(t);
+  type Environment = { close(): unknown };
+  const prototype = LmdbBackend.prototype as unknown as {
+    layers: { environment: Environment };
+    openEnvironment(directory?: string): Environment;
+  };
+  const { mock } = t.mock.method(
+    prototype,
+    'openEnvironment',
+    function (this: typeof prototype, directory?: string) {
+      mock.restore();
+      // The old environment is closed after the copy has got its name, and before the writer adopts it.
+      const old = this.layers.environment;
+      const closing = t.mock.method(old, 'close', () => {
+        closing.mock.restore();
+        renameSync(dataDir, `${dataDir}-away`);
+        return old.close();
+      });
+      return this.openEnvironment(directory);
+    },
+  );
+  await member.client.put('a', '1');
+  await post('maintenance/defragment', {}).catch(() => {});
+  await logs('so it waits for them');
+  assert.equal(existsSync(dataDir), false);
+  renameSync(`${dataDir}-away`, dataDir);
+  assert.equal(await eventually('a read', TIMEOUT_MS, () => member.client.get('a')), '1');
+  await member.client.put('a', '2');
+});
+
+for (const step of [
+  'closing etcd server',
+  'installing the key-value store',
+  'restarting local member',
+  'starting etcd server',
+]) {
+  test(`a restart after a snapshot outlasts an absence that begins at "${step}"`, async (t) => {
+    const initialCluster: Record<string, string> = {};
+    for (const name of 'abc') initialCluster[name] = `http://127.0.0.1:${await freePort()}`;
+    const flags = { 'snapshot-count': 10, 'snapshot-catchup-entries': 1 };
+    const [a, b, first] = await Promise.all(
+      [...'abc'].map((name) => start(t, { name, initialCluster, flags })),
+    );
+    const { dataDir } = first!;
+    await first!.member.stop();
+    for (let count = 0; count < 5; count++) await a!.member.client.put('step', step);
+    for (const { lines } of [a!, b!]) lines.length = 0;
+    await eventually('both to take a snapshot', TIMEOUT_MS, async () => {
+      await a!.member.client.put('step', step);
+      return [a!, b!].every(({ lines }) => lines.includes('saved snapshot')) || undefined;
+    });
+    let stage: 'behind' | 'restarting' | 'away' | 'back' = 'behind';
+    let wasRecreated: boolean | undefined;
+    const { member } = await start(t, { name: 'c', initialCluster, flags, dataDir }, (text) => {
+      if (stage === 'behind' && text === 'applying snapshot') stage = 'restarting';
+      if (stage === 'restarting' && text.startsWith(step)) {
+        stage = 'away';
+        renameSync(dataDir, `${dataDir}-away`);
+      } else if (stage === 'away' && /so it waits for them|until they return/.test(text)) {
+        stage = 'back';
+        wasRecreated = existsSync(dataDir);
+        setImmediate(renameSync, `${dataDir}-away`, dataDir);
+      }
+    });
+    await until(() => stage === 'back', TIMEOUT_MS);
+    assert.equal(wasRecreated, false);
+    assert.equal(await eventually('a read', TIMEOUT_MS, () => member.client.get('step')), step);
+    await eventually('a write', TIMEOUT_MS, () => member.client.put('step', '').then(() => true));
+  });
+}

@@ -64,6 +64,7 @@ export class Replica {
             snapshots.takeNow(loop.appliedIndex, loop.appliedTerm)
           );
         },
+        othersServe: () => this.fitness.isLedByHealthyQuorum,
         fail: (cause) => this.shutdown.fail(cause),
       },
     );

@@ -87,6 +87,9 @@ async function assemble(startup: Startup): Promise<Member> {
   const { kv, backend, v2, cluster } = state;
   // The backend's members, because `cluster` is still at the snapshot: later entries are replayed after the start.
   await options.beforeStart?.({ memberId, clusterId, kv, backend, members: storedMembers(backend) });
+  startup.cleanups.push(() =>
+    options.disk instanceof AnchoredDisk ? options.disk.stopWaiting() : undefined,
+  );
   const v2QuotaBytes = settings.quotaV2Bytes || DEFAULT_V2_QUOTA_BYTES;
   const member = new Member({
     ...state,

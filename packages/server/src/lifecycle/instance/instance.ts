@@ -6,21 +6,23 @@ import { type DiskLock, type FatalError, hex64 } from '@quorate/base';
 import { enabledFeatures } from '../../api/ops/features.ts';
 import { createOpsHandler } from '../../api/ops/ops-http.ts';
 import { StartPages } from '../../api/ops/start-pages.ts';
-import { AnchoredDisk, anchorable } from '../../datadir/anchored-disk.ts';
+import { AnchoredDisk, anchorable, hasFiles } from '../../datadir/anchored-disk.ts';
 import { type DataPaths, dataPaths, lockDataDir } from '../../datadir/data-dir.ts';
+import { FilesLostError } from '../../member/fitness/file-watch.ts';
 import type { Member } from '../../member/member.ts';
 import { exportForDowngrade } from '../../peer/snapshot-files/downgrade-export.ts';
 import { explainWait } from '../explain-wait.ts';
 import { isJoining } from '../join/known-peers.ts';
 import { MAX_CALLERS } from '../limits.ts';
+import { asUnusable } from '../local-data.ts';
 import { DamageResponse } from '../resync/damage-response.ts';
 import type { Instance, InstanceEvents } from '../route.ts';
-import { awaitFiles } from './await-files.ts';
+import { hasHealthyQuorum, reopenWithFiles } from './await-files.ts';
 import { ClientApi } from './client-api.ts';
 import { ClientGate } from './client-gate.ts';
 import { ensureAuth, readRootPassword } from './initial-auth.ts';
 import { warnAboutMembership } from './membership-warning.ts';
-import { openMember } from './open-member.ts';
+import { type MemberWiring, openMember } from './open-member.ts';
 import type { InstanceNetwork, InstancePorts } from './platform.ts';
 import { startServices } from './services.ts';
 import type { InstanceParts } from './shared.ts';
@@ -52,6 +54,8 @@ export class RunningInstance implements Instance {
   #stopServices!: () => void;
   #isReady = false;
   #isReplaced = false;
+  /** It has failed while its files were absent, and restarts when they are back. */
+  #awaitsFiles = false;
   #stopped: Promise<void> | undefined;
 
   /** @throws FatalError (rejects), with everything closed */
@@ -132,6 +136,7 @@ export class RunningInstance implements Instance {
     );
     this.#isReady = await unlessAborted(ready, [signal, this.#over.signal]).finally(endWait);
     this.#network.expectNoStore();
+    if (this.#awaitsFiles) return false;
     if (member.failure !== undefined) throw member.failure;
     if (!this.#isReady) return false;
     if (this.#gate.isClosed) {
@@ -152,7 +157,7 @@ export class RunningInstance implements Instance {
   }
 
   async #openMember(pages: StartPages, replaced: RunningInstance | undefined): Promise<void> {
-    const { config, logger, platform, callers } = this.#parts;
+    const { config, logger, platform, callers, state } = this.#parts;
     const network = this.#network;
     // A member without data that joins gets all of it from the leader, and there is nothing else to do while it starts.
     if (config.initialClusterState === 'existing' && platform.disk.stat(this.#paths.walDir) === undefined)
@@ -168,14 +173,31 @@ export class RunningInstance implements Instance {
       pages.handler,
       { hasClientPorts: this.#gate.isHolding },
     );
-    if (replaced !== undefined && platform.disk instanceof AnchoredDisk)
-      await awaitFiles(platform, this.#paths, this.#events.signal);
-    this.#lock = lockDataDir(platform.disk, this.#paths);
+    const received = replaced === undefined ? undefined : replaced.#network.stagedIndex;
+    const { disk, clock } = platform;
+    if (replaced === undefined || !(disk instanceof AnchoredDisk)) return this.#lockAndOpen(received);
+    const othersServe = RunningInstance.#quorumCheck(replaced, network);
+    await reopenWithFiles(
+      { disk, clock, logger, state, paths: this.#paths, signal: this.#events.signal, othersServe },
+      // A failed attempt may have left the received store anywhere on its way, so the next one verifies what it finds.
+      (isFirst) => this.#lockAndOpen(isFirst ? received : undefined),
+    );
+  }
+
+  /** In a scope of its own, because the port's handler outlives the start, and must not keep the replaced member alive. */
+  static #quorumCheck(replaced: RunningInstance, network: InstanceNetwork): () => Promise<boolean> {
+    return () => hasHealthyQuorum(replaced.#member, (urls) => network.askStanding(urls));
+  }
+
+  async #lockAndOpen(received: MemberWiring['received']): Promise<void> {
+    this.#lock?.release();
+    this.#lock = undefined;
+    this.#lock = lockDataDir(this.#parts.platform.disk, this.#paths);
     this.#member = await openMember(this.#parts, {
-      network,
+      network: this.#network,
       damage: this.#damage,
       signal: this.#events.signal,
-      received: replaced === undefined ? undefined : replaced.#network.stagedIndex,
+      received,
       onApplied: this.#archive?.onApplied,
       onReplaced: () => this.#replace(),
       onFatal: (error) => this.#fail(error),
@@ -229,7 +251,21 @@ export class RunningInstance implements Instance {
     this.#events.onReplaced();
   }
 
+  /** Whether the member's paths lead nowhere, although its files may return. */
+  get #isVolumeAbsent(): boolean {
+    const { disk } = this.#parts.platform;
+    return disk instanceof AnchoredDisk && !disk.isWalDeleted && !hasFiles(this.#paths);
+  }
+
   #fail(error: FatalError): void {
+    // A step that could not wait has failed. If the process exited, its supervisor would restart it on the bare mount point.
+    const isVerdict = error instanceof FilesLostError || asUnusable(error)?.trouble === 'removed';
+    if (!isVerdict && this.#isVolumeAbsent) {
+      // A start that has yet to return throws the error.
+      this.#awaitsFiles = this.#member !== undefined;
+      if (this.#awaitsFiles) this.#replace();
+      return;
+    }
     if (this.#isReady && this.#damage.recoversFrom(error)) return;
     this.#over.abort();
     this.#events.onFatal(error);
@@ -253,6 +289,8 @@ export class RunningInstance implements Instance {
       await member.stop();
       if (!this.#isReplaced && member.failure === undefined && member.fitness.hasLostFiles !== true)
         await exportForDowngrade(member.membership, this.#paths, logger);
+    } catch (error) {
+      if (!this.#isReplaced || !this.#isVolumeAbsent) throw error;
     } finally {
       await this.#release();
       this.#ports.close();

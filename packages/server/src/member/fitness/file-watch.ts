@@ -18,6 +18,9 @@ const PROBLEM = 'the files of this member were deleted or replaced while it ran'
 export const lostFilesText = (detail: string): string =>
   `${PROBLEM} (${detail}). If they were moved or unmounted, put them back before this member restarts, or it may start empty. ${REPLACE_ADVICE}`;
 
+/** The member has waited for its files, and a restart can do no harm. */
+export class FilesLostError extends FatalError {}
+
 type Parts = Pick<
   MemberContext,
   | 'wal'
@@ -36,6 +39,8 @@ interface FileHooks {
   snapshotIndex(): number;
   /** @returns whether it has begun one */
   takeSnapshot(): boolean;
+  /** Whether another member leads a quorum of healthy voters, which would tell an empty member that its cluster exists. */
+  othersServe(): boolean;
   fail(cause: unknown): void;
 }
 
@@ -81,14 +86,10 @@ export class FileWatch {
     if (isDue) this.#nextCheckMs = nowMs + CHECK_INTERVAL_MS;
     this.#checkedBytes = wal.bytesWritten;
     this.#isChecking = true;
-    void (this.isLost ? this.#checkReturn() : isDue ? this.#check() : this.#checkSegment())
+    void (this.isLost ? this.#checkLoss(nowMs) : isDue ? this.#check() : this.#checkSegment())
       .catch((error: NodeJS.ErrnoException | undefined) => this.#checkFailed(error))
       .finally(() => {
         this.#isChecking = false;
-        if (this.#loss === undefined || !this.#appliesNow || this.#mayHoldLastCopy) return;
-        // Measured to the start of the check, so that a pause of the process does not count.
-        if (nowMs - this.#loss.sinceMs >= EXIT_AFTER_MS)
-          this.#hooks.fail(new FatalError(lostFilesText(this.#loss.detail)));
       });
   }
 
@@ -135,6 +136,30 @@ export class FileWatch {
     return (await backend.isFileLost()) ? storeFilePath(backend.directory) : undefined;
   }
 
+  /** @param nowMs the start of the check, so that a pause of the process does not count */
+  async #checkLoss(nowMs: number): Promise<void> {
+    const isOverdue = nowMs - (this.#loss?.sinceMs ?? nowMs) >= EXIT_AFTER_MS;
+    // First, or files that return between the two checks would count as replaced.
+    const mayExit = isOverdue && (await this.#isRestartHarmless());
+    try {
+      await this.#checkReturn();
+    } finally {
+      if (mayExit && this.#loss !== undefined && this.#appliesNow && !this.#mayHoldLastCopy)
+        this.#hooks.fail(new FilesLostError(lostFilesText(this.#loss.detail)));
+    }
+  }
+
+  /** A supervisor restarts a member that exits. On the bare mount points of their volumes, members would found an empty cluster. */
+  async #isRestartHarmless(): Promise<boolean> {
+    const { anchoredDisk, wal, snapshotter } = this.#parts;
+    if (this.#hooks.othersServe() || anchoredDisk?.isWalDeleted === true) return true;
+    const holds = async (directory: string, pattern: RegExp): Promise<boolean> =>
+      (await probeNames(directory).catch(() => [])).some((name) => pattern.test(name));
+    // With --wal-dir, only the store's volume may be absent.
+    const hasDataDir = anchoredDisk?.hasOwnSnapDir === true || (await holds(snapshotter.directory, /^db/));
+    return hasDataDir && holds(wal.directory, /\.wal$/);
+  }
+
   async #checkReturn(): Promise<void> {
     const { anchoredDisk, wal } = this.#parts;
     const areSame = async (): Promise<boolean> =>
@@ -169,7 +194,7 @@ export class FileWatch {
     this.#loss = { sinceMs: clock.nowMs(), detail };
     const outlook = this.#mayHoldLastCopy
       ? 'It may hold the last copy: run "etcdctl snapshot save" before you stop it, and then "etcdutl snapshot restore"'
-      : `It exits if that takes more than ${EXIT_AFTER_MS / 1000} s`;
+      : `After ${EXIT_AFTER_MS / 1000} s it exits, unless a restart might found an empty cluster`;
     logger.error(`${PROBLEM}, so it accepts no writes until they return. ${outlook}`, { detail });
   }
 }
