@@ -312,3 +312,31 @@ test('a refused member whose separate WAL was left in place joins, instead of se
   assert.equal(await voters(a), 'm1,m2,m3');
   assert.match(refusal, /To keep their data, move \S+ and the WAL files in \S+\.wal aside/);
 });
+
+test('a survivor with newer writes waits after the stale one was recovered, until they are given up', async (t) => {
+  const { cluster, start, wipe } = await setUp(t, Array(3).fill('ours'));
+  const [stale, newer, lost] = cluster.members as [TestMember, TestMember, TestMember];
+  for (const member of cluster.members) start(member);
+  for (const member of cluster.members) await logs(member, 'recorded the cluster history');
+  await stale.end('SIGTERM');
+  await eventually('a write', 30_000, () => newer.put('late', '1').then(() => true));
+  await wipe(lost);
+  await newer.end('SIGTERM');
+  await utl('recover', '--data-dir', stale.dataDir, '--yes');
+  for (const member of [stale, lost]) start(member);
+  await logs(lost, JOINED);
+  const pointsOf = ({ dataDir }: TestMember): string =>
+    readFileSync(join(dataDir, 'member/recovery-points'), 'utf8');
+  assert.equal(await eventually('the recovery point', 30_000, async () => pointsOf(lost)), pointsOf(stale));
+
+  start(newer, '--self-heal=false');
+  await newer.ended();
+  assert.match(newer.log, /It has applied writes up to index \d+.*only copy.*To rejoin/);
+  start(newer);
+  await logs(newer, 'It keeps its data');
+  await newer.end('SIGTERM');
+  assert.match(await utl('dump-logs', newer.dataDir), /late/);
+  assert.equal(await paste(/\\"(mv [^"]*)\\"/.exec(newer.log)![1]!).ended, 0);
+  start(newer);
+  await logs(newer, JOINED);
+});

@@ -14,6 +14,9 @@ export function planOf({ others, unseen, unchecked, lastIndex, committedIndex }:
     unseen.length > 0
       ? `Writes after index ${lastIndex} that only ${unseen.map(hex64).join(', ')} had are lost.`
       : '',
+    unseen.length > 0
+      ? 'If one of them still has its data, copy it here and pass --data-dir for each, to find the most up-to-date one.'
+      : '',
     'Stop the other members first. If it finds a majority of them running, or one that has applied more, it refuses to start.',
     unchecked.length > 0
       ? `Warning: could not check whether these members are running: ${unchecked.join(', ')}. Make sure that the quorum is lost. The first start asks them again, with the member's certificates.`

@@ -57,7 +57,8 @@ export function install(installation: Installation): string {
   if (!keepsHistory) {
     const options = { disk, clock: systemClock, random: systemRandom, logger: silentLogger };
     const history = openHistory({ options, paths }, { ...remains, founding: undefined });
-    if ((history.current?.id ?? '') === record.from) history.recover(rebuilt.members);
+    if ((history.current?.id ?? '') === record.from)
+      history.recover(rebuilt.members, leavesCluster ? lastVouchedFor(rebuilt) : undefined);
     if (leavesCluster) recordSurvivor(installation, history.current?.id ?? '', record.from);
   }
   // First, or a crash without a WAL would leave only side files, which a start takes for a reset.
@@ -73,6 +74,15 @@ export function install(installation: Installation): string {
   return copy;
 }
 
+function endOfLog({ position, appended }: Rebuilt): Rebuilt['position'] {
+  return { index: position.index - appended.length, term: position.term };
+}
+
+/** An incomplete result vouches for no entry, so no other survivor gives way to it. */
+function lastVouchedFor(rebuilt: Rebuilt): Rebuilt['position'] {
+  return rebuilt.doubts.length === 0 ? endOfLog(rebuilt) : { index: 0, term: 0 };
+}
+
 /** What a recovery leaves for the first start, which must not replace members that hold more. */
 function recordSurvivor(
   { disk, paths, remains, rebuilt }: Installation,
@@ -80,14 +90,12 @@ function recordSurvivor(
   predecessor: string,
 ): void {
   const { wal, snapshot } = remains;
-  const end = { index: rebuilt.position.index - rebuilt.appended.length, term: rebuilt.position.term };
+  const end = endOfLog(rebuilt);
   let lastWrite = end;
   for (const { index, term, data } of wal.entries(snapshot?.metadata?.index ?? 0, end.index))
     if (data.length > 0 && wal.lastIndex === end.index) lastWrite = { index, term };
-  // An incomplete result vouches for no entry, so no other survivor gives way to it.
-  const last = rebuilt.doubts.length === 0 ? end : { index: 0, term: 0 };
   recordFormerPeers(disk, paths, rebuilt.members);
-  recordRecovery(disk, paths, { historyId, predecessor, last, lastWrite });
+  recordRecovery(disk, paths, { historyId, predecessor, last: lastVouchedFor(rebuilt), lastWrite });
   completeRecovery(disk, paths, rebuilt.contents);
   sideFile(disk, paths, 'superseded').remove();
 }

@@ -1,6 +1,6 @@
 // How a member's history and data compare with its peers'. See member/history/DESIGN.md.
 import type { History } from '@quorate/storage';
-import type { LogPosition } from './peer-report.ts';
+import type { LogPosition, RecoveryPoint } from './peer-report.ts';
 
 export interface DigestStatus {
   /** Peers whose digest was equal, and different, at the last comparison. The others have none, or do not respond. */
@@ -21,6 +21,8 @@ export interface Agreement {
   isForeign(id: bigint): boolean;
   /** How far the log is known to be committed. */
   committed?(): LogPosition;
+  /** The recoveries that led to this history. */
+  recoveryPoints?(): readonly RecoveryPoint[];
   digests(): DigestStatus;
   /** Called after each comparison that found a difference. Returns the function that stops it. */
   onDigestMismatch(listener: () => void): () => void;

@@ -4,7 +4,7 @@ import { FatalError } from '@quorate/base';
 import type { FoundedCluster, History } from '@quorate/storage';
 import type { ClusterMember } from './cluster-member.ts';
 import type { MemberPromoteChange } from './member-api.ts';
-import { type LogPosition, parsePosition } from './peer-report.ts';
+import { type LogPosition, parsePosition, type RecoveryPoint } from './peer-report.ts';
 
 /** The state of the process at a peer URL. */
 export type Standing = SilentStanding | WaitingStanding | MemberStanding;
@@ -65,6 +65,9 @@ export interface MemberStanding {
   /** For --auto-defrag. Quorate 0.5 and earlier report neither. */
   readonly isSick?: boolean;
   readonly isDefragmenting?: boolean;
+  /** The recoveries that led to its history, and its --max-learners. Quorate 0.8 and earlier report neither. */
+  readonly recoveryPoints?: readonly RecoveryPoint[];
+  readonly maxLearners?: number;
 }
 
 export type RosterChange =

@@ -1,5 +1,5 @@
 // What Quorate members tell each other about themselves, outside Raft. See member/history/DESIGN.md.
-import type { History } from '@quorate/storage';
+import { type History, MAX_ANCESTORS } from '@quorate/storage';
 
 /** Why a member exchanges no Raft messages with a peer. All but the first describe the peer. */
 export const REJECTIONS = [
@@ -45,6 +45,16 @@ export interface TermStart extends LogPosition {
   readonly fingerprint?: number | undefined;
 }
 
+/** How much of the history that it replaced a recovery knew of. */
+export interface RecoveryPoint {
+  /** The history that the recovery began. */
+  readonly historyId: string;
+  /** The ID of the history that it replaced; empty if that had none. */
+  readonly predecessor: string;
+  /** The last entry that it kept, or that the operator gave up after a refused start. */
+  readonly last: LogPosition;
+}
+
 /** What a leader needs to know to choose its successor. */
 export interface Candidacy {
   /** `--leader-priority` */
@@ -88,6 +98,8 @@ export interface PeerReport {
   readonly wantsTermsBefore?: number | undefined;
   /** In a response: the starts that the member that asked wants. */
   readonly earlierTerms?: readonly TermStart[] | undefined;
+  /** In a response: the recoveries that led to its history. Quorate 0.8 does not send them. */
+  readonly recoveryPoints?: readonly RecoveryPoint[];
   /** Undefined while it replays its log. */
   readonly digest?: DigestReport | undefined;
   /** Its disk is full, so it refuses writes that add data. */
@@ -124,6 +136,17 @@ export function parsePosition(value: unknown): LogPosition | undefined {
   const { index, term } = { ...(value as object) } as Record<keyof LogPosition, unknown>;
   const isCount = (one: unknown): one is number => Number.isSafeInteger(one) && (one as number) >= 0;
   return isCount(index) && isCount(term) ? { index, term } : undefined;
+}
+
+/** Skips whatever is not one. A history and each of its ancestors have at most one. */
+export function parseRecoveryPoints(value: unknown): RecoveryPoint[] {
+  return (Array.isArray(value) ? (value as unknown[]) : []).slice(0, MAX_ANCESTORS + 1).flatMap((item) => {
+    const { historyId, predecessor, last } = { ...(item as object) } as Record<keyof RecoveryPoint, unknown>;
+    const position = parsePosition(last);
+    const isValid =
+      typeof historyId === 'string' && typeof predecessor === 'string' && position !== undefined;
+    return isValid ? [{ historyId, predecessor, last: position }] : [];
+  });
 }
 
 /** Empty if the value is not an ascending list of them. */

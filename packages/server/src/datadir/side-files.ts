@@ -20,6 +20,7 @@ export const SIDE_FILES = {
   home: 'log',
   forced: 'log',
   'recovered-from': 'log',
+  'recovery-points': 'log',
   'former-peers': 'log',
   'go-disputes': 'log',
   // Binary, so the archive reads and writes it.

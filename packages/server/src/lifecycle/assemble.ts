@@ -107,6 +107,7 @@ function chooseRoute(
     name: config.name,
     peerURLs: config.initialAdvertisePeerUrls,
     listed: listedUrls(config.initialCluster),
+    maxLearners: config.maxLearners,
     mayFound: config.initialClusterState === 'new',
     paths: dataPaths(config.dataDir, config.walDir),
     disk: nodeDisk,

@@ -46,6 +46,7 @@ export interface HealParts {
   readonly listed?: readonly string[];
   /** False with --initial-cluster-state existing. */
   readonly mayFound: boolean;
+  readonly maxLearners?: number;
   readonly paths: DataPaths;
   readonly disk: Disk;
   readonly clock: Clock;

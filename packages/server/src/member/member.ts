@@ -110,6 +110,7 @@ export class Member implements MemberApi {
       history: () => parts.history.current,
       isForeign: (id) => replica.historyWatch.seemsForeign(id),
       committed: () => replica.historyWatch.committed.position,
+      recoveryPoints: () => parts.history.recoveryPoints,
       digests: () => digests.status(),
       onDigestMismatch: (listener) => digests.mismatched.add(listener),
     };

@@ -11,6 +11,7 @@ import {
   type WrongHistoryError,
 } from '../../state/membership/wrong-history.ts';
 import { fewFounders } from './authority.ts';
+import { appliedBeyond, pointFor } from './unrecovered-writes.ts';
 
 /** What the rules need of this member beyond its report. */
 export interface LocalView {
@@ -106,7 +107,8 @@ export function verdictOf(
       const founders = fewFounders(own.clusterId, [...report.started, ...knownIds()], voters);
       if (founders && 2 * founders.filter((one) => report.started.includes(one)).length <= voters) continue;
     }
-    if (isNamed && report.memberId === id && replaces(report, own, voters)) return superseded(id);
+    if (isNamed && report.memberId === id && replaces(report, own, voters))
+      return superseded(id, unrecovered(own, report, rescue));
     const isOther = isNamed && (rejection === 'unrelated' || rejection === 'successor');
     // Followers trim their logs earlier than their leader, which may be the only one that can still tell.
     const leader = responses.get(report.leaderId);
@@ -119,6 +121,14 @@ export function verdictOf(
   }
   if (2 * against.length <= voters) return undefined;
   return isFork ? forked(against, rescue()) : outvoted(against);
+}
+
+/** A warning for the operator, who is about to be told to move this member's data aside. */
+function unrecovered(own: PeerReport, successor: PeerReport, rescue: () => string): string {
+  const point = pointFor(own.history?.id, successor.recoveryPoints);
+  const applied = own.lastRequest ?? own.committed;
+  const loss = point && applied && appliedBeyond(point, applied);
+  return loss === undefined ? '' : `It ${loss}, so it may have their only copy. ${rescue()} `;
 }
 
 function showsFork({

@@ -5,6 +5,7 @@ import { FatalError, hex64, utf8Bytes } from '@quorate/base';
 import { ConfChange } from '@quorate/proto';
 import { ConfChangeType, type Entry, EntryType } from '@quorate/raft';
 import { committedIndex } from '@quorate/storage';
+import type { LogPosition } from '../../contracts/peer-report.ts';
 import type { MemberOptions } from '../../member/options.ts';
 import { encodeMember, encodePromotion, sortedIds } from '../../state/membership/cluster-member.ts';
 import { rolesOf } from '../../state/membership/roles.ts';
@@ -13,6 +14,7 @@ import type { OpenedLog } from './open-log.ts';
 /**
  * Appends the removals and returns the new log.
  * @param applied the index that the store has applied
+ * @param beginHistory is given the last entry that is kept
  * @throws FatalError, before anything is written, if this member was removed from its cluster
  */
 export function forceNewCluster(
@@ -20,7 +22,7 @@ export function forceNewCluster(
   log: OpenedLog,
   applied: number,
   wasRemoved: boolean,
-  beginHistory: () => void,
+  beginHistory: (last: LogPosition) => void,
 ): OpenedLog {
   const { logger, peerURLs, name } = options;
   const { contents, memberId, wal } = log;
@@ -73,7 +75,8 @@ export function forceNewCluster(
   );
   const hardState = { term, vote, commit: committed + appended.length };
   // First, so that the removals never exist under the old history.
-  if (changes.length > 0) beginHistory();
+  if (changes.length > 0)
+    beginHistory({ index: committed, term: (kept.at(-1) ?? log.snapshot?.metadata)?.term ?? 0 });
   wal.save(hardState, appended);
   wal.sync();
   const removed = changes.filter(({ type }) => type === ConfChangeType.ConfChangeRemoveNode);

@@ -28,8 +28,8 @@ export function startRaft(
   );
   const isForced = settings.forceNewCluster && opened.founding === undefined && opened.remotes.length === 0;
   const log = isForced
-    ? forceNewCluster(options, opened, committed, cluster.isRemoved(opened.memberId), () =>
-        history.recover(storedMembers(backend)),
+    ? forceNewCluster(options, opened, committed, cluster.isRemoved(opened.memberId), (last) =>
+        history.recover(storedMembers(backend), last),
       )
     : opened;
   const core: Options = {

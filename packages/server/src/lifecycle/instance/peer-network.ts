@@ -150,6 +150,7 @@ export class PeerNetwork {
         foundedWith: origin?.foundedWith ?? [],
         recovery: this.#recovery(),
         processToken: randomUUID(),
+        maxLearners: this.#config.maxLearners,
       },
       transport: this.#transport,
       snapshots: new SnapshotReceiver({

@@ -355,3 +355,19 @@ test('no invitation makes a member with data, or of another plan, a founder', ()
   assert.equal(outcome(seeing(inviting({ clusterId: 7n }), silent)), REPLACES_A);
   assert.equal(outcome(seeing(inviting({ members: named('b', 'c') }), silent)), 'join, replacing []');
 });
+
+test('a voter keeps its identity while no place is free for a learner', () => {
+  const learner = { id: 7n, name: 'replica', peerURLs: url('d'), clientURLs: ['client'], isLearner: true };
+  const beside = (fields: Partial<MemberStanding>, rest: Partial<Observation> = {}): string => {
+    const peer = member({ members: [...started, learner], ...fields });
+    return outcome(seeing(peer, peer, rest));
+  };
+  const advice = /^wait.*--max-learners is 1.*replica.*member promote 7.*member remove 7/;
+  assert.match(beside({ maxLearners: 1 }, { maxLearners: 2 }), advice);
+  assert.equal(beside({ maxLearners: 2 }, { maxLearners: 1 }), REPLACES_A);
+  // Go etcd does not report its limit.
+  assert.match(beside({}, { maxLearners: 1 }), advice);
+  assert.equal(beside({ members: [...named('b', 'c'), learner] }, { maxLearners: 1 }), 'join, replacing []');
+  const own = { ...learner, peerURLs: url('a') };
+  assert.equal(beside({ members: [...named('b', 'c'), own], maxLearners: 1 }), 'join, replacing [7]');
+});

@@ -13,6 +13,7 @@ import {
 } from '../../datadir/evidence/authority.ts';
 import { type Claim, objectionTo, type Step } from '../../datadir/evidence/gate.ts';
 import { areSiblings } from '../../datadir/evidence/history-rules.ts';
+import { appliedBeyond } from '../../datadir/evidence/unrecovered-writes.ts';
 import { shellWord } from '../../state/membership/replacement.ts';
 import { setUrlBack } from '../../state/membership/wrong-history.ts';
 import {
@@ -22,6 +23,7 @@ import {
   type Peer,
   type Removal,
   type RunningPeer,
+  recoveryOf,
 } from './observation.ts';
 import { misplacement } from './trust.ts';
 import { vacancyIn, vacancyWithoutQuorum } from './vacancy.ts';
@@ -44,6 +46,12 @@ export function decide(seen: Observation): Decision {
   const invitation = invitationToFound(seen, running);
   if (invitation !== undefined) return invitation;
   const { eligible, stray } = sortOut(seen, others);
+  const recovery = recoveryOf(seen, eligible);
+  const unrecovered = recovery && seen.writes && appliedBeyond(recovery, seen.writes.applied);
+  if (unrecovered !== undefined)
+    return wait(
+      `this member ${unrecovered}. It keeps its data, which may be their only copy. ${seen.choice}`,
+    );
   const quorate = withQuorum(running).filter((peer) => eligible.includes(peer));
   const relocation = seen.unusable instanceof RelocatedData && relocate(seen, seen.unusable.member, quorate);
   if (relocation) return relocation;
@@ -240,7 +248,28 @@ function join(seen: Observation, quorate: readonly RunningPeer[]): Decision {
       return removal.claim.by === 'name' || seen.hasListened ? wait(objection) : AGAIN;
     replaces.push(removal);
   }
-  return { action: 'join', via, replaces, setAside };
+  const crowding = learnersInTheWay(seen, quorate[0]!.standing, replaces);
+  return crowding === undefined ? { action: 'join', via, replaces, setAside } : wait(crowding);
+}
+
+/** A member that gave up its identity and could not add a learner would vanish from the member list, and nobody would miss it. */
+function learnersInTheWay(
+  seen: Observation,
+  { members, maxLearners }: MemberStanding,
+  replaces: readonly Removal[],
+): string | undefined {
+  // A peer that does not report its limit probably has this member's flags. Without an identity to lose, an attempt costs nothing.
+  const limit = maxLearners ?? (replaces.length > 0 ? seen.maxLearners : undefined);
+  const learners = members.filter(({ id, isLearner }) => isLearner && !replaces.some((one) => one.id === id));
+  if (limit === undefined || learners.length < limit) return undefined;
+  const cause = `this member must join as a learner, but --max-learners is ${limit}`;
+  if (learners[0] === undefined) return `${cause}. Raise it on every member`;
+  const id = hex64(learners[0].id);
+  return (
+    `${cause}, and the cluster has no free place beside ${learners.map((one) => one.name || hex64(one.id)).join(', ')}. ` +
+    `Unless a learner is about to be promoted, run "etcdctl member promote ${id}" or "etcdctl member remove ${id}", ` +
+    'or raise --max-learners on every member'
+  );
 }
 
 /** @param asked what was found at that member's peer URLs */
@@ -300,7 +329,7 @@ function isUnchanged({ urls, standing }: Peer, previous: readonly Peer[]): boole
 function noQuorum({ urls, standing }: RunningPeer): string {
   return (
     `cluster ${hex64(standing.clusterId)} at ${urls} has no quorum. Start its other members; ` +
-    'if their data is lost, run "etcdutl recover" on a survivor'
+    'if their data is lost, run "etcdutl recover" on the most up-to-date survivor. Given a --data-dir for each, it compares them'
   );
 }
 

@@ -9,18 +9,20 @@ import { diagnosisOf, RelocatedData } from '../../contracts/healing.ts';
 import { hasData, reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { permit } from '../../datadir/evidence/gate.ts';
+import { storedBeyond } from '../../datadir/evidence/unrecovered-writes.ts';
 import { expectNoEarlierMember } from '../../datadir/inventory.ts';
 import { sidePath } from '../../datadir/side-files.ts';
 import { CALLER_MEMORY_MS, FOREIGN_DATA_WAIT_MS, LISTEN_MS, MAX_LEARNED_PEERS } from '../limits.ts';
 import { checkRoomBeside, setAside, watchAbsentFiles } from '../local-data.ts';
 import type { HealParts, Seeds } from '../parts.ts';
-import { surveyMember } from '../recover/survey.ts';
+import { surveyMember, surveyWrites } from '../recover/survey.ts';
+import { survivorChoice } from '../recover/survivor-watch.ts';
 import { RetryPacer } from '../retry-pacer.ts';
 import { decide } from './decide.ts';
 import { addLearner } from './engine.ts';
 import { isCopy } from './home.ts';
 import { isJoining, knownPeers, rememberPeers } from './known-peers.ts';
-import type { Decision, Observation, Peer } from './observation.ts';
+import { type Decision, type Observation, type Peer, recoveryOf } from './observation.ts';
 import { Trust } from './trust.ts';
 
 export const RESTART: MemberOrigin = { identity: undefined, foundedWith: [] };
@@ -83,6 +85,8 @@ class Search {
   /** The removals whose evidence has been logged. They may take many attempts. */
   readonly #permitted = new Set<bigint>();
   #attempts = 0;
+  /** Read once, and only after a recovery. */
+  #log: Pick<Observation, 'writes'> | undefined;
 
   constructor(parts: HealParts, unusable: UnusableData | undefined) {
     this.#parts = parts;
@@ -125,6 +129,7 @@ class Search {
             continue;
           }
           const origin = await this.#act(decide(seen), signal);
+          if (origin?.identity !== undefined) this.#warnOfLoss(seen);
           if (origin !== undefined) return origin;
         } catch (error) {
           if (error instanceof FatalError || error instanceof AssertionError) throw error;
@@ -136,6 +141,16 @@ class Search {
     } finally {
       close();
     }
+  }
+
+  /** Entries that this member has not applied do not hold it back, but a lost leader may have acknowledged them. */
+  #warnOfLoss(seen: Observation): void {
+    const recovery = recoveryOf(seen, seen.peers);
+    const loss = recovery && seen.writes && storedBeyond(recovery, seen.writes.last);
+    if (loss !== undefined)
+      this.#parts.logger.warn(
+        `self-heal: the data that is set aside ${loss}; "etcdutl dump-logs" shows them`,
+      );
   }
 
   #plan(): Seeds['plan'] {
@@ -184,7 +199,15 @@ class Search {
     const listed = peers.flatMap(({ standing }) => (standing.kind === 'member' ? standing.members : []));
     if (listed.length > 0)
       this.#known = [...new Map(listed.map((one) => [String(one.peerURLs), one.peerURLs])).values()];
+    const { disk, paths, maxLearners } = this.#parts;
+    const isRecovered = peers.some(({ standing }) => standing.kind === 'member' && standing.recoveryPoints);
+    // Without its store, a WAL is of no known history, and an operator may have moved the rest aside to give it up.
+    if (isRecovered && this.#unusable !== undefined && this.#unusable.trouble !== 'no store')
+      this.#log ??= { writes: surveyWrites(disk, paths) };
     const own = {
+      ...this.#log,
+      choice: survivorChoice(paths, this.#stored?.history.id, 'recovered'),
+      maxLearners,
       name,
       token: this.#token,
       unusable: this.#unusable,

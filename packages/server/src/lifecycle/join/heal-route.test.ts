@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { DiskError, FatalError } from '@quorate/base';
 import { combinations } from '@quorate/base/testing';
+import { EntryType } from '@quorate/raft';
 import { type ClusterMember, computeClusterId, foundCluster } from '@quorate/storage';
 import { type MemberStanding, RelocatedData, UnusableData } from '../../contracts/healing.ts';
 import { hasData, makeDataDirs } from '../../datadir/data-dir.ts';
@@ -544,5 +545,31 @@ test('a waiting member restarts on files that appear, once they have stopped gro
       ['checking', undefined, false, [], KEPT],
       `${absent} absent, peers ${peers}`,
     );
+  }
+});
+
+test('a member that has applied more than a recovery knew of keeps its data, and waits', async (t) => {
+  const recovered = { ...historyOf(2), kind: 'recovered' as const, ancestors: [HISTORY.id!] };
+  const write = (index: number) => ({ index, term: 2, type: EntryType.EntryNormal, data: new Uint8Array(1) });
+  const entries = [write(1), write(2), { ...write(3), data: new Uint8Array(0) }];
+  for (const { index, isNamed } of combinations({ index: [1, 2], isNamed: [true, false] })) {
+    const world = setUp(t);
+    world.writeWal(1n, entries);
+    if (isNamed) world.setHistory(HISTORY);
+    const point = {
+      historyId: recovered.id!,
+      predecessor: isNamed ? HISTORY.id! : '',
+      last: { index, term: 2 },
+    };
+    world.members.shift();
+    world.peersRun({ history: recovered, removed: [1n], recoveryPoints: [point] });
+    const outcome = world.next(new UnusableData(isNamed ? 'superseded' : 'removed', ''));
+    await world.pass(2 * LISTEN_MS);
+    // An election's entry is no loss.
+    assert.deepEqual([outcome.isSettled, world.data()], index === 1 ? [false, KEPT] : [true, SET_ASIDE]);
+    if (index === 1)
+      assert.match(world.state.reason, /up to index 2 .* after index 1 .*etcdutl recover.*"mv /);
+    world.ending.abort();
+    await world.pass(SURVEY_INTERVAL_MS);
   }
 });

@@ -1,7 +1,9 @@
 import type { FoundedCluster, History } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { MemberStanding, Standing, UnusableData } from '../../contracts/healing.ts';
+import type { RecoveryPoint } from '../../contracts/peer-report.ts';
 import type { Step } from '../../datadir/evidence/gate.ts';
+import { type LastWrites, pointFor } from '../../datadir/evidence/unrecovered-writes.ts';
 
 export interface Peer {
   readonly urls: readonly string[];
@@ -28,6 +30,12 @@ export interface Observation {
   readonly history: History | undefined;
   /** The member to which that data belongs, if it is known. */
   readonly formerId?: bigint | undefined;
+  /** What its WAL holds, if a peer has reported a recovery and the WAL can be read. */
+  readonly writes?: (LastWrites & { readonly memberId: bigint }) | undefined;
+  /** How a person keeps or gives up those writes. */
+  readonly choice?: string;
+  /** This member's --max-learners. */
+  readonly maxLearners?: number | undefined;
   /** An automatic join of this data directory is unfinished. */
   readonly isJoining?: boolean;
   /** --initial-cluster-state is `existing`. */
@@ -73,6 +81,20 @@ export type Decision =
   | { readonly action: 'inspect archive' }
   | { readonly action: 'survey again' }
   | { readonly action: 'wait' | 'exit'; readonly reason: string };
+
+/** The recovery that has replaced the history of this member's data, if one of the peers reports it. */
+export function recoveryOf(
+  { history, writes }: Observation,
+  peers: readonly Peer[],
+): RecoveryPoint | undefined {
+  const points = peers.flatMap(({ standing }) => {
+    if (standing.kind !== 'member' || writes === undefined) return [];
+    // Data without a history may also be that of a member that was joining the recovered cluster.
+    const isOld = history?.id !== undefined || standing.removed?.includes(writes.memberId) === true;
+    return isOld ? (standing.recoveryPoints ?? []) : [];
+  });
+  return pointFor(history?.id, points);
+}
 
 export function ownUrlsOf({ peers }: Observation): string[] {
   return peers.flatMap(({ role, urls }) => (role === 'own' ? urls : []));

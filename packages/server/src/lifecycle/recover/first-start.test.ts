@@ -7,6 +7,7 @@ import { type History, writeHistory } from '@quorate/storage';
 import type { MemberStanding, Standing, SurvivorPosition } from '../../contracts/healing.ts';
 import { silentLogger } from '../../contracts/logger.ts';
 import { dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
+import { RecoveryPoints } from '../../datadir/recovery-points.ts';
 import { expectNotSuperseded } from '../../datadir/superseded.ts';
 import { checkFirstStart } from './first-start.ts';
 import { recordFormerPeers } from './running-quorum.ts';
@@ -29,8 +30,11 @@ const running = (id: string, fields: Partial<MemberStanding>): Standing =>
   ({ kind: 'member', history: historyOf(id), ...fields }) as MemberStanding;
 
 /** Starts a survivor that was recovered at index 10. @returns the reason that it remembers for not starting */
-async function firstStart(t: TestContext, peer: Standing): Promise<string | undefined> {
-  const paths = dataPaths(testDirectory(t), undefined);
+async function firstStart(
+  t: TestContext,
+  peer: Standing,
+  paths = dataPaths(testDirectory(t), undefined),
+): Promise<string | undefined> {
   const members = ['a', 'b'].map((name, n) => ({
     id: BigInt(n + 1),
     name,
@@ -70,6 +74,14 @@ async function firstStart(t: TestContext, peer: Standing): Promise<string | unde
 test('one running member that has applied more refuses a recovery, without any majority', async (t) => {
   assert.equal(await firstStart(t, running(OLD, { committed: at(11) })), 'refused');
   assert.equal(await firstStart(t, running(OLD, { committed: at(10) })), undefined);
+});
+
+test('the writes that a refusal has named count as given up', async (t) => {
+  const paths = dataPaths(testDirectory(t), undefined);
+  await firstStart(t, running(OLD, { committed: at(11) }), paths);
+  assert.deepEqual(new RecoveryPoints(nodeDisk, paths).all, [
+    { historyId: OWN, predecessor: OLD, last: at(11) },
+  ]);
 });
 
 test('a survivor gives way to another recovered one only if that has all its writes', async (t) => {

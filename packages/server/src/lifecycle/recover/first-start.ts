@@ -13,6 +13,7 @@ import { type ComparedLogs, objectionTo, permit, type Step } from '../../datadir
 import { areSiblings } from '../../datadir/evidence/history-rules.ts';
 import { comparePositions, mayHold } from '../../datadir/evidence/log-position.ts';
 import { outranks } from '../../datadir/evidence/sibling-rules.ts';
+import { RecoveryPoints } from '../../datadir/recovery-points.ts';
 import { sideFile, sidePath } from '../../datadir/side-files.ts';
 import { markSuperseded } from '../../datadir/superseded.ts';
 import { WrongHistoryError } from '../../state/membership/wrong-history.ts';
@@ -69,10 +70,35 @@ export async function checkFirstStart(
   );
   const step: Step = { step: 'replace a history', majority, ahead };
   const objection = objectionTo(step);
-  if (objection !== undefined) refuse(parts, isRecovered ? 'recovered' : 'restored', objection);
+  if (objection !== undefined) {
+    const refusal = recordRefusal(parts, isRecovered ? 'recovered' : 'restored', objection);
+    if (position !== undefined) extendPoint(parts, position, majority, peers);
+    throw refusal;
+  }
   if (position !== undefined) checkSiblings(parts, position, history, peers);
   permit(logger, step);
   file.remove();
+}
+
+/**
+ * Only a person who gives up the writes that a refusal has named lifts it, so their holders need not ask again. A majority goes on
+ * writing, so all of its writes are given up. @throws DiskError
+ */
+function extendPoint(
+  { disk, paths }: FirstStartParts,
+  position: SurvivorPosition,
+  majority: readonly string[],
+  peers: readonly FormerPeer[],
+): void {
+  const { historyId, predecessor } = position;
+  const points = new RecoveryPoints(disk, paths);
+  const [last] = peers
+    .flatMap(({ standing }) =>
+      standing.kind === 'member' && hasAppliedMore(standing, position) ? (standing.committed ?? []) : [],
+    )
+    .sort((a, b) => comparePositions(b, a));
+  if (majority.length > 0) points.forget(historyId);
+  else if (last !== undefined) points.record({ historyId, predecessor, last });
 }
 
 /** The stored peers that belong to this process's cluster. At another address, they may be those of a cluster that it was copied from. */
@@ -129,7 +155,7 @@ function checkSiblings(
   });
   if (winner === undefined) {
     const urls = siblings.map(({ url }) => url).join(', ');
-    refuse(
+    throw recordRefusal(
       parts,
       'recovered',
       `another survivor was recovered too and is running (${urls}), and may lack writes that this one has`,
@@ -159,7 +185,11 @@ export function giveWayTo(
   return error;
 }
 
-function refuse({ disk, paths }: FirstStartParts, kind: 'recovered' | 'restored', objection: string): never {
+function recordRefusal(
+  { disk, paths }: FirstStartParts,
+  kind: 'recovered' | 'restored',
+  objection: string,
+): WrongHistoryError {
   const { dataDir, memberDir, walDir } = paths;
   const copy = disk
     .list(dataDir)
@@ -182,5 +212,5 @@ function refuse({ disk, paths }: FirstStartParts, kind: 'recovered' | 'restored'
       `To replace their data with this member's, ${clear}, delete ${sidePath(paths, 'superseded')} and start this member first`,
   );
   markSuperseded(disk, memberDir, error);
-  throw error;
+  return error;
 }

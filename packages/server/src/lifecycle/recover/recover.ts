@@ -128,7 +128,7 @@ async function rewrite(
     // The store lags behind the WAL, and a member that only the WAL has may be running too.
     const unapplied = entries.filter(({ index }) => index > applied);
     recordFormerPeers(disk, paths, [...storedMembers(backend), ...addedMembers(unapplied)]);
-    if ((history.current?.id ?? '') === record.from) history.recover(storedMembers(backend));
+    if ((history.current?.id ?? '') === record.from) history.recover(storedMembers(backend), last);
     const lastWrite = positionOf(entries.findLast(({ data }) => data.length > 0));
     recordRecovery(disk, paths, {
       historyId: history.current?.id ?? '',

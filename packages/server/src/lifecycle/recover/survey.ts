@@ -1,8 +1,10 @@
 // What a stopped member holds, read without changing its files, and which of several survivors to recover.
 import { type Disk, FatalError } from '@quorate/base';
 import { WalMetadata } from '@quorate/proto';
-import { compareHistories, type History, readHistory, readMemberLog } from '@quorate/storage';
-import { dataPaths } from '../../datadir/data-dir.ts';
+import { EntryType } from '@quorate/raft';
+import { compareHistories, type History, readHistory, readMemberLog, WalError } from '@quorate/storage';
+import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
+import type { LastWrites } from '../../datadir/evidence/unrecovered-writes.ts';
 import { readRecoveryRecord } from '../../datadir/recovery-record.ts';
 import { rolesOf } from '../../state/membership/roles.ts';
 
@@ -43,6 +45,29 @@ export function surveyMember(disk: Disk, dataDir: string, walDir?: string): Surv
     standing: members.get(memberId) ?? 'joining',
     isRecovering: readRecoveryRecord(disk, paths) !== undefined,
   };
+}
+
+/** A snapshot counts as a write. Undefined if the WAL is missing or damaged. @throws WalError, DiskError if it cannot be read */
+export function surveyWrites(
+  disk: Disk,
+  { walDir, snapDir }: DataPaths,
+): (LastWrites & { readonly memberId: bigint }) | undefined {
+  try {
+    const { contents, snapshot, committed } = readMemberLog(disk, walDir, snapDir, { ignoresTornTail: true });
+    const writes = contents.entries.filter(
+      ({ type, data }) => type === EntryType.EntryNormal && data.length > 0,
+    );
+    const lastUpTo = (limit: number): LastWrites['last'] => {
+      const { index = 0, term = 0 } =
+        writes.findLast((one) => one.index <= limit) ?? snapshot?.metadata ?? {};
+      return { index, term };
+    };
+    const memberId = WalMetadata.decode(contents.metadata).nodeID;
+    return { memberId, applied: lastUpTo(committed), last: lastUpTo(Number.POSITIVE_INFINITY) };
+  } catch (error) {
+    if (error instanceof WalError && error.code !== 'DISK') return undefined;
+    throw error;
+  }
 }
 
 /** False for a cluster of one, which is what a recovery leaves. */

@@ -15,13 +15,30 @@ type Watched = Pick<MemberApi, 'clusterId' | 'membership' | 'leaderId'> & HasAgr
 
 /** @param urls of a member of the restored cluster */
 export function survivorAdvice(paths: DataPaths, { history }: ClusterView, urls: readonly string[]): string {
-  const [member, aside] = [paths.memberDir, `${paths.memberDir}.set-aside-${history?.id}`].map(shellWord);
-  const wal = hasSeparateWal(paths) ? ` --wal-dir ${shellWord(paths.walDir)}` : '';
   return (
     `${urls} belongs to a restored minority that other members have joined. This member keeps its data, which may be the only copy of ` +
-    'writes that are newer than the backup. To keep them, stop every member, move the data directories of the restored cluster aside, ' +
+    `writes that are newer than the backup. ${survivorChoice(paths, history?.id, 'restored')}`
+  );
+}
+
+/** How a person keeps or gives up the writes that only this member has. @param kind of the cluster that lacks them */
+export function survivorChoice(
+  paths: DataPaths,
+  historyId: string | undefined,
+  kind: 'restored' | 'recovered',
+): string {
+  const [member, aside] = [paths.memberDir, `${paths.memberDir}.set-aside-${historyId ?? 'unrecovered'}`].map(
+    shellWord,
+  );
+  const wal = hasSeparateWal(paths) ? ` --wal-dir ${shellWord(paths.walDir)}` : '';
+  const [cost, instead] =
+    kind === 'restored'
+      ? ['', 'go on from the backup']
+      : [' with the writes that it has accepted since', 'give them up'];
+  return (
+    `To keep them, stop every member, move the data directories of the ${kind} cluster aside${cost}, ` +
     `run "etcdutl recover --data-dir ${shellWord(paths.dataDir)}${wal}", and start this member first. ` +
-    `To go on from the backup instead, stop this member, run "mv ${member} ${aside}", and start it with --self-heal`
+    `To ${instead} instead, stop this member, run "mv ${member} ${aside}", and start it with --self-heal`
   );
 }
 

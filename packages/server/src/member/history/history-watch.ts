@@ -124,6 +124,7 @@ export class HistoryWatch {
   report(asker?: PeerReport): PeerReport {
     const { cluster, node, history, clock } = this.#context;
     const wanted = asker?.wantsTermsBefore;
+    const recoveryPoints = asker === undefined ? [] : history.recoveryPoints;
     const published = cluster.members().flatMap(({ id, clientURLs }) => (clientURLs.length > 0 ? [id] : []));
     return {
       memberId: cluster.localId,
@@ -145,6 +146,7 @@ export class HistoryWatch {
       terms: history.terms.latest,
       wantsTermsBefore: history.terms.wantedBefore,
       earlierTerms: wanted === undefined ? undefined : history.terms.before(wanted),
+      ...(recoveryPoints.length > 0 && { recoveryPoints }),
       digest: this.#context.digests.report(),
     };
   }
@@ -351,6 +353,8 @@ export class HistoryWatch {
     if (rejection !== undefined) this.#warn(own, report, rejection);
     if (report.isDiskFull === true) this.peerDiskFilled.notify();
     if (!peer.isForeign && report.memberId === id) {
+      if (report.recoveryPoints !== undefined)
+        this.#context.history.learnRecoveryPoints(report.recoveryPoints);
       this.#learnFrom(own, report);
       this.#learnTerms(own, asked, report);
     }

@@ -13,9 +13,11 @@ import {
 } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Logger } from '../../contracts/logger.ts';
-import type { DataPaths } from '../../datadir/data-dir.ts';
+import type { LogPosition, RecoveryPoint } from '../../contracts/peer-report.ts';
+import { type DataPaths, reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { survivorHash } from '../../datadir/evidence/history-rules.ts';
 import { LogDoubt } from '../../datadir/log-doubt.ts';
+import { RecoveryPoints } from '../../datadir/recovery-points.ts';
 import { type SideFile, sideFile } from '../../datadir/side-files.ts';
 import { markSuperseded } from '../../datadir/superseded.ts';
 import type { WrongHistoryError } from '../../state/membership/wrong-history.ts';
@@ -37,6 +39,7 @@ export class OwnHistory {
   readonly terms: TermStarts;
   readonly #options: OwnHistoryOptions;
   readonly #file: SideFile;
+  readonly #points: RecoveryPoints;
   #current: History | undefined;
   #originIndex: number;
   #isDeriving = false;
@@ -46,6 +49,7 @@ export class OwnHistory {
   constructor(options: OwnHistoryOptions) {
     this.#options = options;
     this.#file = sideFile(options.disk, options.paths, 'history');
+    this.#points = reportingDiskErrors(() => new RecoveryPoints(options.disk, options.paths));
     this.doubt = new LogDoubt(options.disk, options.paths.memberDir);
     this.terms = new TermStarts(options.disk, options.paths.memberDir, options.logger);
     this.#current = options.stored?.history;
@@ -58,6 +62,11 @@ export class OwnHistory {
 
   get paths(): DataPaths {
     return this.#options.paths;
+  }
+
+  /** Those of the recoveries that led to the current history. */
+  get recoveryPoints(): RecoveryPoint[] {
+    return this.#points.all.filter(({ historyId }) => lineageOf(this.#current).includes(historyId));
   }
 
   /** Whether an ID is about to come from the log, or is being written. Meanwhile, no member may draw another. */
@@ -106,6 +115,12 @@ export class OwnHistory {
     return this.#saveInBackground(history);
   }
 
+  learnRecoveryPoints(points: readonly RecoveryPoint[]): void {
+    this.#points.learn(points, (error) =>
+      this.#options.logger.warn('cannot record where the cluster was recovered', { error: String(error) }),
+    );
+  }
+
   /** Names a log that has no ID. @param unnamed what any member knows of its origin @throws FatalError (rejects) */
   adopt(unnamed: History | undefined): Promise<void> {
     const id = this.#randomId();
@@ -113,8 +128,13 @@ export class OwnHistory {
     return this.#saveInBackground({ kind: 'adopted', origin: id, ancestors: [], ...unnamed, id, beganMs });
   }
 
-  /** Begins a history in which this member goes on alone. @param members those of the old cluster @throws FatalError */
-  recover(members: readonly ClusterMember[]): void {
+  /**
+   * Begins a history in which this member goes on alone.
+   * @param members those of the old cluster
+   * @param last the last entry of the old history that it keeps
+   * @throws FatalError
+   */
+  recover(members: readonly ClusterMember[], last?: LogPosition): void {
     const id = this.#randomId();
     const beganMs = this.#options.clock.wallMs();
     this.#originIndex = 0;
@@ -123,6 +143,9 @@ export class OwnHistory {
     const listed = members.find((member) => member.id === this.#options.memberId);
     const earlier = this.#current?.survivors ?? [];
     const survivors = listed && [survivorHash(listed.peerURLs), ...earlier].slice(0, MAX_ANCESTORS);
+    const predecessor = this.#current?.id ?? '';
+    if (last !== undefined)
+      reportingDiskErrors(() => this.#points.record({ historyId: id, predecessor, last }));
     this.#save({ kind: 'recovered', origin: id, id, ancestors, beganMs, ...(survivors && { survivors }) });
   }
 
@@ -135,7 +158,7 @@ export class OwnHistory {
 
   /** Waits for the writes in flight, which must not land in the next member's directory. */
   async settled(): Promise<void> {
-    await Promise.allSettled([this.#saving, this.#clearingDoubt]);
+    await Promise.allSettled([this.#saving, this.#clearingDoubt, this.#points.settled()]);
   }
 
   /** Makes later starts fail with this error. */

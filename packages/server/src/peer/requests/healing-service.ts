@@ -14,7 +14,7 @@ import { contentsOf } from '../../datadir/evidence/sibling-rules.ts';
 import { QUORUM_WAIT_MS } from '../limits.ts';
 
 export interface HealingService
-  extends Pick<MemberStanding, 'foundedWith' | 'acceptsChanges' | 'processToken'> {
+  extends Pick<MemberStanding, 'foundedWith' | 'acceptsChanges' | 'processToken' | 'maxLearners'> {
   /** With what `contentsOf` gave at the end of the recovery. */
   readonly recovery?: (SurvivorPosition & { readonly contents?: string | undefined }) | undefined;
   readonly member: MemberApi &
@@ -35,6 +35,7 @@ export async function standingOf(
 ): Promise<MemberStanding> {
   const hasQuorum = member.leaderId() !== 0n && (await confirmsQuorum(member, clock));
   const { clusterId, membership } = member;
+  const recoveryPoints = member.agreement?.recoveryPoints?.() ?? [];
   return {
     kind: 'member',
     clusterId,
@@ -52,6 +53,7 @@ export async function standingOf(
       isUnchanged:
         hasQuorum && recovery.contents === contentsOf(member.kv.revision, member.v2, member.backend),
     },
+    ...(recoveryPoints.length > 0 && { recoveryPoints }),
     ...(member.fitness?.sickness !== undefined && { isSick: true }),
     ...((member.defragmentations ?? 0) > 0 && { isDefragmenting: true }),
     ...settings,

@@ -12,7 +12,7 @@ import type {
   WaitingStanding,
 } from '../../contracts/healing.ts';
 import { parseSurvivorPosition } from '../../contracts/healing.ts';
-import { parsePosition } from '../../contracts/peer-report.ts';
+import { parsePosition, parseRecoveryPoints } from '../../contracts/peer-report.ts';
 import type { PeerAnswer, PeerHttpClient } from '../http/client.ts';
 import { headerText } from '../http/headers.ts';
 import { HEAL_PATH } from '../http/paths.ts';
@@ -146,7 +146,7 @@ function jsonOf({ status, body }: PeerAnswer): unknown {
 }
 
 function parseStanding(value: Fields): Standing {
-  const { kind, token, founds, memberId, removed, processToken } = value;
+  const { kind, token, founds, memberId, removed, processToken, recoveryPoints, maxLearners } = value;
   const recovery = parseSurvivorPosition(value['recovery']);
   if (kind === 'waiting' && typeof token === 'string')
     return {
@@ -170,6 +170,8 @@ function parseStanding(value: Fields): Standing {
     recovery,
     removed: removed === undefined ? undefined : stringsOf(removed).map(idOf),
     ...(typeof processToken === 'string' && { processToken }),
+    ...(recoveryPoints !== undefined && { recoveryPoints: parseRecoveryPoints(recoveryPoints) }),
+    ...(typeof maxLearners === 'number' && { maxLearners }),
     ...(value['isSick'] === true && { isSick: true }),
     ...(value['isDefragmenting'] === true && { isDefragmenting: true }),
   };

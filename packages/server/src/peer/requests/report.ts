@@ -7,6 +7,7 @@ import {
   type EntryIdentity,
   type PeerReport,
   parsePosition,
+  parseRecoveryPoints,
   parseTermStarts,
   REJECTIONS,
 } from '../../contracts/peer-report.ts';
@@ -47,6 +48,9 @@ export function parseReport(text: string): PeerReport | undefined {
       ...(fields.terms === undefined ? {} : { terms: parseTermStarts(fields.terms) }),
       ...(fields.wantsTermsBefore === undefined ? {} : { wantsTermsBefore: count(fields.wantsTermsBefore) }),
       ...(fields.earlierTerms === undefined ? {} : { earlierTerms: parseTermStarts(fields.earlierTerms) }),
+      ...(fields.recoveryPoints === undefined
+        ? {}
+        : { recoveryPoints: parseRecoveryPoints(fields.recoveryPoints) }),
       ...(fields.candidacy === undefined ? {} : { candidacy: parseCandidacy(fields.candidacy) }),
       rejection: REJECTIONS.find((one) => one === fields.rejection),
     };

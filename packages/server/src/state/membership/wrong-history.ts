@@ -27,10 +27,11 @@ export class WrongHistoryError extends FatalError {
 const REJOIN =
   'To rejoin, move its data directory aside, with any separate WAL, run "etcdctl member remove" if the cluster still lists it, and start it with --join';
 
-export function superseded(peer: bigint): WrongHistoryError {
+/** @param warning sentences about the writes that only this member has, each followed by a space */
+export function superseded(peer: bigint, warning = ''): WrongHistoryError {
   return new WrongHistoryError(
     'superseded',
-    `the cluster was restored or recovered without this member: member ${hex64(peer)} has a newer history. This member's data is unchanged. ${REJOIN}`,
+    `the cluster was restored or recovered without this member: member ${hex64(peer)} has a newer history. This member's data is unchanged. ${warning}${REJOIN}`,
   );
 }
 
