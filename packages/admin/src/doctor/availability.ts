@@ -27,6 +27,7 @@ import { isReceivingEntries, MTU_ADVICE } from './large-packets.ts';
 import { isSaturated, loadOf, travelMs } from './load.ts';
 import { moveToConnected, oneWayLink } from './peer-links.ts';
 import { settingsOf } from './settings.ts';
+import { forceStep, recoverStep } from './survivors.ts';
 import { mayPromote } from './trial.ts';
 
 /** A member lags if it has not applied this many entries that were committed at the earlier scrape. */
@@ -49,8 +50,16 @@ function allHealThemselves(facts: ClusterFacts): boolean {
   return isAllQuorate(facts) && responding(facts).every((member) => settingsOf(member).healsItself);
 }
 
+/** Empty unless a learner may be in the way. The limit is not among the metrics. */
+function learnerPlaceAdvice(facts: ClusterFacts, { id }: MemberFacts): string {
+  const learners = facts.members.filter((one) => one.isLearner && one.id !== id);
+  if (learners.length === 0 || !isAllQuorate(facts) || toleranceOf(facts).tone === 'bad') return '';
+  return ` A member without its data rejoins as a learner, and waits while --max-learners (1 by default) leaves no place beside ${namesOf(learners).join(', ')}. In that case, promote or remove a learner, or raise the limit on every member.`;
+}
+
 /** Silence does not prove that a member is gone, so its removal is never the command to paste. */
-function downAdvice(facts: ClusterFacts, { id }: MemberFacts): string {
+function downAdvice(facts: ClusterFacts, member: MemberFacts): string {
+  const { id } = member;
   const start = 'Start or restart it, and read its log.';
   if (id === '')
     return 'If it is running, it may be waiting with its client port closed: read its log, or pass its peer URL or another member in --endpoints. Otherwise start it.';
@@ -60,7 +69,7 @@ function downAdvice(facts: ClusterFacts, { id }: MemberFacts): string {
     ? ' If its disk is lost, start it with an empty one, and it rejoins by itself.'
     : ' If it runs Quorate and its disk is lost, add --self-heal to its flags.';
   const removal = atCluster(facts, ['member', 'remove', id]);
-  return `${start}${isAllQuorate(facts) ? lostDisk : ''} Only if it will not return, remove it with: ${removal}`;
+  return `${start}${isAllQuorate(facts) ? lostDisk : ''}${learnerPlaceAdvice(facts, member)} Only if it will not return, remove it with: ${removal}`;
 }
 
 function overload(facts: ClusterFacts, member: MemberFacts, symptom: string): Description {
@@ -105,7 +114,8 @@ function stall(facts: ClusterFacts, member: RespondingMember): Description {
   };
 }
 
-function wait(facts: ClusterFacts, { id, name, waiting }: MemberFacts): Description {
+function wait(facts: ClusterFacts, member: MemberFacts): Description {
+  const { id, name, waiting } = member;
   const what = waiting?.state === 'halted' ? 'waiting for an operator' : 'waiting';
   const why = waiting
     ? `(${waiting.state}): ${waiting.reason.replace(/\.$/, '')}`
@@ -119,7 +129,8 @@ function wait(facts: ClusterFacts, { id, name, waiting }: MemberFacts): Descript
     advice:
       waiting?.state === 'resyncing' && hasOnlyGoPeers
         ? 'Its store is damaged, and Go etcd cannot send it a new one. Remove the member, and add it again with an empty directory.'
-        : 'Its log has the details. A restart with the same flags does not help.',
+        : // With peer TLS, the member's own reason may be unreadable.
+          `Its log has the details. A restart with the same flags does not help.${waiting ? '' : learnerPlaceAdvice(facts, member)}`,
   };
 }
 
@@ -290,9 +301,9 @@ function describeWorking(facts: ClusterFacts, member: RespondingMember): Descrip
 
 function recoveryAdvice(facts: ClusterFacts): string {
   const onlyIf = 'Only if their disks are lost, stop the survivors and';
-  if (!isAllQuorate(facts)) return `${onlyIf} start one of them once with --force-new-cluster.`;
+  if (!isAllQuorate(facts)) return `${onlyIf} ${forceStep(facts)}`;
   const others = allHealThemselves(facts) ? 'the others' : 'the others with --self-heal';
-  return `${onlyIf} run etcdutl recover on the data directory of one. Then start it, and ${others}.`;
+  return `${onlyIf} ${recoverStep(facts)} Then start the recovered member, and ${others}. Their --initial-cluster must name it.`;
 }
 
 /** One finding for the outage and the absent members that cause it. */

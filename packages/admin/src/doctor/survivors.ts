@@ -1,0 +1,44 @@
+// Which survivor of a lost quorum to recover. Any other than the most up-to-date one lacks acknowledged writes.
+import { conditionOf } from './condition.ts';
+import { type ClusterFacts, type MemberFacts, type RespondingMember, responding } from './facts.ts';
+
+/** What a member of --self-heal says while it has no usable data. */
+const IS_EMPTY = /^cluster \w+ at \S+ has no quorum/;
+
+const commitIndexOf = ({ metrics }: RespondingMember): number =>
+  metrics.sum('etcd_server_proposals_committed_total');
+
+/** A member that has restarted without a quorum keeps its client port closed, so nothing shows how much it holds. */
+function hidesItsLog(facts: ClusterFacts, member: MemberFacts): boolean {
+  if (member.metrics !== undefined || IS_EMPTY.test(member.waiting?.reason ?? '')) return false;
+  const condition = conditionOf(facts, member);
+  // The operator is told to bring back only the voters.
+  return condition === 'down' ? member.isLearner : condition !== 'unstarted';
+}
+
+/** Undefined unless every survivor has shown its commit index, and one of the candidates is ahead of the others. */
+function mostUpToDate(facts: ClusterFacts, candidates: readonly RespondingMember[]): string | undefined {
+  if (facts.members.some((member) => hidesItsLog(facts, member))) return undefined;
+  const [best, next] = [...candidates].sort((a, b) => commitIndexOf(b) - commitIndexOf(a));
+  if (best === undefined || next === undefined) return best?.name;
+  if (commitIndexOf(best) === commitIndexOf(next)) return undefined;
+  return `${best.name}, which has committed the most (index ${commitIndexOf(best)}; ${next.name} has ${commitIndexOf(next)})`;
+}
+
+/** For a cluster of Quorate members. A learner can be recovered too. */
+export function recoverStep(facts: ClusterFacts): string {
+  const best = mostUpToDate(facts, responding(facts));
+  const compare =
+    'copy their data directories to one host and pass --data-dir for each: it shows the most up-to-date log before it asks.';
+  return best === undefined
+    ? `run etcdutl recover on the one that is most up to date. To compare them, learners included, ${compare}`
+    : `run etcdutl recover on the data directory of ${best}. If other members have data too, ${compare}`;
+}
+
+/** For a cluster with Go members, in which only a voter can go on alone. */
+export function forceStep(facts: ClusterFacts): string {
+  const voters = responding(facts).filter(({ isLearner }) => !isLearner);
+  const best =
+    mostUpToDate(facts, voters) ?? 'the voter with the highest commit index, which each logs at its start';
+  return `use --force-new-cluster for one start of ${best}.`;
+}
