@@ -39,7 +39,7 @@ const mayImport = {
   admin: [],
   console: ['admin'],
   testing: ['base', 'host', 'server', 'client'],
-  simulator: [...below, 'server', 'client'],
+  simulator: [...below, 'server', 'client', 'admin'],
 };
 /** Packages from the registry that the product may use, and where. */
 const libraries = {

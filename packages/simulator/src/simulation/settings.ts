@@ -104,6 +104,7 @@ export type Incident =
   | 'recoverTwice'
   | 'recoverApart'
   | 'overrule'
+  | 'advice'
   | 'copy'
   | 'namesake'
   | 'revert'

@@ -57,7 +57,7 @@ export class SimHealNetwork implements HealNetwork {
         if (node.member === undefined) throw new Error('connection refused');
         const processToken = `${node.index}/${node.clock.life}`;
         return standingOf(
-          { member: node.member, foundedWith, recovery, processToken, acceptsChanges: true },
+          { member: node.member, foundedWith, recovery, processToken, acceptsChanges: true, maxLearners: 1 },
           node.clock,
         );
       },

@@ -68,7 +68,8 @@ export class HealWorld implements NodeWorld, TransportWorld {
     const fixed = { preVote: true, otherSettings: 0, quotaBytes: 0, loss: Math.min(drawn.loss, 0.01) };
     this.settings = { ...drawn, ...fixed };
     this.#onTrace = onTrace;
-    const length = drawn.runbook === '' ? MACHINES : HOSTS;
+    // One more for a standing learner.
+    const length = drawn.runbook === '' ? MACHINES + Number(drawn.incidents.includes('advice')) : HOSTS;
     this.network = new SimNetwork(length, this.scheduler, new Draw(seed, 'network'), this.settings);
     this.machines = Array.from({ length }, (_, index) => new Machine(index, this));
     const founders = this.machines.slice(

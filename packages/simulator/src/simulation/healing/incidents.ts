@@ -10,6 +10,7 @@ import type { HealWorld } from './heal-world.ts';
 import { Lineage } from './lineage.ts';
 import type { Machine } from './machine.ts';
 import { Mistakes } from './mistakes.ts';
+import { KEEPS_NEWER_WRITES, Operator } from './operator.ts';
 import { lastSegmentOf } from './wal-tail.ts';
 
 const ALL: readonly Incident[] = [
@@ -35,6 +36,8 @@ export class Incidents {
   /** The log that the operator wants to continue. */
   lineage: Lineage;
   archiveHoldsData = false;
+  /** Whether the operator stands by a recovery when a member says that it has newer writes. */
+  givesUpWrites = true;
   readonly #world: HealWorld;
   readonly #oldDisks: OldDisk[] = [];
   /** Machines that have a reason to take a new identity, and those that have one to exit. */
@@ -56,7 +59,7 @@ export class Incidents {
     const drawn = Array.from({ length: INCIDENTS_PER_RUN }, () => draw.pick(ALL));
     for (const incident of settings.incidents.length > 0 ? settings.incidents : drawn) {
       // A cluster of one has nothing to heal from.
-      if (this.#enabled().length === 1 && incident !== 'soleLostTail')
+      if (this.#enabled().length === 1 && incident !== 'soleLostTail' && incident !== 'advice')
         await this.scale().then(() => this.#healed());
       this.#world.trace('operator', incident);
       this.#world.count(`incident ${incident}`);
@@ -97,6 +100,26 @@ export class Incidents {
   exited(machine: Machine): void {
     if (!this.mayExit.has(machine))
       this.#world.report('unexpected-end', `${machine.node.name}: ${machine.lastWords}`);
+  }
+
+  /** A process has logged why it waits. */
+  waits(machine: Machine): void {
+    const isHeldBack = (): boolean => machine.isRunning && KEEPS_NEWER_WRITES.test(machine.lastWords);
+    if (!this.givesUpWrites || !isHeldBack()) return;
+    if (machine.lineage === this.lineage)
+      this.#world.report('advice', `${machine.node.name} waits, but its data is of the current log`);
+    this.#world.after(1000, () => isHeldBack() && this.giveUpWrites(machine));
+  }
+
+  /** Runs the command with which a member's log offers that. */
+  giveUpWrites(machine: Machine): void {
+    const [, from, to] = /run "mv (\S+) (\S+)"/.exec(machine.lastWords)!;
+    const { disk } = machine.node;
+    machine.disable();
+    disk.rename(from!, to!);
+    disk.syncDirectory('/data');
+    machine.lastWords = '';
+    machine.enable();
   }
 
   async #healed(): Promise<void> {
@@ -249,6 +272,11 @@ export class Incidents {
       /etcdutl recover/,
     );
     await this.#recoverOn(survivor!, this.lineage, this.replicated);
+  }
+
+  /** See `Operator`. */
+  advice(): Promise<void> {
+    return new Operator(this.#world, this).run();
   }
 
   /** The other members are alive and have a quorum, but cannot be reached at the first start. */

@@ -67,6 +67,10 @@ export class Machine {
   hasClients = true;
   /** What the process last waited for or exited with. */
   lastWords = '';
+  /** Its warnings, each with its reason. */
+  readonly warnings: string[] = [];
+  /** Its --initial-cluster-state is `existing`. */
+  wasAdded = false;
   readonly #world: HealWorld;
   #forces = false;
   #attempt: Attempt | undefined;
@@ -177,7 +181,7 @@ export class Machine {
       state,
       name: this.name,
       peerURLs: [this.url],
-      mayFound: this.unit?.state !== 'existing',
+      mayFound: this.unit?.state !== 'existing' && !this.wasAdded,
       paths,
       disk: node.disk,
       clock,
@@ -272,6 +276,11 @@ export class Machine {
       if (typeof fields?.['reason'] === 'string') this.lastWords = fields['reason'];
       else this.#world.troubles.stepped(this);
     };
-    return { debug() {}, info: line, warn: line, error: line };
+    const warn: MemberLogger['warn'] = (message, fields) => {
+      line(message, fields);
+      this.warnings.push(`${message} ${fields?.['reason'] ?? ''}`);
+      if (fields?.['reason'] !== undefined) this.#world.incidents?.waits(this);
+    };
+    return { debug() {}, info: line, warn, error: line };
   }
 }

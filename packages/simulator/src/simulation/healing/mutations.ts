@@ -12,7 +12,11 @@ function mutation(
 ): Mutation {
   const provoke = {
     seeds: 20,
-    settings: { selfHeal: true, members: name.includes('a sole ') ? 1 : 3, incidents },
+    settings: {
+      selfHeal: true,
+      members: name.includes('a sole ') ? 1 : name.includes('of five') ? 5 : 3,
+      incidents,
+    },
   };
   return {
     name: `self-heal: ${name}`,
@@ -83,7 +87,7 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
     '../datadir/evidence/gate',
     "step.relation === 'successor' ||",
     '',
-    'overrule',
+    'advice',
   ),
   mutation(
     'data of an unrelated history is set aside',
@@ -199,5 +203,29 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
     'if (true)',
     'recoverTwice',
   ),
+  mutation(
+    'a voter gives up its identity although a learner is in the way',
+    'join/decide',
+    'limit === undefined || learners.length < limit',
+    'true',
+    'advice',
+  ),
+  mutation(
+    'the newer survivor of five sets its data aside without a warning',
+    '../datadir/evidence/unrecovered-writes',
+    'return points.find(',
+    'return [].find(',
+    'advice',
+  ),
+  {
+    ...mutation(
+      'doctor names the stale survivor of five',
+      '',
+      'commitIndexOf(b) - commitIndexOf(a)',
+      'commitIndexOf(a) - commitIndexOf(b)',
+      'advice',
+    ),
+    file: 'admin/dist/doctor/survivors.js',
+  },
   ...RUNBOOK_MUTATIONS,
 ];
