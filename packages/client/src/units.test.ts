@@ -18,6 +18,8 @@ test('endpoints with and without scheme and port', () => {
   assert.deepEqual(target('http://etcd.example:80/'), { host: 'etcd.example', port: 80 });
   assert.deepEqual(target('HTTP://etcd.example:80'), { host: 'etcd.example', port: 80 });
   assert.deepEqual(target('https://[::1]:2379'), { host: '::1', port: 2379 });
+  assert.deepEqual(target('http://[fe80::1%25br-lan]:1'), { host: 'fe80::1%br-lan', port: 1 });
+  assert.deepEqual(target('[fe80::1%251]:1'), { host: 'fe80::1%251', port: 1 });
   assert.deepEqual(target('localhost'), { host: 'localhost', port: 2379 });
   assert.deepEqual(target('unix:///run/etcd.sock'), { path: '/run/etcd.sock' });
   assert.equal(parseEndpoint('https://a:1').secure, true);

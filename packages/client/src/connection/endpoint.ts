@@ -2,7 +2,7 @@
  * Endpoints as users write them: `host:port`, `http://host:port`, `https://host:port`, `unix:///path`,
  * `unixs://…`.
  */
-import { withoutUserInfo } from '@quorate/base';
+import { socketHost, withoutUserInfo } from '@quorate/base';
 import type { Target } from '@quorate/wire';
 
 /** Where an endpoint is, and whether its scheme asks for TLS. */
@@ -50,10 +50,12 @@ export function parseEndpoint(text: string): Endpoint {
 }
 
 function tcp(text: string, address: string, secure: boolean | undefined): Endpoint {
-  const match = /^(?:\[([0-9a-fA-F:.%\w]+)\]|([^:/[\]\s]*))(?::(\d{1,5}))?$/.exec(address);
+  const match = /^(?:\[([:.%\w-]+)\]|([^:/[\]\s]*))(?::(\d{1,5}))?$/.exec(address);
   const port = match?.[3] === undefined ? DEFAULT_PORT : Number(match[3]);
   if (match === null || address === '' || port > 65535)
     throw new EndpointError(`invalid endpoint "${withoutUserInfo(text)}"; expected host:port or a URL`);
-  const host = match[1] ?? (match[2] === '' ? 'localhost' : (match[2] as string));
+  const written = match[1] ?? (match[2] === '' ? 'localhost' : (match[2] as string));
+  // Only a URL encodes its host.
+  const host = secure === undefined ? written : socketHost(written);
   return { text, target: { host, port }, secure, host };
 }

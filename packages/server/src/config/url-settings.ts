@@ -1,5 +1,6 @@
 // The URLs that a member listens on and advertises.
 import { isIP } from 'node:net';
+import { socketHost } from '@quorate/base';
 import { defaultHost } from './default-host.ts';
 import { type Settings, SettingsError } from './settings.ts';
 
@@ -37,10 +38,7 @@ export function parseListenUrl(text: string): ListenUrl {
   if (scheme.startsWith('unix')) return { url: text, scheme, host: '', port: 0, path: rest };
   const authority = rest.replace(/\/$/, '');
   const colon = authority.lastIndexOf(':');
-  const host = authority
-    .slice(0, colon)
-    .replace(/^\[|\]$/g, '')
-    .replace('%25', '%');
+  const host = socketHost(authority.slice(0, colon));
   return {
     url: `${scheme}://${authority}`,
     scheme,

@@ -1,5 +1,6 @@
 // Parses and dials a peer URL: `http://host:port`, `https://…`, `unix://…` or `unixs://…`.
 import { isIP, type OnReadOpts, type Socket, type TcpSocketConnectOpts } from 'node:net';
+import { socketHost } from '@quorate/base';
 import type { ClientTlsOptions } from '@quorate/tls';
 import { ADDRESS_ATTEMPT_MS, dialHttp1 } from '@quorate/wire';
 
@@ -25,8 +26,9 @@ export function addressOf(url: string): PeerAddress {
   const [, host = authority, port = secure ? '443' : '80'] = /^(.*):([0-9]+)$/.exec(authority) ?? [];
   return {
     secure,
-    authority,
-    host: host.replace(/^\[|\]$/g, ''),
+    // A zone has a meaning only on this host.
+    authority: authority.replace(/%.*(?=\])/, ''),
+    host: socketHost(host),
     // An invalid port becomes port 0, where the connection is refused.
     port: Number(port) <= MAX_PORT ? Number(port) : 0,
     socketPath: undefined,
