@@ -12,7 +12,7 @@ export interface ProberOptions {
   readonly picker: UrlPicker;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** A round trip was measured. */
+  /** Receives the moving average after each probe. etcd's histogram, and so its latency alert, is based on that. */
   readonly measured: (rttMs: number) => void;
 }
 
@@ -86,8 +86,8 @@ export class Prober {
       return;
     }
     this.#healthy = true;
-    this.#options.measured(tookMs);
     this.#rttMs = this.#rttMs === 0 ? tookMs : this.#rttMs + RTT_WEIGHT * (tookMs - this.#rttMs);
+    this.#options.measured(this.#rttMs);
     this.#skewMs = Math.abs(peerWallMs - (startedWallMs + tookMs / 2));
     if (this.#skewMs > CLOCK_SKEW_WARN_MS && this.#mayReport()) {
       this.#options.logger.warn('prober found high clock drift', {
