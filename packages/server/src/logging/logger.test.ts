@@ -83,3 +83,14 @@ test(
     assert.equal(stderr.match(/^(<\d>|.)/gm)?.join(''), '{{<7><6><4><3><2><4><4>');
   },
 );
+
+test('a console line has its date, except on a terminal', () => {
+  const script = `
+    import { createLogger } from ${JSON.stringify(new URL('./logger.js', import.meta.url).href)};
+    for (const isTTY of [false, true]) {
+      process.stderr.isTTY = isTTY;
+      createLogger({ level: 'info', outputs: ['stderr'], format: 'console' }).info('text');
+    }`;
+  const { stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' });
+  assert.match(stderr, /^\d{4}-\d\d-\d\dT[\d:.]{12}Z INFO .*\n.\[90m[\d:.]{12}.\[0m /);
+});

@@ -71,7 +71,9 @@ function consoleLine(
   fields: LogFields,
   colour: boolean,
 ): string {
-  const time = new Date().toISOString().slice(11, 23);
+  const now = new Date().toISOString();
+  // Only a terminal has colour. Other lines are kept, so they need their date.
+  const time = colour ? now.slice(11, 23) : now;
   const details = Object.entries(fields)
     .map(
       ([name, value]) => `${name}=${typeof value === 'string' && !/\s/.test(value) ? value : toJson(value)}`,
