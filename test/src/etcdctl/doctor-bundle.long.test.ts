@@ -115,3 +115,18 @@ test('a bundle lists what is missing, and changes the exit code only if it canno
   await member.end('SIGKILL');
   assert.match((await bundle(`${endpoints}/${MARKER}`)).read('missing.txt'), /all files: connection refused/);
 });
+
+test('a bundle is written in years that a ZIP file cannot express', async (t) => {
+  const { path, dispose } = temporaryDirectory();
+  t.after(dispose);
+  for (const year of [1970, 2200]) {
+    const clock = `const now = Date.now, offset = ${Date.UTC(year, 0)} - now(); Date.now = () => now() + offset;`;
+    const file = join(path, `${year}.zip`);
+    const { stderr } = await runCommand(process.execPath, [
+      ...[`--import=data:text/javascript,${clock}`, command('etcdctl'), 'doctor'],
+      ...[`--endpoints=127.0.0.1:${await freePort()}`, `--bundle=${file}`],
+    ]);
+    assert.match(stderr.slice(-500), /^Wrote /m);
+    assert.ok('report.txt' in unzipSync(readFileSync(file)));
+  }
+});

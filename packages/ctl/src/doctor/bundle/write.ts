@@ -12,6 +12,10 @@ import { metricsFilter } from './allowed.ts';
 import { allowedExamination, allowedName } from './allowed-facts.ts';
 import { asJson, type Content, collectMember } from './collect.ts';
 
+/** ZIP's dates begin in 1980, and the library's end in 2099. They are local times, so these keep a day's distance. */
+const EARLIEST_DATE_MS = Date.UTC(1980, 0, 2);
+const LATEST_DATE_MS = Date.UTC(2099, 11, 31);
+
 /** @throws ExitError if the file cannot be written */
 export async function writeBundle(
   path: string,
@@ -54,6 +58,7 @@ export async function writeBundle(
   files['missing.txt'] = missing.join('');
   const archive = zipSync(
     Object.fromEntries(Object.entries(files).map(([name, content]) => [name, Buffer.from(content)])),
+    { mtime: Math.min(Math.max(Date.now(), EARLIEST_DATE_MS), LATEST_DATE_MS) },
   );
   try {
     writeFileSync(path, archive, { mode: 0o600 });
