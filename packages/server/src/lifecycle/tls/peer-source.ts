@@ -1,12 +1,17 @@
 // etcd's check of incoming peer connections: a certificate that names any host must name the connection's source.
 import type { X509Certificate } from 'node:crypto';
-import { reverse } from 'node:dns/promises';
+import dns from 'node:dns/promises';
 import { setTimeout } from 'node:timers/promises';
 import { alternativeNames, matchesHost } from '@quorate/tls';
 import { addressesOf, namesInHostsFile } from '@quorate/wire';
 
 /** The forward lookups get this head start, which usually saves the reverse one. */
 const REVERSE_LOOKUP_DELAY_MS = 500;
+
+/** A resolver reads resolv.conf only once, so each lookup has its own. The process's one has the servers that an embedding program has set. */
+function reverse(address: string): Promise<string[]> {
+  return new dns.Resolver().reverse(address).catch(() => dns.reverse(address));
+}
 
 /** Whether a forward or reverse lookup links one of the names to the address. A slow lookup does not delay a match. */
 async function resolvesTo(hosts: readonly string[], address: string): Promise<boolean> {

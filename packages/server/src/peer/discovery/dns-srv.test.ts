@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
+import { Resolver } from 'node:dns/promises';
 import type { AddressInfo } from 'node:net';
 import { after, test } from 'node:test';
 import { eventually } from '@quorate/base/testing';
@@ -166,4 +167,11 @@ test('members are discovered through a real DNS server', {
     srvCluster({ ...options, serviceName: 'green', peerURLs: ['http://127.0.0.1:32002'] }),
     /error querying DNS SRV records for _etcd-server-ssl-green lookup .*: no such host/,
   );
+});
+
+test('each SRV lookup has a new resolver, which reads resolv.conf again', async (t) => {
+  const lookup = t.mock.method(Resolver.prototype, 'resolveSrv', async () => []);
+  const resolver = dnsResolver();
+  for (const _ of [1, 2]) await resolver.srv('_etcd-server._tcp.example.test.');
+  assert.equal(new Set(lookup.mock.calls.map((call) => call.this)).size, 2);
 });

@@ -1,7 +1,7 @@
 // `--discovery-srv`: builds the initial cluster from DNS SRV records.
 
 import { Resolver } from 'node:dns/promises';
-import { joinHostPort } from '@quorate/base';
+import { joinHostPort, socketHost } from '@quorate/base';
 import { resolveHost, resolveSrv } from '@quorate/wire';
 import type { Logger } from '../../contracts/logger.ts';
 import { DiscoveryFailure } from './failures.ts';
@@ -34,10 +34,13 @@ export interface SrvOptions {
 
 /** The system's resolver, or one that queries the given servers (`address:port`) for SRV records. */
 export function dnsResolver(servers: readonly string[] = []): DnsResolver {
-  const resolver = new Resolver();
-  if (servers.length > 0) resolver.setServers(servers);
   return {
-    srv: (name) => resolveSrv(name, resolver),
+    srv: (name) => {
+      // A resolver reads resolv.conf only once, and a member may wait for its records for long.
+      const resolver = new Resolver();
+      if (servers.length > 0) resolver.setServers(servers);
+      return resolveSrv(name, resolver);
+    },
     address: async (host) => {
       const found = await resolveHost(host);
       const best = found.find(({ family }) => family === 4) ?? found[0];
@@ -168,7 +171,7 @@ async function ownAddresses({
     const match = /^(https?):\/\/(\[[^\]]*\]|[^:/]*):(\d+)\/?$/.exec(url);
     if (match === null) continue; // A Unix socket has no DNS record.
     const [, scheme, host, port] = match as unknown as [string, string, string, string];
-    const bare = host.replace(/^\[|\]$/g, '');
+    const bare = socketHost(host);
     let address: string;
     try {
       address = await resolver.address(bare);
