@@ -15,6 +15,17 @@ export interface FileSettings {
   readonly logger?: TlsLogger | undefined;
   /** The owner's own check of the certificate, run at startup and at every reload. It throws to refuse the files. */
   readonly checkCertificate?: ((leaf: X509Certificate) => void) | undefined;
+  /** Receives a function that reports what the next connection would use. */
+  readonly monitor?: ((status: () => FileStatus[]) => void) | undefined;
+}
+
+export interface FileStatus {
+  /** The path of a certificate or CA file. */
+  readonly file: string;
+  /** When the first of the certificates in use expires. */
+  readonly expiry: Date | undefined;
+  /** Whether the file or its key has changed and cannot be loaded, so that its earlier contents are in use. */
+  readonly hasFailed: boolean;
 }
 
 /** The checked contents of the files. */
@@ -93,25 +104,18 @@ export function readKeyPair(certFile: string, keyFile: string): KeyPair {
   return { cert, key };
 }
 
-/** Every metrics scrape asks, and a CA bundle may be large. One entry per configured file. */
-const expiries = new Map<string, { readonly state: string; readonly expiry: Date | undefined }>();
-
 /** When the first of a file's certificates expires; undefined if it is not a readable certificate file. */
 export function earliestExpiry(path: string): Date | undefined {
-  const state = fileState(path);
-  if (expiries.get(path)?.state !== state) expiries.set(path, { state, expiry: readExpiry(path) });
-  return expiries.get(path)?.expiry;
-}
-
-function readExpiry(path: string): Date | undefined {
   try {
-    const text = statSync(path).isFile() ? withoutBlanks(readFileSync(path, 'latin1')) : '';
-    const blocks = pemBlocks(text, 'CERTIFICATE');
-    const times = blocks.map((block) => Date.parse(new X509Certificate(block).validTo));
-    return times.length === 0 ? undefined : new Date(Math.min(...times));
+    return expiryOf(statSync(path).isFile() ? withoutBlanks(readFileSync(path, 'latin1')) : '');
   } catch {
     return undefined;
   }
+}
+
+function expiryOf(pem: string): Date | undefined {
+  const times = pemBlocks(pem, 'CERTIFICATE').map((block) => Date.parse(new X509Certificate(block).validTo));
+  return times.length === 0 ? undefined : new Date(Math.min(...times));
 }
 
 /** Changes whenever the file is written, replaced or removed. */
@@ -124,40 +128,68 @@ function fileState(path: string): string {
   }
 }
 
+/** The pair comes first: a renewal that is incomplete holds back a new CA file, but an unusable CA file holds back no renewal. */
+const PARTS = ['pair', 'ca'] as const;
+type Part = (typeof PARTS)[number];
+
 /**
  * Returns a getter for what `build` makes of the files' current contents. While changed files are unusable, as in the
- * middle of a renewal, the previous result stays in use.
+ * middle of a renewal, their previous contents stay in use.
  * @throws TlsError if the files are unusable now
  */
 export function reloading<T>(settings: FileSettings, build: (material: TlsMaterial) => T): () => T {
   const { certFile = '', keyFile = '', caFile = '', logger } = settings;
-  const paths = [certFile, keyFile, caFile].filter((path) => path !== '');
-  const load = (): T => {
-    const pair = certFile === '' && keyFile === '' ? undefined : readKeyPair(certFile, keyFile);
-    if (pair !== undefined) settings.checkCertificate?.(new X509Certificate(pair.cert));
-    return build({ pair, ca: caFile === '' ? undefined : [readCertificates('CA file', caFile)] });
+  const paths = { pair: [certFile, keyFile].filter(Boolean), ca: [caFile].filter(Boolean) };
+  const stateOf = (part: Part): string => paths[part].map(fileState).join();
+  const read = {
+    pair: (): TlsMaterial['pair'] => {
+      const pair = paths.pair.length === 0 ? undefined : readKeyPair(certFile, keyFile);
+      if (pair !== undefined) settings.checkCertificate?.(new X509Certificate(pair.cert));
+      return pair;
+    },
+    ca: (): TlsMaterial['ca'] => (caFile === '' ? undefined : [readCertificates('CA file', caFile)]),
   };
-  let loadedState = paths.map(fileState).join();
-  let current = load();
-  let reportedState = '';
+  const loadedStates = { pair: stateOf('pair'), ca: stateOf('ca') };
+  let material: TlsMaterial = { pair: read.pair(), ca: read.ca() };
+  let current = build(material);
+  let failure: { readonly part: Part; readonly state: string } | undefined;
+  // Every metrics scrape asks, and a CA bundle may be large.
+  let expiries: Readonly<Record<Part, Date | undefined>> | undefined;
   // A pipe, such as a shell's process substitution, can be read only once.
-  if (paths.some((path) => statSync(path, { throwIfNoEntry: false })?.isFile() === false))
-    return () => current;
-  return () => {
-    const state = paths.map(fileState).join();
-    if (state === loadedState) return current;
-    try {
-      current = load();
-      loadedState = state;
-      logger?.info('reloaded TLS certificates', { 'cert-file': certFile });
-    } catch (error) {
-      if (state === reportedState) return current;
-      reportedState = state;
-      logger?.warn('failed to reload TLS certificates; the previous ones stay in use', {
-        'cert-file': certFile,
-        error: (error as Error).message,
-      });
+  const reloadable = PARTS.filter((part) =>
+    paths[part].every((path) => statSync(path, { throwIfNoEntry: false })?.isFile() !== false),
+  );
+  const refresh = (): T => {
+    for (const part of reloadable) {
+      const state = stateOf(part);
+      if (state === loadedStates[part]) continue;
+      try {
+        const changed = { ...material, [part]: read[part]() };
+        current = build(changed);
+        material = changed;
+        expiries = undefined;
+        loadedStates[part] = state;
+        logger?.info('reloaded TLS certificates', { 'cert-file': certFile });
+      } catch (error) {
+        if (failure?.part !== part || failure.state !== state)
+          logger?.warn('failed to reload TLS certificates; the previous ones stay in use', {
+            'cert-file': certFile,
+            error: (error as Error).message,
+          });
+        failure = { part, state };
+        return current;
+      }
     }
+    failure = undefined;
     return current;
   };
+  settings.monitor?.(() => {
+    refresh();
+    expiries ??= { pair: expiryOf(material.pair?.cert ?? ''), ca: expiryOf(material.ca?.[0] ?? '') };
+    return PARTS.flatMap((part) => {
+      const [file] = paths[part];
+      return file === undefined ? [] : { file, expiry: expiries?.[part], hasFailed: failure?.part === part };
+    });
+  });
+  return refresh;
 }

@@ -3,7 +3,7 @@ export { Authority, type Identity, MEMBER_COMMON_NAME } from './authority.ts';
 export { type ClientTlsSettings, clientTls } from './client-tls.ts';
 export { type ClientTlsOptions, connectTls, createTlsAgent } from './connect.ts';
 export { describeTlsError, TlsError, type TlsLogger } from './errors.ts';
-export { earliestExpiry } from './files.ts';
+export { earliestExpiry, type FileStatus } from './files.ts';
 export { alternativeNames, commonName, matchesHost, verifiedCommonName } from './names.ts';
 export { isUsableCipherSuite, type ProtocolSettings, protocolOptions } from './protocol.ts';
 export { RejectedHandshake, rejectionLog } from './rejection-log.ts';

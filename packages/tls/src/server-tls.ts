@@ -50,14 +50,15 @@ function renewing<T>({ renew, logger }: ServerTlsSettings, current: () => T): ()
 /** Changes to the files apply to the next connection. @throws TlsError naming the file or flag that cannot be used */
 export function serverTls(settings: ServerTlsSettings): ServerTlsOptions {
   if (!settings.certFile) throw new TlsError('a TLS listener needs a certificate file and a key file');
-  const protocol = protocolOptions(settings);
+  // Go has no renegotiation. It lets a client order handshakes at will, and would bypass the checks of its certificate.
+  const protocol = { ...protocolOptions(settings), secureOptions: constants.SSL_OP_NO_RENEGOTIATION };
   const revoked = settings.crlFile ? new RevocationList(settings.crlFile) : undefined;
   if (settings.clientCertAuth !== true && !settings.caFile) {
     const refresh = reloading(settings, ({ pair }) => ({ ...protocol, ...pair }));
     return { ...refresh(), refresh: renewing(settings, refresh) };
   }
-  // Resumption and renegotiation would both bypass the checks below.
-  const secureOptions = constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION;
+  // Resumption would bypass the checks below.
+  const secureOptions = protocol.secureOptions | constants.SSL_OP_NO_TICKET;
   const current = reloading(settings, ({ pair, ca }) => {
     const trust = new TrustStore(ca, 'clientAuth');
     return { trust, context: { ...protocol, ...pair, ca: trust.ca, secureOptions } };

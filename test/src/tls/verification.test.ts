@@ -1,5 +1,6 @@
 // Certificate verification in this process: the table of setups, and what changes while a listener is open.
 import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
 import { connect as connectHttp2 } from 'node:http2';
@@ -7,7 +8,8 @@ import { Agent } from 'node:https';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { after, type TestContext, test } from 'node:test';
-import { createSecureContext } from 'node:tls';
+import { connect, createSecureContext } from 'node:tls';
+import { needsUnix } from '@quorate/base/testing';
 import {
   type ClientTlsOptions,
   clientTls,
@@ -153,6 +155,43 @@ test('renewed files apply to every listener, and broken ones change nothing', as
   writeFileSync(files.caFile, newRoot.cert);
   assert.deepEqual(await works(renewed, newRoot), [true, true]);
   assert.deepEqual(await works(leaf, newRoot), [false, false]);
+});
+
+async function expectRenewal(port: number, files: ReturnType<typeof filesOf>): Promise<void> {
+  const newRoot = await issue({ subject: 'CN=new root', isCa: true });
+  const renewed = await issue({ issuer: newRoot });
+  writeFileSync(files.certFile, renewed.cert);
+  writeFileSync(files.keyFile, renewed.key);
+  assert.equal(await isServed(port, { ...leaf, ca: newRoot.cert, rejectUnauthorized: true }), true);
+  assert.equal(await isServed(port, { ...renewed, ca: newRoot.cert, rejectUnauthorized: true }), false);
+}
+
+test('a certificate is renewed although the CA file has become unusable', async (t) => {
+  const files = filesOf();
+  const { port } = await listen(t, files);
+  rmSync(files.caFile);
+  await expectRenewal(port, files);
+});
+
+test('a certificate is renewed although the CA file is a pipe', needsUnix('named pipes'), async (t) => {
+  const files = filesOf();
+  const pipe = `${files.caFile}.pipe`;
+  execFileSync('mkfifo', [pipe]);
+  spawn('cp', [files.caFile, pipe]);
+  await expectRenewal((await listen(t, { ...files, caFile: pipe })).port, files);
+});
+
+test('no listener accepts a renegotiation', async (t) => {
+  for (const caFile of [undefined, file(root.cert)]) {
+    const { port } = await listen(t, { ...filesOf(), caFile });
+    const socket = connect({ host: '127.0.0.1', port, ...leaf, ca: root.cert, maxVersion: 'TLSv1.2' });
+    t.after(() => socket.destroy());
+    await once(socket, 'secureConnect');
+    const outcome = await new Promise((resolve) =>
+      socket.on('error', resolve).resume().renegotiate({}, resolve),
+    );
+    assert.match(String(outcome), /no renegotiation/);
+  }
 });
 
 test('requests carry the last common name, and idle pings do not end the connection', async (t) => {

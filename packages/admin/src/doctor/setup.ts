@@ -42,7 +42,8 @@ function* checkCertificates(facts: ClusterFacts, member: MemberFacts): Generator
   const { name, metrics, certificateExpiryMs } = member;
   const files = metrics?.samples('quorate_tls_certificate_expiry_timestamp_seconds') ?? [];
   const certificates = files.map(({ labels, value }) => ({ what: labels['file'] ?? '', atMs: value * 1000 }));
-  if (files.length === 0 && certificateExpiryMs !== undefined) {
+  // Go etcd has no such metric, and in Quorate 0.8 and earlier it describes the files on disk.
+  if (certificateExpiryMs !== undefined && !certificates.some(({ atMs }) => atMs === certificateExpiryMs)) {
     certificates.push({ what: 'on the client port', atMs: certificateExpiryMs });
   }
   for (const { what, atMs } of certificates) {
@@ -55,6 +56,21 @@ function* checkCertificates(facts: ClusterFacts, member: MemberFacts): Generator
       problem: `The certificate ${what} of ${name} ${atMs < nowMs ? `expired ${time} ago` : `expires in ${time}`}.`,
       advice:
         'Renew it, with etcdutl certs if that issued it, and replace the file. The member needs no restart.',
+      command: checkAgain(facts),
+    };
+  }
+}
+
+function* checkReloads(facts: ClusterFacts, { name, metrics }: MemberFacts): Generator<Finding> {
+  for (const { labels, value } of metrics?.samples('quorate_tls_reload_failed') ?? []) {
+    if (value === 0) continue;
+    yield {
+      check: 'certificate-reload',
+      severity: 'warning',
+      members: [name],
+      problem: `${name} cannot load its changed TLS file ${labels['file']}, and still uses the previous certificates.`,
+      advice:
+        'It would not start with these files. Check that they are complete and readable, and that the key matches the certificate. The log line "failed to reload TLS certificates" has the cause.',
       command: checkAgain(facts),
     };
   }
@@ -118,7 +134,10 @@ function* checkOpenPorts(facts: ClusterFacts): Generator<Finding> {
 
 export function* checkSetup(facts: ClusterFacts): Generator<Finding> {
   yield* checkClocks(facts);
-  for (const member of facts.members) yield* checkCertificates(facts, member);
+  for (const member of facts.members) {
+    yield* checkCertificates(facts, member);
+    yield* checkReloads(facts, member);
+  }
   yield* checkVersions(facts);
   yield* checkOpenPorts(facts);
 }

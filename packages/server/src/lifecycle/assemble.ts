@@ -42,7 +42,7 @@ export async function assembleServer(
   logStart(config, logger);
   const tls = await memberTls(config, logger);
   const state = new LifecycleState(logger.named('server/lifecycle'));
-  const metrics = createMetrics(tls.expiries, state);
+  const metrics = createMetrics(tls.expiries, state, tls.reloadFailures);
   metrics.bindSettings(config);
   const isRestored = await exemptFromWatchdog(() => restoreCopiedSnapshot(config, logger));
   const route = chooseRoute(config, { logger, tls, metrics, state });

@@ -81,6 +81,7 @@ class LabelledCounter {
 export function createMetrics(
   certificateExpiries: () => Sample[] = () => [],
   lifecycle?: LifecycleView,
+  reloadFailures: () => Sample[] = () => [],
 ): Metrics {
   const page = new Exposition();
   page.gauges('quorate_build_info', 'The release of Quorate.', () => [[{ version: QUORATE_VERSION }, 1]]);
@@ -91,8 +92,13 @@ export function createMetrics(
   );
   page.gauges(
     'quorate_tls_certificate_expiry_timestamp_seconds',
-    'When the first certificate in a certificate or CA file expires.',
+    'When the first certificate that is in use from a certificate or CA file expires.',
     certificateExpiries,
+  );
+  page.gauges(
+    'quorate_tls_reload_failed',
+    'Whether a certificate or CA file has changed and cannot be loaded.',
+    reloadFailures,
   );
   /** What is read off the member that runs. */
   const memberPart = new Exposition();

@@ -2,10 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { readFileSync, rmSync } from 'node:fs';
+import { Resolver } from 'node:dns/promises';
+import { copyFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { testDirectory } from '@quorate/base/testing';
+import { selfSignedFiles } from '@quorate/tls';
 import { createServer } from '@quorate/wire';
 import { loadCommand } from '../../config/index.ts';
 import { silentLogger } from '../../logging/logger.ts';
@@ -90,4 +92,39 @@ test('generated certificates name this host, and a peer may use one from the add
     await sourceMismatch(new X509Certificate(named.cert), { remoteAddress: '127.0.0.1' }),
     undefined,
   );
+});
+
+test('each reverse lookup has a new resolver, which reads resolv.conf again', async (t) => {
+  const reverse = t.mock.method(Resolver.prototype, 'reverse', async () => ['m1.db.test']);
+  const leaf = new X509Certificate((await testKeyPair(path('wildcard'), ['*.db.test'])).cert);
+  for (const _ of [1, 2]) assert.equal(await sourceMismatch(leaf, { remoteAddress: '127.0.0.9' }), undefined);
+  assert.equal(new Set(reverse.mock.calls.map((call) => call.this)).size, 2);
+});
+
+test('the expiry is that of the certificate in use, and a renewal that cannot be loaded is reported', async () => {
+  const { certFile, keyFile } = await selfSignedFiles(path('old'), ['a'], 1);
+  const renewed = await selfSignedFiles(path('renewed'), ['a'], 2);
+  const expiryOf = (file: string): number =>
+    Date.parse(new X509Certificate(readFileSync(file)).validTo) / 1000;
+  const [before, later] = [expiryOf(certFile), expiryOf(renewed.certFile)];
+  const members = await Promise.all(
+    ['--', '--peer-', '--peer-client-'].map((prefix) =>
+      tlsOf(`${prefix}cert-file=${certFile}`, `${prefix}key-file=${keyFile}`),
+    ),
+  );
+  const expectReport = (expiry: number, failed: number): void => {
+    for (const tls of members)
+      assert.deepEqual(
+        [tls.expiries(), tls.reloadFailures()],
+        [[[{ file: certFile }, expiry]], [[{ file: certFile }, failed]]],
+      );
+  };
+  expectReport(before, 0);
+  copyFileSync(renewed.certFile, certFile);
+  expectReport(before, 1);
+  rmSync(certFile);
+  expectReport(before, 1);
+  copyFileSync(renewed.certFile, certFile);
+  copyFileSync(renewed.keyFile, keyFile);
+  expectReport(later, 0);
 });

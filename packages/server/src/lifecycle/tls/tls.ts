@@ -6,6 +6,7 @@ import {
   type ClientTlsOptions,
   clientTls,
   earliestExpiry,
+  type FileStatus,
   type ServerTlsOptions,
   type ServerTlsSettings,
   selfSignedFiles,
@@ -20,8 +21,24 @@ export interface MemberTls {
   readonly clients: ServerTlsOptions | undefined;
   readonly peers: ServerTlsOptions | undefined;
   readonly toPeers: ClientTlsOptions;
-  /** For each readable certificate or CA file, when its first certificate expires, in Unix seconds. */
-  expiries(): (readonly [labels: { readonly file: string }, seconds: number])[];
+  /** For each certificate or CA file, when the first of the certificates in use expires, in Unix seconds. */
+  expiries(): FileSample[];
+  /** For each of these files, 1 if it has changed and cannot be loaded, and otherwise 0. */
+  reloadFailures(): FileSample[];
+}
+
+type FileSample = readonly [labels: { readonly file: string }, value: number];
+
+/** Each user of a file loads it by itself, so the worst of their values counts. */
+function byFile(
+  statuses: readonly FileStatus[],
+  value: (status: FileStatus) => number,
+  worst: (...values: number[]) => number,
+): FileSample[] {
+  return [...new Set(statuses.map(({ file }) => file))].map((file) => [
+    { file },
+    worst(...statuses.filter((status) => status.file === file).map(value)),
+  ]);
 }
 
 /** The hosts that a generated certificate names. */
@@ -69,21 +86,29 @@ export async function memberTls(config: ServerConfig, logger: Logger): Promise<M
   // Nothing uses this pair, but a broken one stops the start, as in etcd.
   if (client.certFile)
     clientTls({ certFile: config.clientTls.clientCertFile, keyFile: config.clientTls.clientKeyFile });
-  const files = new Set([client.certFile, client.caFile, peer.certFile, peer.caFile, peerTls.clientCertFile]);
+  const monitors: (() => FileStatus[])[] = [];
+  const monitor = (status: () => FileStatus[]): void => void monitors.push(status);
+  // Without a certificate, no listener loads the CA file, but a join may.
+  const { certFile, caFile: file } = client;
+  if (!certFile && file) monitor(() => [{ file, expiry: earliestExpiry(file), hasFailed: false }]);
+  const statuses = (): FileStatus[] => monitors.flatMap((status) => status());
   return {
-    clients: client.certFile ? serverTls(client) : undefined,
-    peers: peer.certFile ? serverTls(peer) : undefined,
+    clients: client.certFile ? serverTls({ ...client, monitor }) : undefined,
+    peers: peer.certFile ? serverTls({ ...peer, monitor }) : undefined,
     toPeers: clientTls({
       ...peer,
+      monitor,
       certFile: peerTls.clientCertFile || peer.certFile,
       keyFile: peerTls.clientKeyFile || peer.keyFile,
       insecureSkipVerify: peerTls.auto && peerTls.certFile === '',
       domain: discovery.kind === 'srv' && !peer.caFile ? discovery.domain : undefined,
     }),
     expiries: () =>
-      [...files].flatMap((file = '') => {
-        const expiry = earliestExpiry(file);
-        return expiry === undefined ? [] : [[{ file }, expiry.getTime() / 1000] as const];
-      }),
+      byFile(
+        statuses().filter(({ expiry }) => expiry !== undefined),
+        ({ expiry }) => Number(expiry) / 1000,
+        Math.min,
+      ),
+    reloadFailures: () => byFile(statuses(), ({ hasFailed }) => Number(hasFailed), Math.max),
   };
 }
