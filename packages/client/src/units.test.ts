@@ -22,6 +22,8 @@ test('endpoints with and without scheme and port', () => {
   assert.deepEqual(target('[fe80::1%251]:1'), { host: 'fe80::1%251', port: 1 });
   assert.deepEqual(target('localhost'), { host: 'localhost', port: 2379 });
   assert.deepEqual(target('unix:///run/etcd.sock'), { path: '/run/etcd.sock' });
+  assert.deepEqual(target('unix:etcd.sock'), { path: 'etcd.sock' });
+  assert.deepEqual(target('unix:2379'), { host: 'unix', port: 2379 });
   assert.equal(parseEndpoint('https://a:1').secure, true);
   assert.equal(parseEndpoint('http://a:1').secure, false);
   assert.equal(parseEndpoint('a:1').secure, undefined);

@@ -151,8 +151,22 @@ function connectionLimit({ name, metrics, error }: MemberFacts): Description {
   };
 }
 
-function unreachable({ name, url, clientPort, error = 'no response' }: MemberFacts): Description {
+function unreachable(member: MemberFacts): Description {
+  const { id, name, url, clientPort, peerPort, error = 'no response' } = member;
   const check = 'member-unreachable';
+  if (clientPort === 'needs-login')
+    return {
+      check,
+      problem: `${name} responds, but could not be examined: it serves only gRPC there, and refuses its status (${error}).`,
+      advice:
+        'It may be healthy. Pass --user root, or add a URL of its --listen-client-http-urls or --listen-metrics-urls to --endpoints.',
+    };
+  if (id === '' && peerPort === 'serving')
+    return {
+      check,
+      problem: `${name} is the peer URL of a running member.`,
+      advice: "Pass the member's client URL in --endpoints.",
+    };
   // A new member announces its client URL only once it has caught up.
   if (url === undefined)
     return {
@@ -175,7 +189,7 @@ function unreachable({ name, url, clientPort, error = 'no response' }: MemberFac
     };
   return {
     check,
-    problem: `${name} does not respond at ${url} (${error}), although its peers are connected to it.`,
+    problem: `${name} does not respond at ${url} (${error}), although ${peerPort === undefined ? 'its peers are connected to it' : 'its peer port responds'}.`,
     advice:
       clientPort === 'silent'
         ? `${patience} If it stays silent, check its limit of open files.`
@@ -211,14 +225,6 @@ function describe(facts: ClusterFacts, member: MemberFacts, condition: Condition
             }),
       };
     case 'down':
-      if (id === '' && member.peerPort === 'serving') {
-        const advice = "Pass the member's client URL in --endpoints.";
-        return {
-          check: 'member-unreachable',
-          problem: `${name} is the peer URL of a running member.`,
-          advice,
-        };
-      }
       return {
         check: 'member-down',
         problem: member.isUnlisted
@@ -283,7 +289,8 @@ function describeWorking(facts: ClusterFacts, member: RespondingMember): Descrip
       command: top ?? statusTable(facts),
     };
   }
-  if (!member.isLearner || leader?.earlierMetrics === undefined) return undefined;
+  // A status does not tell whether a learner is on trial.
+  if (!member.isLearner || member.isStatusOnly || leader?.earlierMetrics === undefined) return undefined;
   return {
     check: 'learner',
     problem: `${name} has caught up, but is still a learner: it does not vote, and adds no failure tolerance.`,
@@ -358,7 +365,7 @@ export function* checkAvailability(facts: ClusterFacts): Generator<Finding> {
       const description = describe(facts, member, condition);
       if (description === undefined) continue;
       const { check, problem, advice, command = checkAgain(facts), severity = 'warning' } = description;
-      const isCause = isOutage && failed.includes(member);
+      const isCause = isOutage && failed.includes(member) && member.clientPort !== 'needs-login';
       yield {
         check,
         severity: isCause ? 'critical' : severity,

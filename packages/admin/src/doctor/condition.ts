@@ -1,7 +1,14 @@
 // Decides what state each member is in, and from that how many failures the cluster can survive.
 import { increase } from '../metrics.ts';
 import { assessQuorum, type Verdict } from '../quorum.ts';
-import { type ClusterFacts, leaderOf, type MemberFacts, type RespondingMember, responding } from './facts.ts';
+import {
+  type ClusterFacts,
+  leaderOf,
+  type MemberFacts,
+  type RespondingMember,
+  responding,
+  scraped,
+} from './facts.ts';
 import { loadOf } from './load.ts';
 
 export type Condition =
@@ -41,7 +48,7 @@ export function seesPeer({ metrics }: Pick<RespondingMember, 'metrics'>, id: str
 /** Both scrapes must agree, because a connection is briefly inactive after a restart. */
 export function cannotReach(from: RespondingMember, to: MemberFacts): boolean {
   const { metrics, earlierMetrics } = from;
-  if (from === to || earlierMetrics === undefined) return false;
+  if (from === to || from.isStatusOnly || earlierMetrics === undefined) return false;
   return ![metrics, earlierMetrics].some((one) => seesPeer({ metrics: one }, to.id));
 }
 
@@ -50,9 +57,13 @@ export function dropsLargePackets({ metrics }: MemberFacts, { id }: MemberFacts)
   return (metrics?.sum('quorate_peer_drops_large_packets', (labels) => labels['To'] === id) ?? 0) > 0;
 }
 
-function isConnected(facts: ClusterFacts, { id }: MemberFacts): boolean {
+function isConnected(facts: ClusterFacts, { id, peerPort }: MemberFacts): boolean {
   const leader = leaderOf(facts);
-  return (leader === undefined ? responding(facts) : [leader]).some((peer) => seesPeer(peer, id));
+  // A status does not list connections, so the member's peer port is the only sign.
+  if (scraped(facts).length === 0) return leader !== undefined && peerPort !== undefined;
+  return (leader === undefined || leader.isStatusOnly ? scraped(facts) : [leader]).some((peer) =>
+    seesPeer(peer, id),
+  );
 }
 
 /** What a member received from the peer with this ID between the two scrapes. */
@@ -97,6 +108,7 @@ function conditionOfSilent(facts: ClusterFacts, member: MemberFacts): Condition 
   const { url, error = '', clientPort, peerPort } = member;
   const connected = isConnected(facts, member);
   if (member.isUnlisted) return connected ? 'working' : 'down';
+  if (clientPort === 'needs-login') return 'unreachable';
   if (TLS_FAILURE.test(error)) return 'tls-failure';
   // At its limit, Quorate closes a new connection, and Go etcd leaves it in the backlog.
   if (clientPort === 'closes' && (connected || member.id === '')) return 'out-of-connections';
@@ -105,7 +117,7 @@ function conditionOfSilent(facts: ClusterFacts, member: MemberFacts): Condition 
     return isHeard(facts, member) ? 'unreachable' : 'hung';
   if (connected && hasLeader(facts)) return clientPort === 'silent' ? 'out-of-connections' : 'unreachable';
   if (peerPort === 'responds') return 'waiting';
-  if (connected) return 'unreachable';
+  if (connected || peerPort === 'serving') return 'unreachable';
   return url === undefined ? 'unstarted' : 'down';
 }
 
@@ -117,6 +129,7 @@ function hasLostLeader(facts: ClusterFacts, member: RespondingMember): boolean {
   if (member.metrics.sum('etcd_server_has_leader') === 0) return hasLeader(facts);
   const leader = leaderOf(facts) ?? member;
   if (leader === member || !hasFailedRead(member) || !servesReads(facts)) return false;
+  if (leader.isStatusOnly || member.isStatusOnly) return false;
   return !(seesPeer(leader, member.id) && seesPeer(member, leader.id));
 }
 

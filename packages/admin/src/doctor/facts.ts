@@ -15,6 +15,10 @@ export interface MemberFacts {
   readonly isForeign?: boolean | undefined;
   /** The URL that responded, or else one that was tried. Undefined for a member that has never started. */
   readonly url: string | undefined;
+  /** Where the member serves HTTP, if `url` serves only gRPC. */
+  readonly httpUrl?: string | undefined;
+  /** No URL gave its metrics, so `metrics` has only the few values of its gRPC status. */
+  readonly isStatusOnly?: boolean | undefined;
   /** Undefined if the member did not respond. */
   readonly metrics?: Metrics | undefined;
   /** A scrape that was complete, on all members, some time before `metrics` was requested. */
@@ -25,9 +29,10 @@ export interface MemberFacts {
   readonly error?: string | undefined;
   /**
    * What the client port did with a connection that it accepted, if there are no metrics. `slow`: it serves other pages.
-   * `small-only`: it reacts to a request that fits in a small packet, and to no larger one.
+   * `small-only`: it reacts to a request that fits in a small packet, and to no larger one. `needs-login`: it serves only gRPC, and
+   * refuses the status to this user.
    */
-  readonly clientPort?: 'silent' | 'closes' | 'slow' | 'small-only' | undefined;
+  readonly clientPort?: 'silent' | 'closes' | 'slow' | 'small-only' | 'needs-login' | undefined;
   /** The time that the observer took to connect, which is one round trip. */
   readonly connectMs?: number | undefined;
   /** Set if a peer URL responds, which is tried only if there are no metrics. `serving`: the member says so there. */
@@ -83,6 +88,11 @@ export type RespondingMember = MemberFacts & { readonly metrics: Metrics };
 
 export function responding({ members }: ClusterFacts): RespondingMember[] {
   return members.filter((member): member is RespondingMember => member.metrics !== undefined);
+}
+
+/** The members whose /metrics were read. Only for these does an absent metric mean something. */
+export function scraped(facts: ClusterFacts): RespondingMember[] {
+  return responding(facts).filter(({ isStatusOnly }) => !isStatusOnly);
 }
 
 export function leaderOf(facts: ClusterFacts): RespondingMember | undefined {

@@ -10,7 +10,7 @@ import {
   type MemberFacts,
   namesOf,
   type OpenPort,
-  responding,
+  scraped,
 } from './facts.ts';
 
 /** Members log a warning from this difference too. */
@@ -77,7 +77,7 @@ function* checkReloads(facts: ClusterFacts, { name, metrics }: MemberFacts): Gen
 }
 
 function* checkVersions(facts: ClusterFacts): Generator<Finding> {
-  const members = responding(facts);
+  const members = scraped(facts);
   const versions = members.map(({ metrics }) => metrics.label('etcd_server_version', 'server_version') ?? '');
   if (new Set(versions.map((version) => version.split('.', 2).join('.'))).size < 2) return;
   yield {

@@ -7,6 +7,7 @@ import {
   leaderOf,
   type RespondingMember,
   responding,
+  scraped,
 } from './facts.ts';
 import { usageOf } from './reclaim.ts';
 import { settingsOf } from './settings.ts';
@@ -38,7 +39,7 @@ function quotaAdvice(facts: ClusterFacts, learner: RespondingMember): string | u
     return quota > 0 ? quota : Number.POSITIVE_INFINITY;
   };
   const own = limitOf(learner);
-  const theirs = responding(facts)
+  const theirs = scraped(facts)
     .filter((member) => !isQuorate(member))
     .map(limitOf);
   // The smallest quota is the one that stops the writes.

@@ -26,7 +26,8 @@ const DEFAULT_PORT = 2379;
 /** Parses one endpoint. Throws EndpointError. */
 export function parseEndpoint(text: string): Endpoint {
   const trimmed = text.trim();
-  const match = /^(?:([a-z]+):\/\/)?(.*)$/is.exec(trimmed);
+  // Members may advertise `unix:path`. `unix:2379` is a host and a port.
+  const match = /^(unixs?):(?!\/\/|\d*$)(.*)$/is.exec(trimmed) ?? /^(?:([a-z]+):\/\/)?(.*)$/is.exec(trimmed);
   const scheme = match?.[1]?.toLowerCase();
   const rest = match?.[2] ?? '';
   switch (scheme) {

@@ -6,6 +6,7 @@ import { printableEndpoints } from '../cli/advice.ts';
 import { type GetSettings, httpGet } from '../http-get.ts';
 import { isProxyList } from '../v3/proxy-list.ts';
 import { isBalanced, type Scrape, scrape } from './scrape.ts';
+import { scrapeStatus } from './status.ts';
 
 export interface FoundMember extends MemberFacts, Pick<Scrape, 'atMs'> {
   readonly clientURLs: readonly string[];
@@ -54,6 +55,35 @@ function peersOf({ metrics }: Scrape): ListedMember[] {
   return ids.map((id) => ({ id, name: '', clientURLs: [], peerURLs: [], isUnlisted: true }));
 }
 
+const hasPage = ({ metrics, isStatusOnly }: Scrape): boolean => metrics !== undefined && !isStatusOnly;
+
+const isGrpcOnly = ({ isStatusOnly, clientPort }: Scrape): boolean =>
+  isStatusOnly === true || clientPort === 'needs-login';
+
+/** Whether a URL with metrics serves gRPC too. Nothing is asked if no other URL could. */
+async function servesBoth(
+  { url }: Scrape,
+  clientURLs: readonly string[],
+  settings: GetSettings,
+): Promise<boolean> {
+  return (
+    clientURLs.every((one) => isSameAddress(one, url)) || (await scrapeStatus(url, settings)) !== undefined
+  );
+}
+
+/** The best of a member's responses. If it serves gRPC and HTTP at different URLs, the result has both. */
+async function combine(
+  id: string,
+  tried: readonly Scrape[],
+  settings: GetSettings,
+): Promise<(Scrape & Pick<MemberFacts, 'httpUrl'>) | undefined> {
+  const page = tried.find((one) => one.id === id && hasPage(one));
+  if (page === undefined) return tried.find((one) => one.id === id);
+  const grpc = tried.find((one) => isGrpcOnly(one) && (one.id ?? id) === id);
+  if (grpc === undefined || (await servesBoth(page, [grpc.url], settings))) return page;
+  return { ...page, url: grpc.url, httpUrl: page.url };
+}
+
 /**
  * @param clientAt opens a client of one endpoint
  * @param note reports a check that could not be made
@@ -64,11 +94,17 @@ export async function findMembers(
   clientAt: (url: string) => Promise<EtcdClient>,
   note: (text: string) => void,
 ): Promise<FoundMember[]> {
-  const given = await Promise.all(endpoints.map((url) => scrape(url, settings)));
+  const examine = async (url: string): Promise<Scrape> => {
+    const page = await scrape(url, settings);
+    return (page.mayServeGrpc && (await scrapeStatus(url, settings, clientAt))) || page;
+  };
+  const given = await Promise.all(endpoints.map(examine));
   const responded = given.filter(({ id }) => id !== undefined);
   // A member that is cut off may have an outdated list. A proxy may have no metrics, but pass the request on.
+  // If some URLs serve only gRPC, the others may serve only HTTP.
+  const candidates = [...given.filter(isGrpcOnly), ...responded];
   const source =
-    responded.find(({ metrics }) => metrics?.sum('etcd_server_has_leader')) ?? responded[0] ?? given[0];
+    candidates.find(({ metrics }) => metrics?.sum('etcd_server_has_leader')) ?? candidates[0] ?? given[0];
   const { url, clientPort } = source as Scrape;
   const listing = clientPort === 'silent' ? undefined : listMembers(await clientAt(url), url, settings);
   const listed = await listing?.catch((error: Error) => {
@@ -84,7 +120,7 @@ export async function findMembers(
   }
   // A probe or a suggested command that is meant for one member must not go through a load balancer.
   const balanced: Scrape[] = [];
-  for (const one of known.size > 1 ? responded : []) {
+  for (const one of known.size > 1 ? responded.filter(hasPage) : []) {
     const advertisers = listed?.filter(({ clientURLs }) =>
       clientURLs.some((url) => isSameAddress(url, one.url)),
     );
@@ -102,12 +138,11 @@ export async function findMembers(
         isForeign,
       }): Promise<FoundMember> => {
         const own = responded.filter((one) => one.id === id);
-        const direct = own.filter((one) => !balanced.includes(one));
-        const tried =
-          direct.length > 0
-            ? direct
-            : [...(await Promise.all(clientURLs.map((url) => scrape(url, settings)))), ...own];
-        const found = tried.find((one) => one.id === id);
+        const direct = own.find((one) => hasPage(one) && !balanced.includes(one));
+        const isEnough = direct !== undefined && (await servesBoth(direct, clientURLs, settings));
+        const advertised = isEnough ? [] : await Promise.all(clientURLs.map(examine));
+        const tried = [...(direct === undefined ? [] : [direct]), ...advertised, ...own];
+        const found = await combine(id, tried, settings);
         const base = { id, name: name || id, isLearner, isForeign, clientURLs, peerURLs };
         if (found !== undefined) return { ...found, ...base };
         const first = tried.find(({ waiting, clientPort }) => waiting ?? clientPort) ?? tried[0];
@@ -118,9 +153,10 @@ export async function findMembers(
     ),
   );
   if (members.length > 0) {
-    for (const { id, url, error } of given) {
+    for (const { id, url, error, clientPort } of given) {
+      const outcome = clientPort === 'needs-login' ? 'which needs a login' : 'at which no member responds';
       if (id === undefined && !members.some((member) => member.url && isSameAddress(member.url, url)))
-        note(`the endpoint ${printableEndpoints([url])}, at which no member responds: ${error}`);
+        note(`the endpoint ${printableEndpoints([url])}, ${outcome}: ${error}`);
     }
     return members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
   }

@@ -12,6 +12,7 @@ import {
   readSpace,
   responding,
   type Space,
+  scraped,
 } from '@quorate/admin';
 import { describeError, type EtcdClient, parseEndpoint } from '@quorate/client';
 import { SpaceResponse, toJson } from '@quorate/proto';
@@ -24,6 +25,7 @@ import { type FoundMember, findMembers } from './find-members.ts';
 import { findOpenPorts } from './open-ports.ts';
 import { probePeerPort, probeRead, probeSilentPort, probeUsualPorts, readCommandLine } from './probes.ts';
 import { type Scrape, scrapeMember } from './scrape.ts';
+import { scrapeStatus } from './status.ts';
 
 /** The time between the two scrapes, in which a healthy member applies what the leader had committed. */
 const SETTLE_MS = 500;
@@ -138,15 +140,27 @@ async function examineCluster(
   const observe = async (member: FoundMember): Promise<FoundMember> => {
     const { url, metrics: earlierMetrics, atMs: earlierMs = 0 } = member;
     if (url === undefined || earlierMetrics === undefined) return member;
+    const { httpUrl = url, isStatusOnly } = member;
     const readSettings = {
       ...settings,
       timeoutMs: (flags.durationMs('command-timeout') || timeoutMs) + extraMs,
     };
-    const [read] = await Promise.all([probeRead(await clientAt(url), url, readSettings), sleep(SETTLE_MS)]);
+    const [read] = await Promise.all([
+      probeRead(await clientAt(url), httpUrl, readSettings),
+      sleep(SETTLE_MS),
+    ]);
     if (read === undefined)
       unchecked.add(`whether ${member.name} serves linearizable reads, because it refused the request`);
     const scrapeAgain = async (): Promise<Scrape> =>
-      (await scrapeMember(member.id, url, settings)) ?? { url, error: 'other members respond there instead' };
+      isStatusOnly
+        ? ((await scrapeStatus(url, settings, clientAt)) ?? {
+            url,
+            error: `no response within ${settings.timeoutMs} ms`,
+          })
+        : ((await scrapeMember(member.id, httpUrl, settings)) ?? {
+            url,
+            error: 'other members respond there instead',
+          });
     let later = await scrapeAgain();
     for (let count = 0; count < MAX_EXTRA_SCRAPES; count++) {
       if (later.metrics === undefined || !hasTooFewSlowSyncs([earlierMetrics, later.metrics])) break;
@@ -189,13 +203,19 @@ async function examineCluster(
         statusAt(url),
         revisions.length > 1 && isComparable(member) ? hashAt(url, Math.min(...revisions)) : undefined,
         findOpenPorts(context, member, settings.timeoutMs),
-        readCommandLine(url, metrics, settings),
+        member.isStatusOnly ? undefined : readCommandLine(member.httpUrl ?? url, metrics, settings),
       ]);
       return { ...member, ...hash, openPorts, commandLine, ...status };
     };
     const members = await Promise.all(observed.map(examine));
-    const unmeasured = members.filter(
-      ({ metrics }) => metrics?.samples('quorate_disk_free_bytes').length === 0,
+    const facts = { members, nowMs: Date.now(), connection: connectionOf(context) };
+    const statusOnly = responding(facts).filter(({ isStatusOnly }) => isStatusOnly);
+    if (statusOnly.length > 0)
+      unchecked.add(
+        `what only the metrics of ${namesOf(statusOnly).join(', ')} show, such as quotas, disks, certificates and peer links. Add URLs that serve /metrics to --endpoints`,
+      );
+    const unmeasured = scraped(facts).filter(
+      ({ metrics }) => metrics.samples('quorate_disk_free_bytes').length === 0,
     );
     if (unmeasured.length > 0)
       unchecked.add(`free disk space, which is not reported by ${namesOf(unmeasured).join(', ')}`);
@@ -203,11 +223,10 @@ async function examineCluster(
       ['backup', 'archive'].some((kind) => metrics?.samples(`quorate_${kind}_failures_total`).length),
     );
     const silent = members.filter(({ metrics }) => metrics === undefined).length;
-    if (silent < members.length && !hasBackups)
+    if (silent < members.length && statusOnly.length === 0 && !hasBackups)
       unchecked.add(
         `backups: no member ${silent > 0 ? 'that responds ' : ''}has --archive-url or --backup-dir`,
       );
-    const facts = { members, nowMs: Date.now(), connection: connectionOf(context) };
     const space = await scanSpace(facts);
     return { facts: { ...facts, space }, unchecked: [...unchecked] };
   } finally {

@@ -31,7 +31,8 @@ export async function findOpenPorts(
   const remotePeerUrls = member.peerURLs.filter((peerUrl) => !isLocal(peerUrl));
   for (const peerUrl of remotePeerUrls)
     if (await get(peerUrl, '/version')) ports.push({ kind: 'peer', url: peerUrl });
-  if ((await get(url, '/version')) === undefined) return ports;
+  const { httpUrl = url, isStatusOnly } = member;
+  if (!isStatusOnly && httpUrl === url && (await get(url, '/version')) === undefined) return ports;
 
   const remoteUrl = [url, ...member.clientURLs].find((one) => !isLocal(one));
   const client = anonymousClient(url, settingsFor(url));
@@ -45,10 +46,10 @@ export async function findOpenPorts(
   if (hasAuth === false && remoteUrl !== undefined) ports.push({ kind: 'v3', url: remoteUrl });
   // Whoever enables v3 authentication means to protect the member, even on a local port.
   if (
-    (hasAuth || remoteUrl !== undefined) &&
-    /"enabled":\s*false/.test((await get(url, '/v2/auth/enable')) ?? '')
+    (hasAuth || (httpUrl === url ? remoteUrl !== undefined : !isLocal(httpUrl))) &&
+    /"enabled":\s*false/.test((await get(httpUrl, '/v2/auth/enable')) ?? '')
   ) {
-    ports.push({ kind: 'v2', url: remoteUrl ?? url });
+    ports.push({ kind: 'v2', url: httpUrl === url ? (remoteUrl ?? url) : httpUrl });
   }
   return ports;
 }

@@ -27,8 +27,12 @@ async function timeRead(client: EtcdClient, url: string, settings: GetSettings):
     try {
       const { status, text } = await httpGet(url, '/readyz/linearizable_read', settings);
       if (status === 200) return { ms: performance.now() - startedMs };
-      return status === 503 ? { error: /failed: (.*)/.exec(text)?.[1] ?? 'not ready' } : failure;
-    } catch {
+      if (status === 503) return { error: /failed: (.*)/.exec(text)?.[1] ?? 'not ready' };
+      // The HTTP port of an older Go etcd has neither gRPC nor this check.
+      return status === 404 ? undefined : failure;
+    } catch (httpError) {
+      // A port that serves only gRPC closes the connection at once.
+      if (!hasFailed && !(httpError as Error).message.endsWith('i/o timeout')) return undefined;
       return failure ?? { error: `no response within ${timeoutMs} ms` };
     }
   }

@@ -8,6 +8,7 @@ import { responds } from './anonymous.ts';
 export type Scrape = Pick<
   MemberFacts,
   | 'metrics'
+  | 'isStatusOnly'
   | 'error'
   | 'clientPort'
   | 'connectMs'
@@ -21,6 +22,8 @@ export type Scrape = Pick<
   readonly id?: string | undefined;
   /** When the response arrived, by `performance.now()`. */
   readonly atMs?: number | undefined;
+  /** The port accepted the connection, and then refused the request. */
+  readonly mayServeGrpc?: boolean | undefined;
 };
 
 /** A balancer that picks one of three members at random goes unnoticed once in 729 times. */
@@ -70,7 +73,13 @@ async function explainClosing(url: string, { tls, timeoutMs }: GetSettings): Pro
 async function explainStatus(url: string, status: number, settings: GetSettings): Promise<Scrape> {
   const lifecycle = await readLifecycle(url, settings).catch(() => undefined);
   const error = `/metrics returned HTTP ${status}`;
-  if (lifecycle === undefined) return { url, error };
+  if (lifecycle === undefined) {
+    // Go etcd has no lifecycle line.
+    const probe = await httpGet(url, '/raft/probing', settings).catch(() => undefined);
+    return probe?.text.startsWith('{"OK":true')
+      ? { url, error, peerPort: 'serving' }
+      : { url, error, mayServeGrpc: true };
+  }
   return lifecycle.state === 'serving'
     ? { url, error, peerPort: 'serving' }
     : { url, error, waiting: lifecycle };
@@ -96,7 +105,7 @@ export async function scrape(url: string, settings: GetSettings): Promise<Scrape
     const { message } = error as Error;
     const isAccepted = connectMs !== undefined;
     const mismatch = isAccepted && CLOSED.test(message) ? await explainClosing(url, settings) : undefined;
-    if (mismatch !== undefined) return { url, error: mismatch };
+    if (mismatch !== undefined) return { url, error: mismatch, mayServeGrpc: true };
     const behaviour = message.endsWith('i/o timeout')
       ? 'silent'
       : CLOSED.test(message)
@@ -106,6 +115,7 @@ export async function scrape(url: string, settings: GetSettings): Promise<Scrape
       url,
       error: inPlainWords(error as Error, settings),
       clientPort: isAccepted ? behaviour : undefined,
+      mayServeGrpc: isAccepted && behaviour !== 'silent',
     };
   }
 }

@@ -31,7 +31,7 @@ function successful(page: Page): Page {
 
 export async function collectMember(
   context: CommandContext,
-  { id, url, metrics, error, waiting }: MemberFacts,
+  { id, url, httpUrl, metrics, error, waiting }: MemberFacts,
   filter: (page: string) => string,
 ): Promise<Collected> {
   if (url === undefined || metrics === undefined) {
@@ -49,7 +49,7 @@ export async function collectMember(
   const isSecure = (one: string): boolean =>
     parseEndpoint(printableEndpoints([one])).secure ?? settings.tls !== undefined;
   // Credentials that were given for TLS endpoints are never sent to a plain-text URL that a member advertises.
-  const mayLogIn = isSecure(url) || !(await context.endpoints()).every(isSecure);
+  const mayLogIn = [url, httpUrl ?? url].every(isSecure) || !(await context.endpoints()).every(isSecure);
   const credentials = await context.credentials();
 
   const readStatus = async (): Promise<Content> => {
@@ -71,7 +71,7 @@ export async function collectMember(
   };
 
   const readSettings = async (): Promise<Content> => {
-    const page = successful(await httpGet(url, '/debug/vars', settings));
+    const page = successful(await httpGet(httpUrl ?? url, '/debug/vars', settings));
     const vars = JSON.parse(page.text) as { cmdline: string[]; settings?: unknown };
     if (vars.settings === undefined)
       missing.push('settings from variables or a config file: the member shows only its command line');
@@ -80,7 +80,7 @@ export async function collectMember(
 
   const readProfile = async (name: string): Promise<Content> => {
     const get = (headers: Record<string, string>): Promise<Page> =>
-      httpGet(url, `/debug/pprof/${name}`, {
+      httpGet(httpUrl ?? url, `/debug/pprof/${name}`, {
         ...settings,
         headers,
         timeoutMs: timeoutMs && timeoutMs + 2000 * BUNDLE_PROFILE_SECONDS,
@@ -98,7 +98,7 @@ export async function collectMember(
   };
 
   const readMetrics = async (): Promise<Content> => {
-    const later = await scrapeMember(id, url, settings);
+    const later = await scrapeMember(id, httpUrl ?? url, settings);
     if (later?.metrics === undefined) throw new Error(later?.error ?? 'other members respond there instead');
     return `# Sampled at ${new Date().toISOString()}\n${filter(later.metrics.text)}`;
   };

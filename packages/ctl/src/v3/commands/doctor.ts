@@ -52,7 +52,9 @@ function report(
     ? `${title}. ${detail}`
     : facts.members.some(({ waiting }) => waiting)
       ? 'No member serves.'
-      : 'No member responds.';
+      : facts.members.some((member) => ['unreachable', 'tls-failure'].includes(conditionOf(facts, member)))
+        ? 'No member could be examined.'
+        : 'No member responds.';
 
   if (format === 'json') {
     const members = facts.members.map((member) => ({
