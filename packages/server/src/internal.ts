@@ -8,6 +8,7 @@ export { withFlagDefaults } from './config/flag-fields.ts';
 export { flagTable } from './config/flag-table.ts';
 export { helpText, usage } from './config/help.ts';
 export { flagsPage } from './config/index.ts';
+export { lackingFlags } from './config/shared-flags.ts';
 export { parseListenUrl } from './config/url-settings.ts';
 export type { ClusterMember } from './contracts/cluster-member.ts';
 export type { MemberOrigin, RosterChange, Standing } from './contracts/healing.ts';

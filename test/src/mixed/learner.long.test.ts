@@ -170,6 +170,10 @@ for (const [release, program] of isExhaustive
       const report = await doctor(go);
       assert.match(report, /Learner m2: 1 of 1 comparison with Go etcd agreed since .*, up to revision 12\./);
       assert.match(report, /Before a switch: Set --quota-backend-bytes=2147483648 /);
+      assert.match(report, /Before a switch: Set --corrupt-check-time=300ms /);
+      assert.match(report, /Not checked: the settings .* variables/);
+      // The ten writes from before it joined do not count.
+      await reports(learner, /^quorate_go_comparisons_new_revisions 1$/m);
       assert.equal(report.includes(`--cluster-version-limit=${release.slice(0, 3)}`), release !== '3.7');
       assert.doesNotMatch(report, /hold the same data|\$ .*(compact|promote)/);
 

@@ -297,7 +297,7 @@ function describeWorking(facts: ClusterFacts, member: RespondingMember): Descrip
     ...(isOnTrial(member) && !mayPromote(facts, member)
       ? {
           advice:
-            'That is expected during a trial. Promote it only once its comparisons agree and doctor lists nothing to change before a switch.',
+            'That is expected during a trial. Promote it only once its comparisons agree on new writes, and doctor lists nothing to change before a switch.',
         }
       : {
           advice: 'Promote it, unless it is meant to stay a read replica.',

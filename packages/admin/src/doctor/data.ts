@@ -31,6 +31,9 @@ const MIXED_ADVICE =
 const TRIAL_ADVICE =
   'The learner has no vote, so it does not affect the cluster. Do not promote it, or undo from its archive. If this command shows that the voters agree, remove the learner, keep its directory, and please report it.';
 
+const LONE_VOTER_ADVICE =
+  'The learner has no vote, so it does not affect the cluster. No second voter responds that could confirm the first, so either side may be wrong. Do not promote the learner, or undo from its archive. Keep the data of both, and compare them as "Read the verdict" in docs/TRIAL.md says.';
+
 const GO_DIFFERS = 'quorate_go_member_differs';
 
 /** A Go member that does not respond is still known from its peers' comparisons. */
@@ -49,7 +52,9 @@ function* checkGoMembers(facts: ClusterFacts): Generator<Finding> {
       const peer = facts.members.find((member) => member.id === id);
       const other = peer?.name ?? id;
       const mayOnlyLag = peer !== undefined && conditionOf(facts, peer) !== 'working';
-      const advice = isOnTrial({ metrics }) ? TRIAL_ADVICE : MIXED_ADVICE;
+      const voters = responding(facts).filter(({ isLearner }) => !isLearner);
+      const trialAdvice = voters.length > 1 ? TRIAL_ADVICE : LONE_VOTER_ADVICE;
+      const advice = isOnTrial({ metrics }) ? trialAdvice : MIXED_ADVICE;
       yield {
         check: 'members-differ',
         severity: 'critical',

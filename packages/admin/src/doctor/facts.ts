@@ -43,6 +43,8 @@ export interface MemberFacts {
   readonly read?: { readonly ms: number } | { readonly error: string } | undefined;
   /** From /debug/vars, for a member whose metrics lack its settings. */
   readonly commandLine?: readonly string[] | undefined;
+  /** For a learner on trial, the Go members' flags that it lacks or sets differently. A path, URL or secret has no `value`. */
+  readonly lackingFlags?: readonly { readonly flag: string; readonly value?: string }[] | undefined;
   /** The member's clock minus the observer's lies within these bounds. */
   readonly clockOffsetMs?: readonly [least: number, most: number] | undefined;
   /** Hashes are comparable between members with the same `scope`. */

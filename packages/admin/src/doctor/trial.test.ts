@@ -11,9 +11,10 @@ const COMPARED = {
   'quorate_go_comparisons_total{result="agreed"}': 1440,
   quorate_go_comparisons_start_timestamp_seconds: 86_400.5,
   quorate_go_comparisons_agreed_revision: 4321,
+  quorate_go_comparisons_new_revisions: 4000,
 };
 
-function cluster(learner: Values, go: Values = {}): MemberFacts[] {
+function cluster(learner: Values, go: Values = {}, facts: Partial<MemberFacts> = {}): MemberFacts[] {
   const both = {
     [QUOTA]: 2 ** 33,
     'etcd_server_version{server_version="3.7.0"}': 1,
@@ -21,7 +22,11 @@ function cluster(learner: Values, go: Values = {}): MemberFacts[] {
   };
   return [
     member('a', { ...both, ...go }),
-    member('b', { ...both, ...QUORATE, quorate_learner_passive: 1, ...learner }, { isLearner: true }),
+    member(
+      'b',
+      { ...both, ...QUORATE, quorate_learner_passive: 1, ...learner },
+      { isLearner: true, ...facts },
+    ),
   ];
 }
 
@@ -59,6 +64,14 @@ test('what stands against a switch is named, adds no finding, and keeps doctor f
     ],
     [cluster({ ...COMPARED, [QUOTA]: 2 ** 31 }), /--quota-backend-bytes=8589934592 on b.* at 2 GiB/],
     [cluster(COMPARED, { [QUOTA]: -1 }), /--quota-backend-bytes=-1 /],
+    [
+      cluster({ ...COMPARED, quorate_go_comparisons_new_revisions: 0 }),
+      /No comparison has covered a new write/,
+    ],
+    [
+      cluster(COMPARED, {}, { lackingFlags: [{ flag: 'max-txn-ops', value: '1024' }, { flag: 'cors' }] }),
+      /switch: Set --max-txn-ops=1024 on b, as on Go etcd.*switch: Set --cors on b/,
+    ],
     [cluster(at35), /--cluster-version-limit=3.5 /],
     [cluster({ ...v3Auth, ...v2 }), /--enable-v2=false/],
   ] as const) {
@@ -122,4 +135,10 @@ test('a member that can resync only from Go etcd must be added again', () => {
     report(member('a', values), damaged).find(({ check }) => check === 'member-waiting')?.advice ?? '';
   assert.match(advice({ 'etcd_server_version{server_version="3.7.0"}': 1 }), /^Its store is damaged/);
   assert.match(advice(QUORATE), /^Its log has the details/);
+});
+
+test('a difference from the only Go voter does not prove the learner wrong', () => {
+  const [finding] = report(...cluster({ ...COMPARED, 'quorate_go_member_differs{member="a"}': 1 }));
+  assert.match(finding?.advice ?? '', /either side may be wrong.*Keep the data of both/);
+  assert.doesNotMatch(finding?.advice ?? '', /remove the learner/);
 });

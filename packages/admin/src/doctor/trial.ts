@@ -19,6 +19,8 @@ export interface Trial {
   /** Whether a comparison has differed, or a Go member lacks writes and is not catching up. */
   readonly hasDifference: boolean;
   readonly agreedRevision: number | undefined;
+  /** The revisions that agreed and were written after the learner had caught up. Quorate 0.8 does not report them. */
+  readonly newRevisions: number | undefined;
   /** The time of the first comparison, in RFC 3339. */
   readonly since: string | undefined;
   /** Entries that the leader had committed at the first scrape, and the learner had not applied at the second. */
@@ -72,6 +74,10 @@ function trialOf(facts: ClusterFacts, learner: RespondingMember): Trial {
     metrics.sum('quorate_go_comparisons_total', (labels) => labels['result'] === result);
   const sinceSeconds = read('quorate_go_comparisons_start_timestamp_seconds');
   const committed = leaderOf(facts)?.earlierMetrics?.sum('etcd_server_proposals_committed_total');
+  const lacking = (learner.lackingFlags ?? []).map(({ flag, value }) => ({
+    flag,
+    advice: `Set --${flag}${value === undefined ? '' : `=${value}`} on ${name}, as on Go etcd.`,
+  }));
   const changes = {
     'quota-backend-bytes': quotaAdvice(facts, learner),
     'cluster-version-limit': versionAdvice(learner),
@@ -86,14 +92,15 @@ function trialOf(facts: ClusterFacts, learner: RespondingMember): Trial {
     },
     hasDifference: count('differed') > 0 || metrics.sum('quorate_go_member_differs') > 0,
     agreedRevision: read('quorate_go_comparisons_agreed_revision'),
+    newRevisions: read('quorate_go_comparisons_new_revisions'),
     since:
       sinceSeconds === undefined ? undefined : new Date(sinceSeconds * 1000).toJSON()?.replace(/\.\d+/, ''),
     lagEntries: committed && Math.max(0, committed - metrics.sum('etcd_server_proposals_applied_total')),
     residentBytes: read('process_resident_memory_bytes'),
     healsItself: settingsOf(learner).healsItself === true,
-    beforeSwitch: Object.entries(changes).flatMap(([flag, advice]) =>
-      advice === undefined ? [] : { flag, advice },
-    ),
+    beforeSwitch: Object.entries(changes)
+      .flatMap(([flag, advice]) => (advice === undefined ? [] : { flag, advice }))
+      .concat(lacking),
   };
 }
 
@@ -105,8 +112,8 @@ export function trialsOf(facts: ClusterFacts): Trial[] {
 
 /** As a voter, its quota and its hash can stop the cluster's writes. */
 export function mayPromote(facts: ClusterFacts, learner: RespondingMember): boolean {
-  const { comparisons, hasDifference, beforeSwitch } = trialOf(facts, learner);
-  return comparisons.agreed > 0 && !hasDifference && beforeSwitch.length === 0;
+  const { newRevisions = 0, hasDifference, beforeSwitch } = trialOf(facts, learner);
+  return newRevisions > 0 && !hasDifference && beforeSwitch.length === 0;
 }
 
 function describeComparisons({ comparisons, hasDifference, agreedRevision, since }: Trial): string {
@@ -118,6 +125,18 @@ function describeComparisons({ comparisons, hasDifference, agreedRevision, since
     inconclusive === 0 ? '' : ` ${formatCount(inconclusive)} more had no result.`,
     hasDifference ? ' Do not promote it.' : '',
   ].join('');
+}
+
+/** Agreement on the data that it was sent does not show that it applies writes as Go etcd does. */
+function newWritesNote({ comparisons, newRevisions }: Trial): string[] {
+  if (comparisons.agreed === 0 || newRevisions) return [];
+  return newRevisions === undefined
+    ? [
+        '  Its release does not report whether a comparison has covered a new write. Upgrade it before a switch.',
+      ]
+    : [
+        '  No comparison has covered a new write yet. Write a key, and run doctor again after the next one, in a minute or more.',
+      ];
 }
 
 /** The lines that `etcdctl doctor` prints. */
@@ -134,6 +153,7 @@ export function describeTrial(trial: Trial): string[] {
   return [
     `Learner ${member}: ${describeComparisons(trial)}`,
     `  ${lag}${memory}.`,
+    ...newWritesNote(trial),
     ...(healsItself ? [SELF_HEAL_NOTE] : []),
     ...beforeSwitch.map(({ advice }) => `  Before a switch: ${advice}`),
   ];

@@ -26,6 +26,7 @@ import { findOpenPorts } from './open-ports.ts';
 import { probePeerPort, probeRead, probeSilentPort, probeUsualPorts, readCommandLine } from './probes.ts';
 import { type Scrape, scrapeMember } from './scrape.ts';
 import { scrapeStatus } from './status.ts';
+import { withLackingFlags } from './trial-flags.ts';
 
 /** The time between the two scrapes, in which a healthy member applies what the leader had committed. */
 const SETTLE_MS = 500;
@@ -207,7 +208,8 @@ async function examineCluster(
       ]);
       return { ...member, ...hash, openPorts, commandLine, ...status };
     };
-    const members = await Promise.all(observed.map(examine));
+    const examined = await Promise.all(observed.map(examine));
+    const members = await withLackingFlags(examined, settings, (text) => unchecked.add(text));
     const facts = { members, nowMs: Date.now(), connection: connectionOf(context) };
     const statusOnly = responding(facts).filter(({ isStatusOnly }) => isStatusOnly);
     if (statusOnly.length > 0)

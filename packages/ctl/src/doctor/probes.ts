@@ -116,12 +116,18 @@ export async function readCommandLine(
   settings: GetSettings,
 ): Promise<string[] | undefined> {
   if (metrics.samples('quorate_settings_info').length > 0) return undefined;
+  const { cmdline } = await readDebugVars(url, settings);
+  return Array.isArray(cmdline) ? cmdline.map(String) : undefined;
+}
+
+/** Empty if the page cannot be read. */
+export async function readDebugVars(
+  url: string,
+  settings: GetSettings,
+): Promise<{ readonly cmdline?: unknown; readonly shared_flags?: Readonly<Record<string, string>> }> {
   try {
-    const { cmdline } = JSON.parse((await httpGet(url, '/debug/vars', settings)).text) as {
-      cmdline?: unknown;
-    };
-    return Array.isArray(cmdline) ? cmdline.map(String) : undefined;
+    return { ...JSON.parse((await httpGet(url, '/debug/vars', settings)).text) };
   } catch {
-    return undefined;
+    return {};
   }
 }

@@ -55,3 +55,11 @@ export function leaseCheckpoints(settings: Settings): boolean {
 export function gatesWithoutEffect(settings: Settings): string[] {
   return [...givenGates(settings).keys()].filter((name) => !WORKING_GATES.some((gate) => gate === name));
 }
+
+/** The gates that make a difference to the defaults, each as `Name=true` or `Name=false`. @throws SettingsError */
+export function gatesWithEffect(settings: Settings): string[] {
+  return WORKING_GATES.flatMap((name) => {
+    if (name === 'LeaseCheckpoint') return leaseCheckpoints(settings) ? [] : `${name}=false`;
+    return name !== 'AllAlpha' && featureGate(settings, name) ? `${name}=true` : [];
+  });
+}

@@ -20,6 +20,7 @@ import {
 } from './observer-settings.ts';
 import { type ProxySettings, proxySettings } from './proxy-settings.ts';
 import { refusePlanned, type Settings, SettingsError } from './settings.ts';
+import { sharedFlags } from './shared-flags.ts';
 import { requireCertificate, type TlsFiles, tlsFiles } from './tls-settings.ts';
 import {
   advertisedUrls,
@@ -131,6 +132,8 @@ export interface ServerConfig extends Partial<FlagFields> {
   readonly logRotation: RotationSettings | undefined;
   readonly audit?: AuditSettings | undefined;
   readonly tracing?: TracingSettings | undefined;
+  /** What `/debug/vars` shows of the flags that members have in common. */
+  readonly sharedFlags?: Readonly<Record<string, string>>;
   readonly backup?: BackupSettings | undefined;
   /** Undefined if nothing is archived. */
   readonly archive?: ArchiveSettings | undefined;
@@ -273,6 +276,7 @@ export function makeServerConfig(settings: Settings): ServerConfig {
       settings.bool('experimental-compact-hash-check-enabled') || featureGate(settings, 'CompactHashCheck'),
     compactHashCheckTimeMs: compactHashCheckTime(settings),
     bootstrapDefragThresholdBytes: settings.int('bootstrap-defrag-threshold-megabytes') * 2 ** 20,
+    sharedFlags: sharedFlags(settings),
   };
 }
 

@@ -36,6 +36,8 @@ export interface GoComparisons {
   inconclusive: number;
   /** The highest revision at which one agreed. */
   revision: number;
+  /** How many revisions up to that one were written after this member had caught up. The others may be a mere copy. */
+  newRevisions?: number;
   /** When the first one ended, in Unix milliseconds, or 0. */
   sinceMs: number;
 }

@@ -35,6 +35,8 @@ function allowedMember(member: MemberFacts, filter: (page: string) => string): M
     waiting: waiting && { state: waiting.state, reason: 'see its log' },
     read: read && 'error' in read ? { error: allowedError(read.error) } : read,
     commandLine: commandLine && allowedFlags(commandLine),
+    // The names are from the table of flags, and the values have been parsed.
+    lackingFlags: member.lackingFlags,
     openPorts: member.openPorts?.map((port) => ({ kind: port.kind, url: allowedUrl(port.url) })),
   };
   return allowed;

@@ -167,6 +167,7 @@ function debugVars(member: MemberApi, config: ServerConfig): string {
     settings: Object.fromEntries(
       Object.entries(config).filter(([, value]) => ['number', 'boolean'].includes(typeof value)),
     ),
+    shared_flags: config.sharedFlags,
     file_descriptor_limit: limitOf('Max open files'),
     memstats: { Sys: residentBytes(), HeapAlloc: heap.used_heap_size, HeapSys: heap.total_heap_size },
     'raft.status': {

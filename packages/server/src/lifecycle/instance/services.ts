@@ -56,7 +56,7 @@ export function startServices(
     clock,
   );
   const disputes = new GoDisputes(sideFile(disk, paths, 'go-disputes'), asking.logger);
-  const comparison = new GoComparison(asking, clock, member.goDifferences, (id, differs) =>
+  const comparison = new GoComparison({ ...asking, member }, clock, member.goDifferences, (id, differs) =>
     disputes.record(id, differs),
   );
   const quarantine = config.refillCorruptMember

@@ -15,8 +15,12 @@ async function beside(t: TestContext) {
   const clock = new FakeClock();
   const differs = new Map<bigint, boolean>();
   const goIds = new Set([2n]);
-  const goComparisons = { agreed: 0, differed: 0, inconclusive: 0, revision: 0, sinceMs: 0 };
-  const member = { ...cluster.member, goComparisons, runsGo: (id: bigint) => goIds.has(id) };
+  const goComparisons = { agreed: 0, differed: 0, inconclusive: 0, revision: 0, newRevisions: 0, sinceMs: 0 };
+  const onReady = (listener: () => void) => {
+    listener();
+    return () => {};
+  };
+  const member = { ...cluster.member, goComparisons, onReady, runsGo: (id: bigint) => goIds.has(id) };
   const comparison = new GoComparison({ ...cluster.asking, member }, clock, differs, async () => {});
   comparison.stop();
   const round = async (pauseMs = GO_COMPARISON_MS) => {
@@ -47,6 +51,7 @@ test('comparisons are counted, and only those that agree advance the revision', 
   clock.advance(1000);
   const sinceMs = clock.wallMs();
   await round();
+  assert.equal(goComparisons.newRevisions, 0, 'the keys that it started with');
   cluster.putAll('a', '2');
   const { revision } = go;
   put(own, 'b', '1');
@@ -56,7 +61,14 @@ test('comparisons are counted, and only those that agree advance the revision', 
   await round();
   cluster.silent.add(2n);
   await round();
-  assert.deepEqual(goComparisons, { agreed: 2, differed: 1, inconclusive: 2, revision, sinceMs });
+  assert.deepEqual(goComparisons, {
+    agreed: 2,
+    differed: 1,
+    inconclusive: 2,
+    revision,
+    newRevisions: 1,
+    sinceMs,
+  });
 });
 
 test('a write that only the Go member applied is reported', async (t) => {

@@ -2,6 +2,7 @@
 // wrong, so it raises no alarm and starts no resync.
 import { type Clock, hex64, type Timer } from '@quorate/base';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import type { MemberApi } from '../../contracts/member-api.ts';
 import { hashTimeoutMs, type PeerHash } from '../../peer/requests/hash.ts';
 import { type Asking, readBarrier } from './ask-all.ts';
 import { GO_COMPARISON_MS, GO_COMPARISON_PAUSE_FACTOR, GO_RECHECK_MS } from './limits.ts';
@@ -23,15 +24,25 @@ export class GoComparison {
   /** Each peer's last finding, and since when it has been the same. */
   readonly #previous = new Map<bigint, { readonly finding: Finding; readonly sinceMs: number }>();
   readonly #persist: Persist;
+  /** The revision at which this member had caught up. */
+  #startRevision = Number.POSITIVE_INFINITY;
   #timer: Timer | undefined;
   #stopped = false;
 
   /** @param differs receives the result for each Go member that has been compared */
-  constructor(asking: Asking, clock: Clock, differs: Map<bigint, boolean>, persist: Persist) {
+  constructor(
+    asking: Asking & { readonly member: Pick<MemberApi, 'onReady'> },
+    clock: Clock,
+    differs: Map<bigint, boolean>,
+    persist: Persist,
+  ) {
     this.#persist = persist;
     this.#asking = asking;
     this.#clock = clock;
     this.#differs = differs;
+    asking.member.onReady(() => {
+      this.#startRevision = asking.member.kv.revision;
+    });
     this.#schedule(GO_RECHECK_MS);
   }
 
@@ -156,5 +167,6 @@ export class GoComparison {
     totals[result]++;
     totals.sinceMs ||= this.#clock.wallMs();
     if (result === 'agreed') totals.revision = Math.max(totals.revision, revision);
+    totals.newRevisions = Math.max(0, totals.revision - this.#startRevision);
   }
 }

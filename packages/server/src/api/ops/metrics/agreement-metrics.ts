@@ -49,4 +49,9 @@ export function addGoComparisonMetrics(page: Exposition, totals: GoComparisons):
     'The highest revision at which a comparison agreed.',
     () => (totals.agreed === 0 ? [] : [[{}, totals.revision]]),
   );
+  page.gauges(
+    'quorate_go_comparisons_new_revisions',
+    'Revisions that were written after this member had caught up, and that a comparison has confirmed.',
+    () => (totals.agreed === 0 ? [] : [[{}, totals.newRevisions ?? 0]]),
+  );
 }
