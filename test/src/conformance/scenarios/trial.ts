@@ -1,6 +1,6 @@
 // Types the commands of docs/TRIAL.md beside Go etcd, which runs with kubeadm's flags under kube-apiserver.
 import assert from 'node:assert/strict';
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { consoleExamples, type Example, patternOf } from '../../docs/console-blocks.ts';
 import { quote, Shell } from '../../docs/shell.ts';
@@ -24,7 +24,7 @@ async function follow(directory: string, examples: readonly Example[]): Promise<
   await shell.run(`PATH=${quote(join(projectRoot, 'bin'))}:$PATH`);
   let revision = '';
   const type = async (command: string, output: string): Promise<void> => {
-    const typed = command.replace('/etc/kubernetes', process.cwd()).replace(SHOWN_REVISION, revision);
+    const typed = command.replaceAll('/etc/kubernetes', process.cwd()).replace(SHOWN_REVISION, revision);
     const printed = (await shell.run(typed)).trim();
     assert.match(printed, patternOf(output.replace(SHOWN_REVISION, '--rev …')), `${typed}\n${printed}`);
     assert.doesNotMatch(printed, /^(Error|CRITICAL)|hold the same data|Do not promote/m);
@@ -52,10 +52,9 @@ export const trial: Scenario = {
     check("the learner gets a certificate from kubeadm's CA");
     await startControlPlane(['--etcd-compaction-interval=3s'], [], 'newer-go');
     await addLearnerAddress();
-    await follow(
-      '.',
-      examples.filter(({ host }) => host === 'control'),
-    );
+    const files = readdirSync('pki/etcd');
+    const onControl = examples.filter(({ host }) => host === 'control');
+    await follow('.', onControl.slice(0, -1));
 
     for (const [ending, other] of [
       ['remove', 'promote'],
@@ -74,5 +73,8 @@ export const trial: Scenario = {
       await request('POST', '/api/v1/namespaces', { metadata: { name: ending } });
       assert.equal((await shell.run('etcdctl alarm list')).trim(), '');
     }
+    check("the last step leaves kubeadm's directory as it was");
+    await follow('.', onControl.slice(-1));
+    assert.deepEqual(readdirSync('pki/etcd'), files);
   },
 };
