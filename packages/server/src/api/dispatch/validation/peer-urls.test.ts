@@ -7,6 +7,8 @@ import { parsePeerUrls } from './peer-urls.ts';
 test('peer URLs: scheme, host and port and nothing else, sorted', () => {
   assert.deepEqual(parsePeerUrls(['http://b:2380', 'http://a:2380']), ['http://a:2380', 'http://b:2380']);
   assert.deepEqual(parsePeerUrls(['https://[::1]:2380']), ['https://[::1]:2380']);
+  assert.deepEqual(parsePeerUrls(['http://[fe80::1%25eth0.7]:1']), ['http://[fe80::1%25eth0.7]:1']);
+  assert.equal(parsePeerUrls(['http://[fe80::1%eth0]:1']), undefined, 'Go members cannot parse it');
   assert.deepEqual(parsePeerUrls(['unix://sock:1']), ['unix://sock:1']);
   for (const bad of [
     '',

@@ -23,7 +23,11 @@ function isPeerUrl(text: string): boolean {
   const [, scheme, host, rest] = match as unknown as [string, string, string, string];
   if (!schemes.has(scheme)) return false;
   // Host and port must both be there; a path, even a lone slash, must not.
-  return rest === '' && /^(\[[0-9a-fA-F:.%]+\]|[^:[\]\s@]*):\d{1,5}$/.test(host) && portOf(host) <= 65_535;
+  return (
+    rest === '' &&
+    /^(\[[0-9a-fA-F:.%]+(%25[\w.-]+)?\]|[^:[\]\s@]*):\d{1,5}$/.test(host) &&
+    portOf(host) <= 65_535
+  );
 }
 
 function portOf(host: string): number {
