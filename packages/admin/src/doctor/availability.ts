@@ -307,6 +307,9 @@ function describeWorking(facts: ClusterFacts, member: RespondingMember): Descrip
 }
 
 function recoveryAdvice(facts: ClusterFacts): string {
+  // The procedure depends on the software, which a status does not name.
+  if (facts.members.some(({ isStatusOnly }) => isStatusOnly))
+    return "If their disks are lost, add the survivors' HTTP or metrics URLs to --endpoints, and doctor says how to recover.";
   const onlyIf = 'Only if their disks are lost, stop the survivors and';
   if (!isAllQuorate(facts)) return `${onlyIf} ${forceStep(facts)}`;
   const others = allHealThemselves(facts) ? 'the others' : 'the others with --self-heal';

@@ -26,3 +26,11 @@ test('a member that refuses the observer is not down if a peer or its peer port 
 test('the promotion of a learner that may be on trial is not suggested', () => {
   assert.deepEqual(checks(member('a'), statusOnly('b', { isLearner: true })), []);
 });
+
+test('no recovery is advised for survivors whose software is unknown', () => {
+  const down = (id: string): MemberFacts => ({ id, name: id, isLearner: false, url: `http://${id}` });
+  const survivor = member('b', { etcd_server_has_leader: 0 }, { isStatusOnly: true });
+  const advice = report(down('a'), survivor, down('c'))[0]?.advice ?? '';
+  assert.match(advice, /HTTP or metrics URLs/);
+  assert.doesNotMatch(advice, /force-new-cluster/);
+});
