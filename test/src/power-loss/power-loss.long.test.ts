@@ -13,6 +13,7 @@ import { Recorder, whyNot } from './recording.ts';
 const seeds = roundsOr(2);
 const firstSeed = commitSeed();
 const COMMITS = 250;
+const FRAGMENTED_COMMITS = 80;
 
 const skip = whyNot();
 const directory = mkdtempSync(join(realpathSync(tmpdir()), 'quorate-power-loss-'));
@@ -40,6 +41,16 @@ test('a loss of power leaves the store whole, with every commit that was forced'
     rmSync(left, { recursive: true, force: true });
   }
   t.diagnostic(`${losses} losses of power in ${seeds} lives of a store; ${opened} were opened and went on`);
+});
+
+test('so does a loss of power in a fragmented store', { skip }, async (t) => {
+  for (let seed = firstSeed; seed < firstSeed + roundsOr(1); seed++) {
+    const operations = await recorder.record(seed, FRAGMENTED_COMMITS, 'fragmented');
+    const left = join(directory, `fragmented-${seed}`);
+    const { losses } = await checkPowerLosses(operations, { random: seededRandom(seed), directory: left });
+    t.diagnostic(`${losses} losses of power`);
+    rmSync(left, { recursive: true, force: true });
+  }
 });
 
 const store = 'db.lmdb/data.mdb';

@@ -33,7 +33,7 @@ export class Recorder {
     await run('cc', [...options, '-o', this.library, source, '-ldl', '-lpthread']);
   }
 
-  async record(seed: number, commits: number): Promise<Operation[]> {
+  async record(seed: number, commits: number, kind: 'usual' | 'fragmented' = 'usual'): Promise<Operation[]> {
     const { data, journal } = this;
     rmSync(data, { recursive: true, force: true });
     rmSync(journal, { force: true });
@@ -45,7 +45,7 @@ export class Recorder {
       POWER_LOSS_JOURNAL: journal,
       UV_USE_IO_URING: '0', // writes by system call alone
     };
-    await run(process.execPath, [workload, data, String(seed), String(commits)], { env });
+    await run(process.execPath, [workload, data, String(seed), String(commits), kind], { env });
     return readJournal(journal, data);
   }
 

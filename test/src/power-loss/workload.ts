@@ -1,10 +1,11 @@
 // The process whose writes are recorded: random work on a small store through the product's own backend. Commits of few and of many
 // revisions, compactions, defragmentations with commits beside them, snapshots that keep old pages for a while.
-//   node workload.js DIRECTORY SEED COMMITS
+// A fragmented store has values of several pages, is never defragmented, and lets lmdb load only a little of its free list.
+//   node workload.js DIRECTORY SEED COMMITS [fragmented]
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Random, seededRandom, systemClock } from '@quorate/base';
+import { type Random, seededRandom, systemClock, withProbes } from '@quorate/base';
 import { type BackendSnapshot, encodeRevisionKey, LmdbBackend } from '@quorate/storage';
 import { encodeNumber, metaKeys, recordSum } from './ledger.ts';
 
@@ -14,6 +15,7 @@ class Workload {
   private readonly backend: LmdbBackend;
   private readonly liveTarget: number;
   private readonly maxValueBytes: number;
+  private readonly isFragmented: boolean;
   /** The sum of each revision that is there. */
   private readonly revisions = new Map<number, number>();
   private readonly leases = new Map<number, number>();
@@ -24,11 +26,12 @@ class Workload {
   private snapshot: BackendSnapshot | undefined;
   private defragmenting: Promise<void> | undefined;
 
-  constructor(directory: string, seed: number) {
+  constructor(directory: string, seed: number, { isFragmented = false }) {
+    this.isFragmented = isFragmented;
     this.random = seededRandom(seed);
     this.directory = directory;
     this.liveTarget = 50 + this.random.nextBelow(700);
-    this.maxValueBytes = this.random.nextBelow(3) === 0 ? 1500 : 150;
+    this.maxValueBytes = isFragmented ? 6000 : this.random.nextBelow(3) === 0 ? 1500 : 150;
     this.backend = new LmdbBackend({
       clock: systemClock,
       directory: join(directory, 'db.lmdb'),
@@ -47,7 +50,7 @@ class Workload {
 
   async run(commits: number): Promise<void> {
     const alive = setInterval(() => {}, 1000); // the backend's timers do not keep the process
-    let untilDefragmentation = 20;
+    let untilDefragmentation = this.isFragmented ? Number.POSITIVE_INFINITY : 20;
     while (this.index < commits) {
       this.write();
       if (this.random.nextBelow(4) === 0) await this.force();
@@ -93,7 +96,7 @@ class Workload {
   /** All revisions up to one, or most of them, or every other: as the keys are, that they belong to. */
   private compact(): void {
     const { random } = this;
-    const share = [1, 0.95, 0.5][random.nextBelow(3)] as number;
+    const share = this.isFragmented ? 0.5 : ([1, 0.95, 0.5][random.nextBelow(3)] as number);
     const until = this.nextRevision - random.nextBelow(this.liveTarget);
     this.toRemove = [...this.revisions.keys()].filter(
       (revision) => revision < until && random.nextFloat() < share,
@@ -137,5 +140,10 @@ class Workload {
   }
 }
 
-const [, , directory, seed, commits] = process.argv;
-await new Workload(directory as string, Number(seed)).run(Number(commits));
+const [, , directory, seed, commits, kind] = process.argv;
+const isFragmented = kind === 'fragmented';
+const limits = isFragmented ? { maxLoadedFreeEntries: 20 } : {};
+await withProbes(
+  { limits, marks: new Set() },
+  () => new Workload(directory as string, Number(seed), { isFragmented }),
+).run(Number(commits));

@@ -10,12 +10,15 @@ import { commitSeed } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { PutRequest, RequestOp, services, TxnRequest, TxnResponse } from '@quorate/proto';
 import { connectGrpc } from '@quorate/wire';
+import { pageCensus } from '../../../packages/storage/dist/testing/page-census.js';
 import { Child } from '../harness/child.ts';
 import { eventually, programOf, TestCluster } from '../harness/cluster.ts';
 import { isExhaustive, roundsOr } from '../harness/settings.ts';
 
 const MIB = 2 ** 20;
 const PATIENCE_MS = 120_000;
+/** A page holds one such value of each group. Without one group, it is too full for a compaction to merge it. */
+const QUARTER_PAGE = 900;
 const skip =
   spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', 'none', tmpdir()]).status !== 0 &&
   'needs user namespaces';
@@ -87,6 +90,7 @@ async function startOnDisk(t: TestContext, diskMb: number, args: readonly string
   await start();
   return {
     member,
+    storeFile: `${disk}/member/snap/db.lmdb/data.mdb`,
     put,
     unfill,
     free: (bytes: number) => truncateSync(`${disk}/filler`, statSync(`${disk}/filler`).size - bytes),
@@ -141,14 +145,13 @@ test('a store that has filled its disk takes writes again after keys are deleted
   await subject.check();
 });
 
-test('if deleting every other small key frees too little, the member says how much is missing', {
+test('if deleting every fourth small key frees too little, the member says how much is missing', {
   skip,
 }, async (t) => {
   const subject = await startOnDisk(t, 96);
   subject.leaveFree(48 * MIB);
-  for (let txn = 0; await subject.put(128 * txn, 1500); txn++);
-  for (const group of [0, 2])
-    await eventually('a delete', PATIENCE_MS, async () => (await subject.delete(group)) || undefined);
+  for (let txn = 0; await subject.put(128 * txn, QUARTER_PAGE); txn++);
+  await eventually('a delete', PATIENCE_MS, async () => (await subject.delete(0)) || undefined);
   await subject.compact();
   assert.equal(await subject.put(0, 10), false);
   // Every change is reported.
@@ -167,12 +170,12 @@ test('if deleting every other small key frees too little, the member says how mu
   await subject.check();
 });
 
-test('a store at its quota takes writes again after every other small key is deleted, compacted and defragmented', {
+test('a store at its quota takes writes again after every fourth small key is deleted, compacted and defragmented', {
   skip,
 }, async (t) => {
   const subject = await startOnDisk(t, 512, [`--quota-backend-bytes=${8 * MIB}`]);
-  for (let txn = 0; await subject.put(128 * txn, 1500); txn++);
-  for (const group of [0, 2]) assert.ok(await subject.delete(group));
+  for (let txn = 0; await subject.put(128 * txn, QUARTER_PAGE); txn++);
+  assert.ok(await subject.delete(0));
   await subject.compact();
   assert.ok(await subject.defragment());
   await subject.takesWrites();
@@ -181,13 +184,13 @@ test('a store at its quota takes writes again after every other small key is del
 
 test('a defragmentation needs room only for the merged pages', { skip }, async (t) => {
   const subject = await startOnDisk(t, 96);
-  for (let txn = 0; txn < 48; txn++) assert.ok(await subject.put(128 * txn, 1500));
-  for (const group of [0, 2]) assert.ok(await subject.delete(group));
+  for (let txn = 0; txn < 96; txn++) assert.ok(await subject.put(128 * txn, QUARTER_PAGE));
+  assert.ok(await subject.delete(0));
   await subject.compact();
-  // The store uses 12 MiB of half-empty pages.
-  subject.leaveFree(8 * MIB);
-  assert.equal(await subject.defragment(), undefined);
+  // The store uses 12 MiB of pages that are a quarter empty. A copy of them all would need 17 MiB.
   subject.leaveFree(12 * MIB);
+  assert.equal(await subject.defragment(), undefined);
+  subject.leaveFree(15.5 * MIB);
   assert.ok(await subject.defragment());
   // The second one starts from a store that has been renamed.
   assert.ok(await subject.defragment());
@@ -223,6 +226,25 @@ test('a commit that finds the disk full waits for space', { skip }, async (t) =>
   await subject.takesWrites();
   await subject.restart('SIGTERM');
   await subject.check();
+});
+
+test('a fragmented store that fills its disk loses nothing, and takes writes again', { skip }, async (t) => {
+  const subject = await startOnDisk(t, 256);
+  // Each value has a page of its own, so this leaves more single free pages than lmdb may load.
+  for (let txn = 0; txn < 320; txn++) assert.ok(await subject.put(128 * txn, 2500));
+  for (const group of [0, 2]) assert.ok(await subject.delete(group));
+  await subject.compact();
+  subject.leaveFree(40 * MIB);
+  for (let txn = 320; await subject.put(128 * txn, 50_000); txn++);
+  await subject.restart('SIGKILL');
+  await subject.check();
+  await eventually('a delete', PATIENCE_MS, async () => (await subject.delete(1)) || undefined);
+  await subject.compact();
+  subject.unfill();
+  await subject.takesWrites();
+  await subject.check();
+  await subject.member.end('SIGKILL');
+  assert.deepEqual(pageCensus(subject.storeFile), { lost: 0, listedAgain: 0 });
 });
 
 const firstSeed = commitSeed();

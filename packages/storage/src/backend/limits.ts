@@ -29,6 +29,12 @@ export const defragmentSpareShare = 0.1;
 export const maxLmdbReaders = 254;
 /** Named databases in the environment: the buckets and some room. */
 export const maxLmdbDatabases = 32;
+/** lmdb loads no more of its list of free pages than this, plus one record. A commit's time is quadratic in what is loaded. */
+export let maxLoadedFreeEntries = 5000;
+/** The commits that pass before a freed page can be reused. */
+export const commitsBeforeReuse = 3;
+/** A leaf that removals leave at most this full is merged with a neighbour that has room, even if they do not touch that one. */
+export const neighbourFillShare = 0.7;
 /** Bytes that the writer hashes before it looks at its messages again. */
 export let hashSliceBytes = 2 ** 20;
 /** A hash in the background has slices of this size instead, */
@@ -104,6 +110,7 @@ tunable({ minCommitBufferBytes }, (value) => (minCommitBufferBytes = value));
 tunable({ maxReusedCommitBytes }, (value) => (maxReusedCommitBytes = value));
 tunable({ maxFreeCommitBuffers }, (value) => (maxFreeCommitBuffers = value));
 tunable({ defaultMapSizeBytes }, (value) => (defaultMapSizeBytes = value));
+tunable({ maxLoadedFreeEntries }, (value) => (maxLoadedFreeEntries = value));
 tunable({ hashSliceBytes }, (value) => (hashSliceBytes = value));
 tunable({ pacedHashSliceBytes }, (value) => (pacedHashSliceBytes = value));
 tunable({ maxPacedHashCommitBytes }, (value) => (maxPacedHashCommitBytes = value));

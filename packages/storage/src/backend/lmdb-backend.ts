@@ -13,6 +13,7 @@ import { CommitMemory } from './commit-memory.ts';
 import { CommitScheduler } from './commit-scheduler.ts';
 import { removalsPerCommit, removalsThatFit } from './disk-full.ts';
 import { FetchThread } from './fetch-thread.ts';
+import { FileGrowth } from './file-growth.ts';
 import type { IndexPortion } from './index-portion.ts';
 import {
   defaultCommitIntervalMs,
@@ -87,6 +88,7 @@ export class LmdbBackend implements Backend {
   private beforeCommit: () => void = () => {};
   private failure: Error | undefined;
   private lastSize: BackendSize;
+  private growth: FileGrowth;
   /** Each ends a thread that reads `openFile`. `close` waits for them. */
   readonly readerThreads: Set<() => Promise<void>> = new Set();
   /** As of the last `prepareRemovals`. */
@@ -117,6 +119,7 @@ export class LmdbBackend implements Backend {
     nodeDisk.syncDirectory(this.directory);
     nodeDisk.syncDirectory(dirname(this.directory));
     this.lastSize = this.layers.environment.size();
+    this.growth = new FileGrowth(this.lastSize);
     this.pageBytes = this.layers.environment.pageBytes;
     this.findLastRevision();
     this.scheduler = new CommitScheduler({
@@ -138,10 +141,15 @@ export class LmdbBackend implements Backend {
       size: () => this.lastSize,
       resized: (size) => {
         this.lastSize = size;
+        this.growth = new FileGrowth(size);
         this.generation++;
       },
       forceCommit: () => this.forceCommit(),
-      openEnvironment: (directory) => this.openEnvironment(directory),
+      openEnvironment: (directory = this.directory) => {
+        // A store whose volume has gone away must not be created again in the mount point.
+        accessSync(storeFilePath(directory));
+        return this.openEnvironment(directory);
+      },
       fail: (error) => this.fail(error),
     });
   }
@@ -291,11 +299,9 @@ export class LmdbBackend implements Backend {
       if (this.layers.current === open) return 0;
     }
     const { current, inFlight } = this.layers;
-    const longReaders =
-      this.exchange.openSnapshots + this.runningHashes + (this.exchange.defragmenting === undefined ? 0 : 1);
     const diskBytes = this.freeDiskBytes - this.pendingBytes;
     const storeBytes = this.lastSize.bytes - this.lastSize.bytesInUse;
-    let allowance = removalsThatFit({ diskBytes, storeBytes }, this.pageBytes, longReaders);
+    let allowance = removalsThatFit({ diskBytes, storeBytes }, this.pageBytes, this.longReaders);
     for (const batch of [current, ...inFlight]) allowance -= batch.removed.size;
     // Small steps would be too slow if each waited for the commit interval.
     if (allowance <= 0 && current.removed.size > 0) this.cut('due');
@@ -321,6 +327,10 @@ export class LmdbBackend implements Backend {
 
   size(): BackendSize {
     return { ...this.lastSize, quotaBytes: this.lastSize.quotaBytes + this.pendingBytes };
+  }
+
+  get strandedBytes(): number {
+    return this.growth.strandedBytes;
   }
 
   async hashRevisions(query: HashRevisionsQuery): Promise<number> {
@@ -350,7 +360,7 @@ export class LmdbBackend implements Backend {
 
   async slackBytes(): Promise<number> {
     this.cut('now');
-    return (await this.writer.ask({ kind: 'measureSlack' })).hash;
+    return await this.hash({ kind: 'measureSlack' });
   }
 
   /** Valid for as long as a `snapshot()` is open. */
@@ -397,9 +407,14 @@ export class LmdbBackend implements Backend {
     }
   }
 
+  /** They keep freed pages from being reused. */
+  private get longReaders(): number {
+    return (
+      this.exchange.openSnapshots + this.runningHashes + (this.exchange.defragmenting === undefined ? 0 : 1)
+    );
+  }
+
   private openEnvironment(directory = this.directory): LmdbEnvironment {
-    // A copy whose volume has gone away must not be created again in the mount point.
-    if (directory !== this.directory) accessSync(directory);
     const environment = new LmdbEnvironment(directory, this.settings.mapSizeBytes, {
       damaged: (detail) => this.reportDamage(detail),
     });
@@ -488,6 +503,7 @@ export class LmdbBackend implements Backend {
     this.counters.lastCommitDurationMs = reply.durationMs;
     this.observer?.committed(reply.durationMs);
     if (reply.size !== undefined) this.lastSize = reply.size;
+    this.growth.committed(this.lastSize, this.longReaders);
     // From here on these records are read from LMDB, by a read transaction that sees the commit.
     this.layers.environment.refresh();
     for (const waiter of batch.waiters) waiter.resolve();

@@ -165,11 +165,11 @@ export class LmdbCopy {
     this.from.refresh();
     if (touched.firstAppended !== undefined) await this.carryRecords('key', touched.firstAppended);
     const to = this.environment;
-    to.root.transactionSync(() => {
+    to.write(0, () => {
       for (const key of touched.removed) to.bucket('key').removeSync(key);
     });
     for (const [name, keys] of touched.changed) {
-      to.root.transactionSync(() => {
+      to.write(0, () => {
         for (const text of keys) {
           const key = keyFromLatin1(text);
           const value = this.from.get(name, key);

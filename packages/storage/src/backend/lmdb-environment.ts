@@ -9,7 +9,13 @@ import { makeDirectories, requireParking } from '@quorate/host';
 import { PageError } from '../pages/errors.ts';
 import { readNewestMeta } from '../pages/packer.ts';
 import type { ChecksumChain } from './checksum-chain.ts';
-import { mapHeadroomBytes, maxChainedRecordBytes, maxLmdbDatabases, maxLmdbReaders } from './limits.ts';
+import {
+  mapHeadroomBytes,
+  maxChainedRecordBytes,
+  maxLmdbDatabases,
+  maxLmdbReaders,
+  maxLoadedFreeEntries,
+} from './limits.ts';
 import {
   closeLmdb,
   type LmdbDatabase,
@@ -18,6 +24,7 @@ import {
   type LmdbTransaction,
   type LmdbTreeStats,
   openLmdb,
+  unloadFreeList,
 } from './lmdb-module.ts';
 import { checkAddressSpace, initialMapBytes } from './map-size.ts';
 import { readUint64, tombstoneKeyBytes } from './revision-key.ts';
@@ -194,6 +201,7 @@ export class LmdbEnvironment {
       // On Windows LMDB writes data pages through and flushes nothing, so no later commit would persist that page.
       noMetaSync: process.platform !== 'win32',
       overlappingSync: false,
+      maxFreeSpaceToLoad: maxLoadedFreeEntries,
     });
     let descriptor: number | undefined;
     try {
@@ -240,6 +248,7 @@ export class LmdbEnvironment {
     const { lastPageNumber, pageSize, mapSize } = this.databases.meta.getStats();
     const reach = lastPageNumber * pageSize + 2 * bytes + mapHeadroomBytes / 2;
     if (reach > mapSize) checkAddressSpace(this.file, 2 * reach);
+    unloadFreeList(this.root);
     this.root.transactionSync(action);
   }
 
@@ -337,6 +346,23 @@ export class LmdbEnvironment {
       length + (this.format === 1 ? 0 : checksumBytes),
     );
     if (!this.databases.key.putSync(key, stored, { append: true })) this.databases.key.putSync(key, stored);
+  }
+
+  /** Inside a transaction: removes a revision. @returns its stored bytes, with their checksum unverified */
+  takeRevision(key: Uint8Array): Uint8Array | undefined {
+    const stored = this.databases.key.getBinary(key);
+    if (stored !== undefined) this.databases.key.removeSync(key);
+    return stored;
+  }
+
+  /** Inside the transaction of `takeRevision`. */
+  putBackRevision(key: Uint8Array, stored: Uint8Array): void {
+    this.databases.key.putSync(key, stored);
+  }
+
+  /** Inside a transaction: the number of leaves that hold revisions. */
+  get revisionLeaves(): number {
+    return this.databases.key.db.stat().treeLeafPageCount;
   }
 
   private toStored(key: Uint8Array, value: Uint8Array): Uint8Array {

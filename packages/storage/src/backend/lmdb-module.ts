@@ -62,6 +62,8 @@ export interface LmdbRoot extends LmdbDatabase {
 interface LmdbModule {
   /** The last database that was opened under each name. lmdb never reads or removes them. */
   readonly allDbs: Map<string, Pick<LmdbRoot, 'env'>>;
+  /** A transaction whose action returns this is aborted. */
+  readonly ABORT: unknown;
   open(options: Record<string, unknown>): LmdbRoot;
 }
 
@@ -77,6 +79,14 @@ export function loadLmdb(): LmdbModule {
 export function openLmdb(dataFile: string, options: Record<string, unknown>): LmdbRoot {
   const { open } = loadLmdb();
   return openCloseOnExec(dataFile, () => open(options));
+}
+
+/**
+ * Makes the next transaction load its free pages from the file. lmdb (as of 3.5.9) keeps them in memory until a transaction is
+ * aborted. It checks that whole list at each commit, loads no newly freed pages once it is full, and does not save every change to it.
+ */
+export function unloadFreeList(root: LmdbRoot): void {
+  root.transactionSync(() => loadLmdb().ABORT);
 }
 
 /** Closes an environment and unregisters its databases, whose callbacks would keep its owner in memory. */

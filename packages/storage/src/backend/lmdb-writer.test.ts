@@ -111,3 +111,29 @@ test(
     await backend.close();
   },
 );
+
+test(
+  'a store whose directory is absent is not created again when it is remapped',
+  needsUnix('renaming open files'),
+  async (t) => {
+    const directory = join(testDirectory(t), 'db.lmdb');
+    const errors: Error[] = [];
+    const backend = new LmdbBackend({
+      clock: systemClock,
+      onError: (error) => errors.push(error),
+      directory,
+    });
+    await backend.forceCommit();
+    renameSync(directory, `${directory}.moved`);
+    await assert.rejects(backend.releaseMemory(), { code: 'ENOENT' });
+    await assert.rejects(backend.close());
+    assert.deepEqual([existsSync(directory), errors.length], [false, 1]);
+  },
+);
+
+test('neither does the writer create it', needsUnix('renaming open files'), async (t) => {
+  const { directory, ask } = await createWriter(t);
+  await ask({ kind: 'release' });
+  renameSync(directory, `${directory}.moved`);
+  assert.deepEqual([(await ask({ kind: 'reopen' })).kind, existsSync(directory)], ['failed', false]);
+});

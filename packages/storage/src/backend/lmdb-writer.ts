@@ -1,6 +1,6 @@
 // The work of the writer thread; see lmdb-worker.ts.
 
-import { closeSync, fdatasyncSync, fstatSync, ftruncateSync } from 'node:fs';
+import { accessSync, closeSync, fdatasyncSync, fstatSync, ftruncateSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { assert, coverageMark, FatalError } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
@@ -10,6 +10,7 @@ import { checkPinnedPages, isDamage } from '../pages/scan.ts';
 import { freeDiskBytes, isDiskFull } from './disk-full.ts';
 import { type BucketReader, hashAllSteps, hashRevisionsSteps } from './hash.ts';
 import { type IndexPortion, IndexPortionWriter, memoryOfPortion } from './index-portion.ts';
+import { Removals } from './leaf-merges.ts';
 import {
   fullDiskBytes,
   hashPauseMs,
@@ -258,8 +259,10 @@ export class LmdbWriter {
 
   private write(request: CommitRequest): void {
     const { environment, revisionKey } = this;
-    const { bytes, appends, removals, changes } = request;
+    const { bytes, appends, changes } = request;
     const shortKey = revisionKey.subarray(0, tombstoneKeyBytes - 1);
+    const removals = new Removals(environment, request.removals);
+    removals.merge();
     for (let at = 0; at < appends.length; at += 4) {
       const subMark = appends[at + 1] as number;
       const dead = (subMark & 1) === 1;
@@ -271,12 +274,7 @@ export class LmdbWriter {
         'revisions are appended in order',
       );
     }
-    for (let at = 0; at < removals.length; at += 2) {
-      const subMark = removals[at + 1] as number;
-      const dead = (subMark & 1) === 1;
-      writeRevisionKey(revisionKey, removals[at] as number, subMark >> 1, dead);
-      environment.bucket('key').removeSync(dead ? revisionKey : shortKey);
-    }
+    removals.finish();
     for (let at = 0; at < changes.length; at += 5) {
       const bucket = bucketNames[changes[at] as number] as BucketName;
       const keyOffset = changes[at + 1] as number;
@@ -407,6 +405,7 @@ export class LmdbWriter {
     void this.copy?.environment.close();
     this.copy = undefined;
     if (!this.released) return;
+    accessSync(storeFilePath(this.settings.directory));
     this.environment = new LmdbEnvironment(this.settings.directory, this.settings.mapSizeBytes);
     this.environment.beginFreePages();
     this.file = this.openFile();

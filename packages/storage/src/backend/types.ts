@@ -204,6 +204,8 @@ export interface Backend {
   defragment(options?: { readonly mergesPages?: boolean }): Promise<void>;
   /** How much of `bytesInUse` merging the pages would save. It reads the whole store, off the event loop. */
   slackBytes?(): Promise<number>;
+  /** The free bytes that the file could not reuse when it last grew. A defragmentation returns them. */
+  readonly strandedBytes?: number;
   /** Gives back memory that reading a large part of the data took (the memory map's pages). */
   releaseMemory(): Promise<void>;
   /** CRC-32C over "key" and every revision asked for, on the cut made by this call; made off the loop. */

@@ -102,3 +102,18 @@ test('only the first batch goes while the hash pins pages, and a waiting request
   void store.compact(5);
   assert.deepEqual(await progress(), [10 + 2, true, false]);
 });
+
+test('a compaction that a request waits for ends only when its hash no longer pins the freed pages', async () => {
+  for (const isAwaited of [true, false]) {
+    const { clock, backend, store, put } = await smallStore({ hashCompactions: true });
+    let endHash = (_: number): void => {};
+    Object.assign(backend, { hashRevisions: () => new Promise((resolve) => (endHash = resolve)) });
+    for (const key of 'aa') put(key);
+    const finished = store.compact(3);
+    if (isAwaited) store.expediteCompaction?.();
+    await clock.advance(10 * SLEEP_MS);
+    assert.deepEqual([store.counters.compactedRevisions, store.compacting], [1, isAwaited]);
+    endHash(1);
+    await clock.until(finished);
+  }
+});

@@ -168,7 +168,9 @@ export class Compaction {
     this.observer?.removalSlice(clock.nowMs() - startedMs);
     // Preparing the next batch now saves a cold store a second pause for each one.
     if (removed > 0 && this.prepareBatch()) return;
-    if (this.obsolete !== undefined || this.droppedAt < this.dropped.mains.length) this.schedule();
+    const hasMore = this.obsolete !== undefined || this.droppedAt < this.dropped.mains.length;
+    // Whoever waits for a compaction wants its space, and no freed page can be reused before the hash is done.
+    if (hasMore || (this.isUrgent && this.awaitsHash)) this.schedule();
     else this.finish();
   }
 

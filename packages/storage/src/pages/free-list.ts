@@ -50,8 +50,8 @@ export class FreeListChecker {
     this.#used = used;
   }
 
-  /** @throws PageError, or RangeError for an offset outside its page */
-  check(): void {
+  /** @returns how many pages the list names @throws PageError, or RangeError for an offset outside its page */
+  check(): number {
     const { transaction, lastPage } = this.#meta;
     this.#readRecords();
     const freePages = this.#records.reduce((sum, record) => sum + this.#countFree(record), 0);
@@ -66,6 +66,7 @@ export class FreeListChecker {
     if (earlier !== 0 && earlier !== transaction - 1) {
       throw new PageError(`the meta pages have transactions ${earlier} and ${transaction}`);
     }
+    return freePages;
   }
 
   /** Instead of `check`. @returns 1 for each free page of the file @throws as `check` does */

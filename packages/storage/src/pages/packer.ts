@@ -258,11 +258,7 @@ export class PagePacker {
   #noteSlack(leaf: Buffer): void {
     this.slackPages++;
     for (let at = 0, nodes = readUint16(leaf, 20) >> 1; at < nodes; at++) {
-      const node = nodeOf(leaf, at);
-      const valueBytes = readUint16(leaf, node + 4) & longValue ? longReferenceBytes : readUint32(leaf, node);
-      const nodeBytes = nodeHeadBytes + readUint16(leaf, node + 6) + valueBytes;
-      // A node is padded to an even size, and its offset takes two bytes.
-      const bytes = nodeBytes + (nodeBytes & 1) + 2;
+      const bytes = leafNodeBytes(leaf, nodeOf(leaf, at));
       if (bytes > this.#mergedFreeBytes) {
         this.slackPages--;
         this.#mergedFreeBytes = this.#pageBytes - headBytes;
@@ -369,4 +365,12 @@ export function bucketsOf(leaf: Buffer): Bucket[] {
 /** Where a node of a page begins. */
 export function nodeOf(page: Buffer, at: number): number {
   return headBytes + page.readUInt16LE(headBytes + 2 * at);
+}
+
+/** What a node takes of its leaf. */
+export function leafNodeBytes(leaf: Buffer, node: number): number {
+  const valueBytes = readUint16(leaf, node + 4) & longValue ? longReferenceBytes : readUint32(leaf, node);
+  const nodeBytes = nodeHeadBytes + readUint16(leaf, node + 6) + valueBytes;
+  // A node is padded to an even size, and its offset takes two bytes.
+  return nodeBytes + (nodeBytes & 1) + 2;
 }

@@ -1,0 +1,103 @@
+// Removes revisions so that their leaves stay full. LMDB merges a leaf only when it is under a quarter full, and rather moves a
+// record into it from its neighbour, so a compaction would leave each survivor of over 1 KiB alone in its page.
+//
+// Example: three leaves hold [a x x] [x b x] [x x c], and each x is removed. All records are removed from the right, until LMDB has
+// only the leaf [a] left. Then b and c are put back, in the same transaction, which gives [a b c].
+//
+// The pages only suggest what to move. A survivor is put back exactly as LMDB returned it, so a wrong suggestion costs only time.
+import { coverageMark } from '@quorate/base';
+import { headBytes } from '../pages/format.ts';
+import { readNewestMeta } from '../pages/packer.ts';
+import { isDamage } from '../pages/scan.ts';
+import {
+  compareRevisions,
+  type LeafGroup,
+  type LeafRecord,
+  type Revision,
+  SparseLeaves,
+} from '../pages/sparse-leaves.ts';
+import type { LmdbEnvironment } from './lmdb-environment.ts';
+import { revisionKeyBytes, tombstoneKeyBytes, writeRevisionKey } from './revision-key.ts';
+import { databaseName } from './store-format.ts';
+
+const tombstoneKey = Buffer.alloc(tombstoneKeyBytes);
+const putKey = tombstoneKey.subarray(0, revisionKeyBytes);
+
+/** Valid until the next call. */
+function keyOf({ main, subMark }: Revision): Uint8Array {
+  const isTombstone = (subMark & 1) === 1;
+  writeRevisionKey(tombstoneKey, main, subMark >> 1, isTombstone);
+  return isTombstone ? tombstoneKey : putKey;
+}
+
+/** The removals of one commit. Call `merge` first in its transaction, and `finish` after its appends. */
+export class Removals {
+  readonly #environment: LmdbEnvironment;
+  readonly #revisions: Revision[] = [];
+  readonly #done = new Set<Revision>();
+
+  /** @param packed as in a `CommitRequest` */
+  constructor(environment: LmdbEnvironment, packed: Float64Array) {
+    this.#environment = environment;
+    for (let at = 0; at < packed.length; at += 2)
+      this.#revisions.push({ main: packed[at] as number, subMark: packed[at + 1] as number });
+    this.#revisions.sort(compareRevisions);
+  }
+
+  /** Performs the removals that allow leaves to be merged, and merges those. */
+  merge(): void {
+    if (this.#revisions.length === 0) return;
+    const roomBytes = this.#environment.pageBytes - headBytes;
+    for (const group of this.#groups()) this.#mergeGroup(group, roomBytes);
+  }
+
+  /** Performs all other removals. */
+  finish(): void {
+    const bucket = this.#environment.bucket('key');
+    for (const revision of this.#revisions) if (!this.#done.has(revision)) bucket.removeSync(keyOf(revision));
+  }
+
+  #groups(): LeafGroup[] {
+    const { descriptor, format } = this.#environment.openFile;
+    try {
+      const leaves = new SparseLeaves(descriptor, readNewestMeta(descriptor));
+      return leaves.groups(databaseName('key', format), this.#revisions);
+    } catch (error) {
+      // The page may be a neighbour that the commit does not need. A read, a hash or the next start reports it.
+      if (isDamage(error)) return [];
+      throw error;
+    }
+  }
+
+  #mergeGroup({ leaves, records }: LeafGroup, roomBytes: number): void {
+    const environment = this.#environment;
+    const mergedLeaves = environment.revisionLeaves - leaves + 1;
+    const taken: { readonly record: LeafRecord; readonly stored: Uint8Array }[] = [];
+    /** Of the group's records that are in the tree. */
+    let bytes = records.reduce((sum, record) => sum + record.bytes, 0);
+    const remove = (record: LeafRecord | undefined): void => {
+      if (record?.removal === undefined) return;
+      environment.bucket('key').removeSync(keyOf(record.removal));
+      this.#done.add(record.removal);
+      bytes -= record.bytes;
+    };
+    // One more removal than needed would make the merged leaf take a record from its neighbour.
+    let left = records.length;
+    while (left > 1 && (bytes > roomBytes || environment.revisionLeaves > mergedLeaves)) {
+      const record = records[--left] as LeafRecord;
+      remove(record);
+      // Moving a long value would write all its pages again.
+      if (record.removal !== undefined || record.isLong) continue;
+      const stored = environment.takeRevision(keyOf(record));
+      if (stored !== undefined) taken.push({ record, stored });
+      bytes -= record.bytes;
+    }
+    for (const { record, stored } of taken.reverse()) {
+      coverageMark('real member: a compaction moves a revision to merge leaves');
+      while (left > 0 && bytes + record.bytes > roomBytes) remove(records[--left]);
+      environment.putBackRevision(keyOf(record), stored);
+      bytes += record.bytes;
+    }
+    while (left > 0) remove(records[--left]);
+  }
+}

@@ -1,0 +1,170 @@
+// What a history of appends and removals leaves in a real store. The tests count pages, and none measures time.
+import assert from 'node:assert/strict';
+import { closeSync, openSync, readFileSync, writeSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { type LimitValues, seededRandom, systemClock, withProbes } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
+import { pageCensus } from '../testing/page-census.ts';
+import { pageBytes } from '../testing/page-size.ts';
+import { LmdbBackend } from './lmdb-backend.ts';
+import { storeFilePath } from './store-directory.ts';
+
+const ALL = Number.POSITIVE_INFINITY;
+const TINY_FREE_LIST = { maxLoadedFreeEntries: 20 };
+
+function openStore(t: TestContext, limits: LimitValues = {}) {
+  const directory = join(testDirectory(t), 'db.lmdb');
+  const options = { clock: systemClock, directory, onError: assert.ifError, commitIntervalMs: 3_600_000 };
+  const backend = withProbes({ limits, marks: new Set() }, () => new LmdbBackend(options));
+  t.after(() => backend.close());
+  /** The size of each stored revision's value. Every seventh is a tombstone, and five share a main revision. */
+  const sizes = new Map<number, number>();
+  const keyOf = (id: number) => [Math.floor(id / 5), id % 5, id % 7 === 0] as const;
+  const bytesOf = (id: number) => Buffer.alloc(sizes.get(id) ?? 0, `${id} `);
+  let next = 5;
+  return {
+    backend,
+    path: storeFilePath(directory),
+    ids: () => [...sizes.keys()],
+    append(count: number, bytes: () => number): number[] {
+      return Array.from({ length: count }, () => {
+        sizes.set(next, Math.floor(bytes()));
+        const value = bytesOf(next);
+        backend.appendRevision(...keyOf(next), value, 0, value.length);
+        return next++;
+      });
+    },
+    remove(ids: readonly number[]): void {
+      for (const id of ids) {
+        sizes.delete(id);
+        backend.deleteRevision(...keyOf(id));
+      }
+    },
+    async check(): Promise<void> {
+      await backend.forceCommit();
+      const stored = backend.readRevisions(0, 0, Number.MAX_SAFE_INTEGER, ALL, ALL);
+      assert.equal(stored.length, sizes.size);
+      for (const [at, id] of [...sizes.keys()].entries()) {
+        const { main, sub, tombstone, value } = stored[at]!;
+        assert.deepEqual([main, sub, tombstone], keyOf(id));
+        assert.ok(bytesOf(id).equals(value), `the value of ${id}`);
+      }
+      assert.deepEqual(pageCensus(storeFilePath(directory)), { lost: 0, listedAgain: 0 });
+    },
+  };
+}
+
+for (const share of [0.03, 0.27, 0.4]) {
+  test(`the survivors of a compaction share their pages, if each takes ${share} of one`, async (t) => {
+    const { backend, append, remove, check } = openStore(t);
+    const ids = append(Math.round(400 / share), () => share * pageBytes);
+    await backend.forceCommit();
+    const every = share === 0.4 ? 2 : 3;
+    remove(ids.filter((id) => id % every !== 0));
+    await check();
+    assert.ok((await backend.slackBytes()) < 0.1 * backend.size().bytesInUse);
+  });
+
+  test(`so do those that lose their neighbours one by one, if each takes ${share} of a page`, async (t) => {
+    const { backend, append, remove, ids, check } = openStore(t);
+    const random = seededRandom(1);
+    append(Math.round(300 / share), () => share * pageBytes);
+    for (let compaction = 0; compaction < 25; compaction++) {
+      await backend.forceCommit();
+      remove(ids().filter(() => random.nextBelow(20) === 0));
+    }
+    await check();
+    const slackShare = (await backend.slackBytes()) / backend.size().bytesInUse;
+    assert.ok(slackShare < 0.35, `${slackShare}`);
+  });
+}
+
+for (const seed of [1, 2, 3, 4]) {
+  test(`every revision survives a drawn history, and every page is used or free once: seed ${seed}`, async (t) => {
+    const { backend, append, remove, ids, check } = openStore(t, seed % 2 === 0 ? TINY_FREE_LIST : {});
+    const random = seededRandom(seed);
+    for (let period = 0; period < 8; period++) {
+      const most = pageBytes * ([0.02, 0.2, 0.6, 4][random.nextBelow(4)] as number);
+      const share = random.nextFloat();
+      append(random.nextBelow(600), () => random.nextFloat() * most);
+      // Otherwise one commit both appends and removes them.
+      if (random.nextBelow(4) > 0) await backend.forceCommit();
+      const removed = ids().filter(() => random.nextFloat() < share);
+      // A compaction of very many keys removes them in several passes.
+      remove([...removed.filter((id) => id % 2 === 0), ...removed.filter((id) => id % 2 === 1)]);
+      append(random.nextBelow(20), () => random.nextFloat() * most);
+      await check();
+    }
+  });
+}
+
+test('a damaged neighbour does not keep revisions from being removed', async (t) => {
+  const { backend, path, append, remove } = openStore(t);
+  const ids = append(30, () => 0.27 * pageBytes);
+  await backend.forceCommit();
+  const file = openSync(path, 'r+');
+  const at = readFileSync(path).indexOf(`${ids[15]} ${ids[15]} `);
+  writeSync(file, Buffer.alloc(pageBytes), 0, pageBytes, at - (at % pageBytes));
+  closeSync(file);
+  remove([ids[12]!]);
+  await backend.forceCommit();
+});
+
+/** Leaves many single free pages, between pages that are in use. */
+async function scatter({ backend, append, remove }: ReturnType<typeof openStore>, freePages: number) {
+  const ids = append(2 * freePages, () => 0.6 * pageBytes).filter((id) => id % 2 === 0);
+  do {
+    await backend.forceCommit();
+    remove(ids.splice(0, freePages / 20));
+  } while (ids.length > 0);
+  await backend.forceCommit();
+}
+
+test('a commit works on a small part of a long list of free pages', async (t) => {
+  const store = openStore(t, { maxLoadedFreeEntries: 200 });
+  await scatter(store, 5000);
+  const before = readFileSync(store.path);
+  // No free run fits this value, so lmdb loads all that it may, and writes it back.
+  store.append(1, () => 50 * pageBytes);
+  await store.backend.forceCommit();
+  const after = readFileSync(store.path);
+  let rewritten = 0;
+  for (let at = 0; at < before.length; at += pageBytes)
+    if (after.compare(before, at, at + pageBytes, at, at + pageBytes) !== 0) rewritten++;
+  assert.ok(rewritten <= 14, `${rewritten} pages were rewritten`);
+  await store.check();
+});
+
+test('large values reuse their own pages beside many small free ones', async (t) => {
+  const store = openStore(t, TINY_FREE_LIST);
+  const { backend, append, remove } = store;
+  await scatter(store, 400);
+  const sizes: number[] = [];
+  for (let round = 0; round < 6; round++) {
+    const ids = append(20, () => 15 * pageBytes);
+    await backend.forceCommit();
+    remove(ids);
+    for (let commit = 0; commit < 3; commit++) {
+      append(1, () => 10);
+      await backend.forceCommit();
+    }
+    sizes.push(backend.size().bytes);
+  }
+  assert.ok(sizes[5]! - sizes[0]! < 20 * 15 * pageBytes, `${sizes}`);
+  await store.check();
+});
+
+test('free pages are stranded once the file grows past them, until a defragmentation', async (t) => {
+  const store = openStore(t, TINY_FREE_LIST);
+  const { backend, append } = store;
+  await scatter(store, 400);
+  assert.ok(backend.strandedBytes < 20 * pageBytes);
+  for (let commit = 0; commit < 40; commit++) {
+    append(1, () => 15 * pageBytes);
+    await backend.forceCommit();
+  }
+  assert.ok(backend.strandedBytes > 300 * pageBytes, `${backend.strandedBytes}`);
+  await backend.defragment();
+  assert.equal(backend.strandedBytes, 0);
+});
