@@ -14,6 +14,8 @@ const USUAL = {
   file: 100,
   used: 10,
   slack: 0,
+  stranded: 0,
+  isLastResortOnly: false,
   disk: 1000,
   alarm: 0,
   leader: 1n,
@@ -53,6 +55,9 @@ function cluster(given: Partial<typeof USUAL>) {
     status: () => ({ dbSizeQuota: 100 * MIB }),
     backend: {
       size: () => ({ bytes: state.file * MIB, bytesInUse: state.used * MIB, quotaBytes: state.used * MIB }),
+      get strandedBytes() {
+        return state.stranded * MIB;
+      },
       async slackBytes() {
         counts.measurements++;
         return state.slack * MIB;
@@ -63,8 +68,11 @@ function cluster(given: Partial<typeof USUAL>) {
         await wait(10_000);
         counts.running--;
         if (state.outcome === 'fails') throw new Error('I/O error');
-        if (state.outcome === 'shrinks') state.file = state.used -= mergesPages ? state.slack : 0;
-        if (state.outcome === 'shrinks' && mergesPages) state.slack = 0;
+        if (state.outcome !== 'shrinks') return;
+        const merged = mergesPages || state.slack > 0.1 * state.used ? state.slack : 0;
+        state.file = state.used -= merged;
+        state.slack -= merged;
+        state.stranded = 0;
       },
     },
   }));
@@ -74,11 +82,14 @@ function cluster(given: Partial<typeof USUAL>) {
     await wait(100);
     return { kind: 'member', hasQuorum: true, isDefragmenting, ...states[Number(url)]?.peer } as Standing;
   };
-  for (const member of members)
-    new AutoDefrag({ member: member as unknown as DefragMember, clock, random, logger: silentLogger, ask });
+  const options = { clock, random, logger: silentLogger, ask, isLastResortOnly: states[0]!.isLastResortOnly };
+  for (const member of members) new AutoDefrag({ ...options, member: member as unknown as DefragMember });
   return {
     counts,
     waits,
+    compact(): void {
+      for (const { kv } of members) kv.compactRevision++;
+    },
     /** @returns how many runs there have been */
     async after(minutes: number, change: Partial<typeof USUAL> = {}): Promise<number> {
       for (const state of states) Object.assign(state, change);
@@ -154,3 +165,50 @@ for (const [name, refusal] of Object.entries({
     }
   });
 }
+
+const LAST_RESORTS = {
+  'a fifth of the file is stranded': { used: 70, stranded: 20 },
+  'partly empty pages bring the store near its quota': { used: 80, slack: 32 },
+};
+
+for (const [name, state] of Object.entries(LAST_RESORTS)) {
+  test(`even without the flag, members defragment in turn if ${name}`, async () => {
+    for (const isLastResortOnly of [true, false]) {
+      const { after, counts } = cluster({ ...state, isLastResortOnly });
+      assert.deepEqual([await after(10), counts.mostAtOnce], [3, 1]);
+    }
+    for (const guard of [{ peer: { kind: 'silent' } }, { disk: 12 }, { alarm: AlarmType.CORRUPT }]) {
+      const { after } = cluster({ ...state, ...guard, isLastResortOnly: true });
+      assert.deepEqual([await after(2), await after(2, { peer: {}, disk: 1000, alarm: 0 })], [0, 3]);
+    }
+  });
+}
+
+test('without the flag, nothing else is a reason to defragment', async () => {
+  for (const state of [
+    { used: 10 },
+    { used: 70, stranded: 19 },
+    { file: 50, used: 30, stranded: 15 },
+    { used: 79, slack: 50 },
+    { used: 100, slack: 39, alarm: AlarmType.NOSPACE },
+    { used: 70, reasons: ['disk-full'] },
+  ])
+    assert.equal(await cluster({ ...state, isLastResortOnly: true }).after(2), 0, JSON.stringify(state));
+});
+
+test('without the flag, a NOSPACE that partly empty pages have caused ends although a peer is down', async () => {
+  const state = { used: 100, slack: 60, alarm: AlarmType.NOSPACE, peer: { kind: 'silent' } };
+  assert.equal(await cluster({ ...state, isLastResortOnly: true }).after(2), 3);
+});
+
+test('the last resort reads the store again only when the usage has grown', async () => {
+  const { after, counts, compact } = cluster({ used: 80, isLastResortOnly: true });
+  for (const [used, measurements] of [
+    [80, 3],
+    [84, 3],
+    [85, 6],
+  ] as const) {
+    compact();
+    assert.deepEqual([await after(1, { used }), counts.measurements], [0, measurements]);
+  }
+});

@@ -1,4 +1,5 @@
 // --auto-defrag: defragments this member's store when most of its file is free, or when that helps against NOSPACE or a full disk.
+// Without the flag, it is only the last resort against space that LMDB wastes and Go etcd would not.
 //
 // Members take turns without a log entry, which NOSPACE or a Go member could refuse. Each announces that it is busy before it asks
 // the others, so of two that begin together, at least one sees the other and waits. Turns and the cluster's health protect only
@@ -16,13 +17,18 @@ import {
   DEFRAG_CHECK_MS,
   DEFRAG_MIN_FREE_BYTES,
   DEFRAG_MIN_GAIN_SHARE,
+  DEFRAG_MIN_STRANDED_BYTES,
   DEFRAG_RETRY_MS,
+  DEFRAG_SLACK_QUOTA_SHARE,
+  DEFRAG_SLACK_SHARE,
+  DEFRAG_SLACK_STEP_SHARE,
+  DEFRAG_STRANDED_SHARE,
   DEFRAG_URGENT_RETRY_MS,
 } from './limits.ts';
 
 export interface DefragMember
   extends Pick<MemberApi, 'memberId' | 'membership' | 'alarms' | 'leaderId' | 'status' | 'isStopping'> {
-  readonly backend: Pick<Backend, 'size' | 'slackBytes' | 'defragment'>;
+  readonly backend: Pick<Backend, 'size' | 'slackBytes' | 'strandedBytes' | 'defragment'>;
   readonly kv: Pick<MvccStore, 'compacting' | 'compactRevision'>;
   readonly fitness: Pick<Fitness, 'reasons' | 'space' | 'hasLostFiles'>;
   readonly waits: Waits;
@@ -35,6 +41,8 @@ export interface AutoDefragOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  /** Whether `--auto-defrag` is off. */
+  readonly isLastResortOnly?: boolean;
   /** Never rejects. */
   ask(peerURLs: readonly string[]): Promise<Standing>;
 }
@@ -43,6 +51,8 @@ const PURPOSES = {
   alarm: 'it clears NOSPACE',
   disk: 'the disk is full',
   routine: 'most of the file is free',
+  growth: 'the file grows although it has free pages',
+  slack: 'partly empty pages fill the quota',
 } as const;
 
 interface Plan {
@@ -51,14 +61,21 @@ interface Plan {
   readonly gainBytes: number;
 }
 
+/** Whether the member refuses writes until the plan is carried out. */
+function isUrgent({ purpose }: Plan): boolean {
+  return purpose === 'alarm' || purpose === 'disk';
+}
+
 export class AutoDefrag {
   readonly #options: AutoDefragOptions;
   #timer: Timer | undefined;
   #isStopped = false;
   /** What the last run for each purpose should have gained, if it gained nothing. */
-  readonly #futileBytes = { alarm: 0, disk: 0, routine: 0 };
+  readonly #futileBytes = { alarm: 0, disk: 0, routine: 0, growth: 0, slack: 0 };
   /** Measuring reads the whole store, and under NOSPACE only a compaction or a defragmentation changes the result. */
   #slack = { state: '', bytes: 0 };
+  /** The usage from which the last resort measures the slack again. */
+  #nextSlackCheckBytes = 0;
   /** Consecutive failures, and the time of the last. */
   #failures = { count: 0, atMs: 0 };
 
@@ -106,7 +123,8 @@ export class AutoDefrag {
     const waitFor = (reason: string | undefined): void =>
       member.waits.note('automatic defragmentation', reason);
     if (member.kv.compacting || member.defragmentations > 0) return;
-    const plan = await this.#plan();
+    const plan =
+      (this.#options.isLastResortOnly ? undefined : await this.#plan()) ?? (await this.#lastResort());
     if (plan === undefined || plan.gainBytes < 2 * this.#futileBytes[plan.purpose]) return waitFor(undefined);
     if (this.#failures.count > 0 && clock.nowMs() - this.#failures.atMs < this.#retryMs)
       return waitFor('the last attempt failed');
@@ -147,6 +165,28 @@ export class AutoDefrag {
     return isMostlyFree ? { purpose: 'routine', copyBytes: bytesInUse, gainBytes: freeBytes } : undefined;
   }
 
+  async #lastResort(): Promise<Plan | undefined> {
+    const { member } = this.#options;
+    const { bytes, bytesInUse, quotaBytes } = member.backend.size();
+    const { strandedBytes } = member.backend;
+    if (strandedBytes === undefined) return undefined;
+    if (strandedBytes >= Math.max(DEFRAG_MIN_STRANDED_BYTES, DEFRAG_STRANDED_SHARE * bytes))
+      return { purpose: 'growth', copyBytes: bytesInUse, gainBytes: strandedBytes };
+    // Quorate 0.8 and earlier left such pages at each compaction.
+    const quota = member.status().dbSizeQuota;
+    if (quota <= 0 || quotaBytes < Math.max(DEFRAG_SLACK_QUOTA_SHARE * quota, this.#nextSlackCheckBytes))
+      return undefined;
+    const slackBytes = await this.#slackBytes(
+      this.#hasAlarm(AlarmType.NOSPACE) ? bytesInUse : Math.round(Math.log2(bytesInUse)),
+    );
+    if (slackBytes < DEFRAG_SLACK_SHARE * bytesInUse) {
+      this.#nextSlackCheckBytes = quotaBytes + DEFRAG_SLACK_STEP_SHARE * quota;
+      return undefined;
+    }
+    const purpose = this.#hasAlarm(AlarmType.NOSPACE) ? 'alarm' : 'slack';
+    return { purpose, copyBytes: bytesInUse - slackBytes, gainBytes: bytes - bytesInUse + slackBytes };
+  }
+
   async #slackBytes(size: number): Promise<number> {
     const { kv, backend } = this.#options.member;
     const state = `${kv.compactRevision}/${size}`;
@@ -162,20 +202,20 @@ export class AutoDefrag {
     return this.#options.member.alarms().some(({ alarm }) => alarm === type);
   }
 
-  #ownObstacle({ purpose, copyBytes }: Plan): string | undefined {
+  #ownObstacle(plan: Plan): string | undefined {
     const { member } = this.#options;
     const { reasons, space, hasLostFiles } = member.fitness;
     if (hasLostFiles) return 'the files of this member were deleted or replaced';
     if (this.#hasAlarm(AlarmType.CORRUPT)) return 'the CORRUPT alarm is raised';
-    if (space !== undefined && space.freeBytes < roomForCopy(copyBytes))
+    if (space !== undefined && space.freeBytes < roomForCopy(plan.copyBytes))
       return 'the disk has no room for a copy of the store';
-    if (purpose !== 'routine') return undefined;
+    if (isUrgent(plan)) return undefined;
     if (member.leaderId() === 0n) return 'there is no leader';
     return reasons.length > 0 ? `this member is sick: ${reasons.join(', ')}` : undefined;
   }
 
-  async #peerObstacle({ purpose }: Plan): Promise<string | undefined> {
-    if (purpose !== 'routine') return undefined;
+  async #peerObstacle(plan: Plan): Promise<string | undefined> {
+    if (isUrgent(plan)) return undefined;
     const { member, ask } = this.#options;
     const peers = member.membership.members().filter(({ id }) => id !== member.memberId);
     const states = await Promise.all(
@@ -195,7 +235,8 @@ export class AutoDefrag {
     return states.find(({ fault }) => fault)?.fault ?? states.find(({ turn }) => turn)?.turn;
   }
 
-  async #run({ purpose, gainBytes }: Plan): Promise<void> {
+  async #run(plan: Plan): Promise<void> {
+    const { purpose, gainBytes } = plan;
     const {
       member: { backend },
       logger,
@@ -206,12 +247,16 @@ export class AutoDefrag {
       'current-db-size-bytes': before.bytes,
       'current-db-size-in-use-bytes': before.bytesInUse,
     });
-    await backend.defragment({ mergesPages: purpose !== 'routine' });
+    await backend.defragment({ mergesPages: isUrgent(plan) });
     const after = backend.size();
-    const hasGained = purpose === 'alarm' ? after.quotaBytes < before.quotaBytes : after.bytes < before.bytes;
+    const hasGained =
+      purpose === 'alarm' || purpose === 'slack'
+        ? after.quotaBytes < before.quotaBytes
+        : after.bytes < before.bytes;
     this.#futileBytes[purpose] = hasGained ? 0 : gainBytes;
     this.#failures.count = 0;
     this.#slack.state = '';
+    this.#nextSlackCheckBytes = 0;
     logger.info('finished automatic defragmentation', { 'current-db-size-bytes': after.bytes });
   }
 }

@@ -93,6 +93,11 @@ export function addStoreMetrics(
     () => backend.size().quotaBytes,
   );
   page.gauge(
+    'quorate_backend_stranded_bytes',
+    'Free space in the database file that could not be reused when the file last grew.',
+    () => backend.strandedBytes ?? 0,
+  );
+  page.gauge(
     'etcd_mvcc_db_open_read_transactions',
     'Number of open read transactions.',
     () => backend.openReaders,
