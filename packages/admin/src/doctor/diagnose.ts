@@ -11,7 +11,7 @@ import { checkPeerLinks } from './peer-links.ts';
 import { checkPostponed } from './postponed.ts';
 import { checkPrefixQuotas } from './prefixes.ts';
 import { checkSetup } from './setup.ts';
-import { checkSpace } from './space.ts';
+import { checkFileGrowth, checkSpace } from './space.ts';
 
 /** Within a severity, these checks come first and in this order: lost data, then outages, then their precursors. */
 const WORST_FIRST = [
@@ -95,6 +95,7 @@ export function diagnose(facts: ClusterFacts): Finding[] {
     ...withoutMtuSymptoms(facts, [...checkAvailability(facts), ...checkPeerLinks(facts)], links),
     ...checkData(facts),
     ...(witness === undefined ? [] : checkSpace(facts, witness)),
+    ...checkFileGrowth(facts),
     ...checkPrefixQuotas(facts),
     ...checkMemory(facts),
     ...checkDisks(facts),
