@@ -46,6 +46,9 @@ With these, or with a workload's name in place of a section, results are printed
   --only quorate|go-etcd    Measure one system
   TEST_ONLY                 Regular expression that selects phases of stalls, or rows of production or of growth,
                             such as '^keys: KV/Range.*JSON'
+  BENCH_HISTORIES           Seeds or names of the store histories (survivors,objects,growing,1,2,3)
+  BENCH_MEGABYTES           Their live data (100,1000)
+  BENCH_PERIODS             Their number of compactions (6)
   BENCH_INCIDENT_SECONDS    Length of a fault in incidents (20), whose workloads are
                             ${Object.keys(incidents).join(', ')}
   BENCH_QUORATE             Path of another Quorate's bin/etcd
@@ -82,6 +85,9 @@ const isExperiment =
   values.against !== undefined ||
   [
     'TEST_ONLY',
+    'BENCH_HISTORIES',
+    'BENCH_MEGABYTES',
+    'BENCH_PERIODS',
     'BENCH_INCIDENT_SECONDS',
     'BENCH_QUORATE',
     'BENCH_NODE',

@@ -146,6 +146,15 @@ A follower restarts, and a leader change lasts from the leader's SIGKILL until b
     ],
   },
   {
+    title: "A store's history",
+    text: `One client fills a member with live data of the given size. Six times, it then rewrites a part of that data and compacts. A history has
+values of 100 B to 100 KiB, and may have busy keys, leases and deleted prefixes; \`bench/results.json\` describes each. The quota counts Go etcd's whole file.
+The longest commit is the upper bound of its histogram bucket. A run fails unless both systems end with the same hash, and every page of Quorate's file is either used or free.`,
+    layout: 'workloads',
+    ratios: 'none',
+    figures: [['histories', /./]],
+  },
+  {
     title: 'Disk wear',
     text: `One member, alone on ext4, takes 20 puts a second of 256 bytes to 1000 keys. The loop device's own
 counter is read around a window of 20 s (\`--seconds 4\`), and scaled to a day. The store has been compacted three times, but not during the window.

@@ -9,6 +9,7 @@ import { clusterIdle, failover } from './workloads/cluster.ts';
 import { coldStore } from './workloads/cold-store.ts';
 import { distance } from './workloads/distance.ts';
 import { growth } from './workloads/growth.ts';
+import { histories } from './workloads/histories.ts';
 import { hugeStores } from './workloads/huge-store.ts';
 import { incidentWorkloads, plottedIncident } from './workloads/incidents.ts';
 import { get, put, putLarge, putOneClient, range, txn } from './workloads/key-value.ts';
@@ -64,6 +65,7 @@ export const sections: readonly Section[] = [
   { id: 'memory', baseline, needs: 'go', onDemand: true, workloads: [memory] },
   { id: 'failover', baseline, workloads: [failover] },
   { id: 'large-store', baseline, workloads: largeStores },
+  { id: 'histories', baseline, onDemand: true, workloads: histories },
   { id: 'scale', baseline, onDemand: true, workloads: [scale] },
   { id: 'leases', baseline, onDemand: true, workloads: [leases] },
   { id: 'huge-store', onDemand: true, needs: 'go', workloads: hugeStores },
