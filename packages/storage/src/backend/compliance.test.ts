@@ -455,7 +455,7 @@ test('LMDB: a defragmentation that would leave too little of the disk is not beg
   rmSync(directory, { recursive: true, force: true });
 });
 
-test('LMDB: a defragmentation fills half-empty pages, and keeps what is committed meanwhile', async (t) => {
+test('LMDB: a defragmentation fills partly empty pages, and keeps what is committed meanwhile', async (t) => {
   const directory = testDirectory(t);
   const options = { clock: systemClock, onError: fail, directory: join(directory, 'db.lmdb') };
   const [backend, model] = [new LmdbBackend(options), new MemoryBackend(options)];
@@ -472,14 +472,15 @@ test('LMDB: a defragmentation fills half-empty pages, and keeps what is committe
   });
   const fullBytes = backend.size().bytesInUse;
   await change((one) => {
-    for (let main = 1; main <= 4000; main += 2) one.deleteRevision(main, 0, false);
+    // Pages that are two thirds full are not merged by the removals themselves.
+    for (let main = 1; main <= 4000; main += 3) one.deleteRevision(main, 0, false);
   });
   let isDone = false;
   const defragmented = backend.defragment().finally(() => (isDone = true));
   for (let round = 1; !isDone && round < 2000; round++) {
     await change((one) => {
       append(one, 4000 + round, 0, false, 'new');
-      one.deleteRevision(2 * round, 0, false);
+      one.deleteRevision(3 * round, 0, false);
       one.put('lease', bytes(`${round}`), bytes('new'));
       one.delete('lease', bytes(`${round - 1}`));
     });
@@ -490,7 +491,7 @@ test('LMDB: a defragmentation fills half-empty pages, and keeps what is committe
   const [{ bytesInUse }, hash] = [reopened.size(), await reopened.hashAll()];
   await reopened.close();
   assert.equal(hash, await model.hashAll());
-  assert.ok(bytesInUse < fullBytes - (0.9 * 4000 * 600) / 2, `${bytesInUse} of ${fullBytes}`);
+  assert.ok(bytesInUse < fullBytes - (0.9 * 4000 * 600) / 3, `${bytesInUse} of ${fullBytes}`);
 });
 
 test('LMDB: no snapshot is opened during or after a close', async (t) => {
