@@ -9,8 +9,10 @@ import { addressesOf, namesInHostsFile } from '@quorate/wire';
 const REVERSE_LOOKUP_DELAY_MS = 500;
 
 /** A resolver reads resolv.conf only once, so each lookup has its own. The process's one has the servers that an embedding program has set. */
-function reverse(address: string): Promise<string[]> {
-  return new dns.Resolver().reverse(address).catch(() => dns.reverse(address));
+function reverseLookups(address: string): Promise<string[]>[] {
+  const system = new dns.Resolver();
+  const resolvers = String(system.getServers()) === String(dns.getServers()) ? [system] : [system, dns];
+  return resolvers.map((resolver) => resolver.reverse(address));
 }
 
 /** Whether a forward or reverse lookup links one of the names to the address. A slow lookup does not delay a match. */
@@ -23,7 +25,8 @@ async function resolvesTo(hosts: readonly string[], address: string): Promise<bo
   if (await Promise.race([anyTrue(forward), setTimeout(REVERSE_LOOKUP_DELAY_MS, false, { ref: false })]))
     return true;
   if (namesInHostsFile(address).some(isCovered)) return true;
-  return anyTrue([...forward, reverse(address).then((names) => names.some(isCovered))]);
+  const reverse = reverseLookups(address).map(async (lookup) => (await lookup).some(isCovered));
+  return anyTrue([...forward, ...reverse]);
 }
 
 function anyTrue(checks: readonly Promise<boolean>[]): Promise<boolean> {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { Resolver } from 'node:dns/promises';
+import dns, { Resolver } from 'node:dns/promises';
 import { copyFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -99,6 +99,17 @@ test('each reverse lookup has a new resolver, which reads resolv.conf again', as
   const leaf = new X509Certificate((await testKeyPair(path('wildcard'), ['*.db.test'])).cert);
   for (const _ of [1, 2]) assert.equal(await sourceMismatch(leaf, { remoteAddress: '127.0.0.9' }), undefined);
   assert.equal(new Set(reverse.mock.calls.map((call) => call.this)).size, 2);
+});
+
+test("the name servers that a program has set count, whatever the system's do", async (t) => {
+  const leaf = new X509Certificate((await testKeyPair(path('wildcard'), ['*.db.test'])).cert);
+  t.mock.method(dns, 'getServers', () => ['127.0.0.1:5353']);
+  t.mock.method(dns, 'reverse', async () => ['m1.db.test']);
+  const system = t.mock.method(Resolver.prototype, 'reverse');
+  for (const response of [Promise.resolve(['host.cloud.test']), new Promise<string[]>(() => {})]) {
+    system.mock.mockImplementation(() => response);
+    assert.equal(await sourceMismatch(leaf, { remoteAddress: '127.0.0.9' }), undefined);
+  }
 });
 
 test('the expiry is that of the certificate in use, and a renewal that cannot be loaded is reported', async () => {
