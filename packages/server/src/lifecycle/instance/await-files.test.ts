@@ -75,3 +75,9 @@ test('peers that are silent, sick or without a quorum do not make a restart harm
   const cases = [{}, undefined, { isSick: true }, { hasQuorum: false }, { clusterId: 8n }];
   assert.deepEqual(await Promise.all(cases.map(withThird)), [true, false, false, false, false]);
 });
+
+test('half of the voters do not make a restart harmless', async () => {
+  const members = [1, 2].map((id) => memberOf(id));
+  const own = { memberId: 1n, clusterId: 9n, membership: { members: () => members } } as unknown as MemberApi;
+  assert.equal(await hasHealthyQuorum(own, async () => standingOf(members)), false);
+});
