@@ -69,6 +69,8 @@ const RANDOM_UPDATES = { seed: 1, busyShare: 0, leasedShare: 0, deletesPrefixes:
 const NAMED: readonly History[] = [
   // Each survivor of a compaction could keep a leaf to itself.
   { ...RANDOM_UPDATES, name: 'survivors', bands: [band(1100, 1100)], busyShare: 0.5 },
+  // Many records share a leaf, and a merge has to move them. A gigabyte would take very long.
+  { ...RANDOM_UPDATES, name: 'small', bands: [band(MIN_VALUE_BYTES, 300)] },
   // Runs of a few pages are split again and again, which leaves single free pages.
   {
     ...RANDOM_UPDATES,

@@ -101,7 +101,10 @@ export const UNSIMULATED_LIMITS: Choices = {
   connectionWindowBytes: [65_535],
   PIECES_RESUME: [0],
   ...each('maxWorkingRows STREAM_QUEUE_MESSAGES PIPELINE_QUEUE_MESSAGES', [2, 16]),
-  ...each('DEFRAG_MIN_FREE_BYTES DEFRAG_MIN_STRANDED_BYTES COPY_CHUNK_BYTES TREE_PIECE_BYTES', [200, 2000]),
+  ...each(
+    'DEFRAG_MIN_FREE_BYTES DEFRAG_MIN_STRANDED_BYTES minAwaitedFreedBytes COPY_CHUNK_BYTES TREE_PIECE_BYTES',
+    [200, 2000],
+  ),
   maxLoadedFreeEntries: [10, 50],
   defaultMapSizeBytes: [2 ** 20],
   removalSpaceShare: [2 ** -22],

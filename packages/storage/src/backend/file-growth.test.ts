@@ -4,9 +4,11 @@ import { FileGrowth } from './file-growth.ts';
 
 type Commit = readonly [bytes: number, bytesInUse: number, longReaders?: number];
 
-/** The store begins with 100 bytes, all in use. */
-function strandedAfter(...commits: Commit[]): number {
-  const growth = new FileGrowth({ bytes: 100, bytesInUse: 100, quotaBytes: 0 });
+/** The store is opened with 100 bytes, all in use. */
+const strandedAfter = (...commits: Commit[]): number => strandedSince(100, commits);
+
+function strandedSince(bytesInUse: number, commits: readonly Commit[]): number {
+  const growth = new FileGrowth({ bytes: 100, bytesInUse, quotaBytes: 0 });
   for (const [bytes, bytesInUse, longReaders = 0] of commits)
     growth.committed({ bytes, bytesInUse, quotaBytes: 0 }, longReaders);
   return growth.strandedBytes;
@@ -30,4 +32,14 @@ test('growth is excused while a reader keeps the freed pages, and shortly afterw
   const held = steps(20, (step) => [100 + step, 50, 1]);
   assert.equal(strandedAfter(...held, [121, 50], [122, 50]), 0);
   assert.ok(strandedAfter(...held, ...steps(20, (step) => [120 + step, 50])) > 10);
+});
+
+test('the free pages that a store was opened with count only once it has grown well past them', () => {
+  const growing = (count: number) => steps(count, (step) => [100 + step, 50]);
+  assert.equal(strandedSince(50, growing(5)), 5);
+  assert.equal(strandedSince(50, growing(6)), 52);
+});
+
+test('pages that are reused after all are no longer stranded', () => {
+  assert.equal(strandedSince(50, [...steps(6, (step) => [100 + step, 50]), [106, 104]]), 2);
 });

@@ -1,18 +1,18 @@
 // Notices a store file that grows although it has free pages. lmdb searches only the newest part of its free list, so runs of
 // pages can be out of reach beneath many small ones, while each large value extends the file.
-import { commitsBeforeReuse } from './limits.ts';
+import { commitsBeforeReuse, strandingGrowthShare } from './limits.ts';
 import type { BackendSize } from './types.ts';
 
 export class FileGrowth {
-  /** By how much the file exceeded what it has ever needed, when it last grew. */
+  /** By how much the file exceeds the most that it has needed. */
   strandedBytes = 0;
   #neededBytes = 0;
-  #bytes: number;
+  readonly #openedBytes: number;
   /** The sizes before the commits whose freed pages cannot be reused yet, oldest first. */
   readonly #recent: BackendSize[];
 
   constructor(size: BackendSize) {
-    this.#bytes = size.bytes;
+    this.#openedBytes = size.bytes;
     this.#recent = [size];
   }
 
@@ -25,8 +25,10 @@ export class FileGrowth {
     const oldest = this.#recent[0] as BackendSize;
     const unavoidableBytes = oldest.bytesInUse + size.bytes - oldest.bytes;
     this.#neededBytes = Math.max(this.#neededBytes, size.bytesInUse, unavoidableBytes);
-    if (size.bytes > this.#bytes) this.strandedBytes = size.bytes - this.#neededBytes;
-    this.#bytes = size.bytes;
+    // What it needed before it was opened is unknown, so the free pages of that time count only once it has grown well past them.
+    const grownBytes = size.bytes - Math.max(this.#neededBytes, this.#openedBytes);
+    this.strandedBytes =
+      grownBytes < strandingGrowthShare * size.bytes ? grownBytes : size.bytes - this.#neededBytes;
     this.#recent.push(longReaders > 0 ? oldest : size);
     if (this.#recent.length > commitsBeforeReuse + 1) this.#recent.shift();
   }

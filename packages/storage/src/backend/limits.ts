@@ -33,8 +33,14 @@ export const maxLmdbDatabases = 32;
 export let maxLoadedFreeEntries = 5000;
 /** The commits that pass before a freed page can be reused. */
 export const commitsBeforeReuse = 3;
+/** A file that grows by this share, without needing to, shows that the free pages that it was opened with are out of reach. */
+export const strandingGrowthShare = 0.05;
 /** A leaf that removals leave at most this full is merged with a neighbour that has room, even if they do not touch that one. */
 export const neighbourFillShare = 0.7;
+/** Small records cost time to move. If more than this many survive for each page that a merge saves, */
+export const maxSurvivorsPerSavedLeaf = 8;
+/** it happens only once a leaf is less full than this, as in Go etcd. */
+export const sparseLeafShare = 0.25;
 /** Bytes that the writer hashes before it looks at its messages again. */
 export let hashSliceBytes = 2 ** 20;
 /** A hash in the background has slices of this size instead, */

@@ -55,15 +55,19 @@ function openStore(t: TestContext, limits: LimitValues = {}) {
   };
 }
 
-for (const share of [0.03, 0.27, 0.4]) {
+// Small records are moved only out of leaves that are under a quarter full.
+for (const { share, every, maxSlack } of [
+  { share: 0.03, every: 5, maxSlack: 0.55 },
+  { share: 0.27, every: 3, maxSlack: 0.35 },
+  { share: 0.4, every: 2, maxSlack: 0.35 },
+]) {
   test(`the survivors of a compaction share their pages, if each takes ${share} of one`, async (t) => {
     const { backend, append, remove, check } = openStore(t);
     const ids = append(Math.round(400 / share), () => share * pageBytes);
     await backend.forceCommit();
-    const every = share === 0.4 ? 2 : 3;
     remove(ids.filter((id) => id % every !== 0));
     await check();
-    assert.ok((await backend.slackBytes()) < 0.1 * backend.size().bytesInUse);
+    assert.ok((await backend.slackBytes()) < 0.2 * backend.size().bytesInUse);
   });
 
   test(`so do those that lose their neighbours one by one, if each takes ${share} of a page`, async (t) => {
@@ -76,7 +80,7 @@ for (const share of [0.03, 0.27, 0.4]) {
     }
     await check();
     const slackShare = (await backend.slackBytes()) / backend.size().bytesInUse;
-    assert.ok(slackShare < 0.35, `${slackShare}`);
+    assert.ok(slackShare < maxSlack, `${slackShare}`);
   });
 }
 
@@ -167,4 +171,16 @@ test('free pages are stranded once the file grows past them, until a defragmenta
   assert.ok(backend.strandedBytes > 300 * pageBytes, `${backend.strandedBytes}`);
   await backend.defragment();
   assert.equal(backend.strandedBytes, 0);
+});
+
+test('the pages that an open snapshot keeps are not stranded', async (t) => {
+  const { backend, append, remove } = openStore(t);
+  const snapshot = await backend.snapshot();
+  for (let round = 0; round < 20; round++) {
+    const ids = append(1, () => 15 * pageBytes);
+    await backend.forceCommit();
+    remove(ids);
+  }
+  snapshot.close();
+  assert.ok(backend.strandedBytes < 15 * pageBytes, `${backend.strandedBytes}`);
 });

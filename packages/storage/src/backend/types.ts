@@ -204,7 +204,7 @@ export interface Backend {
   defragment(options?: { readonly mergesPages?: boolean }): Promise<void>;
   /** How much of `bytesInUse` merging the pages would save. It reads the whole store, off the event loop. */
   slackBytes?(): Promise<number>;
-  /** The free bytes that the file could not reuse when it last grew. A defragmentation returns them. */
+  /** By how much the file has outgrown its data, because free pages could not be reused. A defragmentation returns them. */
   readonly strandedBytes?: number;
   /** Gives back memory that reading a large part of the data took (the memory map's pages). */
   releaseMemory(): Promise<void>;

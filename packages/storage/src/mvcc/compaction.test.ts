@@ -103,17 +103,30 @@ test('only the first batch goes while the hash pins pages, and a waiting request
   assert.deepEqual(await progress(), [10 + 2, true, false]);
 });
 
-test('a compaction that a request waits for ends only when its hash no longer pins the freed pages', async () => {
-  for (const isAwaited of [true, false]) {
-    const { clock, backend, store, put } = await smallStore({ hashCompactions: true });
-    let endHash = (_: number): void => {};
-    Object.assign(backend, { hashRevisions: () => new Promise((resolve) => (endHash = resolve)) });
-    for (const key of 'aa') put(key);
-    const finished = store.compact(3);
-    if (isAwaited) store.expediteCompaction?.();
-    await clock.advance(10 * SLEEP_MS);
-    assert.deepEqual([store.counters.compactedRevisions, store.compacting], [1, isAwaited]);
-    endHash(1);
-    await clock.until(finished);
+test('a request waits for the hash of a small compaction only if that has freed much, or if hashes pile up', async () => {
+  for (const [isPhysical, valueBytes, compactions, waits] of [
+    [true, 2 ** 21, 1, true],
+    [true, 10, 2, true],
+    [true, 10, 1, false],
+    [false, 2 ** 21, 2, false],
+  ] as const) {
+    const { clock, backend, store } = await smallStore({ hashCompactions: true });
+    const hashes: ((hash: number) => void)[] = [];
+    Object.assign(backend, { hashRevisions: () => new Promise((resolve) => hashes.push(resolve)) });
+    let finished = 0;
+    for (let round = 0; round < compactions; round++) {
+      for (const bytes of [valueBytes, 1]) {
+        const write = store.beginWrite();
+        write.put(Buffer.from('a'), new Uint8Array(bytes), 0n, false);
+        write.end();
+      }
+      void store.compact(store.revision).then(() => finished++);
+      if (isPhysical) store.expediteCompaction?.();
+      await clock.advance(10 * SLEEP_MS);
+    }
+    assert.equal(finished, compactions - Number(waits), `${[isPhysical, valueBytes, compactions]}`);
+    for (const end of hashes) end(1);
+    await clock.advance(SLEEP_MS);
+    assert.equal(finished, compactions);
   }
 });

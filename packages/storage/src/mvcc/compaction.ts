@@ -12,7 +12,13 @@
 import { type Clock, clearTimer, coverageMark, type Timer } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import { DroppedRevisions, type KeyIndex } from './key-index.ts';
-import { compactionClockSteps, indexSliceKeys, maxCompactionPassKeys, sliceMs } from './limits.ts';
+import {
+  compactionClockSteps,
+  indexSliceKeys,
+  maxCompactionPassKeys,
+  minAwaitedFreedBytes,
+  sliceMs,
+} from './limits.ts';
 import { writeFinishedCompact } from './meta.ts';
 import { ObsoleteRevisions } from './obsolete-revisions.ts';
 import type { MvccCounters, MvccObserver } from './types.ts';
@@ -44,8 +50,10 @@ export class Compaction {
   private requested = 0;
   /** Undefined once the index has none left. */
   private obsolete: ObsoleteRevisions | undefined;
-  /** The compact revisions whose hashes are being computed, in ascending order. */
-  private readonly hashing = new Set<number>();
+  /** The hashes that are being computed, by compact revision in ascending order. Each resolves when it has ended. */
+  private readonly hashing = new Map<number, Promise<unknown>>();
+  /** As of the first removal. */
+  private bytesInUse = 0;
   private hasRemoved = false;
   private isUrgent = false;
   private dropped = new DroppedRevisions();
@@ -70,7 +78,7 @@ export class Compaction {
    * later compactions, which could follow each other without end.
    */
   private get awaitsHash(): boolean {
-    const [oldest = Number.POSITIVE_INFINITY] = this.hashing;
+    const [oldest = Number.POSITIVE_INFINITY] = this.hashing.keys();
     return this.hasRemoved && oldest <= this.working;
   }
 
@@ -88,8 +96,7 @@ export class Compaction {
   request(revision: number, hash?: Promise<unknown>): Promise<void> {
     if (hash !== undefined) {
       const settled = (): boolean => this.hashing.delete(revision);
-      this.hashing.add(revision);
-      hash.then(settled, settled);
+      this.hashing.set(revision, hash.then(settled, settled));
     }
     this.requested = Math.max(this.requested, revision);
     return new Promise((resolve, reject) => {
@@ -168,9 +175,7 @@ export class Compaction {
     this.observer?.removalSlice(clock.nowMs() - startedMs);
     // Preparing the next batch now saves a cold store a second pause for each one.
     if (removed > 0 && this.prepareBatch()) return;
-    const hasMore = this.obsolete !== undefined || this.droppedAt < this.dropped.mains.length;
-    // Whoever waits for a compaction wants its space, and no freed page can be reused before the hash is done.
-    if (hasMore || (this.isUrgent && this.awaitsHash)) this.schedule();
+    if (this.obsolete !== undefined || this.droppedAt < this.dropped.mains.length) this.schedule();
     else this.finish();
   }
 
@@ -215,12 +220,23 @@ export class Compaction {
     const count = end - this.droppedAt;
     this.options.counters.compactedRevisions += count;
     if (end < mains.length) coverageMark('the backend takes only a part of a batch of removals');
+    if (!this.hasRemoved) this.bytesInUse = backend.size().bytesInUse;
     this.hasRemoved ||= count > 0;
     for (; this.droppedAt < end; this.droppedAt++) {
       const subMark = subMarks[this.droppedAt] as number;
       backend.deleteRevision(mains[this.droppedAt] as number, subMark >> 1, (subMark & 1) === 1);
     }
     return count;
+  }
+
+  /**
+   * A compaction of one batch can end before its hash, which keeps the freed pages from being reused. A request waits for that
+   * too if it has freed much, or if the hashes of frequent compactions begin to pile up.
+   */
+  private hashToAwait(revision: number, bytesInUseBefore: number): Promise<unknown> | undefined {
+    const [oldest = revision] = this.hashing.keys();
+    const freedBytes = bytesInUseBefore - this.options.backend.size().bytesInUse;
+    return oldest < revision || freedBytes >= minAwaitedFreedBytes ? this.hashing.get(revision) : undefined;
   }
 
   private finish(): void {
@@ -234,9 +250,16 @@ export class Compaction {
     this.options.onCompacted?.(revision, durationMs);
     const done = this.waiters.filter((waiter) => waiter.revision <= revision);
     this.waiters = this.waiters.filter((waiter) => waiter.revision > revision);
+    const { isUrgent, bytesInUse } = this;
+    const resolve = (): void => {
+      for (const waiter of done) waiter.resolve();
+    };
     backend.forceCommit().then(
       () => {
-        for (const waiter of done) waiter.resolve();
+        const hash = isUrgent ? this.hashToAwait(revision, bytesInUse) : undefined;
+        if (hash === undefined) return resolve();
+        backend.expediteHashes?.();
+        void hash.then(resolve);
       },
       (error: Error) => {
         for (const waiter of done) waiter.reject(error);

@@ -89,7 +89,10 @@ export let usageStepKeys = 256;
 export let scanStepKeys = 64;
 /** Keys that a scan counts at a time. */
 export let countStepKeys = 65_536;
+/** A physical compaction that frees this much returns only when its pages can be reused. */
+export let minAwaitedFreedBytes = 2 ** 20;
 
+tunable({ minAwaitedFreedBytes }, (value) => (minAwaitedFreedBytes = value));
 tunable({ initialRecordCacheBytes }, (value) => (initialRecordCacheBytes = value));
 tunable({ recordSegmentBytes }, (value) => (recordSegmentBytes = value));
 tunable({ maxCachedRangeKeys }, (value) => (maxCachedRangeKeys = value));

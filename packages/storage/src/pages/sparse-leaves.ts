@@ -1,6 +1,6 @@
 // Finds the neighbouring leaves of the bucket `key` that will fit into one page once some revisions are removed.
 // It reads the last commit with plain file reads, because LMDB does not tell which records share a page.
-import { neighbourFillShare } from '../backend/limits.ts';
+import { maxSurvivorsPerSavedLeaf, neighbourFillShare, sparseLeafShare } from '../backend/limits.ts';
 import { readUint64, tombstoneKeyBytes } from '../backend/revision-key.ts';
 import { PageError } from './errors.ts';
 import {
@@ -41,6 +41,7 @@ export interface LeafGroup {
 
 interface Leaf {
   readonly records: readonly LeafRecord[];
+  readonly survivors: number;
   readonly survivingBytes: number;
 }
 
@@ -115,13 +116,24 @@ export class SparseLeaves {
       for (let leaf = leaves[end]; leaf && bytes + leaf.survivingBytes <= roomBytes; leaf = leaves[++end])
         bytes += leaf.survivingBytes;
       if (end - start < 2 || bytes === 0) continue;
-      yield { leaves: end - start, records: leaves.slice(start, end).flatMap((leaf) => leaf?.records ?? []) };
+      const group = leaves.slice(start, end) as Leaf[];
+      if (this.#isWorthMerging(group))
+        yield { leaves: group.length, records: group.flatMap(({ records }) => records) };
     }
+  }
+
+  #isWorthMerging(group: readonly Leaf[]): boolean {
+    const survivors = group.reduce((sum, leaf) => sum + leaf.survivors, 0);
+    return (
+      survivors <= maxSurvivorsPerSavedLeaf * (group.length - 1) ||
+      group.some(({ survivingBytes }) => survivingBytes < sparseLeafShare * this.#meta.pageBytes)
+    );
   }
 
   #leaf(number: number, removals: readonly Revision[]): Leaf {
     const page = this.#read(number, 1);
     const records: LeafRecord[] = [];
+    let survivors = 0;
     let survivingBytes = 0;
     for (let at = 0, next = 0, count = readUint16(page, 20) >> 1; at < count; at++) {
       const node = nodeOf(page, at);
@@ -132,9 +144,11 @@ export class SparseLeaves {
       const bytes = leafNodeBytes(page, node);
       const isLong = (readUint16(page, node + 4) & longValue) !== 0;
       records.push({ main: revision.main, subMark: revision.subMark, bytes, isLong, removal });
-      if (removal === undefined) survivingBytes += bytes;
+      if (removal !== undefined) continue;
+      survivors++;
+      survivingBytes += bytes;
     }
-    return { records, survivingBytes };
+    return { records, survivors, survivingBytes };
   }
 
   #read(number: number, height: number): Buffer {

@@ -94,7 +94,7 @@ export function addStoreMetrics(
   );
   page.gauge(
     'quorate_backend_stranded_bytes',
-    'Free space in the database file that could not be reused when the file last grew.',
+    'By how much the database file has outgrown its data, because free pages could not be reused.',
     () => backend.strandedBytes ?? 0,
   );
   page.gauge(
