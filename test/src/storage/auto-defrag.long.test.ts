@@ -56,3 +56,29 @@ test('--auto-defrag clears a NOSPACE alarm that partly empty pages keep raised, 
   await member.child.prints('it clears NOSPACE', 60_000);
   await eventually('a write', 60_000, () => member.put('after', 'yes').then(() => true));
 });
+
+test('without the flag, a member whose file grows past its free pages defragments', async (t) => {
+  const cluster = await TestCluster.start({
+    kinds: ['ours', 'ours'],
+    args: ['--max-txn-ops=500', '--election-timeout=5000'],
+  });
+  t.after(() => cluster.dispose());
+  const member = await cluster.leader();
+  const put = (keys: string[], bytes: number) =>
+    member.call('kv/txn', {
+      success: keys.map((key) => ({ request_put: { key: base64(key), value: base64('x'.repeat(bytes)) } })),
+    });
+  // Each value has a page of its own, so deleting every other one leaves no two free pages together.
+  for (let batch = 0; batch < 25; batch++)
+    await put(
+      Array.from({ length: 500 }, (_, at) => `${at % 2 === 0 ? 'job' : 'kept'}/${batch}/${at}`),
+      2100,
+    );
+  await dropJobs(member);
+  const hasDefragmented = () =>
+    cluster.members.every(({ log }) => log.includes('finished automatic defragmentation'));
+  for (let at = 0; at < 250; at++) await put([`large/${at}`], 100_000);
+  await eventually('both to defragment', 60_000, async () => hasDefragmented() || undefined);
+  assert.match(member.log, /the file grows although it has free pages/);
+  assert.deepEqual([await member.count('kept/'), await member.count('large/')], [6250, 250]);
+});

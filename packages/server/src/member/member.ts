@@ -70,7 +70,7 @@ export class Member implements MemberApi {
   readonly writes: Writes;
   readonly writeProgress: WriteProgress;
   readonly prefixQuotas?: HasPrefixQuotas['prefixQuotas'];
-  /** Running or about to begin. Peers with --auto-defrag wait for them. */
+  /** Running or about to begin. The automatic ones of peers wait for them. */
   defragmentations = 0;
 
   readonly #parts: MemberParts;

@@ -168,7 +168,7 @@ for (const [name, refusal] of Object.entries({
 
 const LAST_RESORTS = {
   'a fifth of the file is stranded': { used: 70, stranded: 20 },
-  'partly empty pages bring the store near its quota': { used: 80, slack: 32 },
+  'partly empty pages bring the store near its quota': { used: 90, slack: 23 },
 };
 
 for (const [name, state] of Object.entries(LAST_RESORTS)) {
@@ -189,24 +189,25 @@ test('without the flag, nothing else is a reason to defragment', async () => {
     { used: 10 },
     { used: 70, stranded: 19 },
     { file: 50, used: 30, stranded: 15 },
-    { used: 79, slack: 50 },
-    { used: 100, slack: 39, alarm: AlarmType.NOSPACE },
+    { used: 89, slack: 50 },
+    { used: 94, slack: 23 },
+    { used: 100, slack: 4, alarm: AlarmType.NOSPACE },
     { used: 70, reasons: ['disk-full'] },
   ])
     assert.equal(await cluster({ ...state, isLastResortOnly: true }).after(2), 0, JSON.stringify(state));
 });
 
 test('without the flag, a NOSPACE that partly empty pages have caused ends although a peer is down', async () => {
-  const state = { used: 100, slack: 60, alarm: AlarmType.NOSPACE, peer: { kind: 'silent' } };
+  const state = { used: 100, slack: 6, alarm: AlarmType.NOSPACE, peer: { kind: 'silent' } };
   assert.equal(await cluster({ ...state, isLastResortOnly: true }).after(2), 3);
 });
 
 test('the last resort reads the store again only when the usage has grown', async () => {
-  const { after, counts, compact } = cluster({ used: 80, isLastResortOnly: true });
+  const { after, counts, compact } = cluster({ used: 90, isLastResortOnly: true });
   for (const [used, measurements] of [
-    [80, 3],
-    [84, 3],
-    [85, 6],
+    [90, 3],
+    [94, 3],
+    [95, 6],
   ] as const) {
     compact();
     assert.deepEqual([await after(1, { used }), counts.measurements], [0, measurements]);

@@ -74,7 +74,7 @@ export class AutoDefrag {
   readonly #futileBytes = { alarm: 0, disk: 0, routine: 0, growth: 0, slack: 0 };
   /** Measuring reads the whole store, and under NOSPACE only a compaction or a defragmentation changes the result. */
   #slack = { state: '', bytes: 0 };
-  /** The usage from which the last resort measures the slack again. */
+  /** The usage from which the slack is measured again, while there is no alarm. */
   #nextSlackCheckBytes = 0;
   /** Consecutive failures, and the time of the last. */
   #failures = { count: 0, atMs: 0 };
@@ -123,8 +123,7 @@ export class AutoDefrag {
     const waitFor = (reason: string | undefined): void =>
       member.waits.note('automatic defragmentation', reason);
     if (member.kv.compacting || member.defragmentations > 0) return;
-    const plan =
-      (this.#options.isLastResortOnly ? undefined : await this.#plan()) ?? (await this.#lastResort());
+    const plan = await this.#plan();
     if (plan === undefined || plan.gainBytes < 2 * this.#futileBytes[plan.purpose]) return waitFor(undefined);
     if (this.#failures.count > 0 && clock.nowMs() - this.#failures.atMs < this.#retryMs)
       return waitFor('the last attempt failed');
@@ -140,13 +139,14 @@ export class AutoDefrag {
   }
 
   async #plan(): Promise<Plan | undefined> {
-    const { member } = this.#options;
+    const { member, isLastResortOnly = false } = this.#options;
     const { bytes, bytesInUse, quotaBytes } = member.backend.size();
     const freeBytes = bytes - bytesInUse;
     const excessBytes = this.#hasAlarm(AlarmType.NOSPACE)
       ? quotaBytes - member.status().dbSizeQuota * QUOTA_CLEAR_SHARE
       : -1;
-    if (excessBytes >= 0 || this.#isDiskFull) {
+    const freesDisk = this.#isDiskFull && !isLastResortOnly;
+    if (excessBytes >= 0 || freesDisk) {
       // Without an alarm the other members go on writing, so only a doubling or halving counts as a change.
       const slackBytes = await this.#slackBytes(
         excessBytes >= 0 ? bytesInUse : Math.round(Math.log2(bytesInUse)),
@@ -154,37 +154,34 @@ export class AutoDefrag {
       const sizes = { copyBytes: bytesInUse - slackBytes, gainBytes: freeBytes + slackBytes };
       // Free pages do not count toward the quota, so only merging partly empty ones can help.
       if (excessBytes >= 0 && slackBytes > excessBytes) return { purpose: 'alarm', ...sizes };
-      if (
-        this.#isDiskFull &&
-        sizes.gainBytes >= Math.max(DEFRAG_MIN_FREE_BYTES, DEFRAG_MIN_GAIN_SHARE * bytes)
-      )
+      if (freesDisk && sizes.gainBytes >= Math.max(DEFRAG_MIN_FREE_BYTES, DEFRAG_MIN_GAIN_SHARE * bytes))
         return { purpose: 'disk', ...sizes };
     }
     // The copy is then smaller than what was written since the last one, which bounds the wear.
-    const isMostlyFree = freeBytes > bytesInUse && freeBytes >= DEFRAG_MIN_FREE_BYTES;
-    return isMostlyFree ? { purpose: 'routine', copyBytes: bytesInUse, gainBytes: freeBytes } : undefined;
-  }
-
-  async #lastResort(): Promise<Plan | undefined> {
-    const { member } = this.#options;
-    const { bytes, bytesInUse, quotaBytes } = member.backend.size();
+    if (!isLastResortOnly && freeBytes > bytesInUse && freeBytes >= DEFRAG_MIN_FREE_BYTES)
+      return { purpose: 'routine', copyBytes: bytesInUse, gainBytes: freeBytes };
     const { strandedBytes } = member.backend;
     if (strandedBytes === undefined) return undefined;
     if (strandedBytes >= Math.max(DEFRAG_MIN_STRANDED_BYTES, DEFRAG_STRANDED_SHARE * bytes))
       return { purpose: 'growth', copyBytes: bytesInUse, gainBytes: strandedBytes };
-    // Quorate 0.8 and earlier left such pages at each compaction.
+    return excessBytes >= 0 ? undefined : await this.#planAheadOfAlarm();
+  }
+
+  async #planAheadOfAlarm(): Promise<Plan | undefined> {
+    const { member } = this.#options;
+    const { bytes, bytesInUse, quotaBytes } = member.backend.size();
     const quota = member.status().dbSizeQuota;
     if (quota <= 0 || quotaBytes < Math.max(DEFRAG_SLACK_QUOTA_SHARE * quota, this.#nextSlackCheckBytes))
       return undefined;
-    const slackBytes = await this.#slackBytes(
-      this.#hasAlarm(AlarmType.NOSPACE) ? bytesInUse : Math.round(Math.log2(bytesInUse)),
-    );
-    if (slackBytes < DEFRAG_SLACK_SHARE * bytesInUse) {
-      this.#nextSlackCheckBytes = quotaBytes + DEFRAG_SLACK_STEP_SHARE * quota;
-      return undefined;
-    }
-    const purpose = this.#hasAlarm(AlarmType.NOSPACE) ? 'alarm' : 'slack';
-    return { purpose, copyBytes: bytesInUse - slackBytes, gainBytes: bytes - bytesInUse + slackBytes };
+    const slackBytes = await this.#slackBytes(Math.round(Math.log2(bytesInUse)));
+    if (slackBytes >= DEFRAG_SLACK_SHARE * bytesInUse)
+      return {
+        purpose: 'slack',
+        copyBytes: bytesInUse - slackBytes,
+        gainBytes: bytes - bytesInUse + slackBytes,
+      };
+    this.#nextSlackCheckBytes = quotaBytes + DEFRAG_SLACK_STEP_SHARE * quota;
+    return undefined;
   }
 
   async #slackBytes(size: number): Promise<number> {

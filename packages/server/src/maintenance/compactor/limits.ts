@@ -25,9 +25,9 @@ export const DEFRAG_STRANDED_SHARE = 0.2;
 /** and at least this much. */
 export let DEFRAG_MIN_STRANDED_BYTES = 16 * 2 ** 20;
 /** It also does so when the store has reached this share of its quota, */
-export const DEFRAG_SLACK_QUOTA_SHARE = 0.8;
-/** and merging its pages would save this share. Today's compactions usually leave less. */
-export const DEFRAG_SLACK_SHARE = 0.4;
+export const DEFRAG_SLACK_QUOTA_SHARE = 0.9;
+/** and merging its pages would save this share. */
+export const DEFRAG_SLACK_SHARE = 0.25;
 /** Finding that out reads the whole store, so it is repeated only when the usage has grown by this share of the quota. */
 export const DEFRAG_SLACK_STEP_SHARE = 0.05;
 
