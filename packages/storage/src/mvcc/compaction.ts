@@ -48,6 +48,7 @@ export class Compaction {
   /** The revision being worked on; 0: none. */
   private working = 0;
   private requested = 0;
+  private finished = 0;
   /** Undefined once the index has none left. */
   private obsolete: ObsoleteRevisions | undefined;
   /** The hashes that are being computed, by compact revision in ascending order. Each resolves when it has ended. */
@@ -239,10 +240,21 @@ export class Compaction {
     return oldest < revision || freedBytes >= minAwaitedFreedBytes ? this.hashing.get(revision) : undefined;
   }
 
+  /** Resolves when the next commit can reuse the freed pages. That also takes one commit after their own, which must not be empty. */
+  private async releasePages(hash: Promise<unknown>): Promise<void> {
+    const { backend } = this.options;
+    backend.expediteHashes?.();
+    await hash;
+    if (this.closed) return;
+    writeFinishedCompact(backend, this.finished);
+    await backend.forceCommit();
+  }
+
   private finish(): void {
     const { backend, onError, clock, counters } = this.options;
     const revision = this.working;
     this.working = 0;
+    this.finished = revision;
     writeFinishedCompact(backend, revision);
     counters.lastCompactionMs = clock.wallMs();
     const durationMs = clock.nowMs() - this.begunMs;
@@ -254,15 +266,17 @@ export class Compaction {
     const resolve = (): void => {
       for (const waiter of done) waiter.resolve();
     };
+    const reject = (error: Error): void => {
+      for (const waiter of done) waiter.reject(error);
+    };
     backend.forceCommit().then(
       () => {
         const hash = isUrgent ? this.hashToAwait(revision, bytesInUse) : undefined;
-        if (hash === undefined) return resolve();
-        backend.expediteHashes?.();
-        void hash.then(resolve);
+        if (hash === undefined) resolve();
+        else this.releasePages(hash).then(resolve, reject);
       },
       (error: Error) => {
-        for (const waiter of done) waiter.reject(error);
+        reject(error);
         onError(error);
       },
     );
