@@ -334,6 +334,15 @@ test('a survivor with newer writes waits after the stale one was recovered, unti
   assert.match(newer.log, /It has applied writes up to index \d+.*only copy.*To rejoin/);
   start(newer);
   await logs(newer, 'It keeps its data');
+  const doctor = new Child([
+    join(projectRoot, 'bin/etcdctl'),
+    'doctor',
+    `--endpoints=${stale.clientURL},${newer.peerURL}`,
+  ]);
+  assert.match(
+    await doctor.exited,
+    /The former member at \S+ has applied writes that this cluster's recovery lacks/,
+  );
   await newer.end('SIGTERM');
   assert.match(await utl('dump-logs', newer.dataDir), /late/);
   assert.equal(await paste(/\\"(mv [^"]*)\\"/.exec(newer.log)![1]!).ended, 0);

@@ -134,6 +134,21 @@ function* checkSurvivors(facts: ClusterFacts): Generator<Finding> {
   };
 }
 
+/** A recovery removes the other members, so the cluster itself knows nothing of one that has returned with newer writes. */
+function* checkNewerSurvivors(facts: ClusterFacts): Generator<Finding> {
+  for (const { url, reason } of facts.waitingEndpoints ?? []) {
+    if (!reason.includes('but the recovery knew of none after')) continue;
+    yield {
+      check: 'recovery-survivor',
+      severity: 'critical',
+      members: [url],
+      problem: `The former member at ${url} has applied writes that this cluster's recovery lacks, and may hold their only copy.`,
+      advice: 'Do not wipe it. Its log has the commands with which you keep those writes, or give them up.',
+      command: checkAgain(facts),
+    };
+  }
+}
+
 function hashTable(facts: ClusterFacts): string {
   const voters = responding(facts).filter(({ isLearner }) => !isLearner);
   return atMembers(facts, voters, ['endpoint', 'hashkv'], { ...AS_TABLE, ...LONG_TIMEOUT });
@@ -170,7 +185,7 @@ function* checkFiles(facts: ClusterFacts): Generator<Finding> {
         members: [name],
         problem: `The files of ${name} were deleted or replaced while it runs, so it refuses writes.`,
         advice:
-          'It recovers if they were moved or unmounted and you put them back. It may hold the last copy of the data. Save a snapshot before you stop it, and restore that.',
+          'It recovers if they were moved or unmounted and you put them back. It may hold the last copy of the data. If they are gone for good, save a snapshot before you stop it, and restore that.',
         command: atMembers(
           facts,
           [member],
@@ -196,6 +211,7 @@ export function* checkData(facts: ClusterFacts): Generator<Finding> {
   yield* checkFiles(facts);
   yield* checkHistories(facts);
   yield* checkSurvivors(facts);
+  yield* checkNewerSurvivors(facts);
   yield* checkGoMembers(facts);
   const members = alarmed(facts, 'CORRUPT');
   // The alarm is the cluster's own report of a difference.

@@ -70,6 +70,8 @@ export interface ClusterFacts {
   readonly nowMs: number;
   /** A scan of the store. It is made only if the store is filling up, and needs the root role. */
   readonly space?: Space | undefined;
+  /** The endpoints at which a process waits that is not in the list of members. */
+  readonly waitingEndpoints?: readonly { readonly url: string; readonly reason: string }[];
   /** How the observer reached the cluster. The findings' commands reach it in the same way. */
   readonly connection: Connection;
 }

@@ -87,12 +87,14 @@ async function combine(
 /**
  * @param clientAt opens a client of one endpoint
  * @param note reports a check that could not be made
+ * @param onUnlisted receives each endpoint at which none of the members is
  */
 export async function findMembers(
   endpoints: readonly string[],
   settings: GetSettings,
   clientAt: (url: string) => Promise<EtcdClient>,
   note: (text: string) => void,
+  onUnlisted: (endpoint: Scrape) => void = () => {},
 ): Promise<FoundMember[]> {
   const examine = async (url: string): Promise<Scrape> => {
     const page = await scrape(url, settings);
@@ -153,10 +155,13 @@ export async function findMembers(
     ),
   );
   if (members.length > 0) {
-    for (const { id, url, error, clientPort } of given) {
+    for (const endpoint of given) {
+      const { id, url, error, clientPort } = endpoint;
       const outcome = clientPort === 'needs-login' ? 'which needs a login' : 'at which no member responds';
-      if (id === undefined && !members.some((member) => member.url && isSameAddress(member.url, url)))
-        note(`the endpoint ${printableEndpoints([url])}, ${outcome}: ${error}`);
+      if (id !== undefined || members.some((member) => member.url && isSameAddress(member.url, url)))
+        continue;
+      note(`the endpoint ${printableEndpoints([url])}, ${outcome}: ${error}`);
+      onUnlisted(endpoint);
     }
     return members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
   }

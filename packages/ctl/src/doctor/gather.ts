@@ -23,7 +23,14 @@ import type { CommandContext } from '../v3/context.ts';
 import { anonymousClient } from './anonymous.ts';
 import { type FoundMember, findMembers } from './find-members.ts';
 import { findOpenPorts } from './open-ports.ts';
-import { probePeerPort, probeRead, probeSilentPort, probeUsualPorts, readCommandLine } from './probes.ts';
+import {
+  findWaiting,
+  probePeerPort,
+  probeRead,
+  probeSilentPort,
+  probeUsualPorts,
+  readCommandLine,
+} from './probes.ts';
 import { type Scrape, scrapeMember } from './scrape.ts';
 import { scrapeStatus } from './status.ts';
 import { withLackingFlags } from './trial-flags.ts';
@@ -186,7 +193,15 @@ async function examineCluster(
   };
 
   try {
-    const found = await findMembers(endpoints, settings, clientAt, (text) => unchecked.add(text));
+    const unlisted: Scrape[] = [];
+    const found = await findMembers(
+      endpoints,
+      settings,
+      clientAt,
+      (text) => unchecked.add(text),
+      (one) => unlisted.push(one),
+    );
+    const waiting = findWaiting(unlisted, settings);
     const observed = await Promise.all(found.map(observe));
     // A stalled member would not respond with a hash, and its revision may be compacted on the others. A learner on trial
     // reports its own comparisons.
@@ -230,7 +245,7 @@ async function examineCluster(
         `backups: no member ${silent > 0 ? 'that responds ' : ''}has --archive-url or --backup-dir`,
       );
     const space = await scanSpace(facts);
-    return { facts: { ...facts, space }, unchecked: [...unchecked] };
+    return { facts: { ...facts, space, waitingEndpoints: await waiting }, unchecked: [...unchecked] };
   } finally {
     for (const client of clients.values()) (await client).close();
   }

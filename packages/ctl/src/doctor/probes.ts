@@ -1,10 +1,12 @@
 /** Requests that find out whether a member works. They only read, and never reject. */
+
 import type { MemberFacts, Metrics } from '@quorate/admin';
 import { describeError, type EtcdClient, GrpcCode, hasCode, parseEndpoint } from '@quorate/client';
 import { packetPadding } from '@quorate/wire';
+import { printableEndpoints } from '../cli/advice.ts';
 import { type GetSettings, httpGet } from '../http-get.ts';
 import { responds } from './anonymous.ts';
-import { addressOf, readLifecycle } from './scrape.ts';
+import { addressOf, readLifecycle, type Scrape } from './scrape.ts';
 
 type Read = MemberFacts['read'];
 
@@ -107,6 +109,20 @@ export async function probeUsualPorts(
   const found = await Promise.all(urls.map((url) => readLifecycle(url, settings).catch(() => undefined)));
   const waiting = found.find((lifecycle) => lifecycle !== undefined && lifecycle.state !== 'serving');
   return waiting === undefined ? {} : { waiting };
+}
+
+/** Those of the endpoints, which have not served, at which a process says why it waits. Never rejects. */
+export async function findWaiting(
+  endpoints: readonly Pick<Scrape, 'url' | 'waiting'>[],
+  settings: GetSettings,
+): Promise<{ readonly url: string; readonly reason: string }[]> {
+  const found = await Promise.all(
+    endpoints.map(async ({ url, waiting }) => {
+      const reason = (waiting ?? (await probeUsualPorts(url, settings)).waiting)?.reason;
+      return reason === undefined ? [] : [{ url: printableEndpoints([url]), reason }];
+    }),
+  );
+  return found.flat();
 }
 
 /** The command line from /debug/vars, unless the metrics have the settings already. */
