@@ -5,6 +5,7 @@ import { nodeDisk } from '@quorate/host';
 import {
   fullDiskBytes,
   maxFreePagesFactor,
+  maxRemovalsPerCommit,
   minPinnedRemovalSpaceBytes,
   minRemovalSpaceBytes,
   minRemovalsPerCommit,
@@ -65,7 +66,7 @@ export function removalsPerCommit(
   const copiedBytes = removalFileShare * bytes + removalFreePagesShare * (bytes - bytesInUse);
   return Math.max(
     minRemovalsPerCommit,
-    copiedBytes / (pagesPerRemoval * pageBytes),
+    Math.min(maxRemovalsPerCommit, copiedBytes / (pagesPerRemoval * pageBytes)),
     removalsPerAppend * appends,
   );
 }

@@ -81,6 +81,8 @@ export const pagesPerRemoval = 2;
 export let removalFileShare = 1 / 32;
 /** plus this share of its free pages. */
 export let removalFreePagesShare = 1 / 4;
+/** These shares allow at most this many, because lmdb later loads all the pages that one commit has freed, in quadratic time. */
+export let maxRemovalsPerCommit = 3000;
 /** A commit may always have this many removals, */
 export let minRemovalsPerCommit = 250;
 /** or this many for each new revision in it, so that a compaction outpaces the writes on a slow disk. */
@@ -132,6 +134,7 @@ tunable({ maxChainedRecordBytes }, (value) => (maxChainedRecordBytes = value));
 tunable({ removalSpaceShare }, (value) => (removalSpaceShare = value));
 tunable({ removalFileShare }, (value) => (removalFileShare = value));
 tunable({ removalFreePagesShare }, (value) => (removalFreePagesShare = value));
+tunable({ maxRemovalsPerCommit }, (value) => (maxRemovalsPerCommit = value));
 tunable({ minRemovalsPerCommit }, (value) => (minRemovalsPerCommit = value));
 tunable({ slowReadMs }, (value) => (slowReadMs = value));
 tunable({ coldAfterFaults }, (value) => (coldAfterFaults = value));
