@@ -145,11 +145,7 @@ export class LmdbBackend implements Backend {
         this.generation++;
       },
       forceCommit: () => this.forceCommit(),
-      openEnvironment: (directory = this.directory) => {
-        // A store whose volume has gone away must not be created again in the mount point.
-        accessSync(storeFilePath(directory));
-        return this.openEnvironment(directory);
-      },
+      openEnvironment: (directory = this.directory) => this.openEnvironment(directory),
       fail: (error) => this.fail(error),
     });
   }
@@ -414,8 +410,11 @@ export class LmdbBackend implements Backend {
     );
   }
 
-  private openEnvironment(directory = this.directory): LmdbEnvironment {
-    const environment = new LmdbEnvironment(directory, this.settings.mapSizeBytes, {
+  /** @param existing the directory of a store or a copy that has been created before */
+  private openEnvironment(existing?: string): LmdbEnvironment {
+    // If its volume has gone away, it must not be created again in the mount point.
+    if (existing !== undefined) accessSync(storeFilePath(existing));
+    const environment = new LmdbEnvironment(existing ?? this.directory, this.settings.mapSizeBytes, {
       damaged: (detail) => this.reportDamage(detail),
     });
     // Every read transaction writes to LMDB's reader table. No other process needs it: the owner has locked the data directory.
