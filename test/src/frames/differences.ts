@@ -57,4 +57,6 @@ export const LOST_BY_GO_PROXY: readonly CallName[] = [
   'stream without messages',
   'streamed range',
   'failing streamed range',
+  // Go's proxy sometimes reports the cancellation of its own request instead of the deadline.
+  'watch past its deadline',
 ];
