@@ -219,7 +219,10 @@ function checkFile(name, file) {
     } else if (target.startsWith('node:')) {
       if (pure.includes(name) && !isTest)
         problems.push(`${where}: ${name} is pure and imports no '${target}'`);
-    } else if (!(isTest && target === 'fast-check') && !libraries[target]?.includes(name)) {
+    } else if (
+      !(isTest && ['esbuild', 'fast-check'].includes(target)) &&
+      !libraries[target]?.includes(name)
+    ) {
       problems.push(`${where}: library '${target}' is not allowed here`);
     }
   }
