@@ -7,6 +7,7 @@ export { jsonString } from '@quorate/base';
 export { isCanonical } from './canonical.ts';
 export { exactWatch } from './exact-watch.ts';
 export * from './gen/index.ts';
+export { clusterSpecificHeaderFields } from './header-fields.ts';
 export { fromJson, fromJsonValue, isOmitted, toJson } from './json.ts';
 export { JsonError, JsonNumber, type JsonValue, parseJson } from './json-parse.ts';
 export { jsonPieces } from './json-pieces.ts';

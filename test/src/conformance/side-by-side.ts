@@ -1,10 +1,17 @@
-// The same commands of Debian's etcdctl against ours and against Go etcd: what they print must be the same.
+// Runs the same commands of Debian's etcdctl against Quorate and Go etcd, and compares their output.
+import { clusterSpecificHeaderFields } from '@quorate/proto';
 import { command } from '../harness/process.ts';
 import { type Countdown, nameRemainder } from './countdown.ts';
 import type { CheckResult, SuiteResult } from './report.ts';
 import { type CommandResult, runCommand } from './run-command.ts';
 
 const DEBIAN_ETCDCTL = '/usr/bin/etcdctl';
+const HEADER_NAMES = clusterSpecificHeaderFields()
+  .map(({ name }) => name)
+  .join('|');
+/** Numbers that differ between clusters, as `-w json` and `-w fields` print them: `"member_id":1` and `"MemberID" : 1`. */
+const JSON_IDS = new RegExp(`"(${HEADER_NAMES}|ID)":\\d+`, 'g');
+const FIELD_IDS = new RegExp(`"(${HEADER_NAMES.replaceAll('_', '')})" : \\d+`, 'gi');
 
 /** One command line, with what is typed into it. */
 interface Step {
@@ -148,8 +155,8 @@ function normalise({ code, stdout, stderr }: CommandResult, server: Server): str
       // Not within a longer number: ids may hold any digits.
       .replace(new RegExp(`\\b${server.peerPort}\\b`, 'g'), 'PEERPORT')
       .replace(new RegExp(`\\b${server.port}\\b`, 'g'), 'PORT')
-      .replace(/"(cluster_id|member_id|raft_term|ID)":\d+/g, '"$1":N')
-      .replace(/"(ClusterID|MemberID|RaftTerm)" : \d+/g, '"$1" : N')
+      .replace(JSON_IDS, '"$1":N')
+      .replace(FIELD_IDS, '"$1" : N')
       // IDs are printed without leading zeros, so one in 256 is shorter than 15 digits.
       .replace(/\b([0-9a-f]{15,16}|(?=\d*[a-f])[0-9a-f]{11,14})\b/g, 'ID')
       // A field of etcd 3.6 and later.

@@ -1,10 +1,12 @@
 // Messages as they are compared and shown.
 import { crc32c } from '@quorate/base';
+import { clusterSpecificHeaderFields } from '@quorate/proto';
 
-/** Longer values are told by length and checksum. */
+/** Longer values are shown as a length and a checksum. */
 const LONGEST_TEXT = 100;
+const IGNORED = new Set(clusterSpecificHeaderFields().map(({ property }) => property));
 
-/** A message without the ids of members and terms, without empty fields, and with bytes as text. */
+/** A message without cluster-specific header fields, without empty fields, and with bytes as text. */
 export function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) {
     if (value.length > LONGEST_TEXT) return `${value.length} bytes, ${crc32c(value)}`;
@@ -14,7 +16,7 @@ export function plain(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(plain);
   if (typeof value !== 'object' || value === null) return value;
   const fields = Object.entries(value).flatMap(([name, content]) => {
-    if (name === 'clusterId' || name === 'memberId' || name === 'raftTerm') return [];
+    if (IGNORED.has(name)) return [];
     const text = plain(content);
     return text === undefined || text === '' || text === '0' || text === 0 || text === false
       ? []

@@ -10,6 +10,7 @@ import {
   PutRequest,
   RangeRequest,
   RequestOp,
+  ResponseHeader,
   TxnRequest,
   TxnResponse,
 } from '@quorate/proto';
@@ -58,7 +59,7 @@ function run(store: MvccStore, txn: Partial<TxnRequest>): TxnResponse {
   assert.ok(result !== undefined);
   const response = TxnResponse.decode(result.responses as Uint8Array);
   response.succeeded = result.succeeded;
-  response.header = { clusterId: 0n, memberId: 0n, revision: result.revision, raftTerm: 0 };
+  response.header = ResponseHeader.create({ revision: result.revision });
   return response;
 }
 
@@ -153,12 +154,7 @@ test('nested compares look at the state before the whole txn', async () => {
     ],
   });
   assert.equal(response.responses[1]?.responseTxn?.succeeded, false);
-  assert.deepEqual(response.responses[1]?.responseTxn?.header, {
-    clusterId: 0n,
-    memberId: 0n,
-    revision: 0,
-    raftTerm: 0,
-  });
+  assert.deepEqual(response.responses[1]?.responseTxn?.header, ResponseHeader.create());
   const value = (key: string): string =>
     KeyValue.decode(store.get(bytes(key)) as Uint8Array).value.toString();
   assert.equal(value('b'), 'unseen');
