@@ -78,10 +78,10 @@ export class Dispatcher {
     };
     const { writes } = this.queues;
     const keepPlace = (call: UnaryCall, { caller }: V3Meter<Request>): void => {
-      if (isOrdered(method)) writes.keepPlace?.(caller, call);
+      if (isOrdered(method)) writes.keepPlace(caller, call);
     };
     const refuse = (call: UnaryCall, { caller }: V3Meter<Request>, error: EtcdError): void => {
-      writes.leavePlace?.(caller);
+      writes.leavePlace(caller);
       failWith(call, error);
     };
     const waiterOf = (call: UnaryCall, bytes: Uint8Array, meter: V3Meter<Request>, turn: Turn): Waiter => {

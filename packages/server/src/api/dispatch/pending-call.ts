@@ -116,7 +116,7 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
   }
 
   failed(error: EtcdError): void {
-    this.#endpoint.queues.writes.leavePlace?.(this.#caller);
+    this.#endpoint.queues.writes.leavePlace(this.#caller);
     this.#endpoint.refuse(this.call, error);
   }
 
@@ -149,7 +149,7 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
     }
     this.#meter.authorized(request);
     const handling = (this.#prefetched ?? handle)(this.call, request, this.#caller, this.bytes);
-    this.#endpoint.queues.writes.leavePlace?.(this.#caller);
+    this.#endpoint.queues.writes.leavePlace(this.#caller);
     if (handling instanceof Promise) handling.catch(this.#threw.bind(this));
   }
 
@@ -195,8 +195,8 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
     const { method, queues } = this.#endpoint;
     if (this.#request === undefined) return;
     if (this.#refusal === undefined && isOrdered(method, this.#request))
-      queues.writes.keepPlace?.(this.#caller, this.call);
-    else queues.writes.leavePlace?.(this.#caller);
+      queues.writes.keepPlace(this.#caller, this.call);
+    else queues.writes.leavePlace(this.#caller);
   }
 
   /** Fails the call if there is no room. */

@@ -2,7 +2,7 @@
 
 import type { GrpcRouter } from '@quorate/wire';
 import type { MemberApi } from '../../contracts/member-api.ts';
-import type { FairQueues } from '../../member/admission/queues.ts';
+import type { FairQueues, WritingMember } from '../../member/admission/queues.ts';
 import type { AccessControl } from '../../state/auth/access-control.ts';
 import type { ActivityRecorder } from '../dispatch/activity/recorder.ts';
 import { Dispatcher } from '../dispatch/dispatcher.ts';
@@ -31,7 +31,7 @@ import { ResponseMemory } from './response-memory/response-memory.ts';
 import { Slices } from './sliced-work.ts';
 import { registerWatch } from './watch/watch.ts';
 
-export type V3Member = MemberApi & { readonly auth: AccessControl };
+export type V3Member = MemberApi & WritingMember & { readonly auth: AccessControl };
 
 /** The running v3 API. */
 export interface V3Server {

@@ -61,6 +61,8 @@ function setUp() {
         member.v2Bytes -= bytes;
       },
     },
+    files: { isLost: false },
+    isPassive: no,
     hasLeader: yes,
     mayChangeMembership: yes,
     claimDisk: yes,

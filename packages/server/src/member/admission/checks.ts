@@ -21,8 +21,8 @@ export interface Conditions extends RefusalState {
   readonly lessor: Lessor;
   readonly quota: Quota;
   readonly v2Memory: { reserve(request: V2Request): number | EtcdError; release(bytes: number): void };
-  readonly files?: { readonly isLost: boolean };
-  isPassive?(): boolean;
+  readonly files: { readonly isLost: boolean };
+  isPassive(): boolean;
   hasLeader(): boolean;
   isUnresponsive(): boolean;
   hasEarlierTerm(): boolean;
@@ -88,16 +88,14 @@ function isAllowedWhilePassive({ op, caller, isInternal }: Ticket): boolean {
 }
 
 function passiveLearner(ticket: Ticket, member: Conditions): Verdict {
-  return isAllowedWhilePassive(ticket) || member.isPassive?.() !== true
-    ? undefined
-    : errors.notSupportedForLearner;
+  return isAllowedWhilePassive(ticket) || !member.isPassive() ? undefined : errors.notSupportedForLearner;
 }
 
 const filesLost = new EtcdError(GrpcCode.Unavailable, sickText('files-lost'));
 
 /** A quorum read of the v2 API goes through the log, but nothing is lost with its entry. */
 function filesInPlace({ op }: Ticket, { files }: Conditions): Verdict {
-  return files?.isLost !== true || (op.kind === 'v2' && op.request.method === 'QGET') ? undefined : filesLost;
+  return !files.isLost || (op.kind === 'v2' && op.request.method === 'QGET') ? undefined : filesLost;
 }
 
 /** An earlier write is still in the dispatcher, or was proposed under older permissions and may come back from apply. */

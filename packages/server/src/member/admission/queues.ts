@@ -1,7 +1,7 @@
 // The fair queues of a member, which all its APIs share. See DESIGN.md.
 import type { Clock } from '@quorate/base';
-import type { MemberApi, RaftOp, ResultSink } from '../../contracts/member-api.ts';
-import { HeldBack, type QueuedCaller } from './held-back.ts';
+import type { RaftOp, ResultSink } from '../../contracts/member-api.ts';
+import type { HeldBack, QueuedCaller } from './held-back.ts';
 import { LoginQueue } from './login-queue.ts';
 import { ReadQueue } from './read-queue.ts';
 
@@ -9,12 +9,13 @@ import { ReadQueue } from './read-queue.ts';
 export interface Writes {
   readonly heldBack: HeldBack;
   propose(caller: QueuedCaller, op: RaftOp, sink: ResultSink): void;
-  keepPlace?(caller: QueuedCaller, call: { readonly cancelled: boolean }): void;
-  leavePlace?(caller: QueuedCaller): void;
+  keepPlace(caller: QueuedCaller, call: { readonly cancelled: boolean }): void;
+  leavePlace(caller: QueuedCaller): void;
 }
 
-/** A stand-in for a member has no backlog. */
-export type WritingMember = Pick<MemberApi, 'propose'> & { readonly writes?: Writes };
+export interface WritingMember {
+  readonly writes: Writes;
+}
 
 export interface FairQueues {
   readonly writes: Writes;
@@ -23,10 +24,10 @@ export interface FairQueues {
   readonly heldBack: HeldBack;
 }
 
-export function createQueues(member: WritingMember, clock: Clock): FairQueues {
-  const heldBack = member.writes?.heldBack ?? new HeldBack(clock);
+export function createQueues({ writes }: WritingMember, clock: Clock): FairQueues {
+  const { heldBack } = writes;
   return {
-    writes: member.writes ?? { heldBack, propose: (_caller, op, sink) => member.propose(op, sink) },
+    writes,
     reads: new ReadQueue(clock, heldBack),
     logins: new LoginQueue(clock, heldBack),
     heldBack,

@@ -33,7 +33,7 @@ export interface RequestsOptions extends RefusalState {
   readonly leadership: Leadership;
   readonly transport: PeerTransport | undefined;
   readonly cluster: Cluster;
-  readonly files?: { readonly isLost: boolean };
+  readonly files: { readonly isLost: boolean };
   readonly room: DiskRoom;
   readonly kv: MvccStore;
   readonly backlog: Backlog;
@@ -116,7 +116,7 @@ export class Requests {
     this.#reads.flush();
     // During a sync, proposals accumulate for the next batch. A sync that waits for lost files must not delay their refusal.
     const mustWait =
-      (this.#driver.isSyncing && this.#options.files?.isLost !== true) ||
+      (this.#driver.isSyncing && !this.#options.files.isLost) ||
       (this.#backlog.length > 0 && this.#options.room.holdsProposals(nowMs));
     const hasMore = !mustWait && this.#proposals.flush();
     this.#driver.pump();

@@ -15,6 +15,7 @@ import type {
   TimeToLiveSink,
 } from '../../../contracts/member-api.ts';
 import { createAuth } from '../../../lifecycle/bootstrap/create-auth.ts';
+import { HeldBack } from '../../../member/admission/held-back.ts';
 import { runRange, toEtcdError } from '../../../state/apply/range.ts';
 import { checkWriteTxn, putInto, runReadTxn, runWriteTxn } from '../../../state/apply/txn.ts';
 import { rulesOf } from '../../../state/membership/go-release.ts';
@@ -187,6 +188,12 @@ export async function createMemoryMember(): Promise<MemoryMember> {
   });
   const api: V3Member = {
     auth: access,
+    writes: {
+      heldBack: new HeldBack(systemClock),
+      propose: (_caller, op, sink) => api.propose(op, sink),
+      keepPlace() {},
+      leavePlace() {},
+    },
     name: 'default',
     memberId,
     clusterId: 0xcdf818194e3a8c32n,
