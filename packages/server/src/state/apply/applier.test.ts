@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { test } from 'node:test';
-import { type EtcdError, errors } from '@quorate/base';
+import { AssertionError, type EtcdError, errors } from '@quorate/base';
 import { AlarmAction, AlarmType, DeleteRangeRequest, PutRequest, TxnRequest } from '@quorate/proto';
 import { createMemoryMember } from '../../api/v3/testing/memory-member.ts';
 import type { AlarmResult } from '../../contracts/member-api.ts';
@@ -48,7 +48,7 @@ async function setUp(t: TestContext) {
     apply('alarm', { action: AlarmAction[action], alarm, memberID }).result.alarms.map(
       (one) => `${one.memberID} ${alarmName(one.alarm)}`,
     );
-  return { backend, reports, quota, apply, alarm };
+  return { kv: api.kv as ApplierOptions['kv'], backend, reports, quota, apply, alarm };
 }
 
 test('an alarm is reported when it comes and when it goes, listed in order, and persisted', async (t) => {
@@ -85,6 +85,21 @@ test('the quota and NOSPACE concern the writes that add data, and CORRUPT refuse
     assert.equal(apply(kind, request).exceededQuota, false);
   alarm('ACTIVATE', CORRUPT);
   refuses({ ...GROWING, ...SHRINKING, compaction: { revision: 1 } }, errors.corrupt);
+});
+
+test('a store that miscounts revisions or delays a compaction fails an assertion', async (t) => {
+  const { kv, apply } = await setUp(t);
+  const beginWrite = kv.beginWrite.bind(kv);
+  kv.beginWrite = () => {
+    const stray = beginWrite();
+    stray.put(put.key, put.value, 0n, false);
+    stray.end();
+    return beginWrite();
+  };
+  kv.compact = async () => {};
+  const requests = { put, txn: GROWING.txn, deleteRange: SHRINKING.deleteRange, compaction: { revision: 1 } };
+  for (const [kind, request] of Object.entries(requests))
+    assert.throws(() => apply(kind, request), AssertionError, kind);
 });
 
 test('the quota trusts a low estimate, and measures before it refuses', () => {

@@ -1,5 +1,9 @@
 // Applies requests of the log to the key-value store, leases, alarms and cluster attributes. Everything here is replicated:
 // the outcome may depend on nothing but the log and the state made from it.
+//
+// Every member applies the same entry, also after a restart, so an assertion that an entry can violate would crash the whole cluster
+// for good. Assertions in this folder therefore check what apply did, never what a request or the stored data contains. For example, a
+// put with an unknown lease is refused with an EtcdError. A put that does not advance the revision is a bug, and fails an assertion.
 
 import { AssertionError, assert, EtcdError, errors, GrpcCode } from '@quorate/base';
 import {
@@ -37,7 +41,7 @@ import { putInto, runLargeTxn, runWriteTxn } from './txn.ts';
 export interface AuthApplier {
   /** Applies an auth request. @throws EtcdError */
   apply(op: LogOp, index: number): AuthResult;
-  /** Whether the requester may have this applied now. @throws EtcdError permissionDenied, authOldRevision, … */
+  /** Checks the requester's current permissions. @throws EtcdError permissionDenied, authOldRevision, … */
   check(op: LogOp, requester: Requester | undefined): void;
 }
 
@@ -53,7 +57,7 @@ export interface ApplierOptions {
   readonly persistLeaseCheckpoints: boolean;
   /** Default DELETE_STEP_KEYS. */
   readonly deleteStepKeys?: number | undefined;
-  /** Told about alarms that came or went. */
+  /** Called when an alarm is raised or cleared. */
   readonly onAlarm: (alarm: AlarmMember, raised: boolean) => void;
 }
 
@@ -132,7 +136,7 @@ export class Applier {
       }
       case 'leaseRevoke':
         this.#refuseWhenCorrupt();
-        return done(this.#revoke(op.request.ID));
+        return done(this.#revoke(op.request.ID, this.#kv.revision));
       case 'leaseCheckpoint': {
         const persist = this.#keepsCheckpoints();
         for (const { ID, remainingTTL } of op.request.checkpoints) {
@@ -184,8 +188,9 @@ export class Applier {
     }
     const lease = op.kind === 'leaseRevoke' ? this.#lessor.get(op.request.ID) : undefined;
     assert(lease !== undefined, 'only a large request is applied in steps');
+    const before = this.#kv.revision;
     yield* deletes.deleteKeysOf(lease);
-    return done(this.#revoke(lease.id));
+    return done(this.#revoke(lease.id, before));
   }
 
   /** Applies a request about the cluster itself; needed by the v2 store even when the backend has seen the entry. */
@@ -224,25 +229,36 @@ export class Applier {
     if (request.lease !== 0n && !this.#lessor.has(request.lease)) throw errors.leaseNotFound;
     if ((request.ignoreValue || request.ignoreLease) && !this.#kv.has(request.key)) throw errors.keyNotFound;
     const exceededQuota = this.#charge(putCost(request));
+    const before = this.#kv.revision;
     const write = this.#kv.beginWrite();
     const prevKv = putInto(write, request);
     const revision = write.end();
+    assert(revision === before + 1, 'a put creates one revision');
     return done(wantResult ? { kind: 'put', revision, prevKv } : undefined, exceededQuota);
   }
 
   #deleteRange(request: DeleteRangeRequest, wantResult: boolean): ApplyOutcome {
     this.#refuseWhenCorrupt();
+    const before = this.#kv.revision;
     const write = this.#kv.beginWrite();
     const wantPrev = request.prevKv && wantResult;
     const { deleted, prevKvs } = write.deleteRange(request.key, request.rangeEnd, wantPrev, MAX_ANSWER_BYTES);
     const revision = write.end();
+    assert(
+      revision === (deleted > 0 ? before + 1 : before),
+      'a delete creates one revision, or none if it finds no key',
+    );
     return done(wantResult ? { kind: 'deleteRange', revision, deleted, prevKvs } : undefined);
   }
 
   #compact({ revision, physical }: CompactionRequest): ApplyOutcome {
     this.#refuseWhenCorrupt();
     try {
+      const before = this.#kv.revision;
       const finished = this.#kv.compact(revision);
+      // Members delete at their own pace, but must refuse the same reads in the next txn.
+      assert(this.#kv.compactRevision === revision, 'a compaction takes effect with its entry');
+      assert(this.#kv.revision === before, 'a compaction creates no revision');
       if (physical) this.#kv.expediteCompaction?.();
       return { kind: 'compaction', result: { kind: 'compaction', revision: this.#kv.revision }, finished };
     } catch (error) {
@@ -250,13 +266,15 @@ export class Applier {
     }
   }
 
-  #revoke(id: bigint): ApplyResult {
+  /** `before` is the revision before the entry, whose earlier steps may have deleted the keys. */
+  #revoke(id: bigint, before: number): ApplyResult {
     this.#lessor.revoke(id, (keys) => {
       if (keys.length === 0) return;
       const write = this.#kv.beginWrite();
       for (const key of keys) write.deleteRange(Buffer.from(key, 'latin1'), NO_RANGE_END, false);
       write.end();
     });
+    assert(this.#kv.revision <= before + 1, 'the keys of a lease are deleted in one revision');
     return { kind: 'leaseRevoke', revision: this.#kv.revision };
   }
 
@@ -326,7 +344,7 @@ export class Applier {
 
 const NO_RANGE_END = new Uint8Array(0);
 
-/** etcd 3.4 crashes on one; the api refuses it before it gets here. */
+/** etcd 3.4 crashes on such an entry, so the API refuses the request before it is proposed. */
 const unknownAlarmAction = new EtcdError(GrpcCode.InvalidArgument, 'etcdserver: unknown alarm action');
 
 /** Name of an alarm for logs and status: `NOSPACE`. */

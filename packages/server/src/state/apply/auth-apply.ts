@@ -1,5 +1,5 @@
 // Applies auth entries, and checks every other entry against the permissions in force at its position in the log.
-import { type EtcdError, emptyBytes, errors } from '@quorate/base';
+import { assert, type EtcdError, emptyBytes, errors } from '@quorate/base';
 import { AuthenticateResponse, type InternalAuthenticateRequest } from '@quorate/proto';
 import type { ApplyRules } from '../../contracts/apply-rules.ts';
 import type { AuthResult, Requester } from '../../contracts/member-api.ts';
@@ -49,6 +49,15 @@ export class AuthApply implements AuthApplier {
     let response = emptyBytes;
     if (op.kind === 'authenticate') response = this.#login(op.request, index);
     else this.#change(op, index);
+    // Later entries are refused if their auth revision is old, so members must count alike.
+    assert(
+      store.revision === revision || store.revision === revision + 1,
+      'an entry advances the auth revision by at most one',
+    );
+    if (op.kind === 'authenticate' || op.kind === 'authEnable')
+      assert(store.revision === revision, 'a login or AuthEnable keeps the auth revision');
+    if (op.kind !== 'authEnable' && op.kind !== 'authDisable')
+      assert(store.enabled === enabled, 'only AuthEnable and AuthDisable switch auth');
     if (store.enabled !== enabled || store.revision !== revision) this.#options.onChange(op);
     return { kind: 'auth', revision: this.#options.kvRevision(), response };
   }

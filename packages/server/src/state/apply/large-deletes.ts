@@ -50,8 +50,10 @@ export class LargeDeletes {
 
   /** Applies a DeleteRange request. A negative `maxPrevBytes` means that nobody waits for the response. */
   *deleteRange(request: DeleteRangeRequest, maxPrevBytes: number): Steps<DeleteRangeResult> {
+    const liveKeys = this.#kv.count(request.key, request.rangeEnd);
     const write = this.beginWrite();
     const { deleted, prevKvFields } = yield* this.deleteWithin(write, request, maxPrevBytes);
+    assert(deleted === liveKeys, 'a delete in steps removes as many keys as one without a pause');
     const revision = write.end();
     if (prevKvFields === undefined) return { kind: 'deleteRange', revision, deleted, prevKvs: undefined };
     let prevKvs: Uint8Array[] | undefined;

@@ -1,7 +1,7 @@
 // Runs txns. The branches taken, nested ones too, are decided on the state before the txn; then everything that can
 // fail is checked, so that a txn either fails without a trace or runs to its end.
 
-import { emptyBytes, errors } from '@quorate/base';
+import { assert, emptyBytes, errors } from '@quorate/base';
 import {
   KeyValue,
   type PutRequest,
@@ -28,7 +28,7 @@ import { BranchPath, decideBranches, decideBranchesInSteps, opsTaken } from './t
 import { readRangeInSteps } from './txn-range-steps.ts';
 import { EMPTY_OP_RESULT, encodeResponses, encodeResponsesInSteps, type OpResult } from './txn-response.ts';
 
-/** What checks need beside the store. */
+/** Tells whether the lease of a put exists. */
 export interface LeaseLookup {
   has(id: bigint): boolean;
 }
@@ -37,7 +37,7 @@ export interface LeaseLookup {
 class TxnChecker {
   readonly #store: MvccStore;
   readonly #leases: LeaseLookup;
-  /** Writes so far, latest last: needed only by puts that keep a part of what is there. */
+  /** The txn's writes so far, in order. Only puts with `ignoreValue` or `ignoreLease` need them. */
   readonly #writes: RequestOp[] = [];
 
   constructor(store: MvccStore, leases: LeaseLookup) {
@@ -65,7 +65,7 @@ class TxnChecker {
     if (put !== undefined || op.requestDeleteRange !== undefined) this.#writes.push(op);
   }
 
-  // etcd asks only for the state before the txn and panics when an earlier operation of it has deleted the key.
+  // etcd checks only the state before the txn and panics when an earlier operation of it has deleted the key.
   #willExist(key: Uint8Array): boolean {
     if (!this.#store.has(key)) return false;
     for (let at = this.#writes.length - 1; at >= 0; at--) {
@@ -88,7 +88,7 @@ export function checkRevisionOf(
   if (range.revision < store.compactRevision) throw errors.compacted;
 }
 
-// etcd counts what a txn reads at one go as a txn, apart from its writes.
+// etcd's metrics count several reads of one txn as a txn of their own, in addition to its writes.
 function countReads(store: MvccStore, rangesBefore: number): void {
   if (store.counters.ranges - rangesBefore > 1) store.counters.txns++;
 }
@@ -98,10 +98,10 @@ interface TxnReader {
   range(query: RangeQuery, maxBytes: number): RangeResult;
 }
 
-/** Gathers what a txn answers, as long as somebody waits for it and it is not more than an answer may hold. */
+/** Collects a txn's response while a client waits for it and it is within the size limit. */
 class TxnAnswer {
   readonly #maxBytes: number;
-  /** Bytes of key-values that may still come; below 0 none is wanted any more. */
+  /** The bytes of key-values that still fit. Negative if the response is too large or not wanted. */
   #room: number;
 
   constructor(maxBytes: number) {
@@ -117,7 +117,7 @@ class TxnAnswer {
     return this.#room;
   }
 
-  /** Counts key-values; undefined stands for more than there was room for. */
+  /** Charges key-values to the limit. Undefined means that they have exceeded it. */
   takes(kvs: readonly Uint8Array[] | undefined): kvs is readonly Uint8Array[] {
     if (kvs === undefined) this.#room = -1;
     else for (let at = 0; at < kvs.length; at++) this.#room -= (kvs[at] as Uint8Array).length;
@@ -188,12 +188,13 @@ export function runWriteTxn(
   wantResult: boolean,
   maxAnswerBytes = MAX_ANSWER_BYTES,
 ): TxnResult | undefined {
+  const before = store.revision;
   const path = planWriteTxn(store, leases, txn);
   const write = store.beginWrite();
   const answer = new TxnAnswer(wantResult ? maxAnswerBytes : -1);
   const runner = new TxnRunner(write, answer);
   const { succeeded, responses } = runner.run(txn, path);
-  const revision = write.end();
+  const revision = endTxn(write, before);
   if (!wantResult) return undefined;
   return { kind: 'txn', revision, succeeded, responses: answer.encode(responses) };
 }
@@ -210,6 +211,7 @@ export function* runLargeTxn(
   maxAnswerBytes: number,
   onCold?: OnCold,
 ): Steps<TxnResult> {
+  const before = store.revision;
   const path = new BranchPath();
   yield* decideBranchesInSteps(store, txn, path, deletes.stepKeys, onCold);
   // Other reads are served between the steps, so `countReads` would count them.
@@ -223,11 +225,20 @@ export function* runLargeTxn(
     yield* prefetcher.steps(spansOfOps(opsTaken(txn, path), readers), onCold);
     path.rewind();
   }
+  assert(store.revision === before, 'a txn runs on the revision that its compares read');
   const write = deletes.beginWrite();
   const { succeeded, responses } = yield* new TxnRunner(write, answer).runInSteps(txn, path, deletes);
   const encoded = answer.isWanted ? yield* encodeResponsesInSteps(responses, maxAnswerBytes) : undefined;
   yield;
-  return { kind: 'txn', revision: write.end(), succeeded, responses: encoded };
+  return { kind: 'txn', revision: endTxn(write, before), succeeded, responses: encoded };
+}
+
+/** `before` is the store's revision before the txn. @returns the revision after it */
+function endTxn(write: WriteTxn, before: number): number {
+  const expected = write.dirty ? before + 1 : before;
+  const revision = write.end();
+  assert(revision === expected, 'a txn creates one revision, or none if it changes no key');
+  return revision;
 }
 
 /** Decides the branches and checks that they cannot fail. */
@@ -333,7 +344,7 @@ class TxnRunner<Write extends WriteTxn> {
   }
 }
 
-/** Puts, keeping value or lease where asked to; the key is known to exist then. Returns the previous KeyValue if wanted. */
+/** With `ignoreValue` or `ignoreLease`, the caller has checked that the key exists. @returns the previous KeyValue, if requested */
 export function putInto(write: WriteTxn, put: PutRequest): Uint8Array | undefined {
   if (!put.ignoreValue && !put.ignoreLease) return write.put(put.key, put.value, put.lease, put.prevKv);
   const previous = write.get(put.key);

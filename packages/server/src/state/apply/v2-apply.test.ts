@@ -42,6 +42,17 @@ function outcome(store: V2Store, fields: Partial<V2Request>): string | number | 
   return applied.event?.action ?? applied.error?.errorCode;
 }
 
+test('a store that miscounts its index fails an assertion', () => {
+  const store = new V2Store(['/0', '/1']);
+  const set = store.set.bind(store);
+  store.set = (...args) => {
+    store.advanceTo(store.index + 1);
+    return set(...args);
+  };
+  assert.throws(() => outcome(store, {}), /advances the v2 index by one/);
+  assert.throws(() => outcome(store, { path: '/1/a/b' }), /refused write keeps the v2 index/);
+});
+
 test('a PUT is a set, create, update or compareAndSwap by what it says of the previous node', () => {
   const store = new V2Store();
   assert.equal(outcome(store, { prevExist: true }), 100);

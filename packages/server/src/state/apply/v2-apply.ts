@@ -1,6 +1,6 @@
 // Applies one v2 request of the log to the v2 store. Deterministic: the same entries leave the same store on every
 // member, Go etcd's included. `nowMs` only fills the `ttl` of events.
-import { FatalError } from '@quorate/base';
+import { assert, FatalError } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import {
   expireTimeFromUnixNano,
@@ -15,7 +15,7 @@ import { CLUSTER_VERSION_PATH, memberOfAttributesPath } from '../membership/clus
 import type { MemberAttributes } from '../membership/cluster-member.ts';
 import { parseAttributes } from '../membership/cluster-member.ts';
 
-/** What writes under `/0` change; the membership puts them into the store itself. */
+/** Receives the writes under `/0`, and stores them in the v2 store itself. */
 export interface V2Membership {
   updateAttributes(id: bigint, attributes: MemberAttributes): void;
   setVersion(version: string): void;
@@ -33,6 +33,17 @@ export function applyV2Request(
   request: V2Request,
   nowMs: number,
 ): V2Applied {
+  const before = store.index;
+  const result = applyMethod(store, membership, request, nowMs);
+  // `prevIndex` and the names of in-order keys depend on the index, so members must count alike.
+  if (result.error !== undefined || request.method === 'QGET')
+    assert(store.index === before, 'a read or a refused write keeps the v2 index');
+  else if (result.event !== undefined)
+    assert(store.index === before + 1, 'a write advances the v2 index by one');
+  return result;
+}
+
+function applyMethod(store: V2Store, membership: V2Membership, request: V2Request, nowMs: number): V2Applied {
   switch (request.method) {
     case 'PUT':
       return applyPut(store, membership, request, nowMs);
@@ -44,7 +55,7 @@ export function applyV2Request(
       }
       return applied(store.delete(request.path, request.dir, request.recursive, nowMs));
     case 'QGET':
-      // Of a large directory the event is partial: whoever waits for it lists the directory in slices.
+      // The event of a large directory is partial. The request's handler lists the directory in slices.
       return applied(store.get(request.path, request.recursive, request.sorted, nowMs, inlineListingNodes));
     case 'SYNC':
       store.deleteExpired(momentFromUnixNano(request.time), nowMs);
