@@ -1,33 +1,28 @@
 // Puts a handler on the router behind its row of the method table. gRPC, the JSON gateway and WebSocket share that
 // router, and services never see it, so no call reaches a handler any other way.
 
-import { coverageMark, type EtcdError, GrpcCode } from '@quorate/base';
-import { DecodeError } from '@quorate/proto';
+import { type EtcdError, GrpcCode } from '@quorate/base';
 import type { CallContext, GrpcRouter, ServerStream, UnaryCall } from '@quorate/wire';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import { createQueues, type FairQueues, type WritingMember } from '../../member/admission/queues.ts';
-import type { Waiter } from '../../member/admission/waiting-room.ts';
-import { type MeteredMethod, V3Meter } from './activity/call-meter.ts';
+import { type MeteredMethod, meterOf } from './activity/call-meter.ts';
 import { ActivityRecorder, type RecorderOptions } from './activity/recorder.ts';
 import { Admission, type AdmissionOptions, type AdmittingMember } from './availability.ts';
-import { anonymousCaller } from './caller.ts';
 import { CallerScreen, type Verdict } from './caller-screen.ts';
 import { maxUnscreenedBytes } from './limits.ts';
-import { decodeRequest, isOrdered, type Method, type ValidationContext } from './method.ts';
-import { ObservedCall } from './observed-call.ts';
+import { decodeRequest, type Method, type ValidationContext } from './method.ts';
 import { observeStream, stopObserving } from './observed-stream.ts';
 import { type Endpoint, type Handler, PendingCall, type Prefetch } from './pending-call.ts';
-import { outcomeOf, Policy, type PolicyOptions } from './policy.ts';
+import { Policy, type PolicyOptions } from './policy.ts';
 import { tryElsewhere } from './shedding.ts';
-import { failWith, undecodable } from './status.ts';
+import { failWith } from './status.ts';
 import { StreamAccess } from './stream-access.ts';
+import { UnaryRoute } from './unary-route.ts';
+import { reportRefusal, unreadable } from './undecoded-call.ts';
 
 type DispatchingMember = AdmittingMember &
   WritingMember &
   Pick<MemberApi, 'kv' | 'readBarrier' | 'internalErrors'>;
-
-/** A call is paused only once. */
-type Turn = 'first' | 'paused';
 
 export interface DispatcherOptions extends AdmissionOptions, PolicyOptions, RecorderOptions {
   readonly maxTxnOps: number;
@@ -64,10 +59,9 @@ export class Dispatcher {
     handle: Handler<UnaryCall, Request>,
     prefetch?: Prefetch<UnaryCall, Request>,
   ): void {
-    const policy = this.#policy;
     const endpoint: Endpoint<UnaryCall, Request> = {
       method,
-      policy,
+      policy: this.#policy,
       queues: this.queues,
       member: this.#member,
       keys: this.#member.kv,
@@ -76,68 +70,9 @@ export class Dispatcher {
       prefetch,
       refuse: failWith,
     };
-    const { writes } = this.queues;
-    const keepPlace = (call: UnaryCall, { caller }: V3Meter<Request>): void => {
-      if (isOrdered(method)) writes.keepPlace(caller, call);
-    };
-    const refuse = (call: UnaryCall, { caller }: V3Meter<Request>, error: EtcdError): void => {
-      writes.leavePlace(caller);
-      failWith(call, error);
-    };
-    const waiterOf = (call: UnaryCall, bytes: Uint8Array, meter: V3Meter<Request>, turn: Turn): Waiter => {
-      keepPlace(call, meter);
-      return {
-        call,
-        ready: () => dispatch(call, bytes, meter, turn),
-        failed: (error) => refuse(call, meter, error),
-      };
-    };
-    const dispatch = (
-      received: UnaryCall,
-      bytes: Uint8Array,
-      meter: V3Meter<Request>,
-      turn: Turn = 'first',
-    ): void => {
-      if (this.admission.awaitsElection(received, bytes.length)) {
-        coverageMark('a call waits for an election');
-        this.admission.election.hold(waiterOf(received, bytes, meter, turn), bytes.length);
-        return;
-      }
-      let pending: PendingCall<UnaryCall, Request>;
-      try {
-        const request = decodeRequest(method, bytes);
-        const diversion = this.admission.divert(method, received, request, bytes);
-        if (diversion !== undefined) {
-          const waiter = waiterOf(received, bytes, meter, 'paused');
-          if (turn === 'paused' || !this.admission.shedding.pause(diversion, waiter, bytes.length)) {
-            this.#report(method, received, diversion.error, (error) => refuse(received, meter, error));
-          }
-          return;
-        }
-        const refusal =
-          this.admission.refuse(method, received, request) ??
-          method.validate?.(request, this.#validation) ??
-          policy.observerRefusal(method, request);
-        pending = new PendingCall(endpoint, received, request, meter, bytes, refusal);
-      } catch (thrown) {
-        this.#report(method, received, this.#unreadable(received, thrown, 'unary'), (error) =>
-          refuse(received, meter, error),
-        );
-        return;
-      }
-      const complete = policy.observe(method, received, meter.caller, pending);
-      if (complete !== undefined) pending.call = new ObservedCall(received, complete);
-      pending.begin();
-    };
     if (method.permission !== 'public') this.#addScreen(endpoint);
-    this.#router.unary(method.codec.path, (call, bytes) => {
-      const meter = meterOf(endpoint, call, bytes.length);
-      if (bytes.length <= maxUnscreenedBytes) return dispatch(call, bytes, meter);
-      keepPlace(call, meter);
-      this.screen(call, bytes.length, (refusal) =>
-        refusal === undefined ? dispatch(call, bytes, meter) : refuse(call, meter, refusal),
-      );
-    });
+    const route = new UnaryRoute(endpoint, this, this.#validation);
+    this.#router.unary(method.codec.path, (call, bytes) => route.receive(call, bytes));
   }
 
   /** Decides whether a unary request of this size may be decoded. The gateway asks before it parses JSON. */
@@ -153,7 +88,7 @@ export class Dispatcher {
       screen.screen(call, bytes, (refusal) => {
         if (refusal === undefined) return decide(undefined);
         if (call.meter === undefined) meterOf(endpoint, call, bytes);
-        this.#report(endpoint.method, call, refusal, decide);
+        reportRefusal(this.#policy, endpoint.method, call, refusal, decide);
       }),
     );
   }
@@ -214,7 +149,7 @@ export class Dispatcher {
     if (refusal !== undefined) {
       stream.onCancel?.();
       stream.onMessage = stream.onHalfClose = stream.onCancel = ignore;
-      this.#report(method, stream, refusal, (error) => endWith(stream, error));
+      reportRefusal(this.#policy, method, stream, refusal, (error) => endWith(stream, error));
       return;
     }
     try {
@@ -223,13 +158,6 @@ export class Dispatcher {
       endWith(stream, this.#member.internalErrors.ofHandler(stream.path, thrown));
       stream.onCancel?.();
     }
-  }
-
-  /** The error for a request whose decoding or validation threw. */
-  #unreadable(call: CallContext, thrown: unknown, place: 'unary' | 'stream'): EtcdError {
-    return thrown instanceof DecodeError
-      ? undecodable(thrown, place)
-      : this.#member.internalErrors.ofRequest(call.path, thrown);
   }
 
   #admitStreams<Request>(method: Method<Request>, open: (stream: ServerStream) => void): void {
@@ -241,7 +169,7 @@ export class Dispatcher {
       if (refusal === undefined) return open(stream);
       meterOf(this.#metered(method), stream, 0);
       const end = (): void =>
-        this.#report(method, stream, refusal, (error) => shedding.endUnread(stream, error));
+        reportRefusal(this.#policy, method, stream, refusal, (error) => shedding.endUnread(stream, error));
       if (diversion === undefined || !shedding.pause(diversion, { call: stream, ready: end, failed: end }))
         end();
     });
@@ -249,21 +177,6 @@ export class Dispatcher {
 
   #metered<Request>(method: Method<Request>): MeteredMethod<Request> {
     return { method, activity: this.activity, keys: this.#member.kv };
-  }
-
-  /** Tells the observers of a call that is refused without a decoded request, and responds once they have recorded it. */
-  #report<Request>(
-    method: Method<Request>,
-    call: CallContext,
-    error: EtcdError,
-    respond: (error: EtcdError) => void,
-  ): void {
-    const caller = anonymousCaller(call.peer);
-    const complete = this.#policy.observe(method, call, caller, undefined);
-    if (complete !== undefined) void this.#policy.identify(call, caller);
-    const recorded = complete?.(outcomeOf(error));
-    if (recorded instanceof Promise) void recorded.then(() => call.cancelled || respond(error));
-    else respond(error);
   }
 
   #startServerStream<Request>(
@@ -300,24 +213,18 @@ export class Dispatcher {
         method.validate?.(request, this.#validation) ?? this.#policy.observerRefusal(method, request);
       pending = new PendingCall(endpoint, stream, request, meter, bytes, refusal);
     } catch (thrown) {
-      this.#report(method, stream, this.#unreadable(stream, thrown, 'stream'), (error) =>
-        endWith(stream, error),
+      reportRefusal(
+        this.#policy,
+        method,
+        stream,
+        unreadable(this.#member, stream, thrown, 'stream'),
+        (error) => endWith(stream, error),
       );
       return;
     }
     const observed = observeStream(stream, () => this.#policy.observe(method, stream, meter.caller, pending));
     pending.begin();
   }
-}
-
-function meterOf<Request>(
-  endpoint: MeteredMethod<Request>,
-  call: CallContext,
-  bytes: number,
-): V3Meter<Request> {
-  const meter = new V3Meter(endpoint, anonymousCaller(call.peer), bytes);
-  if (!endpoint.method.isProbe) call.meter = meter;
-  return meter;
 }
 
 function endWith(stream: ServerStream, error: EtcdError): void {

@@ -122,7 +122,7 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
 
   #proceed(): void {
     if (this.call.cancelled) return;
-    const { method, policy, keys, handle, prefetch } = this.#endpoint;
+    const { method, policy, prefetch } = this.#endpoint;
     const barrier = this.#barrier;
     if (barrier === 'always' || (barrier === 'with-auth' && policy.authEnabled)) {
       if (prefetch !== undefined && policy.authorize(method, this.#caller, this.request) === undefined)
@@ -131,22 +131,33 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
       return;
     }
     const { request } = this;
-    if (this.#mustWaitForTurn(request)) {
-      this.#endpoint.queues.reads.add(this.#caller, this, this.bytes.length * DECODED_BYTES_PER_BYTE);
-      return;
-    }
+    if (this.#mustWaitForTurn(request)) this.#awaitTurn();
+    else if (this.#authorize(request) && this.#checkLimit(request)) this.#handle(request);
+  }
+
+  /** @returns false if the call has failed, or will be authorized again after a read index */
+  #authorize(request: Request): boolean {
+    const { method, policy } = this.#endpoint;
     const denial = this.#refusal ?? policy.authorize(method, this.#caller, request);
     if (denial !== undefined) {
-      if (barrier === 'if-denied') this.#awaitReadIndex();
+      if (this.#barrier === 'if-denied') this.#awaitReadIndex();
       else this.failed(denial);
-      return;
+      return false;
     }
     this.#caller.isAuthorized = method.permission !== 'public';
+    return true;
+  }
+
+  /** @returns false if the call has failed */
+  #checkLimit(request: Request): boolean {
+    const { method, keys } = this.#endpoint;
     const excess = method.limit?.(request, keys);
-    if (excess !== undefined) {
-      this.failed(excess);
-      return;
-    }
+    if (excess !== undefined) this.failed(excess);
+    return excess === undefined;
+  }
+
+  #handle(request: Request): void {
+    const { handle } = this.#endpoint;
     this.#meter.authorized(request);
     const handling = (this.#prefetched ?? handle)(this.call, request, this.#caller, this.bytes);
     this.#endpoint.queues.writes.leavePlace(this.#caller);
@@ -160,6 +171,10 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
     if (isQueuedRead === false || this.#hasHadTurn || this.#refusal !== undefined) return false;
     if (policy.authEnabled && this.#caller.identity === undefined) return false;
     return (isQueuedRead === true || isQueuedRead(request)) && !queues.reads.admits();
+  }
+
+  #awaitTurn(): void {
+    this.#endpoint.queues.reads.add(this.#caller, this, this.bytes.length * DECODED_BYTES_PER_BYTE);
   }
 
   #threw(thrown: unknown): void {

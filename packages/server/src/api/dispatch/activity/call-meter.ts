@@ -2,9 +2,9 @@
 
 import { GrpcCode } from '@quorate/base';
 import type { MvccStore } from '@quorate/storage';
-import type { CallMeter } from '@quorate/wire';
+import type { CallContext, CallMeter } from '@quorate/wire';
 import { codeNames } from '../audit-record.ts';
-import type { Caller } from '../caller.ts';
+import { anonymousCaller, type Caller } from '../caller.ts';
 import type { Category, KeyRange, Subject } from '../completion.ts';
 import type { Method } from '../method.ts';
 import type { RequestSource } from '../policy.ts';
@@ -102,4 +102,15 @@ function rangesOf(subject: Subject): readonly KeyRange[] {
   if (operations === undefined) return key === undefined ? [] : [{ ...subject, key }];
   const actions = operations.filter(({ op }) => op !== 'compare');
   return actions.length > 0 ? actions : operations;
+}
+
+/** Starts to meter a call whose caller is not identified yet. */
+export function meterOf<Request>(
+  endpoint: MeteredMethod<Request>,
+  call: CallContext,
+  bytes: number,
+): V3Meter<Request> {
+  const meter = new V3Meter(endpoint, anonymousCaller(call.peer), bytes);
+  if (!endpoint.method.isProbe) call.meter = meter;
+  return meter;
 }
