@@ -1,4 +1,16 @@
-/** The watch of a recipe or live view. After a refusal that passes, it resumes where it was, at home and on the detour in turn. */
+/**
+ * The watch of a recipe or live view. After a transient error, it resumes from its last revision, alternating between the client's
+ * main connection and the `Detour`, a second connection to another member.
+ *
+ * For example, a client of members A, B and C is connected to A, and the watch has delivered revision 41:
+ *
+ * 1. A is overloaded and cancels the watch. The owner gets `onStale(true)`, but not the cancellation.
+ * 2. The next attempt asks B, on the detour, for the events after revision 41. B refuses too.
+ * 3. The next attempt goes to A again, and if that fails, the one after it goes to C.
+ * 4. C creates the watch. The owner gets `onStale(false)`, and then the events from revision 42 on.
+ *
+ * If revision 42 has been compacted by then, no retry can help, so the watch ends with that error.
+ */
 import { inCallerContext } from '@quorate/base';
 import { type MessageInit, WatchCreateRequest, type WatchResponse } from '@quorate/proto';
 import { callBack } from '@quorate/wire';
@@ -10,15 +22,15 @@ import { Waits } from './waits.ts';
 import { type HubWatchOptions, Watch, type WatchOptions } from './watch.ts';
 import type { WatchPool } from './watch-pool.ts';
 
-/** Receives the reason why a wait goes on. */
+/** Receives the error that keeps a recipe waiting. */
 export type OnObstacle = (error: unknown) => void;
 
 export interface RetryingWatchOptions extends Omit<WatchOptions, 'requireLeader'> {
-  /** Receives the refusals while they last. Default: a process warning. */
+  /** Receives each transient error after the first `SILENT_ATTEMPTS`. Default: a process warning. */
   readonly onObstacle?: OnObstacle | undefined;
 }
 
-/** Its `nextRevision` and `position` are current once it is done, which is when a `WatchReader` needs them. */
+/** `nextRevision` and `position` are updated only when the watch ends. A `WatchReader` does not need them earlier. */
 export class RetryingWatch extends Watch {
   readonly #client: Services;
   readonly #waits: Waits;
@@ -58,17 +70,17 @@ export class RetryingWatch extends Watch {
   });
 
   #start({ nextRevision: startRevision, position: after }: Watch): Watch {
-    const isAtHome = this.#detourPool === undefined;
+    const isOnMain = this.#detourPool === undefined;
     const options: HubWatchOptions = {
       requireLeader: true,
       endsOnOverload: true,
       after,
       onResponse: (response) =>
         response.canceled ? this.#ended(response) : this.#options.onResponse(response),
-      // Outages are waited out at home, where the watchdog reports them and the endpoints are current.
-      onStale: (isStale) => (isAtHome ? this.#setStale(isStale) : this.#retryLater()),
+      // Only the main connection waits for an outage to end, because its watchdog reports the outage and its endpoints are current.
+      onStale: (isStale) => (isOnMain ? this.#setStale(isStale) : this.#retryLater()),
       onCreated: (response) => {
-        if (isAtHome) this.#waits.detour?.release(this);
+        if (isOnMain) this.#waits.detour?.release(this);
         this.#setStale(false);
         this.#options.onCreated?.(response);
       },

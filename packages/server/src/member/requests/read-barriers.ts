@@ -1,6 +1,17 @@
 // Linearizable reads (ReadIndex, Raft thesis 6.4): a read may run once everything that was committed when it arrived is
 // applied. All reads of a turn share one read index. A leader that is the only voter needs no confirmation, because no other
 // member can commit. DESIGN.md explains why rounds may overlap.
+//
+// A round is the request for one batch's read index. For example, on a follower that has applied entry 10:
+//
+//   1. Reads A and B arrive. `flush` puts them in a batch and starts round 1.
+//   2. Read C arrives. It cannot join that batch: the leader may already have responded with index 11, and then have acknowledged
+//      entry 12 to C's client. C gets round 2.
+//   3. The response to round 1 is lost, and round 2 returns index 12. That confirms both batches, because A and B also arrived
+//      before round 2 started.
+//   4. The member applies entry 12, and `applied` lets A, B and C run.
+//
+// So a read moves from `#queued` to `#requested`, and then to `#confirmed` unless its index is already applied.
 import { type Clock, coverageMark, equalBytes, errors, type Timer } from '@quorate/base';
 import type { ConfirmedRead } from '@quorate/raft';
 import type { Sickness } from '../../contracts/fitness.ts';
@@ -19,11 +30,11 @@ export interface ReadBarrierHooks {
   appliedIndex(): number;
   /** A batch was confirmed or has failed; see `confirmedMs`. */
   settled(): void;
-  /** Asks for a call of `flush`. */
+  /** Schedules a call of `flush`. */
   scheduleFlush(): void;
 }
 
-/** The place of a request among the rounds, if it waits outside the batches. */
+/** When a request arrived, relative to the rounds. Lease requests use it to wait for a round without joining a batch. */
 export interface Arrival {
   /** `roundsStarted`, read when the request arrived or later. */
   readonly earlierRounds: number;
@@ -37,14 +48,14 @@ interface Round {
 
 const NO_ROUND: Round = { number: 0, startedMs: Number.NEGATIVE_INFINITY };
 
-/** Equal times prove no order, because a clock may be coarse. */
+/** The clock may be coarse, so a round with the same timestamp may have started before the arrival. */
 function startedAfter(round: Round, { earlierRounds, cameMs }: Arrival): boolean {
   return round.number > earlierRounds || round.startedMs > cameMs;
 }
 
-/** Reads that wait for one confirmation, or, once they have it, for their index to be applied. */
+/** Reads that share a read index. They wait for the index, and then until it is applied. */
 class Batch {
-  /** A response to any of them confirms the batch. */
+  /** The read index request and its retries. A response to any of them confirms the batch. */
   readonly attempts: { readonly context: Buffer; readonly start: RoundStart }[] = [];
   sinks: ReadSink[];
   readonly round: Round;
@@ -64,16 +75,17 @@ export class ReadBarriers {
   readonly #hooks: ReadBarrierHooks;
   /** Reads since the last batch was formed. */
   #queued: ReadSink[] = [];
-  /** The next batch is wanted for its confirmation, whether or not there are reads. */
+  /** Set by `confirmLeadership`: the next round starts even if no read is queued. */
   #isConfirmationWanted = false;
-  /** Oldest first. No read joins a batch once it is here. */
+  /** Batches that wait for their read index, oldest first. No read joins a batch once it is here. */
   readonly #requested: Batch[] = [];
   #pacer: RoundPacer;
   #nextRound: Timer | undefined;
+  /** Batches that wait until their read index is applied, oldest first. */
   #confirmed: Batch[] = [];
   /**
-   * Read contexts are unique across members and restarts, because a Go leader matches responses by context. It would take a
-   * late confirmation of one request for that of its duplicate, and of all requests in between.
+   * Read contexts are unique across members and restarts, because a Go leader matches responses by context. If a context were
+   * reused, a late heartbeat response for its first use would confirm the second, and every request queued before that.
    */
   readonly #memberId: bigint;
   #counter: number;
@@ -94,13 +106,13 @@ export class ReadBarriers {
     this.#hooks = hooks;
   }
 
-  /** A time after this arrival at which the leader is known to have led, even if apply lags; -Infinity if there is none. */
+  /** The latest time after this arrival for which leadership is confirmed, or -Infinity. It does not depend on apply. */
   confirmedMs(arrival: Arrival): number {
     if (this.#hooks.ownReadIndex() !== undefined) return this.#clock.nowMs();
     return (startedAfter(this.#lastConfirmed, arrival) ? this.#lastConfirmed : NO_ROUND).startedMs;
   }
 
-  /** Whether a read index from after this arrival is applied. */
+  /** Whether the member has applied a read index that was requested after this arrival. */
   isAppliedFor(arrival: Arrival): boolean {
     const own = this.#hooks.ownReadIndex();
     return (
@@ -108,7 +120,7 @@ export class ReadBarriers {
     );
   }
 
-  /** Queues a read; false when too many wait. */
+  /** Queues a read. @returns false if too many are waiting */
   add(sink: ReadSink): boolean {
     let waiting = this.#queued.length;
     for (let at = 1; at < this.#requested.length; at++) waiting += this.#requested[at]!.sinks.length;
@@ -117,7 +129,7 @@ export class ReadBarriers {
     return true;
   }
 
-  /** Has leadership confirmed by a round that starts after this arrival, even without reads; `settled` follows. */
+  /** Ensures that a round starts after this arrival, even without reads. The `settled` hook is called when it ends. */
   confirmLeadership(arrival: Arrival): void {
     const newest = this.#requested.at(-1);
     if (this.#isConfirmationWanted || (newest !== undefined && startedAfter(newest.round, arrival))) return;
@@ -184,7 +196,7 @@ export class ReadBarriers {
     this.flush();
   }
 
-  /** Entries were applied. */
+  /** Releases the reads whose read index is now applied. */
   applied(): void {
     if (this.#confirmed.length === 0) return;
     const appliedIndex = this.#hooks.appliedIndex();
@@ -193,7 +205,7 @@ export class ReadBarriers {
     for (const batch of this.#confirmed.splice(0, done)) this.#ready(batch);
   }
 
-  /** The leader changed: reads that wait for the old one ask the new one. In etcd they fail. */
+  /** Repeats the pending request at the new leader, and ignores responses from the old one. Go etcd fails these reads instead. */
   leaderChanged(): void {
     this.#pacer = new RoundPacer(this.#clock);
     const newest = this.#requested.at(-1);
@@ -203,7 +215,7 @@ export class ReadBarriers {
     this.#request(newest);
   }
 
-  /** Lets the owners of waiting reads refuse them. */
+  /** Lets each waiting read send its client to another member, and drops those that do. */
   shed(sickness: Sickness): void {
     const stays = (sink: ReadSink): boolean => sink.shed?.(sickness) !== true;
     this.#queued = this.#queued.splice(0).filter(stays).concat(this.#queued);
