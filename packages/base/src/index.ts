@@ -24,6 +24,7 @@ export * from './random.ts';
 export * from './redact.ts';
 export * from './reused-memory.ts';
 export * from './string-map.ts';
+export * from './throttle.ts';
 export * from './tls-socket.ts';
 export * from './turn-budget.ts';
 export * from './typed-password.ts';

@@ -1,4 +1,5 @@
 /** What the waiting recipes of one client share: the retries of their watches, and the limits on their warnings. */
+import { Throttle } from '@quorate/base';
 import { MAX_KEY_WARNINGS, REPORT_INTERVAL_MS } from '../common/limits.ts';
 import { type Bytes, quoted } from '../common/range.ts';
 import type { Detour } from './detour.ts';
@@ -13,7 +14,7 @@ export class Waits {
   /** Only an `EtcdClient` has one. A `Session` also accepts an application's wrapper of it. */
   detour: Detour | undefined;
   readonly #warned = new Set<string>();
-  #refusalWarnedMs = Number.NEGATIVE_INFINITY;
+  readonly #refusalWarnings = new Throttle(REPORT_INTERVAL_MS);
 
   static of(client: Services): Waits {
     const waits = byClient.get(client) ?? new Waits();
@@ -23,8 +24,7 @@ export class Waits {
 
   /** For recipes without a `Reporter`, such as locks. There can be any number of them, so they share one warning. */
   warnOfRefusal(key: Bytes, error: unknown): void {
-    if (performance.now() - this.#refusalWarnedMs < REPORT_INTERVAL_MS) return;
-    this.#refusalWarnedMs = performance.now();
+    if (!this.#refusalWarnings.allows(performance.now())) return;
     warn(`a request for ${quoted(key)} was refused and is being retried: ${error}`);
   }
 

@@ -1,5 +1,6 @@
 /** Opens an archive for a command. */
 import { readFileSync } from 'node:fs';
+import { Throttle } from '@quorate/base';
 import { type OpenArchive, RecoveryError } from '@quorate/recovery';
 import { SettingsError } from '@quorate/server';
 import {
@@ -77,10 +78,9 @@ function selectSpans(reader: ArchiveReader, wanted: string, url: string): OpenAr
 
 /** Waits for a failing server, so that a long download does not start over. */
 function retryingStore(url: string): ReturnType<typeof openObjectStore> {
-  let warnedAtMs = Number.NEGATIVE_INFINITY;
+  const warnings = new Throttle(RETRY_WARNING_INTERVAL_MS);
   const onRetry = (reason: string): void => {
-    if (performance.now() - warnedAtMs < RETRY_WARNING_INTERVAL_MS) return;
-    warnedAtMs = performance.now();
+    if (!warnings.allows(performance.now())) return;
     logWarning(`a request to the archive failed; retrying for up to ${RESTORE_RETRY_MS / 60_000} minutes`, {
       reason,
     });

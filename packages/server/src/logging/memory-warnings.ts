@@ -1,5 +1,5 @@
 // Warns when a limit on memory has refused something. The member stays ready meanwhile, so otherwise only its clients would know.
-import { type Clock, type MemoryLimit, memoryRefusals, type Timer } from '@quorate/base';
+import { type Clock, type MemoryLimit, memoryRefusals, Throttle, type Timer } from '@quorate/base';
 import type { Logger } from '../contracts/logger.ts';
 
 const POLL_MS = 1000;
@@ -28,14 +28,16 @@ const EFFECTS: Readonly<Record<MemoryLimit, string>> = {
 /** @returns the function that ends it, and logs what has not been logged yet */
 export function warnAboutMemoryLimits(clock: Clock, logger: Pick<Logger, 'warn'>): () => void {
   const logged = memoryRefusals();
-  const quietUntilMs = new Map<MemoryLimit, number>();
+  const throttles = new Map<MemoryLimit, Throttle>();
   const warn = (nowMs: number): void => {
     for (const [limit, total] of memoryRefusals()) {
       const count = total - (logged.get(limit) ?? 0);
-      if (count === 0 || nowMs < (quietUntilMs.get(limit) ?? nowMs)) continue;
+      if (count === 0) continue;
+      const throttle = throttles.get(limit) ?? new Throttle(WARNING_INTERVAL_MS);
+      if (!throttle.allows(nowMs)) continue;
       logger.warn(`a memory limit has ${EFFECTS[limit]}`, { limit, count });
       logged.set(limit, total);
-      quietUntilMs.set(limit, nowMs + WARNING_INTERVAL_MS);
+      throttles.set(limit, throttle);
     }
   };
   const poll = (): void => {

@@ -1,5 +1,5 @@
 // The connections to one peer: two inbound streams, two outbound streams, and the pipeline for when no stream is up.
-import { type Clock, hex64 } from '@quorate/base';
+import { type Clock, hex64, Throttle } from '@quorate/base';
 import { type Message, MessageType } from '@quorate/raft';
 import type { Logger } from '../contracts/logger.ts';
 import type { PeerHttpClient } from './http/client.ts';
@@ -62,7 +62,7 @@ export class Peer {
   readonly #readers: Readonly<Record<StreamKind, StreamReader>>;
   readonly #packetSizes: PacketSizeCheck;
   readonly #pipeline: Pipeline;
-  #nextDropReportMs = 0;
+  readonly #dropWarnings = new Throttle(REPORT_INTERVAL_MS);
 
   constructor(options: PeerOptions) {
     const { id, identity, client, clock, logger, hooks, timeouts } = options;
@@ -224,8 +224,7 @@ export class Peer {
     this.#hooks.unreachable(this.id);
     if (message.type === MessageType.MsgApp) this.#hooks.appendSent(this.id, 0, false);
     const nowMs = this.#clock.nowMs();
-    if (this.status.activeSinceMs === undefined || nowMs < this.#nextDropReportMs) return;
-    this.#nextDropReportMs = nowMs + REPORT_INTERVAL_MS;
+    if (this.status.activeSinceMs === undefined || !this.#dropWarnings.allows(nowMs)) return;
     this.#logger.warn('dropped internal Raft message since sending buffer is full (overloaded network)', {
       'message-type': message.type,
       ...this.#fields,

@@ -1,5 +1,5 @@
 // Measures a peer's round-trip time and clock drift. Drift matters because leases and TTLs depend on the clock.
-import { type Clock, hex64 } from '@quorate/base';
+import { type Clock, hex64, Throttle } from '@quorate/base';
 import type { Logger } from '../contracts/logger.ts';
 import type { Call, PeerAnswer, PeerHttpClient } from './http/client.ts';
 import { PROBING_PATH } from './http/paths.ts';
@@ -29,7 +29,7 @@ export class Prober {
   #rttMs = 0;
   #skewMs = 0;
   #healthy = true;
-  #nextReportMs = 0;
+  readonly #warnings = new Throttle(REPORT_INTERVAL_MS);
 
   constructor(options: ProberOptions) {
     this.#options = options;
@@ -99,10 +99,7 @@ export class Prober {
   }
 
   #mayReport(): boolean {
-    const nowMs = this.#options.clock.nowMs();
-    if (nowMs < this.#nextReportMs) return false;
-    this.#nextReportMs = nowMs + REPORT_INTERVAL_MS;
-    return true;
+    return this.#warnings.allows(this.#options.clock.nowMs());
   }
 }
 

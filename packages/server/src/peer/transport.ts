@@ -1,5 +1,5 @@
 // Connections to all other members, in etcd's peer protocol.
-import { type Clock, hex64, type Timer } from '@quorate/base';
+import { type Clock, hex64, Throttle, type Timer } from '@quorate/base';
 import { type Message, MessageType } from '@quorate/raft';
 import type { Logger } from '../contracts/logger.ts';
 import type { Forwarder } from '../contracts/member-api.ts';
@@ -52,7 +52,7 @@ export class EtcdTransport implements PeerTransport {
     | undefined;
   #sweeper: Timer | undefined;
   #stopped = false;
-  #nextMisdirectedReportMs = 0;
+  readonly #misdirectedWarnings = new Throttle(REPORT_INTERVAL_MS);
 
   constructor(options: TransportOptions) {
     this.#options = options;
@@ -295,9 +295,7 @@ export class EtcdTransport implements PeerTransport {
   }
 
   #reportMisdirected(message: Message): void {
-    const nowMs = this.#options.clock.nowMs();
-    if (nowMs < this.#nextMisdirectedReportMs) return;
-    this.#nextMisdirectedReportMs = nowMs + REPORT_INTERVAL_MS;
+    if (!this.#misdirectedWarnings.allows(this.#options.clock.nowMs())) return;
     this.#options.logger.warn('rejected Raft message; mismatch member ID', {
       'local-member-id': hex64(this.identity.id),
       'mismatch-member-id': hex64(message.to),

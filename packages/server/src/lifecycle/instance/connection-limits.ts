@@ -1,18 +1,18 @@
-// How many connections may be open at a time: a member that has no descriptor left for a file of its log or a snapshot ends.
-import type { Clock } from '@quorate/base';
+// Limits open connections, because a member exits if it has no file descriptor left for its WAL or a snapshot.
+import { type Clock, Throttle } from '@quorate/base';
 import { DEFAULT_LIMITS } from '@quorate/wire';
 import { limitOf } from '../../api/ops/process-limits.ts';
 import type { Logger } from '../../contracts/logger.ts';
 
-/** Descriptors that clients' connections leave to everything else, as in etcd; where there are few, half of them. */
+/** Descriptors that client connections may not use, as in etcd. Under a low limit, half of all descriptors are reserved. */
 const NOT_FOR_CLIENTS = 150;
-/** Of these, those that connections of peers, and of who looks how the member does, leave to files and threads. */
+/** The part of that reserve that is kept for files and threads. Peers and monitoring may use the rest. */
 const NOT_FOR_CONNECTIONS = 75;
 const MAX_PROBE_CONNECTIONS = 32;
 const REFUSAL_LOG_INTERVAL_MS = 10_000;
 
 function leaving(descriptors: number): { readonly maxConnectionsOfAll: number } {
-  // 0: the system does not tell.
+  // 0 means that the limit is unknown.
   const limit = limitOf('Max open files') || Number.POSITIVE_INFINITY;
   return { maxConnectionsOfAll: Math.max(limit / 2, limit - descriptors) };
 }
@@ -41,11 +41,10 @@ export const PROBE_ROOM = {
 /** Returns the function to call for each refused connection. */
 export function refusalLog(logger: Logger, clock: Clock): () => void {
   let refused = 0;
-  let nextMs = Number.NEGATIVE_INFINITY;
+  const warnings = new Throttle(REFUSAL_LOG_INTERVAL_MS);
   return () => {
     refused++;
-    if (clock.nowMs() < nextMs) return;
-    nextMs = clock.nowMs() + REFUSAL_LOG_INTERVAL_MS;
+    if (!warnings.allows(clock.nowMs())) return;
     logger.warn(
       'refused a client connection at the limit; find the client that leaks connections, or raise ulimit -n',
       {

@@ -1,6 +1,6 @@
 // Keeps this member from electing a leader that lacks committed entries. Raft guarantees that by itself as long as no disk
 // forgets, and then this guard changes no result. It matters after a disk was reverted or a WAL was truncated.
-import { hex64 } from '@quorate/base';
+import { hex64, Throttle } from '@quorate/base';
 import type { LogPosition, PeerReport } from '../../contracts/peer-report.ts';
 import { comparePositions, mayHold } from '../../datadir/evidence/log-position.ts';
 import { REJECTION_REPORT_INTERVAL_MS } from '../limits.ts';
@@ -21,7 +21,7 @@ export class VoteGuard {
   readonly #committed = new Map<bigint, LogPosition>();
   /** The end of the log of each peer that responds. */
   readonly #last = new Map<bigint, LogPosition>();
-  #nextWarningMs = 0;
+  readonly #warnings = new Throttle(REJECTION_REPORT_INTERVAL_MS);
 
   constructor(context: Context) {
     this.#context = context;
@@ -59,8 +59,7 @@ export class VoteGuard {
     // If this member's log is complete, Raft's own comparison is enough.
     const reason = this.#objection(node.log.end) && this.#objection(last);
     if (reason === undefined) return true;
-    if (clock.nowMs() >= this.#nextWarningMs) {
-      this.#nextWarningMs = clock.nowMs() + REJECTION_REPORT_INTERVAL_MS;
+    if (this.#warnings.allows(clock.nowMs())) {
       logger.info('abstaining from the election', { reason });
     }
     return false;

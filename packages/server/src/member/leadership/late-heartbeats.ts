@@ -1,5 +1,6 @@
 // Feeds etcd_server_heartbeat_send_failures_total. A leader sends its heartbeats with the tick, so a late tick is one
 // late heartbeat per peer.
+import { Throttle } from '@quorate/base';
 import { LATE_HEARTBEAT_INTERVALS, LATE_HEARTBEAT_REPORT_MS } from '../limits.ts';
 import type { MemberParts } from '../member-parts.ts';
 
@@ -9,7 +10,7 @@ export class LateHeartbeats {
   readonly #parts: Parts;
   /** The previous tick, if this member was the leader then. */
   #sentMs: number | undefined;
-  #nextReportMs = 0;
+  readonly #warnings = new Throttle(LATE_HEARTBEAT_REPORT_MS);
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -22,8 +23,7 @@ export class LateHeartbeats {
     const exceededMs = nowMs - (this.#sentMs ?? nowMs) - expectedMs;
     this.#sentMs = node.isLeader ? nowMs : undefined;
     const late = exceededMs > 0 ? cluster.members().filter(({ id }) => id !== node.id).length : 0;
-    if (late > 0 && nowMs >= this.#nextReportMs) {
-      this.#nextReportMs = nowMs + LATE_HEARTBEAT_REPORT_MS;
+    if (late > 0 && this.#warnings.allows(nowMs)) {
       logger.warn(
         'leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk',
         {

@@ -1,5 +1,5 @@
 // Validates peer messages before Raft sees them. A message that no correct peer sends is logged and dropped.
-import { type Clock, FatalError, hex64, utf8Text } from '@quorate/base';
+import { type Clock, FatalError, hex64, Throttle, utf8Text } from '@quorate/base';
 import { ConfChange, DecodeError } from '@quorate/proto';
 import {
   ConfChangeType,
@@ -26,7 +26,7 @@ export interface PeerMessagesOptions {
 
 export class PeerMessages {
   readonly #options: PeerMessagesOptions;
-  #nextReportMs = 0;
+  readonly #warnings = new Throttle(REJECTION_REPORT_INTERVAL_MS);
   #refused = 0;
 
   constructor(options: PeerMessagesOptions) {
@@ -52,9 +52,7 @@ export class PeerMessages {
   #report(message: Message, reason: string): void {
     const { clock, logger } = this.#options;
     this.#refused++;
-    const nowMs = clock.nowMs();
-    if (nowMs < this.#nextReportMs) return;
-    this.#nextReportMs = nowMs + REJECTION_REPORT_INTERVAL_MS;
+    if (!this.#warnings.allows(clock.nowMs())) return;
     logger.warn('rejected invalid Raft message', {
       from: hex64(message.from),
       type: message.type,

@@ -1,6 +1,6 @@
 // Decides whether a write fits the prefix quotas. See DESIGN.md beside this file.
 
-import { assert, type Clock, prefixRangeEnd } from '@quorate/base';
+import { assert, type Clock, prefixRangeEnd, Throttle } from '@quorate/base';
 import type { Compare } from '@quorate/proto';
 import type { CountedPrefix, MvccStore, PrefixUsage } from '@quorate/storage';
 import { describeLimit, type PrefixLimits, parsePrefixQuotas } from '../../config/prefix-quota.ts';
@@ -40,7 +40,7 @@ interface Quota {
   /** All puts since the last projection and those in flight then, each taken for a new key. It errs high. */
   readonly estimate: { keys: number; bytes: number };
   exceededWrites: number;
-  nextWarningMs: number;
+  readonly warnings: Throttle;
 }
 
 interface Excess {
@@ -74,10 +74,8 @@ export class PrefixQuotas {
         const interval = intervalOf(limit.prefix, prefixRangeEnd(limit.prefix));
         const estimate = { keys: 0, bytes: 0 };
         const reserve = new QueueReserve(limit);
-        return [
-          used,
-          { limit, used, reserve, interval, estimate, exceededWrites: 0, nextWarningMs: -Infinity },
-        ];
+        const warnings = new Throttle(WARNING_INTERVAL_MS);
+        return [used, { limit, used, reserve, interval, estimate, exceededWrites: 0, warnings }];
       }),
     );
   }
@@ -244,8 +242,7 @@ export class PrefixQuotas {
     const { clock, logger } = this.#options;
     const limit = describeLimit(quota.limit, resource);
     quota.exceededWrites++;
-    if (clock.nowMs() >= quota.nextWarningMs) {
-      quota.nextWarningMs = clock.nowMs() + WARNING_INTERVAL_MS;
+    if (quota.warnings.allows(clock.nowMs())) {
       const outcome = this.isEnforced ? 'refusing writes that grow it' : 'accepting writes in warn mode';
       logger.warn(`prefix quota exceeded; ${outcome}`, {
         prefix: quota.limit.name,
