@@ -1,5 +1,4 @@
 // What the model expects of a response, and how a response is compared with it.
-import { clusterSpecificHeaderFields } from '@quorate/proto';
 
 /** A message whose bytes are latin-1 strings, so that `<` and `===` compare them. */
 export type Plain<T> = T extends Uint8Array
@@ -48,13 +47,8 @@ export function inAnyOrder(items: readonly unknown[]): (actual?: unknown[]) => b
     items.every((item) => actual.some((one) => difference(item, one) === undefined));
 }
 
-const ANY_HEADER: Expected = Object.fromEntries(
-  clusterSpecificHeaderFields().map(({ property }) => [property, () => true]),
-);
-
-/** The model predicts only the revision, and that the IDs and the term are not zero. */
 export function header(revision: unknown): Expected {
-  return { ...ANY_HEADER, clusterId: Boolean, memberId: Boolean, raftTerm: Boolean, revision };
+  return { clusterId: Boolean, memberId: Boolean, raftTerm: Boolean, revision };
 }
 
 /** The path of the first field that differs, with both values. */
