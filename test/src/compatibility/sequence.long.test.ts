@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { testSeed } from '../harness/random.ts';
 import { LAST_RELEASE, needs, projectRoot, released } from '../harness/tools.ts';
+import { headerFieldsAddedSince } from './added-fields.ts';
 import { CLIENT_STEPS, TTL_REWRITES } from './client-steps.ts';
 import { COMMAND_STEPS } from './command-steps.ts';
 import { type Mix, type Observation, transcriptOf } from './transcript.ts';
@@ -19,7 +20,7 @@ async function differences(
     before.filter(({ result }) => 'thrown' in Object(result)),
     [],
   );
-  const after = await transcriptOf(candidate, testSeed, mix);
+  const after = await transcriptOf(candidate, testSeed, mix, headerFieldsAddedSince(baseline));
   return before
     .map((expected, at) => ({ expected, actual: after[at] }))
     .filter(({ expected, actual }) => !isDeepStrictEqual(actual, expected));

@@ -3,8 +3,10 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { seededRandom } from '@quorate/base';
 import type * as Client from '@quorate/client';
+import type { FieldInfo } from '@quorate/proto';
 import { runCommand } from '../conformance/run-command.ts';
 import { TestCluster } from '../harness/cluster.ts';
+import { withoutFields } from './added-fields.ts';
 
 /** What a step works with. */
 export interface User {
@@ -41,7 +43,7 @@ function describeError(error: Error): object {
 }
 
 /** Converts to JSON values. IDs differ from run to run, so they are numbered in the order in which they appear. */
-function normalizer(): (value: unknown) => unknown {
+function normalizer(ignored: readonly FieldInfo[]): (value: unknown) => unknown {
   const ids = new Map<bigint, string>();
   const normalize = (value: unknown): unknown => {
     if (typeof value === 'bigint') {
@@ -55,13 +57,21 @@ function normalizer(): (value: unknown) => unknown {
       return { [value.constructor.name]: Buffer.from(value).toString('latin1') };
     if (value instanceof Map) return { Map: normalize([...value]) };
     if (Array.isArray(value)) return value.map(normalize);
-    return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, normalize(field)]));
+    const isHeader = 'clusterId' in value;
+    const fields = Object.entries(value).filter(
+      ([name]) => !(isHeader && ignored.some(({ property }) => property === name)),
+    );
+    return Object.fromEntries(fields.map(([name, field]) => [name, normalize(field)]));
   };
   return normalize;
 }
 
-async function play(user: User, steps: readonly [string, Steps[string]][]): Promise<Observation[]> {
-  const normalize = normalizer();
+async function play(
+  user: User,
+  steps: readonly [string, Steps[string]][],
+  ignored: readonly FieldInfo[],
+): Promise<Observation[]> {
+  const normalize = normalizer(ignored);
   const watcher = user.other.watchPrefix('k/', { previous: true });
   await watcher.ready;
   const changes = watcher[Symbol.asyncIterator]();
@@ -79,8 +89,13 @@ async function play(user: User, steps: readonly [string, Steps[string]][]): Prom
   return observations;
 }
 
-/** Starts a member of the build in this directory, and plays the steps in the order that the seed gives. */
-export async function transcriptOf(build: string, seed: number, mix: Mix): Promise<Observation[]> {
+/** Starts a member of the build in this directory, and plays the steps in the order that the seed gives. `ignored` are header fields. */
+export async function transcriptOf(
+  build: string,
+  seed: number,
+  mix: Mix,
+  ignored: readonly FieldInfo[] = [],
+): Promise<Observation[]> {
   const random = seededRandom(seed);
   const steps = mix
     .flatMap(([group, times]) => Array.from({ length: times }, () => Object.entries(group)).flat())
@@ -107,7 +122,7 @@ export async function transcriptOf(build: string, seed: number, mix: Mix): Promi
         input,
         cwd: member.dataDir,
       });
-      return `exit ${code}\n${stdout}${code === 0 ? '' : stderr.replace(/^\{"level".*\n/gm, '')}`
+      return `exit ${code}\n${withoutFields(stdout, ignored)}${code === 0 ? '' : stderr.replace(/^\{"level".*\n/gm, '')}`
         .replace(/127\.0\.0\.1:\d+/g, 'ADDRESS')
         .replace(/\b[\da-f]{12,20}\b/g, 'ID');
     },
@@ -116,7 +131,7 @@ export async function transcriptOf(build: string, seed: number, mix: Mix): Promi
     member.program = [process.execPath, join(build, 'bin/etcd')];
     cluster.startMember(member, 'new');
     await cluster.healthy();
-    return await play(user, steps);
+    return await play(user, steps, ignored);
   } finally {
     user.etcd.close();
     user.other.close();
