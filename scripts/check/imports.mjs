@@ -70,6 +70,7 @@ const libraries = {
  * A file belongs to the innermost folder that is listed. The outer folders are ordered too, by their first rows.
  */
 const serverLayers = [
+  ['released'],
   ['embed'],
   ['lifecycle'],
   ['lifecycle/bootstrap'],

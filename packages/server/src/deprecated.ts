@@ -6,11 +6,8 @@ import { flagTable } from './config/flag-table.ts';
 import { helpText, usage } from './config/help.ts';
 import { parseListenUrl } from './config/url-settings.ts';
 import { dataPaths, lockDataDir } from './datadir/data-dir.ts';
-import { openReplayState } from './lifecycle/bootstrap/replay-state.ts';
 import { Healer } from './lifecycle/healer.ts';
 import { listenAll } from './lifecycle/instance/listeners.ts';
-import { archivedMember } from './lifecycle/instance/start-archive.ts';
-import { recoverMember } from './lifecycle/recover/recover.ts';
 import { checkQuorumIsLost } from './lifecycle/recover/running-quorum.ts';
 import { chooseSurvivor, needsRecovery, surveyMember } from './lifecycle/recover/survey.ts';
 import { memberTls } from './lifecycle/tls/tls.ts';
@@ -28,14 +25,20 @@ import { EntryBuffer } from './maintenance/archive/upload/entry-buffer.ts';
 import { objectWriter } from './maintenance/archive/upload/object-writer.ts';
 import { Uploader } from './maintenance/archive/upload/uploader.ts';
 import { findPeerUrls, isClusterFull } from './peer/discovery/find-peers.ts';
-import { changeRoster, standingOf } from './peer/requests/healing-service.ts';
+import {
+  archivedMember,
+  changeRoster,
+  openReplayState,
+  recoverMember,
+  standingOf,
+} from './released/support.ts';
 
 /** @deprecated Internal to Quorate. */
 export { flagsPage } from './config/index.ts';
 /** @deprecated Internal to Quorate. */
-export { startChecks } from './maintenance/corruption/checks.ts';
-/** @deprecated Internal to Quorate. */
 export type { AskHash, HashAnswer } from './peer/requests/hash.ts';
+/** @deprecated Internal to Quorate. */
+export { startChecks } from './released/support.ts';
 /** @deprecated Internal to Quorate. */
 export { REMOVED_TEXT, removedFromCluster } from './state/membership/removed.ts';
 
@@ -72,7 +75,7 @@ export declare namespace archiveSupport {
   type MemoryStore = import('./maintenance/archive/stores/memory-store.ts').MemoryStore;
   type EntryBuffer = import('./maintenance/archive/upload/entry-buffer.ts').EntryBuffer;
   type Uploader = import('./maintenance/archive/upload/uploader.ts').Uploader;
-  type ReplayState = import('./lifecycle/bootstrap/replay-state.ts').ReplayState;
+  type ReplayState = import('./released/support.ts').ReplayState;
 }
 
 /** @deprecated Internal to Quorate. */
@@ -114,7 +117,7 @@ export const recoverSupport = {
   surveyMember,
 } as const;
 export declare namespace recoverSupport {
-  type RecoverOptions = import('./lifecycle/recover/recover.ts').RecoverOptions;
+  type RecoverOptions = import('./released/support.ts').RecoverOptions;
   type Recovery = import('./lifecycle/recover/recover.ts').Recovery;
   type Survivor = import('./lifecycle/recover/survey.ts').Survivor;
 }

@@ -4,16 +4,56 @@ export { type Command, loadCommand, type ServerConfig, SettingsError } from './c
 export type { ProxySettings } from './config/proxy-settings.ts';
 export type { ClusterMember } from './contracts/cluster-member.ts';
 export type { LogFields, Logger as MemberLogger } from './contracts/logger.ts';
-export type * from './contracts/member-api.ts';
+export type {
+  AlarmResult,
+  ApplyResult,
+  AuthResult,
+  CompactionResult,
+  DeleteRangeResult,
+  DowngradeInfo,
+  FollowerStats,
+  Forwarder,
+  KeepAliveSink,
+  LeaseGrantResult,
+  LeaseRevokeResult,
+  MemberAddChange,
+  MemberCounters,
+  MemberObserver,
+  MemberPromoteChange,
+  MemberRemoveChange,
+  MemberStatus,
+  MembershipApi,
+  MembershipResult,
+  MemberUpdateChange,
+  Op,
+  OwnedLease,
+  PlainResult,
+  PutResult,
+  RaftOp,
+  RaftOpKind,
+  RangeOutcome,
+  ReadSink,
+  Requester,
+  ResultSink,
+  SelfStats,
+  TimeToLiveSink,
+  TxnResult,
+  V2Result,
+} from './contracts/member-api.ts';
 export type { PeerReport, Rejection } from './contracts/peer-report.ts';
 export type { ClusterInquirer, RemoteCluster, RemoteVersions } from './contracts/remote-cluster.ts';
-export type { PeerReceiver, PeerSoftware, PeerTransport, TransportCluster } from './contracts/transport.ts';
+export type { PeerSoftware, TransportCluster } from './contracts/transport.ts';
 export * from './deprecated.ts';
 export type { Compaction, MemberFlags, MemberTlsOptions, StartOptions } from './embed/member-settings.ts';
-export { type EmbeddedServer, startServer } from './embed/server.ts';
 export { type RunningMember, startMember } from './embed/start-member.ts';
-export { createMember } from './lifecycle/bootstrap/create-member.ts';
 export { createLogger, type Logger, type LogLevel, type LogOptions, silentLogger } from './logging/logger.ts';
-export { Member } from './member/member.ts';
-export type { MemberOptions } from './member/options.ts';
+export { createMember, Member, startServer } from './released/member.ts';
+export type {
+  EmbeddedServer,
+  LeaseApi,
+  MemberApi,
+  MemberOptions,
+  PeerReceiver,
+  PeerTransport,
+} from './released/shapes.ts';
 export { WrongHistoryError } from './state/membership/wrong-history.ts';

@@ -13,6 +13,7 @@ export { parseListenUrl } from './config/url-settings.ts';
 export type { ClusterMember } from './contracts/cluster-member.ts';
 export type { MemberOrigin, RosterChange, Standing } from './contracts/healing.ts';
 export type { LogPosition } from './contracts/peer-report.ts';
+export type { PeerReceiver, PeerTransport } from './contracts/transport.ts';
 export { copyMember } from './datadir/copy-member.ts';
 export { type DataPaths, dataPaths, lockDataDir } from './datadir/data-dir.ts';
 export { contentsOf } from './datadir/evidence/sibling-rules.ts';

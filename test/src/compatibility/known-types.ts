@@ -31,6 +31,12 @@ export function writeKnownTypes(baseline: string, candidate: string, directory: 
       .filter((match) => match[1])
       .map((match) => ({ path, name: match[2] ?? match[3] })),
   );
+  // A class that is exported under its released type is a constant there, with an interface of the same name.
+  const releasedHomes = [...declarationsOf(candidate)]
+    .filter(([path]) => path.includes('/released/'))
+    .flatMap(([path, text]) =>
+      [...text.matchAll(/^export declare const (\w+)/gm)].map(([, name]) => ({ path, name })),
+    );
   for (const [path, text] of declarationsOf(baseline)) {
     const link = (
       head: string,
@@ -41,6 +47,7 @@ export function writeKnownTypes(baseline: string, candidate: string, directory: 
       const name = className ?? symbol;
       const namesakes = homes.filter((home) => home.name === name);
       const home =
+        releasedHomes.find((one) => one.name === name) ??
         namesakes.find((one) => one.path === path) ??
         namesakes.find((one) => one.path.split('/')[0] === path.split('/')[0]) ??
         namesakes[0];

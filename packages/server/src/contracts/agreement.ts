@@ -20,9 +20,9 @@ export interface Agreement {
   /** Whether what responds at this member's peer URLs has another history. */
   isForeign(id: bigint): boolean;
   /** How far the log is known to be committed. */
-  committed?(): LogPosition;
+  committed(): LogPosition;
   /** The recoveries that led to this history. */
-  recoveryPoints?(): readonly RecoveryPoint[];
+  recoveryPoints(): readonly RecoveryPoint[];
   digests(): DigestStatus;
   /** Called after each comparison that found a difference. Returns the function that stops it. */
   onDigestMismatch(listener: () => void): () => void;
@@ -37,19 +37,7 @@ export interface GoComparisons {
   /** The highest revision at which one agreed. */
   revision: number;
   /** How many revisions up to that one were written after this member had caught up. The others may be a mere copy. */
-  newRevisions?: number;
+  newRevisions: number;
   /** When the first one ended, in Unix milliseconds, or 0. */
   sinceMs: number;
-}
-
-/** Optional, because stand-ins for a member need not have it. */
-export interface HasAgreement {
-  readonly agreement?: Agreement;
-  /** Whether a peer last announced itself as Go etcd. */
-  runsGo?(id: bigint): boolean;
-  /** For each Go member that has been compared, whether its keys differ from this member's. */
-  readonly goDifferences?: Map<bigint, boolean>;
-  readonly goComparisons?: GoComparisons;
-  /** Whether this is a learner of a Go cluster, which changes nothing by itself. */
-  isPassive?(): boolean;
 }

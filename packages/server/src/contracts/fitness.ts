@@ -35,25 +35,19 @@ export interface Fitness {
   /** The file system of the data directory, as last measured. */
   readonly space: DiskSpace | undefined;
   /** While the disk is full, the bytes to free in the data directory, and then in a separate WAL directory. */
-  readonly missingBytes?: readonly number[];
+  readonly missingBytes: readonly number[];
   /** Its files were deleted or replaced. `SickReason` is a released type and cannot grow, so the reason is then `disk-stalled`. */
-  readonly hasLostFiles?: boolean;
+  readonly hasLostFiles: boolean;
   /** The member is silent or behind, so it proposes nothing for now. */
-  readonly holdsProposals?: boolean;
+  readonly holdsProposals: boolean;
   /** The revision up to which the other members may have compacted by now. Infinite if there is no telling. */
-  readonly compactionBound?: number;
+  readonly compactionBound: number;
   /** Called after `sickness` or `isOutOfTouch` has changed. Returns the function that stops it. */
   onChange(listener: () => void): () => void;
 }
 
-/** Optional, because stand-ins for a member need not have it. */
-export interface HasFitness {
-  readonly fitness?: Fitness | undefined;
-}
-
 /** The sickness for which probes report the member as not ready. With a full disk it stays in service unless others have room. */
-export function unreadiness({ fitness }: HasFitness): Sickness | undefined {
-  const sickness = fitness?.sickness;
+export function unreadiness({ sickness }: Fitness): Sickness | undefined {
   return sickness?.reason === 'disk-full' && sickness.othersServe === 'no' ? undefined : sickness;
 }
 

@@ -1,9 +1,13 @@
-// The seam between the member (log, state machine) and everything that serves it (api/v3, api/v2, ops, embed).
-// Typed requests go in, results come out through sinks; nothing is shared but the read side of the stores.
+// The interface through which the APIs, the peer handlers and background work use a member. Programs get the narrower one in
+// released/shapes.ts.
 //
-// Life of a write: `propose(op, sink)` queues; one flush per event-loop turn proposes the whole queue, writes and
-// syncs the log, applies what was committed and calls the sinks, all in one go. A sink is called exactly once, never
-// from inside `propose` (a refusal is reported in the flush as well, so that callers need no re-entrancy care).
+// A request carries a sink, which is the callback object for its result. A write takes several turns of the event loop:
+//   1. It waits in the backlog, which keeps the order of each connection, until the admission checks pass or refuse it.
+//   2. The writes that are admitted in one turn are proposed as a batch. A follower forwards them to the leader.
+//   3. Another thread writes and syncs the WAL, while the leader replicates the entries.
+//   4. Once the entry is committed, and durable on this member, it is applied and the sink receives the result.
+// A sink receives one result or error, unless it is canceled or shed first. That never happens inside `propose`, even for a
+// refusal. See "The path of a put" in the package's DESIGN.md.
 
 import type { EtcdError } from '@quorate/base';
 import type {
@@ -37,10 +41,12 @@ import type {
 } from '@quorate/proto';
 import type { Backend, MvccStore } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
+import type { Agreement, GoComparisons } from './agreement.ts';
 import type { ClusterMember } from './cluster-member.ts';
-import type { Sickness } from './fitness.ts';
+import type { Fitness, Sickness } from './fitness.ts';
 import type { InternalErrors } from './internal-errors.ts';
-import type { HasPrefixQuotas } from './prefix-quota.ts';
+import type { PrefixQuotaReport } from './prefix-quota.ts';
+import type { Waits } from './upkeep.ts';
 import type { V2Applied } from './v2-applied.ts';
 
 // ---------------------------------------------------------------------------------------------------- writes
@@ -283,14 +289,14 @@ export interface LeaseApi {
    */
   keepAlive(id: bigint, sink: KeepAliveSink, cameMs?: number, forwarder?: Forwarder): void;
   /** Whether renewals go to a distant leader in batches, so that many should run at once. */
-  batchesOverLongLink?(): boolean;
+  batchesOverLongLink(): boolean;
   /** Remaining time, on the leader (forwarded by followers); `withKeys` adds the attached keys. */
   timeToLive(id: bigint, withKeys: boolean, sink: TimeToLiveSink, forwarder?: Forwarder): void;
   /** Ids of all leases, soonest expiry first. */
   leases(): readonly bigint[];
   /** The same in batches, between which the event loop may turn. */
-  leasesInSteps?(): Iterable<readonly bigint[]>;
-  count?(): number;
+  leasesInSteps(): Iterable<readonly bigint[]>;
+  count(): number;
   /** Notes who was granted a lease. Only this member knows it, until it restarts. */
   setOwner(id: bigint, owner: string): void;
   /** All leases. The iteration may take several turns. */
@@ -397,7 +403,7 @@ export interface FollowerStats {
 // --------------------------------------------------------------------------------------------------- the api
 
 /** Everything a server needs of its member. All methods are called on the member's thread and never throw unless said. */
-export interface MemberApi extends HasPrefixQuotas {
+export interface MemberApi {
   readonly name: string;
   readonly memberId: bigint;
   readonly clusterId: bigint;
@@ -412,9 +418,11 @@ export interface MemberApi extends HasPrefixQuotas {
   leaderId(): bigint;
   isLeader(): boolean;
   isLearner(): boolean;
+  /** Whether this is a learner of a Go cluster, which changes nothing by itself. */
+  isPassive(): boolean;
   isStopping(): boolean;
 
-  /** Queues a write for this turn's flush. Writes with the same `connection` keep their order. */
+  /** Adds a write to the backlog. Writes with the same `connection` keep their order. */
   propose(op: RaftOp, sink: ResultSink, connection?: unknown): void;
   /** A linearizable read point, shared by all reads of the turn (ReadIndex). */
   readBarrier(sink: ReadSink): void;
@@ -443,6 +451,17 @@ export interface MemberApi extends HasPrefixQuotas {
   /** This member's data has been found to differ from the others': reads of it are refused until that is settled. */
   isQuarantined(): boolean;
 
+  readonly agreement: Agreement;
+  /** Whether a peer last announced itself as Go etcd. */
+  runsGo(id: bigint): boolean;
+  /** For each Go member that has been compared, whether its keys differ from this member's. */
+  readonly goDifferences: Map<bigint, boolean>;
+  readonly goComparisons: GoComparisons;
+
+  readonly fitness: Fitness;
+  readonly waits: Waits;
+  /** Undefined unless `--prefix-quota` is set. */
+  readonly prefixQuotas: PrefixQuotaReport | undefined;
   status(): MemberStatus;
   readonly counters: MemberCounters;
   readonly internalErrors: InternalErrors;
@@ -452,6 +471,8 @@ export interface MemberApi extends HasPrefixQuotas {
 
   /** Gives unused space back to the file system without blocking. @throws EtcdError */
   defragment(): Promise<void>;
+  /** Whether a compaction may have left partly empty pages that a defragmentation would merge now. */
+  readonly mayMergePages: boolean;
   /** CRC-32C over the whole backend, bookkeeping excepted, as Maintenance.Hash has it; made off the loop. */
   hash(): Promise<number>;
   /** Hands leadership over and waits until it has happened. @throws EtcdError notLeader, badLeaderTransferee, timeout */

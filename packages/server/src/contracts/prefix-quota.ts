@@ -18,14 +18,10 @@ export interface Amount {
   readonly bytes: number;
 }
 
-export interface HasPrefixQuotas {
-  readonly prefixQuotas?:
-    | {
-        readonly isEnforced: boolean;
-        /** In the order of the setting. */
-        states(): PrefixQuotaState[];
-      }
-    | undefined;
+export interface PrefixQuotaReport {
+  readonly isEnforced: boolean;
+  /** In the order of the setting. */
+  states(): PrefixQuotaState[];
 }
 
 /** It omits the usage, because the writer may have no permission for the other keys of the prefix. */

@@ -24,7 +24,7 @@ export interface PeerTransport {
   /** Sends raft messages; those to unknown peers are dropped. */
   send(messages: readonly Message[], when: SendTime): void;
   /** Whether a proposal is on its way to this peer outside the stream, where a later one could overtake it. */
-  isPostingProposal?(id: bigint): boolean;
+  isPostingProposal(id: bigint): boolean;
   addPeer(id: bigint, peerURLs: readonly string[]): void;
   /** Also told of the member itself: from then on it only waits to hear it from one of the others. */
   removePeer(id: bigint): void;
@@ -32,7 +32,7 @@ export interface PeerTransport {
   /** Monotonic time since which the peer is connected; undefined while it is not. */
   activeSinceMs(id: bigint): number | undefined;
   /** Monotonic time at which a stream from the peer last ended, even if it was reopened at once. */
-  streamEndedMs?(id: bigint): number | undefined;
+  streamEndedMs(id: bigint): number | undefined;
   /** The version that a peer last said it runs (`3.4.23`); undefined while unknown. */
   versionOf(id: bigint): string | undefined;
   /** What a peer last said it runs, also if it cannot be reached now; undefined before it has said anything. */
@@ -43,7 +43,7 @@ export interface PeerTransport {
    */
   renewLease(leader: bigint, leaseId: bigint, term?: number): Promise<number>;
   /** Whether this leader is far away, and takes renewals in batches. */
-  batchesOverLongLink?(leader: bigint): boolean;
+  batchesOverLongLink(leader: bigint): boolean;
   /**
    * Asks the leader for a lease's time to live; undefined when there is no such lease. Rejects with an EtcdError when the
    * answer is too large, and another when the leader cannot be reached. `keyFields` is `keys` still encoded, and far cheaper.
@@ -58,8 +58,13 @@ export interface PeerTransport {
   >;
   /** Asks the leader to promote a learner. Rejects with the leader's EtcdError, or another when it cannot be reached. */
   promoteMember(leader: bigint, id: bigint, token?: string): Promise<void>;
-  /** Asks whatever runs at a peer's URLs for its report. `done` is called in a later turn, with undefined if there is none. */
-  askReport?(id: bigint, timeoutMs: number, done: (report: PeerReport | undefined) => void): void;
+  /**
+   * Asks whatever runs at a peer's URLs for its report. `done` is called in a later turn, with undefined if there is none.
+   * It is undefined if a program's own transport carries no reports. The member then does not wait for any.
+   */
+  readonly askReport:
+    | ((id: bigint, timeoutMs: number, done: (report: PeerReport | undefined) => void) => void)
+    | undefined;
   stop(): Promise<void>;
 }
 

@@ -14,10 +14,3 @@ export interface Waits {
   note(action: AutomaticAction, reason: string | undefined): void;
   lasting(): LastingWait[];
 }
-
-/** Optional, because stand-ins for a member need not have it. */
-export interface HasUpkeep {
-  readonly waits?: Waits;
-  /** Whether a compaction may have left partly empty pages that a defragmentation would merge now. */
-  readonly mayMergePages?: boolean;
-}

@@ -21,12 +21,7 @@ export interface EmbeddedServer {
   stop(): Promise<void>;
 }
 
-/**
- * Starts a server and resolves once it serves clients.
- * @param onFatal told when it cannot go on; nothing is acknowledged afterwards
- * @param signal gives up a start that waits for a quorum: rejects with its reason when everything is closed
- * @throws FatalError when it cannot start (data of another cluster, corrupt log, port taken, bad certificate)
- */
+/** Resolves once the server serves clients. released/member.ts exports it, and documents the parameters. */
 export async function startServer(
   config: ServerConfig,
   logger: Logger,

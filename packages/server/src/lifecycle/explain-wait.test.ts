@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterMember } from '@quorate/storage';
+import { agreementOf } from '../contracts/testing/stand-ins.ts';
 import { describeWait, explainWait } from './explain-wait.ts';
 import { EXPLAIN_INTERVAL_MS, QUIET_WAIT_MS, REMINDER_INTERVAL_MS } from './limits.ts';
 import { memberOf, testProcess } from './testing/fixtures.ts';
@@ -24,7 +25,12 @@ test('a waiting member names whom it waits for, and logs that only when it lasts
   const own = testProcess(t);
   const [stored, remotes, connected]: [ClusterMember[], ClusterMember[], bigint[]] = [[], [], []];
   let leaderId = 0n;
-  const waiter = { memberId: 1n, leaderId: () => leaderId, membership: { members: () => stored } };
+  const waiter = {
+    memberId: 1n,
+    leaderId: () => leaderId,
+    membership: { members: () => stored },
+    agreement: agreementOf(),
+  };
   const end = explainWait(own, waiter as never, { remotes, isConnected: (id) => connected.includes(id) });
   const expectReason = async (reason: string): Promise<void> => {
     await own.pass(EXPLAIN_INTERVAL_MS);

@@ -1,13 +1,12 @@
 // Says for whom and for what a member waits between its start and serving. Its client ports are closed then, so the lifecycle's reason
 // and the log are all that an operator has.
 import { hex64, type Timer } from '@quorate/base';
-import type { HasAgreement } from '../contracts/agreement.ts';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import { EXPLAIN_INTERVAL_MS, QUIET_WAIT_MS, REMINDER_INTERVAL_MS } from './limits.ts';
 import type { HealParts } from './parts.ts';
 
-type Waiter = Pick<MemberApi, 'memberId' | 'membership' | 'leaderId'> & HasAgreement;
+type Waiter = Pick<MemberApi, 'memberId' | 'membership' | 'leaderId' | 'agreement'>;
 
 export interface PeerLinks {
   /** The members that a joining member was told of, before its log names any. */
@@ -30,7 +29,7 @@ export function describeWait(member: Waiter, { remotes, isConnected }: PeerLinks
   if (members.length === 0) return 'waiting for a leader to connect to this member';
   const voters = members.filter(({ isLearner }) => !isLearner);
   const absent = voters.flatMap((voter) => {
-    if (member.agreement?.isForeign(voter.id)) return [`${nameOf(voter)} has another history`];
+    if (member.agreement.isForeign(voter.id)) return [`${nameOf(voter)} has another history`];
     return voter.id === member.memberId || isConnected(voter.id) ? [] : [`${nameOf(voter)} is not connected`];
   });
   const quorum = (voters.length >> 1) + 1;
@@ -38,9 +37,9 @@ export function describeWait(member: Waiter, { remotes, isConnected }: PeerLinks
     voters.length - absent.length < quorum
       ? `a quorum of ${quorum} of the ${voters.length} voters`
       : 'the election of a leader';
-  const foreign = voters.filter(({ id }) => member.agreement?.isForeign(id)).length;
+  const foreign = voters.filter(({ id }) => member.agreement.isForeign(id)).length;
   // A history that has an ID has had a quorum, so this member is not the one that was just restored.
-  const isOutvoted = foreign >= quorum && member.agreement?.history()?.id === undefined;
+  const isOutvoted = foreign >= quorum && member.agreement.history()?.id === undefined;
   return [`waiting for ${what}`, ...absent].join('; ') + (isOutvoted ? OUTVOTED_ADVICE : '');
 }
 

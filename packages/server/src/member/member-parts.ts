@@ -82,7 +82,7 @@ export interface MemberContext extends MemberParts {
   readonly room: DiskRoom;
   readonly files: {
     readonly isLost: boolean;
-    readonly holdsWrites?: boolean;
-    readonly shouldHandOver?: boolean;
+    readonly holdsWrites: boolean;
+    readonly shouldHandOver: boolean;
   };
 }

@@ -21,7 +21,7 @@ import type {
   SelfStats,
   TxnResult,
 } from '../contracts/member-api.ts';
-import type { HasPrefixQuotas } from '../contracts/prefix-quota.ts';
+import type { PrefixQuotaReport } from '../contracts/prefix-quota.ts';
 import type { PeerReceiver } from '../contracts/transport.ts';
 import type { Waits } from '../contracts/upkeep.ts';
 import type { WriteProgress } from '../contracts/write-progress.ts';
@@ -62,6 +62,7 @@ export class Member implements MemberApi {
     differed: 0,
     inconclusive: 0,
     revision: 0,
+    newRevisions: 0,
     sinceMs: 0,
   };
   readonly fitness: Fitness;
@@ -69,7 +70,7 @@ export class Member implements MemberApi {
   /** Where the APIs submit their clients' writes. */
   readonly writes: Writes;
   readonly writeProgress: WriteProgress;
-  readonly prefixQuotas?: HasPrefixQuotas['prefixQuotas'];
+  readonly prefixQuotas: PrefixQuotaReport | undefined;
   /** Running or about to begin. The automatic ones of peers wait for them. */
   defragmentations = 0;
 

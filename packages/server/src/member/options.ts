@@ -35,10 +35,6 @@ interface RenamedOptions {
   readonly slowApplyMs?: number;
 }
 
-/**
- * The options of `createMember`. Settings have the same names as in `ServerConfig` and their flag's default, except that
- * `snapshotCount` defaults to 10 000. Times are in milliseconds.
- */
 export interface MemberOptions extends Partial<MemberFields>, RenamedOptions {
   /** Created (0700) if missing; holds `member/wal`, `member/snap` and the key-value store. */
   readonly dataDir: string;

@@ -91,7 +91,7 @@ export class Shutdown {
   async #stop(): Promise<void> {
     const { lifecycle, succession, elections, requests, snapshots, clock } = this.#options;
     // The WAL holds whatever cannot be committed.
-    this.#options.backend.setWaitsForSpace?.(false);
+    this.#options.backend.setWaitsForSpace(false);
     if (lifecycle.isRunning) {
       // Without a transferee, requests are rejected from this turn on.
       const transferee = succession.successor();

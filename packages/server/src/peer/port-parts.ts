@@ -1,6 +1,5 @@
 // What the handlers of the peer port need from a started member.
 import type { Clock } from '@quorate/base';
-import type { HasAgreement } from '../contracts/agreement.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
 import type { HealingService } from './requests/healing-service.ts';
@@ -9,7 +8,7 @@ import type { SnapshotReceiver } from './snapshot-transfer/receiver.ts';
 import type { EtcdTransport } from './transport.ts';
 
 export interface PeerPortParts {
-  readonly member: MemberApi & HasAgreement;
+  readonly member: MemberApi;
   readonly transport: EtcdTransport;
   /** If undefined, incoming snapshots are rejected. */
   readonly snapshots: SnapshotReceiver | undefined;

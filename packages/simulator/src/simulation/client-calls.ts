@@ -2,8 +2,7 @@
 
 import { coverageMark, EtcdError, errors } from '@quorate/base';
 import { type MethodInfo, services } from '@quorate/proto';
-import type { Member } from '@quorate/server';
-import { tryElsewhere } from '@quorate/server/internal';
+import { type Member, tryElsewhere } from '@quorate/server/internal';
 import { toPlain } from '../drawn/messages.ts';
 import type { Call } from '../model/model.ts';
 import type { LeaseCheck } from './checkers/raft/reads.ts';

@@ -2,21 +2,16 @@
 // power goes (what was not synced is lost or torn) or the process ends (what it wrote is in the page cache).
 
 import { assert, type Clock, coverageMark, type FatalError } from '@quorate/base';
-import type {
-  ClusterInquirer,
-  Member,
-  MemberLogger,
-  MemberOptions,
-  PeerReceiver,
-  ServerConfig,
-  TransportCluster,
-} from '@quorate/server';
+import type { ClusterInquirer, MemberLogger, ServerConfig, TransportCluster } from '@quorate/server';
 import {
   createMetrics,
   createShared,
   type InstanceEvents,
   LifecycleState,
+  type Member,
   type MemoryStore,
+  type PeerReceiver,
+  type PeerTransport,
   RunningInstance,
   withFlagDefaults,
 } from '@quorate/server/internal';
@@ -57,11 +52,7 @@ export interface NodeWorld extends InquirerWorld {
   readonly initialCluster: string;
   readonly archive: { openStore(clock: SimClock): MemoryStore } | undefined;
   inquirer(node: SimNode): ClusterInquirer;
-  createTransport(
-    node: SimNode,
-    receiver: PeerReceiver,
-    cluster: TransportCluster,
-  ): ReturnType<NonNullable<MemberOptions['createTransport']>>;
+  createTransport(node: SimNode, receiver: PeerReceiver, cluster: TransportCluster): PeerTransport;
   trace(who: string, text: string): void;
   /** Entries were applied. */
   applied(node: SimNode): void;
@@ -504,8 +495,7 @@ const SLICED_WRITE_MS = 20;
 
 /** Work takes no virtual time by itself, so a sliced write would never be interrupted. */
 function slowDownSlicedWrites({ kv }: Member, clock: SimClock): void {
-  const begin = kv.beginSlicedWrite?.bind(kv);
-  assert(begin !== undefined, 'the store has sliced writes');
+  const begin = kv.beginSlicedWrite.bind(kv);
   kv.beginSlicedWrite = () => {
     clock.consume(SLICED_WRITE_MS);
     return begin();

@@ -3,8 +3,8 @@
 import { type Clock, coverageMark, errors } from '@quorate/base';
 import { RaftMessage } from '@quorate/proto';
 import { type Message, MessageType, payloadBytes, type Snapshot } from '@quorate/raft';
-import type { PeerReceiver, PeerReport, PeerSoftware, PeerTransport } from '@quorate/server';
-import { removedFromCluster } from '@quorate/server/internal';
+import type { PeerReport, PeerSoftware } from '@quorate/server';
+import { type PeerReceiver, type PeerTransport, removedFromCluster } from '@quorate/server/internal';
 import { type BucketName, bucketNames, compareHistories, MemoryBackend } from '@quorate/storage';
 import type { ReadChecker } from './checkers/raft/reads.ts';
 import type { Scheduler } from './scheduler.ts';
@@ -201,6 +201,11 @@ export class SimTransport implements PeerTransport {
   #isFromEarlierCluster(receiver: PeerReceiver, sender: PeerReport): boolean {
     return this.#isDead && compareHistories(receiver.report().history, sender.history) === 'unrelated';
   }
+
+  // The simulated network has no streams, and forwards each renewal by itself.
+  readonly isPostingProposal = (): boolean => false;
+  readonly streamEndedMs = (): undefined => undefined;
+  readonly batchesOverLongLink = (): boolean => false;
 
   askReport(id: bigint, timeoutMs: number, done: (report: PeerReport | undefined) => void): void {
     const { network } = this.#world;

@@ -1,6 +1,7 @@
 // The backend in memory, for tests and simulations: what was committed survives `crash`, the rest does not.
 import {
   type Allocator,
+  AssertionError,
   assert,
   type Clock,
   copyBytes,
@@ -13,6 +14,7 @@ import { CommitScheduler } from './commit-scheduler.ts';
 import { includeInHashAll, RevisionHasher } from './hash.ts';
 import { type IndexPortion, IndexPortionWriter } from './index-portion.ts';
 import { defaultCommitIntervalMs, defaultCommitRecords, indexPortionRecords } from './limits.ts';
+import type { PendingRevisions } from './pending-revisions.ts';
 import {
   isTombstoneKey,
   mainOf,
@@ -65,6 +67,10 @@ function copyBuckets(from: Buckets): Buckets {
 
 export class MemoryBackend implements Backend {
   readonly oldestBorrowedRevision: number = Number.POSITIVE_INFINITY;
+  readonly pageCache: Backend['pageCache'] = undefined;
+  readonly damage: Backend['damage'] = undefined;
+  readonly isOutOfSpace: boolean = false;
+  readonly strandedBytes = undefined;
   private readonly records = new Scratch();
   readonly counters = { commits: 0, recordsCommitted: 0, lastCommitDurationMs: 0 } satisfies BackendCounters;
   private readonly clock: Clock;
@@ -153,6 +159,10 @@ export class MemoryBackend implements Backend {
     this.records.keep();
   }
 
+  appendRevisions(revisions: PendingRevisions): void {
+    revisions.appendTo({ appendRevision: this.appendRevision.bind(this) });
+  }
+
   deleteRevision(main: number, sub: number, tombstone: boolean): void {
     this.write('key', revisionKeyText(main, sub, tombstone), undefined);
   }
@@ -161,6 +171,12 @@ export class MemoryBackend implements Backend {
     const record = this.live.key.get(revisionKeyText(main, sub, tombstone));
     // The copy gives the result the same lifetime as with LMDB, so that simulations find stale views.
     return record === undefined || memory === undefined ? record : copyBytes(record, memory);
+  }
+
+  getPuts(revisions: readonly number[], memory?: Allocator): (Uint8Array | undefined)[] {
+    return Array.from({ length: revisions.length / 2 }, (_, at) =>
+      this.getRevision(revisions[2 * at] as number, revisions[2 * at + 1] as number, false, memory),
+    );
   }
 
   readRevisions(
@@ -214,6 +230,27 @@ export class MemoryBackend implements Backend {
 
   get pendingBytes(): number {
     return this.writtenBytes + this.inFlightBytes;
+  }
+
+  /** Without a disk, only a bug can lose a record. */
+  reportDamage(detail: string): never {
+    throw new AssertionError(detail);
+  }
+
+  removalAllowance(): number {
+    return Number.POSITIVE_INFINITY;
+  }
+
+  prepareRemovals(done: () => void): void {
+    done();
+  }
+
+  setWaitsForSpace(): void {}
+
+  expediteHashes(): void {}
+
+  async slackBytes(): Promise<number> {
+    return 0;
   }
 
   size(): BackendSize {

@@ -124,7 +124,7 @@ export class PendingRevisions {
   }
 
   /** Appends all records to a backend, without copying them. */
-  appendTo(backend: Pick<Backend, 'appendRevision' | 'appendRevisions'>): void {
+  appendTo(backend: Pick<Backend, 'appendRevision'> & Partial<Pick<Backend, 'appendRevisions'>>): void {
     if (backend.appendRevisions !== undefined) {
       backend.appendRevisions(this);
       return;

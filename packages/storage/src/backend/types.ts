@@ -140,15 +140,15 @@ export interface Backend {
     end: number,
   ): void;
   /** Like `appendRevision` for each, without work per record. They begin a new main revision, and are moved out of `revisions`. */
-  appendRevisions?(revisions: PendingRevisions): void;
-  /** The backend no longer refers to the bytes that were appended for revisions below this one. Absent: it always does. */
-  readonly oldestBorrowedRevision?: number;
+  appendRevisions(revisions: PendingRevisions): void;
+  /** The backend no longer refers to the bytes that were appended for revisions below this one. */
+  readonly oldestBorrowedRevision: number;
   /** Removes a revision (compaction). */
   deleteRevision(main: number, sub: number, tombstone: boolean): void;
   /** The encoded KeyValue of a revision, or undefined. It is the caller's to keep, unless it is in `memory`. */
   getRevision(main: number, sub: number, tombstone: boolean, memory?: Allocator): Uint8Array | undefined;
   /** Like `getRevision` for each pair (main, sub) of `revisions`, none a tombstone. Verifying them together is cheaper. */
-  getPuts?(revisions: readonly number[], memory?: Allocator): (Uint8Array | undefined)[];
+  getPuts(revisions: readonly number[], memory?: Allocator): (Uint8Array | undefined)[];
   /**
    * Revisions from (main, sub) on, ascending, below `endMain`, until `maxRecords` or about `maxBytes` of values are
    * gathered (at least one if there is one).
@@ -173,22 +173,22 @@ export interface Backend {
   /** Keys and values written and not yet known to be committed: they are held in memory. Who writes much waits while these are many. */
   readonly pendingBytes: number;
 
-  /** Absent: reads never wait for a disk. */
-  readonly pageCache?: PageCache | undefined;
+  /** Undefined if reads never wait for a disk. */
+  readonly pageCache: PageCache | undefined;
 
   /** The first damage that a read found. Reads of a damaged record throw StoreDamageError. */
-  readonly damage?: StoreDamageError | undefined;
-  /** Records damage that was found outside the backend. @returns the error to throw */
-  reportDamage?(detail: string): StoreDamageError;
+  readonly damage: StoreDamageError | undefined;
+  /** Records damage that was found outside the backend. @returns the error to throw, unless it throws one itself */
+  reportDamage(detail: string): StoreDamageError;
 
-  /** How many revisions may be removed now. A removal needs disk space until it is committed. Absent: any number. */
-  removalAllowance?(): number;
-  /** Measures the disk in the background for `removalAllowance`. `done` runs in a later turn. */
-  prepareRemovals?(done: () => void): void;
+  /** How many revisions may be removed now. A removal needs disk space until it is committed. */
+  removalAllowance(): number;
+  /** Measures the disk in the background for `removalAllowance`. Without a disk, `done` runs at once. */
+  prepareRemovals(done: () => void): void;
   /** Whether a commit that finds the disk full waits for space, with all later ones, instead of failing. Default false. */
-  setWaitsForSpace?(waits: boolean): void;
+  setWaitsForSpace(waits: boolean): void;
   /** A commit is waiting for disk space. */
-  readonly isOutOfSpace?: boolean;
+  readonly isOutOfSpace: boolean;
 
   size(): BackendSize;
   readonly counters: BackendCounters;
@@ -203,15 +203,15 @@ export interface Backend {
    */
   defragment(options?: { readonly mergesPages?: boolean }): Promise<void>;
   /** How much of `bytesInUse` merging the pages would save. It reads the whole store, off the event loop. */
-  slackBytes?(): Promise<number>;
-  /** By how much the file has outgrown its data, because free pages could not be reused. A defragmentation returns them. */
-  readonly strandedBytes?: number;
+  slackBytes(): Promise<number>;
+  /** By how much the file has outgrown its data, because free pages could not be reused. Undefined without a file. */
+  readonly strandedBytes: number | undefined;
   /** Gives back memory that reading a large part of the data took (the memory map's pages). */
   releaseMemory(): Promise<void>;
   /** CRC-32C over "key" and every revision asked for, on the cut made by this call; made off the loop. */
   hashRevisions(query: HashRevisionsQuery): Promise<number>;
   /** The hashes that are running in the background continue at full speed. */
-  expediteHashes?(): void;
+  expediteHashes(): void;
   /** CRC-32C over all buckets but meta's consistent_index, term and storageVersion, on the cut made by this call. */
   hashAll(): Promise<number>;
   /** Commits, then gives a view of everything written so far. */

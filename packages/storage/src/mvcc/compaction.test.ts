@@ -85,7 +85,7 @@ test('only the first batch goes while the hash pins pages, and a waiting request
     return [store.counters.compactedRevisions, store.preparesCompaction, expediteHashes.mock.callCount() > 0];
   };
   for (let n = 0; n < 4; n++) put('abcde');
-  store.expediteCompaction?.();
+  store.expediteCompaction();
   const finished = [store.compact(3), store.compact(4)];
   assert.deepEqual(await progress(), [2, true, false]);
   hashes[0]?.resolve(1);
@@ -94,7 +94,7 @@ test('only the first batch goes while the hash pins pages, and a waiting request
     [5 + 2, true, false],
     'a later hash does not delay the first compaction',
   );
-  store.expediteCompaction?.();
+  store.expediteCompaction();
   assert.deepEqual(await progress(), [5 + 2, true, true]);
   hashes[1]?.reject(new Error('damaged'));
   assert.deepEqual(await progress(), [10, false, false]);
@@ -121,7 +121,7 @@ test('a request waits for the hash of a small compaction only if that has freed 
         write.end();
       }
       void store.compact(store.revision).then(() => finished++);
-      if (isPhysical) store.expediteCompaction?.();
+      if (isPhysical) store.expediteCompaction();
       await clock.advance(10 * SLEEP_MS);
     }
     assert.equal(finished, compactions - Number(waits), `${[isPhysical, valueBytes, compactions]}`);

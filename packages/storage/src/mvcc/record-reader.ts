@@ -1,7 +1,7 @@
 // Reads the encoded record of a slot or revision, from the cache or else from the backend. Results are the caller's to
 // keep, unless it passes `memory` for them.
 
-import { type Allocator, AssertionError, copyBytes } from '@quorate/base';
+import { type Allocator, copyBytes } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import type { PendingRevisions } from '../backend/pending-revisions.ts';
 import type { KeyIndex } from './key-index.ts';
@@ -53,7 +53,7 @@ export class RecordReader {
   /** Like `stored` for each pair (main, sub) of `revisions`. */
   storedAll(revisions: readonly number[], memory?: Allocator): Uint8Array[] {
     if (this.isClosed) throw new MvccError(MvccErrorKind.closed);
-    const records = this.backend.getPuts?.(revisions, memory) ?? [];
+    const records = this.backend.getPuts(revisions, memory);
     for (let at = 0; at < revisions.length / 2; at++) {
       records[at] ??= this.stored(revisions[2 * at] as number, revisions[2 * at + 1] as number, memory);
     }
@@ -70,6 +70,6 @@ export class RecordReader {
     const record = this.backend.getRevision(main, sub, false, memory);
     if (record !== undefined) return record;
     const detail = `revision ${main}/${sub} is in the index but not in the backend`;
-    throw this.backend.reportDamage?.(detail) ?? new AssertionError(detail);
+    throw this.backend.reportDamage(detail);
   }
 }

@@ -30,7 +30,7 @@ async function filledStore() {
 
 /** Puts a key and deletes half of the others. */
 function begin(store: MvccStore): SlicedWriteTxn {
-  const write = store.beginSlicedWrite?.() as SlicedWriteTxn;
+  const write = store.beginSlicedWrite() as SlicedWriteTxn;
   write.put(bytes('a'), bytes('new'), 0n, false);
   write.deleteFirst(prefix, fromKey, KEYS / 2, { wantPrev: false });
   return write;

@@ -89,7 +89,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
     this.builder = options.index ?? new IndexBuilder(options.random);
     this.index = this.builder.index;
     const arena = new RecordArena(this.index.slots, options.recordCacheBytes ?? defaultRecordCacheBytes, () =>
-      Math.min(backend.oldestBorrowedRevision ?? 0, this.hub.oldestBorrowedRevision),
+      Math.min(backend.oldestBorrowedRevision, this.hub.oldestBorrowedRevision),
     );
     this.records = new RecordReader(backend, this.index, arena);
     this.ranges = new RangeReader(this.index, this.records);

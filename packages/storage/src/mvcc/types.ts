@@ -136,11 +136,11 @@ export interface RangeScan {
    */
   countSome(maxKeys: number): boolean;
   /** Keeps the revision readable until `close`, even after the last key, and makes a compaction wait much longer. */
-  hold?(): void;
+  hold(): void;
   /** From now on, `next` may return early, even with nothing, after it has passed a fetch to `onCold`. */
-  pauseWhenCold?(onCold: OnCold): void;
+  pauseWhenCold(onCold: OnCold): void;
   /** Before `lookUp`. @returns whether it has passed a fetch to `onCold` */
-  pausesFor?(key: Uint8Array): boolean;
+  pausesFor(key: Uint8Array): boolean;
   /** The whole key-value of a key that the scan has returned. Works after the end too. @throws MvccError compacted */
   lookUp(key: Uint8Array): Uint8Array;
   /**
@@ -149,7 +149,7 @@ export interface RangeScan {
    */
   next(maxKeys: number, maxBytes: number): Uint8Array[];
   /** Like `next`, but the bytes are valid only until this is called again, on any scan. */
-  borrowNext?(maxKeys: number, maxBytes: number): Uint8Array[];
+  borrowNext(maxKeys: number, maxBytes: number): Uint8Array[];
   close(): void;
 }
 
@@ -379,8 +379,8 @@ export interface MvccOptions {
 
 /** The multi-version key-value store. Single-threaded: a write txn ends in the turn that began it, unless it is sliced. */
 export interface MvccStore {
-  /** Absent: reads never wait for a disk. */
-  readonly prefetcher?: Prefetcher | undefined;
+  /** Undefined if reads never wait for a disk. */
+  readonly prefetcher: Prefetcher | undefined;
   /** Current revision; 1 for an empty store. */
   readonly revision: number;
   /** Revisions below are gone; −1 when never compacted. */
@@ -388,7 +388,7 @@ export interface MvccStore {
   /** Live keys. */
   readonly keyCount: number;
   /** Undefined unless the store was opened with `countedPrefixes`. */
-  readonly prefixUsage?: PrefixUsage | undefined;
+  readonly prefixUsage: PrefixUsage | undefined;
   /** 32 bits that depend on the live KeyValues alone, not on history or compaction. Meaningless during a txn. */
   readonly digest: number;
   readonly watchHub: WatchHub;
@@ -415,7 +415,7 @@ export interface MvccStore {
    * Makes a compaction wait as a held scan does, for several scans in a row. Until `close`, they can be opened at this
    * revision and later ones, even if those have been compacted since. @throws MvccError compacted, futureRevision
    */
-  pin?(revision: number): Pick<MvccStore, 'openScan'> & { close(): void };
+  pin(revision: number): Pick<MvccStore, 'openScan'> & { close(): void };
   /** Number of keys in a range at the current revision, in logarithmic time unless a sliced txn is open. */
   count(key: Uint8Array, rangeEnd: Uint8Array): number;
   /** As `count`, always in logarithmic time: the writes of an open sliced txn are included. */
@@ -429,14 +429,14 @@ export interface MvccStore {
   /** Begins the writes of one log entry; the one before must have ended. */
   beginWrite(): WriteTxn;
   /** Like beginWrite, for an entry that takes several turns. Set the consistent index in the turn in which it ends. */
-  beginSlicedWrite?(): SlicedWriteTxn;
+  beginSlicedWrite(): SlicedWriteTxn;
   /**
    * The log position up to which everything has been applied, committed with the data. Call it in the turn in which
    * the entry is applied, before or after its writes.
    */
   setConsistentIndex(index: number, term: number): void;
   /** `check` runs before each commit of the backend, and prevents it by throwing. */
-  setCommitCheck?(check: () => void): void;
+  setCommitCheck(check: () => void): void;
   /** The last value passed to `setConsistentIndex`. Initially it is the persisted value, or 0. */
   readonly consistentIndex: number;
   readonly consistentTerm: number;
@@ -450,9 +450,9 @@ export interface MvccStore {
   /** Whether a compaction is still removing revisions. */
   readonly compacting: boolean;
   /** Whether its removals wait for a scan of the index or for its hash. */
-  readonly preparesCompaction?: boolean;
+  readonly preparesCompaction: boolean;
   /** Tells a running compaction that a request waits for it, so that its hash stops pausing. */
-  expediteCompaction?(): void;
+  expediteCompaction(): void;
   /**
    * HashKV at a revision (0: current). With `hashCompactions`, the revision of a recent compaction yields the hash from
    * before that compaction, as in etcd.

@@ -251,7 +251,7 @@ export class StoreWriteTxn implements SlicedWriteTxn {
     if (this.operations > 1) this.parts.counters.txns++;
     if (this.takeEvents === undefined) return this.parts.ended(this);
     const { records, backend } = this.parts;
-    records.staged?.appendTo(backend);
+    if (records.staged !== undefined) backend.appendRevisions(records.staged);
     records.staged = undefined;
     this.takeEvents(this.events.splice(0));
     const revision = this.parts.ended(this);

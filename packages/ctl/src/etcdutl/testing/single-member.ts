@@ -19,8 +19,8 @@ import {
   V2Request,
 } from '@quorate/proto';
 import { inspectMember, writeSnapshotFile } from '@quorate/recovery';
-import { createMember, silentLogger } from '@quorate/server';
-import { dataPaths, type Member } from '@quorate/server/internal';
+import { createMember, type Member, silentLogger } from '@quorate/server';
+import { dataPaths } from '@quorate/server/internal';
 import {
   decodeKeyValue,
   type History,

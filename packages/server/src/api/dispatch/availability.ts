@@ -2,7 +2,7 @@
 
 import { assert, type Clock, type EtcdError, errors, type Timer } from '@quorate/base';
 import type { CallContext } from '@quorate/wire';
-import type { Fitness, HasFitness } from '../../contracts/fitness.ts';
+import type { Fitness } from '../../contracts/fitness.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import { electionWaitTimeouts } from '../../member/admission/limits.ts';
 import { WaitingRoom } from '../../member/admission/waiting-room.ts';
@@ -18,8 +18,10 @@ export interface LeaderBound {
   abort(error: EtcdError): void;
 }
 
-export type AdmittingMember = Pick<MemberApi, 'isLearner' | 'isQuarantined' | 'leaderId' | 'onLeaderChange'> &
-  HasFitness;
+export type AdmittingMember = Pick<
+  MemberApi,
+  'isLearner' | 'isQuarantined' | 'leaderId' | 'onLeaderChange' | 'fitness'
+>;
 
 export interface AdmissionOptions {
   readonly clock: Clock;
@@ -42,7 +44,7 @@ export class Admission {
    */
   readonly election: WaitingRoom = new WaitingRoom();
   readonly shedding: Shedding;
-  readonly fitness: Fitness | undefined;
+  readonly fitness: Fitness;
   readonly #member: AdmittingMember;
   readonly #counter: RequestCounter | undefined;
   readonly #options: AdmissionOptions;
@@ -92,10 +94,7 @@ export class Admission {
   async awaitLeader(call: CallContext): Promise<boolean> {
     if (this.#expectsLeader)
       await new Promise<void>((ready, failed) => this.election.hold({ call, ready, failed }));
-    return (
-      this.#member.leaderId() !== 0n &&
-      this.fitness?.reasons.some((reason) => reason !== 'disk-full') !== true
-    );
+    return this.#member.leaderId() !== 0n && this.fitness.reasons.every((reason) => reason === 'disk-full');
   }
 
   /** Whether the call asked for a leader and is due the error `no leader`. */

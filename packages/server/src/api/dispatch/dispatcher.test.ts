@@ -6,6 +6,7 @@ import { services } from '@quorate/proto';
 import { createServer, GrpcRouter } from '@quorate/wire';
 import { type Fitness, INSTALLING_SNAPSHOT } from '../../contracts/fitness.ts';
 import type { ReadSink } from '../../contracts/member-api.ts';
+import { fitnessOf } from '../../contracts/testing/stand-ins.ts';
 import { maxWaitingRequestBytes } from '../../member/admission/limits.ts';
 import { createGateway } from '../gateway/gateway.ts';
 import { registerV3 } from '../v3/register.ts';
@@ -43,7 +44,7 @@ class SwitchedAuth implements Authorizer {
 }
 
 /** A member whose read barriers wait until the test releases them. */
-async function laggingMember(t: TestContext, fitness?: Fitness) {
+async function laggingMember(t: TestContext, fitness: Fitness = fitnessOf()) {
   const member = await createMemoryMember();
   t.after(() => member.stop());
   const auth = new SwitchedAuth();
@@ -188,7 +189,7 @@ test('unknown callers wait within a budget, which a cancelled call leaves at onc
 
 test('a large request of an unknown caller does not wait on a member without a leader', async (t) => {
   const sickness = { reason: 'no-leader', othersServe: 'likely', isLasting: true } as const;
-  const fitness = { sickness, reasons: [], isOutOfTouch: true, space: undefined, onChange: () => () => {} };
+  const fitness = fitnessOf({ sickness, isOutOfTouch: true });
   const { member, router, barriers } = await laggingMember(t, fitness);
   member.state.leader = 0n;
   barriers.push = () => assert.fail('the request waits for a read index');

@@ -71,9 +71,9 @@ export function requiresLeader(call: CallContext): boolean {
 }
 
 export class Shedding {
-  readonly #fitness: Fitness | undefined;
+  readonly #fitness: Fitness;
   readonly #options: SheddingOptions;
-  readonly #unsubscribe: (() => void) | undefined;
+  readonly #unsubscribe: () => void;
   readonly #streams = new Map<AbortableStream, CallContext>();
   readonly #history: RefusalHistory;
   /** The connections with a watch that could not be resumed elsewhere, as of the last review. */
@@ -84,20 +84,20 @@ export class Shedding {
   #reviewTimer: Timer | undefined;
   #isClosed = false;
 
-  constructor(fitness: Fitness | undefined, options: SheddingOptions) {
+  constructor(fitness: Fitness, options: SheddingOptions) {
     this.#fitness = fitness;
     this.#options = options;
     this.#history = new RefusalHistory(options.clock);
-    this.#unsubscribe = fitness?.onChange(() => this.#changed());
+    this.#unsubscribe = fitness.onChange(() => this.#changed());
   }
 
   get isActive(): boolean {
-    return this.#fitness?.sickness !== undefined;
+    return this.#fitness.sickness !== undefined;
   }
 
   /** For a unary call that needs the cluster, or a login. Undefined: it is served, or waits, as usual. */
   divertCall(call: CallContext, request: Uint8Array): Diversion | undefined {
-    const sickness = this.#fitness?.sickness;
+    const sickness = this.#fitness.sickness;
     if (sickness === undefined) return undefined;
     const kind = call.path === LOGIN ? 'new-login' : 'new-request';
     const verdict = this.#judge(call, kind);
@@ -152,7 +152,7 @@ export class Shedding {
   /** Whether to fail the health check on which Quorate's client leaves a member with all its watches. */
   failsProbe(call: CallContext): boolean {
     return (
-      this.#fitness?.sickness?.othersServe === 'likely' &&
+      this.#fitness.sickness?.othersServe === 'likely' &&
       requiresLeader(call) &&
       !this.#anchored.has(call.peer)
     );
@@ -218,7 +218,7 @@ export class Shedding {
 
   close(): void {
     this.#isClosed = true;
-    this.#unsubscribe?.();
+    this.#unsubscribe();
     this.#reviewTimer?.cancel();
     this.#paused.releaseSoon(this.#options.clock);
   }
@@ -228,14 +228,13 @@ export class Shedding {
   }
 
   #verdictOn(call: ShedCall): Verdict {
-    if (this.#fitness === undefined) return 'wait';
     const { sickness, isOutOfTouch } = this.#fitness;
     return shedPolicy({ sickness, isOutOfTouch, lacksLeader: this.#options.lacksLeader() }, call);
   }
 
   #changed(): void {
     if (!this.isActive) this.#history.clear();
-    if (!this.isActive || this.#fitness?.sickness?.isEnding === true)
+    if (!this.isActive || this.#fitness.sickness?.isEnding === true)
       this.#paused.releaseSoon(this.#options.clock);
     for (const [stream, call] of [...this.#streams]) {
       if (call.path === KEEP_ALIVE && this.#judge(call, 'open-keep-alive') === 'refuse')
@@ -253,7 +252,7 @@ export class Shedding {
     this.#anchored.clear();
     if (!this.isActive) return;
     this.#reviewTimer = clock.setTimer(watchReviewTimeouts * electionTimeoutMs, () => this.#reviewWatches());
-    const bound = this.#fitness?.compactionBound ?? Number.POSITIVE_INFINITY;
+    const bound = this.#fitness.compactionBound;
     for (const [stream, call] of [...this.#streams]) {
       if (call.path !== WATCH) continue;
       if (stream.prepareToMove?.(bound) !== true) {
@@ -277,7 +276,7 @@ export class Shedding {
 
   /** The wait limits how often a client reconnects. Quorate's client leaves a connection by itself. */
   #drainIfStuck(call: CallContext): void {
-    if (clientKindOf(call) === 'quorate' || this.#fitness?.sickness?.othersServe === 'doubtful') return;
+    if (clientKindOf(call) === 'quorate' || this.#fitness.sickness?.othersServe === 'doubtful') return;
     if (this.#history.refusedForMs(call.peer) < this.#options.electionTimeoutMs) return;
     coverageMark('a sick member drains a connection');
     call.drainConnection?.();
@@ -295,7 +294,7 @@ export class Shedding {
 
   /** Never `no leader`, on which the Go client closes a watch instead of resuming it. */
   get #sickError(): EtcdError {
-    return new EtcdError(GrpcCode.Unavailable, sickText(this.#fitness?.sickness?.reason ?? 'no-leader'));
+    return new EtcdError(GrpcCode.Unavailable, sickText(this.#fitness.sickness?.reason ?? 'no-leader'));
   }
 
   /**

@@ -1,5 +1,5 @@
 // /health, /livez and /readyz: whether this member can do its work, by the rules and words of etcd 3.4 to 3.7.
-import { type HasFitness, labelOf, sickText, unreadiness } from '../../contracts/fitness.ts';
+import { labelOf, sickText, unreadiness } from '../../contracts/fitness.ts';
 import type { MemberApi, ReadSink } from '../../contracts/member-api.ts';
 
 /** Alarm types by their number in the API. */
@@ -12,10 +12,10 @@ export interface Health {
 }
 
 /** Waits through an election, but not on a sick member. Resolves with the reason of a failure, or undefined. */
-function linearizableRead(member: MemberApi & HasFitness): Promise<string | undefined> {
+function linearizableRead(member: MemberApi): Promise<string | undefined> {
   return new Promise((resolve) => {
     const failIfSick = (): boolean => {
-      const sickness = unreadiness(member);
+      const sickness = unreadiness(member.fitness);
       if (sickness !== undefined) resolve(sickText(labelOf(sickness.reason, member.fitness)));
       return sickness !== undefined;
     };

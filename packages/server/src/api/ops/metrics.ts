@@ -5,8 +5,6 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { memoryRefusals, QUORATE_VERSION } from '@quorate/base';
 import type { GrpcRouter } from '@quorate/wire';
 import type { ServerConfig } from '../../config/index.ts';
-import type { HasAgreement } from '../../contracts/agreement.ts';
-import type { HasFitness } from '../../contracts/fitness.ts';
 import { LIFECYCLE_STATES, type LifecycleView } from '../../contracts/lifecycle.ts';
 import type { MemberApi, MemberObserver } from '../../contracts/member-api.ts';
 import type { ArchiveCounters } from '../../maintenance/archive/upload/archived-member.ts';
@@ -45,7 +43,7 @@ export interface Metrics {
   /** Of /v2/keys. */
   readonly v2Keys: KeyCounters;
   /** Shows what is read off a running member, until it stops: its store is closed then, while the next one starts. */
-  bindMember(member: MemberApi & HasAgreement & HasFitness, features: readonly Feature[]): void;
+  bindMember(member: MemberApi, features: readonly Feature[]): void;
   /** Shows the counters of scheduled backups, and returns them. */
   bindBackups(intervalMs: number): BackupCounters;
   /** The same for the archive. */
@@ -179,10 +177,9 @@ export function createMetrics(
     bindMember: (member, features) => {
       addMemberMetrics(memberPart, member, memberTimes, features);
       addStoreMetrics(memberPart, member, storeTimes, watches);
-      if (member.agreement !== undefined)
-        addAgreementMetrics(memberPart, member.agreement, member.membership, member.goDifferences);
-      if (member.goComparisons !== undefined) addGoComparisonMetrics(memberPart, member.goComparisons);
-      if (member.fitness !== undefined) addFitnessMetrics(memberPart, member.fitness);
+      addAgreementMetrics(memberPart, member.agreement, member.membership, member.goDifferences);
+      addGoComparisonMetrics(memberPart, member.goComparisons);
+      addFitnessMetrics(memberPart, member.fitness);
       addPrefixQuotaMetrics(memberPart, member);
       member.onStopping(() => memberPart.clear());
     },

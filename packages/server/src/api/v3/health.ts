@@ -15,11 +15,11 @@ export function registerHealth(
 ): (carry?: CarryStream) => void {
   const watching = new Map<ServerStream, boolean>();
   const statusNow = (): ServingStatus =>
-    context.member.isStopping() || unreadiness(context.admission) !== undefined
+    context.member.isStopping() || unreadiness(context.admission.fitness) !== undefined
       ? ServingStatus.NOT_SERVING
       : ServingStatus.SERVING;
   let reported = statusNow();
-  const unsubscribe = context.admission.fitness?.onChange(() => {
+  const unsubscribe = context.admission.fitness.onChange(() => {
     if (statusNow() === reported) return;
     reported = statusNow();
     for (const [stream, known] of watching) if (known) stream.send(encodeStatus(reported));
@@ -39,7 +39,7 @@ export function registerHealth(
   });
 
   return (carry) => {
-    unsubscribe?.();
+    unsubscribe();
     for (const [stream, known] of watching) {
       if (known) stream.send(encodeStatus(ServingStatus.NOT_SERVING));
       if (known && carry !== undefined) carry(stream, new Uint8Array());

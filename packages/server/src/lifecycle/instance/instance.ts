@@ -287,7 +287,7 @@ export class RunningInstance implements Instance {
     try {
       // Peers are served to the end, because a leader hands over on the way out.
       await member.stop();
-      if (!this.#isReplaced && member.failure === undefined && member.fitness.hasLostFiles !== true)
+      if (!this.#isReplaced && member.failure === undefined && !member.fitness.hasLostFiles)
         await exportForDowngrade(member.membership, this.#paths, logger);
     } catch (error) {
       if (!this.#isReplaced || !this.#isVolumeAbsent) throw error;

@@ -11,6 +11,7 @@ import type { PeerView } from '../../api/ops/metrics/network-metrics.ts';
 import { isTlsUrl, type ServerConfig } from '../../config/index.ts';
 import { peerRoutesOf } from '../../config/pinned-paths.ts';
 import type { Standing, SurvivorPosition } from '../../contracts/healing.ts';
+import type { MemberApi } from '../../contracts/member-api.ts';
 import { stoppedReport } from '../../contracts/peer-report.ts';
 import type { PeerReceiver, TransportCluster } from '../../contracts/transport.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
@@ -132,7 +133,7 @@ export class PeerNetwork {
   }
 
   /** The member is there: peers are served. */
-  open(member: HealingService['member'], counters: SnapshotReceiveCounters): void {
+  open(member: MemberApi & HealingService['member'], counters: SnapshotReceiveCounters): void {
     if (this.#transport === undefined) return;
     // Not earlier, because a dial carries the member's report.
     for (const { id, peerURLs } of this.#remotes) {

@@ -4,7 +4,6 @@ import type { Clock } from '@quorate/base';
 import { ConfState } from '@quorate/proto';
 import type { ArchiveSettings } from '../../config/archive-settings.ts';
 import { memberFields } from '../../config/flag-fields.ts';
-import type { HasAgreement } from '../../contracts/agreement.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
@@ -89,7 +88,19 @@ export async function prepareArchive(
 }
 
 export function archivedMember(
-  member: MemberApi & HasAgreement,
+  member: Pick<
+    MemberApi,
+    | 'memberId'
+    | 'clusterId'
+    | 'backend'
+    | 'v2'
+    | 'membership'
+    | 'leaderId'
+    | 'alarms'
+    | 'readBarrier'
+    | 'appliedIndex'
+    | 'term'
+  > & { readonly agreement: Pick<MemberApi['agreement'], 'history'> },
   settings: ApplySettings,
   clock: Clock,
 ): ArchivedMember {
@@ -98,8 +109,8 @@ export function archivedMember(
     memberId,
     clusterId,
     settings,
-    history: () => member.agreement?.history()?.id ?? NO_HISTORY,
-    ancestors: () => member.agreement?.history()?.ancestors,
+    history: () => member.agreement.history()?.id ?? NO_HISTORY,
+    ancestors: () => member.agreement.history()?.ancestors,
     leaderId: () => member.leaderId(),
     isSuspect: () => hasCorruptAlarm(member, memberId) || hasCorruptAlarm(member, UNKNOWN_MEMBER),
     catchUp: () => readBarrier(member),

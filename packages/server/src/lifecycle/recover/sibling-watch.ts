@@ -2,7 +2,6 @@
 // them together. A recovered member therefore keeps asking its former peers for as long as it is the only voter.
 
 import { DiskError, type Timer } from '@quorate/base';
-import type { HasAgreement } from '../../contracts/agreement.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import { describeMemberFiles } from '../../datadir/data-dir.ts';
 import { permit, type ServingSurvivor } from '../../datadir/evidence/gate.ts';
@@ -17,7 +16,7 @@ import { type FirstStartParts, giveWayTo, ownFormerPeers } from './first-start.t
 import { survivorPosition } from './survivor-position.ts';
 
 type Parts = Omit<FirstStartParts, 'inquirer' | 'signal'>;
-type Watched = MemberApi & HasAgreement & { reportFailure(cause: unknown): void };
+type Watched = MemberApi & { reportFailure(cause: unknown): void };
 
 /** Does nothing unless a recovery of this data directory began the member's history. @returns the function that ends it */
 export function watchSiblings(parts: Parts, member: Watched): () => void {
@@ -42,7 +41,7 @@ export function watchSiblings(parts: Parts, member: Watched): () => void {
     };
     const verdicts = peers.flatMap(({ url, standing }) => {
       if (standing.kind !== 'member' || standing.hasQuorum !== true) return [];
-      if (!areSiblings(member.agreement?.history(), standing.history)) return [];
+      if (!areSiblings(member.agreement.history(), standing.history)) return [];
       const voters = standing.members.filter(({ isLearner }) => !isLearner).length;
       return [{ url, standing, verdict: siblingVerdict(own, standing.recovery, voters) }];
     });
@@ -56,7 +55,7 @@ export function watchSiblings(parts: Parts, member: Watched): () => void {
       verdict === 'join'
         ? giveWayTo(parts, url, { lastWrite, isUnchanged, otherLast: standing.recovery?.last })
         : stopFor(parts, url, {
-            isSibling: areSiblings(member.agreement?.history(), standing.history),
+            isSibling: areSiblings(member.agreement.history(), standing.history),
             hasQuorum: standing.hasQuorum === true,
           }),
     );

@@ -2,7 +2,6 @@
 // the other, so both look for the other side and report it. Only a person can choose between them.
 import type { Timer } from '@quorate/base';
 import { compareHistories } from '@quorate/storage';
-import type { HasAgreement } from '../../contracts/agreement.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import { type DataPaths, hasSeparateWal } from '../../datadir/data-dir.ts';
 import { type ClusterView, isGrownMinority, lists } from '../../datadir/evidence/authority.ts';
@@ -11,7 +10,7 @@ import { REMINDER_INTERVAL_MS, SIBLING_WATCH_INTERVAL_MS } from '../limits.ts';
 import type { FirstStartParts } from './first-start.ts';
 
 type Parts = Omit<FirstStartParts, 'inquirer' | 'signal' | 'disk'>;
-type Watched = Pick<MemberApi, 'clusterId' | 'membership' | 'leaderId'> & HasAgreement;
+type Watched = Pick<MemberApi, 'clusterId' | 'membership' | 'leaderId' | 'agreement'>;
 
 /** @param urls of a member of the restored cluster */
 export function survivorAdvice(paths: DataPaths, { history }: ClusterView, urls: readonly string[]): string {
@@ -58,7 +57,7 @@ export function watchSurvivors(parts: Parts, member: Watched, report: (urls: str
   };
 
   const look = async (): Promise<void> => {
-    const history = member.agreement?.history();
+    const history = member.agreement.history();
     const own = { clusterId: member.clusterId, history, members: member.membership.members() };
     if (history?.id === undefined) return;
     const unlisted = history.kind === 'restored' ? parts.listed.filter((url) => !lists(own, [url])) : [];

@@ -81,7 +81,7 @@ export class Quarantine {
     const answers = await askAll(this.#options, 0);
     if (this.#ended || !hasCorruptAlarm(member, memberId)) return;
     const byHash = judge(own, answers, member.membership.members().length, this.#options.holdsGoData);
-    const verdict = withDigests(byHash, member.agreement?.digests());
+    const verdict = withDigests(byHash, member.agreement.digests());
     const fields = {
       'local-member-id': hex64(memberId),
       'local-member-revision': own.revision,

@@ -190,7 +190,7 @@ export class AutoDefrag {
     if (this.#slack.state !== state) {
       // Set first, so that a measurement that fails is not repeated at every check.
       this.#slack = { state, bytes: 0 };
-      this.#slack.bytes = (await backend.slackBytes?.()) ?? 0;
+      this.#slack.bytes = await backend.slackBytes();
     }
     return this.#slack.bytes;
   }

@@ -7,7 +7,7 @@ import type { CheckedMember } from './checked-member.ts';
 /** Stands for "somebody": the alarm of a cluster whose members differ without a majority for either data. */
 export const UNKNOWN_MEMBER = 0n;
 
-export function hasCorruptAlarm(member: CheckedMember, id: bigint): boolean {
+export function hasCorruptAlarm(member: Pick<CheckedMember, 'alarms'>, id: bigint): boolean {
   return member.alarms().some(({ memberID, alarm }) => memberID === id && alarm === AlarmType.CORRUPT);
 }
 

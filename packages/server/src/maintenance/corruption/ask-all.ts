@@ -19,12 +19,12 @@ export async function askAll(asking: Asking, revision: number): Promise<Map<bigi
   const { memberId, clusterId } = member;
   const answers = new Map<bigint, PeerHash>();
   const questions = member.membership.members().map(async ({ id, peerURLs }) => {
-    if (id === memberId || member.agreement?.isForeign(id) === true) return;
+    if (id === memberId || member.agreement.isForeign(id)) return;
     const response = await ask({ urls: peerURLs, clusterId, revision, timeoutMs, probe: false });
-    const answer = onlyFrom(id, member.agreement?.history(), response);
+    const answer = onlyFrom(id, member.agreement.history(), response);
     if (answer.kind === 'hash') {
       // It may have turned out to have another history while it was hashing.
-      if (member.agreement?.isForeign(id) !== true) answers.set(id, answer.found);
+      if (!member.agreement.isForeign(id)) answers.set(id, answer.found);
       return;
     }
     logger.warn('a peer did not return its hash', {
@@ -38,7 +38,7 @@ export async function askAll(asking: Asking, revision: number): Promise<Map<bigi
 }
 
 /** Resolves once everything that is committed now has been applied here. */
-export function readBarrier(member: CheckedMember): Promise<void> {
+export function readBarrier(member: Pick<CheckedMember, 'readBarrier'>): Promise<void> {
   return new Promise((resolve, reject) => {
     member.readBarrier({ cancelled: false, ready: resolve, failed: reject });
   });

@@ -1,5 +1,6 @@
 // What the comparison of data needs of the member.
-import type { HasAgreement } from '../../contracts/agreement.ts';
+import type { MvccStore } from '@quorate/storage';
+import type { Agreement } from '../../contracts/agreement.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import type { SizedStore } from '../../contracts/startup.ts';
 
@@ -7,7 +8,6 @@ export type CheckedMember = Pick<
   MemberApi,
   | 'memberId'
   | 'clusterId'
-  | 'kv'
   | 'membership'
   | 'alarms'
   | 'isLeader'
@@ -17,5 +17,8 @@ export type CheckedMember = Pick<
   | 'propose'
   | 'readBarrier'
   | 'revision'
-> &
-  HasAgreement & { readonly backend: SizedStore & Pick<MemberApi['backend'], 'damage'> };
+> & {
+  readonly kv: Pick<MvccStore, 'revision' | 'compactRevision' | 'hashByRevision' | 'compactionHashRevisions'>;
+  readonly backend: SizedStore & Pick<MemberApi['backend'], 'damage'>;
+  readonly agreement: Pick<Agreement, 'history' | 'isForeign' | 'digests' | 'onDigestMismatch'>;
+};

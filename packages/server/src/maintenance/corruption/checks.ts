@@ -34,14 +34,14 @@ export function startChecks(asking: Asking, settings: CheckSettings, clock: Cloc
     compactions.run(),
   );
   // Each member speaks only for itself, so the alarm also names a leader, and needs no leader that has digests.
-  const stopDigests = member.agreement?.onDigestMismatch(() => {
-    if (member.agreement?.digests().isInDoubt !== true) return;
+  const stopDigests = member.agreement.onDigestMismatch(() => {
+    if (!member.agreement.digests().isInDoubt) return;
     // Between two members, no majority can ever tell which is wrong.
     const canBeSettled = member.membership.members().length > 2;
     raiseCorruptAlarm(member, canBeSettled ? member.memberId : UNKNOWN_MEMBER, logger);
   });
   return () => {
-    stopDigests?.();
+    stopDigests();
     for (const task of tasks) task.stop();
   };
 }

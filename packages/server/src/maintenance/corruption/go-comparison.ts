@@ -14,11 +14,12 @@ interface Finding {
   readonly compactRevision: number;
 }
 
+type AskingGo = Asking & { readonly member: Pick<MemberApi, 'onReady' | 'runsGo' | 'goComparisons'> };
 type Result = 'agreed' | 'differed' | 'inconclusive';
 type Persist = (id: bigint, differs: boolean) => Promise<void>;
 
 export class GoComparison {
-  readonly #asking: Asking;
+  readonly #asking: AskingGo;
   readonly #clock: Clock;
   readonly #differs: Map<bigint, boolean>;
   /** Each peer's last finding, and since when it has been the same. */
@@ -30,12 +31,7 @@ export class GoComparison {
   #stopped = false;
 
   /** @param differs receives the result for each Go member that has been compared */
-  constructor(
-    asking: Asking & { readonly member: Pick<MemberApi, 'onReady'> },
-    clock: Clock,
-    differs: Map<bigint, boolean>,
-    persist: Persist,
-  ) {
+  constructor(asking: AskingGo, clock: Clock, differs: Map<bigint, boolean>, persist: Persist) {
     this.#persist = persist;
     this.#asking = asking;
     this.#clock = clock;
@@ -62,7 +58,7 @@ export class GoComparison {
   async run(): Promise<number> {
     const { member, logger } = this.#asking;
     // A member without a name has never caught up.
-    const peers = member.membership.members().filter(({ id, name }) => name !== '' && member.runsGo?.(id));
+    const peers = member.membership.members().filter(({ id, name }) => name !== '' && member.runsGo(id));
     for (const known of [this.#previous, this.#differs]) {
       for (const id of known.keys()) if (!peers.some((peer) => peer.id === id)) known.delete(id);
     }
@@ -163,7 +159,6 @@ export class GoComparison {
 
   #count(result: Result, revision = 0): void {
     const totals = this.#asking.member.goComparisons;
-    if (totals === undefined) return;
     totals[result]++;
     totals.sinceMs ||= this.#clock.wallMs();
     if (result === 'agreed') totals.revision = Math.max(totals.revision, revision);

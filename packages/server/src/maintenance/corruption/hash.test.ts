@@ -116,7 +116,7 @@ test('a hash response names the member and the history that it comes from', asyn
     beganMs: 1,
   } as const;
   const parts = {
-    member: { clusterId: CLUSTER, kv: storeWith(found) },
+    member: { clusterId: CLUSTER, isPassive: () => false, kv: storeWith(found) },
     transport: { identity: { report: () => stoppedReport(9n, CLUSTER, history) } },
   } as unknown as PeerPortParts;
   const server = createServer((request, response) => serveHash(parts, request, response));

@@ -4,6 +4,7 @@ import { errors } from '@quorate/base';
 import { FakeClock } from '@quorate/base/testing';
 import type { CallContext } from '@quorate/wire';
 import { Admission, type AdmittingMember } from '../../api/dispatch/availability.ts';
+import { fitnessOf } from '../../contracts/testing/stand-ins.ts';
 import { HeldBack, type QueuedCaller } from './held-back.ts';
 import {
   electionWaitTimeouts,
@@ -73,7 +74,7 @@ test('calls wait for an election until there is a leader, the time is over or th
     report = listener;
     return () => (report = undefined);
   };
-  const wait = new Admission({ onLeaderChange } as unknown as AdmittingMember, {
+  const wait = new Admission({ onLeaderChange, fitness: fitnessOf() } as unknown as AdmittingMember, {
     clock,
     electionTimeoutMs: 100,
     observer: undefined,

@@ -74,7 +74,7 @@ export class DiskRoom {
   constructor(options: DiskRoomOptions) {
     this.#options = options;
     this.#startedMs = options.clock.nowMs();
-    if (options.reserves.length > 0) options.backend.setWaitsForSpace?.(true);
+    if (options.reserves.length > 0) options.backend.setWaitsForSpace(true);
   }
 
   /** Whether there is room for a write that adds this much data. If so, the room is its own until the next check. */
@@ -165,7 +165,7 @@ export class DiskRoom {
   #judge({ spaces, pendingBytes, claimedBytes, wasReleasing }: Measurement, nowMs: number): void {
     const { reserves, backend, logger } = this.#options;
     const { bytes, bytesInUse } = backend.size();
-    const isStoreWaiting = backend.isOutOfSpace === true;
+    const isStoreWaiting = backend.isOutOfSpace;
     if (isStoreWaiting && !this.#wasStoreWaiting)
       logger.error('cannot commit to the store because the disk is full; waiting for space');
     this.#wasStoreWaiting = isStoreWaiting;

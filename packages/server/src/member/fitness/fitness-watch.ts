@@ -83,7 +83,7 @@ export class FitnessWatch implements Fitness {
 
   /** Whether a proposal would probably get no response. It then stays queued, where it can still be refused safely. */
   get holdsProposals(): boolean {
-    if (this.#context.files.holdsWrites === true) return true;
+    if (this.#context.files.holdsWrites) return true;
     if (this.#catchUp !== 'done' && !this.#context.node.isLeader) return true;
     return this.#isLeaderSilent || this.#lasted(this.#applyTicks, SICK_AFTER.applyStalled);
   }

@@ -387,7 +387,7 @@ export class HistoryWatch {
     if (response.report.memberId !== memberId || response.report.instance === instance) return false;
     const { transport } = this.#context;
     // A member that installs a snapshot is back before a dial can fail.
-    if ((transport?.streamEndedMs?.(memberId) ?? -1) >= response.askedMs) return false;
+    if ((transport?.streamEndedMs(memberId) ?? -1) >= response.askedMs) return false;
     const sinceMs = transport?.activeSinceMs(memberId);
     return sinceMs !== undefined && sinceMs <= response.askedMs;
   }

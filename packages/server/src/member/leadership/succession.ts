@@ -107,7 +107,7 @@ export class Succession {
     const abstains = files.isLost && !node.isLeader;
     if (abstains !== this.#abstains) node.setEligibility({ mayLead: !abstains });
     this.#abstains = abstains;
-    if (files.shouldHandOver === true && node.isLeader && node.obstacle('entry') === undefined) {
+    if (files.shouldHandOver && node.isLeader && node.obstacle('entry') === undefined) {
       const voters = cluster.votingMembers().map(({ id }) => id);
       const unfit = voters.filter(
         (id) => id === node.id || this.#reports.reportOf(id)?.candidacy?.isHealthy === false,

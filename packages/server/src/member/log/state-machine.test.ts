@@ -15,7 +15,11 @@ function apply(
   const effects: string[] = [];
   const listing = (...names: string[]) =>
     Object.fromEntries(names.map((name) => [name, () => effects.push(name)]));
-  const kv = { consistentIndex: 4, setConsistentIndex: (index: number) => (kv.consistentIndex = index) };
+  const kv = {
+    consistentIndex: 4,
+    setCommitCheck() {},
+    setConsistentIndex: (index: number) => (kv.consistentIndex = index),
+  };
   const machine = new StateMachine({
     kv,
     applier: { apply: () => outcome, applyInSteps: () => outcome, isLarge: () => isLarge },

@@ -97,7 +97,7 @@ export class StateMachine {
     this.#seenMembership = membershipFor(options.cluster, false);
     this.#listener = options.listener;
     this.#hooks = options.hooks;
-    options.kv.setCommitCheck?.(() => this.#checkCommit());
+    options.kv.setCommitCheck(() => this.#checkCommit());
   }
 
   /**

@@ -58,7 +58,7 @@ export function assembleRequests(
     hasLeader: () => node.obstacle('entry') === undefined,
     isUnresponsive: () => fitness.holdsProposals,
     hasEarlierTerm: () => proposals.hasEarlierTerm,
-    isPosting: () => proposals.inFlight > 0 && transport?.isPostingProposal?.(node.leader) === true,
+    isPosting: () => proposals.inFlight > 0 && transport?.isPostingProposal(node.leader) === true,
     isApplyBehind: () =>
       node.log.committed - loop.appliedIndex > MAX_APPLY_LAG_ENTRIES ||
       loop.waitingBytes > MAX_UNAPPLIED_BYTES ||

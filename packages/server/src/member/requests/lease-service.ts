@@ -210,7 +210,7 @@ export class LeaseService implements LeaseApi {
 
   batchesOverLongLink(): boolean {
     const { transport, leaderId } = this.#options;
-    return transport?.batchesOverLongLink?.(leaderId()) === true;
+    return transport?.batchesOverLongLink(leaderId()) === true;
   }
 
   timeToLive(id: bigint, withKeys: boolean, sink: TimeToLiveSink, forwarder?: Forwarder): void {

@@ -19,6 +19,8 @@ function setUp(node: object, unappliedBytes: () => number, transport?: object) {
     node: Object.assign(node, { log: { committed: 7 }, obstacle() {} }),
     cluster: { localId: 1n },
     lifecycle: { isRunning: true },
+    isPassive: () => false,
+    files: { isLost: false },
     counters: {},
     transport,
     room: { claim: () => true, filled: new Set(), resumed: new Set(), holdsProposals: () => false },

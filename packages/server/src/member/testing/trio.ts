@@ -114,7 +114,10 @@ export class Trio {
         done(isCut ? undefined : this.receivers.get(id)?.report?.());
       });
     return {
-      ...(this.capabilities.includes('history') && { askReport }),
+      askReport: this.capabilities.includes('history') ? askReport : undefined,
+      isPostingProposal: () => false,
+      streamEndedMs: () => undefined,
+      batchesOverLongLink: () => false,
       send: (messages) => {
         for (const message of messages) {
           this.onSend?.(message);

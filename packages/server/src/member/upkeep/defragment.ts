@@ -17,11 +17,11 @@ async function compactionEnds(
 ): Promise<boolean> {
   const untilMs = clock.nowMs() + limitMs;
   let stalledMs = 0;
-  kv.expediteCompaction?.();
+  kv.expediteCompaction();
   while (kv.compacting && lifecycle.isRunning && stalledMs < STALLED_AFTER_MS && clock.nowMs() < untilMs) {
     const removed = kv.counters.compactedRevisions;
     await sleep(clock, POLL_MS);
-    const isPreparing = kv.preparesCompaction === true && backend.isOutOfSpace !== true;
+    const isPreparing = kv.preparesCompaction && !backend.isOutOfSpace;
     stalledMs = kv.counters.compactedRevisions === removed && !isPreparing ? stalledMs + POLL_MS : 0;
   }
   return !kv.compacting;

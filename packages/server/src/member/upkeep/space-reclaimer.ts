@@ -53,7 +53,7 @@ export class SpaceReclaimer {
     const usedBytes = backend.size().quotaBytes;
     if ((this.#compacts ? Math.min(usedBytes, this.#floorBytes) : usedBytes) >= HIGH_SHARE * quota.limitBytes)
       this.#warn(usedBytes, nowMs);
-    if (usedBytes >= HIGH_SHARE * quota.limitBytes || this.#wantedBytes > 0) kv.expediteCompaction?.();
+    if (usedBytes >= HIGH_SHARE * quota.limitBytes || this.#wantedBytes > 0) kv.expediteCompaction();
     if (!this.#compacts || this.#isBusy || kv.compacting) return;
     if (kv.compactRevision !== this.#settledRevision) {
       this.#settle();

@@ -46,7 +46,7 @@ export function serveVersion(parts: PeerPortParts, request: HttpRequest, respons
   // A leader of etcd 3.5 would lower the cluster version to a learner's --cluster-version-limit.
   const [own, agreed] = [parseVersion(serverVersion), parseVersion(etcdcluster)];
   const isLower = own !== undefined && agreed !== undefined && compareVersions(own, agreed) < 0;
-  const etcdserver = isLower && parts.member.isPassive?.() === true ? etcdcluster : serverVersion;
+  const etcdserver = isLower && parts.member.isPassive() ? etcdcluster : serverVersion;
   respond(response, 200, JSON_TYPE, JSON.stringify({ etcdserver, etcdcluster }));
 }
 
@@ -137,7 +137,7 @@ export function serveHash(parts: PeerPortParts, request: HttpRequest, response: 
       return;
     }
     // Over a different hash, a Go leader stops all writes and a Go member refuses to start. Every release skips a peer that gives none.
-    if (parts.member.isPassive?.() === true) {
+    if (parts.member.isPassive()) {
       fail(response, 503, 'a Quorate learner gives no hash; it compares the hashes itself');
       return;
     }

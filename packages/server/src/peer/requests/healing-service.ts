@@ -1,8 +1,6 @@
 // What a running member does for a peer that runs --self-heal. It knows no HTTP, so the simulator calls it too.
 import { type Clock, emptyBytes, errors, parseHex64, utf8Text } from '@quorate/base';
-import type { HasAgreement } from '../../contracts/agreement.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
-import type { HasFitness } from '../../contracts/fitness.ts';
 import type {
   AttestedPromotion,
   MemberStanding,
@@ -17,9 +15,18 @@ export interface HealingService
   extends Pick<MemberStanding, 'foundedWith' | 'acceptsChanges' | 'processToken' | 'maxLearners'> {
   /** With what `contentsOf` gave at the end of the recovery. */
   readonly recovery?: (SurvivorPosition & { readonly contents?: string | undefined }) | undefined;
-  readonly member: MemberApi &
-    HasAgreement &
-    HasFitness & { readonly defragmentations?: number; isPristine(): boolean };
+  readonly member: Pick<
+    MemberApi,
+    'memberId' | 'clusterId' | 'membership' | 'leaderId' | 'readBarrier' | 'v2' | 'backend'
+  > & {
+    readonly kv: { readonly revision: number };
+    readonly agreement: Pick<MemberApi['agreement'], 'history' | 'recoveryPoints'> & {
+      committed(): MemberStanding['committed'];
+    };
+    readonly fitness: { readonly sickness: object | undefined };
+    readonly defragmentations: number;
+    isPristine(): boolean;
+  };
 }
 
 /** Responses to a promotion that come from the leader's own check, or from apply. */
@@ -35,14 +42,14 @@ export async function standingOf(
 ): Promise<MemberStanding> {
   const hasQuorum = member.leaderId() !== 0n && (await confirmsQuorum(member, clock));
   const { clusterId, membership } = member;
-  const recoveryPoints = member.agreement?.recoveryPoints?.() ?? [];
+  const recoveryPoints = member.agreement.recoveryPoints();
   return {
     kind: 'member',
     clusterId,
     members: membership.members(),
-    history: member.agreement?.history(),
+    history: member.agreement.history(),
     memberId: member.memberId,
-    committed: member.agreement?.committed?.(),
+    committed: member.agreement.committed(),
     removed: member.backend
       .range('members_removed', emptyBytes, undefined, 0)
       .flatMap(({ key }) => parseHex64(utf8Text(key)) ?? []),
@@ -54,13 +61,13 @@ export async function standingOf(
         hasQuorum && recovery.contents === contentsOf(member.kv.revision, member.v2, member.backend),
     },
     ...(recoveryPoints.length > 0 && { recoveryPoints }),
-    ...(member.fitness?.sickness !== undefined && { isSick: true }),
-    ...((member.defragmentations ?? 0) > 0 && { isDefragmenting: true }),
+    ...(member.fitness.sickness !== undefined && { isSick: true }),
+    ...(member.defragmentations > 0 && { isDefragmenting: true }),
     ...settings,
   };
 }
 
-function confirmsQuorum(member: MemberApi, clock: Clock): Promise<boolean> {
+function confirmsQuorum(member: Pick<MemberApi, 'readBarrier'>, clock: Clock): Promise<boolean> {
   return new Promise((resolve) => {
     const end = (isConfirmed: boolean): void => {
       sink.cancelled = true;
@@ -75,7 +82,7 @@ function confirmsQuorum(member: MemberApi, clock: Clock): Promise<boolean> {
 
 /** The caller has been authenticated as a peer. @returns the members after the change @throws EtcdError (rejects) */
 export async function changeRoster(
-  member: MemberApi,
+  member: Pick<MemberApi, 'propose'>,
   change: RosterChange,
 ): Promise<readonly ClusterMember[]> {
   const submit = (op: RaftOp): Promise<readonly ClusterMember[]> =>

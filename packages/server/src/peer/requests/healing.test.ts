@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { StoreDamageError } from '@quorate/storage';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
+import { agreementOf } from '../../contracts/testing/stand-ins.ts';
 import type { PeerPortParts } from '../port-parts.ts';
 import { serveHealing } from './healing.ts';
 
@@ -9,7 +10,12 @@ test('a request that finds the store damaged gets an error, and does not end the
   const range = () => {
     throw new StoreDamageError('store', 'a page is unreadable');
   };
-  const member = { leaderId: () => 0n, membership: { members: () => [] }, backend: { range } };
+  const member = {
+    leaderId: () => 0n,
+    membership: { members: () => [] },
+    backend: { range },
+    agreement: agreementOf(),
+  };
   const response = { statusCode: 0, setHeader() {} };
   const body = await new Promise((end) =>
     serveHealing(

@@ -3,7 +3,6 @@
 import { API_LEVEL, EtcdError, GrpcCode } from '@quorate/base';
 import { withNamedPaths } from '@quorate/host';
 import { type ExtraBucket, lineageMeta, lineageOf } from '@quorate/storage';
-import type { HasAgreement } from '../../contracts/agreement.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import { confStateMeta, votersOf } from './conf-state.ts';
 import { pinWithV2, type V2Capture } from './pin-with-v2.ts';
@@ -15,7 +14,7 @@ export interface MaintenanceSnapshot extends StoreFile {
 }
 
 /** What is needed of a member. */
-export type SnapshotMember = Pick<MemberApi, 'backend' | 'membership' | 'status'> & HasAgreement;
+export type SnapshotMember = Pick<MemberApi, 'backend' | 'membership' | 'status' | 'agreement'>;
 
 /** Opens a snapshot of everything applied so far. @throws EtcdError (rejects) */
 export async function openMaintenanceSnapshot(
@@ -29,7 +28,7 @@ export async function openMaintenanceSnapshot(
     else v2Bucket = await pinWithV2(source, v2);
     const confState = confStateMeta(votersOf(member.membership.members()));
     const file = await source.plan(
-      [...confState, ...lineageMeta(lineageOf(member.agreement?.history()))],
+      [...confState, ...lineageMeta(lineageOf(member.agreement.history()))],
       v2Bucket,
     );
     const version = member.status().storageVersion || API_LEVEL;

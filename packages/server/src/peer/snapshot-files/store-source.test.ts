@@ -125,10 +125,10 @@ class BrokenBackend extends MemoryBackend {
 
 test('a store that cannot be read fails the request', async () => {
   const member = await createMemoryMember();
-  const { membership } = member.api;
+  const { membership, agreement } = member.api;
   const backend = new BrokenBackend({ clock: systemClock, onError: () => {} });
   const status = () => member.api.status();
-  await assert.rejects(openMaintenanceSnapshot({ backend, membership, status }), {
+  await assert.rejects(openMaintenanceSnapshot({ backend, membership, status, agreement }), {
     name: 'EtcdError',
     message: 'etcdserver: snapshot failed: no space left',
   });

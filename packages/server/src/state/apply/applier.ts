@@ -259,7 +259,7 @@ export class Applier {
       // Members delete at their own pace, but must refuse the same reads in the next txn.
       assert(this.#kv.compactRevision === revision, 'a compaction takes effect with its entry');
       assert(this.#kv.revision === before, 'a compaction creates no revision');
-      if (physical) this.#kv.expediteCompaction?.();
+      if (physical) this.#kv.expediteCompaction();
       return { kind: 'compaction', result: { kind: 'compaction', revision: this.#kv.revision }, finished };
     } catch (error) {
       throw toEtcdError(error);

@@ -77,7 +77,7 @@ export function* compareInSteps(
 ): Steps<boolean> {
   const keysOnly = !needsRecord(compare);
   const scan = store.openScan(compare.key, compare.rangeEnd, revision, 0, keysOnly);
-  if (onCold !== undefined) scan.pauseWhenCold?.(onCold);
+  if (onCold !== undefined) scan.pauseWhenCold(onCold);
   try {
     while (scan.countSome(COUNT_STEP_KEYS)) yield;
     if (scan.count === 0) return missingHolds(compare);

@@ -25,7 +25,7 @@ export class LargeDeletes {
 
   constructor(kv: MvccStore, stepKeys: number) {
     this.#kv = kv;
-    this.stepKeys = kv.beginSlicedWrite === undefined ? Number.POSITIVE_INFINITY : stepKeys;
+    this.stepKeys = stepKeys;
   }
 
   isLargeRange({ key, rangeEnd }: DeleteRangeRequest): boolean {
@@ -41,10 +41,6 @@ export class LargeDeletes {
   }
 
   beginWrite(): SlicedWriteTxn {
-    assert(
-      this.#kv.beginSlicedWrite !== undefined,
-      'nothing counts as large in a store without sliced writes',
-    );
     return this.#kv.beginSlicedWrite();
   }
 

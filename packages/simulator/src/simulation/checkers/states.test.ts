@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Member } from '@quorate/server';
+import type { Member } from '@quorate/server/internal';
 import type { MemoryBackend } from '@quorate/storage';
 import { simulate } from '../simulate.ts';
 

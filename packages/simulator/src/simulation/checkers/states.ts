@@ -1,7 +1,8 @@
 // State-machine equality: members that have applied the same index are in the same state, HashKV and the whole v2 tree
 // included. That is looked at after every entry; a member never goes back within a life.
 import { assert, crc32c, utf8Bytes } from '@quorate/base';
-import type { ClusterMember, Member } from '@quorate/server';
+import type { ClusterMember } from '@quorate/server';
+import type { Member } from '@quorate/server/internal';
 import type { SimNode } from '../sim-node.ts';
 import type { Report } from '../violation.ts';
 import { StoredHash } from './stored-hash.ts';
@@ -56,7 +57,7 @@ export class StateChecker {
         return call.apply(kv, parameters);
       };
     kv.setConsistentIndex = observing(kv.setConsistentIndex);
-    if (kv.beginSlicedWrite !== undefined) kv.beginSlicedWrite = observing(kv.beginSlicedWrite);
+    kv.beginSlicedWrite = observing(kv.beginSlicedWrite);
   }
 
   applied(node: SimNode): void {

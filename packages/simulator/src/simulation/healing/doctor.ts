@@ -1,7 +1,7 @@
 // Runs the product's `diagnose` on what `etcdctl doctor` could learn from the simulated machines.
 import { diagnose, type MemberFacts, Metrics } from '@quorate/admin';
 import { hex64 } from '@quorate/base';
-import type { Member } from '@quorate/server';
+import type { Member } from '@quorate/server/internal';
 import type { Machine } from './machine.ts';
 
 function metricsOf(member: Member, peers: readonly Member[]): Metrics {

@@ -2,7 +2,7 @@
 // is a `SimNode`, which may end and start again while the process lives.
 
 import { AssertionError, type FatalError } from '@quorate/base';
-import type { Member, MemberLogger, ServerConfig } from '@quorate/server';
+import type { MemberLogger, ServerConfig } from '@quorate/server';
 import {
   type DataPaths,
   dataPaths,
@@ -12,6 +12,7 @@ import {
   type Instance,
   type InstanceEvents,
   LifecycleState,
+  type Member,
   type MemberOrigin,
   type Reception,
   recordForce,

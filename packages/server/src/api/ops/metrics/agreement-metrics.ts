@@ -8,7 +8,7 @@ export function addAgreementMetrics(
   page: Exposition,
   agreement: Agreement,
   membership: MembershipApi,
-  goDifferences: ReadonlyMap<bigint, boolean> = new Map(),
+  goDifferences: ReadonlyMap<bigint, boolean>,
 ): void {
   page.gauges('quorate_go_member_differs', "Whether a Go etcd member's keys differ from this member's.", () =>
     // A removed member's result stays in the map until the next comparison, which can be minutes away.
@@ -52,6 +52,6 @@ export function addGoComparisonMetrics(page: Exposition, totals: GoComparisons):
   page.gauges(
     'quorate_go_comparisons_new_revisions',
     'Revisions that were written after this member had caught up, and that a comparison has confirmed.',
-    () => (totals.agreed === 0 ? [] : [[{}, totals.newRevisions ?? 0]]),
+    () => (totals.agreed === 0 ? [] : [[{}, totals.newRevisions]]),
   );
 }

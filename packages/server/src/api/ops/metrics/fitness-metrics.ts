@@ -13,7 +13,7 @@ export function addFitnessMetrics(page: Exposition, fitness: Fitness): void {
     fitness.space === undefined ? [] : [[{}, fitness.space.freeBytes]],
   );
   page.gauges('quorate_disk_missing_bytes', 'Space to free before a full disk takes writes again.', () =>
-    (fitness.missingBytes ?? []).map((bytes, at) => [{ directory: at === 0 ? 'data' : 'wal' }, bytes]),
+    fitness.missingBytes.map((bytes, at) => [{ directory: at === 0 ? 'data' : 'wal' }, bytes]),
   );
   page.gauges('quorate_disk_size_bytes', 'Size of the file system of the data directory.', () =>
     fitness.space === undefined ? [] : [[{}, fitness.space.totalBytes]],

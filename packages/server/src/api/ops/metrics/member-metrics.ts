@@ -1,9 +1,7 @@
 // etcd_server_*, etcd_cluster_*, leases, and the log's and snapshots' times: what the member says of itself.
 import { API_LEVEL, hex64 } from '@quorate/base';
-import type { HasAgreement } from '../../../contracts/agreement.ts';
 import type { MemberApi, MemberObserver } from '../../../contracts/member-api.ts';
 import { heapRoom } from '../../../contracts/memory.ts';
-import type { HasUpkeep } from '../../../contracts/upkeep.ts';
 import { DISK_BOUNDS, exponentialBounds, Histogram } from '../../../logging/histogram.ts';
 import { V2AuthState } from '../../../state/auth/v2/state.ts';
 import { MAX_LEASES } from '../../../state/lease/limits.ts';
@@ -66,7 +64,7 @@ const flag = (value: boolean): number => (value ? 1 : 0);
 
 export function addMemberMetrics(
   page: Exposition,
-  member: MemberApi & HasUpkeep & HasAgreement & { readonly auth?: { readonly enabled: boolean } },
+  member: MemberApi & { readonly auth?: { readonly enabled: boolean } },
   times: MemberTimes,
   features: readonly Feature[],
 ): void {
@@ -93,7 +91,7 @@ export function addMemberMetrics(
   page.gauge(
     'quorate_learner_passive',
     'Whether this is a learner of a Go cluster, which changes nothing by itself.',
-    () => flag(member.isPassive?.() === true),
+    () => flag(member.isPassive()),
   );
   page.counter(
     'etcd_server_leader_changes_seen_total',
@@ -178,7 +176,7 @@ export function addMemberMetrics(
     'Size at which watches, lock waiters and users are refused.',
     () => heapRoom.limitBytes,
   );
-  page.gauge('quorate_leases', 'Number of leases.', () => member.lease.count?.() ?? 0);
+  page.gauge('quorate_leases', 'Number of leases.', () => member.lease.count());
   page.gauge('quorate_leases_limit', 'Number of leases at which grants are refused.', () => MAX_LEASES);
   page.counter('etcd_debugging_lease_granted_total', 'Leases granted.', () => counters.leasesGranted);
   page.counter('etcd_debugging_lease_revoked_total', 'Leases revoked.', () => counters.leasesRevoked);

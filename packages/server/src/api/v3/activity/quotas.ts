@@ -1,10 +1,10 @@
 // The prefix quotas of this member, for both reports of the Activity service.
 import type { ActivityQuota } from '@quorate/proto';
-import type { HasPrefixQuotas } from '../../../contracts/prefix-quota.ts';
+import type { MemberApi } from '../../../contracts/member-api.ts';
 
 const orZero = (limit: number): number => (Number.isFinite(limit) ? limit : 0);
 
-export function reportQuotas({ prefixQuotas }: HasPrefixQuotas): ActivityQuota[] {
+export function reportQuotas({ prefixQuotas }: Pick<MemberApi, 'prefixQuotas'>): ActivityQuota[] {
   if (prefixQuotas === undefined) return [];
   return prefixQuotas.states().map(({ prefix, used, limit, exceededWrites }) => ({
     prefix,

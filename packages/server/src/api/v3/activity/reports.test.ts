@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { seededRandom, utf8Bytes, utf8Text } from '@quorate/base';
 import { FakeClock } from '@quorate/base/testing';
 import { SpaceRequest } from '@quorate/proto';
-import type { HasPrefixQuotas } from '../../../contracts/prefix-quota.ts';
+import type { MemberApi } from '../../../contracts/member-api.ts';
 import { HeldBack, type QueuedCaller } from '../../../member/admission/held-back.ts';
 import { maxReportedRows, maxSpaceNameBytes, maxWorkingRows } from '../../dispatch/activity/limits.ts';
 import { ActivityRecorder, type OpenWatcher, tableNames } from '../../dispatch/activity/recorder.ts';
@@ -169,7 +169,10 @@ test('a quota without a limit is reported as 0', () => {
     limit: { keys: 3, bytes: Number.POSITIVE_INFINITY },
     exceededWrites: 4,
   };
-  const member = { prefixQuotas: { isEnforced: true, states: () => [state] } } as unknown as HasPrefixQuotas;
+  const member = { prefixQuotas: { isEnforced: true, states: () => [state] } } as unknown as Pick<
+    MemberApi,
+    'prefixQuotas'
+  >;
   assert.deepEqual(reportQuotas(member), [
     { prefix: state.prefix, keys: 1, bytes: 2, maxKeys: 3, maxBytes: 0, exceededWrites: 4, warnOnly: false },
   ]);

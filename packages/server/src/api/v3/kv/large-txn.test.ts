@@ -161,7 +161,7 @@ test('a large read-only txn keeps its revision through compactions, and then let
 test('a pin that a compaction has stopped waiting for opens no more scans', async (t) => {
   const { kv, change } = await memberWithKeys(t, 100);
   const { revision } = kv;
-  const pin = kv.pin?.(revision);
+  const pin = kv.pin(revision);
   const scan = () => pin?.openScan(all.key, all.rangeEnd, revision, 0, false).close();
   change(20);
   const compacted = kv.compact(kv.revision);

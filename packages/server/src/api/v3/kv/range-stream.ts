@@ -116,8 +116,8 @@ class RangeStream implements SlicedTask, LeaderBound {
     this.#revision = this.#context.member.revision();
     const scan = this.#context.member.kv.openScan(key, rangeEnd, revision, Math.max(limit, 0), keysOnly);
     // Unlike a range, a stream cannot restart at a newer revision.
-    if (revision <= 0) scan.hold?.();
-    scan.pauseWhenCold?.(this.#context.slices.onCold);
+    if (revision <= 0) scan.hold();
+    scan.pauseWhenCold(this.#context.slices.onCold);
     return scan;
   }
 

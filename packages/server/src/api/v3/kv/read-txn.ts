@@ -134,11 +134,11 @@ class TxnAttempt implements ReadAttempt {
       ({ requestRange }) => requestRange?.revision ?? 0,
     );
     const readable = named.filter((revision) => revision > 0 && revision >= store.compactRevision);
-    const pin = store.pin?.(readable.reduce((a, b) => Math.min(a, b), store.revision));
+    const pin = store.pin(readable.reduce((a, b) => Math.min(a, b), store.revision));
     try {
-      yield* this.#read(request, pin ?? store);
+      yield* this.#read(request, pin);
     } finally {
-      pin?.close();
+      pin.close();
     }
   }
 

@@ -42,7 +42,7 @@ export class LeaseList implements SlicedTask {
     while (this.#calls.length > 0) {
       const served = this.#calls.length;
       const parts = [headers.field(member.revision())];
-      for (const ids of member.lease.leasesInSteps?.() ?? [member.lease.leases()]) {
+      for (const ids of member.lease.leasesInSteps()) {
         if (parts.length > 1) yield;
         parts.push(
           LeaseLeasesResponse.encode(LeaseLeasesResponse.create({ leases: ids.map((ID) => ({ ID })) })),

@@ -198,7 +198,7 @@ class KeepAliveStream implements LeaderBound {
   get #mayStartAnother(): boolean {
     const { length } = this.#started;
     if (length < maxConcurrentKeepAlives) return true;
-    return length < maxDistantKeepAlives && this.#context.member.lease.batchesOverLongLink?.() === true;
+    return length < maxDistantKeepAlives && this.#context.member.lease.batchesOverLongLink();
   }
 
   get #blocked(): boolean {

@@ -18,6 +18,7 @@ type MaintenanceContext = V3Context<
   | 'hash'
   | 'moveLeader'
   | 'status'
+  | 'agreement'
   | 'leaderId'
   | 'isLeader'
   | 'isLearner'

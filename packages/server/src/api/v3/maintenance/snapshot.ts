@@ -17,7 +17,7 @@ import { bytesTag, fieldPrefix } from '../encoding/protobuf-bytes.ts';
 import { maxSnapshots, snapshotChunkBytes, snapshotStallMs } from '../limits.ts';
 import { failureOf } from '../mvcc-errors.ts';
 
-type SnapshotContext = V3Context<'backend' | 'membership' | 'status' | 'v2' | 'appliedIndex'>;
+type SnapshotContext = V3Context<'backend' | 'membership' | 'status' | 'agreement' | 'v2' | 'appliedIndex'>;
 
 const blobTag = bytesTag(3);
 

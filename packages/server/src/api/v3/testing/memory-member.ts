@@ -14,6 +14,7 @@ import type {
   ResultSink,
   TimeToLiveSink,
 } from '../../../contracts/member-api.ts';
+import { agreementOf, fitnessOf } from '../../../contracts/testing/stand-ins.ts';
 import { createAuth } from '../../../lifecycle/bootstrap/create-auth.ts';
 import { HeldBack } from '../../../member/admission/held-back.ts';
 import { runRange, toEtcdError } from '../../../state/apply/range.ts';
@@ -204,6 +205,7 @@ export async function createMemoryMember(): Promise<MemoryMember> {
     leaderId: () => state.leader,
     isLeader: () => state.leader === memberId,
     isLearner: () => state.learner,
+    isPassive: () => false,
     isStopping: () => state.stopping,
     propose(op: RaftOp, sink: ResultSink) {
       state.proposed.push(op);
@@ -237,6 +239,9 @@ export async function createMemoryMember(): Promise<MemoryMember> {
         );
       },
       leases: () => [...leases.keys()],
+      leasesInSteps: () => [api.lease.leases()],
+      count: () => leases.size,
+      batchesOverLongLink: () => false,
       setOwner: () => {},
       owned: () => [],
       attachedKeys: () => undefined,
@@ -249,6 +254,14 @@ export async function createMemoryMember(): Promise<MemoryMember> {
       clusterVersion: () => '3.7.0',
       downgradeInfo: () => ({ enabled: false, targetVersion: '' }),
     },
+    agreement: agreementOf(),
+    runsGo: () => false,
+    goDifferences: new Map(),
+    goComparisons: { agreed: 0, differed: 0, inconclusive: 0, revision: 0, newRevisions: 0, sinceMs: 0 },
+    fitness: fitnessOf(),
+    waits: { note() {}, lasting: () => [] },
+    prefixQuotas: undefined,
+    mayMergePages: false,
     alarms: () => alarms,
     onAlarm: () => () => {},
     isQuarantined: () => state.quarantined,

@@ -4,6 +4,7 @@ import { AlarmAction, type AlarmMember } from '@quorate/proto';
 import { MemoryBackend, MvccError, type MvccStore, openMvccStore } from '@quorate/storage';
 import type { ClusterMember } from '../../../contracts/cluster-member.ts';
 import { silentLogger } from '../../../contracts/logger.ts';
+import { agreementOf } from '../../../contracts/testing/stand-ins.ts';
 import { Listeners } from '../../../member/listeners.ts';
 import type { AskHash, HashAnswer } from '../../../peer/requests/hash.ts';
 import type { Asking } from '../ask-all.ts';
@@ -93,7 +94,9 @@ export async function openCluster(size: number): Promise<TestCluster> {
     memberId: 1n,
     clusterId: CLUSTER_ID,
     kv: own,
+    agreement: agreementOf(),
     backend: {
+      damage: undefined,
       size: () => ({
         bytes: cluster.storeBytes,
         bytesInUse: cluster.storeBytes,

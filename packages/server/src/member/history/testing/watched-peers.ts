@@ -76,6 +76,7 @@ export function setUp(
     transport: {
       softwareOf: () => link,
       activeSinceMs: () => link.sinceMs,
+      streamEndedMs: (): number | undefined => undefined,
       askReport: (id: bigint, _timeoutMs: number, done: () => void) => requests.push({ id, done }),
     },
   };

@@ -46,8 +46,8 @@ export class RangeReading {
     this.#looksUpValues = picksFew && !keysOnly && !needsValues;
     const withoutValues = this.#looksUpValues || (keysOnly && !needsValues);
     this.#scan = options.store.openScan(key, rangeEnd, revision, readLimit(request), withoutValues);
-    this.#scan.hold?.();
-    if (options.onCold !== undefined) this.#scan.pauseWhenCold?.(options.onCold);
+    this.#scan.hold();
+    if (options.onCold !== undefined) this.#scan.pauseWhenCold(options.onCold);
   }
 
   get heldBytes(): number {
@@ -91,8 +91,7 @@ export class RangeReading {
   #read(): boolean {
     const rows = this.#rows;
     const { stepKeys } = this.#options;
-    const kvs =
-      this.#scan.borrowNext?.(stepKeys, RANGE_STEP_BYTES) ?? this.#scan.next(stepKeys, RANGE_STEP_BYTES);
+    const kvs = this.#scan.borrowNext(stepKeys, RANGE_STEP_BYTES);
     for (const kv of kvs) {
       if (rows !== undefined) rows.add(kv);
       else {
@@ -115,7 +114,7 @@ export class RangeReading {
     const stepSize = this.body.size + RANGE_STEP_BYTES;
     for (; this.#laidOut < stepEnd && this.body.size < stepSize; this.#laidOut++) {
       const row = order === undefined ? this.#laidOut : (order[this.#laidOut] as number);
-      if (this.#looksUpValues && this.#scan.pausesFor?.(rows.keyOf(row)) === true) break;
+      if (this.#looksUpValues && this.#scan.pausesFor(rows.keyOf(row))) break;
       if (this.#looksUpValues) this.body.append(this.#scan.lookUp(rows.keyOf(row)));
       else rows.copyTo(this.body, row);
     }

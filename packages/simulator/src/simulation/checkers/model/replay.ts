@@ -2,7 +2,7 @@
 // even if no client has learned the outcome. The first member to apply an entry must store what the model does.
 import { assert } from '@quorate/base';
 import { AlarmAction, AlarmType, type Entry } from '@quorate/proto';
-import type { Member } from '@quorate/server';
+import type { Member } from '@quorate/server/internal';
 import { V2Error } from '@quorate/v2store';
 import { difference, show } from '../../../model/expected.ts';
 import { type Call, execute } from '../../../model/model.ts';

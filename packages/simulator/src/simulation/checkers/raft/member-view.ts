@@ -1,7 +1,7 @@
 // What can be seen of one process from outside: its messages, its WAL, and what its status and its snapshots say. The Raft checkers
 // know nothing else, and count their own quorums, so they judge any implementation of the protocol.
 import { type Entry, EntryType } from '@quorate/proto';
-import type { Member } from '@quorate/server';
+import type { Member } from '@quorate/server/internal';
 import type { SimDisk } from '../../../sim-disk.ts';
 import type { Report } from '../../violation.ts';
 import { EMPTY_LOG, type LogTree, type Position } from './log-tree.ts';

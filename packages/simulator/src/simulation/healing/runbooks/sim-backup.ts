@@ -1,7 +1,6 @@
 // `snapshot save` and `snapshot restore` for a store in memory. The WAL and the history are written by the product's code.
 import { emptyBytes, hex64, makeDirectoryDurable, utf8Bytes } from '@quorate/base';
-import type { Member } from '@quorate/server';
-import { parseInitialCluster } from '@quorate/server/internal';
+import { type Member, parseInitialCluster } from '@quorate/server/internal';
 import {
   encodeMember,
   encodeRaftAttributes,

@@ -1,0 +1,104 @@
+// The exports that hand a member to a program. It gets the server's own object, under the released type.
+import type { FatalError } from '@quorate/base';
+import type { ServerConfig } from '../config/index.ts';
+import { startServer as startStrictServer } from '../embed/server.ts';
+import { createMember as createStrictMember } from '../lifecycle/bootstrap/create-member.ts';
+import type { Logger } from '../logging/logger.ts';
+import { Member as StrictMember } from '../member/member.ts';
+import type { MemberParts as StrictParts } from '../member/member-parts.ts';
+import type { MemberOptions as StrictOptions } from '../member/options.ts';
+import { adaptBackend, adaptTransport, ownBackend } from './parts.ts';
+import type {
+  Agreement,
+  Backend,
+  EmbeddedServer,
+  Fitness,
+  GoComparisons,
+  MemberApi,
+  MemberOptions,
+  MvccStore,
+  PeerReceiver,
+  PeerTransport,
+  Writes,
+} from './shapes.ts';
+import { withOverrides } from './with-overrides.ts';
+
+export interface Member
+  extends MemberApi,
+    Pick<
+      StrictMember,
+      | 'auth'
+      | 'features'
+      | 'goDifferences'
+      | 'waits'
+      | 'writeProgress'
+      | 'defragmentations'
+      | 'start'
+      | 'stop'
+      | 'reportFailure'
+      | 'failure'
+      | 'isPassive'
+      | 'isPristine'
+      | 'isReplaced'
+      | 'alarmsChanged'
+      | 'mayMergePages'
+      | 'revokeExpired'
+      | 'checkpointRule'
+      | 'runsGo'
+      | 'checkpointLeases'
+    > {
+  /** Receives messages and reports from the peer transport. */
+  readonly receiver: PeerReceiver;
+  readonly agreement: Agreement;
+  readonly goComparisons: GoComparisons;
+  readonly fitness: Fitness;
+  readonly writes: Writes;
+}
+
+/** These need no adapter: the WAL and the lessor are not exported, so only `createMember` can call the constructor. */
+interface MemberParts extends Omit<StrictParts, 'kv' | 'backend' | 'createTransport'> {
+  readonly kv: MvccStore;
+  readonly backend: Backend;
+  readonly createTransport: ((receiver: PeerReceiver) => PeerTransport) | undefined;
+}
+
+export const Member = StrictMember as { new (parts: MemberParts): Member; readonly prototype: Member };
+
+/**
+ * Creates and starts a member. It serves requests once `onReady` fires.
+ * @throws FatalError (rejects): nothing was started, and everything opened has been closed
+ */
+export async function createMember(options: MemberOptions): Promise<Member> {
+  const { openBackend, createTransport } = options;
+  const member = await createStrictMember(
+    withOverrides(options, {
+      ...(openBackend && { openBackend: async (...args) => adaptBackend(await openBackend(...args)) }),
+      ...(createTransport && {
+        createTransport: (receiver, cluster) => adaptTransport(createTransport(receiver, cluster)),
+      }),
+    } satisfies Partial<StrictOptions>),
+  );
+  return openBackend ? showOwnBackend(member) : member;
+}
+
+/** A program finds the backend that it passed, with the methods that it added, while the replica keeps the adapter. */
+function showOwnBackend(member: Member): Member {
+  const { receiver } = member;
+  const backend = ownBackend(member.backend);
+  const appliedState = receiver.appliedState.bind(receiver);
+  receiver.appliedState = () => ({ ...appliedState(), backend });
+  return Object.assign(member, { backend });
+}
+
+/**
+ * Starts a server and resolves once it serves clients.
+ * @param onFatal told when it cannot go on; nothing is acknowledged afterwards
+ * @param signal gives up a start that waits for a quorum: rejects with its reason when everything is closed
+ * @throws FatalError when it cannot start (data of another cluster, corrupt log, port taken, bad certificate)
+ */
+export const startServer: (
+  config: ServerConfig,
+  logger: Logger,
+  onFatal: (error: FatalError) => void,
+  signal?: AbortSignal,
+) => Promise<EmbeddedServer> = startStrictServer;
