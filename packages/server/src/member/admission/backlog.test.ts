@@ -8,7 +8,7 @@ import type { ApplyResult, RaftOp, ReadSink, ResultSink } from '../../contracts/
 import { TestAuth } from '../../state/auth/testing/test-auth.ts';
 import { MAX_LEASES } from '../../state/lease/limits.ts';
 import { Backlog, type BacklogOptions } from './backlog.ts';
-import type { Verdict } from './checks.ts';
+import { type Conditions, type Verdict, WriteChecks } from './checks.ts';
 import type { QueuedCaller } from './held-back.ts';
 import {
   bytesPerUnit,
@@ -48,7 +48,7 @@ function setUp() {
     auth: auth.access,
     alarms: { noSpace: false },
     goRelease: { rules: { enforcesEveryAlarm: true } },
-    settings: { requestTimeoutMs: TIMEOUT_MS },
+    requestTimeoutMs: TIMEOUT_MS,
     lifecycle: { isRunning: true },
     counters: { proposalsFailed: 0 },
     node: { isLeader: true },
@@ -84,6 +84,9 @@ function setUp() {
       return clock.nowMs();
     },
   };
+  // One object stands in for every collaborator, so that a test can change any condition on it.
+  const checks = new WriteChecks(member as unknown as Conditions);
+  Object.assign(member, { checks, log: member, flusher: member, leadership: member });
   const backlog = new Backlog(member as unknown as BacklogOptions);
   const write = (name: string, from?: QueuedCaller | 'member', op: object = PUT) => {
     const sink = {

@@ -1,12 +1,17 @@
 // The one place where a write waits until it is proposed, and to which it returns if it certainly had no effect. It is fair among
 // callers, in order within a connection, and bounded. checks.ts has the reasons to wait or to refuse.
+//
+// For example, one connection sends puts A and B, and another sends C. The window has room, so `propose` adds all three to `#next`. At
+// the end of the turn, `drain` runs the checks. A may exceed a prefix quota and needs a read index, so it moves to `#queue`. B follows
+// it there, because it must not overtake A. C is proposed. Once the read index is applied, the next `drain` checks A again, and then B.
 import { assert, type Clock, type EtcdError, errors, refusedBy, type Timer } from '@quorate/base';
 import type { MvccStore } from '@quorate/storage';
 import type { Sickness } from '../../contracts/fitness.ts';
 import type { RaftOp, ReadSink, ResultSink } from '../../contracts/member-api.ts';
 import type { InternalOp } from '../../state/apply/internal-op.ts';
+import type { AccessControl } from '../../state/auth/access-control.ts';
 import { authorizeWrite, type UserWrite } from './authorized-write.ts';
-import { CHECKS, type Conditions, holdsAll } from './checks.ts';
+import { holdsAll, type LogState, type WriteChecks } from './checks.ts';
 import { HeldBack, type QueuedCaller } from './held-back.ts';
 import {
   maxNextWrites,
@@ -20,20 +25,26 @@ import { Lane, Ticket } from './ticket.ts';
 import { memoryOf, unitsOf, untakenKeysOf } from './write-cost.ts';
 import { Pool, WriteWindow } from './write-window.ts';
 
-export interface BacklogOptions extends Conditions {
-  readonly clock: Clock;
-  readonly kv: MvccStore;
-  readonly settings: { readonly requestTimeoutMs: number };
-  readonly lifecycle: { readonly isRunning: boolean };
-  readonly counters: { proposalsFailed: number };
-  appliedIndex(): number;
-  isStoreBusy(): boolean;
-  /** Whether it needs no read index to know that it has applied every committed entry. */
-  isCurrent(): boolean;
-  /** Has `deliverRejections` and `drain` called at the end of this turn. @returns the turn's time */
+/** The owner of the member's flush, which drains the backlog and starts rounds of reads. */
+interface Flusher {
+  /** Schedules `deliverRejections` and `drain` for the end of this turn. @returns the turn's time */
   scheduleFlush(): number;
   readBarrier(sink: ReadSink): void;
-  timeoutError(startedMs: number): EtcdError;
+}
+
+export interface BacklogOptions {
+  readonly log: LogState;
+  readonly checks: WriteChecks;
+  readonly flusher: Flusher;
+  readonly leadership: { timeoutError(startedMs: number): EtcdError };
+  readonly lifecycle: { readonly isRunning: boolean };
+  /** For the price of a write. */
+  readonly kv: MvccStore;
+  /** Authorizes a write again if permissions change before it is applied. */
+  readonly auth: AccessControl;
+  readonly clock: Clock;
+  readonly counters: { proposalsFailed: number };
+  readonly requestTimeoutMs: number;
 }
 
 export class Backlog {
@@ -48,9 +59,11 @@ export class Backlog {
   readonly #lanes = new WeakMap<object, Lane>();
   /** A sink may submit another write, so it is not called while the backlog changes. */
   readonly #rejections: (() => void)[] = [];
-  /** The order of the latest arrival, and of the latest before a read index was requested, and before one that is applied. */
+  /** Writes are numbered as they arrive. This is the latest number. */
   #order = 0;
+  /** A read index has been requested for the writes up to this number. */
   #requestedOrder = 0;
+  /** The read index of the writes up to this number is applied. */
   #confirmedOrder = 0;
   #appliedMs = Number.NEGATIVE_INFINITY;
   #poll: Timer | undefined;
@@ -59,7 +72,7 @@ export class Backlog {
     const { clock } = member;
     this.#member = member;
     this.heldBack = new HeldBack(clock);
-    this.window = new WriteWindow(clock, member.appliedIndex);
+    this.window = new WriteWindow(clock, () => member.log.appliedIndex());
     this.#queue = new RequestQueue({
       name: 'writes',
       clock,
@@ -104,21 +117,21 @@ export class Backlog {
       else this.#wait(ticket);
     } else if (this.#next.length < maxNextWrites) this.#addToNext(ticket);
     else this.reject(sink, refusedBy('waiting-requests', errors.tooManyRequests));
-    const turnMs = this.#member.scheduleFlush();
+    const turnMs = this.#member.flusher.scheduleFlush();
     if (caller === undefined || ticket.pool !== undefined) ticket.startedMs = turnMs;
   }
 
   proposeInternal(op: RaftOp | InternalOp, sink: ResultSink): void {
     const ticket = new Ticket(op, sink, ++this.#order);
     ticket.isInternal = true;
-    ticket.startedMs = this.#member.scheduleFlush();
+    ticket.startedMs = this.#member.flusher.scheduleFlush();
     this.#addToNext(ticket);
   }
 
-  /** Passes the writes that may go to `add`, until that returns false. @returns whether more could go */
+  /** Passes the admitted writes to `add`, until that returns false. @returns whether another batch may be ready */
   drain(add: (ticket: Ticket) => boolean): boolean {
-    if (this.length === 0 || holdsAll(this.#member)) return false;
-    if (this.#member.isCurrent()) this.#confirmedOrder = this.#order;
+    if (this.length === 0 || holdsAll(this.#member.log)) return false;
+    if (this.#member.log.isCurrent()) this.#confirmedOrder = this.#order;
     const next = this.#isSorted ? this.#next : this.#next.sort((a, b) => a.order - b.order);
     this.#next = [];
     this.#isSorted = true;
@@ -176,7 +189,7 @@ export class Backlog {
 
   tick(nowMs: number): void {
     if (this.length === 0) return;
-    const timeoutMs = this.#member.settings.requestTimeoutMs;
+    const timeoutMs = this.#member.requestTimeoutMs;
     // While the log advances, every write gets its turn. A member that applies nothing lacks a quorum or a disk.
     const isStuck = nowMs - this.#appliedMs > timeoutMs / 2;
     const expired = this.#queue.expire(
@@ -189,8 +202,8 @@ export class Backlog {
 
   /** Fails a write if it has timed out. */
   expire(ticket: Ticket, nowMs: number): boolean {
-    if (nowMs - ticket.startedMs < this.#member.settings.requestTimeoutMs) return false;
-    if (ticket.sink !== undefined) this.fail(ticket, this.#member.timeoutError(ticket.startedMs));
+    if (nowMs - ticket.startedMs < this.#member.requestTimeoutMs) return false;
+    if (ticket.sink !== undefined) this.fail(ticket, this.#member.leadership.timeoutError(ticket.startedMs));
     return true;
   }
 
@@ -213,14 +226,14 @@ export class Backlog {
 
   reject(sink: ResultSink | ReadSink, error: EtcdError): void {
     this.#rejections.push(() => sink.cancelled || sink.failed(error));
-    this.#member.scheduleFlush();
+    this.#member.flusher.scheduleFlush();
   }
 
   deliverRejections(): void {
     if (this.#rejections.length > 0) for (const deliver of this.#rejections.splice(0)) deliver();
   }
 
-  /** Runs the checks. A write that need not wait is either over or marked as proposed. */
+  /** Runs the checks. A write that need not wait is either refused or marked as proposed. */
   #mustWait(ticket: Ticket): boolean {
     assert(!ticket.isProposed, 'a write that may be in a log is not proposed again');
     assert(ticket.v2Bytes === 0, 'a write that waits holds no v2 quota');
@@ -231,13 +244,11 @@ export class Backlog {
     }
     ticket.hasReadIndex = ticket.order <= this.#confirmedOrder;
     if (ticket.needsReadIndex && !ticket.hasReadIndex) return true;
-    for (const { judge, isCounted } of CHECKS) {
-      const verdict = judge(ticket, this.#member);
-      if (verdict === undefined) continue;
+    const verdict = this.#member.checks.judge(ticket);
+    if (verdict !== undefined) {
       this.#withdraw(ticket);
       if (verdict === 'read-index') this.#requestReadIndex(ticket);
       if (verdict === 'read-index' || verdict === 'wait') return true;
-      if (isCounted) this.#member.counters.proposalsFailed++;
       this.#refuse(ticket, verdict);
       return false;
     }
@@ -255,7 +266,7 @@ export class Backlog {
     if (ticket.order <= this.#requestedOrder) return;
     const order = this.#order;
     this.#requestedOrder = order;
-    this.#member.readBarrier({
+    this.#member.flusher.readBarrier({
       cancelled: false,
       ready: () => {
         this.#confirmedOrder = Math.max(this.#confirmedOrder, order);
@@ -317,7 +328,7 @@ export class Backlog {
   }
 
   #hasRoom(): boolean {
-    if (!this.#member.isStoreBusy()) return this.window.hasRoom();
+    if (!this.#member.log.isStoreBusy()) return this.window.hasRoom();
     this.#poll ??= this.#member.clock.setTimer(pollIntervalMs, () => {
       this.#poll = undefined;
       this.#wake();
@@ -358,19 +369,18 @@ export class Backlog {
     ticket.sink = undefined;
     this.window.release(ticket);
     this.#withdraw(ticket);
-    if (error === 'alarm') this.#rejections.push(() => this.#member.outOfSpace(sink));
+    if (error === 'alarm') this.#rejections.push(() => this.#member.checks.raiseAlarm(sink));
     else if (sink !== undefined) this.reject(sink, error);
-    this.#member.scheduleFlush();
+    this.#member.flusher.scheduleFlush();
   }
 
   /** Undoes what `#mustWait` has recorded. */
   #withdraw(ticket: Ticket): void {
-    const { lane, isProposed, v2Bytes } = ticket;
+    const { lane, isProposed } = ticket;
     assert(!isProposed || lane === undefined || lane.proposed > 0, 'a lane counts its proposed writes');
-    if (v2Bytes > 0) this.#member.v2Memory.release(v2Bytes);
+    this.#member.checks.release(ticket);
     if (isProposed && lane !== undefined && --lane.proposed === 0)
       lane.authRevision = Number.POSITIVE_INFINITY;
-    ticket.v2Bytes = 0;
     ticket.isProposed = false;
   }
 
@@ -380,6 +390,6 @@ export class Backlog {
   }
 
   #wake(): void {
-    if (this.length > 0) this.#member.scheduleFlush();
+    if (this.length > 0) this.#member.flusher.scheduleFlush();
   }
 }

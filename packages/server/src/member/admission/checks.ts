@@ -12,23 +12,34 @@ import { earlyRefusal, mayNarrow, type RefusalState } from './early-refusal.ts';
 import type { Ticket } from './ticket.ts';
 import { diskCostOf, storeCostOf } from './write-cost.ts';
 
-/** Undefined means go. `read-index` waits for one. `alarm` raises NOSPACE, and then refuses. */
+/** Undefined admits the write. `read-index` makes it wait for a read index. `alarm` raises NOSPACE, and then refuses. */
 export type Verdict = undefined | 'wait' | 'read-index' | 'alarm' | EtcdError;
 
-/** What the checks ask of the member. */
-export interface Conditions extends RefusalState {
-  readonly node: { readonly isLeader: boolean };
-  readonly lessor: Lessor;
-  readonly quota: Quota;
-  readonly v2Memory: { reserve(request: V2Request): number | EtcdError; release(bytes: number): void };
-  readonly files: { readonly isLost: boolean };
-  isPassive(): boolean;
+/** What admission needs to know about the log and its apply loop. */
+export interface LogState {
+  appliedIndex(): number;
+  /** Whether the member knows without a read index that it has applied every committed entry. */
+  isCurrent(): boolean;
+  /** Whether the store holds so much uncommitted data that the write window closes. */
+  isStoreBusy(): boolean;
   hasLeader(): boolean;
   isUnresponsive(): boolean;
   hasEarlierTerm(): boolean;
   isPosting(): boolean;
   isApplyBehind(): boolean;
   mayChangeMembership(): boolean;
+}
+
+/** What the checks ask of the member. */
+export interface Conditions extends RefusalState {
+  readonly node: { readonly isLeader: boolean };
+  readonly log: LogState;
+  readonly counters: { proposalsFailed: number };
+  readonly lessor: Lessor;
+  readonly quota: Quota;
+  readonly v2Memory: { reserve(request: V2Request): number | EtcdError; release(bytes: number): void };
+  readonly files: { readonly isLost: boolean };
+  isPassive(): boolean;
   checkPrefixQuota(ticket: Ticket): Verdict;
   checkV2Support(request: V2Request): Verdict;
   /** Whether the disk has room for an entry that adds this much data, or for one that adds none. */
@@ -40,16 +51,16 @@ export interface Conditions extends RefusalState {
 }
 
 /** Whether every write waits. */
-export function holdsAll(member: Conditions): boolean {
+export function holdsAll(log: LogState): boolean {
   return (
-    !member.hasLeader() ||
+    !log.hasLeader() ||
     // A proposal would probably get no response, and could no longer be sent elsewhere.
-    member.isUnresponsive() ||
+    log.isUnresponsive() ||
     // Proposals of an earlier term may turn out to be lost, and must then go first.
-    member.hasEarlierTerm() ||
+    log.hasEarlierTerm() ||
     // Without a stream to the leader, only one batch at a time keeps its order.
-    member.isPosting() ||
-    member.isApplyBehind()
+    log.isPosting() ||
+    log.isApplyBehind()
   );
 }
 
@@ -60,7 +71,7 @@ interface Check {
 }
 
 /** The first verdict decides. A write that waits holds back the later ones of its connection, and is checked again from the top. */
-export const CHECKS: readonly Check[] = [
+const CHECKS: readonly Check[] = [
   { judge: passiveLearner, isCounted: false },
   { judge: filesInPlace, isCounted: true },
   { judge: connectionOrder, isCounted: false },
@@ -78,6 +89,37 @@ export const CHECKS: readonly Check[] = [
   { judge: diskSpace, isCounted: true },
   { judge: storeQuota, isCounted: true },
 ];
+
+/** Judges one write at a time, just before it would be proposed. */
+export class WriteChecks {
+  readonly #member: Conditions;
+
+  constructor(member: Conditions) {
+    this.#member = member;
+  }
+
+  /** Whatever the verdict, the ticket may hold v2 quota until `release`. */
+  judge(ticket: Ticket): Verdict {
+    for (const { judge, isCounted } of CHECKS) {
+      const verdict = judge(ticket, this.#member);
+      if (verdict === undefined) continue;
+      if (isCounted && verdict !== 'wait' && verdict !== 'read-index')
+        this.#member.counters.proposalsFailed++;
+      return verdict;
+    }
+    return undefined;
+  }
+
+  release(ticket: Ticket): void {
+    if (ticket.v2Bytes > 0) this.#member.v2Memory.release(ticket.v2Bytes);
+    ticket.v2Bytes = 0;
+  }
+
+  /** Carries out the verdict `alarm`. */
+  raiseAlarm(sink: ResultSink | undefined): void {
+    this.#member.outOfSpace(sink);
+  }
+}
 
 /** A passive learner announces itself, and passes on what others request. Anything that is not listed here is refused. */
 function isAllowedWhilePassive({ op, caller, isInternal }: Ticket): boolean {
@@ -116,7 +158,7 @@ function currentState({ op, isInternal, hasReadIndex }: Ticket, member: Conditio
 
 /** Raft takes one change at a time. Once committed, it would also force a large delete to be applied in one go. */
 function membership({ op }: Ticket, member: Conditions): Verdict {
-  return op.kind.startsWith('member') && !member.mayChangeMembership() ? 'wait' : undefined;
+  return op.kind.startsWith('member') && !member.log.mayChangeMembership() ? 'wait' : undefined;
 }
 
 /** Only the leader expires and checkpoints leases. A change of leadership resets them, and they may since have been renewed. */

@@ -3,21 +3,15 @@
 import type { Sickness } from '../../contracts/fitness.ts';
 import { LEASE_TICK_MS } from '../../state/lease/limits.ts';
 import { Backlog } from '../admission/backlog.ts';
-import type { Conditions } from '../admission/checks.ts';
+import { type Conditions, type LogState, WriteChecks } from '../admission/checks.ts';
 import { isAboutKeys, v2MustWait, v2Rejection } from '../features/v2-support.ts';
 import type { FitnessWatch } from '../fitness/fitness-watch.ts';
 import type { Leadership } from '../leadership/leadership.ts';
-import {
-  BUSY_STORE_BYTES,
-  MAX_APPLY_LAG_ENTRIES,
-  MAX_BATCH_ENTRIES,
-  MAX_PENDING_PROPOSALS,
-  MAX_UNAPPLIED_BYTES,
-} from '../limits.ts';
 import type { Log } from '../log/assemble.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { PrefixQuotas } from '../prefix-quota/prefix-quotas.ts';
 import { LeaseService } from './lease-service.ts';
+import { MemberLogState } from './log-state.ts';
 import { MembershipChanges } from './membership-changes.ts';
 import { Proposals } from './proposals.ts';
 import { ReadBarriers } from './read-barriers.ts';
@@ -46,25 +40,20 @@ export function assembleRequests(
   spaceHooks: Pick<Conditions, 'requestSpace' | 'outOfSpace'>,
 ): Queues {
   const { cluster, clock, node, lessor, settings, counters, lifecycle, transport, room } = context;
-  const backlog: Backlog = new Backlog({
+  const { auth, backend, kv } = context;
+  const log: LogState = new MemberLogState({
+    node,
+    backend,
+    transport,
+    loop,
+    leadership,
+    fitness,
+    proposals: () => proposals,
+  });
+  const checks: WriteChecks = new WriteChecks({
     ...context,
     ...spaceHooks,
-    appliedIndex: () => loop.appliedIndex,
-    scheduleFlush: () => requests.scheduleFlush(),
-    readBarrier: (sink) => requests.readBarrier(sink),
-    timeoutError: (startedMs) => leadership.timeoutError(startedMs),
-    isStoreBusy: () => context.backend.pendingBytes > BUSY_STORE_BYTES,
-    isCurrent: () => (leadership.ownReadIndex() ?? Number.POSITIVE_INFINITY) <= loop.appliedIndex,
-    hasLeader: () => node.obstacle('entry') === undefined,
-    isUnresponsive: () => fitness.holdsProposals,
-    hasEarlierTerm: () => proposals.hasEarlierTerm,
-    isPosting: () => proposals.inFlight > 0 && transport?.isPostingProposal(node.leader) === true,
-    isApplyBehind: () =>
-      node.log.committed - loop.appliedIndex > MAX_APPLY_LAG_ENTRIES ||
-      loop.waitingBytes > MAX_UNAPPLIED_BYTES ||
-      proposals.pending + MAX_BATCH_ENTRIES > MAX_PENDING_PROPOSALS,
-    mayChangeMembership: () =>
-      !loop.isMidEntry && node.obstacle('change') === undefined && !proposals.batchChangesMembership,
+    log,
     checkPrefixQuota: (ticket) => prefixQuotas?.check(ticket),
     checkV2Support(request) {
       if (!isAboutKeys(request)) return undefined;
@@ -72,6 +61,21 @@ export function assembleRequests(
     },
     claimDisk: (costBytes) =>
       costBytes === 0 ? !room.isExhausted : !fitness.isQuorumFull && room.claim(costBytes),
+  });
+  const backlog: Backlog = new Backlog({
+    log,
+    checks,
+    flusher: {
+      scheduleFlush: () => requests.scheduleFlush(),
+      readBarrier: (sink) => requests.readBarrier(sink),
+    },
+    leadership,
+    lifecycle,
+    kv,
+    auth,
+    clock,
+    counters,
+    requestTimeoutMs: settings.requestTimeoutMs,
   });
   const proposals = new Proposals({
     ...context,
