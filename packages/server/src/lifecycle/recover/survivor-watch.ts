@@ -1,6 +1,6 @@
 // A restored minority that empty members have joined serves apart from the old cluster's survivors. Raft connects neither side to
 // the other, so both look for the other side and report it. Only a person can choose between them.
-import type { Timer } from '@quorate/base';
+import { Throttle, type Timer } from '@quorate/base';
 import { compareHistories } from '@quorate/storage';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import { type DataPaths, hasSeparateWal } from '../../datadir/data-dir.ts';
@@ -49,11 +49,9 @@ export function watchSurvivors(parts: Parts, member: Watched, report: (urls: str
   const { clock, logger, paths, peerURLs } = parts;
   let timer: Timer | undefined;
   let isOver = false;
-  let warnedMs = Number.NEGATIVE_INFINITY;
+  const warnings = new Throttle(REMINDER_INTERVAL_MS);
   const warn = (message: string): void => {
-    if (clock.nowMs() - warnedMs < REMINDER_INTERVAL_MS) return;
-    warnedMs = clock.nowMs();
-    logger.warn(message);
+    if (warnings.allows(clock.nowMs())) logger.warn(message);
   };
 
   const look = async (): Promise<void> => {

@@ -1,7 +1,7 @@
 // Exchanges reports with the peers: keeps out those of another history, spreads the history's ID, passes on their
 // digests, and stops this member if it is on the wrong side.
 
-import { coverageMark, hex64 } from '@quorate/base';
+import { coverageMark, hex64, Throttle } from '@quorate/base';
 import { type Message, MessageType } from '@quorate/raft';
 import { compareHistories, historyHash } from '@quorate/storage';
 import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
@@ -80,7 +80,7 @@ export class HistoryWatch {
   readonly #startedBefore: readonly bigint[];
   readonly #hasDataAtStake: boolean;
   readonly #local: LocalView;
-  readonly #nextWarningMs = new Map<string, number>();
+  readonly #warnings = new Map<string, Throttle>();
 
   constructor(context: MemberContext, loop: ApplyLoop, fail: (cause: unknown) => void) {
     const { clock, backend, history } = context;
@@ -452,8 +452,9 @@ export class HistoryWatch {
 
   #warn(own: PeerReport, peer: PeerReport, rejection: keyof typeof REASONS, advice = ''): void {
     const { clock, logger } = this.#context;
-    if (clock.nowMs() < (this.#nextWarningMs.get(rejection) ?? 0)) return;
-    this.#nextWarningMs.set(rejection, clock.nowMs() + REJECTION_REPORT_INTERVAL_MS);
+    const throttle = this.#warnings.get(rejection) ?? new Throttle(REJECTION_REPORT_INTERVAL_MS);
+    if (!throttle.allows(clock.nowMs())) return;
+    this.#warnings.set(rejection, throttle);
     logger.warn(`rejected a peer: ${REASONS[rejection]}${advice}`, {
       'remote-peer-id': hex64(peer.memberId),
       'remote-history-id': peer.history?.id,

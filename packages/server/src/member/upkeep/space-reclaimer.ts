@@ -1,5 +1,6 @@
 // Watches how much of the quota is in use. It warns at 80 %, and with --auto-compaction-mode=space compacts the oldest
 // history. Unlike the timed compactors it is part of the member, because a write that outruns it has to wait for it.
+import { Throttle } from '@quorate/base';
 import { CompactionRequest } from '@quorate/proto';
 import type { MemberContext } from '../member-parts.ts';
 import type { Submit } from './quota-alarm.ts';
@@ -27,7 +28,7 @@ export class SpaceReclaimer {
   /** The cost of the largest write that has not fitted since then. */
   #wantedBytes = 0;
   #futileCompactions = 0;
-  #nextWarningMs = Number.NEGATIVE_INFINITY;
+  readonly #warnings = new Throttle(WARNING_INTERVAL_MS);
 
   constructor(parts: Parts, submit: Submit) {
     this.#parts = parts;
@@ -74,8 +75,7 @@ export class SpaceReclaimer {
   }
 
   #warn(usedBytes: number, nowMs: number): void {
-    if (nowMs < this.#nextWarningMs) return;
-    this.#nextWarningMs = nowMs + WARNING_INTERVAL_MS;
+    if (!this.#warnings.allows(nowMs)) return;
     const { logger, quota } = this.#parts;
     const advice = this.#parts.isPassive()
       ? '; raise --quota-backend-bytes before you promote this learner'
