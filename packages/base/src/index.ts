@@ -23,6 +23,7 @@ export * from './queue.ts';
 export * from './random.ts';
 export * from './redact.ts';
 export * from './reused-memory.ts';
+export * from './steps.ts';
 export * from './string-map.ts';
 export * from './throttle.ts';
 export * from './tls-socket.ts';

@@ -2,7 +2,7 @@
 //
 // The first page holds the root's number and the total, so both must be known before the first byte goes out: the source
 // is read twice, once for the layout alone. It must give the same entries both times (a read transaction does).
-import { assert } from '@quorate/base';
+import { assert, type Steps } from '@quorate/base';
 import type { EntryRun } from '../entry-run.ts';
 import { BboltError } from './errors.ts';
 import {
@@ -137,7 +137,7 @@ function writeHeader(into: Buffer, rootPage: number, highWater: number, sequence
   writePageHeader(into, FREELIST_PAGE * PAGE_BYTES, FREELIST_PAGE, PageFlag.freelist, 0, 0);
 }
 
-type TreeSteps = Generator<void, FinishedBucket, void>;
+type TreeSteps = Steps<FinishedBucket>;
 
 function finishTree(steps: TreeSteps): FinishedBucket {
   for (;;) {

@@ -1,5 +1,6 @@
 // Reads past events from the backend in bounded batches, for unsynced watchers.
-import { asBuffer, emptyBytes, keyFromLatin1 } from '@quorate/base';
+// The store may be written or compacted between any two steps.
+import { asBuffer, emptyBytes, keyFromLatin1, type Steps } from '@quorate/base';
 import type { Backend, Fetch, RevisionEntry } from '../backend/index.ts';
 import { deletionKeyValue, type PreviousReader, StoredEvent } from './events.ts';
 import { KeyValueReader } from './key-value.ts';
@@ -13,9 +14,6 @@ export interface WatchSource extends Pick<Backend, 'readRevisions' | 'pageCache'
   readonly compactRevision: number;
   readonly previous: PreviousReader;
 }
-
-/** The store may be written or compacted wherever these yield. */
-type Steps<Result = void> = Generator<void, Result>;
 
 export class EventReader {
   readonly #source: WatchSource;

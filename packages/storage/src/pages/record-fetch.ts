@@ -1,6 +1,8 @@
 // Brings the pages of some revisions into the page cache, by walking the tree with plain file reads. It returns no data and pins
 // no state, so a page that is damaged or has been reused only costs time.
+// A fetch yields while the disk works, so that other fetches can start their reads.
 import { readSync } from 'node:fs';
+import type { Steps } from '@quorate/base';
 import { isInPageCache, startReading } from '@quorate/host';
 import { readUint64 } from '../backend/revision-key.ts';
 import type { FetchRequest } from '../backend/types.ts';
@@ -19,9 +21,6 @@ import {
 } from './format.ts';
 import { fetchAroundBytes, maxDepth, maxFetchRestarts, uncachedReadMs } from './limits.ts';
 import { bucketsOf, nodeOf, readNewestMeta } from './packer.ts';
-
-/** It yields while the disk works, so that other fetches can start their reads. */
-type Steps<Result = void> = Generator<void, Result, void>;
 
 /** In a revision key. */
 const SUB_OFFSET = 9;

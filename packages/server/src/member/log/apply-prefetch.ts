@@ -1,13 +1,12 @@
 // Apply cannot be interrupted, so what an entry will read is fetched beforehand: previous values, compared values and a txn's
 // ranges. Later entries wait, as they must, but heartbeats, renewals and serializable reads do not.
 
-import { emptyBytes, FatalError, keyFromLatin1 } from '@quorate/base';
+import { emptyBytes, FatalError, keyFromLatin1, type Steps } from '@quorate/base';
 import type { TxnRequest } from '@quorate/proto';
 import { type Entry, EntryType } from '@quorate/raft';
 import type { MvccStore, Prefetcher, ReadSpan } from '@quorate/storage';
 import { decodeEntry } from '../../state/apply/entry-decode.ts';
 import { type LogOp, toLogOp } from '../../state/apply/internal-op.ts';
-import type { Steps } from '../../state/apply/large-deletes.ts';
 import { type Readers, spansOfDelete, spansOfPut, spansOfTxn } from '../../state/apply/read-spans.ts';
 import { forecast, hasWideBranch, type Predict, unpredictable } from '../../state/apply/txn-forecast.ts';
 import type { Lessor } from '../../state/lease/lessor.ts';

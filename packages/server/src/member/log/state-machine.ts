@@ -6,7 +6,16 @@
 // entry 8 deletes a million keys, and the member commits and crashes halfway. The commit has index 7 and no tombstones, so the
 // restart applies entry 8 from the WAL. With index 8 it would skip the entry, and keep keys that its peers have deleted.
 
-import { assert, coverageMark, EtcdError, errors, FatalError, hex64, utf8Text } from '@quorate/base';
+import {
+  assert,
+  coverageMark,
+  EtcdError,
+  errors,
+  FatalError,
+  hex64,
+  type Steps,
+  utf8Text,
+} from '@quorate/base';
 import { ConfChange, type V2Request } from '@quorate/proto';
 import { ConfChangeType, type ConfState, type Entry, EntryType } from '@quorate/raft';
 import type { Backend, MvccStore, OnCold } from '@quorate/storage';
@@ -17,7 +26,6 @@ import type { V2Applied } from '../../contracts/v2-applied.ts';
 import type { Applier, ApplyOutcome, KeyOp } from '../../state/apply/applier.ts';
 import { concernsBackendOnly, decodeEntry } from '../../state/apply/entry-decode.ts';
 import { type InternalOp, type LogOp, toLogOp } from '../../state/apply/internal-op.ts';
-import type { Steps } from '../../state/apply/large-deletes.ts';
 import { applyV2Request, type V2Membership } from '../../state/apply/v2-apply.ts';
 import { type Cluster, memberOfAttributesPath } from '../../state/membership/cluster.ts';
 import { parseMemberContext } from '../../state/membership/cluster-member.ts';

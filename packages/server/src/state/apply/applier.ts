@@ -5,7 +5,7 @@
 // for good. Assertions in this folder therefore check what apply did, never what a request or the stored data contains. For example, a
 // put with an unknown lease is refused with an EtcdError. A put that does not advance the revision is a bug, and fails an assertion.
 
-import { AssertionError, assert, EtcdError, errors, GrpcCode } from '@quorate/base';
+import { AssertionError, assert, EtcdError, errors, GrpcCode, type Steps } from '@quorate/base';
 import {
   AlarmAction,
   type AlarmMember,
@@ -31,7 +31,7 @@ import type { GoRelease } from '../membership/go-release.ts';
 import { CHECKPOINT_PERSIST_VERSION } from '../membership/version.ts';
 import type { Alarms } from './alarms.ts';
 import type { LogOp } from './internal-op.ts';
-import { LargeDeletes, type Steps } from './large-deletes.ts';
+import { LargeDeletes } from './large-deletes.ts';
 import { DELETE_STEP_KEYS, MAX_ANSWER_BYTES } from './limits.ts';
 import { isCapped, leaseGrantCost, putCost, type Quota, txnCost } from './quota.ts';
 import { toEtcdError } from './range.ts';

@@ -1,8 +1,7 @@
 // Evaluates the compares of a txn against a view of the store. The outcome is replicated: etcd's rules to the letter.
-import { compareBytes, emptyBytes } from '@quorate/base';
+import { compareBytes, emptyBytes, type Steps } from '@quorate/base';
 import { type Compare, CompareResult, CompareTarget, KeyValue, RangeRequest } from '@quorate/proto';
 import type { MvccStore, OnCold } from '@quorate/storage';
-import type { Steps } from './large-deletes.ts';
 import { COMPARE_SCAN_BYTES, COMPARE_SCAN_KEYS, COUNT_STEP_KEYS } from './limits.ts';
 
 const NO_KEY_VALUE: KeyValue = KeyValue.create();

@@ -1,14 +1,14 @@
 // Deletes of many keys, applied in steps so that heartbeats go out in between. Each runs in a sliced write txn, which
 // readers, watchers and the disk see only once it has ended.
-import { assert } from '@quorate/base';
+import { assert, type Steps } from '@quorate/base';
 import { type DeleteRangeRequest, DeleteRangeResponse, KeyValue, type TxnRequest } from '@quorate/proto';
 import { type MvccStore, repeatedField, type SlicedWriteTxn } from '@quorate/storage';
 import type { DeleteRangeResult } from '../../contracts/member-api.ts';
 import type { Lease } from '../lease/lease.ts';
 import { txnWorkExceeds } from './ranges/range-work.ts';
 
-/** Work that yields wherever the event loop may turn. */
-export type Steps<Result = void> = Generator<void, Result>;
+// Released declarations export it from this path.
+export type { Steps };
 
 interface Deletion {
   readonly deleted: number;

@@ -1,8 +1,8 @@
 // Decides which branches a txn takes, nested ones too, on the state before the txn.
+import type { Steps } from '@quorate/base';
 import type { RequestOp, TxnRequest } from '@quorate/proto';
 import type { MvccStore, OnCold } from '@quorate/storage';
 import { comparesHold, comparesHoldInSteps } from './compares.ts';
-import type { Steps } from './large-deletes.ts';
 import { spansOfCompares } from './read-spans.ts';
 
 /** The branches a txn takes, in the order in which the txn and its nested ones are met. */

@@ -1,7 +1,7 @@
 // A large range inside a txn that writes, read in steps like the deletes beside it.
+import type { Steps } from '@quorate/base';
 import type { RangeRequest } from '@quorate/proto';
 import type { SlicedWriteTxn } from '@quorate/storage';
-import type { Steps } from './large-deletes.ts';
 import { MAX_ANSWERS_BYTES, TXN_CHUNK_BYTES } from './limits.ts';
 import type { ChunkSource } from './ranges/range-body.ts';
 import { RangeReading } from './ranges/range-reading.ts';

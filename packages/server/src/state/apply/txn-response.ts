@@ -1,6 +1,6 @@
-// Encodes what the operations of a txn answered as `repeated ResponseOp responses = 3` of TxnResponse, byte for byte as
+// Encodes the results of a txn's operations as `repeated ResponseOp responses = 3` of TxnResponse, byte for byte as
 // etcd does, around the stored KeyValue bytes.
-import { assert } from '@quorate/base';
+import { assert, type Steps } from '@quorate/base';
 import {
   int64Size,
   RangeResponse,
@@ -9,7 +9,6 @@ import {
   writeInt64,
   writeVarint,
 } from '@quorate/proto';
-import type { Steps } from './large-deletes.ts';
 
 export interface RangeOpResult {
   readonly kind: 'range';

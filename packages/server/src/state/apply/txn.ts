@@ -1,7 +1,7 @@
 // Runs txns. The branches taken, nested ones too, are decided on the state before the txn; then everything that can
 // fail is checked, so that a txn either fails without a trace or runs to its end.
 
-import { assert, emptyBytes, errors } from '@quorate/base';
+import { assert, emptyBytes, errors, type Steps } from '@quorate/base';
 import {
   KeyValue,
   type PutRequest,
@@ -21,7 +21,7 @@ import {
 } from '@quorate/storage';
 import type { TxnResult } from '../../contracts/member-api.ts';
 import { coversKey } from './key-range.ts';
-import type { LargeDeletes, Steps } from './large-deletes.ts';
+import type { LargeDeletes } from './large-deletes.ts';
 import { MAX_ANSWER_BYTES } from './limits.ts';
 import { spansOfOps } from './read-spans.ts';
 import { BranchPath, decideBranches, decideBranchesInSteps, opsTaken } from './txn-branches.ts';

@@ -1,13 +1,12 @@
 // A txn that holds only ranges. A small one is read in one step. A large one is read in time slices, with its comparisons and all
 // its ranges at the revision at which it began, while writes go on.
 
-import { refusedBy } from '@quorate/base';
+import { refusedBy, type Steps } from '@quorate/base';
 import type { TxnRequest } from '@quorate/proto';
 import type { MvccStore, Prefetcher } from '@quorate/storage';
 import type { UnaryCall } from '@quorate/wire';
 import type { TxnResult } from '../../../contracts/member-api.ts';
 import { compareInSteps } from '../../../state/apply/compares.ts';
-import type { Steps } from '../../../state/apply/large-deletes.ts';
 import { answerTooLarge } from '../../../state/apply/range.ts';
 import { RangeReading } from '../../../state/apply/ranges/range-reading.ts';
 import { txnWorkExceeds } from '../../../state/apply/ranges/range-work.ts';
