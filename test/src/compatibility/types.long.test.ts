@@ -3,7 +3,7 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { LAST_RELEASE, needs, projectRoot, released } from '../harness/tools.ts';
-import { createApplication } from './application.ts';
+import { compile, createApplication } from './application.ts';
 import { checkTypes } from './type-program.ts';
 
 test(
@@ -32,6 +32,27 @@ test(
     );
   },
 );
+
+/** The generated program only reads the instances of a class, so it accepts a method that returns more than it did. */
+const MOCKS = `
+import { EtcdClient, type Keyspace, type StandingClaim } from 'quorate/client';
+declare const standing: StandingClaim<unknown>;
+const mock: Pick<Keyspace<number>, 'keepRegistered'> = { keepRegistered: (_key, value) => (value.toFixed(), standing) };
+const result: ReturnType<EtcdClient['keepRegistered']> = standing;
+class Fake extends EtcdClient {
+  override keepRegistered() { return standing; }
+}
+// @ts-expect-error
+mock.keepRegistered = () => 1;
+`;
+
+test('mocks of keepRegistered that were written for 0.8 compile', needs(released('0.8')), async (t) => {
+  for (const build of [released('0.8'), projectRoot]) {
+    const application = createApplication(t, build);
+    writeFileSync(join(application, 'mocks.ts'), MOCKS);
+    assert.deepEqual(await compile(application, ['--noEmit', 'mocks.ts']), [], build);
+  }
+});
 
 /** A use, and an edit of the client's declarations that breaks it. */
 const BREAKS: Record<string, [file: string, from: string, to: string]> = {
