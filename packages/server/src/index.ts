@@ -32,9 +32,7 @@ export type {
   RaftOp,
   RaftOpKind,
   RangeOutcome,
-  ReadSink,
   Requester,
-  ResultSink,
   SelfStats,
   TimeToLiveSink,
   TxnResult,
@@ -55,5 +53,7 @@ export type {
   MemberOptions,
   PeerReceiver,
   PeerTransport,
+  ReadSink,
+  ResultSink,
 } from './released/shapes.ts';
 export { WrongHistoryError } from './state/membership/wrong-history.ts';

@@ -1,11 +1,20 @@
 // Whether a member can serve its clients, and whether they would fare better elsewhere. See member/fitness/DESIGN.md.
 import type { DiskSpace } from '@quorate/base';
 
-/** In order of precedence. */
-export const SICK_REASONS = ['disk-stalled', 'no-leader', 'apply-stalled', 'disk-full'] as const;
-export type SickReason = (typeof SICK_REASONS)[number];
+/** In order of precedence. Metrics, probes and the log name them. */
+export const SICK_CAUSES = ['files-lost', 'disk-stalled', 'no-leader', 'apply-stalled', 'disk-full'] as const;
+export type SickCause = (typeof SICK_CAUSES)[number];
+
+/** The closed set of names that programs know. It is only for output: the server decides by the cause. */
+export type SickReason = 'disk-stalled' | 'no-leader' | 'apply-stalled' | 'disk-full';
+
+export function releasedReason(cause: SickCause): SickReason {
+  return cause === 'files-lost' ? 'disk-stalled' : cause;
+}
 
 export interface Sickness {
+  readonly cause: SickCause;
+  /** `releasedReason(cause)`, because a program's sinks receive this same object. */
   readonly reason: SickReason;
   /**
    * Whether the other members can serve. `doubtful`: too many of them refuse connections, which may also be a firewall's doing.
@@ -20,6 +29,7 @@ export interface Sickness {
 
 /** Offered to every unproposed call when the member halts to install a snapshot. Its successor serves those that are refused. */
 export const INSTALLING_SNAPSHOT: Sickness = {
+  cause: 'apply-stalled',
   reason: 'apply-stalled',
   othersServe: 'likely',
   isLasting: true,
@@ -28,7 +38,9 @@ export const INSTALLING_SNAPSHOT: Sickness = {
 export interface Fitness {
   /** Undefined while the member is well. */
   readonly sickness: Sickness | undefined;
-  /** All reasons that hold. */
+  /** All causes that hold. */
+  readonly causes: readonly SickCause[];
+  /** The same under their released names. */
   readonly reasons: readonly SickReason[];
   /** For an election timeout neither a leader nor a quorum has been heard from, and the others could elect one. This precedes `no-leader`. */
   readonly isOutOfTouch: boolean;
@@ -36,7 +48,7 @@ export interface Fitness {
   readonly space: DiskSpace | undefined;
   /** While the disk is full, the bytes to free in the data directory, and then in a separate WAL directory. */
   readonly missingBytes: readonly number[];
-  /** Its files were deleted or replaced. `SickReason` is a released type and cannot grow, so the reason is then `disk-stalled`. */
+  /** Its files were deleted or replaced. `causes` follows at the next tick. */
   readonly hasLostFiles: boolean;
   /** The member is silent or behind, so it proposes nothing for now. */
   readonly holdsProposals: boolean;
@@ -48,17 +60,10 @@ export interface Fitness {
 
 /** The sickness for which probes report the member as not ready. With a full disk it stays in service unless others have room. */
 export function unreadiness({ sickness }: Fitness): Sickness | undefined {
-  return sickness?.reason === 'disk-full' && sickness.othersServe === 'no' ? undefined : sickness;
-}
-
-/** A reason as operators see it, in logs, metrics and errors. */
-export type SickLabel = SickReason | 'files-lost';
-
-export function labelOf(reason: SickReason, fitness: Fitness | undefined): SickLabel {
-  return reason === 'disk-stalled' && fitness?.hasLostFiles === true ? 'files-lost' : reason;
+  return sickness?.cause === 'disk-full' && sickness.othersServe === 'no' ? undefined : sickness;
 }
 
 /** The text of errors and failed checks. */
-export function sickText(reason: SickLabel): string {
-  return `etcdserver: member is sick: ${reason}`;
+export function sickText(cause: SickCause): string {
+  return `etcdserver: member is sick: ${cause}`;
 }

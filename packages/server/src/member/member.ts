@@ -5,7 +5,7 @@ import { type AlarmMember, AlarmType, type RangeRequest, type TxnRequest } from 
 import type { Backend, MvccStore } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
 import type { Agreement, GoComparisons } from '../contracts/agreement.ts';
-import { type Fitness, labelOf, sickText } from '../contracts/fitness.ts';
+import { type Fitness, sickText } from '../contracts/fitness.ts';
 import type { InternalErrors } from '../contracts/internal-errors.ts';
 import type {
   FollowerStats,
@@ -190,8 +190,7 @@ export class Member implements MemberApi {
     const { limitBytes } = quota;
     const problems: string[] = [];
     if (this.leaderId() === 0n) problems.push(errors.noLeader.message);
-    for (const reason of this.fitness.reasons)
-      if (reason !== 'no-leader') problems.push(sickText(labelOf(reason, this.fitness)));
+    for (const cause of this.fitness.causes) if (cause !== 'no-leader') problems.push(sickText(cause));
     for (const alarm of this.alarms()) {
       problems.push(`memberID:${alarm.memberID} alarm:${alarmName(alarm.alarm)} `);
     }

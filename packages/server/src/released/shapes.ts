@@ -10,8 +10,14 @@ import type {
   Agreement as StrictAgreement,
   GoComparisons as StrictComparisons,
 } from '../contracts/agreement.ts';
-import type { Fitness as StrictFitness } from '../contracts/fitness.ts';
-import type { LeaseApi as StrictLeaseApi, MemberApi as StrictMemberApi } from '../contracts/member-api.ts';
+import type { Fitness as StrictFitness, Sickness as StrictSickness } from '../contracts/fitness.ts';
+import type {
+  RaftOp,
+  LeaseApi as StrictLeaseApi,
+  MemberApi as StrictMemberApi,
+  ReadSink as StrictReadSink,
+  ResultSink as StrictResultSink,
+} from '../contracts/member-api.ts';
 import type { StartingMember as StrictStartingMember } from '../contracts/startup.ts';
 import type {
   PeerReceiver as StrictReceiver,
@@ -77,10 +83,31 @@ export interface Agreement extends Optional<StrictAgreement, 'committed' | 'reco
 
 export interface GoComparisons extends Optional<StrictComparisons, 'newRevisions'> {}
 
-export interface Fitness
-  extends Optional<StrictFitness, 'missingBytes' | 'hasLostFiles' | 'holdsProposals' | 'compactionBound'> {}
+interface Sickness extends Omit<StrictSickness, 'cause'> {}
 
-export interface Writes extends Optional<StrictWrites, 'keepPlace' | 'leavePlace'> {}
+interface Sheddable {
+  /** The member is sick, and the request is certainly not in any log. True: the owner has refused it, and it is dropped. */
+  shed?(sickness: Sickness): boolean;
+}
+
+/** Receives the result of a write. */
+export interface ResultSink extends Omit<StrictResultSink, 'shed'>, Sheddable {}
+
+/** `ready` is called once everything that was committed before the read has been applied. */
+export interface ReadSink extends Omit<StrictReadSink, 'shed'>, Sheddable {}
+
+export interface Fitness
+  extends Optional<
+    Omit<StrictFitness, 'sickness' | 'causes'>,
+    'missingBytes' | 'hasLostFiles' | 'holdsProposals' | 'compactionBound'
+  > {
+  /** Undefined while the member is well. */
+  readonly sickness: Sickness | undefined;
+}
+
+export interface Writes extends Optional<Omit<StrictWrites, 'propose'>, 'keepPlace' | 'leavePlace'> {
+  propose(caller: Parameters<StrictWrites['propose']>[0], op: RaftOp, sink: ResultSink): void;
+}
 
 export interface LeaseApi
   extends Optional<StrictLeaseApi, 'batchesOverLongLink' | 'leasesInSteps' | 'count'> {}
@@ -100,8 +127,6 @@ export interface MemberApi
     | 'isLeader'
     | 'isLearner'
     | 'isStopping'
-    | 'propose'
-    | 'readBarrier'
     | 'range'
     | 'readTxn'
     | 'checkTxn'
@@ -122,6 +147,10 @@ export interface MemberApi
     | 'onStopping'
     | 'onReady'
   > {
+  /** Queues a write. Writes with the same `connection` keep their order. */
+  propose(op: RaftOp, sink: ResultSink, connection?: unknown): void;
+  /** Waits for a read index, after which a local read is linearizable. */
+  readBarrier(sink: ReadSink): void;
   /** Reads, and the watch hub. Never write through it. */
   readonly kv: MvccStore;
   readonly backend: Backend;

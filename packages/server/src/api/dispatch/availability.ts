@@ -94,7 +94,7 @@ export class Admission {
   async awaitLeader(call: CallContext): Promise<boolean> {
     if (this.#expectsLeader)
       await new Promise<void>((ready, failed) => this.election.hold({ call, ready, failed }));
-    return this.#member.leaderId() !== 0n && this.fitness.reasons.every((reason) => reason === 'disk-full');
+    return this.#member.leaderId() !== 0n && this.fitness.causes.every((cause) => cause === 'disk-full');
   }
 
   /** Whether the call asked for a leader and is due the error `no leader`. */

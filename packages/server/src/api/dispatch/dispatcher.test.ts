@@ -188,7 +188,12 @@ test('unknown callers wait within a budget, which a cancelled call leaves at onc
 });
 
 test('a large request of an unknown caller does not wait on a member without a leader', async (t) => {
-  const sickness = { reason: 'no-leader', othersServe: 'likely', isLasting: true } as const;
+  const sickness = {
+    cause: 'no-leader',
+    reason: 'no-leader',
+    othersServe: 'likely',
+    isLasting: true,
+  } as const;
   const fitness = fitnessOf({ sickness, isOutOfTouch: true });
   const { member, router, barriers } = await laggingMember(t, fitness);
   member.state.leader = 0n;
@@ -226,7 +231,12 @@ test('a server stream, which no client retries, waits at a sick member and throu
   start(router, KV.Range, { key }, go);
   new FakeStream(router, KV.RangeStream, go).write({ key });
   new FakeStream(router, services.Election.Observe, go).write({ name: key });
-  const sickness = { reason: 'no-leader', othersServe: 'likely', isLasting: true } as const;
+  const sickness = {
+    cause: 'no-leader',
+    reason: 'no-leader',
+    othersServe: 'likely',
+    isLasting: true,
+  } as const;
   assert.deepEqual(
     barriers.map((sink) => sink.shed?.(sickness)),
     [true, false, false],

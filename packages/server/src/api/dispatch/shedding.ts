@@ -120,7 +120,7 @@ export class Shedding {
       case 'refuse-late':
         if (sickness.isLasting) call.drainConnection?.();
         return {
-          error: sickness.reason === 'no-leader' ? errors.noLeader : this.#sickError,
+          error: sickness.cause === 'no-leader' ? errors.noLeader : this.#sickError,
           pauseMs: (sickness.isLasting ? 1 : lateRefusalTimeouts) * this.#options.electionTimeoutMs,
         };
     }

@@ -1,5 +1,5 @@
 // /health, /livez and /readyz: whether this member can do its work, by the rules and words of etcd 3.4 to 3.7.
-import { labelOf, sickText, unreadiness } from '../../contracts/fitness.ts';
+import { sickText, unreadiness } from '../../contracts/fitness.ts';
 import type { MemberApi, ReadSink } from '../../contracts/member-api.ts';
 
 /** Alarm types by their number in the API. */
@@ -16,7 +16,7 @@ function linearizableRead(member: MemberApi): Promise<string | undefined> {
   return new Promise((resolve) => {
     const failIfSick = (): boolean => {
       const sickness = unreadiness(member.fitness);
-      if (sickness !== undefined) resolve(sickText(labelOf(sickness.reason, member.fitness)));
+      if (sickness !== undefined) resolve(sickText(sickness.cause));
       return sickness !== undefined;
     };
     if (failIfSick()) return;

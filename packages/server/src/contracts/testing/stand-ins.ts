@@ -5,6 +5,7 @@ import type { Fitness } from '../fitness.ts';
 export function fitnessOf(changes: Partial<Fitness> = {}): Fitness {
   return {
     sickness: undefined,
+    causes: [],
     reasons: [],
     isOutOfTouch: false,
     space: undefined,

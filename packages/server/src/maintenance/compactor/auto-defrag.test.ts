@@ -19,7 +19,7 @@ const USUAL = {
   disk: 1000,
   alarm: 0,
   leader: 1n,
-  reasons: [] as string[],
+  causes: [] as string[],
   peer: {},
   isLearner: false,
   hasLostFiles: false,
@@ -44,7 +44,7 @@ function cluster(given: Partial<typeof USUAL>) {
     kv: { compacting: false, compactRevision: 1 },
     get fitness() {
       return {
-        reasons: state.reasons,
+        causes: state.causes,
         hasLostFiles: state.hasLostFiles,
         space: { freeBytes: state.disk * MIB },
       };
@@ -110,7 +110,7 @@ for (const [name, state] of Object.entries({
   'the file is tiny': { file: 0.5, used: 0.1 },
   'the disk lacks room': { disk: 12 },
   'there is no leader': { leader: 0n },
-  'the member is sick': { reasons: ['disk-stalled'] },
+  'the member is sick': { causes: ['disk-stalled'] },
   'CORRUPT is raised': { alarm: AlarmType.CORRUPT },
   'a peer is silent': { peer: { kind: 'silent' } },
   'a peer cannot read': { peer: { hasQuorum: false } },
@@ -148,8 +148,8 @@ test('a learner that does not respond delays nothing', async () => {
 
 for (const [name, refusal] of Object.entries({
   NOSPACE: { alarm: AlarmType.NOSPACE, used: 100, slack: 30 },
-  'a full disk with free pages': { reasons: ['disk-full'], used: 70 },
-  'a full disk with partly empty pages': { reasons: ['disk-full'], used: 100, slack: 80, disk: 30 },
+  'a full disk with free pages': { causes: ['disk-full'], used: 70 },
+  'a full disk with partly empty pages': { causes: ['disk-full'], used: 100, slack: 80, disk: 30 },
 })) {
   test(`under ${name}, only the guards of the data apply`, async () => {
     for (const guard of [{ leader: 0n }, { peer: { kind: 'silent' } }, { peer: { isSick: true } }])
@@ -192,7 +192,7 @@ test('without the flag, nothing else is a reason to defragment', async () => {
     { used: 89, slack: 50 },
     { used: 94, slack: 23 },
     { used: 100, slack: 4, alarm: AlarmType.NOSPACE },
-    { used: 70, reasons: ['disk-full'] },
+    { used: 70, causes: ['disk-full'] },
   ])
     assert.equal(await cluster({ ...state, isLastResortOnly: true }).after(2), 0, JSON.stringify(state));
 });

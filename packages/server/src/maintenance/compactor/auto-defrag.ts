@@ -30,7 +30,7 @@ export interface DefragMember
   extends Pick<MemberApi, 'memberId' | 'membership' | 'alarms' | 'leaderId' | 'status' | 'isStopping'> {
   readonly backend: Pick<Backend, 'size' | 'slackBytes' | 'strandedBytes' | 'defragment'>;
   readonly kv: Pick<MvccStore, 'compacting' | 'compactRevision'>;
-  readonly fitness: Pick<Fitness, 'reasons' | 'space' | 'hasLostFiles'>;
+  readonly fitness: Pick<Fitness, 'causes' | 'space' | 'hasLostFiles'>;
   readonly waits: Waits;
   /** Running or about to begin. Peers see whether there are any. */
   defragmentations: number;
@@ -110,7 +110,7 @@ export class AutoDefrag {
   }
 
   get #isDiskFull(): boolean {
-    return this.#options.member.fitness.reasons.includes('disk-full');
+    return this.#options.member.fitness.causes.includes('disk-full');
   }
 
   get #retryMs(): number {
@@ -201,14 +201,14 @@ export class AutoDefrag {
 
   #ownObstacle(plan: Plan): string | undefined {
     const { member } = this.#options;
-    const { reasons, space, hasLostFiles } = member.fitness;
+    const { causes, space, hasLostFiles } = member.fitness;
     if (hasLostFiles) return 'the files of this member were deleted or replaced';
     if (this.#hasAlarm(AlarmType.CORRUPT)) return 'the CORRUPT alarm is raised';
     if (space !== undefined && space.freeBytes < roomForCopy(plan.copyBytes))
       return 'the disk has no room for a copy of the store';
     if (isUrgent(plan)) return undefined;
     if (member.leaderId() === 0n) return 'there is no leader';
-    return reasons.length > 0 ? `this member is sick: ${reasons.join(', ')}` : undefined;
+    return causes.length > 0 ? `this member is sick: ${causes.join(', ')}` : undefined;
   }
 
   async #peerObstacle(plan: Plan): Promise<string | undefined> {

@@ -1,15 +1,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SICK_REASONS, type Sickness } from '../../contracts/fitness.ts';
+import { releasedReason, SICK_CAUSES, type Sickness } from '../../contracts/fitness.ts';
 import { type CallKind, type ClientKind, type Condition, clientKindOf, shedPolicy } from './shed-policy.ts';
 
 const STREAMS: CallKind[] = ['new-watch', 'open-watch', 'new-keep-alive', 'open-keep-alive'];
 const KINDS: CallKind[] = [...STREAMS, 'new-request', 'waiting-request', 'new-login', 'waiting-login'];
 
-/** The verdicts that occur for any reason, whether or not the call requires a leader. */
+/** The verdicts that occur for any cause, whether or not the call requires a leader. */
 function verdicts(client: ClientKind, kinds: CallKind[], given: Partial<Sickness>): string[] {
-  const all = SICK_REASONS.flatMap((reason) => {
-    const sickness: Sickness = { reason, othersServe: 'likely', isLasting: true, ...given };
+  const all = SICK_CAUSES.flatMap((cause) => {
+    const sickness: Sickness = {
+      cause,
+      reason: releasedReason(cause),
+      othersServe: 'likely',
+      isLasting: true,
+      ...given,
+    };
     return kinds.flatMap((kind) =>
       [false, true].map((requiresLeader) => shedPolicy({ sickness }, { client, kind, requiresLeader })),
     );
@@ -33,7 +39,7 @@ test('jetcd is never refused, and grpc-js keeps its streams', () => {
 });
 
 test('once a stall is over, a client with no other endpoint is served', () => {
-  assert.deepEqual(verdicts('go', KINDS, { reason: 'disk-stalled', isLasting: false, isEnding: true }), [
+  assert.deepEqual(verdicts('go', KINDS, { cause: 'disk-stalled', isLasting: false, isEnding: true }), [
     'offer',
     'wait',
   ]);
@@ -41,16 +47,22 @@ test('once a stall is over, a client with no other endpoint is served', () => {
 
 test('a retrying client is sent away with the calls that would fare better elsewhere', () => {
   const sick = (more: Partial<Sickness>): Condition => ({
-    sickness: { reason: 'disk-stalled', othersServe: 'likely', isLasting: false, ...more },
+    sickness: {
+      cause: 'disk-stalled',
+      reason: releasedReason(more.cause ?? 'disk-stalled'),
+      othersServe: 'likely',
+      isLasting: false,
+      ...more,
+    },
   });
   // The first letter of the verdict on each of KINDS, without and with `hasleader`.
   for (const [condition, expected] of [
     [{ sickness: undefined }, 'wwwwwwww wwwwwwww'],
     [{ sickness: undefined, isOutOfTouch: true, lacksLeader: true }, 'wwrrwwwr wworwwwr'],
     [sick({}), 'owwrrror orwrrror'],
-    [sick({ reason: 'disk-full' }), 'wwwwowow wwwwowow'],
-    [sick({ reason: 'disk-full', isLasting: true }), 'orwrrror orwrrror'],
-    [{ ...sick({ reason: 'no-leader', isEnding: true }), lacksLeader: true }, 'owrrrror orwworor'],
+    [sick({ cause: 'disk-full' }), 'wwwwowow wwwwowow'],
+    [sick({ cause: 'disk-full', isLasting: true }), 'orwrrror orwrrror'],
+    [{ ...sick({ cause: 'no-leader', isEnding: true }), lacksLeader: true }, 'owrrrror orwworor'],
     [{ ...sick({ othersServe: 'doubtful' }), lacksLeader: true }, 'wwwwrwww wwwwwwww'],
   ] as const) {
     const found = [false, true].map((requiresLeader) =>
@@ -65,7 +77,7 @@ test('grpc-js is refused late, and only while the others probably serve and this
   for (const given of [
     { isEnding: true },
     { othersServe: 'doubtful' },
-    { reason: 'disk-full', isLasting: false },
+    { cause: 'disk-full', isLasting: false },
   ] as const)
     assert.deepEqual(verdicts('grpc-js', KINDS, given), ['wait']);
 });

@@ -109,7 +109,7 @@ function forRetryingClient(
       return isBetterElsewhere ? 'refuse' : 'wait';
     case 'open-keep-alive':
     case 'new-keep-alive':
-      if (sickness.reason === 'no-leader') return requiresLeader ? 'wait' : 'refuse';
+      if (sickness.cause === 'no-leader') return requiresLeader ? 'wait' : 'refuse';
       // Renewals need no disk, so a client that comes back keeps its leases here.
       return isBetterElsewhere && kind === 'open-keep-alive' ? 'refuse' : 'wait';
     case 'new-watch':
@@ -120,6 +120,6 @@ function forRetryingClient(
 }
 
 /** Whether calls get a prompt response here: the stall is over, or the full disk still has its reserve. */
-function responds({ reason, isLasting, isEnding = false }: Sickness): boolean {
-  return reason === 'disk-full' ? !isLasting : reason !== 'no-leader' && isEnding;
+function responds({ cause, isLasting, isEnding = false }: Sickness): boolean {
+  return cause === 'disk-full' ? !isLasting : cause !== 'no-leader' && isEnding;
 }

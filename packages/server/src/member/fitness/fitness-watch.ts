@@ -2,9 +2,9 @@
 import type { DiskSpace } from '@quorate/base';
 import {
   type Fitness,
-  labelOf,
-  SICK_REASONS,
-  type SickLabel,
+  releasedReason,
+  SICK_CAUSES,
+  type SickCause,
   type Sickness,
   type SickReason,
 } from '../../contracts/fitness.ts';
@@ -17,7 +17,7 @@ import type { Log } from '../log/assemble.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { CompactionForecast } from './compaction-forecast.ts';
 
-const ADVICE: Readonly<Record<SickLabel, string>> = {
+const ADVICE: Readonly<Record<SickCause, string>> = {
   'files-lost': 'its files are missing or replaced; put them back, or save a snapshot before you stop it',
   'disk-stalled': 'a WAL sync does not finish; check the disk',
   'no-leader': 'it has no contact with a leader; check the other members and the network',
@@ -32,6 +32,7 @@ interface FitnessHooks {
 
 export class FitnessWatch implements Fitness {
   sickness: Sickness | undefined;
+  causes: readonly SickCause[] = [];
   reasons: readonly SickReason[] = [];
   isOutOfTouch = false;
   /** The other voters that report a full disk. */
@@ -188,28 +189,29 @@ export class FitnessWatch implements Fitness {
     this.#note('apply-stalled', this.#lasted(this.#applyTicks, SICK_AFTER.applyStalled));
   }
 
-  #note(reason: 'disk-stalled' | 'apply-stalled', holds: boolean): void {
+  #note(cause: 'disk-stalled' | 'apply-stalled', holds: boolean): void {
     const { electionTicks } = this.#context.settings;
-    this.#recovery[reason] = holds ? electionTicks : Math.max(0, this.#recovery[reason] - 1);
+    this.#recovery[cause] = holds ? electionTicks : Math.max(0, this.#recovery[cause] - 1);
   }
 
   #judge(): void {
     const { contact, logger } = this.#context;
     const before = this.sickness;
     const wasOutOfTouch = this.isOutOfTouch;
-    this.reasons = SICK_REASONS.filter((reason) => this.#holds(reason));
-    const [reason] = this.reasons;
-    this.#sickTicks = reason === undefined ? 0 : this.#sickTicks + 1;
-    const sickness = reason && this.#describe(reason);
+    this.causes = SICK_CAUSES.filter((cause) => this.#holds(cause));
+    this.reasons = this.causes.map(releasedReason);
+    const [cause] = this.causes;
+    this.#sickTicks = cause === undefined ? 0 : this.#sickTicks + 1;
+    const sickness = cause && this.#describe(cause);
     this.isOutOfTouch =
       this.#lasted(contact.silentTicks, SICK_AFTER.outOfTouch) &&
       this.#othersServe('no-leader') === 'likely' &&
       // A stream that left a member which can elect a leader might move to the silent one, and stay there.
       (this.#holds('no-leader') || !this.#reachesQuorum(SICK_AFTER.outOfTouch));
     this.#watchCatchUp();
-    if (reason !== before?.reason) {
-      if (reason === undefined) logger.info('member has recovered', { from: before?.reason });
-      else logger.warn(`member is sick: ${ADVICE[labelOf(reason, this)]}`, { reason: labelOf(reason, this) });
+    if (sickness?.reason !== before?.reason) {
+      if (cause === undefined) logger.info('member has recovered', { from: before?.reason });
+      else logger.warn(`member is sick: ${ADVICE[cause]}`, { reason: cause });
     }
     if (isSame(before, sickness) && wasOutOfTouch === this.isOutOfTouch) return;
     this.sickness = sickness;
@@ -230,39 +232,47 @@ export class FitnessWatch implements Fitness {
     }
   }
 
-  #holds(reason: SickReason): boolean {
+  #holds(cause: SickCause): boolean {
     const { contact, room } = this.#context;
-    if (reason === 'no-leader') return this.#lasted(contact.silentTicks, SICK_AFTER.noLeader);
-    if (reason === 'disk-stalled' && this.hasLostFiles) return true;
-    return reason === 'disk-full' ? room.isFull : this.#recovery[reason] > 0;
+    if (cause === 'no-leader') return this.#lasted(contact.silentTicks, SICK_AFTER.noLeader);
+    if (cause === 'files-lost') return this.hasLostFiles;
+    // A sync also stalls while it waits for absent files, which says nothing about the disk.
+    if (cause === 'disk-stalled' && this.hasLostFiles) return false;
+    return cause === 'disk-full' ? room.isFull : this.#recovery[cause] > 0;
   }
 
-  #describe(reason: SickReason): Sickness {
+  #describe(cause: SickCause): Sickness {
     const isOld = this.#lasted(this.#sickTicks, SICK_AFTER.lasting);
     const isLasting =
-      reason === 'disk-full'
+      cause === 'disk-full'
         ? this.#context.room.isExhausted
-        : isOld && (reason !== 'no-leader' || !this.#reachesQuorum(SICK_AFTER.peerSilent));
-    const isEnding = this.#isEnding(reason);
-    return { reason, othersServe: this.#othersServe(reason), isLasting: isLasting && !isEnding, isEnding };
+        : isOld && (cause !== 'no-leader' || !this.#reachesQuorum(SICK_AFTER.peerSilent));
+    const isEnding = this.#isEnding(cause);
+    return {
+      cause,
+      reason: releasedReason(cause),
+      othersServe: this.#othersServe(cause),
+      isLasting: isLasting && !isEnding,
+      isEnding,
+    };
   }
 
-  #isEnding(reason: SickReason): boolean {
-    if (reason === 'no-leader') return this.#reachesQuorum(SICK_AFTER.noLeader);
-    if (reason === 'disk-full' || this.hasLostFiles) return false;
-    return this.#recovery[reason] < this.#context.settings.electionTicks;
+  #isEnding(cause: SickCause): boolean {
+    if (cause === 'no-leader') return this.#reachesQuorum(SICK_AFTER.noLeader);
+    if (cause === 'disk-full' || cause === 'files-lost') return false;
+    return this.#recovery[cause] < this.#context.settings.electionTicks;
   }
 
-  #othersServe(reason: SickReason): Sickness['othersServe'] {
+  #othersServe(cause: SickCause): Sickness['othersServe'] {
     if (!this.#othersAreQuorum(() => true)) return 'no';
-    switch (reason) {
+    switch (cause) {
       case 'no-leader':
         return this.#othersAreQuorum((id) => !this.#context.contact.isGone(id)) ? 'likely' : 'doubtful';
+      case 'files-lost':
+        return this.#othersAreQuorum((id) => this.#reportOf(id)?.candidacy?.isHealthy !== false)
+          ? 'likely'
+          : 'no';
       case 'disk-stalled':
-        if (this.hasLostFiles)
-          return this.#othersAreQuorum((id) => this.#reportOf(id)?.candidacy?.isHealthy !== false)
-            ? 'likely'
-            : 'no';
         return this.#isOutrun ? 'likely' : 'no';
       case 'apply-stalled':
         return this.#othersAreQuorum(
@@ -302,7 +312,7 @@ export class FitnessWatch implements Fitness {
 
 function isSame(a: Sickness | undefined, b: Sickness | undefined): boolean {
   return (
-    a?.reason === b?.reason &&
+    a?.cause === b?.cause &&
     a?.othersServe === b?.othersServe &&
     a?.isLasting === b?.isLasting &&
     a?.isEnding === b?.isEnding

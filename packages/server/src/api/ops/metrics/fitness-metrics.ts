@@ -1,13 +1,10 @@
 // quorate_member_sick and quorate_disk_*: whether the member can serve, and how much disk space it has.
-import { type Fitness, labelOf, SICK_REASONS } from '../../../contracts/fitness.ts';
+import { type Fitness, SICK_CAUSES } from '../../../contracts/fitness.ts';
 import type { Exposition } from './exposition.ts';
 
 export function addFitnessMetrics(page: Exposition, fitness: Fitness): void {
   page.gauges('quorate_member_sick', 'Whether the member cannot serve, by reason.', () =>
-    [...SICK_REASONS, 'files-lost'].map((reason) => [
-      { reason },
-      Number(fitness.reasons.some((one) => labelOf(one, fitness) === reason)),
-    ]),
+    SICK_CAUSES.map((cause) => [{ reason: cause }, Number(fitness.causes.includes(cause))]),
   );
   page.gauges('quorate_disk_free_bytes', 'Free space on the file system of the data directory.', () =>
     fitness.space === undefined ? [] : [[{}, fitness.space.freeBytes]],
