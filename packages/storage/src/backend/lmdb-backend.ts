@@ -26,7 +26,7 @@ import { LmdbEnvironment, type OpenStoreFile } from './lmdb-environment.ts';
 import { LmdbExchange } from './lmdb-exchange.ts';
 import type { WriterSettings } from './lmdb-protocol.ts';
 import type { PendingRevisions } from './pending-revisions.ts';
-import { isTombstoneKey, mainOf, revisionKeyText, subOf } from './revision-key.ts';
+import { isTombstoneKey, mainOf, subOf } from './revision-key.ts';
 import { clearDefragmentation, storeFilePath } from './store-directory.ts';
 import { databaseName, StoreDamageError } from './store-format.ts';
 import { StoreLayers } from './store-layers.ts';
@@ -222,7 +222,7 @@ export class LmdbBackend implements Backend {
 
   deleteRevision(main: number, sub: number, tombstone: boolean): void {
     assert(!this.closed, 'the backend is closed');
-    this.layers.current.removed.add(revisionKeyText(main, sub, tombstone));
+    this.layers.current.removed.add(main, sub, tombstone);
     this.layers.current.records++;
     this.scheduler.noteWrite();
   }

@@ -10,7 +10,6 @@ import {
   isTombstoneKey,
   mainOf,
   revisionKeyBytes,
-  revisionKeyText,
   subOf,
   tombstoneKeyBytes,
   writeRevisionKey,
@@ -176,10 +175,8 @@ export class StoreLayers {
   }
 
   private isRemoved(main: number, sub: number, tombstone: boolean): boolean {
-    if (this.current.removed.size === 0 && !this.inFlight.some((batch) => batch.removed.size > 0))
-      return false;
-    const text = revisionKeyText(main, sub, tombstone);
-    return this.current.removed.has(text) || this.inFlight.some((batch) => batch.removed.has(text));
+    for (const { removed } of this.inFlight) if (removed.has(main, sub, tombstone)) return true;
+    return this.current.removed.has(main, sub, tombstone);
   }
 
   private *batchesNewestFirst(): Generator<Batch> {

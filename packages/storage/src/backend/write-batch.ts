@@ -1,8 +1,8 @@
 // Writes of one commit: gathered, read from until the commit is reported, and packed for the writer thread.
 import { keyFromLatin1, latin1Key } from '@quorate/base';
 import type { CommitMemory } from './commit-memory.ts';
+import { PendingRemovals } from './pending-removals.ts';
 import { PendingRevisions } from './pending-revisions.ts';
-import { isTombstoneKey, mainOf, subOf } from './revision-key.ts';
 import { type BucketName, bucketNames } from './types.ts';
 
 /** See CommitRequest in lmdb-protocol.ts. */
@@ -16,7 +16,7 @@ export interface PackedBatch {
 /** Writes of one commit, held until it is reported. */
 export class Batch {
   readonly revisions = new PendingRevisions();
-  readonly removed = new Set<string>();
+  readonly removed = new PendingRemovals();
   readonly changes = new Map<BucketName, Map<string, Uint8Array | undefined>>();
   records = 0;
   /** Of keys and values. */
@@ -70,12 +70,7 @@ export class Batch {
         }
       }
     }
-    at = 0;
-    for (const text of removed) {
-      const key = keyFromLatin1(text);
-      removals[at++] = mainOf(key);
-      removals[at++] = (subOf(key) << 1) | (isTombstoneKey(key) ? 1 : 0);
-    }
+    removed.packInto(removals);
     return { bytes, appends, removals, changes };
   }
 
