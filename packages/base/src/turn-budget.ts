@@ -1,38 +1,169 @@
-// Limits how much of one event loop turn goes to sending the same news to many clients.
+// The scheduler of sliced work. Each loop has a `TurnBudget`, and all loops on one clock share `TURN_BUDGET_MS` in a turn of the event loop.
+//
+// Example: apply (weight 1) and reads (weight 0.5) both have a backlog, so they get 6.7 and 3.3 ms. If reads need only 1 ms, apply
+// gets 9. A compaction beside them gets 2.5 ms, but only `SHORT_SLICE_MS` beside a few requests, whose latency it would dominate.
+import { assert } from './assert.ts';
 import type { Clock } from './clock.ts';
 import { coverageMark, tunable } from './probes.ts';
 import { BoundedQueue } from './queue.ts';
 
-export let DELIVERY_TURN_MS = 10;
-/** Sockets are written at the end of the turn, which the clock does not show in time. So the receivers are counted too. */
-export let DELIVERY_TURN_RECEIVERS = 1024;
-tunable({ DELIVERY_TURN_MS }, (value) => (DELIVERY_TURN_MS = value));
-tunable({ DELIVERY_TURN_RECEIVERS }, (value) => (DELIVERY_TURN_RECEIVERS = value));
+export let TURN_BUDGET_MS = 10;
+/** Sockets are written after a slice, where the clock does not show their cost, so steps are counted too. */
+export let MAX_SLICE_STEPS = 1024;
+/** Background work gets this long, or this share of the time for which other work has kept the event loop busy. */
+export let SHORT_SLICE_MS = 0.25;
+const BACKGROUND_SHARE = 1 / 3;
+/** Maintenance takes long slices once there has been no request for this long. */
+const IDLE_AFTER_MS = 100;
+/** A backlog of new connections gets this multiple of a turn's length, up to the limit, before the next slices. */
+const ACCEPT_FACTOR = 3;
+const MAX_ACCEPT_MS = 100;
+assert(TURN_BUDGET_MS < 20, 'slices stay well below the longest allowed stall of the event loop');
+tunable({ TURN_BUDGET_MS }, (value) => (TURN_BUDGET_MS = value));
+tunable({ MAX_SLICE_STEPS }, (value) => (MAX_SLICE_STEPS = value));
+tunable({ SHORT_SLICE_MS }, (value) => (SHORT_SLICE_MS = value));
 
-/** Unlike a queue of tasks, it delays nothing until the budget of the turn is spent. */
-export class TurnBudget {
-  readonly #clock: Pick<Clock, 'nowMs' | 'defer'>;
-  readonly #waiting = new BoundedQueue<() => void>(Number.POSITIVE_INFINITY);
-  #steps = 0;
-  #untilMs = 0;
+/** A weight is also the largest part of the budget that a loop gets when it runs alone. */
+const WEIGHTS = {
+  /** Apply and the delivery of events, whose backlog takes memory and delays every client. */
+  committed: 1,
+  /** Small reads, handshakes and decompression. */
+  request: 0.5,
+  /** Background work for which one client waits, such as a large range. */
+  bulk: 0.5,
+  /** Background work for which no ordinary client waits. */
+  maintenance: 0.5,
+} as const;
 
-  constructor(clock: Pick<Clock, 'nowMs' | 'defer'>) {
+export type TurnClock = Pick<Clock, 'nowMs' | 'idleMs' | 'defer'>;
+
+/** A loop's current or last slice. */
+interface Slice {
+  readonly kind: keyof typeof WEIGHTS;
+  startMs: number;
+  /** When the loop last asked for a step. */
+  endMs: number;
+  /** The clock's `idleMs` at its start. Only kept for background work. */
+  idleMs: number;
+}
+
+/** It only decides lengths. Each loop defers its own work, so one that throws or stops cannot block the others. */
+class Scheduler {
+  readonly #clock: TurnClock;
+  /** The slices that began within the last turn. */
+  readonly open = new Set<Slice>();
+  #lastRequestMs = Number.NEGATIVE_INFINITY;
+  /** Undefined unless this turn or the last has accepted a connection. */
+  #hasAccepted: boolean | undefined;
+  /** While it is set, no slice begins. The pause ends with the turn that reaches this time. */
+  pausedUntilMs: number | undefined;
+
+  constructor(clock: TurnClock) {
     this.#clock = clock;
   }
 
-  /** Whether a step may run now. Otherwise, pass it to `wait`. */
-  admits(): boolean {
-    if (this.#steps++ > 0)
-      return this.#steps <= DELIVERY_TURN_RECEIVERS && this.#clock.nowMs() < this.#untilMs;
-    this.#untilMs = this.#clock.nowMs() + DELIVERY_TURN_MS;
-    this.#clock.defer(this.#nextTurn);
+  /** @returns the length of the slice */
+  begin(slice: Slice, nowMs: number): number {
+    const weight = WEIGHTS[slice.kind];
+    let weights = weight;
+    let leftMs = TURN_BUDGET_MS;
+    for (const other of this.open) {
+      weights += WEIGHTS[other.kind];
+      leftMs -= other.endMs - other.startMs;
+    }
+    let lengthMs = Math.min(TURN_BUDGET_MS * weight, Math.max(leftMs, (TURN_BUDGET_MS * weight) / weights));
+    if (slice.kind !== 'maintenance') this.#lastRequestMs = nowMs;
+    if (slice.kind === 'bulk' || slice.kind === 'maintenance') {
+      const idleMs = (this.#clock.idleMs?.() ?? 0) - slice.idleMs;
+      const busyMs = nowMs - slice.endMs - idleMs;
+      slice.idleMs += idleMs;
+      if (nowMs - this.#lastRequestMs < IDLE_AFTER_MS)
+        lengthMs = Math.min(lengthMs, Math.max(SHORT_SLICE_MS, (busyMs - idleMs) * BACKGROUND_SHARE));
+    }
+    slice.startMs = nowMs;
+    this.open.add(slice);
+    return lengthMs;
+  }
+
+  /**
+   * Reports a new connection. libuv accepts only one for each turn, so a backlog of them needs many short turns. While
+   * every turn accepts one, sliced work alternates between one turn and a pause. A single connection causes no pause.
+   */
+  accepted(): void {
+    if (this.#hasAccepted === undefined) this.#clock.defer(() => this.#endTurn());
+    this.#hasAccepted = true;
+  }
+
+  #endTurn(startMs?: number): void {
+    const nowMs = this.#clock.nowMs();
+    if (this.#hasAccepted !== true) {
+      this.#hasAccepted = undefined;
+      this.pausedUntilMs = undefined;
+      return;
+    }
+    this.#hasAccepted = false;
+    if (this.pausedUntilMs !== undefined) {
+      if (nowMs >= this.pausedUntilMs) this.pausedUntilMs = undefined;
+    } else if (startMs !== undefined)
+      this.pausedUntilMs = nowMs + Math.min((nowMs - startMs) * ACCEPT_FACTOR, MAX_ACCEPT_MS);
+    this.#clock.defer(() => this.#endTurn(nowMs));
+  }
+}
+
+const schedulers = new WeakMap<TurnClock, Scheduler>();
+
+/** A clock stands for an event loop, which the members and servers of one thread share. */
+export function schedulerOf(clock: TurnClock): Scheduler {
+  if (!schedulers.has(clock)) schedulers.set(clock, new Scheduler(clock));
+  return schedulers.get(clock) as Scheduler;
+}
+
+/** One loop's part of each turn. Unlike a queue of tasks, it delays nothing until that part is spent. */
+export class TurnBudget {
+  readonly #clock: TurnClock;
+  readonly #scheduler: Scheduler;
+  readonly #slice: Slice;
+  readonly #waiting = new BoundedQueue<() => void>(Number.POSITIVE_INFINITY);
+  #isScheduled = false;
+  #untilMs = 0;
+  /** The steps of the current slice, or 0 if none has begun. */
+  #steps = 0;
+
+  constructor(clock: TurnClock, kind: Slice['kind'] = 'committed') {
+    this.#clock = clock;
+    this.#scheduler = schedulerOf(clock);
+    this.#slice = { kind, startMs: 0, endMs: clock.nowMs(), idleMs: clock.idleMs?.() ?? 0 };
+  }
+
+  /** Whether a step may run now. Otherwise, pass it to `wait`. A slice has at least `minSteps`, however long they take. */
+  admits(minSteps = 1): boolean {
+    if (this.#steps > 0) return ++this.#steps <= minSteps || !this.isSpent;
+    if (this.#scheduler.pausedUntilMs !== undefined) return false;
+    this.begin();
     return true;
   }
 
-  /** Runs a step that was not admitted in a later turn, after those that already wait. */
+  /** Begins this turn's slice unless it has begun, for a step that runs in any case. */
+  begin(): void {
+    if (this.#steps > 0) return;
+    const nowMs = this.#clock.nowMs();
+    this.#untilMs = nowMs + this.#scheduler.begin(this.#slice, nowMs);
+    this.#slice.endMs = nowMs;
+    this.#steps = 1;
+    this.#schedule();
+  }
+
+  /** Whether a slice has begun and is over. This counts no step. */
+  get isSpent(): boolean {
+    if (this.#steps === 0) return false;
+    if (this.#slice.endMs < this.#untilMs) this.#slice.endMs = this.#clock.nowMs();
+    return this.#steps > MAX_SLICE_STEPS || this.#slice.endMs >= this.#untilMs;
+  }
+
+  /** Admits and runs a step in a later turn, after those that already wait. */
   wait(step: () => void): void {
-    coverageMark('a delivery waits for a later turn');
     this.#waiting.push(step);
+    this.#schedule();
   }
 
   /** Runs the first step now, and the others as the budget admits them. */
@@ -40,8 +171,18 @@ export class TurnBudget {
     while (steps.next().done !== true) if (!this.admits()) return void this.wait(() => this.run(steps));
   }
 
+  #schedule(): void {
+    if (!this.#isScheduled) this.#clock.defer(this.#nextTurn);
+    this.#isScheduled = true;
+  }
+
   readonly #nextTurn = (): void => {
+    this.#isScheduled = false;
     this.#steps = 0;
-    while (this.#waiting.length > 0 && this.admits()) this.#waiting.shift()?.();
+    this.#scheduler.open.delete(this.#slice);
+    for (let due = this.#waiting.length; due > 0 && this.admits(); due--) this.#waiting.shift()?.();
+    if (this.#waiting.length === 0) return;
+    if (this.#steps === 0) coverageMark('sliced work pauses for new connections');
+    this.#schedule();
   };
 }

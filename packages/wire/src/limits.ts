@@ -247,3 +247,6 @@ export const HTTP1_SMALL_BODY_BYTES = 16 * KIB;
 
 /** How long the client of a unary call has to end its request after the response, before the stream is reset. */
 export const HALF_CLOSE_GRACE_MS = 50;
+
+/** While this many TLS handshakes wait, accepting faster would only start the handshake timeouts of further clients earlier. */
+export const MAX_EARLY_HANDSHAKES = 64;

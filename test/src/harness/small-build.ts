@@ -27,7 +27,6 @@ const ALWAYS = {
   pacedHashSliceBytes: 200,
   defragmentSliceRecords: 5,
   V2_NODES_PER_SLICE: 2,
-  ORDERING_SLICE_MS: 0,
   leavesPerStep: 1,
 };
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { DELIVERY_TURN_RECEIVERS } from '@quorate/base';
+import { MAX_SLICE_STEPS } from '@quorate/base';
 import { type MessageInit, WatchRequest, WatchResponse } from '@quorate/proto';
 import fc from 'fast-check';
 import { MAX_WATCH_BUFFER_BYTES, PACED_WATCH_RESPONSE_BYTES } from '../limits.ts';
@@ -171,7 +171,7 @@ test('a client with a suspended watcher is not told that it is up to date', () =
 test('a large response reaches many watchers over several turns, and once even if the member is lost meanwhile', async () => {
   for (const losesMember of [false, true]) {
     const world = new World();
-    const streams = Array.from({ length: DELIVERY_TURN_RECEIVERS + 50 }, () => world.watch(0));
+    const streams = Array.from({ length: MAX_SLICE_STEPS + 50 }, () => world.watch(0));
     world.settle();
     const kv = { modRevision: ++world.revision, value: Buffer.alloc(PACED_WATCH_RESPONSE_BYTES) };
     world.respond({ watchId: 0, events: [{ kv }] });

@@ -110,8 +110,6 @@ export const MIN_FREE_INODES = 3;
 export const RESERVE_DELAY_MS = 60_000;
 export const RESERVE_AT_ONCE_BELOW_BYTES = 4 * 1024 * 1024 * 1024;
 
-/** Apply yields to the event loop after this time. */
-export let APPLY_SLICE_MS = 8;
 /** Apply pauses while the backend holds this much uncommitted data, and polls at this interval. */
 export let MAX_UNCOMMITTED_BYTES = memoryShare(1 / 8, 256 * 1024 * 1024);
 export const STORE_POLL_MS = 10;
@@ -206,7 +204,6 @@ assert(
 );
 assert(SICK_AFTER.noLeader > 2, 'an election starts within two election timeouts');
 assert(RECOVERED_ABOVE_RESERVES > 2, 'creating the reserve does not make the disk full again');
-assert(APPLY_SLICE_MS < 20, 'an apply slice blocks the event loop for less than 20 ms');
 assert(MAX_PENDING_PROPOSALS > MAX_APPLY_LAG_ENTRIES + MAX_BATCH_ENTRIES, 'pending requests fit a batch');
 
 /** How long a commit index waits to be persisted with the next batch. */
@@ -246,7 +243,6 @@ tunable({ MAX_BATCH_ENTRIES }, (value) => (MAX_BATCH_ENTRIES = value));
 tunable({ MAX_BATCH_BYTES }, (value) => (MAX_BATCH_BYTES = value));
 tunable({ MAX_APPLY_LAG_ENTRIES }, (value) => (MAX_APPLY_LAG_ENTRIES = value));
 tunable({ MAX_ROUNDS_IN_FLIGHT }, (value) => (MAX_ROUNDS_IN_FLIGHT = value));
-tunable({ APPLY_SLICE_MS }, (value) => (APPLY_SLICE_MS = value));
 tunable({ MAX_UNCOMMITTED_BYTES }, (value) => (MAX_UNCOMMITTED_BYTES = value));
 tunable({ BUSY_STORE_BYTES }, (value) => (BUSY_STORE_BYTES = value));
 tunable({ MAX_WAITING_REQUESTS }, (value) => (MAX_WAITING_REQUESTS = value));

@@ -93,6 +93,7 @@ export class Connection {
       const route = this.node.router?.find(path);
       // A server that is closing refuses new streams, which gRPC clients may safely repeat.
       if (route === undefined) return call.fail(tryElsewhere.code, tryElsewhere.message);
+      if (this.#world.settings.crowds && this.#draw.chance(0.05)) this.node.acceptCrowd();
       options.arrived?.();
       if (route.unary !== undefined) return route.unary(call, method.request.encode(request));
       route.stream?.(call);

@@ -27,7 +27,7 @@ export function smallQueues(draw: Draw): RunSettings['limits'] {
     smallestWindowUnits: windowUnits,
     probeUnits: windowUnits,
     spareUnits: draw.pick([1, 4]),
-    readTurnMs: 0,
+    TURN_BUDGET_MS: 0,
     PACED_UNAPPLIED_BYTES: 0,
     maxUnscreenedBytes: 600,
     maxWaitingRequestBytes: draw.pick([1500, 20_000]),

@@ -159,6 +159,8 @@ export interface RunSettings {
   readonly partialRemovals: boolean;
   /** Watches of an unused key that each of the first two watchers keeps on its stream. */
   readonly idleWatches: number;
+  /** Whether a backlog of new connections pauses sliced work after some of the clients' calls. */
+  readonly crowds: boolean;
   /** The prefix quota on the keys that floods write; 0: none. */
   readonly prefixQuotaKeys: number;
   /** Clocks run at rates between 1 − drift and 1 + drift. */
@@ -295,7 +297,13 @@ function drawPhases(seed: number, busyMs: number): Pick<SimSettings, 'durationMs
 }
 
 /** The product's own limits, on an idle machine. */
-export const FULL_SIZE = { smallLimits: {}, turnMs: TURN_MS, partialRemovals: false, idleWatches: 0 };
+export const FULL_SIZE = {
+  smallLimits: {},
+  turnMs: TURN_MS,
+  partialRemovals: false,
+  idleWatches: 0,
+  crowds: false,
+};
 
 /** What makes a small run take the paths of a huge cluster. */
 function drawThresholds(seed: number): Pick<SimSettings, keyof typeof FULL_SIZE> {
@@ -305,6 +313,7 @@ function drawThresholds(seed: number): Pick<SimSettings, keyof typeof FULL_SIZE>
     partialRemovals: draw.chance(0.7),
     idleWatches: draw.pick([0, 100, 100]),
     smallLimits: drawLimits(seed, SIMULATED_LIMITS, draw.pick([0.05, 0.2, 0.5, 0.8])),
+    crowds: draw.chance(0.3),
   };
 }
 

@@ -1,7 +1,7 @@
 // One simulated machine: disk, clock, backend, and the process on it, which may be down. Crashes come in two kinds: the
 // power goes (what was not synced is lost or torn) or the process ends (what it wrote is in the page cache).
 
-import { assert, type Clock, coverageMark, type FatalError } from '@quorate/base';
+import { assert, type Clock, coverageMark, type FatalError, schedulerOf } from '@quorate/base';
 import type { ClusterInquirer, MemberLogger, ServerConfig, TransportCluster } from '@quorate/server';
 import {
   createMetrics,
@@ -146,6 +146,8 @@ export class SimNode {
   #replaced = false;
   /** Opens the next instance in this process. Undefined under a supervisor, which starts the node again instead. */
   #reopen: ((previous: RunningInstance) => void) | undefined;
+  /** Tells the current instance's scheduler of a backlog of new connections. */
+  acceptCrowd = (): void => {};
 
   constructor(index: number, world: NodeWorld) {
     const { seed, settings, scheduler } = world;
@@ -268,10 +270,12 @@ export class SimNode {
     const open = (previous: RunningInstance | undefined): void => {
       let opened: Member | undefined;
       const isSlow = (): boolean => settings.idleWatches > 0 && opened?.isReplaced === true;
+      const clock = withSlowTurns(this.clock, isSlow);
+      this.acceptCrowd = () => acceptConnections(clock, CROWD_CONNECTIONS);
       const parts = {
         ...shared,
         config,
-        platform: { ...platform, clock: withSlowTurns(this.clock, isSlow) },
+        platform: { ...platform, clock },
       };
       RunningInstance.open(parts, events, previous).then(
         (instance) => {
@@ -473,11 +477,19 @@ export class SimNode {
 }
 
 const SLOW_TURN_MS = 50;
+const CROWD_CONNECTIONS = 20;
+
+/** One in each turn, as libuv does. */
+function acceptConnections(clock: Clock, count: number): void {
+  if (count > 1) clock.defer(() => acceptConnections(clock, count - 1));
+  schedulerOf(clock).accepted();
+}
 
 /** Work takes no virtual time, so what a replaced instance leaves to later turns would otherwise end long before its successor serves. */
 function withSlowTurns(clock: SimClock, isSlow: () => boolean): Clock {
   return {
     nowMs: () => clock.nowMs(),
+    idleMs: () => clock.nowMs(),
     wallMs: () => clock.wallMs(),
     setTimer: (delayMs, fn) => clock.setTimer(delayMs, fn),
     defer: (fn) => void (isSlow() ? clock.setTimer(SLOW_TURN_MS, fn) : clock.defer(fn)),

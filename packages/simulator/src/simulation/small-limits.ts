@@ -16,14 +16,10 @@ const each = (names: string, values: readonly number[]): Choices =>
 /** The limits of code that the simulator runs. */
 export const SIMULATED_LIMITS: Choices = {
   // Work takes no virtual time, so only a budget of none is ever spent.
-  ...each(
-    `DELIVERY_TURN_MS rangeSliceBudgetMs readTurnMs streamTurnMs APPLY_SLICE_MS KEY_LIST_SLICE_MS sliceMs watchSyncMs
-    watchTurnMs`,
-    [0],
-  ),
+  ...each('TURN_BUDGET_MS SHORT_SLICE_MS streamTurnMs watchTurnMs', [0]),
   // Items in a step, a batch or a cache.
   ...each(
-    `DELIVERY_TURN_RECEIVERS maxSlowestRequests maxTxnPrefixes samplesPerSecond largeRequestKeys maxRememberedRefusals
+    `MAX_SLICE_STEPS maxSlowestRequests maxTxnPrefixes samplesPerSecond largeRequestKeys maxRememberedRefusals
     rangeAtOnceKeys rangeStepKeys rangeStreamFirstKeys rangeStreamMaxKeys maxPendingKeepAlives maxConcurrentKeepAlives
     watchersPerStep maxPiecesPerEvent maxWaivedKeys revocationUnits freeReadsPerTurn maxHeldBackConnections maxHeldBackSeries
     MAX_BATCH_ENTRIES MAX_APPLY_LAG_ENTRIES MAX_ROUNDS_IN_FLIGHT MAX_WAITING_REQUESTS SNAPSHOT_NODES_PER_SLICE
@@ -32,8 +28,8 @@ export const SIMULATED_LIMITS: Choices = {
     MIN_KEYS_TO_REMEMBER_CHECKS LEASES_QUEUED_PER_TURN MAX_EAGER_CHECKPOINTS LEASE_CHECKPOINTS_PER_ENTRY
     LEASE_CHECKPOINT_ENTRIES_PER_TICK SORT_STEP_ITEMS APPLY_BATCH_ENTRIES sortRunLength inlineListingNodes
     sweepStepNodes expiryBatchNodes indexPortionRecords maxCachedRangeKeys defaultCompactionBatchLimit maxCompactionPassKeys
-    indexSliceKeys releaseMemoryRevisions maxWatchersPerSync maxMatchesPerStep watchSyncRecords eventStepCount minEventRunLength
-    fetchStepKeys sampledOneIn fetchedWatchSlices compactionClockSteps hashClockSlots keysHashedTogether leavesPerStep
+    indexStepKeys releaseMemoryRevisions maxWatchersPerSync maxMatchesPerStep watchSyncRecords eventStepCount minEventRunLength
+    fetchStepKeys sampledOneIn fetchedWatchSlices keysHashedTogether leavesPerStep
     usageStepKeys scanStepKeys countStepKeys SPARE_SEGMENTS MAX_AGE_GROUPS MAX_HEAD_WRITES READ_AHEAD_OBJECTS LOOKBACK_ENTRIES
     LOG_WINDOW_OBJECTS SMALL_GROUP longPrefixChars PASSED_ON`,
     [1, 2, 5],
@@ -70,10 +66,7 @@ export const SIMULATED_LIMITS: Choices = {
 
 /** The limits that only real members reach: those of LMDB, files, threads, the peer protocol and HTTP. */
 export const UNSIMULATED_LIMITS: Choices = {
-  ...each(
-    'ORDERING_SLICE_MS slowReadMs uncachedReadMs repackSlackShare removalFileShare removalFreePagesShare',
-    [0],
-  ),
+  ...each('slowReadMs uncachedReadMs repackSlackShare removalFileShare removalFreePagesShare', [0]),
   ...each(
     `RECENT_WATCH_LINES activityStepItems maxDistantKeepAlives LIST_PAGE_NAMES PIPELINE_CONNECTIONS MAX_IDLE_CONNECTIONS
     MAX_SNAPSHOTS_SENDING MAX_SINGLE_RETRIES PIECES_AHEAD V2_NODES_PER_SLICE PIECES_TAKEN_IN MAX_CACHED_JWTS MAX_CACHED_LOGINS

@@ -9,16 +9,10 @@
 // deletions are 2, 3 and 4, and the process crashes when only the first is committed. At the restart, a has just its
 // tombstone, so it is still deleted; had 4 gone before 2, a would exist again. Reads below `scheduledCompactRev` fail,
 // so no client sees the partial history. The compaction runs again on the rebuilt index, and deletes 3 and 4.
-import { type Clock, clearTimer, coverageMark, type Timer } from '@quorate/base';
+import { type Clock, clearTimer, coverageMark, type Timer, TurnBudget } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import { DroppedRevisions, type KeyIndex } from './key-index.ts';
-import {
-  compactionClockSteps,
-  indexSliceKeys,
-  maxCompactionPassKeys,
-  minAwaitedFreedBytes,
-  sliceMs,
-} from './limits.ts';
+import { indexStepKeys, maxCompactionPassKeys, minAwaitedFreedBytes } from './limits.ts';
 import { writeFinishedCompact } from './meta.ts';
 import { ObsoleteRevisions } from './obsolete-revisions.ts';
 import type { MvccCounters, MvccObserver } from './types.ts';
@@ -43,6 +37,8 @@ interface Waiter {
 }
 
 export class Compaction {
+  /** Hashes share it, because a compaction pauses while they scan the index. */
+  readonly budget: TurnBudget;
   private readonly options: CompactionOptions;
   private waiters: Waiter[] = [];
   /** The revision being worked on; 0: none. */
@@ -68,6 +64,7 @@ export class Compaction {
 
   constructor(options: CompactionOptions) {
     this.options = options;
+    this.budget = new TurnBudget(options.clock, 'maintenance');
   }
 
   get active(): boolean {
@@ -145,58 +142,75 @@ export class Compaction {
     this.schedule();
   }
 
-  private schedule(): void {
+  /** @param sinceMs when the pause began */
+  private schedule(sinceMs = this.options.clock.nowMs()): void {
     if (this.closed) return;
-    const { backend, clock, sleepIntervalMs, onError } = this.options;
+    const { backend, clock, sleepIntervalMs } = this.options;
     // The backend prepares during the pause.
     let awaited = backend.prepareRemovals === undefined ? 1 : 2;
     const ended = (): void => {
-      if (--awaited > 0 || this.closed) return;
-      try {
-        this.slice();
-      } catch (error) {
-        onError(error as Error);
-      }
+      if (--awaited > 0) return;
+      if (this.budget.admits()) this.slice(this.batch());
+      else this.budget.wait(() => this.slice(this.batch()));
     };
-    this.timer = clock.setTimer(sleepIntervalMs, ended);
+    this.timer = clock.setTimer(Math.max(0, sleepIntervalMs - (clock.nowMs() - sinceMs)), ended);
     backend.prepareRemovals?.(ended);
   }
 
-  private slice(): void {
-    const { backend, clock, scansBelow } = this.options;
+  /** A batch that must wait is abandoned. The next one continues from `dropped`, and asks the backend for a new allowance. */
+  private slice(batch: Generator<void>): void {
+    if (this.closed) return;
+    const { backend, clock, scansBelow, onError } = this.options;
     const { awaitsHash } = this;
-    if (awaitsHash && this.isUrgent) backend.expediteHashes?.();
-    if (this.pauses > 0 || awaitsHash || scansBelow(this.working, clock.nowMs() - this.waitingSinceMs)) {
-      this.schedule();
-      return;
+    try {
+      if (awaitsHash && this.isUrgent) backend.expediteHashes?.();
+      if (this.pauses > 0 || awaitsHash || scansBelow(this.working, clock.nowMs() - this.waitingSinceMs))
+        this.schedule();
+      else if (batch.next().done !== true) this.budget.wait(() => this.slice(batch));
+    } catch (error) {
+      onError(error as Error);
     }
-    if (this.prepareBatch()) return;
-    const startedMs = clock.nowMs();
-    const removed = this.remove();
-    this.observer?.removalSlice(clock.nowMs() - startedMs);
+  }
+
+  /** The work between two pauses. Yields when a slice is spent. */
+  private *batch(): Generator<void> {
+    if (yield* this.prepareBatch()) return;
+    const removed = yield* this.remove();
+    const removedMs = this.options.clock.nowMs();
     // Preparing the next batch now saves a cold store a second pause for each one.
-    if (removed > 0 && this.prepareBatch()) return;
-    if (this.obsolete !== undefined || this.droppedAt < this.dropped.mains.length) this.schedule();
+    if (removed > 0 && (yield* this.prepareBatch())) return;
+    if (this.obsolete !== undefined || this.droppedAt < this.dropped.mains.length) this.schedule(removedMs);
     else this.finish();
   }
 
+  /** Calls `step` while `hasMore`, and reports the length of each slice. */
+  private *repeat(
+    metric: 'indexSlice' | 'removalSlice',
+    hasMore: () => boolean,
+    step: () => void,
+  ): Generator<void> {
+    const { clock } = this.options;
+    for (; ; yield) {
+      const startedMs = clock.nowMs();
+      do for (let count = 0; count < indexStepKeys && hasMore(); count++) step();
+      while (hasMore() && this.budget.admits());
+      this.observer?.[metric](clock.nowMs() - startedMs);
+      if (!hasMore()) return;
+      if (metric === 'indexSlice') coverageMark('a compaction scans the index over several turns');
+      else coverageMark('a compaction removes a batch over several turns');
+    }
+  }
+
   /** Takes the next batch from the index, once the last is deleted. @returns whether a fetch schedules the next slice */
-  private prepareBatch(): boolean {
-    const { clock, batchLimit } = this.options;
+  private *prepareBatch(): Generator<void, boolean> {
     const { obsolete } = this;
     if (obsolete === undefined || this.droppedAt < this.dropped.mains.length) return false;
-    const startedMs = clock.nowMs();
     this.dropped = new DroppedRevisions();
     this.droppedAt = 0;
     const { mains } = this.dropped;
-    for (let steps = 1; !obsolete.isDone && mains.length < batchLimit; steps++) {
-      obsolete.step(this.dropped);
-      if (steps - mains.length >= indexSliceKeys) break;
-      if (steps % compactionClockSteps === 0 && clock.nowMs() - startedMs >= sliceMs) break;
-    }
+    const hasMore = (): boolean => !obsolete.isDone && mains.length < this.options.batchLimit;
+    yield* this.repeat('indexSlice', hasMore, () => obsolete.step(this.dropped));
     if (obsolete.isDone) this.obsolete = undefined;
-    else coverageMark('a compaction scans the index over several turns');
-    this.observer?.indexSlice(clock.nowMs() - startedMs);
     return mains.length > 0 && this.fetchDropped();
   }
 
@@ -213,20 +227,21 @@ export class Compaction {
   }
 
   /** @returns the number of revisions deleted */
-  private remove(): number {
-    const { backend, batchLimit } = this.options;
+  private *remove(): Generator<void, number> {
+    const { backend, batchLimit, counters } = this.options;
     const { mains, subMarks } = this.dropped;
     const allowance = Math.min(batchLimit, backend.removalAllowance?.() ?? batchLimit);
     const end = Math.min(mains.length, this.droppedAt + allowance);
     const count = end - this.droppedAt;
-    this.options.counters.compactedRevisions += count;
     if (end < mains.length) coverageMark('the backend takes only a part of a batch of removals');
     if (!this.hasRemoved) this.bytesInUse = backend.size().bytesInUse;
-    this.hasRemoved ||= count > 0;
-    for (; this.droppedAt < end; this.droppedAt++) {
+    const removeNext = (): void => {
       const subMark = subMarks[this.droppedAt] as number;
-      backend.deleteRevision(mains[this.droppedAt] as number, subMark >> 1, (subMark & 1) === 1);
-    }
+      backend.deleteRevision(mains[this.droppedAt++] as number, subMark >> 1, (subMark & 1) === 1);
+      counters.compactedRevisions++;
+    };
+    yield* this.repeat('removalSlice', () => this.droppedAt < end, removeNext);
+    this.hasRemoved ||= count > 0;
     return count;
   }
 

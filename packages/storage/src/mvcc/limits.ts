@@ -22,10 +22,8 @@ export let defaultCompactionBatchLimit = 1_000;
 export const defaultCompactionSleepIntervalMs = 10;
 /** Keys whose obsolete revisions a compaction merges in one pass over the store. Each takes 16 bytes meanwhile. */
 export let maxCompactionPassKeys = 2 ** 21;
-/** Keys looked at in one slice of a walk over the whole index. */
-export let indexSliceKeys = 20_000;
-/** Sliced work yields to the event loop after this time. */
-export let sliceMs = 5;
+/** Keys or revisions in one step of a compaction or a hash. */
+export let indexStepKeys = 32;
 /** Hashes of compactions that are kept, as in etcd. */
 export const maxCompactionHashes = 10;
 /** A compaction waits this long for open scans before it makes them fail. */
@@ -43,10 +41,10 @@ export let maxMatchesPerStep = 2 ** 17;
 export const watchResyncMs = 100;
 /** Revisions read from history in one slice of a catch-up. */
 export let watchSyncRecords = 500;
+/** A catch-up reads this many revisions for each one that is written, as far as the budget of a turn allows. */
+export const catchUpPace = 8;
 /** Bytes of records read from history in one slice of a catch-up. */
 export let watchSyncBytes = 2 * 2 ** 20;
-/** The time budget for syncing watchers in one event loop turn. */
-export let watchSyncMs = 2;
 /**
  * How long one batch of unsynced watchers is served before the next. It must advance by far more revisions than are
  * written meanwhile. Rotating after every slice would leave many watchers unsynced forever under load.
@@ -75,10 +73,6 @@ export let fetchedWatchSlices = 4;
 /** Revisions in one step of a usage report while the store is cold. */
 export let coldReportRecords = 4;
 
-/** Steps of a compaction between checks of its time budget. */
-export let compactionClockSteps = 256;
-/** Keys that a hash visits between checks of its time budget. */
-export let hashClockSlots = 1024;
 /** The batch size for hash table inserts during a rebuild. */
 export let keysHashedTogether = 65_536;
 /** How many leaves one step of a bulk load creates. */
@@ -98,14 +92,12 @@ tunable({ recordSegmentBytes }, (value) => (recordSegmentBytes = value));
 tunable({ maxCachedRangeKeys }, (value) => (maxCachedRangeKeys = value));
 tunable({ defaultCompactionBatchLimit }, (value) => (defaultCompactionBatchLimit = value));
 tunable({ maxCompactionPassKeys }, (value) => (maxCompactionPassKeys = value));
-tunable({ indexSliceKeys }, (value) => (indexSliceKeys = value));
-tunable({ sliceMs }, (value) => (sliceMs = value));
+tunable({ indexStepKeys }, (value) => (indexStepKeys = value));
 tunable({ releaseMemoryRevisions }, (value) => (releaseMemoryRevisions = value));
 tunable({ maxWatchersPerSync }, (value) => (maxWatchersPerSync = value));
 tunable({ maxMatchesPerStep }, (value) => (maxMatchesPerStep = value));
 tunable({ watchSyncRecords }, (value) => (watchSyncRecords = value));
 tunable({ watchSyncBytes }, (value) => (watchSyncBytes = value));
-tunable({ watchSyncMs }, (value) => (watchSyncMs = value));
 tunable({ watchTurnMs }, (value) => (watchTurnMs = value));
 tunable({ watchBatchBytes }, (value) => (watchBatchBytes = value));
 tunable({ eventStepCount }, (value) => (eventStepCount = value));
@@ -115,8 +107,6 @@ tunable({ fetchStepKeys }, (value) => (fetchStepKeys = value));
 tunable({ sampledOneIn }, (value) => (sampledOneIn = value));
 tunable({ fetchedWatchSlices }, (value) => (fetchedWatchSlices = value));
 tunable({ coldReportRecords }, (value) => (coldReportRecords = value));
-tunable({ compactionClockSteps }, (value) => (compactionClockSteps = value));
-tunable({ hashClockSlots }, (value) => (hashClockSlots = value));
 tunable({ keysHashedTogether }, (value) => (keysHashedTogether = value));
 tunable({ leavesPerStep }, (value) => (leavesPerStep = value));
 tunable({ usageStepKeys }, (value) => (usageStepKeys = value));

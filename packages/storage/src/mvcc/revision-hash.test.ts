@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { indexSliceKeys, sliceMs } from './limits.ts';
+import { MAX_SLICE_STEPS, TURN_BUDGET_MS } from '@quorate/base';
+import { indexStepKeys } from './limits.ts';
 import { bytes, ManualClock, memoryBackend, openTestStore } from './testing/fixtures.ts';
 import { smallStore } from './testing/small-store.ts';
 import type { MvccStore } from './types.ts';
@@ -172,7 +173,7 @@ test('a hash under way at the close is refused, be it at the index or at the bac
     await clock.until(store.compact(1_000));
     let nowMs = 0;
     // Every look at the clock ends a slice.
-    if (where === 'index') t.mock.method(clock, 'nowMs', () => (nowMs += sliceMs));
+    if (where === 'index') t.mock.method(clock, 'nowMs', () => (nowMs += TURN_BUDGET_MS));
     else t.mock.method(backend, 'hashRevisions', () => Promise.reject(new Error('the backend is closed')));
     const hash = store.hashByRevision(0);
     store.close();
@@ -185,7 +186,7 @@ test('a hash under way at the close is refused, be it at the index or at the bac
 
 test('a hash yields after as many keys as a compaction does, however little time they took', async (t) => {
   const { clock, store, put } = await smallStore();
-  put(Array.from({ length: 2 * indexSliceKeys + 1 }, (_, n) => `${n}`));
+  put(Array.from({ length: 2 * MAX_SLICE_STEPS * indexStepKeys + 1 }, (_, n) => `${n}`));
   await clock.until(store.compact(2));
   const defer = t.mock.method(clock, 'defer');
   await clock.until(store.hashByRevision(0));

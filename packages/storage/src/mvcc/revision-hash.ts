@@ -4,16 +4,15 @@
 // a key's state at the requested revision. If no key exists at that revision, it includes all that the compaction kept.
 // A compaction's own hash has no such exception, because there etcd counts the tombstones of that revision as kept.
 // Tombstones at exactly the compact revision are excluded (older versions removed them, newer ones keep them).
-import { type Clock, coverageMark } from '@quorate/base';
+import { coverageMark } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import type { Compaction } from './compaction.ts';
 import type { KeyIndex } from './key-index.ts';
-import { hashClockSlots, indexSliceKeys, sliceMs } from './limits.ts';
+import { indexStepKeys } from './limits.ts';
 import { MvccError, MvccErrorKind, type RevisionHash } from './types.ts';
 
 export interface HashSource {
   readonly backend: Backend;
-  readonly clock: Clock;
   readonly index: KeyIndex;
   readonly compaction: Compaction;
   readonly isClosed: () => boolean;
@@ -66,29 +65,20 @@ function walk(
   revision: number,
   skip: number[],
 ): Promise<boolean> {
-  const { clock, index } = source;
-  let slot = 0;
-  let exists = false;
+  const { index } = source;
+  const { budget } = source.compaction;
   return new Promise((resolve, reject) => {
-    const slice = (): void => {
-      if (source.isClosed()) {
-        reject(new MvccError(MvccErrorKind.closed));
-        return;
+    function* steps(): Generator<void> {
+      let exists = false;
+      for (let slot = 0; !source.isClosed(); yield) {
+        for (const end = Math.min(slot + indexStepKeys, index.slots.capacity); slot < end; slot++)
+          if (!index.slots.isFree(slot) && index.supersededAt(slot, compactRevision, revision, skip))
+            exists = true;
+        if (slot >= index.slots.capacity) return resolve(exists);
+        if (budget.isSpent) coverageMark('a hash scans the index over several turns');
       }
-      const untilMs = clock.nowMs() + sliceMs;
-      const untilSlot = slot + indexSliceKeys;
-      while (slot < index.slots.capacity) {
-        if (!index.slots.isFree(slot) && index.supersededAt(slot, compactRevision, revision, skip))
-          exists = true;
-        slot++;
-        if (slot === untilSlot || (slot % hashClockSlots === 0 && clock.nowMs() >= untilMs)) {
-          coverageMark('a hash scans the index over several turns');
-          clock.defer(slice);
-          return;
-        }
-      }
-      resolve(exists);
-    };
-    slice();
+      reject(new MvccError(MvccErrorKind.closed));
+    }
+    budget.run(steps());
   });
 }

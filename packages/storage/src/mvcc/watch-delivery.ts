@@ -1,5 +1,5 @@
 // Hands the events of watcher groups to their sinks, and yields when a turn's budget is spent. A sink gets whole revisions.
-import { type Clock, DELIVERY_TURN_MS, DELIVERY_TURN_RECEIVERS } from '@quorate/base';
+import { type Clock, TurnBudget } from '@quorate/base';
 import { EventBatch } from './event-batch.ts';
 import { keepEvents } from './events.ts';
 import type { HubWatcher } from './hub-watcher.ts';
@@ -15,25 +15,13 @@ interface Receivers {
 
 export class WatchDelivery {
   eventsSent = 0;
-  readonly #clock: Clock;
+  readonly budget: TurnBudget;
   readonly #receivers: Receivers;
-  #untilMs = 0;
-  /** The sinks of this turn. Consecutive calls of one sink count once. */
-  #sinks = 0;
   #lastSink: WatchSink | undefined;
 
   constructor(clock: Clock, receivers: Receivers) {
-    this.#clock = clock;
+    this.budget = new TurnBudget(clock, 'committed');
     this.#receivers = receivers;
-  }
-
-  beginTurn(): void {
-    this.#untilMs = this.#clock.nowMs() + DELIVERY_TURN_MS;
-    this.#sinks = 0;
-  }
-
-  get isTurnOver(): boolean {
-    return this.#sinks >= DELIVERY_TURN_RECEIVERS || this.#clock.nowMs() >= this.#untilMs;
   }
 
   /** Delivers what the groups have gathered, which is complete up to the revision `through`. They may gather more meanwhile. */
@@ -50,7 +38,12 @@ export class WatchDelivery {
         const batch = new EventBatch(events, from, through);
         from += batch.events.length;
         for (const watchers of group.lists()) {
-          if (calls++ > 0 && this.isTurnOver) yield;
+          // Consecutive calls of one sink share a write to its socket, so they count as one step.
+          if (
+            calls++ > 0 &&
+            (watchers[0]?.sink === this.#lastSink ? this.budget.isSpent : !this.budget.admits())
+          )
+            yield;
           this.#toSink(watchers, batch);
         }
       }
@@ -74,9 +67,7 @@ export class WatchDelivery {
   }
 
   #toSink(watchers: readonly HubWatcher[], batch: EventBatch): void {
-    const sink = watchers[0]?.sink;
-    if (sink !== this.#lastSink) this.#sinks++;
-    this.#lastSink = sink;
+    this.#lastSink = watchers[0]?.sink;
     // Copy the list first: a sink call may cancel or pause watchers, which modifies it.
     const unfiltered: HubWatcher[] = [];
     let others: Map<readonly WatchEvent[], HubWatcher[]> | undefined;

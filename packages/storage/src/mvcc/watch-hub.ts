@@ -11,19 +11,21 @@ import {
   type Random,
   Scratch,
   type Timer,
+  TurnBudget,
 } from '@quorate/base';
 import { EventReader, type WatchSource } from './event-reader.ts';
 import type { StoredEvent } from './events.ts';
 import { HubWatcher, WatchState } from './hub-watcher.ts';
 import { LargeRevision } from './large-revision.ts';
 import {
+  catchUpPace,
   gatheredEventBytes,
   gatheredGroupBytes,
   keptEventBytes,
   maxMatchesPerStep,
   maxWatchersPerSync,
   watchResyncMs,
-  watchSyncMs,
+  watchSyncRecords,
   watchTurnMs,
 } from './limits.ts';
 import {
@@ -48,10 +50,14 @@ export class StoreWatchHub implements WatchHub {
   private readonly unsynced = new Set<HubWatcher>();
   private paused = 0;
   private readonly liveDelivery: WatchDelivery;
+  /** It does not share the short slices of `historyBudget`: under constant writes, watchers become synced only if a delivery fits one turn. */
   private readonly historyDelivery: WatchDelivery;
+  private readonly historyBudget: TurnBudget;
   /** The delivery to synced watchers that is under way, and its first revision. */
   private round: { readonly steps: Generator<void, void>; readonly first: number } | undefined;
   private syncScheduled = false;
+  /** The store's revision when the catch-up began, or at its last slice. */
+  private lastSyncRevision = 0;
   /** When the current batch of unsynced watchers rotates to the back of the queue. */
   private turnUntilMs = 0;
   private resyncTimer: Timer | undefined;
@@ -98,6 +104,7 @@ export class StoreWatchHub implements WatchHub {
     this.source = source;
     this.history = new EventReader(source, () => this.scheduleSync());
     this.clock = clock;
+    this.historyBudget = new TurnBudget(clock, 'bulk');
     this.random = random;
     this.onError = onError;
     this.syncedSet = new WatcherSet(random);
@@ -197,7 +204,7 @@ export class StoreWatchHub implements WatchHub {
     }
     if (before > 0 || this.touched.length === 0) return;
     this.firstGathered = revision;
-    this.clock.defer(this.deliverLater);
+    this.liveDelivery.budget.wait(this.deliverLater);
   }
 
   /** Begins a sliced txn. @returns the callback for its events */
@@ -224,7 +231,7 @@ export class StoreWatchHub implements WatchHub {
     if (this.round !== undefined) this.gatheredBytes += events.keptBytes;
     if (before > 0 || this.touched.length === 0) return;
     this.firstGathered = revision;
-    this.clock.defer(this.deliverLater);
+    this.liveDelivery.budget.wait(this.deliverLater);
   }
 
   close(): void {
@@ -271,7 +278,7 @@ export class StoreWatchHub implements WatchHub {
   }
 
   private continueRound(): void {
-    this.liveDelivery.beginTurn();
+    this.liveDelivery.budget.begin();
     let isDone = true;
     try {
       isDone = this.round?.steps.next().done !== false;
@@ -279,8 +286,8 @@ export class StoreWatchHub implements WatchHub {
       if (isDone) this.round = undefined;
       if (!isDone) {
         coverageMark('a delivery to synced watchers continues in a later turn');
-        this.clock.defer(() => this.guarded(() => this.continueRound()));
-      } else if (this.touched.length > 0) this.clock.defer(this.deliverLater);
+        this.liveDelivery.budget.wait(() => this.guarded(() => this.continueRound()));
+      } else if (this.touched.length > 0) this.liveDelivery.budget.wait(this.deliverLater);
       this.endBorrowing();
     }
   }
@@ -322,6 +329,7 @@ export class StoreWatchHub implements WatchHub {
   }
 
   private toUnsynced(watcher: HubWatcher): void {
+    if (this.unsynced.size === 0) this.lastSyncRevision = this.source.revision;
     watcher.state = WatchState.unsynced;
     this.unsynced.add(watcher);
     this.scheduleSync();
@@ -330,9 +338,11 @@ export class StoreWatchHub implements WatchHub {
   private scheduleSync(): void {
     if (this.syncScheduled || this.closed) return;
     this.syncScheduled = true;
+    // Unlike `wait`, this runs after both budgets of the catch-up have ended their last slices.
     this.clock.defer(() => {
       this.syncScheduled = false;
-      this.guarded(() => this.syncSlices());
+      if (this.historyBudget.admits()) this.guarded(() => this.syncSlices());
+      else this.scheduleSync();
     });
     // A sink that throws must not stop catch-up for the others: look again after a while in any case.
     this.resyncTimer ??= this.clock.setTimer(watchResyncMs, () => {
@@ -350,15 +360,17 @@ export class StoreWatchHub implements WatchHub {
     }
   }
 
-  /** Runs several slices per turn, because one turn can write as many revisions as one slice reads. */
+  /** Under many writes, a short slice would never overtake them, so the catch-up may take as long as a delivery. */
   private syncSlices(): void {
-    const untilMs = this.clock.nowMs() + watchSyncMs;
-    this.historyDelivery.beginTurn();
+    const { budget } = this.historyDelivery;
+    budget.begin();
+    const minSteps = (catchUpPace * (this.source.revision - this.lastSyncRevision)) / watchSyncRecords;
+    this.lastSyncRevision = this.source.revision;
     do {
       if (this.history.isFetching) return;
       this.catchingUp ??= this.catchUp();
       if (this.catchingUp.next().done === true || this.unsynced.size === 0) this.catchingUp = undefined;
-    } while (this.unsynced.size > 0 && this.clock.nowMs() < untilMs && !this.historyDelivery.isTurnOver);
+    } while (this.unsynced.size > 0 && !budget.isSpent && this.historyBudget.admits(minSteps));
     if (this.unsynced.size > 0) {
       coverageMark('a catch-up continues in a later turn');
       this.scheduleSync();
@@ -474,6 +486,8 @@ function gather(
 ): void {
   // Read now: a compaction may take the previous value away before the delivery.
   if (group.wantPrevious > 0) void event.prevKv;
-  if (group.gathered.length === 0) touched.push(group);
-  group.gathered.push(event);
+  if (group.gathered.length > 0) return void group.gathered.push(event);
+  touched.push(group);
+  // The empty list may be in V8's old generation, where it would keep its events alive until the next full collection.
+  group.gathered = [event];
 }

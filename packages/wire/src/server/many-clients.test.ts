@@ -8,6 +8,8 @@ import { type AddressInfo, connect, createServer as createTcpServer, type Socket
 import { test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { promisify } from 'node:util';
+import { systemClock, TURN_BUDGET_MS, TurnBudget } from '@quorate/base';
+import { until } from '@quorate/base/testing';
 import { createServer } from '../server.ts';
 import { TEST_CERTIFICATE, TEST_KEY } from '../testing/test-certificate.ts';
 
@@ -53,4 +55,24 @@ test('thousands of connections may wait to be accepted, as in Go: the kernel dro
   const [, , backlog] = sockets.trim().split(/\s+/);
   const allowed = Number(readFileSync('/proc/sys/net/core/somaxconn', 'latin1'));
   assert.equal(Number(backlog), Math.min(allowed, 4096));
+});
+
+test('a backlog of connections is accepted between slices of other work, not one for each slice', async (t) => {
+  const server = createServer({});
+  t.after(() => server.destroy());
+  const { port } = await server.listen({ host: '127.0.0.1', port: 0 });
+  // Only the sliced work takes time.
+  let nowMs = systemClock.nowMs();
+  t.mock.method(systemClock, 'nowMs', () => nowMs);
+  let slices = 0;
+  const isDone = () => server.stats().connections === 100;
+  const next = () => {
+    slices++;
+    nowMs += TURN_BUDGET_MS;
+    return { done: isDone(), value: undefined };
+  };
+  for (let n = 0; n < 100; n++) connect({ port, host: '127.0.0.1' }).on('error', () => undefined);
+  new TurnBudget(systemClock).run({ next });
+  await until(isDone);
+  assert.ok(slices < 20, `${slices} slices`);
 });

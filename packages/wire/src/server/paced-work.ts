@@ -1,20 +1,20 @@
 // Spreads bursts of CPU-heavy work, such as the TLS handshakes of hundreds of reconnecting clients, over event loop
 // turns. Each turn does a few milliseconds of it, so that heartbeats are still sent.
 
-import { type Clock, systemClock } from '@quorate/base';
-
-/** The time budget of one turn. */
-const TURN_MS = 5;
+import { type Clock, systemClock, TurnBudget } from '@quorate/base';
 
 export class PacedWork {
-  readonly #clock: Clock;
+  readonly #budget: TurnBudget;
   /** Oldest first. */
   readonly #waiting = new Set<() => void>();
   #isRunning = false;
-  #turnEndsMs = 0;
 
   constructor(clock: Clock) {
-    this.#clock = clock;
+    this.#budget = new TurnBudget(clock, 'request');
+  }
+
+  get length(): number {
+    return this.#waiting.size;
   }
 
   /** Queues `work`. It never runs synchronously. */
@@ -22,26 +22,19 @@ export class PacedWork {
     this.#waiting.add(work);
     if (this.#isRunning) return;
     this.#isRunning = true;
-    setImmediate(this.#beginTurn);
+    this.#budget.wait(this.#next);
   }
 
-  readonly #beginTurn = (): void => {
-    this.#turnEndsMs = this.#clock.nowMs() + TURN_MS;
-    this.#next();
-  };
-
   readonly #next = (): void => {
-    const [work] = this.#waiting;
-    if (work === undefined) {
-      this.#isRunning = false;
-    } else if (this.#clock.nowMs() >= this.#turnEndsMs) {
-      setImmediate(this.#beginTurn);
-    } else {
-      this.#waiting.delete(work);
-      work();
-      // Include the work's own nextTick callbacks in the budget: a TLS socket processes the ClientHello in one.
-      process.nextTick(this.#next);
-    }
+    const work = this.#waiting.values().next().value as () => void;
+    this.#waiting.delete(work);
+    work();
+    // Include the work's own nextTick callbacks in the budget: a TLS socket processes the ClientHello in one.
+    process.nextTick(() => {
+      if (this.#waiting.size === 0) this.#isRunning = false;
+      else if (this.#budget.admits()) this.#next();
+      else this.#budget.wait(this.#next);
+    });
   };
 }
 

@@ -2,7 +2,8 @@
 
 import type { Server, Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { systemClock } from '@quorate/base';
+import { schedulerOf, systemClock } from '@quorate/base';
+import { MAX_EARLY_HANDSHAKES } from '../limits.ts';
 import type { AcceptedSockets } from './accepted-sockets.ts';
 import type { Connections } from './connections.ts';
 import type { Served } from './context.ts';
@@ -24,7 +25,7 @@ export class ProtocolDetector {
   }
 
   acceptPlain(socket: Socket, served: Served): void {
-    if (this.#sockets.accept(socket)) this.#sniff(socket, served);
+    if (this.#accept(socket)) this.#sniff(socket, served);
   }
 
   /**
@@ -32,7 +33,7 @@ export class ProtocolDetector {
    * `plainToo`, plaintext is served as well: only TLS begins with the byte 22 (RFC 8446 §5.1).
    */
   acceptSecure(socket: Socket, served: Served, secure: Server, plainToo: boolean): void {
-    if (!this.#sockets.accept(socket)) return;
+    if (!this.#accept(socket)) return;
     this.#sockets.awaitPeer(socket);
     const onError = (): void => {
       socket.destroy();
@@ -64,6 +65,12 @@ export class ProtocolDetector {
     if (socket.alpnProtocol === 'h2') this.#connections.startHttp2(socket, served, undefined);
     else if (socket.alpnProtocol === 'http/1.1') this.#connections.startHttp1(socket, served, undefined);
     else this.#sniff(socket, served);
+  }
+
+  #accept(socket: Socket): boolean {
+    if (!this.#sockets.accept(socket)) return false;
+    if (this.#handshakes.length < MAX_EARLY_HANDSHAKES) schedulerOf(systemClock).accepted();
+    return true;
   }
 
   #sniff(socket: Socket, served: Served): void {

@@ -32,6 +32,7 @@ export function needsOfMember(member: MemberApi, clock: Clock, options: V2Option
     wallMs: () => clock.wallMs(),
     nowMs: () => clock.nowMs(),
     defer: (fn) => clock.defer(fn),
+    clock,
     queues: options.queues,
     propose: (request, sink, caller) => {
       const op: RaftOp = { kind: 'v2', request, raw: undefined, requester: undefined };

@@ -1,6 +1,7 @@
 // The interface that the v2 API needs from a member. member-needs.ts adapts a real member to it; tests use one that
 // applies requests directly to a store.
 
+import type { TurnClock } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import type { V2Store } from '@quorate/v2store';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
@@ -39,6 +40,8 @@ export interface V2Needs extends V2PolicyNeeds, V2Observers {
   nowMs(): number;
   /** Calls `fn` in a later turn of the loop. */
   defer(fn: () => void): void;
+  /** Watches share its scheduler with the member's other sliced work. */
+  readonly clock: TurnClock;
   /** For local reads and watches only. Writes go through `propose`. */
   readonly store: V2Store;
   /** Proposes a write or a QGET. The result has the kind 'v2'. With a caller, it goes through the fair write queue. */

@@ -22,7 +22,7 @@ class Delivery {
   #backlogBytes = 0;
 
   constructor(needs: V2Needs) {
-    this.budget = new TurnBudget(needs);
+    this.budget = new TurnBudget(needs.clock);
   }
 
   lineOf(event: V2Event, isBacklog: boolean): Line {

@@ -39,9 +39,6 @@ export let rangeAtOnceBytes = 4 * 1024 * 1024;
 /** How many keys a large range reads between checks of its time budget. */
 export let rangeStepKeys = 64;
 
-/** How long all large ranges together may block the event loop in one turn. */
-export let rangeSliceBudgetMs = 0.5;
-
 /** Size of the pooled chunks that hold large responses. */
 export let responseChunkBytes = 256 * 1024;
 
@@ -97,7 +94,6 @@ export const maxSnapshots = 2;
 /** A download whose client has read nothing for this long is cancelled in favour of a new one. */
 export const snapshotStallMs = 60_000;
 
-assert(rangeSliceBudgetMs < 20, 'a slice must stay well below the longest allowed stall of the event loop');
 assert(
   responseMemoryTimeoutMs > 1.25 * DEFAULT_LIMITS.writeStallTimeoutMs,
   'a stalled client is disconnected before a waiting range fails',
@@ -131,7 +127,6 @@ tunable({ watchBacklogBytes }, (value) => (watchBacklogBytes = value));
 tunable({ rangeAtOnceKeys }, (value) => (rangeAtOnceKeys = value));
 tunable({ rangeAtOnceBytes }, (value) => (rangeAtOnceBytes = value));
 tunable({ rangeStepKeys }, (value) => (rangeStepKeys = value));
-tunable({ rangeSliceBudgetMs }, (value) => (rangeSliceBudgetMs = value));
 tunable({ responseChunkBytes }, (value) => (responseChunkBytes = value));
 tunable({ countedResponseBytes }, (value) => (countedResponseBytes = value));
 tunable({ rangeStreamFirstKeys }, (value) => (rangeStreamFirstKeys = value));

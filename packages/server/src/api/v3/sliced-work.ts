@@ -1,12 +1,11 @@
 // Runs long work in time slices: tasks step until the budget is spent, then yield to the event loop. All tasks share
 // one budget per turn, so many tasks do not block the loop longer than one. Slices go round by user, connection and task.
 
-import { type Clock, coverageMark } from '@quorate/base';
+import { type Clock, coverageMark, TurnBudget } from '@quorate/base';
 import type { Fetch } from '@quorate/storage';
 import { FairQueue } from '../../member/admission/fair-queue.ts';
 import type { QueuedCaller } from '../../member/admission/held-back.ts';
 import { shareOf } from '../../member/admission/request-queue.ts';
-import { rangeSliceBudgetMs } from './limits.ts';
 
 /** Work that is done in short steps. */
 export interface SlicedTask {
@@ -24,7 +23,7 @@ interface Runnable {
 }
 
 export class Slices {
-  readonly #clock: Clock;
+  readonly #budget: TurnBudget;
   readonly #waiting = new FairQueue<Runnable>();
   /** Whether a slice is running or scheduled. */
   #isBusy = false;
@@ -33,10 +32,10 @@ export class Slices {
   readonly #slice = (): void => this.#runNext();
 
   constructor(clock: Clock) {
-    this.#clock = clock;
+    this.#budget = new TurnBudget(clock, 'bulk');
   }
 
-  /** Queues a task. If no other is queued, its first slice runs immediately. */
+  /** Queues a task. If no other is queued, its first step runs immediately. */
   run(task: SlicedTask): void {
     this.#enqueue({ task, size: 1 });
     if (!this.#isBusy) this.#runNext();
@@ -64,14 +63,14 @@ export class Slices {
 
   #runNext(): void {
     this.#isBusy = true;
-    const until = this.#clock.nowMs() + rangeSliceBudgetMs;
+    this.#budget.begin();
     for (;;) {
       const runnable = this.#waiting.shift() as Runnable;
       const { task } = runnable;
       let more = true;
       try {
         do more = this.#step(task);
-        while (more && this.#clock.nowMs() < until);
+        while (more && this.#budget.admits());
       } catch (thrown) {
         if (task.threw === undefined) throw thrown;
         task.threw(thrown);
@@ -80,9 +79,9 @@ export class Slices {
       if (more) this.#enqueue(runnable);
       this.#isBusy = this.#waiting.length > 0;
       if (!this.#isBusy) return;
-      if (more || this.#clock.nowMs() >= until) break;
+      if (more || !this.#budget.admits()) break;
     }
     coverageMark('a sliced read continues in a later turn');
-    this.#clock.defer(this.#slice);
+    this.#budget.wait(this.#slice);
   }
 }

@@ -56,8 +56,7 @@ export const probeEntries = 256;
 export let spareUnits = 64;
 export let revocationUnits = 256;
 
-/** Reads may take this long in one turn of the event loop. The first few never wait. */
-export let readTurnMs = 4;
+/** The first reads of a slice run however long they take. */
 export let freeReadsPerTurn = 8;
 /** A stream with many waiting requests is served for this long, and that ends the turn. */
 export let streamTurnMs = 0.5;
@@ -87,7 +86,6 @@ tunable({ initialWindowUnits }, (value) => (initialWindowUnits = value));
 tunable({ probeUnits }, (value) => (probeUnits = value));
 tunable({ spareUnits }, (value) => (spareUnits = value));
 tunable({ revocationUnits }, (value) => (revocationUnits = value));
-tunable({ readTurnMs }, (value) => (readTurnMs = value));
 tunable({ freeReadsPerTurn }, (value) => (freeReadsPerTurn = value));
 tunable({ streamTurnMs }, (value) => (streamTurnMs = value));
 tunable({ maxHeldBackConnections }, (value) => (maxHeldBackConnections = value));

@@ -1,15 +1,8 @@
 // Shares the event loop among reads. Each turn of the loop has a budget for them; when it is spent, further reads wait and are
 // served fairly in later turns, so that sockets, Raft and the disk get their turn in between. Nothing here depends on a leader.
-import { type Clock, coverageMark, type EtcdError, errors } from '@quorate/base';
+import { type Clock, coverageMark, type EtcdError, errors, TurnBudget } from '@quorate/base';
 import type { HeldBack, QueuedCaller } from './held-back.ts';
-import {
-  freeReadsPerTurn,
-  maxQueuedRequests,
-  maxReadUnits,
-  readTurnMs,
-  readUnitMs,
-  streamTurnMs,
-} from './limits.ts';
+import { freeReadsPerTurn, maxQueuedRequests, maxReadUnits, readUnitMs, streamTurnMs } from './limits.ts';
 import { RequestQueue } from './request-queue.ts';
 
 /** One of its methods is called, once. Neither may throw. */
@@ -21,15 +14,16 @@ export interface WaitingRead {
 export class ReadQueue {
   readonly #clock: Clock;
   readonly #waiting: RequestQueue<WaitingRead>;
-  /** Reads of this turn, and when the first began. */
-  #reads = 0;
-  #startedMs = 0;
+  readonly #budget: TurnBudget;
+  /** A stream has used up its time, which ends the slice. */
+  #isStreamOver = false;
   #isScheduled = false;
   /** Set while a waiting read takes its turn. If that is a stream, its next requests may follow until then. */
   #streamUntilMs: number | undefined;
 
   constructor(clock: Clock, heldBack: HeldBack) {
     this.#clock = clock;
+    this.#budget = new TurnBudget(clock, 'request');
     this.#waiting = new RequestQueue({
       name: 'reads',
       clock,
@@ -42,12 +36,7 @@ export class ReadQueue {
   /** Whether a read may run now. If not, pass it to `add`. */
   admits(): boolean {
     if (this.#streamUntilMs !== undefined) return this.#continuesStream(this.#streamUntilMs);
-    if (this.#waiting.length > 0) return false;
-    if (this.#reads++ === 0) {
-      this.#startedMs = this.#clock.nowMs();
-      this.#schedule();
-    }
-    return this.#reads <= freeReadsPerTurn || this.#clock.nowMs() - this.#startedMs < readTurnMs;
+    return this.#waiting.length === 0 && this.#budget.admits(freeReadsPerTurn);
   }
 
   add(caller: QueuedCaller, read: WaitingRead, bytes: number): void {
@@ -58,36 +47,30 @@ export class ReadQueue {
 
   /** The responses of one stream share a write to its socket, so short turns cost little. Other requests need several turns each. */
   #continuesStream(untilMs: number): boolean {
-    if (this.#clock.nowMs() < untilMs) return true;
-    this.#startedMs = Number.NEGATIVE_INFINITY;
-    return false;
+    this.#isStreamOver = this.#clock.nowMs() >= untilMs || this.#budget.isSpent;
+    return !this.#isStreamOver;
   }
 
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    this.#clock.defer(this.#endTurn);
+    this.#budget.wait(this.#serve);
   }
 
-  readonly #endTurn = (): void => {
+  readonly #serve = (): void => {
     this.#isScheduled = false;
-    if (this.#waiting.length > 0) this.#serve();
-    this.#reads = 0;
-    if (this.#waiting.length > 0) this.#schedule();
-  };
-
-  #serve(): void {
+    this.#isStreamOver = false;
     let nowMs = this.#clock.nowMs();
-    this.#startedMs = nowMs;
     do {
       const read = this.#waiting.next(nowMs);
       if (read === undefined) return;
       const beganMs = nowMs;
-      this.#streamUntilMs = nowMs + Math.min(streamTurnMs, readTurnMs);
+      this.#streamUntilMs = nowMs + streamTurnMs;
       read.takeTurn();
       this.#streamUntilMs = undefined;
       nowMs = this.#clock.nowMs();
       this.#waiting.charge(Math.min((nowMs - beganMs) / readUnitMs, maxReadUnits));
-    } while (nowMs - this.#startedMs < readTurnMs);
-  }
+    } while (!this.#isStreamOver && this.#budget.admits());
+    if (this.#waiting.length > 0) this.#schedule();
+  };
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { errors } from '@quorate/base';
+import { errors, TURN_BUDGET_MS } from '@quorate/base';
 import { FakeClock } from '@quorate/base/testing';
 import type { CallContext } from '@quorate/wire';
 import { Admission, type AdmittingMember } from '../../api/dispatch/availability.ts';
@@ -15,7 +15,6 @@ import {
   maxQueuedBytes,
   maxWaitingRequestBytes,
   queuedRequestOverheadBytes,
-  readTurnMs,
   streamTurnMs,
   usualRequestBytes,
 } from './limits.ts';
@@ -102,6 +101,7 @@ test('reads beyond the budget of a turn wait, and share later turns by the time 
   const clock = new FakeClock({ defersAsTimers: true });
   const queue = new ReadQueue(clock, new HeldBack(clock));
   const turn = () => clock.step(Number.POSITIVE_INFINITY);
+  const readTurnMs = TURN_BUDGET_MS / 2;
   for (const [readMs, expected] of [
     [readTurnMs, freeReadsPerTurn],
     [readTurnMs / 16, 16],
@@ -120,7 +120,7 @@ test('reads beyond the budget of a turn wait, and share later turns by the time 
     for (let at = 0; at < 5; at++) queue.add(caller, { takeTurn, failed: assert.ifError }, 0);
   }
   assert.deepEqual([queue.admits(), clock.pendingTimers], [false, 1]);
-  while (turn()) served += ' ';
+  while (served.replaceAll(' ', '').length < 10 && turn()) served += ' ';
   assert.equal(served, 'SfffffS SS S ');
 });
 

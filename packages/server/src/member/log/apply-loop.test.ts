@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { TURN_BUDGET_MS } from '@quorate/base';
 import { EntryType, newEntry } from '@quorate/raft';
-import { APPLY_SLICE_MS, ENTRY_OVERHEAD_BYTES, STORE_POLL_MS } from '../limits.ts';
+import { ENTRY_OVERHEAD_BYTES, STORE_POLL_MS } from '../limits.ts';
 import { TestClock } from '../testing/test-clock.ts';
 import { type ApplyHooks, ApplyLoop } from './apply-loop.ts';
 
@@ -20,7 +21,7 @@ test('slow entries do not add up to a long slice, even after fast ones', async (
     loop.push(Array.from({ length: 200 }, (_, at) => ({ ...entry, index: at + 1 })));
     while (!loop.isIdle) await clock.turns(1);
     assert.equal(loop.appliedIndex, 200);
-    assert.ok(Math.max(...slicesMs) <= APPLY_SLICE_MS + entryMs, `${entryMs} ms: ${slicesMs}`);
+    assert.ok(Math.max(...slicesMs) <= TURN_BUDGET_MS + entryMs, `${entryMs} ms: ${slicesMs}`);
   }
 });
 
@@ -105,7 +106,7 @@ test('stopping abandons an entry between two of its steps', async () => {
       *apply() {
         try {
           if (from === 'a step') loop.stop();
-          for (;;) yield clock.skip(APPLY_SLICE_MS);
+          for (;;) yield clock.skip(TURN_BUDGET_MS);
         } finally {
           abandoned++;
         }

@@ -2,11 +2,11 @@
 // (restart, catch-up) does not block the event loop. Apply pauses while the backend lags, because uncommitted data is held in
 // memory.
 
-import { assert, type Clock, coverageMark } from '@quorate/base';
+import { assert, type Clock, coverageMark, TurnBudget } from '@quorate/base';
 import { type Entry, EntryType, payloadBytes } from '@quorate/raft';
 import type { Fetch } from '@quorate/storage';
 import type { Steps } from '../../state/apply/large-deletes.ts';
-import { APPLY_SLICE_MS, ENTRY_OVERHEAD_BYTES, MAX_FETCH_WAIT_MS, STORE_POLL_MS } from '../limits.ts';
+import { ENTRY_OVERHEAD_BYTES, MAX_FETCH_WAIT_MS, STORE_POLL_MS } from '../limits.ts';
 
 export interface ApplyHooks {
   /** @returns the steps of an entry that takes more than one */
@@ -25,6 +25,7 @@ export interface ApplyHooks {
 
 export class ApplyLoop {
   readonly #clock: Clock;
+  readonly #budget: TurnBudget;
   readonly #hooks: ApplyHooks;
   /** Batches in commit order; `#at` is the next entry of the first. */
   #batches: (readonly Entry[])[] = [];
@@ -44,6 +45,7 @@ export class ApplyLoop {
 
   constructor(clock: Clock, hooks: ApplyHooks, appliedIndex: number, appliedTerm: number) {
     this.#clock = clock;
+    this.#budget = new TurnBudget(clock, 'committed');
     this.#hooks = hooks;
     this.#appliedIndex = appliedIndex;
     this.#appliedTerm = appliedTerm;
@@ -87,17 +89,17 @@ export class ApplyLoop {
     if (this.#overdueIndex !== this.#appliedIndex) this.#fetch = fetch;
   };
 
-  /** Queues committed entries. Unless apply is paused or has a backlog, they are applied before this returns. */
+  /** Queues committed entries. Unless apply is paused, has a backlog or has spent its slice, they are applied before this returns. */
   push(entries: readonly Entry[]): void {
     if (this.#stopped) return;
     this.#batches.push(entries);
     this.#waitingBytes += memoryOf(entries);
-    if (!this.#running && !this.#scheduled) this.#slice(APPLY_SLICE_MS);
+    if (!this.#running && !this.#scheduled) this.#resume();
   }
 
   /** Applies all queued entries, ignoring the time slice and the backend's lag. */
   drain(): void {
-    if (!this.#running) this.#slice(Number.POSITIVE_INFINITY);
+    if (!this.#running) this.#apply('all');
   }
 
   stop(): void {
@@ -106,8 +108,9 @@ export class ApplyLoop {
     if (!this.#running) this.#steps?.return();
   }
 
-  #slice(budgetMs: number): void {
-    if (Number.isFinite(budgetMs) && this.#hooks.isStoreBehind()) {
+  #apply(extent: 'slice' | 'all'): void {
+    const isSliced = extent === 'slice';
+    if (isSliced && this.#hooks.isStoreBehind()) {
       coverageMark('apply waits for the store to commit');
       this.#poll();
       return;
@@ -122,13 +125,12 @@ export class ApplyLoop {
         const batch = this.#batches[0] as readonly Entry[];
         while (this.#at < batch.length) {
           // Most entries take next to nothing, but any of them may take longer than a slice.
-          if (steps++ > 0 && this.#clock.nowMs() - startedMs >= budgetMs) break;
-          isPreparing =
-            Number.isFinite(budgetMs) && this.#hooks.prepare?.(batch[this.#at] as Entry) === false;
+          if (isSliced && steps++ > 0 && !this.#budget.admits()) break;
+          isPreparing = isSliced && this.#hooks.prepare?.(batch[this.#at] as Entry) === false;
           if (isPreparing) break;
           const isApplied = this.#step(batch[this.#at] as Entry);
           if (this.#stopped) return;
-          if (!Number.isFinite(budgetMs)) this.#fetch = undefined;
+          if (!isSliced) this.#fetch = undefined;
           if (this.#fetch !== undefined) break;
           if (!isApplied) continue;
           this.#at++;
@@ -176,29 +178,35 @@ export class ApplyLoop {
     const timer = this.#clock.setTimer(MAX_FETCH_WAIT_MS, () => {
       isOverdue = true;
       this.#overdueIndex = this.#appliedIndex;
-      this.#next();
+      this.#resume();
     });
     fetch(() => {
       timer.cancel();
-      if (!isOverdue) this.#next();
+      if (!isOverdue) this.#resume();
     });
   }
 
   #poll(): void {
     this.#scheduled = true;
-    this.#clock.setTimer(STORE_POLL_MS, this.#next);
+    this.#clock.setTimer(STORE_POLL_MS, this.#resume);
   }
 
   #schedule(): void {
     if (this.#scheduled) return;
     this.#scheduled = true;
     coverageMark('apply continues in a later turn');
-    this.#clock.defer(this.#next);
+    this.#budget.wait(this.#next);
   }
+
+  readonly #resume = (): void => {
+    this.#scheduled = false;
+    if (this.#budget.admits()) this.#next();
+    else this.#schedule();
+  };
 
   readonly #next = (): void => {
     this.#scheduled = false;
-    if (!this.#stopped && this.#batches.length > 0) this.#slice(APPLY_SLICE_MS);
+    if (!this.#stopped && this.#batches.length > 0) this.#apply('slice');
   };
 }
 

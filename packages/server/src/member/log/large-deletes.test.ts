@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { errors } from '@quorate/base';
+import { errors, TURN_BUDGET_MS } from '@quorate/base';
 import {
   Compare,
   CompareResult,
@@ -11,7 +11,6 @@ import {
   TxnRequest,
 } from '@quorate/proto';
 import type { ApplyResult, RaftOp } from '../../contracts/member-api.ts';
-import { APPLY_SLICE_MS } from '../limits.ts';
 import type { Member } from '../member.ts';
 import {
   deleteOp,
@@ -56,7 +55,7 @@ async function filledMember(t: TestContext, deleteStepKeys: number) {
   );
   const nowMs = clock.nowMs.bind(clock);
   t.mock.method(clock, 'nowMs', () => {
-    clock.skip(APPLY_SLICE_MS);
+    clock.skip(TURN_BUDGET_MS);
     return nowMs();
   });
   return { clock, place, member };

@@ -109,7 +109,7 @@ export function assembleRequests(
     readIndexWith: ({ memberId, term }) => node.readIndexWith(memberId, term),
     appliedIndex: () => loop.appliedIndex,
     isMidEntry: () => loop.isMidEntry,
-    defer: (run) => clock.defer(run),
+    clock,
     readBarrier: (sink) => requests.readBarrier(sink),
   });
   // Writes that arrived before the disk filled were never offered another member, and would fail here.

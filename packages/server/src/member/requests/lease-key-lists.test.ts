@@ -22,7 +22,7 @@ class Leader {
     timeoutMs: 10,
     electionTimeoutMs: 1000,
     nowMs: () => this.#nowMs++,
-    defer: (run) => this.#turns.push(run),
+    clock: { nowMs: () => this.#nowMs++, defer: (run) => this.#turns.push(run) },
     isLeader: () => true,
     leaderId: () => 1n,
     isStopping: () => this.isStopping,

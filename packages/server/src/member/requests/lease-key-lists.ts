@@ -1,15 +1,13 @@
 // Lists the keys of leases in time slices. Long lists are made one at a time, which bounds their memory.
-import { coverageMark, type EtcdError, errors, refusedBy } from '@quorate/base';
+import { coverageMark, type EtcdError, errors, refusedBy, TurnBudget, type TurnClock } from '@quorate/base';
 import { MAX_ANSWER_BYTES } from '../../state/apply/limits.ts';
 import { answerTooLarge } from '../../state/apply/range.ts';
 import type { ListedKeys } from '../../state/lease/key-listing.ts';
 import type { Lease } from '../../state/lease/lease.ts';
-import { KEY_LIST_SLICE_MS, KEYS_LISTED_PER_STEP } from '../../state/lease/limits.ts';
+import { KEYS_LISTED_PER_STEP } from '../../state/lease/limits.ts';
 
 export interface KeyListOptions {
-  readonly nowMs: () => number;
-  /** Runs a function in a later turn of the event loop. */
-  readonly defer: (run: () => void) => void;
+  readonly clock: TurnClock;
   readonly isStopping: () => boolean;
 }
 
@@ -26,11 +24,13 @@ type Listed = (keyFields: Uint8Array) => void;
 
 export class LeaseKeyLists {
   readonly #options: KeyListOptions;
+  readonly #budget: TurnBudget;
   readonly #waiting: KeyListRequest[] = [];
   #isBusy = false;
 
   constructor(options: KeyListOptions) {
     this.#options = options;
+    this.#budget = new TurnBudget(options.clock, 'bulk');
   }
 
   list(lease: Lease, request: KeyListRequest, listed: Listed): void {
@@ -39,19 +39,16 @@ export class LeaseKeyLists {
     else if (this.#isBusy) this.#waiting.push(request);
     else {
       this.#isBusy = true;
-      this.#slice(() => this.#step(steps, request, listed));
+      this.#budget.run(this.#inSteps(() => this.#step(steps, request, listed)));
     }
   }
 
-  #slice(step: () => boolean): void {
-    const { nowMs, defer } = this.#options;
-    const untilMs = nowMs() + KEY_LIST_SLICE_MS;
+  *#inSteps(step: () => boolean): Generator<void> {
     while (step()) {
-      if (nowMs() < untilMs) continue;
-      coverageMark('the keys of a lease are listed over several turns');
-      return void defer(() => this.#slice(step));
+      if (this.#budget.isSpent) coverageMark('the keys of a lease are listed over several turns');
+      yield;
     }
-    defer(() => {
+    this.#budget.wait(() => {
       this.#isBusy = false;
       while (!this.#isBusy && this.#waiting.length > 0) this.#waiting.shift()?.resume();
     });

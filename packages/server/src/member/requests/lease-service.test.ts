@@ -24,7 +24,7 @@ const follower: LeaseServiceOptions = {
   timeoutMs: 7000,
   electionTimeoutMs: 1000,
   nowMs: () => 0,
-  defer: setImmediate,
+  clock: { nowMs: () => 0, defer: setImmediate },
   isLeader: () => false,
   leaderId: () => 1n,
   isStopping: () => false,

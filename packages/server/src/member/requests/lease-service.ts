@@ -18,6 +18,7 @@ import { type KeyListOptions, type KeyListRequest, LeaseKeyLists } from './lease
 import type { Arrival, ReadBarriers } from './read-barriers.ts';
 
 export interface LeaseServiceOptions extends KeyListOptions {
+  readonly nowMs: () => number;
   readonly lessor: Lessor;
   readonly transport: PeerTransport | undefined;
   /** The request timeout. */

@@ -1,6 +1,6 @@
 // Receives a store as pages into a directory next to the member's own store. A worker thread verifies and writes the pages;
 // this thread forwards the bytes and builds the key index during the transfer.
-import { coverageMark, type Random } from '@quorate/base';
+import { coverageMark, type Random, systemClock, TurnBudget } from '@quorate/base';
 import { rm, TaskThread, workerUrl } from '@quorate/host';
 import type { Message } from '@quorate/raft';
 import {
@@ -11,7 +11,7 @@ import {
   type StorePosition,
 } from '@quorate/storage';
 import { intakePath, stageStore } from './install.ts';
-import { ORDERING_SLICE_MS, PIECES_RESUME, PIECES_TAKEN_IN, WORKER_LIMITS } from './limits.ts';
+import { PIECES_RESUME, PIECES_TAKEN_IN, WORKER_LIMITS } from './limits.ts';
 import type { IntakeEvent, IntakeTasks } from './snapshot-intake-worker.ts';
 
 /** The key index of a staged store, which saves a scan when the store is opened. */
@@ -177,7 +177,7 @@ export class StoreIntake {
 
   #addToIndex(event: IntakeEvent): void {
     if (event === 'indexed') {
-      this.#orderKeys();
+      new TurnBudget(systemClock, 'maintenance').run(this.#orderKeys());
       return;
     }
     this.#index.add(event);
@@ -186,15 +186,10 @@ export class StoreIntake {
   }
 
   /** Sorts the keys of the index in time slices, so that the sort overlaps with the worker's sync of the store to disk. */
-  #orderKeys(): void {
-    const until = performance.now() + ORDERING_SLICE_MS;
-    while (this.#failure === undefined) {
-      if (!this.#index.orderStep()) return;
-      if (performance.now() >= until) {
-        coverageMark('real member: the keys of a received store are sorted in a later turn');
-        setImmediate(() => this.#orderKeys());
-        return;
-      }
+  *#orderKeys(): Generator<void> {
+    while (this.#failure === undefined && this.#index.orderStep()) {
+      coverageMark('real member: the keys of a received store are sorted in several steps');
+      yield;
     }
   }
 }

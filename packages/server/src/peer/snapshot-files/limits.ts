@@ -18,11 +18,8 @@ export const SUM_BYTES = 4;
 /** Watermarks for pieces in flight to the intake worker: the sender pauses at the first and resumes at the second. */
 export let PIECES_TAKEN_IN = 8;
 export let PIECES_RESUME = 4;
-/** Time spent sorting the keys of an index before yielding to the event loop. */
-export let ORDERING_SLICE_MS = 5;
 
 tunable({ PIECES_AHEAD }, (value) => (PIECES_AHEAD = value));
 tunable({ V2_NODES_PER_SLICE }, (value) => (V2_NODES_PER_SLICE = value));
 tunable({ PIECES_TAKEN_IN }, (value) => (PIECES_TAKEN_IN = value));
 tunable({ PIECES_RESUME }, (value) => (PIECES_RESUME = value));
-tunable({ ORDERING_SLICE_MS }, (value) => (ORDERING_SLICE_MS = value));

@@ -27,8 +27,6 @@ export let LEASES_LISTED_PER_STEP = 1000;
 
 /** Keys in one step of a list of a lease's keys. A shorter list takes a single step. */
 export let KEYS_LISTED_PER_STEP = 256;
-/** The time for such steps in one turn of the event loop. */
-export let KEY_LIST_SLICE_MS = 2;
 
 /** A lease with this many keys remembers the permission checks that they have passed. */
 export let MIN_KEYS_TO_REMEMBER_CHECKS = 128;
@@ -69,7 +67,6 @@ tunable(
 );
 tunable({ LEASES_LISTED_PER_STEP }, (value) => (LEASES_LISTED_PER_STEP = value));
 tunable({ KEYS_LISTED_PER_STEP }, (value) => (KEYS_LISTED_PER_STEP = value));
-tunable({ KEY_LIST_SLICE_MS }, (value) => (KEY_LIST_SLICE_MS = value));
 tunable({ MIN_KEYS_TO_REMEMBER_CHECKS }, (value) => (MIN_KEYS_TO_REMEMBER_CHECKS = value));
 tunable({ LEASES_QUEUED_PER_TURN }, (value) => (LEASES_QUEUED_PER_TURN = value));
 tunable({ MAX_EAGER_CHECKPOINTS }, (value) => (MAX_EAGER_CHECKPOINTS = value));

@@ -76,6 +76,9 @@ export class DirectMember implements V2Needs {
   nowMs(): number {
     return performance.now();
   }
+  get clock(): this {
+    return this;
+  }
   defer(fn: () => void): void {
     setImmediate(fn);
   }

@@ -14,7 +14,7 @@ import { Slices } from '../sliced-work.ts';
 import { type LargeReadPlan, type ReadAttempt, runLargeRead } from './large-read.ts';
 
 function setUp() {
-  const clock = new FakeClock();
+  const clock = new FakeClock({ defersAsTimers: true });
   const answers = new ResponseMemory(100);
   const context = {
     answers,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DELIVERY_TURN_MS, errors } from '@quorate/base';
+import { errors, TURN_BUDGET_MS } from '@quorate/base';
 import {
   FilterType,
   PermissionType,
@@ -10,7 +10,7 @@ import {
   type WatchResponse,
 } from '@quorate/proto';
 import type { GrpcRouter } from '@quorate/wire';
-import { freeReadsPerTurn, readTurnMs, usualRequestBytes } from '../../../member/admission/limits.ts';
+import { freeReadsPerTurn, usualRequestBytes } from '../../../member/admission/limits.ts';
 import { progressRetryMs } from '../limits.ts';
 import { FakeStream } from '../testing/fake-calls.ts';
 import { startApi } from '../testing/test-api.ts';
@@ -119,7 +119,7 @@ test('a blocked stream reports its lag, and reads no request until it has draine
 test('requests beyond the read budget of a turn wait for a later one', async (t) => {
   const { router, clock, settle } = await startApi(t);
   const client = new Client(router);
-  clock.skip(readTurnMs);
+  clock.skip(TURN_BUDGET_MS);
   for (let at = 0; at < freeReadsPerTurn + 3; at++) client.watch('a');
   assert.equal(client.read().length, freeReadsPerTurn);
   await settle();
@@ -187,7 +187,7 @@ test('every watch of a large stream continues after a snapshot', async (t) => {
   for (const client of clients) assert.equal(client.read().length, count);
   // Each step spends the turn, so the new streams take over while the old ones still cancel their watchers.
   let nowMs = clock.nowMs();
-  const slowClock = t.mock.method(clock, 'nowMs', () => (nowMs += DELIVERY_TURN_MS));
+  const slowClock = t.mock.method(clock, 'nowMs', () => (nowMs += TURN_BUDGET_MS));
   await replace(() => slowClock.mock.restore());
   await put('a');
   assert.deepEqual(

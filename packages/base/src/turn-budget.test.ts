@@ -1,0 +1,125 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { MAX_SLICE_STEPS, SHORT_SLICE_MS, schedulerOf, TURN_BUDGET_MS, TurnBudget } from './turn-budget.ts';
+
+const STEP_MS = 1 / 16;
+
+class EventLoop {
+  now = 0;
+  idle = 0;
+  deferred: (() => void)[] = [];
+  spent: number[] = [];
+  nowMs = () => this.now;
+  idleMs = () => this.idle;
+  defer = (fn: () => void) => void this.deferred.push(fn);
+
+  /** Starts loops that never run out of work. */
+  constructor(...kinds: ConstructorParameters<typeof TurnBudget>[1][]) {
+    for (const kind of kinds) this.start(kind, STEP_MS);
+  }
+
+  start(kind: ConstructorParameters<typeof TurnBudget>[1], stepMs: number) {
+    const at = this.spent.push(0) - 1;
+    const next = () => {
+      this.now += stepMs;
+      this.spent[at]! += stepMs;
+      return { value: undefined };
+    };
+    new TurnBudget(this, kind).run({ next });
+  }
+
+  /** @returns the time of each loop in the last turn */
+  turns(count: number, poll: () => unknown = () => {}) {
+    for (let turn = 0; turn < count; turn++) {
+      this.spent.fill(0);
+      poll();
+      for (const fn of this.deferred.splice(0)) fn();
+    }
+    return [...this.spent];
+  }
+}
+
+test('loops with a backlog share one budget, and apply gets more of it than maintenance', () => {
+  assert.deepEqual(new EventLoop('committed').turns(3), [TURN_BUDGET_MS]);
+  const all = new EventLoop('committed', 'committed', 'request', 'request', 'bulk', 'maintenance');
+  assert.deepEqual(all.turns(3), [2.5, 2.5, 1.25, 1.25, 1.25, 1.25]);
+});
+
+test('a loop gets the time that the others leave', () => {
+  const loop = new EventLoop('committed');
+  const reads = new TurnBudget(loop, 'request');
+  const twoReads = () => assert.ok(reads.admits() && ++loop.now > 0 && reads.admits());
+  assert.deepEqual(loop.turns(3, twoReads), [TURN_BUDGET_MS - 1]);
+});
+
+test('maintenance takes long slices when idle, short ones beside requests, and a share of a busy loop', () => {
+  const loop = new EventLoop('maintenance');
+  const reads = new TurnBudget(loop, 'request');
+  const read = (busyMs: number, idleMs: number) => () => {
+    reads.admits();
+    loop.now += busyMs + idleMs;
+    loop.idle += idleMs;
+  };
+  assert.deepEqual(loop.turns(3), [TURN_BUDGET_MS / 2]);
+  assert.deepEqual(loop.turns(1, read(0, 0)), [SHORT_SLICE_MS]);
+  assert.deepEqual(loop.turns(10), [SHORT_SLICE_MS], 'the next request is expected');
+  assert.deepEqual(loop.turns(2, read(3, 9)), [SHORT_SLICE_MS]);
+  assert.deepEqual(loop.turns(2, read(9, 0)), [3]);
+  assert.deepEqual(loop.turns(500), [TURN_BUDGET_MS / 2]);
+});
+
+test('a large read takes short slices even on an idle member', () => {
+  assert.deepEqual(new EventLoop('bulk').turns(3), [SHORT_SLICE_MS]);
+});
+
+test('each loop gets one step however long the others take, and a limited number however short they are', () => {
+  const loop = new EventLoop();
+  loop.start('committed', 64);
+  loop.start('maintenance', 32);
+  loop.start('request', 1 / MAX_SLICE_STEPS / 2);
+  assert.deepEqual(loop.turns(3), [64, 32, 1 / 2]);
+});
+
+test('the rate of new connections does not depend on the length of a turn, and sliced work keeps a share', () => {
+  for (const stepMs of [STEP_MS, 4, 30]) {
+    const loop = new EventLoop();
+    loop.start('committed', stepMs);
+    const connections = 10_000;
+    loop.turns(connections, () => {
+      loop.now += STEP_MS;
+      schedulerOf(loop).accepted();
+    });
+    const share = (connections * STEP_MS) / loop.now;
+    assert.ok(share > 0.6 && share < 0.8, `${share} of the time with steps of ${stepMs} ms`);
+    assert.ok(loop.turns(2)[0]! >= TURN_BUDGET_MS, 'the pause ends with the backlog');
+  }
+});
+
+test('single connections pause nothing, and an idle scheduler lets the event loop sleep', () => {
+  const loop = new EventLoop('committed');
+  for (let turn = 0; turn < 10; turn++)
+    assert.deepEqual(
+      loop.turns(1, () => turn % 2 === 0 && schedulerOf(loop).accepted()),
+      [TURN_BUDGET_MS],
+    );
+  const idle = new EventLoop();
+  schedulerOf(idle).accepted();
+  new TurnBudget(idle).admits();
+  idle.turns(2);
+  assert.deepEqual([idle.deferred.length, schedulerOf(idle).open.size], [0, 0]);
+});
+
+test('steps wait in order and for a later turn, also after one has thrown', () => {
+  const loop = new EventLoop();
+  const budget = new TurnBudget(loop);
+  let order = '';
+  budget.wait(() => assert.fail('a fault'));
+  budget.wait(() => {
+    order += 'a';
+    budget.wait(() => (order += 'c'));
+  });
+  budget.wait(() => (order += 'b'));
+  assert.throws(() => loop.turns(1), /a fault/);
+  loop.turns(2, () => (order += ' '));
+  assert.equal(order, ' ab c');
+});
