@@ -44,6 +44,7 @@ const heapLimitBytes = 512 << 20
 
 // A watcher's goroutines and channels. Without room for them, the collector would take a whole core.
 const heapBytesPerWatcher = 32 << 10
+const heapBytesPerConnection = 1 << 20
 
 // A job that takes longer has lost a response or an event.
 const gracePeriod = 5 * time.Minute
@@ -55,16 +56,16 @@ func must[T any](value T, err error) T {
 	return value
 }
 
+func dial(j job, endpoint string) *clientv3.Client {
+	files := transport.TLSInfo{TrustedCAFile: j.TLS.CA, CertFile: j.TLS.Cert, KeyFile: j.TLS.Key}
+	return must(clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, TLS: must(files.ClientConfig()), Logger: zap.NewNop()}))
+}
+
 // connect pins each connection to one endpoint, in turn.
 func connect(j job) []*clientv3.Client {
-	files := transport.TLSInfo{TrustedCAFile: j.TLS.CA, CertFile: j.TLS.Cert, KeyFile: j.TLS.Key}
 	connections := make([]*clientv3.Client, j.Connections)
 	for i := range connections {
-		client := must(clientv3.New(clientv3.Config{
-			Endpoints: []string{j.Endpoints[i%len(j.Endpoints)]},
-			TLS:       must(files.ClientConfig()),
-			Logger:    zap.NewNop(),
-		}))
+		client := dial(j, j.Endpoints[i%len(j.Endpoints)])
 		must(client.Get(client.Ctx(), "connected"))
 		connections[i] = client
 	}
@@ -87,6 +88,11 @@ func main() {
 	}
 	if j.Operation == "mix" {
 		measureMix(j, connect(j))
+		return
+	}
+	if j.Operation == "crowd" {
+		debug.SetMemoryLimit(heapLimitBytes + int64(j.Connections)*heapBytesPerConnection)
+		moveCrowd(j, connect(j))
 		return
 	}
 	prepare, ok := operations[j.Operation]

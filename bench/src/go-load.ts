@@ -2,12 +2,22 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { tlsFiles } from './certificates.ts';
-import { startDialogue } from './dialogue.ts';
+import { type Dialogue, startDialogue } from './dialogue.ts';
 import { buildGo } from './programs.ts';
 import { findLeader, type RunningCluster, type RunningServer } from './servers.ts';
 
 export interface Job {
-  readonly operation: 'put' | 'txn' | 'get' | 'list' | 'keepalive' | 'lock' | 'watch' | 'kube' | 'mix';
+  readonly operation:
+    | 'put'
+    | 'txn'
+    | 'get'
+    | 'list'
+    | 'keepalive'
+    | 'lock'
+    | 'watch'
+    | 'kube'
+    | 'mix'
+    | 'crowd';
   readonly connections: number;
   /** Requests in flight over all connections. */
   readonly clients: number;
@@ -72,6 +82,13 @@ export async function mixedLoad(
   const job = { ...mix, operation: 'mix', connections: 3, keys: 100, valueBytes: 256, seconds } as const;
   const { stdout } = await promisify(execFile)(...(await command({ members }, job, members)));
   return JSON.parse(stdout);
+}
+
+/** Connects clients that each watch one key. `ask` moves those of the first follower to the other members. */
+export async function startCrowd(cluster: RunningCluster, job: Omit<Job, 'operation'>): Promise<Dialogue> {
+  const crowd = startDialogue(...(await command(cluster, { ...job, operation: 'crowd' }, cluster.members)));
+  await crowd.read();
+  return crowd;
 }
 
 export interface BackgroundLoad {

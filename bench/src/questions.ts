@@ -82,6 +82,14 @@ aborted if a read is stale, or a put is lost or applied twice. A frozen process 
     ]),
   },
   {
+    title: 'A failover with many clients',
+    text: `5000 Go clients each have one connection with mutual TLS and one watch, and a follower of three members is killed. Its clients connect to the other two
+at once. Each has resumed when its watch delivers its own next put. Meanwhile, clients of the other two send 500 puts and 500 gets a second.
+All clients share the members' cores, and their side of the handshakes is part of these times.`,
+    layout: 'figures',
+    figures: [['crowd', /./]],
+  },
+  {
     title: 'A noisy neighbour',
     text: `A quiet client sends 100 requests a second to three plaintext members, with a 5 s deadline. Another keeps
 the requests of the row in flight on 8 connections. Both use the leader unless the row says otherwise. [Isolation](../ISOLATION.md) describes what the members do.`,

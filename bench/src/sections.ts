@@ -5,7 +5,7 @@ import type { Contender } from './programs.ts';
 import type { AnyWorkload } from './workload.ts';
 import { archive } from './workloads/archive.ts';
 import { authV2, authV3 } from './workloads/auth.ts';
-import { clusterIdle, failover } from './workloads/cluster.ts';
+import { clusterIdle, crowd, failover } from './workloads/cluster.ts';
 import { coldStore } from './workloads/cold-store.ts';
 import { distance } from './workloads/distance.ts';
 import { growth } from './workloads/growth.ts';
@@ -64,6 +64,7 @@ export const sections: readonly Section[] = [
   { id: 'kubernetes', baseline, needs: 'kube-apiserver', workloads: [kubernetes] },
   { id: 'memory', baseline, needs: 'go', onDemand: true, workloads: [memory] },
   { id: 'failover', baseline, workloads: [failover] },
+  { id: 'crowd', baseline, needs: 'go', onDemand: true, workloads: [crowd] },
   { id: 'large-store', baseline, workloads: largeStores },
   { id: 'histories', baseline, onDemand: true, workloads: histories },
   { id: 'scale', baseline, onDemand: true, workloads: [scale] },

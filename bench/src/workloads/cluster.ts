@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PutRequest } from '@quorate/proto';
+import { backgroundLoad, startCrowd } from '../go-load.ts';
 import { openChannels } from '../load.ts';
 import { findLeader, type RunningServer } from '../servers.ts';
 import type { ClusterWorkload, Figure } from '../workload.ts';
@@ -27,6 +28,43 @@ export const clusterIdle: ClusterWorkload = {
     await sleep(IDLE_SECONDS * 1000);
     const share = (cpuSeconds() - before) / IDLE_SECONDS / cluster.members.length;
     return [{ name: 'CPU per member', unit: '% of a core', value: share * 100 }];
+  },
+};
+
+const CROWD_CLIENTS = 5000;
+const CROWD_RATE = 500;
+const CROWD_WARM_UP_MS = 3000;
+
+export const crowd: ClusterWorkload = {
+  name: 'crowd',
+  what:
+    `${CROWD_CLIENTS} Go clients with mutual TLS, one connection and one watch each, and ${CROWD_RATE} puts and ${CROWD_RATE} gets a second. ` +
+    'After SIGKILL of a follower, each of its clients connects to another member, resumes its watch, and waits for the event of its own put',
+  mutualTls: true,
+  runCluster: async (cluster) => {
+    const job = { connections: 2, clients: 2, keys: CROWD_CLIENTS, valueBytes: 256, rate: CROWD_RATE };
+    const leader = await findLeader(cluster);
+    const victim = cluster.members.find((member) => member !== leader) as RunningServer;
+    const others = cluster.members.filter((member) => member !== victim);
+    const clients = await startCrowd(cluster, { ...job, connections: CROWD_CLIENTS });
+    // In processes of their own, so that they do not queue behind the crowd's handshakes in the generator.
+    const gets = await backgroundLoad(cluster, { ...job, operation: 'get', keys: 100 }, others);
+    const puts = await backgroundLoad(cluster, { ...job, operation: 'put' }, others);
+    try {
+      await sleep(CROWD_WARM_UP_MS);
+      await Promise.all([gets.take(), puts.take()]);
+      const killedMs = performance.now();
+      await Promise.all([victim.kill(), clients.ask()]);
+      const seconds = (performance.now() - killedMs) / 1000;
+      const [get, put] = await Promise.all([gets.take(), puts.take()]);
+      return [
+        { name: 'all resumed', unit: 's', value: seconds },
+        { name: 'get p99 of the others', unit: 'ms', value: get.p99Ms },
+        { name: 'put p99 of the others', unit: 'ms', value: put.p99Ms },
+      ];
+    } finally {
+      for (const load of [gets, puts, clients]) void load.stop();
+    }
   },
 };
 
