@@ -2,10 +2,9 @@
 // (restart, catch-up) does not block the event loop. Apply pauses while the backend lags, because uncommitted data is held in
 // memory.
 
-import { assert, type Clock, coverageMark, TurnBudget } from '@quorate/base';
+import { assert, type Clock, coverageMark, type Steps, TurnBudget } from '@quorate/base';
 import { type Entry, EntryType, payloadBytes } from '@quorate/raft';
 import type { Fetch } from '@quorate/storage';
-import type { Steps } from '../../state/apply/large-deletes.ts';
 import { ENTRY_OVERHEAD_BYTES, MAX_FETCH_WAIT_MS, STORE_POLL_MS } from '../limits.ts';
 
 export interface ApplyHooks {
