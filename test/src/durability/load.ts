@@ -141,11 +141,33 @@ async function writeBallast(channel: GrpcChannel, ledger: Ledger): Promise<void>
     await putAll(channel, BALLAST_KEYS, nextValue().padEnd(BALLAST_BYTES, '.'), ledger);
 }
 
-async function compact(channel: GrpcChannel, ledger: Ledger): Promise<void> {
-  const revision = Math.floor(ledger.highestRevision * (1 - random() ** 3));
+/** Each value has a page of its own, and there are more holes than lmdb may load of its free list. */
+const FRAGMENTS = { holes: 6000, atOnce: 200, valueBytes: 2100 };
+
+/** Writes about 50 MB, and frees every other page of them. */
+export async function fragmentStore(port: number, ledger: Ledger): Promise<void> {
+  const channel = connectGrpc({ host: '127.0.0.1', port }, { clock: systemClock });
+  const put = (key: string): Promise<void> =>
+    putAll(channel, [key], nextValue().padEnd(FRAGMENTS.valueBytes, '.'), ledger);
+  try {
+    for (let first = 0; first < FRAGMENTS.holes; first += FRAGMENTS.atOnce) {
+      const keys = Array.from({ length: FRAGMENTS.atOnce }, (_, at) => [`kept/${first + at}`, `hole/${at}`]);
+      await Promise.all(keys.flat().map(put));
+    }
+    await compact(channel, ledger, { revision: ledger.highestRevision, physical: true });
+  } finally {
+    channel.close({ force: true });
+  }
+}
+
+async function compact(
+  channel: GrpcChannel,
+  ledger: Ledger,
+  { revision = Math.floor(ledger.highestRevision * (1 - random() ** 3)), physical = random() < 0.5 } = {},
+): Promise<void> {
   if (revision <= ledger.compaction.asked) return;
   ledger.compaction.asked = revision;
-  const request = CompactionRequest.create({ revision, physical: random() < 0.5 });
+  const request = CompactionRequest.create({ revision, physical });
   await channel.unary('/etcdserverpb.KV/Compact', CompactionRequest.encode(request));
   ledger.compaction.acknowledged = revision;
 }

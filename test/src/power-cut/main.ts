@@ -26,6 +26,8 @@ for (let round = 1; round <= Number(rounds); round++) {
       console.log(`Round ${round}: a cluster of ${members} with ${speed}`);
       console.log(await runPowerCuts({ members, speed, cuts, flags }));
     }
+    console.log(`Round ${round}: a cluster of ${members} with fragmented stores`);
+    console.log(await runPowerCuts({ members, speed: 'fast syncs', cuts, flags, isFragmented: true }));
   }
 }
 console.log('No acknowledged write was lost.');

@@ -22,6 +22,8 @@ export interface PowerCuts {
   readonly speed: Speed;
   /** In this order, on the same data. Each join makes the cluster larger. */
   readonly cuts: readonly Cut[];
+  /** Whether the cuts begin on a store with thousands of scattered free pages. */
+  readonly isFragmented?: boolean;
   /** More flags for every member. */
   readonly flags?: readonly string[];
   /** The `bin/etcd` of another build. */

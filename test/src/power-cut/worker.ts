@@ -1,4 +1,5 @@
 // The process that `runPowerCuts` starts in private namespaces.
+import { fragmentStore } from '../durability/load.ts';
 import { run } from '../robustness/commands.ts';
 import { cutPower } from './cut.ts';
 import type { PowerCuts } from './run.ts';
@@ -10,6 +11,7 @@ await run('mount', ['-t', 'tmpfs', 'images', job.directory]);
 const site = new Site(job);
 try {
   await site.found(job.members);
+  if (job.isFragmented) await fragmentStore((await site.cluster.leader()).clientPort, site.ledger);
   for (const cut of job.cuts) await cutPower(site, cut);
 } finally {
   await site.dispose();
