@@ -41,6 +41,7 @@ import {
   type BackendSnapshot,
   type BucketName,
   closedText,
+  type DefragmentOptions,
   type FetchRequest,
   type HashRevisionsQuery,
   type RevisionEntry,
@@ -350,8 +351,8 @@ export class LmdbBackend implements Backend {
     return hash;
   }
 
-  defragment({ mergesPages = false }: { readonly mergesPages?: boolean } = {}): Promise<void> {
-    return this.exchange.defragment(mergesPages);
+  defragment(options: DefragmentOptions = {}): Promise<void> {
+    return this.exchange.defragment(options);
   }
 
   async slackBytes(): Promise<number> {
@@ -391,6 +392,7 @@ export class LmdbBackend implements Backend {
     if (this.closed) return;
     this.isClosing = true;
     this.setWaitsForSpace(false);
+    this.exchange.abortAutomatic();
     for (const end of this.readerThreads) await end();
     await this.exchange.defragmenting?.catch(() => {});
     try {

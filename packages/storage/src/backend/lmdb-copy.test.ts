@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { closeSync, openSync } from 'node:fs';
+import { closeSync, existsSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { testDirectory } from '@quorate/base/testing';
@@ -68,3 +68,17 @@ for (const [sizes, removesEvery] of [
     assert.ok(share > 0.98 && share <= 1, `${share}`);
   });
 }
+
+test('an aborted copy ends early, and leaves nothing behind', async (t) => {
+  const directory = testDirectory(t);
+  const from = new LmdbEnvironment(join(directory, 'from'), MAP_BYTES);
+  from.write(0, () => void from.append('key', encodeRevisionKey(1, 0, false), Buffer.alloc(10)));
+  for (const mergesPages of [false, true]) {
+    const copy = new LmdbCopy(from, join(directory, 'to'), MAP_BYTES);
+    const running = copy.run({ bytesInUse: from.pageBytes, slackPages: 0 }, 0, { mergesPages });
+    copy.controller.abort();
+    await assert.rejects(running, /aborted/);
+    assert.equal(existsSync(join(directory, 'to')), false);
+  }
+  await from.close();
+});

@@ -63,6 +63,8 @@ interface PageUsage {
 }
 
 export class LmdbCopy {
+  /** Makes `run` and `finish` fail at their next step. */
+  readonly controller: AbortController = new AbortController();
   private readonly from: LmdbEnvironment;
   private readonly directory: string;
   private readonly mapSizeBytes: number;
@@ -122,6 +124,7 @@ export class LmdbCopy {
   /** With commits held: carries over the rest and puts the copy on stable storage. On failure nothing of it remains. */
   async finish(approve: () => void): Promise<void> {
     try {
+      this.controller.signal.throwIfAborted();
       await this.carryOver(this.touched);
       syncFile(nodeDisk, join(this.directory, dataFileName));
       nodeDisk.syncDirectory(this.directory);
@@ -144,6 +147,7 @@ export class LmdbCopy {
       const packer = new PagePacker(descriptor, readNewestMeta(descriptor), { makePiece: () => memory });
       let writtenBytes = 0;
       for (let piece = packer.next(); piece !== undefined; piece = packer.next()) {
+        this.controller.signal.throwIfAborted();
         await target.writeFile(piece);
         writtenBytes += piece.length;
         // One large flush would delay the WAL's syncs, and the commits of this thread.
@@ -185,6 +189,7 @@ export class LmdbCopy {
     const transaction = this.from.root.useReadTransaction();
     try {
       for (let start = first ?? Buffer.alloc(1); ; ) {
+        this.controller.signal.throwIfAborted();
         const last = this.carrySlice(name, start, transaction);
         if (last === undefined) return;
         start = Buffer.concat([last, Buffer.alloc(1)]);

@@ -7,7 +7,7 @@ import { rename, renameSync, rm, syncHandle } from '@quorate/host';
 import { defragmentPollMs } from './limits.ts';
 import type { LmdbEnvironment } from './lmdb-environment.ts';
 import { checkRoomForCopy, copyDirectory, storeFilePath, storePlacement } from './store-directory.ts';
-import type { BackendObserver, BackendSize, BackendSnapshot } from './types.ts';
+import type { BackendObserver, BackendSize, BackendSnapshot, DefragmentOptions } from './types.ts';
 import type { WriterThread } from './writer-thread.ts';
 
 /** What an exchange needs of the backend. */
@@ -31,21 +31,31 @@ export class LmdbExchange {
   private readonly store: ExchangedStore;
   /** An exchange of the files under way; no snapshot is opened before it is over. */
   private exchange: Promise<void> | undefined;
+  /** Aborts the running defragmentation, if that is an automatic one. */
+  private automatic: AbortController | undefined;
+  /** The request that takes its place. */
+  private requested: DefragmentOptions | undefined;
 
   constructor(store: ExchangedStore) {
     this.store = store;
   }
 
-  defragment(mergesPages: boolean): Promise<void> {
-    if (this.defragmenting === undefined) {
-      const startedMs = this.store.clock.nowMs();
-      this.store.observer()?.defragmentBegan();
-      this.defragmenting = this.rewrite(mergesPages).finally(() => {
-        this.defragmenting = undefined;
-        this.store.observer()?.defragmentEnded(this.store.clock.nowMs() - startedMs);
-      });
+  defragment(options: DefragmentOptions): Promise<void> {
+    if (this.defragmenting === undefined) this.defragmenting = this.run(options);
+    else if (this.automatic !== undefined && options.isAutomatic !== true) {
+      // Its copy still has the pages, and the values, that were removed since it began.
+      this.requested ??= options;
+      this.abortAutomatic();
     }
     return this.defragmenting;
+  }
+
+  /** Aborts an automatic defragmentation, unless it is already exchanging the files. */
+  abortAutomatic(): void {
+    if (this.automatic === undefined) return;
+    this.automatic.abort();
+    // A writer that has failed is reported through `onError`.
+    this.store.writer.ask({ kind: 'abortDefragment' }).catch(() => {});
   }
 
   async snapshot(): Promise<BackendSnapshot> {
@@ -97,7 +107,23 @@ export class LmdbExchange {
     }
   }
 
-  private async rewrite(mergesPages: boolean): Promise<void> {
+  private async run(options: DefragmentOptions): Promise<void> {
+    const startedMs = this.store.clock.nowMs();
+    this.store.observer()?.defragmentBegan();
+    if (options.isAutomatic === true) this.automatic = new AbortController();
+    try {
+      await this.rewrite(options, this.automatic?.signal).catch((error: unknown) => {
+        if (this.requested === undefined) throw error;
+      });
+      this.automatic = undefined;
+      if (this.requested !== undefined) await this.rewrite(this.requested);
+    } finally {
+      this.defragmenting = this.automatic = this.requested = undefined;
+      this.store.observer()?.defragmentEnded(this.store.clock.nowMs() - startedMs);
+    }
+  }
+
+  private async rewrite({ mergesPages = false }: DefragmentOptions, signal?: AbortSignal): Promise<void> {
     while (this.exchange !== undefined) await this.exchange;
     if (storePlacement(this.store.directory) === 'mount point') {
       throw new Error(
@@ -112,6 +138,7 @@ export class LmdbExchange {
       checkRoomForCopy('defragment', directory, this.store.size().bytesInUse, spareBytes);
       throw new Error('not enough disk space to defragment: a commit is waiting for space');
     }
+    signal?.throwIfAborted();
     await writer.ask({ kind: 'defragment', directory: copy, spareBytes, mergesPages });
     // Views of the old file must be gone before it is.
     while (this.openSnapshots > 0) {

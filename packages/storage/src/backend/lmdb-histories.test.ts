@@ -1,14 +1,14 @@
 // What a history of appends and removals leaves in a real store. The tests count pages, and none measures time.
 import assert from 'node:assert/strict';
-import { closeSync, openSync, readFileSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type LimitValues, seededRandom, systemClock, withProbes } from '@quorate/base';
-import { testDirectory } from '@quorate/base/testing';
+import { testDirectory, until } from '@quorate/base/testing';
 import { pageCensus } from '../testing/page-census.ts';
 import { pageBytes } from '../testing/page-size.ts';
 import { LmdbBackend } from './lmdb-backend.ts';
-import { storeFilePath } from './store-directory.ts';
+import { copyDirectory, storeFilePath } from './store-directory.ts';
 
 const ALL = Number.POSITIVE_INFINITY;
 const TINY_FREE_LIST = { maxLoadedFreeEntries: 20 };
@@ -183,4 +183,46 @@ test('the pages that an open snapshot keeps are not stranded', async (t) => {
   }
   snapshot.close();
   assert.ok(backend.strandedBytes < 15 * pageBytes, `${backend.strandedBytes}`);
+});
+
+/** A store whose automatic defragmentation has just begun to write its copy. A snapshot keeps it from finishing. */
+async function defragmentingStore(t: TestContext, mergesPages: boolean) {
+  const store = openStore(t, { defragmentSliceRecords: 5 });
+  const { backend } = store;
+  store.append(500, () => pageBytes);
+  const snapshot = await backend.snapshot();
+  const automatic = backend.defragment({ mergesPages, isAutomatic: true });
+  const copy = storeFilePath(copyDirectory(backend.directory));
+  await until(() => (statSync(copy, { throwIfNoEntry: false })?.size ?? 0) > 20 * pageBytes, 60_000);
+  return { ...store, snapshot, automatic, copy };
+}
+
+for (const mergesPages of [false, true]) {
+  const kind = `an automatic defragmentation by ${mergesPages ? 'records' : 'pages'}`;
+
+  test(`closing the store aborts ${kind}`, async (t) => {
+    const { backend, path, snapshot, automatic, copy } = await defragmentingStore(t, mergesPages);
+    const { ino } = statSync(path);
+    snapshot.close();
+    await Promise.all([backend.close(), assert.rejects(automatic, /aborted/)]);
+    assert.deepEqual([statSync(path).ino, existsSync(copy)], [ino, false]);
+  });
+
+  test(`a request during ${kind} frees what was removed since that began`, async (t) => {
+    const { backend, remove, ids, check, snapshot, automatic } = await defragmentingStore(t, mergesPages);
+    remove(ids().slice(10));
+    await backend.forceCommit();
+    snapshot.close();
+    await Promise.all([backend.defragment(), automatic]);
+    assert.ok(backend.size().bytes < 100 * pageBytes);
+    await check();
+  });
+}
+
+test('closing the store waits for a requested defragmentation', async (t) => {
+  const { backend, path, snapshot } = await defragmentingStore(t, false);
+  const { ino } = statSync(path);
+  snapshot.close();
+  await Promise.all([backend.defragment(), backend.close()]);
+  assert.notEqual(statSync(path).ino, ino);
 });

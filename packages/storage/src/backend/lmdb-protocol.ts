@@ -39,6 +39,8 @@ export type WriterRequest =
       readonly spareBytes?: number | undefined;
       readonly mergesPages?: boolean;
     }
+  /** Makes the running `defragment` fail, or else the `finishDefragment` that follows it. */
+  | { readonly kind: 'abortDefragment'; readonly id: number }
   | { readonly kind: 'checkFile'; readonly id: number }
   | { readonly kind: 'measureSlack'; readonly id: number }
   /** Completes the copy. From here on requests wait in the writer until `adopt` or `reopen`. */

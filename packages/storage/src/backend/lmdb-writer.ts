@@ -147,6 +147,10 @@ export class LmdbWriter {
             },
           );
           break;
+        case 'abortDefragment':
+          this.copy?.controller.abort();
+          done();
+          break;
         case 'finishDefragment':
           this.waiting = [];
           this.finishCopy().then(() => done(), failed);
@@ -350,26 +354,27 @@ export class LmdbWriter {
   ): Promise<void> {
     this.environment.refresh();
     const { bytesInUse } = this.environment.size();
-    const slackPages = await this.slackPages();
+    const slackPages = await this.slackPages(copy.controller.signal);
     this.expectFileInPlace();
     const mergedBytes = bytesInUse - slackPages * this.environment.pageBytes;
     checkRoomForCopy('defragment', this.settings.directory, mergedBytes, spareBytes);
     await copy.run({ bytesInUse, slackPages }, spareBytes, { mergesPages });
   }
 
-  private slackPages(): Promise<number> {
+  private slackPages(signal?: AbortSignal): Promise<number> {
     this.environment.refresh();
     const transaction = this.environment.root.useReadTransaction();
-    return this.checkPages().finally(() => transaction.done());
+    return this.checkPages(signal).finally(() => transaction.done());
   }
 
   /** Of the last commit, which the caller must have pinned in this turn. @returns its slack in pages @throws StoreDamageError (rejects) */
-  private async checkPages(): Promise<number> {
+  private async checkPages(signal?: AbortSignal): Promise<number> {
     const { path, descriptor } = this.file;
     let slackPages = 0;
     for (slackPages of checkPinnedPages(path, descriptor, () => readNewestMeta(descriptor))) {
       coverageMark('real member: a check of the pages continues in a later turn');
       await this.nextTurn();
+      signal?.throwIfAborted();
     }
     return slackPages;
   }

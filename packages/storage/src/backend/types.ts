@@ -86,6 +86,13 @@ export interface BackendSnapshot {
   close(): void;
 }
 
+export interface DefragmentOptions {
+  /** Partly empty pages are merged even if that saves little. */
+  readonly mergesPages?: boolean;
+  /** Nobody has requested it, so `close` aborts it, and a requested one takes its place. */
+  readonly isAutomatic?: boolean;
+}
+
 /** The records to bring into the page cache. */
 export interface FetchRequest {
   /** Pairs (main, sub). */
@@ -199,9 +206,8 @@ export interface Backend {
   /**
    * Rewrites the file without its free pages. Reads and writes go on; only the exchange of the files at the end holds
    * them for a moment. Afterwards `size().bytes` has come down to about `bytesInUse`.
-   * With `mergesPages`, partly empty pages are merged even if that saves little.
    */
-  defragment(options?: { readonly mergesPages?: boolean }): Promise<void>;
+  defragment(options?: DefragmentOptions): Promise<void>;
   /** How much of `bytesInUse` merging the pages would save. It reads the whole store, off the event loop. */
   slackBytes(): Promise<number>;
   /** By how much the file has outgrown its data, because free pages could not be reused. Undefined without a file. */

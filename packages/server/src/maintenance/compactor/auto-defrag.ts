@@ -92,12 +92,12 @@ export class AutoDefrag {
   /** The random part keeps two members from waiting for each other again. */
   #schedule(): void {
     if (this.#isStopped) return;
-    const { clock, random, logger } = this.#options;
+    const { member, clock, random, logger } = this.#options;
     this.#timer = clock.setTimer(DEFRAG_CHECK_MS + random.nextBelow(DEFRAG_CHECK_MS), () => {
       this.#check().then(
         () => this.#schedule(),
         (error: Error) => {
-          if (this.#isStopped) return;
+          if (this.#isStopped || member.isStopping()) return;
           this.#failures = { count: this.#failures.count + 1, atMs: clock.nowMs() };
           logger.warn('automatic defragmentation failed', {
             error: error.message,
@@ -244,7 +244,7 @@ export class AutoDefrag {
       'current-db-size-bytes': before.bytes,
       'current-db-size-in-use-bytes': before.bytesInUse,
     });
-    await backend.defragment({ mergesPages: isUrgent(plan) });
+    await backend.defragment({ mergesPages: isUrgent(plan), isAutomatic: true });
     const after = backend.size();
     const hasGained =
       purpose === 'alarm' || purpose === 'slack'
