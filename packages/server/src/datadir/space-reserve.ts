@@ -20,6 +20,10 @@ const MAX_SHARE_OF_DISK = 1 / 16;
 /** Written and synced at a time. A larger flush would delay the WAL's own sync. */
 const CHUNK_BYTES = 1024 * 1024;
 
+export function reserveBytes({ totalBytes }: DiskSpace): number {
+  return Math.min(MAX_RESERVE_BYTES, Math.floor(MAX_SHARE_OF_DISK * totalBytes));
+}
+
 export class SpaceReserve {
   readonly #disk: Disk;
   readonly directory: string;
@@ -54,8 +58,8 @@ export class SpaceReserve {
     done(space);
   }
 
-  sizeFor({ totalBytes }: DiskSpace): number {
-    return Math.min(MAX_RESERVE_BYTES, Math.floor(MAX_SHARE_OF_DISK * totalBytes));
+  sizeFor(space: DiskSpace): number {
+    return reserveBytes(space);
   }
 
   /** Fills the file in the background, unless it exists. @throws DiskError */

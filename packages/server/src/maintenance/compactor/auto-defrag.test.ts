@@ -15,6 +15,7 @@ const USUAL = {
   used: 10,
   slack: 0,
   stranded: 0,
+  snapshots: 0,
   isLastResortOnly: false,
   disk: 1000,
   alarm: 0,
@@ -46,7 +47,7 @@ function cluster(given: Partial<typeof USUAL>) {
       return {
         causes: state.causes,
         hasLostFiles: state.hasLostFiles,
-        space: { freeBytes: state.disk * MIB },
+        space: { freeBytes: state.disk * MIB, totalBytes: 2000 * MIB },
       };
     },
     alarms: () => [{ alarm: state.alarm }],
@@ -58,11 +59,15 @@ function cluster(given: Partial<typeof USUAL>) {
       get strandedBytes() {
         return state.stranded * MIB;
       },
+      get openReaders() {
+        return state.snapshots;
+      },
       async slackBytes() {
         counts.measurements++;
         return state.slack * MIB;
       },
-      async defragment({ mergesPages = false }) {
+      async defragment({ mergesPages = false, isAutomatic = false }) {
+        assert.ok(isAutomatic);
         counts.runs++;
         counts.mostAtOnce = Math.max(counts.mostAtOnce, ++counts.running);
         await wait(10_000);
@@ -213,3 +218,20 @@ test('the last resort reads the store again only when the usage has grown', asyn
     assert.deepEqual([await after(1, { used }), counts.measurements], [0, measurements]);
   }
 });
+
+test('under NOSPACE, the tombstones of expiring leases are no reason to read the store again', async () => {
+  const { after, counts, compact } = cluster({ alarm: AlarmType.NOSPACE, used: 100, isLastResortOnly: true });
+  for (const used of [100, 100.01, 100.02]) await after(1, { used });
+  assert.equal(counts.measurements, 3);
+  compact();
+  assert.equal(await after(1, { slack: 6 }), 3);
+});
+
+for (const [name, state] of Object.entries(LAST_RESORTS)) {
+  test(`if ${name}, the copy neither fills the disk nor waits on it for a snapshot`, async () => {
+    for (const guard of [{ disk: 100 }, { snapshots: 1 }]) {
+      const { after } = cluster({ ...state, ...guard, isLastResortOnly: true });
+      assert.deepEqual([await after(2), await after(2, { disk: 115, snapshots: 0 })], [0, 3]);
+    }
+  });
+}

@@ -12,6 +12,7 @@ import type { Standing } from '../../contracts/healing.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import type { Waits } from '../../contracts/upkeep.ts';
+import { reserveBytes } from '../../datadir/space-reserve.ts';
 import { QUOTA_CLEAR_SHARE } from '../../state/apply/limits.ts';
 import {
   DEFRAG_CHECK_MS,
@@ -28,7 +29,7 @@ import {
 
 export interface DefragMember
   extends Pick<MemberApi, 'memberId' | 'membership' | 'alarms' | 'leaderId' | 'status' | 'isStopping'> {
-  readonly backend: Pick<Backend, 'size' | 'slackBytes' | 'strandedBytes' | 'defragment'>;
+  readonly backend: Pick<Backend, 'size' | 'slackBytes' | 'strandedBytes' | 'openReaders' | 'defragment'>;
   readonly kv: Pick<MvccStore, 'compacting' | 'compactRevision'>;
   readonly fitness: Pick<Fitness, 'causes' | 'space' | 'hasLostFiles'>;
   readonly waits: Waits;
@@ -147,9 +148,10 @@ export class AutoDefrag {
       : -1;
     const freesDisk = this.#isDiskFull && !isLastResortOnly;
     if (excessBytes >= 0 || freesDisk) {
-      // Without an alarm the other members go on writing, so only a doubling or halving counts as a change.
+      // Leases still expire under the alarm, so only a step of 1% counts as a change. Without an alarm the other members go on
+      // writing, so only a doubling or halving does.
       const slackBytes = await this.#slackBytes(
-        excessBytes >= 0 ? bytesInUse : Math.round(Math.log2(bytesInUse)),
+        Math.round(excessBytes >= 0 ? 100 * Math.log(bytesInUse) : Math.log2(bytesInUse)),
       );
       const sizes = { copyBytes: bytesInUse - slackBytes, gainBytes: freeBytes + slackBytes };
       // Free pages do not count toward the quota, so only merging partly empty ones can help.
@@ -204,8 +206,12 @@ export class AutoDefrag {
     const { causes, space, hasLostFiles } = member.fitness;
     if (hasLostFiles) return 'the files of this member were deleted or replaced';
     if (this.#hasAlarm(AlarmType.CORRUPT)) return 'the CORRUPT alarm is raised';
-    if (space !== undefined && space.freeBytes < roomForCopy(plan.copyBytes))
+    // A last resort must not make the member refuse writes, which it does with less free space than its reserve.
+    const isLastResort = plan.purpose === 'growth' || plan.purpose === 'slack';
+    if (space && space.freeBytes < roomForCopy(plan.copyBytes) + (isLastResort ? reserveBytes(space) : 0))
       return 'the disk has no room for a copy of the store';
+    // The copy would occupy the disk until the snapshot ends, while the old file cannot reuse its pages.
+    if (isLastResort && member.backend.openReaders > 0) return 'a snapshot of the store is being read';
     if (isUrgent(plan)) return undefined;
     if (member.leaderId() === 0n) return 'there is no leader';
     return causes.length > 0 ? `this member is sick: ${causes.join(', ')}` : undefined;
