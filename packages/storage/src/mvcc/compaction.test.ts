@@ -125,8 +125,10 @@ test('a request waits for the hash of a small compaction only if that has freed 
       await clock.advance(10 * SLEEP_MS);
     }
     assert.equal(finished, compactions - Number(waits), `${[isPhysical, valueBytes, compactions]}`);
+    const { recordsCommitted } = backend.counters;
     for (const end of hashes) end(1);
     await clock.advance(SLEEP_MS);
     assert.equal(finished, compactions);
+    assert.equal(backend.counters.recordsCommitted > recordsCommitted, waits, 'a commit releases the pages');
   }
 });
