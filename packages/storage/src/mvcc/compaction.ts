@@ -147,14 +147,14 @@ export class Compaction {
     if (this.closed) return;
     const { backend, clock, sleepIntervalMs } = this.options;
     // The backend prepares during the pause.
-    let awaited = backend.prepareRemovals === undefined ? 1 : 2;
+    let awaited = 2;
     const ended = (): void => {
       if (--awaited > 0) return;
       if (this.budget.admits()) this.slice(this.batch());
       else this.budget.wait(() => this.slice(this.batch()));
     };
     this.timer = clock.setTimer(Math.max(0, sleepIntervalMs - (clock.nowMs() - sinceMs)), ended);
-    backend.prepareRemovals?.(ended);
+    backend.prepareRemovals(ended);
   }
 
   /** A batch that must wait is abandoned. The next one continues from `dropped`, and asks the backend for a new allowance. */
@@ -163,7 +163,7 @@ export class Compaction {
     const { backend, clock, scansBelow, onError } = this.options;
     const { awaitsHash } = this;
     try {
-      if (awaitsHash && this.isUrgent) backend.expediteHashes?.();
+      if (awaitsHash && this.isUrgent) backend.expediteHashes();
       if (this.pauses > 0 || awaitsHash || scansBelow(this.working, clock.nowMs() - this.waitingSinceMs))
         this.schedule();
       else if (batch.next().done !== true) this.budget.wait(() => this.slice(batch));
@@ -230,7 +230,7 @@ export class Compaction {
   private *remove(): Generator<void, number> {
     const { backend, batchLimit, counters } = this.options;
     const { mains, subMarks } = this.dropped;
-    const allowance = Math.min(batchLimit, backend.removalAllowance?.() ?? batchLimit);
+    const allowance = Math.min(batchLimit, backend.removalAllowance());
     const end = Math.min(mains.length, this.droppedAt + allowance);
     const count = end - this.droppedAt;
     if (end < mains.length) coverageMark('the backend takes only a part of a batch of removals');
@@ -258,7 +258,7 @@ export class Compaction {
   /** Resolves when the next commit can reuse the freed pages. That also takes one commit after their own, which must not be empty. */
   private async releasePages(hash: Promise<unknown>): Promise<void> {
     const { backend } = this.options;
-    backend.expediteHashes?.();
+    backend.expediteHashes();
     await hash;
     if (this.closed) return;
     writeFinishedCompact(backend, this.finished);
