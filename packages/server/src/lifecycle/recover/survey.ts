@@ -1,11 +1,13 @@
 // What a stopped member holds, read without changing its files, and which of several survivors to recover.
 import { type Disk, FatalError } from '@quorate/base';
-import { WalMetadata } from '@quorate/proto';
-import { EntryType } from '@quorate/raft';
+import { AlarmAction, WalMetadata } from '@quorate/proto';
+import { type Entry, EntryType } from '@quorate/raft';
 import { compareHistories, type History, readHistory, readMemberLog, WalError } from '@quorate/storage';
 import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
 import type { LastWrites } from '../../datadir/evidence/unrecovered-writes.ts';
 import { readRecoveryRecord } from '../../datadir/recovery-record.ts';
+import { isAboutKeys } from '../../member/features/v2-support.ts';
+import { decodeEntry } from '../../state/apply/entry-decode.ts';
 import { rolesOf } from '../../state/membership/roles.ts';
 
 export interface Survivor {
@@ -47,19 +49,40 @@ export function surveyMember(disk: Disk, dataDir: string, walDir?: string): Surv
   };
 }
 
-/** A snapshot counts as a write. Undefined if the WAL is missing or damaged. @throws WalError, DiskError if it cannot be read */
+/** What members publish at each start, logins, and reads that go through the log. */
+const NOT_WRITES = [
+  'clusterMemberAttrSet',
+  'clusterVersionSet',
+  'authenticate',
+  'authStatus',
+  'authUserGet',
+  'authUserList',
+  'authRoleGet',
+  'authRoleList',
+] as const;
+
+function isWrite({ type, data, index }: Entry): boolean {
+  if (type !== EntryType.EntryNormal || data.length === 0) return false;
+  try {
+    const { v2, v3 } = decodeEntry(data, index);
+    if (v2 !== undefined) return isAboutKeys(v2) && v2.method !== 'QGET';
+    return v3?.alarm?.action !== AlarmAction.GET && NOT_WRITES.every((kind) => v3?.[kind] === undefined);
+  } catch {
+    // An entry that cannot be decoded may be a write.
+    return true;
+  }
+}
+
+/** A snapshot counts as a write, because it may contain some. Undefined if the WAL is missing or damaged. @throws WalError, DiskError if it cannot be read */
 export function surveyWrites(
   disk: Disk,
   { walDir, snapDir }: DataPaths,
 ): (LastWrites & { readonly memberId: bigint }) | undefined {
   try {
     const { contents, snapshot, committed } = readMemberLog(disk, walDir, snapDir, { ignoresTornTail: true });
-    const writes = contents.entries.filter(
-      ({ type, data }) => type === EntryType.EntryNormal && data.length > 0,
-    );
     const lastUpTo = (limit: number): LastWrites['last'] => {
       const { index = 0, term = 0 } =
-        writes.findLast((one) => one.index <= limit) ?? snapshot?.metadata ?? {};
+        contents.entries.findLast((one) => one.index <= limit && isWrite(one)) ?? snapshot?.metadata ?? {};
       return { index, term };
     };
     const memberId = WalMetadata.decode(contents.metadata).nodeID;

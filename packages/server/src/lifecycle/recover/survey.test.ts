@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { mkdirSync } from 'node:fs';
+import { type TestContext, test } from 'node:test';
+import { systemClock } from '@quorate/base';
+import { testDirectory } from '@quorate/base/testing';
+import { nodeDisk } from '@quorate/host';
+import {
+  AlarmAction,
+  AlarmRequest,
+  ClusterMemberAttrSetRequest,
+  EntryType,
+  InternalAuthenticateRequest,
+  InternalRaftRequest,
+  PutRequest,
+  V2Request,
+  WalMetadata,
+} from '@quorate/proto';
+import { Wal } from '@quorate/storage';
+import { dataPaths } from '../../datadir/data-dir.ts';
+import { attributesPath } from '../../state/membership/cluster.ts';
+import { surveyWrites } from './survey.ts';
+
+const v3 = (request: Partial<InternalRaftRequest>): Uint8Array =>
+  InternalRaftRequest.encode(InternalRaftRequest.create(request));
+const v2 = (method: string, path: string): Uint8Array =>
+  V2Request.encode(V2Request.create({ ID: 1n, method, path }));
+
+/** The indexes of the last applied and the last stored write, in a log whose first entry alone is committed. */
+function lastWrites(t: TestContext, payloads: readonly Uint8Array[]): (number | undefined)[] {
+  const paths = dataPaths(testDirectory(t), undefined);
+  mkdirSync(paths.snapDir, { recursive: true });
+  const identity = WalMetadata.encode(WalMetadata.create({ nodeID: 1n, clusterID: 9n }));
+  const wal = Wal.create(nodeDisk, paths.walDir, identity, { clock: systemClock, segmentBytes: 2 ** 15 });
+  const entries = payloads.map((data, at) => ({ type: EntryType.EntryNormal, index: at + 1, term: 2, data }));
+  wal.save({ term: 2, vote: 1n, commit: 1 }, entries);
+  wal.sync();
+  wal.close();
+  const writes = surveyWrites(nodeDisk, paths);
+  return [writes?.applied.index, writes?.last.index];
+}
+
+test('restarts, logins and reads do not count as writes', (t) => {
+  const payloads = [
+    v3({ clusterMemberAttrSet: ClusterMemberAttrSetRequest.create({ memberID: 1n }) }),
+    v3({ clusterVersionSet: { ver: '3.5.0' } }),
+    v3({ authenticate: InternalAuthenticateRequest.create({ name: 'root' }) }),
+    v3({ alarm: AlarmRequest.create({ action: AlarmAction.GET }) }),
+    v3({ authUserList: {} }),
+    v2('PUT', attributesPath(1n)),
+    v2('QGET', '/1/a'),
+  ];
+  assert.deepEqual(lastWrites(t, payloads), [0, 0]);
+});
+
+test('any other request counts as a write, even if it cannot be decoded', (t) => {
+  for (const payload of [
+    v3({ put: PutRequest.create({ key: Buffer.from('a') }) }),
+    v3({ authEnable: {} }),
+    v3({ alarm: AlarmRequest.create({ action: AlarmAction.ACTIVATE }) }),
+    v2('PUT', '/1/a'),
+    v2('PUT', '/2/users/root'),
+    Uint8Array.of(0x22, 5),
+  ])
+    assert.deepEqual(lastWrites(t, [payload, payload, v2('QGET', '/1/a')]), [1, 2]);
+});
