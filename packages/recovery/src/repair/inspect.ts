@@ -11,14 +11,13 @@ import {
   surveyMember,
 } from '@quorate/server/internal';
 import { RecoveryError } from '../recovery-error.ts';
-import { type Damage, findDamage, readRemains } from './member-remains.ts';
+import { checkFiles, type FileCheck, readRemains } from './member-remains.ts';
 
-export interface Inspection {
+export interface Inspection extends FileCheck {
   readonly paths: DataPaths;
   /** The files to read: the member's, or those that an interrupted run has kept. */
   readonly source: DataPaths;
   readonly isInterrupted: boolean;
-  readonly damage: Damage | undefined;
 }
 
 /** @throws FatalError, DiskError (rejects) */
@@ -27,18 +26,21 @@ export async function inspectMember(dataDir: string, walDirectory: string): Prom
   const record = readRecoveryRecord(nodeDisk, paths);
   const copy = record && join(dataDir, record.copy);
   const source = copy !== undefined && existsSync(copy) ? dataPaths(copy, undefined) : paths;
-  const damage = await findDamage(source);
-  if (damage !== undefined && copy !== undefined && source === paths)
+  const check = await checkFiles(source);
+  if (check.damage !== undefined && copy !== undefined && source === paths)
     throw new RecoveryError(`an interrupted recovery needs ${copy}; put it back`);
-  return { paths, source, isInterrupted: record !== undefined, damage };
+  return { paths, source, isInterrupted: record !== undefined, ...check };
 }
 
 export type Candidate = Inspection & Survivor;
 
 /** @throws FatalError, DiskError */
 export function surveyInspected(inspection: Inspection): Candidate {
-  const { paths, source, damage, isInterrupted } = inspection;
-  if (damage === undefined) return { ...inspection, ...surveyMember(nodeDisk, paths.dataDir, paths.walDir) };
+  const { paths, source, damage, refused = [], isInterrupted } = inspection;
+  if (damage === undefined) {
+    const survivor = surveyMember(nodeDisk, paths.dataDir, paths.walDir);
+    return { ...inspection, ...survivor, others: survivor.others.filter((id) => !refused.includes(id)) };
+  }
   const { memberId, clusterId, history, members, wal, lastIndex, lastTerm, store } = readRemains(source);
   store.close();
   const own = members.find(({ id }) => id === memberId);

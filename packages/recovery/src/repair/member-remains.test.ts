@@ -41,8 +41,8 @@ import {
 import { placeBackup } from './backup.ts';
 import { pastBadSectors } from './bad-sectors.ts';
 import { type Base, basesOf } from './bases.ts';
-import { chooseCandidate, surveyInspected } from './inspect.ts';
-import { type Damage, findDamage, type MemberRemains, readRemains } from './member-remains.ts';
+import { chooseCandidate, inspectMember, surveyInspected } from './inspect.ts';
+import { checkFiles, type Damage, type MemberRemains, readRemains } from './member-remains.ts';
 
 const {
   ConfChangeAddNode: ADD,
@@ -118,6 +118,23 @@ test('the members are those of any file, unless a whole store has applied every 
       [remains.walIndex, remains.lastIndex, remains.lastTerm],
       [files.log.length, lastIndex, 2],
     );
+  }
+});
+
+test('an undamaged survivor does not list a member whose addition was refused', async (t) => {
+  const log = logOf(
+    change(ADD, memberOf(2)),
+    change(ADD, { ...memberOf(1), id: 4n }),
+    change(ADD, memberOf(3)),
+  );
+  for (const [applied, others] of [
+    [4, '2,3'],
+    [3, '2,3'],
+    [2, '2,4,3'],
+  ] as const) {
+    const { dataDir, walDir } = await writeMember(t, { log, stored: log.slice(0, applied) });
+    const survivor = surveyInspected(await inspectMember(dataDir, walDir));
+    assert.deepEqual([survivor.damage, String(survivor.others)], [undefined, others]);
   }
 });
 
@@ -312,14 +329,14 @@ test('the base that leaves the least in doubt comes first, and one without the s
 test('a bad sector that only the search past the end of the log meets is damage, and no other error is', async (t) => {
   const paths = await writeMember(t, { log: logOf(put('a')) });
   const open = t.mock.method(nodeDisk, 'open');
-  assert.equal(await findDamage(paths), undefined);
+  assert.equal((await checkFiles(paths)).damage, undefined);
   const last = open.mock.callCount() - 1;
   const failingLast = (code: string) => {
     open.mock.mockImplementationOnce(
       () => assert.fail(new DiskError(code, 'read', '')),
       open.mock.callCount() + last,
     );
-    return findDamage(paths);
+    return checkFiles(paths).then(({ damage }) => damage);
   };
   assert.match(String((await failingLast('EIO'))?.log), /EIO/);
   await assert.rejects(failingLast('EACCES'), /EACCES/);

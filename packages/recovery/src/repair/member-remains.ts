@@ -1,5 +1,5 @@
 /** What is left of a stopped member, read without changing its files. See DESIGN.md. */
-import { FatalError, isBadSector, systemClock, utf8Text } from '@quorate/base';
+import { FatalError, hex64, isBadSector, systemClock, utf8Text } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { type Entry, type RaftSnapshot, WalMetadata } from '@quorate/proto';
 import {
@@ -9,6 +9,7 @@ import {
   type DataPaths,
   parseMemberContext,
   rolesOf,
+  type StoreFacts,
   scanFacts,
   takeInventory,
 } from '@quorate/server/internal';
@@ -61,8 +62,15 @@ export interface MemberRemains {
   readonly lastTerm: number;
 }
 
-/** Undefined if a start can use the files. @throws StoreFormatError, DiskError (rejects) */
-export async function findDamage(paths: DataPaths): Promise<Damage | undefined> {
+export interface FileCheck {
+  /** Undefined if a start can use the files. */
+  readonly damage: Damage | undefined;
+  /** The IDs of members whose addition is in the log, but was refused. */
+  readonly refused?: readonly bigint[];
+}
+
+/** @throws StoreFormatError, DiskError (rejects) */
+export async function checkFiles(paths: DataPaths): Promise<FileCheck> {
   const { backendDir, walDir, snapDir } = paths;
   const facts = await scanFacts(storeFilePath(backendDir)).catch((error: unknown) => {
     if (error instanceof StoreDamageError) return error;
@@ -75,11 +83,13 @@ export async function findDamage(paths: DataPaths): Promise<Damage | undefined> 
   // A start may rebuild a missing store from the log, but a recovery needs it now.
   const store = nodeDisk.stat(backendDir) === undefined ? 'it is missing' : found.lostStore?.detail;
   let log = found.continuesFromStore === true ? undefined : found.lostLog?.detail;
+  const refused =
+    facts instanceof StoreDamageError ? [] : refusedAdditions(found.log?.contents.entries ?? [], facts);
   if (found.log !== undefined) {
     const { snapshot, contents } = found.log;
     const last = contents.entries.at(-1)?.index ?? snapshot?.metadata.index ?? 0;
     // A start takes a zeroed sector for the end of the log. In a cluster, the other members have the rest.
-    const isAlone = membersOf(snapshot, contents.entries).length <= 1;
+    const isAlone = membersOf(snapshot, contents.entries).filter((id) => !refused.includes(id)).length <= 1;
     try {
       if (isAlone && new WalRemains(nodeDisk, walDir).lastIndex > last)
         log = `it has unreadable records after index ${last}`;
@@ -88,7 +98,20 @@ export async function findDamage(paths: DataPaths): Promise<Damage | undefined> 
       log = error.message;
     }
   }
-  return (store ?? log) === undefined ? undefined : { store, log };
+  return { damage: (store ?? log) === undefined ? undefined : { store, log }, refused };
+}
+
+/** An addition was refused if the store has applied it and has no record of the member. A later entry may repeat it with the same ID. */
+function refusedAdditions(entries: readonly Entry[], { position, members, removed }: StoreFacts): bigint[] {
+  if (members.length === 0) return [];
+  const pending = rolesOf(
+    undefined,
+    entries.filter(({ index }) => index > position.index),
+  );
+  const known = [...members, ...removed];
+  return [...rolesOf(undefined, entries).keys()].filter(
+    (id) => !pending.has(id) && !known.includes(hex64(id)),
+  );
 }
 
 /** @throws FatalError unless the files are those of one member */
