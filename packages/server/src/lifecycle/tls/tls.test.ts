@@ -112,6 +112,14 @@ test("the name servers that a program has set count, whatever the system's do", 
   }
 });
 
+test('the name servers of a new resolv.conf count while the process still has the old ones', async (t) => {
+  const leaf = new X509Certificate((await testKeyPair(path('wildcard'), ['*.db.test'])).cert);
+  t.mock.method(dns, 'getServers', () => ['127.0.0.1:5353']);
+  t.mock.method(dns, 'reverse', () => Promise.reject(new Error('ECONNREFUSED')));
+  t.mock.method(Resolver.prototype, 'reverse', async () => ['m1.db.test']);
+  assert.equal(await sourceMismatch(leaf, { remoteAddress: '127.0.0.9' }), undefined);
+});
+
 test('the expiry is that of the certificate in use, and a renewal that cannot be loaded is reported', async () => {
   const { certFile, keyFile } = await selfSignedFiles(path('old'), ['a'], 1);
   const renewed = await selfSignedFiles(path('renewed'), ['a'], 2);
