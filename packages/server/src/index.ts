@@ -45,7 +45,7 @@ export * from './deprecated.ts';
 export type { Compaction, MemberFlags, MemberTlsOptions, StartOptions } from './embed/member-settings.ts';
 export { type RunningMember, startMember } from './embed/start-member.ts';
 export { createLogger, type Logger, type LogLevel, type LogOptions, silentLogger } from './logging/logger.ts';
-export { createMember, Member, startServer } from './released/member.ts';
+export { createMember, Member, type MemberConstructor, startServer } from './released/member.ts';
 export type {
   EmbeddedServer,
   LeaseApi,

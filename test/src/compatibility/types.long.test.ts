@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { LAST_RELEASE, needs, projectRoot, released } from '../harness/tools.ts';
@@ -51,6 +51,44 @@ test('mocks of keepRegistered that were written for 0.8 compile', needs(released
     const application = createApplication(t, build);
     writeFileSync(join(application, 'mocks.ts'), MOCKS);
     assert.deepEqual(await compile(application, ['--noEmit', 'mocks.ts']), [], build);
+  }
+});
+
+const LIBRARY = `
+import * as server from 'quorate/server';
+export const dependencies = { start: server.startServer, create: server.createMember, Member: server.Member };
+export class Fake extends server.Member {
+  override async stop() { await super.stop(); }
+  override revision() { return 1; }
+}
+declare const Transport: new () => server.PeerTransport;
+export class Silent extends Transport { override send() {} }
+declare const Sink: new () => server.ResultSink & server.ReadSink;
+export class Ignoring extends Sink { override done() {} override ready() {} }
+`;
+/** Their declarations need paths inside the package, which a project may use if it ignores `exports`. */
+const INFERRED = `
+declare const member: server.Member, options: server.MemberOptions, key: Uint8Array;
+export const inferred = [member.fitness.sickness, member.kv.openScan(key, key, 0, 0, false), { ...options }] as const;
+`;
+
+test('a library for 0.8 overrides methods, and emits its declarations', needs(released('0.8')), async (t) => {
+  for (const build of [released('0.8'), projectRoot]) {
+    const application = createApplication(t, build);
+    // Through a link, the compiler could name any type by a relative path.
+    const installed = join(application, 'node_modules', 'quorate');
+    unlinkSync(installed);
+    for (const path of ['package.json', 'dist/types'])
+      cpSync(join(build, path), join(installed, path), { recursive: true });
+    const emit = (source: string, ...flags: string[]): Promise<string[]> => {
+      writeFileSync(join(application, 'library.ts'), source);
+      return compile(application, ['--declaration', '--skipLibCheck', ...flags, 'library.ts']);
+    };
+    assert.deepEqual(await emit(LIBRARY), []);
+    assert.deepEqual(
+      await emit(LIBRARY + INFERRED, '--module', 'preserve', '--resolvePackageJsonExports', 'false'),
+      [],
+    );
   }
 });
 

@@ -7,6 +7,7 @@ import type { Logger } from '../logging/logger.ts';
 import { Member as StrictMember } from '../member/member.ts';
 import type { MemberParts as StrictParts } from '../member/member-parts.ts';
 import type { MemberOptions as StrictOptions } from '../member/options.ts';
+import type { CheckpointRule, LeaseCheckpointRecord } from '../state/lease/lessor-options.ts';
 import { adaptBackend, adaptTransport, ownBackend } from './parts.ts';
 import type {
   Agreement,
@@ -33,19 +34,9 @@ export interface Member
       | 'waits'
       | 'writeProgress'
       | 'defragmentations'
-      | 'start'
-      | 'stop'
-      | 'reportFailure'
       | 'failure'
-      | 'isPassive'
-      | 'isPristine'
       | 'isReplaced'
-      | 'alarmsChanged'
       | 'mayMergePages'
-      | 'revokeExpired'
-      | 'checkpointRule'
-      | 'runsGo'
-      | 'checkpointLeases'
     > {
   /** Receives messages and reports from the peer transport. */
   readonly receiver: PeerReceiver;
@@ -53,16 +44,40 @@ export interface Member
   readonly goComparisons: GoComparisons;
   readonly fitness: Fitness;
   readonly writes: Writes;
+  /** Starts the loop. Called once, by createMember. */
+  start(): void;
+  /** Stops gracefully: finishes what is in flight, commits the backend, closes the log. */
+  stop(): Promise<void>;
+  /** Reports a failure found outside the member, in the backend or the store. */
+  reportFailure(cause: unknown): void;
+  isPassive(): boolean;
+  /** Whether it holds only the founding entries, and has not seen an election. A restored member starts from a snapshot. */
+  isPristine(): boolean;
+  /** An alarm was raised or disarmed. */
+  alarmsChanged(): void;
+  /** Revokes expired leases through the log. */
+  revokeExpired(ids: readonly bigint[]): void;
+  /** Whether leases may be checkpointed now. */
+  checkpointRule(): CheckpointRule;
+  runsGo(id: bigint): boolean;
+  /** Proposes a checkpoint of the leases' remaining TTLs. */
+  checkpointLeases(records: readonly LeaseCheckpointRecord[]): void;
 }
 
 /** These need no adapter: the WAL and the lessor are not exported, so only `createMember` can call the constructor. */
-interface MemberParts extends Omit<StrictParts, 'kv' | 'backend' | 'createTransport'> {
+export interface MemberParts extends Omit<StrictParts, 'kv' | 'backend' | 'createTransport'> {
   readonly kv: MvccStore;
   readonly backend: Backend;
   readonly createTransport: ((receiver: PeerReceiver) => PeerTransport) | undefined;
 }
 
-export const Member = StrictMember as { new (parts: MemberParts): Member; readonly prototype: Member };
+/** `typeof Member`. The declarations that a program emits refer to it by this name. */
+export interface MemberConstructor {
+  new (parts: MemberParts): Member;
+  readonly prototype: Member;
+}
+
+export const Member = StrictMember as MemberConstructor;
 
 /**
  * Creates and starts a member. It serves requests once `onReady` fires.
@@ -96,9 +111,11 @@ function showOwnBackend(member: Member): Member {
  * @param signal gives up a start that waits for a quorum: rejects with its reason when everything is closed
  * @throws FatalError when it cannot start (data of another cluster, corrupt log, port taken, bad certificate)
  */
-export const startServer: (
+export function startServer(
   config: ServerConfig,
   logger: Logger,
   onFatal: (error: FatalError) => void,
   signal?: AbortSignal,
-) => Promise<EmbeddedServer> = startStrictServer;
+): Promise<EmbeddedServer> {
+  return startStrictServer(config, logger, onFatal, signal);
+}

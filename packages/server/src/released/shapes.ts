@@ -1,4 +1,7 @@
 // The types of `quorate/server` that are looser than the server's own, because programs implement and mock them. See DESIGN.md.
+import type { EtcdError } from '@quorate/base';
+import type { AlarmMember, RangeRequest, TxnRequest } from '@quorate/proto';
+import type { Message } from '@quorate/raft';
 import type {
   BackendOptions,
   Backend as StrictBackend,
@@ -12,14 +15,22 @@ import type {
 } from '../contracts/agreement.ts';
 import type { Fitness as StrictFitness, Sickness as StrictSickness } from '../contracts/fitness.ts';
 import type {
+  ApplyResult,
+  FollowerStats,
+  MemberStatus,
   RaftOp,
+  RangeOutcome,
+  SelfStats,
   LeaseApi as StrictLeaseApi,
   MemberApi as StrictMemberApi,
   ReadSink as StrictReadSink,
   ResultSink as StrictResultSink,
+  TxnResult,
 } from '../contracts/member-api.ts';
 import type { StartingMember as StrictStartingMember } from '../contracts/startup.ts';
 import type {
+  PeerSoftware,
+  SendTime,
   PeerReceiver as StrictReceiver,
   PeerTransport as StrictTransport,
   TransportCluster,
@@ -48,9 +59,10 @@ export interface Backend
     | 'expediteHashes'
   > {}
 
-interface RangeScan extends Optional<StrictScan, 'hold' | 'pauseWhenCold' | 'pausesFor' | 'borrowNext'> {}
+export interface RangeScan
+  extends Optional<StrictScan, 'hold' | 'pauseWhenCold' | 'pausesFor' | 'borrowNext'> {}
 
-interface ScanSource {
+export interface ScanSource {
   openScan(...range: Parameters<StrictStore['openScan']>): RangeScan;
 }
 
@@ -70,6 +82,22 @@ export interface PeerTransport
     Omit<StrictTransport, 'askReport'>,
     'isPostingProposal' | 'streamEndedMs' | 'batchesOverLongLink'
   > {
+  send(messages: readonly Message[], when: SendTime): void;
+  isPostingProposal?(id: bigint): boolean;
+  addPeer(id: bigint, peerURLs: readonly string[]): void;
+  removePeer(id: bigint): void;
+  updatePeer(id: bigint, peerURLs: readonly string[]): void;
+  activeSinceMs(id: bigint): number | undefined;
+  streamEndedMs?(id: bigint): number | undefined;
+  versionOf(id: bigint): string | undefined;
+  softwareOf(id: bigint): PeerSoftware | undefined;
+  renewLease(leader: bigint, leaseId: bigint, term?: number): Promise<number>;
+  batchesOverLongLink?(leader: bigint): boolean;
+  promoteMember(leader: bigint, id: bigint, token?: string): Promise<void>;
+  stop(): Promise<void>;
+  leaseTimeToLive(
+    ...request: Parameters<StrictTransport['leaseTimeToLive']>
+  ): ReturnType<StrictTransport['leaseTimeToLive']>;
   askReport?(...request: Parameters<NonNullable<StrictTransport['askReport']>>): void;
 }
 
@@ -83,7 +111,7 @@ export interface Agreement extends Optional<StrictAgreement, 'committed' | 'reco
 
 export interface GoComparisons extends Optional<StrictComparisons, 'newRevisions'> {}
 
-interface Sickness extends Omit<StrictSickness, 'cause'> {}
+export interface Sickness extends Omit<StrictSickness, 'cause'> {}
 
 interface Sheddable {
   /** The member is sick, and the request is certainly not in any log. True: the owner has refused it, and it is dropped. */
@@ -91,10 +119,17 @@ interface Sheddable {
 }
 
 /** Receives the result of a write. */
-export interface ResultSink extends Omit<StrictResultSink, 'shed'>, Sheddable {}
+export interface ResultSink extends Omit<StrictResultSink, 'shed'>, Sheddable {
+  proposed?(): void;
+  done(result: ApplyResult): void;
+  failed(error: EtcdError): void;
+}
 
 /** `ready` is called once everything that was committed before the read has been applied. */
-export interface ReadSink extends Omit<StrictReadSink, 'shed'>, Sheddable {}
+export interface ReadSink extends Omit<StrictReadSink, 'shed'>, Sheddable {
+  ready(): void;
+  failed(error: EtcdError): void;
+}
 
 export interface Fitness
   extends Optional<
@@ -116,37 +151,52 @@ export interface LeaseApi
 export interface MemberApi
   extends Pick<
     StrictMemberApi,
-    | 'name'
-    | 'memberId'
-    | 'clusterId'
-    | 'revision'
-    | 'term'
-    | 'committedIndex'
-    | 'appliedIndex'
-    | 'leaderId'
-    | 'isLeader'
-    | 'isLearner'
-    | 'isStopping'
-    | 'range'
-    | 'readTxn'
-    | 'checkTxn'
-    | 'v2'
-    | 'membership'
-    | 'alarms'
-    | 'onAlarm'
-    | 'isQuarantined'
-    | 'status'
-    | 'counters'
-    | 'internalErrors'
-    | 'selfStats'
-    | 'leaderStats'
-    | 'defragment'
-    | 'hash'
-    | 'moveLeader'
-    | 'onLeaderChange'
-    | 'onStopping'
-    | 'onReady'
+    'name' | 'memberId' | 'clusterId' | 'v2' | 'membership' | 'counters' | 'internalErrors'
   > {
+  /** Current revision of the key-value store. */
+  revision(): number;
+  /** Term of the last applied entry: `raft_term` of headers. */
+  term(): number;
+  /** Highest committed index. */
+  committedIndex(): number;
+  appliedIndex(): number;
+  /** 0n while there is no leader. */
+  leaderId(): bigint;
+  isLeader(): boolean;
+  isLearner(): boolean;
+  isStopping(): boolean;
+  /**
+   * Answers a range from the local store now: sort, filters, limit, keys_only, count_only. Call after `readBarrier`,
+   * or at once for a serializable read. @throws EtcdError (compacted, futureRevision; answerTooLarge once more than `maxBytes`
+   * were read)
+   */
+  range(request: RangeRequest, maxBytes?: number): RangeOutcome;
+  /** Answers a txn that holds only ranges, from the local store now. Beyond `maxBytes` it has no `responses`. @throws EtcdError */
+  readTxn(request: TxnRequest, maxBytes?: number): TxnResult;
+  /** Whether a txn that writes could be applied now. Call after `readBarrier`. @throws EtcdError what it would fail with */
+  checkTxn(request: TxnRequest): void;
+  /** Active alarms, ordered by member id and type. */
+  alarms(): readonly AlarmMember[];
+  /** Called after an alarm was raised or lowered. Returns the function that stops it. */
+  onAlarm(listener: () => void): () => void;
+  /** This member's data has been found to differ from the others': reads of it are refused until that is settled. */
+  isQuarantined(): boolean;
+  status(): MemberStatus;
+  selfStats(): SelfStats;
+  /** Undefined when this member is not the leader. */
+  leaderStats(): readonly FollowerStats[] | undefined;
+  /** Gives unused space back to the file system without blocking. @throws EtcdError */
+  defragment(): Promise<void>;
+  /** CRC-32C over the whole backend, bookkeeping excepted, as Maintenance.Hash has it; made off the loop. */
+  hash(): Promise<number>;
+  /** Hands leadership over and waits until it has happened. @throws EtcdError notLeader, badLeaderTransferee, timeout */
+  moveLeader(target: bigint): Promise<void>;
+  /** Called after every change of leader (0n: none) with the new id. Returns the function that stops it. */
+  onLeaderChange(listener: (leaderId: bigint) => void): () => void;
+  /** Called once when the member begins to stop: open streams should end. Returns the function that stops it. */
+  onStopping(listener: () => void): () => void;
+  /** Called once when this member has published itself and the cluster serves requests (at once if it already has). */
+  onReady(listener: () => void): () => void;
   /** Queues a write. Writes with the same `connection` keep their order. */
   propose(op: RaftOp, sink: ResultSink, connection?: unknown): void;
   /** Waits for a read index, after which a local read is linearizable. */
@@ -163,7 +213,7 @@ export interface EmbeddedServer extends Omit<StrictServer, 'member'> {
   readonly member: MemberApi;
 }
 
-interface StartingMember extends Omit<StrictStartingMember, 'kv'> {
+export interface StartingMember extends Omit<StrictStartingMember, 'kv'> {
   readonly kv: MvccStore;
 }
 
