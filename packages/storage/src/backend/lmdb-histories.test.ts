@@ -226,3 +226,8 @@ test('closing the store waits for a requested defragmentation', async (t) => {
   await Promise.all([backend.defragment(), backend.close()]);
   assert.notEqual(statSync(path).ino, ino);
 });
+
+test('closing the store aborts an automatic defragmentation that has not reached the writer', async (t) => {
+  const { backend } = openStore(t);
+  await Promise.all([assert.rejects(backend.defragment({ isAutomatic: true }), /aborted/), backend.close()]);
+});
