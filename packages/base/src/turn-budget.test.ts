@@ -123,3 +123,19 @@ test('steps wait in order and for a later turn, also after one has thrown', () =
   loop.turns(2, () => (order += ' '));
   assert.equal(order, ' ab c');
 });
+
+test('a stall of the event loop causes no longer pause than a long turn', () => {
+  const pausedTurns = (stepMs: number) => {
+    const loop = new EventLoop();
+    loop.start('committed', stepMs);
+    const accept = () => {
+      loop.now++;
+      schedulerOf(loop).accepted();
+    };
+    loop.turns(2, accept);
+    let turns = 0;
+    while (loop.turns(1, accept)[0] === 0) turns++;
+    return turns;
+  };
+  assert.deepEqual([50, 5000].map(pausedTurns), [100, 100]);
+});

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { defaultCompactionSleepIntervalMs as SLEEP_MS } from './limits.ts';
+import { TURN_BUDGET_MS } from '@quorate/base';
+import { indexStepKeys, defaultCompactionSleepIntervalMs as SLEEP_MS } from './limits.ts';
 import { openTestStore } from './testing/fixtures.ts';
 import { smallStore } from './testing/small-store.ts';
 import { MvccErrorKind } from './types.ts';
@@ -131,4 +132,16 @@ test('a request waits for the hash of a small compaction only if that has freed 
     assert.equal(finished, compactions);
     assert.equal(backend.counters.recordsCommitted > recordsCommitted, waits, 'a commit releases the pages');
   }
+});
+
+test('closing between two slices of a batch stops its removals', async (t) => {
+  const { clock, backend, store, put } = await smallStore();
+  for (let n = 0; n < 3 * indexStepKeys; n++) put('a');
+  let nowMs = clock.nowMs();
+  // Every look at the clock ends a slice.
+  t.mock.method(clock, 'nowMs', () => (nowMs += TURN_BUDGET_MS));
+  const removals = t.mock.method(backend, 'deleteRevision', () => queueMicrotask(() => store.close()));
+  await assert.rejects(clock.until(store.compact(store.revision)), { kind: MvccErrorKind.closed });
+  await clock.advance(SLEEP_MS);
+  assert.equal(removals.mock.callCount(), indexStepKeys);
 });
