@@ -95,6 +95,25 @@ test('the rate of new connections does not depend on the length of a turn, and s
   }
 });
 
+test('endless new connections leave most of the time to sliced work, and a later crowd is favoured again', () => {
+  const loop = new EventLoop();
+  loop.start('committed', TURN_BUDGET_MS);
+  const acceptShare = (connections: number) => {
+    const startMs = loop.now;
+    loop.turns(connections, () => {
+      loop.now += 0.25;
+      schedulerOf(loop).accepted();
+    });
+    return (connections * 0.25) / (loop.now - startMs);
+  };
+  for (const restMs of [3_600_000, 30_000]) {
+    loop.turns(2);
+    loop.now += restMs;
+    const [crowd, , churn] = [acceptShare(10_000), acceptShare(10_000), acceptShare(2000)];
+    assert.ok(crowd > 0.7 && churn > 0.1 && churn < 0.15, `${crowd}, ${churn}`);
+  }
+});
+
 test('single connections pause nothing, and an idle scheduler lets the event loop sleep', () => {
   const loop = new EventLoop('committed');
   for (let turn = 0; turn < 10; turn++)

@@ -1,7 +1,7 @@
 // The scheduler of sliced work. Each loop has a `TurnBudget`, and all loops on one clock share `TURN_BUDGET_MS` in a turn of the event loop.
 //
 // Example: apply (weight 1) and reads (weight 0.5) both have a backlog, so they get 6.7 and 3.3 ms. If reads need only 1 ms, apply
-// gets 9. A compaction beside them gets 2.5 ms, but only `SHORT_SLICE_MS` beside a few requests, whose latency it would dominate.
+// gets 9. A compaction beside both backlogs gets 2.5 ms, but only `SHORT_SLICE_MS` beside a few requests, whose latency it would dominate.
 import { assert } from './assert.ts';
 import type { Clock } from './clock.ts';
 import { coverageMark, tunable } from './probes.ts';
@@ -18,6 +18,9 @@ const IDLE_AFTER_MS = 100;
 /** A backlog of new connections gets this multiple of a turn's length, up to the limit, before the next slices. */
 const ACCEPT_FACTOR = 3;
 const MAX_ACCEPT_MS = 100;
+/** Those pauses spend a credit, which refills with this share of the time. It covers a crowd, but not clients that reconnect without end. */
+const MAX_PAUSE_CREDIT_MS = 3000;
+const PAUSE_SHARE = 0.1;
 assert(TURN_BUDGET_MS < 20, 'slices stay well below the longest allowed stall of the event loop');
 tunable({ TURN_BUDGET_MS }, (value) => (TURN_BUDGET_MS = value));
 tunable({ MAX_SLICE_STEPS }, (value) => (MAX_SLICE_STEPS = value));
@@ -57,6 +60,8 @@ class Scheduler {
   #hasAccepted: boolean | undefined;
   /** While it is set, no slice begins. The pause ends with the turn that reaches this time. */
   pausedUntilMs: number | undefined;
+  /** When the credit for pauses will be full again. */
+  #refilledMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: TurnClock) {
     this.#clock = clock;
@@ -102,11 +107,18 @@ class Scheduler {
       return;
     }
     this.#hasAccepted = false;
-    if (this.pausedUntilMs !== undefined) {
-      if (nowMs >= this.pausedUntilMs) this.pausedUntilMs = undefined;
-    } else if (startMs !== undefined)
-      this.pausedUntilMs = nowMs + Math.min((nowMs - startMs) * ACCEPT_FACTOR, MAX_ACCEPT_MS);
     this.#clock.defer(() => this.#endTurn(nowMs));
+    if (startMs === undefined) return;
+    if (this.pausedUntilMs !== undefined) {
+      // The limit keeps a frozen process from running up a debt.
+      const spentMs = Math.min(nowMs - startMs, MAX_PAUSE_CREDIT_MS);
+      this.#refilledMs = Math.max(this.#refilledMs, startMs) + spentMs / PAUSE_SHARE;
+      if (nowMs >= this.pausedUntilMs) this.pausedUntilMs = undefined;
+      return;
+    }
+    const creditMs = MAX_PAUSE_CREDIT_MS - (this.#refilledMs - nowMs) * PAUSE_SHARE;
+    const pauseMs = Math.min((nowMs - startMs) * ACCEPT_FACTOR, MAX_ACCEPT_MS, creditMs);
+    if (pauseMs > 0) this.pausedUntilMs = nowMs + pauseMs;
   }
 }
 

@@ -8,10 +8,12 @@ import { type AddressInfo, connect, createServer as createTcpServer, type Socket
 import { test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { promisify } from 'node:util';
-import { systemClock, TURN_BUDGET_MS, TurnBudget } from '@quorate/base';
+import { schedulerOf, systemClock, TURN_BUDGET_MS, TurnBudget } from '@quorate/base';
 import { until } from '@quorate/base/testing';
+import { MAX_EARLY_HANDSHAKES } from '../limits.ts';
 import { createServer } from '../server.ts';
 import { TEST_CERTIFICATE, TEST_KEY } from '../testing/test-certificate.ts';
+import { PacedWork } from './paced-work.ts';
 
 test('TLS clients that come together and leave again, in order or not, before their handshakes have begun are forgotten', async () => {
   const decoy = createTcpServer();
@@ -61,8 +63,8 @@ test('a backlog of connections is accepted between slices of other work, not one
   const server = createServer({});
   t.after(() => server.destroy());
   const { port } = await server.listen({ host: '127.0.0.1', port: 0 });
-  // Only the sliced work takes time.
-  let nowMs = systemClock.nowMs();
+  // Only the sliced work takes time. A minute refills the credit that earlier tests have spent.
+  let nowMs = systemClock.nowMs() + 60_000;
   t.mock.method(systemClock, 'nowMs', () => nowMs);
   let slices = 0;
   const isDone = () => server.stats().connections === 100;
@@ -75,4 +77,21 @@ test('a backlog of connections is accepted between slices of other work, not one
   new TurnBudget(systemClock).run({ next });
   await until(isDone);
   assert.ok(slices < 20, `${slices} slices`);
+});
+
+test('other work does not pause for connections whose handshakes would only wait', async (t) => {
+  const server = createServer({ tls: { cert: TEST_CERTIFICATE, key: TEST_KEY } });
+  t.after(() => server.destroy());
+  const { port } = await server.listen({ host: '127.0.0.1', port: 0 });
+  const accepted = t.mock.method(schedulerOf(systemClock), 'accepted');
+  const queued = t.mock.method(PacedWork.prototype, 'add');
+  t.mock.method(TurnBudget.prototype, 'admits', () => false);
+  for (const total of [MAX_EARLY_HANDSHAKES, MAX_EARLY_HANDSHAKES + 5]) {
+    for (let n = queued.mock.callCount(); n < total; n++)
+      connect({ port, host: '127.0.0.1' })
+        .on('error', () => undefined)
+        .write('hello');
+    await until(() => queued.mock.callCount() === total);
+    assert.equal(accepted.mock.callCount(), MAX_EARLY_HANDSHAKES);
+  }
 });
