@@ -13,7 +13,7 @@ import {
   type SectionResult,
   type Series,
 } from './results.ts';
-import { figureTable, workloadTable } from './tables.ts';
+import { figureTable, table, workloadTable } from './tables.ts';
 
 const SUMMARY = `**A Quorate member handles requests on one core, while Go etcd uses all cores.** Here the members and the load generator
 share one machine, so throughput mostly reflects CPU cost. With many cores, Go etcd's keeps growing after Quorate's has stopped.
@@ -33,8 +33,8 @@ The rows with one client vary most, because a virtual machine's speed can change
 for a request then changes by a third or more, in step with that of the members, which is enough to reverse these rows. A busy host also wakes idle
 cores late, which has cut one client's rate to a quarter. Each round records that as steal time: the share of CPU time that the host withheld.
 
-The benchmarks need \`go\` on the \`PATH\`. The section \`kubernetes\` also needs \`kube-apiserver\`, and \`v2\` needs etcd 3.4. The first run downloads the Node.js
-of the release archives. Most sections take 3 to 30 minutes, \`incidents\` takes 50, and \`huge-store\` longer.
+The benchmarks need \`go\` on the \`PATH\`. The section \`kubernetes\` also needs \`kube-apiserver\`, and \`v2\` needs etcd 3.4. The first run fetches the Node.js
+of the download. Most sections take 3 to 30 minutes, \`incidents\` takes 50, and \`huge-store\` longer.
 
 | Command, on Linux | Effect |
 |---|---|
@@ -43,7 +43,7 @@ of the release archives. Most sections take 3 to 30 minutes, \`incidents\` takes
 | \`npm run bench -- SECTION... --against PATH\` | Compares with another Quorate's \`bin/etcd\`, and saves nothing. |
 | \`npm run bench -- --show\` | Prints every stored figure, including those that this page omits. |
 
-The lists below give each section's number of rounds in parentheses. Compare absolute figures only within a section, because the machines differ.`;
+The table gives each section's number of rounds in parentheses. Compare absolute figures only within a section, because the machines differ.`;
 
 type Measured = readonly [id: string, SectionResult];
 
@@ -69,22 +69,29 @@ function picturesOf(question: Question, results: Results): Picture[] {
   return [...(question.overview?.(results) ?? []), ...ratiosOf(question, results)];
 }
 
+/** Names the sections of a table, and says which of them are not of this version. */
+function sources(ids: readonly string[], results: Results): string {
+  const list = (some: readonly string[]): string => some.map((id) => `\`${id}\``).join(', ');
+  const earlier = ids.filter((id) => markOfEarlierVersion(results[id]) !== '');
+  const current = ids.filter((id) => !earlier.includes(id));
+  const parts = [list(current), earlier.length > 0 ? `${list(earlier)} on [an earlier build](#method)` : ''];
+  return `The rows come from ${parts.filter((part) => part !== '').join(', and from ')}.`;
+}
+
 function answer(question: Question, results: Results): string[] {
   const { title, text, layout, figures } = question;
   const series = seriesOf(question, results);
   if (series.length === 0) return [];
-  const sources = figures
-    .filter(([id]) => id in results)
-    .map(([id]) => `\`${id}\`${markOfEarlierVersion(results[id])}`);
+  const ids = figures.map(([id]) => id).filter((id) => id in results);
   const linked = question.ratios === 'linked' ? ratiosOf(question, results).map(pathOf) : [];
   const links = linked.map((path) => `[The table as a plot](${path})`);
   const images = picturesOf(question, results)
     .filter((picture) => !linked.includes(pathOf(picture)))
     .map((picture) => image(picture));
-  const table = layout === 'workloads' ? workloadTable(series) : figureTable(series);
+  const rows = layout === 'workloads' ? workloadTable(series) : figureTable(series);
   const shown =
-    images.length === 0 ? [table] : ['<details><summary>Table</summary>', table, ...links, '</details>'];
-  return [`## ${title}`, ...images, `${text}\nThe rows come from ${sources.join(', ')}.`, ...shown];
+    images.length === 0 ? [rows] : ['<details><summary>Table</summary>', rows, ...links, '</details>'];
+  return [`## ${title}`, ...images, `${text}\n${sources(ids, results)}`, ...shown];
 }
 
 function sectionLabel([id, result]: Measured): string {
@@ -93,24 +100,21 @@ function sectionLabel([id, result]: Measured): string {
   return `\`${id}\` (${roundsOf(result)}${highest > 0 ? `, up to ${highest} % steal time` : ''})`;
 }
 
-/** States each machine once, and under it each set of versions once. */
-function conditions(measured: readonly Measured[]): string[] {
-  const distinct = (values: string[]): string[] => [...new Set(values)];
-  const run = ([, { date, software }]: Measured): string => `${date}, ${software}`;
-  return distinct(measured.map(([, { machine }]) => machine)).map((machine) => {
-    const here = measured.filter(([, result]) => result.machine === machine);
-    const items = distinct(here.map(run)).map((label) => {
-      const ids = here.filter((one) => run(one) === label).map(sectionLabel);
-      return `- ${label}: ${ids.join(', ')}`;
-    });
-    return `Measured on ${machine}:\n\n${items.join('\n')}`;
+/** One row for the sections that share their builds and machine. */
+function conditions(measured: readonly Measured[]): string {
+  const setupOf = ([, { software, machine }]: Measured): string => `${software} | ${machine}`;
+  const rows = [...new Set(measured.map(setupOf))].sort().map((setup) => {
+    const here = measured.filter((one) => setupOf(one) === setup);
+    const dates = new Set(here.map(([, { date }]) => date).sort());
+    return [setup, [...dates].join(', '), here.map(sectionLabel).join(', ')];
   });
+  return table(['Builds', 'Machine', 'Date', 'Sections'], rows);
 }
 
 export function renderPage(results: Results): string {
   const answers = questions.flatMap((question) => answer(question, results));
   const images = summaryPlot(results).map((picture) => image(picture));
-  return `${['# Benchmarks', ...images, SUMMARY, ...answers, ...otherLosses(results), METHOD, ...conditions(Object.entries(results))].join('\n\n')}\n`;
+  return `${['# Benchmarks', ...images, SUMMARY, ...answers, ...otherLosses(results), METHOD, conditions(Object.entries(results))].join('\n\n')}\n`;
 }
 
 /** Every plot that the page shows. The README shows the first. */

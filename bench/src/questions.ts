@@ -72,8 +72,7 @@ Both systems hold the same 81 000 keys of 1 KiB, and a list has 5000. The measur
     title: 'Incidents',
     text: `Nine Go clients with all three endpoints and default settings send 100 requests a second,
 half puts and half linearizable gets, with a 5 s deadline. Each has a watch that requires a leader, and a 5 s lease. A fault lasts 20 s, and the run is
-aborted if a read is stale, or a put is lost or applied twice. A frozen process costs the leases whose keepalive streams happen to use it.
-[Availability](../AVAILABILITY.md) describes what the members do.`,
+aborted if a read is stale, or a put is lost or applied twice. A frozen process costs the leases whose keepalive streams happen to use it.`,
     layout: 'workloads',
     overview: (results) => timeline(findSeries(results, PLOTTED_INCIDENT, /: failed in second/)),
     figures: ['incidents', PLOTTED_INCIDENT].map((id) => [
@@ -92,7 +91,7 @@ All clients share the members' cores, and their side of the handshakes is part o
   {
     title: 'A noisy neighbour',
     text: `A quiet client sends 100 requests a second to three plaintext members, with a 5 s deadline. Another keeps
-the requests of the row in flight on 8 connections. Both use the leader unless the row says otherwise. [Isolation](../ISOLATION.md) describes what the members do.`,
+the requests of the row in flight on 8 connections. Both use the leader unless the row says otherwise.`,
     layout: 'workloads',
     figures: [['noisy-neighbour', /: (p50|p99|failed requests|flood)$/]],
   },
@@ -127,7 +126,10 @@ The ceiling is the inverse of the time that the leader's main thread spends on a
     text: `A restart runs from the start of the process until \`/health\` succeeds. Most of Go etcd's time
 is a wait for its election timer, so on a slow or throttled CPU it starts sooner than Quorate.`,
     layout: 'figures',
-    figures: [['single', /^empty member:/]],
+    figures: [
+      ['single', /^empty member:/],
+      ['production', /^first 50000 puts.*: RSS$/, '$, 3 members'],
+    ],
   },
   {
     title: 'What the memory consists of',
@@ -180,7 +182,7 @@ A turn of the event loop is measured in CPU time.`,
     layout: 'figures',
     figures: [
       ['archive', /: (throughput lost|with entries)$/],
-      ['old-archive', /(added: peak memory|(leader|a day|list): .*|restore: CPU time)$/],
+      ['old-archive', /(leader: .*|(list|restore): CPU time)$/],
     ],
   },
 ];

@@ -5,20 +5,14 @@ import { findSeries, markOfEarlierVersion, type Results, type Series } from './r
 import { brief, median } from './statistics.ts';
 import { markOfFewRounds, noteOnFewRounds, outcomeOf, table } from './tables.ts';
 
-/** Label, section, and a pattern for `row: figure`. */
+/** Label, section, and a pattern for `row: figure`. Measure these sections together, so that the table has one build and machine. */
 const ROWS: readonly (readonly [string, string, RegExp])[] = [
   ['Small puts from 1000 clients', 'production', /^put 256 B \(100 .*: throughput$/],
-  ['The first 50 000 such puts on new members', 'production', /^first 50000 puts.*: throughput$/],
   ['4 KiB gets from 1000 clients', 'production', /^get 4 KiB \(100 .*: throughput$/],
   ['Small puts from one client, through a follower', 'production', /^put 256 B to a follower.*: throughput$/],
-  ['Median get among 900 gets and 100 puts a second', 'mixes', /^3 members, syncs \+0 ms, 90 .*: get p50$/],
-  ['Median put under that load', 'mixes', /^3 members, syncs \+0 ms, 90 .*: put p50$/],
-  ['p99 put among 100 gets and 900 puts a second', 'mixes', /^3 members, syncs \+0 ms, 10 .*: put p99$/],
-  ['A get at a follower, with regions 60 ms apart', 'distance', /^60 ms apart, get at a follower: latency$/],
-  ["Failed requests while the leader's disk hangs", 'incidents', /^the leader's disk hangs: failed$/],
-  ['p99 watch delay for 5000 Kubernetes nodes', 'kube-nodes', /^5000 nodes, 3 .*: watch delay/],
-  ["A member's private memory under that load", 'kube-nodes', /^5000 nodes, 3 .*: private memory/],
-  ['CPU time to restart one empty member', 'single', /^empty member: CPU of a restart$/],
+  ['The first 50 000 small puts on new members', 'production', /^first 50000 puts.*: throughput$/],
+  ["A member's RSS after those puts", 'production', /^first 50000 puts.*: RSS$/],
+  ['p99 put from 1000 clients on new members with slow disks', 'slow-disk', /^first 60000 puts.*: p99$/],
 ];
 
 const BETWEEN_MARKERS = /(?<=^<!-- speed: .*-->\n)[\s\S]*?(?=^<!-- end of speed -->$)/m;

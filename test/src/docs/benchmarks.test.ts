@@ -85,27 +85,31 @@ test("the README's figures match the recorded results, and new results replace t
   const readme = read('README.md');
   assert.equal(readme, renderReadme(readme, readResults()), 'run: npm run bench -- --render');
   const rendered = renderReadme(readme, {
-    incidents: run({
-      row: "the leader's disk hangs",
-      name: 'failed',
-      unit: '%',
-      quorate: [0.01, 9, 0.0996],
-      go: [30.4, 30, 31],
-    }),
-    production: run({ ...rate([704], [1000]), row: 'put 256 B to a follower (1 × 1)' }),
-    single: {
-      ...run({ ...rate([1], [1]), row: 'empty member', name: 'CPU of a restart' }),
+    production: run(
+      { row: 'first 50000 puts', name: 'RSS', unit: 'MiB', quorate: [0.01, 9, 0.0996], go: [30.4, 30, 31] },
+      { ...rate([704], [1000]), row: 'put 256 B to a follower (1 × 1)' },
+    ),
+    'slow-disk': {
+      ...run({ ...rate([1], [1]), row: 'first 60000 puts', name: 'p99' }),
       software: 'Quorate 0.1.0, Go etcd 3.7.5',
     },
   });
   for (const row of [
-    'one empty member (measured on 0.1.0) † |',
+    'slow disks (measured on 0.1.0) † |',
     'through a follower † | 704/s | 1000/s | worse |',
-    "the leader's disk hangs † | 0.0996 % | 30.4 % | better |",
-    '60 ms apart | not measured |',
+    'after those puts † | 0.0996 MiB | 30.4 MiB | better |',
+    'gets from 1000 clients | not measured |',
   ])
     assert.ok(rendered.includes(row), row);
   assert.equal(renderReadme(rendered, readResults()), readme);
+});
+
+test('the page marks a section of an earlier build, and names that build once, with its machine', () => {
+  const page = renderPage({
+    'cold-start': { ...run(rate([1], [1])), software: 'Quorate 0.1.0', machine: 'two cores', date: 'today' },
+  });
+  assert.ok(page.includes('`cold-start` on [an earlier build](#method)'));
+  assert.deepEqual(page.match(/.*0\.1\.0.*/g), ['| Quorate 0.1.0 | two cores | today | `cold-start` (1) |']);
 });
 
 test('a lower rate or a higher cost in every round is a loss, and only a median near 1 is about equal', () => {
