@@ -67,9 +67,9 @@ function install(directory, ...args) {
   return directory;
 }
 
-/** Runs the README's install command that matches `pattern` in a new project, with npm 12 and pnpm 12. */
+/** Runs the manual's install command that matches `pattern` in a new project, with npm 12 and pnpm 12. */
 function installAsDocumented(name, pattern) {
-  const lines = readFileSync(join(clone, 'README.md'), 'utf8').split('\n');
+  const lines = readFileSync(join(clone, 'docs/DEPLOYMENT.md'), 'utf8').split('\n');
   const command = lines.find((line) => pattern.test(line)).replace('/path/to/quorate', clone);
   const project = createProject(join(scratch, name));
   run(project, 'sh', ['-c', command], [nodes['the newest LTS'], tool(PNPM_PACKAGE), binOf(tools)]);

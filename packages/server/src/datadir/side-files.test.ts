@@ -5,9 +5,9 @@ import { historyPath } from '@quorate/storage';
 import { dataPaths } from './data-dir.ts';
 import { SIDE_FILES, type SideFileName, sidePath } from './side-files.ts';
 
-test('the table in the reference lists every side file at its place', () => {
-  const page = readFileSync(new URL('../../../../docs/reference/STORAGE.md', import.meta.url), 'utf8');
-  const section = page.split('\n## ').find((one) => one.startsWith('Side files')) ?? '';
+test('the table in the design page lists every side file at its place', () => {
+  const page = readFileSync(new URL('../../src/lifecycle/DESIGN.md', import.meta.url), 'utf8');
+  const section = page.split(/\n#+ /).find((one) => one.startsWith('Side files')) ?? '';
   const listed = [...section.matchAll(/^\| `([a-z./-]+?)(?:-[A-Z-]+)?`/gm)].map(
     ([, name]) => `/data/${name}`,
   );

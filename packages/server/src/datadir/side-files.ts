@@ -1,5 +1,5 @@
 // The small files that a member keeps beside its WAL and its store. This module owns their names, their places and their I/O; the
-// callers own what is in them. docs/reference/STORAGE.md says what a copy, a restore, a rollback and a missing file do to each.
+// callers own what is in them. ../lifecycle/DESIGN.md says what a copy, a restore, a rollback and a missing file do to each.
 import { type Disk, joinPath, parentPath, readWholeFile, utf8Bytes, utf8Text } from '@quorate/base';
 import { removeDurablyAsync, replaceSmallFile, writeFileDurably } from '@quorate/host';
 import type { DataPaths } from './data-dir.ts';

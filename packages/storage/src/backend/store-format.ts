@@ -1,4 +1,4 @@
-// The formats of the store file, and the errors for a file that cannot be used. See docs/reference/STORAGE.md.
+// The formats of the store file, and the errors for a file that cannot be used. See ../../DESIGN.md.
 //
 //   1   one LMDB database per bucket, values as etcd stores them; no marker
 //   2   a marker, and after each value the CRC-32C of its key and value, little-endian
