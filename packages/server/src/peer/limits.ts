@@ -48,8 +48,9 @@ export const MAX_ANSWER_BYTES = 4 * 1024 * 1024;
 export const MAX_LEASE_ANSWER_BYTES = MAX_MESSAGE_BYTES;
 /** Largest body of a lease or hash request. */
 export const MAX_LEASE_REQUEST_BYTES = 64 * 1024;
-/** Forwarded renewals wait at most this long for the previous batch. */
+/** Forwarded renewals wait this long for the previous batch, and up to the maximum if the leader is slow. */
 export const RENEWAL_BATCH_WAIT_MS = 10;
+export const MAX_RENEWAL_BATCH_WAIT_MS = 250;
 /** A leader without batch support is tried again after this time, in case it was upgraded. */
 export const RENEWAL_BATCH_RETRY_MS = 60_000;
 
@@ -114,7 +115,7 @@ export let MIN_FRAME_BUFFER_BYTES = 1024;
 export let MAX_ANNOUNCED_BYTES = 2 * 1024 * 1024;
 /** Size of one read from a stream. */
 export let STREAM_READ_BYTES = 64 * 1024;
-/** Renewals of a batch that are retried singly. Each takes a connection, so more of them are sent as a batch again. */
+/** If the leader decides no renewal of a batch, up to this many are retried singly. Each takes a connection. */
 export let MAX_SINGLE_RETRIES = 32;
 
 tunable({ STREAM_BATCH_BYTES }, (value) => (STREAM_BATCH_BYTES = value));

@@ -51,6 +51,19 @@ test('an undecided lease is retried alone and does not delay its batch', async (
   assert.deepEqual(await follower().renew(STUCK, 5n, REFUSED), [SINGLE_TTL, 5, SINGLE_TTL]);
 });
 
+test('renewals that wait for an entry at the leader share one request, even if they are few', async () => {
+  const { renew, batches } = follower(async (ids) =>
+    ids.length === 32 ? Buffer.from(ids).fill(0xff, 8) : ids,
+  );
+  assert.deepEqual(
+    [await renew(5n, 6n, 7n, 8n), batches],
+    [
+      [5, 6, 7, 8],
+      [4, 3],
+    ],
+  );
+});
+
 test('many undecided leases are retried together, and fail if the leader decides none', async () => {
   const { renew, batches } = follower();
   const [live, refused] = [renew(5n), renew(...Array(100).fill(REFUSED))];
@@ -82,6 +95,49 @@ test('a batch without a response delays the next one only briefly', async () => 
   assert.deepEqual(batches, [1]);
   await clock.advance(RENEWAL_BATCH_WAIT_MS);
   assert.deepEqual(await later, [5]);
+});
+
+test('a slow leader gets few batches at a time, and a distant one gets them without a long wait', async () => {
+  for (const [responseMs, mostInFlight, longestWaitMs] of [
+    [2000, 20, 250],
+    [100, 17, 10],
+  ] as const) {
+    let [inFlight, most, longestMs] = [0, 0, 0];
+    const { renew, clock } = follower(async (ids) => {
+      most = Math.max(most, ++inFlight);
+      await new Promise<void>((resolve) => clock.setTimer(responseMs, resolve));
+      inFlight--;
+      return ids;
+    });
+    for (let atMs = 0; atMs < 4 * responseMs; atMs += responseMs / 50) {
+      const startMs = clock.nowMs();
+      void renew(5n).then(() => {
+        if (atMs > 2 * responseMs) longestMs = Math.max(longestMs, clock.nowMs() - startMs);
+      });
+      await clock.turns(1);
+      await clock.advance(responseMs / 50);
+    }
+    assert.ok(most <= mostInFlight, `${most} batches`);
+    assert.ok(longestMs >= responseMs && longestMs <= responseMs + longestWaitMs, `${longestMs} ms`);
+  }
+});
+
+test('while a batch waits for its connection, the others take turns on one that works', async () => {
+  let isBusy = false;
+  let stuck = 0;
+  const { renew, clock } = follower(async (ids) => {
+    if (isBusy) return new Promise(() => stuck++);
+    isBusy = true;
+    await new Promise<void>((resolve) => clock.setTimer(50, resolve));
+    isBusy = false;
+    return ids;
+  });
+  for (let atMs = 0; atMs < 1000; atMs += 10) {
+    void renew(5n);
+    await clock.turns(1);
+    await clock.advance(10);
+  }
+  assert.ok(stuck < 16, `${stuck} new connections`);
 });
 
 test('a leader without batches gets single requests and is tried again later', async () => {

@@ -4,9 +4,11 @@
 import { type Clock, coverageMark, type Timer, tunable } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
 import type { Forwarder, LeaseApi } from '../../contracts/member-api.ts';
+import { MAX_ROUNDS_IN_FLIGHT } from '../../member/limits.ts';
 import { RoundPacer } from '../../member/requests/round-pacer.ts';
 import {
   MAX_LEASE_REQUEST_BYTES,
+  MAX_RENEWAL_BATCH_WAIT_MS,
   MAX_SINGLE_RETRIES,
   RENEWAL_BATCH_RETRY_MS,
   RENEWAL_BATCH_WAIT_MS,
@@ -15,7 +17,7 @@ import {
 const FIELD_BYTES = 8;
 let MAX_BATCH_RENEWALS = MAX_LEASE_REQUEST_BYTES / FIELD_BYTES;
 tunable({ MAX_BATCH_RENEWALS }, (value) => (MAX_BATCH_RENEWALS = value));
-/** In place of a TTL: the follower must renew this lease in a request of its own. */
+/** In place of a TTL: the follower must send this renewal again. */
 const UNDECIDED = -1;
 
 /**
@@ -70,6 +72,8 @@ export class RenewalBatcher {
   readonly #waiting: Renewal[] = [];
   /** Set while the waiting renewals are held back for a batch in flight. */
   #hold: Timer | undefined;
+  /** When each batch in flight was sent, oldest first. */
+  readonly #sentMs: number[] = [];
   #unsupportedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(leader: RenewalLeader, clock: Clock) {
@@ -101,16 +105,31 @@ export class RenewalBatcher {
       this.#hold = undefined;
       this.#clock.defer(() => this.#flush());
     };
-    const hold = this.#clock.setTimer(
-      Math.min(RENEWAL_BATCH_WAIT_MS, Math.ceil(this.#pacer.spacingMs)),
-      release,
-    );
-    this.#hold = hold;
+    const nowMs = this.#clock.nowMs();
+    this.#sentMs.push(nowMs);
     const batch = this.#waiting.splice(0, MAX_BATCH_RENEWALS);
-    this.#send(batch).then(release, (error: unknown) => {
-      for (const { reject } of batch) reject(error);
+    const hold = this.#clock.setTimer(this.#holdMs(nowMs), release);
+    this.#hold = hold;
+    const ended = (): void => {
+      this.#sentMs.splice(this.#sentMs.indexOf(nowMs), 1);
       release();
+    };
+    this.#send(batch).then(ended, (error: unknown) => {
+      for (const { reject } of batch) reject(error);
+      ended();
     });
+  }
+
+  /**
+   * Each batch in flight needs a connection, whose handshake would slow a busy leader down further. So the next batch waits for as long
+   * as the oldest is overdue: a silent leader gets batches after 0, 10, 20, 40 and 80 ms. The rest of a full batch does not wait longer.
+   */
+  #holdMs(nowMs: number): number {
+    const spacingMs = this.isOverLongLink ? Math.ceil(this.#pacer.spacingMs) : RENEWAL_BATCH_WAIT_MS;
+    if (this.#waiting.length > 0) return Math.min(spacingMs, RENEWAL_BATCH_WAIT_MS);
+    const roundTripMs = this.isOverLongLink ? spacingMs * MAX_ROUNDS_IN_FLIGHT : 0;
+    const overdueMs = nowMs - (this.#sentMs[0] as number) - roundTripMs;
+    return Math.min(Math.max(spacingMs, overdueMs), MAX_RENEWAL_BATCH_WAIT_MS);
   }
 
   async #send(batch: readonly Renewal[]): Promise<void> {
@@ -127,9 +146,10 @@ export class RenewalBatcher {
       if (ttl === UNDECIDED) undecided.push(renewal);
       else renewal.resolve(ttl);
     }
-    if (ttls === undefined || undecided.length <= MAX_SINGLE_RETRIES)
+    // At a new leader, many renewals wait until their checkpoints are reset. Singly, each would take a connection.
+    if (undecided.length > 1 && undecided.length < batch.length) await this.#send(undecided);
+    else if (ttls === undefined || undecided.length <= MAX_SINGLE_RETRIES)
       for (const { id, resolve } of undecided) resolve(this.#leader.renewOne(id));
-    else if (undecided.length < batch.length) await this.#send(undecided);
     else throw new Error('lease: the leader renewed none of a batch');
   }
 }
