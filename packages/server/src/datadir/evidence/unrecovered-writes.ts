@@ -7,6 +7,10 @@ export interface LastWrites {
   readonly applied: LogPosition;
   /** Committed or not. */
   readonly last: LogPosition;
+  /** The last entry of any kind that the WAL marks as committed. After a crash, the member may have applied later ones. */
+  readonly committed: LogPosition;
+  /** The terms of the log's snapshot and entries. */
+  readonly terms: ReadonlySet<number>;
 }
 
 const describe = ({ index, term }: LogPosition): string => `index ${index} of term ${term}`;
@@ -23,6 +27,25 @@ export function pointFor(
 export function appliedBeyond({ last }: RecoveryPoint, applied: LogPosition): string | undefined {
   if (mayHold(last, applied)) return undefined;
   return `has applied writes up to ${describe(applied)}, but the recovery knew of none after ${describe(last)}`;
+}
+
+/**
+ * Like `appliedBeyond`, for a stopped member. If it has committed any entry that the recovery lacks, the old cluster went on without the
+ * recovered member, and every write counts unless the recovered log certainly has it.
+ *
+ * Example: the recovered log ends at index 10 of term 3. This one has a write at index 10 of term 2, which term 4 committed. The write
+ * seems older, but without an entry of term 3, nothing shows that the logs match there (Raft, figure 8).
+ */
+export function acknowledgedBeyond(
+  point: RecoveryPoint,
+  { applied, last, committed, terms }: LastWrites,
+): string | undefined {
+  if (last.index === 0 || mayHold(point.last, committed)) return undefined;
+  if (mayHold(point.last, last) && terms.has(point.last.term)) return undefined;
+  return (
+    appliedBeyond(point, applied) ??
+    `may have applied writes up to ${describe(last)}: its log is committed up to ${describe(committed)}, but the recovery knew of none after ${describe(point.last)}`
+  );
 }
 
 /** Names the entries that the recovery lacks, and that a lost leader may have committed. Undefined if there are none. */

@@ -13,7 +13,7 @@ import {
 } from '../../datadir/evidence/authority.ts';
 import { type Claim, objectionTo, type Step } from '../../datadir/evidence/gate.ts';
 import { areSiblings } from '../../datadir/evidence/history-rules.ts';
-import { appliedBeyond } from '../../datadir/evidence/unrecovered-writes.ts';
+import { acknowledgedBeyond } from '../../datadir/evidence/unrecovered-writes.ts';
 import { shellWord } from '../../state/membership/replacement.ts';
 import { setUrlBack } from '../../state/membership/wrong-history.ts';
 import {
@@ -47,7 +47,7 @@ export function decide(seen: Observation): Decision {
   if (invitation !== undefined) return invitation;
   const { eligible, stray } = sortOut(seen, others);
   const recovery = recoveryOf(seen, eligible);
-  const unrecovered = recovery && seen.writes && appliedBeyond(recovery, seen.writes.applied);
+  const unrecovered = recovery && seen.writes && acknowledgedBeyond(recovery, seen.writes);
   if (unrecovered !== undefined)
     return wait(
       `this member ${unrecovered}. It keeps its data, which may be their only copy. ${seen.choice}`,

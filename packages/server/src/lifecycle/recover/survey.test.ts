@@ -17,6 +17,7 @@ import {
 } from '@quorate/proto';
 import { Wal } from '@quorate/storage';
 import { dataPaths } from '../../datadir/data-dir.ts';
+import { acknowledgedBeyond } from '../../datadir/evidence/unrecovered-writes.ts';
 import { attributesPath } from '../../state/membership/cluster.ts';
 import { surveyWrites } from './survey.ts';
 
@@ -25,17 +26,26 @@ const v3 = (request: Partial<InternalRaftRequest>): Uint8Array =>
 const v2 = (method: string, path: string): Uint8Array =>
   V2Request.encode(V2Request.create({ ID: 1n, method, path }));
 
-/** The indexes of the last applied and the last stored write, in a log whose first entry alone is committed. */
-function lastWrites(t: TestContext, payloads: readonly Uint8Array[]): (number | undefined)[] {
+function survey(t: TestContext, payloads: readonly Uint8Array[], commit: number, terms: number[] = []) {
   const paths = dataPaths(testDirectory(t), undefined);
   mkdirSync(paths.snapDir, { recursive: true });
   const identity = WalMetadata.encode(WalMetadata.create({ nodeID: 1n, clusterID: 9n }));
   const wal = Wal.create(nodeDisk, paths.walDir, identity, { clock: systemClock, segmentBytes: 2 ** 15 });
-  const entries = payloads.map((data, at) => ({ type: EntryType.EntryNormal, index: at + 1, term: 2, data }));
-  wal.save({ term: 2, vote: 1n, commit: 1 }, entries);
+  const entries = payloads.map((data, at) => ({
+    type: EntryType.EntryNormal,
+    index: at + 1,
+    term: terms[at] ?? 2,
+    data,
+  }));
+  wal.save({ term: 9, vote: 1n, commit }, entries);
   wal.sync();
   wal.close();
-  const writes = surveyWrites(nodeDisk, paths);
+  return surveyWrites(nodeDisk, paths);
+}
+
+/** The indexes of the last applied and the last stored write, in a log whose first entry alone is committed. */
+function lastWrites(t: TestContext, payloads: readonly Uint8Array[]): (number | undefined)[] {
+  const writes = survey(t, payloads, 1);
   return [writes?.applied.index, writes?.last.index];
 }
 
@@ -62,4 +72,21 @@ test('any other request counts as a write, even if it cannot be decoded', (t) =>
     Uint8Array.of(0x22, 5),
   ])
     assert.deepEqual(lastWrites(t, [payload, payload, v2('QGET', '/1/a')]), [1, 2]);
+});
+
+test('once the old cluster has committed beyond a recovery, each write that it may lack holds a member back', (t) => {
+  // The recovered log ends at index 2. In each log, w is a write and r a read.
+  for (const [log, terms, commit, recoveredTerm, waits] of [
+    ['wwrr', [2, 2, 2, 2], 4, 2, false],
+    ['wwrw', [2, 2, 2, 2], 2, 2, false],
+    ['wwrw', [2, 2, 2, 2], 3, 2, true],
+    ['wrr', [2, 3, 4], 3, 3, false],
+    ['wwr', [2, 2, 4], 3, 3, true],
+    ['rrr', [2, 2, 4], 3, 3, false],
+  ] as const) {
+    const payloads = [...log].map((kind) => v2(kind === 'w' ? 'PUT' : 'QGET', '/1/a'));
+    const point = { historyId: 'b', predecessor: 'a', last: { index: 2, term: recoveredTerm } };
+    const loss = acknowledgedBeyond(point, survey(t, payloads, commit, [...terms])!);
+    assert.equal(loss !== undefined, waits, `${log} ${terms} ${commit}`);
+  }
 });

@@ -80,13 +80,19 @@ export function surveyWrites(
 ): (LastWrites & { readonly memberId: bigint }) | undefined {
   try {
     const { contents, snapshot, committed } = readMemberLog(disk, walDir, snapDir, { ignoresTornTail: true });
-    const lastUpTo = (limit: number): LastWrites['last'] => {
+    const lastUpTo = (limit: number, counts = isWrite): LastWrites['last'] => {
       const { index = 0, term = 0 } =
-        contents.entries.findLast((one) => one.index <= limit && isWrite(one)) ?? snapshot?.metadata ?? {};
+        contents.entries.findLast((one) => one.index <= limit && counts(one)) ?? snapshot?.metadata ?? {};
       return { index, term };
     };
     const memberId = WalMetadata.decode(contents.metadata).nodeID;
-    return { memberId, applied: lastUpTo(committed), last: lastUpTo(Number.POSITIVE_INFINITY) };
+    return {
+      memberId,
+      applied: lastUpTo(committed),
+      last: lastUpTo(Number.POSITIVE_INFINITY),
+      committed: lastUpTo(committed, () => true),
+      terms: new Set(contents.entries.map(({ term }) => term)).add(snapshot?.metadata.term ?? 0),
+    };
   } catch (error) {
     if (error instanceof WalError && error.code !== 'DISK') return undefined;
     throw error;

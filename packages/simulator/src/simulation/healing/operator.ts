@@ -10,7 +10,7 @@ import { Lineage } from './lineage.ts';
 import type { Machine } from './machine.ts';
 
 /** What a member says that has applied more than the recovery knew of. */
-export const KEEPS_NEWER_WRITES = /has applied writes up to index \d+.* It keeps its data/;
+export const KEEPS_NEWER_WRITES = /(has|may have) applied writes up to index \d+.* It keeps its data/;
 const NAMES_LOST_WRITES = /writes up to index \d+.* the recovery knew of none after index \d+/;
 /** Long enough for the members to notice what has happened, and to say so. */
 const PATIENCE_MS = 10_000;
