@@ -45,6 +45,15 @@ test('loops with a backlog share one budget, and apply gets more of it than main
   assert.deepEqual(all.turns(3), [2.5, 2.5, 1.25, 1.25, 1.25, 1.25]);
 });
 
+test('loops with a backlog do not shrink each other in turns that other work makes long', () => {
+  const loop = new EventLoop('committed', 'committed', 'request');
+  assert.deepEqual(
+    loop.turns(3, () => (loop.now += 50)),
+    [TURN_BUDGET_MS, TURN_BUDGET_MS, TURN_BUDGET_MS / 2],
+  );
+  assert.deepEqual(loop.turns(3), [4, 4, 2]);
+});
+
 test('a loop gets the time that the others leave', () => {
   const loop = new EventLoop('committed');
   const reads = new TurnBudget(loop, 'request');

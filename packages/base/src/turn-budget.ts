@@ -44,6 +44,7 @@ export type TurnClock = Pick<Clock, 'nowMs' | 'idleMs' | 'defer'>;
 interface Slice {
   readonly kind: keyof typeof WEIGHTS;
   startMs: number;
+  untilMs: number;
   /** When the loop last asked for a step. */
   endMs: number;
   /** The clock's `idleMs` at its start. Only kept for background work. */
@@ -67,16 +68,19 @@ class Scheduler {
     this.#clock = clock;
   }
 
-  /** @returns the length of the slice */
-  begin(slice: Slice, nowMs: number): number {
+  begin(slice: Slice): void {
+    const nowMs = this.#clock.nowMs();
     const weight = WEIGHTS[slice.kind];
     let weights = weight;
-    let leftMs = TURN_BUDGET_MS;
+    // Where other work makes the turns long, a fixed budget would starve a backlog.
+    const hasBacklog = slice.endMs >= slice.untilMs;
+    const budgetMs = Math.max(TURN_BUDGET_MS, hasBacklog ? (nowMs - slice.endMs) / 2 : 0);
+    let leftMs = budgetMs;
     for (const other of this.open) {
       weights += WEIGHTS[other.kind];
       leftMs -= other.endMs - other.startMs;
     }
-    let lengthMs = Math.min(TURN_BUDGET_MS * weight, Math.max(leftMs, (TURN_BUDGET_MS * weight) / weights));
+    let lengthMs = Math.min(TURN_BUDGET_MS * weight, Math.max(leftMs, (budgetMs * weight) / weights));
     if (slice.kind !== 'maintenance') this.#lastRequestMs = nowMs;
     if (slice.kind === 'bulk' || slice.kind === 'maintenance') {
       const idleMs = (this.#clock.idleMs?.() ?? 0) - slice.idleMs;
@@ -86,8 +90,9 @@ class Scheduler {
         lengthMs = Math.min(lengthMs, Math.max(SHORT_SLICE_MS, (busyMs - idleMs) * BACKGROUND_SHARE));
     }
     slice.startMs = nowMs;
+    slice.endMs = nowMs;
+    slice.untilMs = nowMs + lengthMs;
     this.open.add(slice);
-    return lengthMs;
   }
 
   /**
@@ -137,14 +142,19 @@ export class TurnBudget {
   readonly #slice: Slice;
   readonly #waiting = new BoundedQueue<() => void>(Number.POSITIVE_INFINITY);
   #isScheduled = false;
-  #untilMs = 0;
   /** The steps of the current slice, or 0 if none has begun. */
   #steps = 0;
 
   constructor(clock: TurnClock, kind: Slice['kind'] = 'committed') {
     this.#clock = clock;
     this.#scheduler = schedulerOf(clock);
-    this.#slice = { kind, startMs: 0, endMs: clock.nowMs(), idleMs: clock.idleMs?.() ?? 0 };
+    this.#slice = {
+      kind,
+      startMs: 0,
+      untilMs: Number.POSITIVE_INFINITY,
+      endMs: clock.nowMs(),
+      idleMs: clock.idleMs?.() ?? 0,
+    };
   }
 
   /** Whether a step may run now. Otherwise, pass it to `wait`. A slice has at least `minSteps`, however long they take. */
@@ -158,9 +168,7 @@ export class TurnBudget {
   /** Begins this turn's slice unless it has begun, for a step that runs in any case. */
   begin(): void {
     if (this.#steps > 0) return;
-    const nowMs = this.#clock.nowMs();
-    this.#untilMs = nowMs + this.#scheduler.begin(this.#slice, nowMs);
-    this.#slice.endMs = nowMs;
+    this.#scheduler.begin(this.#slice);
     this.#steps = 1;
     this.#schedule();
   }
@@ -168,8 +176,8 @@ export class TurnBudget {
   /** Whether a slice has begun and is over. This counts no step. */
   get isSpent(): boolean {
     if (this.#steps === 0) return false;
-    if (this.#slice.endMs < this.#untilMs) this.#slice.endMs = this.#clock.nowMs();
-    return this.#steps > MAX_SLICE_STEPS || this.#slice.endMs >= this.#untilMs;
+    if (this.#slice.endMs < this.#slice.untilMs) this.#slice.endMs = this.#clock.nowMs();
+    return this.#steps > MAX_SLICE_STEPS || this.#slice.endMs >= this.#slice.untilMs;
   }
 
   /** Admits and runs a step in a later turn, after those that already wait. */
