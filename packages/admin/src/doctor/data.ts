@@ -142,7 +142,7 @@ function* checkNewerSurvivors(facts: ClusterFacts): Generator<Finding> {
       check: 'recovery-survivor',
       severity: 'critical',
       members: [url],
-      problem: `The former member at ${url} has applied writes that this cluster's recovery lacks, and may hold their only copy.`,
+      problem: `The former member at ${url} ${reason.includes('may have applied') ? 'may have' : 'has'} applied writes that this cluster's recovery lacks, and may hold their only copy.`,
       advice: 'Do not wipe it. Its log has the commands with which you keep those writes, or give them up.',
       command: checkAgain(facts),
     };
