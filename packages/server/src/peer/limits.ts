@@ -48,9 +48,10 @@ export const MAX_ANSWER_BYTES = 4 * 1024 * 1024;
 export const MAX_LEASE_ANSWER_BYTES = MAX_MESSAGE_BYTES;
 /** Largest body of a lease or hash request. */
 export const MAX_LEASE_REQUEST_BYTES = 64 * 1024;
-/** Forwarded renewals wait this long for the previous batch, and up to the maximum if the leader is slow. */
+/** Forwarded renewals wait this long for the previous batch, or the maximum while many are in flight. */
 export const RENEWAL_BATCH_WAIT_MS = 10;
-export const MAX_RENEWAL_BATCH_WAIT_MS = 250;
+export const MAX_RENEWAL_BATCH_WAIT_MS = 100;
+export let MANY_RENEWAL_BATCHES = 32;
 /** A leader without batch support is tried again after this time, in case it was upgraded. */
 export const RENEWAL_BATCH_RETRY_MS = 60_000;
 
@@ -127,6 +128,7 @@ tunable({ SNAPSHOT_CHUNK_BYTES }, (value) => (SNAPSHOT_CHUNK_BYTES = value));
 tunable({ MIN_FRAME_BUFFER_BYTES }, (value) => (MIN_FRAME_BUFFER_BYTES = value));
 tunable({ MAX_ANNOUNCED_BYTES }, (value) => (MAX_ANNOUNCED_BYTES = value));
 tunable({ STREAM_READ_BYTES }, (value) => (STREAM_READ_BYTES = value));
+tunable({ MANY_RENEWAL_BATCHES }, (value) => (MANY_RENEWAL_BATCHES = value));
 tunable({ MAX_SINGLE_RETRIES }, (value) => (MAX_SINGLE_RETRIES = value));
 tunable({ STREAM_QUEUE_MESSAGES }, (value) => (STREAM_QUEUE_MESSAGES = value));
 tunable({ PIPELINE_QUEUE_MESSAGES }, (value) => (PIPELINE_QUEUE_MESSAGES = value));

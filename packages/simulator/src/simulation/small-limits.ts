@@ -72,7 +72,7 @@ export const UNSIMULATED_LIMITS: Choices = {
     MAX_SNAPSHOTS_SENDING MAX_SINGLE_RETRIES PIECES_AHEAD V2_NODES_PER_SLICE PIECES_TAKEN_IN MAX_CACHED_JWTS MAX_CACHED_LOGINS
     MAX_CACHED_RECORDS DELETE_STEP_KEYS maxFreeCommitBuffers indexPortionsAhead defragmentSliceRecords readChunkRecords
     minRemovalsPerCommit coldAfterFaults maxPendingFetches maxDefragmentRounds PAGE_CACHE_PAGES BUILD_TRANSACTION_RECORDS
-    maxRemovalsPerCommit coldReportRecords pagesAhead MAX_BATCH_RENEWALS`,
+    maxRemovalsPerCommit coldReportRecords pagesAhead MAX_BATCH_RENEWALS MANY_RENEWAL_BATCHES`,
     [1, 2, 5],
   ),
   ...each(

@@ -97,47 +97,33 @@ test('a batch without a response delays the next one only briefly', async () => 
   assert.deepEqual(await later, [5]);
 });
 
-test('a slow leader gets few batches at a time, and a distant one gets them without a long wait', async () => {
-  for (const [responseMs, mostInFlight, longestWaitMs] of [
-    [2000, 20, 250],
-    [100, 17, 10],
-  ] as const) {
-    let [inFlight, most, longestMs] = [0, 0, 0];
-    const { renew, clock } = follower(async (ids) => {
-      most = Math.max(most, ++inFlight);
-      await new Promise<void>((resolve) => clock.setTimer(responseMs, resolve));
-      inFlight--;
-      return ids;
-    });
-    for (let atMs = 0; atMs < 4 * responseMs; atMs += responseMs / 50) {
-      const startMs = clock.nowMs();
-      void renew(5n).then(() => {
-        if (atMs > 2 * responseMs) longestMs = Math.max(longestMs, clock.nowMs() - startMs);
-      });
-      await clock.turns(1);
-      await clock.advance(responseMs / 50);
+test('a silent leader gets batches at long intervals once many are in flight, until one of them ends', async () => {
+  const responses: (() => void)[] = [];
+  const { renew, clock, batches } = follower(
+    (ids) => new Promise((resolve) => responses.push(() => resolve(ids))),
+  );
+  const sentIn = async (steps: number) => {
+    batches.length = 0;
+    for (let step = 0; step < steps; step++) {
+      void renew(5n);
+      await clock.turns(2);
+      await clock.advance(RENEWAL_BATCH_WAIT_MS);
     }
-    assert.ok(most <= mostInFlight, `${most} batches`);
-    assert.ok(longestMs >= responseMs && longestMs <= responseMs + longestWaitMs, `${longestMs} ms`);
-  }
+    return batches.length;
+  };
+  assert.deepEqual([await sentIn(32), await sentIn(100)], [32, 10]);
+  for (const respond of responses.slice(0, 20)) respond();
+  await clock.turns(2);
+  assert.ok((await sentIn(5)) >= 5);
 });
 
-test('while a batch waits for its connection, the others take turns on one that works', async () => {
-  let isBusy = false;
-  let stuck = 0;
-  const { renew, clock } = follower(async (ids) => {
-    if (isBusy) return new Promise(() => stuck++);
-    isBusy = true;
-    await new Promise<void>((resolve) => clock.setTimer(50, resolve));
-    isBusy = false;
-    return ids;
-  });
-  for (let atMs = 0; atMs < 1000; atMs += 10) {
-    void renew(5n);
-    await clock.turns(1);
-    await clock.advance(10);
-  }
-  assert.ok(stuck < 16, `${stuck} new connections`);
+test('expired leases that wait for their revocation do not hold the next batch back', async () => {
+  const { renew, clock, batches } = follower();
+  void renew(STUCK, STUCK, 5n);
+  await clock.turns(3);
+  void renew(6n);
+  await clock.turns(3);
+  assert.deepEqual(batches, [3, 2, 1]);
 });
 
 test('a leader without batches gets single requests and is tried again later', async () => {

@@ -4,9 +4,9 @@
 import { type Clock, coverageMark, type Timer, tunable } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
 import type { Forwarder, LeaseApi } from '../../contracts/member-api.ts';
-import { MAX_ROUNDS_IN_FLIGHT } from '../../member/limits.ts';
-import { RoundPacer } from '../../member/requests/round-pacer.ts';
+import { RoundPacer, type RoundStart } from '../../member/requests/round-pacer.ts';
 import {
+  MANY_RENEWAL_BATCHES,
   MAX_LEASE_REQUEST_BYTES,
   MAX_RENEWAL_BATCH_WAIT_MS,
   MAX_SINGLE_RETRIES,
@@ -64,6 +64,12 @@ interface Renewal {
   readonly reject: (error: unknown) => void;
 }
 
+function rejectAll(batch: readonly Renewal[]): (error: unknown) => void {
+  return (error) => {
+    for (const { reject } of batch) reject(error);
+  };
+}
+
 /** The follower's side. Renewals that arrive while one batch is in flight form the next, which waits only briefly for it. */
 export class RenewalBatcher {
   readonly #leader: RenewalLeader;
@@ -72,8 +78,7 @@ export class RenewalBatcher {
   readonly #waiting: Renewal[] = [];
   /** Set while the waiting renewals are held back for a batch in flight. */
   #hold: Timer | undefined;
-  /** When each batch in flight was sent, oldest first. */
-  readonly #sentMs: number[] = [];
+  #inFlight = 0;
   #unsupportedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(leader: RenewalLeader, clock: Clock) {
@@ -97,49 +102,36 @@ export class RenewalBatcher {
 
   #flush(): void {
     if (this.#hold !== undefined || this.#waiting.length === 0) return;
-    const release = (): void => {
-      if (this.#hold !== hold) return;
-      if (this.#waiting.length > 0)
-        coverageMark('real member: forwarded renewals wait for the previous batch');
-      hold.cancel();
-      this.#hold = undefined;
-      this.#clock.defer(() => this.#flush());
-    };
-    const nowMs = this.#clock.nowMs();
-    this.#sentMs.push(nowMs);
     const batch = this.#waiting.splice(0, MAX_BATCH_RENEWALS);
-    const hold = this.#clock.setTimer(this.#holdMs(nowMs), release);
+    // Each batch in flight needs a connection, whose handshake would slow a busy leader down further. A full batch waits no longer.
+    const isSlow = ++this.#inFlight >= MANY_RENEWAL_BATCHES && this.#waiting.length === 0;
+    const hold = this.#clock.setTimer(
+      isSlow ? MAX_RENEWAL_BATCH_WAIT_MS : Math.min(RENEWAL_BATCH_WAIT_MS, Math.ceil(this.#pacer.spacingMs)),
+      () => this.#release(),
+    );
     this.#hold = hold;
-    const ended = (): void => {
-      this.#sentMs.splice(this.#sentMs.indexOf(nowMs), 1);
-      release();
-    };
-    this.#send(batch).then(ended, (error: unknown) => {
-      for (const { reject } of batch) reject(error);
-      ended();
-    });
+    void this.#send(batch, this.#pacer.start())
+      .catch(rejectAll(batch))
+      .then(() => {
+        if (this.#inFlight-- >= MANY_RENEWAL_BATCHES || this.#hold === hold) this.#release();
+      });
   }
 
-  /**
-   * Each batch in flight needs a connection, whose handshake would slow a busy leader down further. So the next batch waits for as long
-   * as the oldest is overdue: a silent leader gets batches after 0, 10, 20, 40 and 80 ms. The rest of a full batch does not wait longer.
-   */
-  #holdMs(nowMs: number): number {
-    const spacingMs = this.isOverLongLink ? Math.ceil(this.#pacer.spacingMs) : RENEWAL_BATCH_WAIT_MS;
-    if (this.#waiting.length > 0) return Math.min(spacingMs, RENEWAL_BATCH_WAIT_MS);
-    const roundTripMs = this.isOverLongLink ? spacingMs * MAX_ROUNDS_IN_FLIGHT : 0;
-    const overdueMs = nowMs - (this.#sentMs[0] as number) - roundTripMs;
-    return Math.min(Math.max(spacingMs, overdueMs), MAX_RENEWAL_BATCH_WAIT_MS);
+  #release(): void {
+    if (this.#waiting.length > 0) coverageMark('real member: forwarded renewals wait for the previous batch');
+    this.#hold?.cancel();
+    this.#hold = undefined;
+    this.#clock.defer(() => this.#flush());
   }
 
-  async #send(batch: readonly Renewal[]): Promise<void> {
+  /** Resolves at the leader's response. A retry waits for an entry to be applied, so it is neither awaited nor timed. */
+  async #send(batch: readonly Renewal[], start?: RoundStart): Promise<void> {
     const ids = Buffer.allocUnsafe(batch.length * FIELD_BYTES);
     for (const [index, { id }] of batch.entries()) ids.writeBigInt64BE(id, index * FIELD_BYTES);
-    const start = this.#pacer.start();
     const ttls = await this.#leader.renewMany(ids);
     if (ttls === undefined) this.#unsupportedUntilMs = this.#clock.nowMs() + RENEWAL_BATCH_RETRY_MS;
     else if (ttls.length !== ids.length) throw new Error('lease: batch response has the wrong length');
-    else this.#pacer.finish(start);
+    else if (start !== undefined) this.#pacer.finish(start);
     const undecided: Renewal[] = [];
     for (const [index, renewal] of batch.entries()) {
       const ttl = Number(ttls?.readBigInt64BE(index * FIELD_BYTES) ?? UNDECIDED);
@@ -147,7 +139,8 @@ export class RenewalBatcher {
       else renewal.resolve(ttl);
     }
     // At a new leader, many renewals wait until their checkpoints are reset. Singly, each would take a connection.
-    if (undecided.length > 1 && undecided.length < batch.length) await this.#send(undecided);
+    if (undecided.length > 1 && undecided.length < batch.length)
+      this.#send(undecided).catch(rejectAll(undecided));
     else if (ttls === undefined || undecided.length <= MAX_SINGLE_RETRIES)
       for (const { id, resolve } of undecided) resolve(this.#leader.renewOne(id));
     else throw new Error('lease: the leader renewed none of a batch');
