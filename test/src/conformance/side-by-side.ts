@@ -161,7 +161,7 @@ function normalise({ code, stdout, stderr }: CommandResult, server: Server): str
       .replace(/\b([0-9a-f]{15,16}|(?=\d*[a-f])[0-9a-f]{11,14})\b/g, 'ID')
       // A field of etcd 3.6 and later.
       .replace(/,"hash_revision":\d+/g, '')
-      .replace(/took = [\d.]+\w+/g, 'took = T')
+      .replace(/took = [\d.]+[µm]?s/g, 'took = T')
       .replace(/took too long|\d{4}-\d\d-\d\dT[\d:.]+Z/g, 'T')
       .replace(/"ts":"[^"]*"/g, '"ts":"T"')
       .replace(/endpoint:\/\/client-[0-9a-f-]+/g, 'endpoint://client-U')
