@@ -229,12 +229,13 @@ test('a commit that finds the disk full waits for space', { skip }, async (t) =>
 });
 
 test('a fragmented store that fills its disk loses nothing, and takes writes again', { skip }, async (t) => {
-  const subject = await startOnDisk(t, 256);
+  // The store and the WAL take over 200 MiB before the filler is made, and removing the filler must free enough for writes.
+  const subject = await startOnDisk(t, 320);
   // Each value has a page of its own, so this leaves more single free pages than lmdb may load.
   for (let txn = 0; txn < 320; txn++) assert.ok(await subject.put(128 * txn, 2500));
   for (const group of [0, 2]) assert.ok(await subject.delete(group));
   await subject.compact();
-  subject.leaveFree(40 * MIB);
+  subject.leaveFree(44 * MIB);
   for (let txn = 320; await subject.put(128 * txn, 50_000); txn++);
   await subject.restart('SIGKILL');
   await subject.check();
