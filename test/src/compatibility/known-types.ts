@@ -6,7 +6,7 @@ const NOMINAL = /^(export )?declare (?:(?:abstract )?class (\w+)|const (\w+)(?=:
 /** A method with its continuation lines, and the overloads that follow it. */
 const METHOD = /^( {4}(?:static )?(?!constructor\b|new\b)\w+\??)[<(].*\n(?:(?: {5}| {4}[}\]]|\1[<(]).*\n)*/gm;
 
-function declarationsOf(build: string): Map<string, string> {
+export function declarationsOf(build: string): Map<string, string> {
   const types = join(build, 'dist', 'types');
   const paths = readdirSync(types, { recursive: true, encoding: 'utf8' }).filter((path) =>
     path.endsWith('.d.ts'),

@@ -1,10 +1,11 @@
-// Generates a program that reads and constructs every export of a release, and compiles it against another build.
+// Generates a program that reads, constructs and extends every export of a release, and compiles it against another build.
 import { appendFileSync, existsSync, realpathSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { compile, createApplication } from './application.ts';
 import { writeKnownTypes } from './known-types.ts';
+import { subclassesOfShapes, subclassOf } from './overrides.ts';
 
 const ENTRY_POINTS = ['client', 'server', 'testing'];
 
@@ -80,6 +81,8 @@ class Program {
     const old = this.known(file, `${local}${args}`);
     this.reads(name, old, `${name}${args}`);
     this.uses.set(`constructs ${name}`, `const _: ${name}${args} = value<${old}>();`);
+    if (code.startsWith('interface'))
+      this.uses.set(`overrides the methods of ${name}`, subclassOf(`${name}${args}`, code));
   }
 
   /** `current` is how the program names the class. By default, it is the candidate's class of the same name. */
@@ -94,6 +97,7 @@ class Program {
     const self = `import(${JSON.stringify(join(this.#known, relative(this.#types, file)).replace(/\.d\.ts$/, '.js'))})`;
     const [old, now] = [`${self}.${name}$`, current ?? `${self}.${name}`];
     this.reads(label, `${old}${args}`, `${now}${args}`);
+    this.uses.set(`overrides the methods of ${label}`, subclassOf(`${now}${args}`, code));
     if (!isValue) return;
     const statics = (type: string): string => `Omit<typeof ${type}, 'prototype'>`;
     this.reads(`the static members of ${label}`, statics(old), statics(now));
@@ -158,7 +162,10 @@ export async function checkTypes(t: TestContext, baseline: string, candidate: st
   const application = createApplication(t, candidate);
   const known = join(application, 'known');
   writeKnownTypes(baseline, realpathSync(candidate), known);
-  const statements = await generate(realpathSync(baseline), known);
+  const statements = new Map([
+    ...(await generate(realpathSync(baseline), known)),
+    ...subclassesOfShapes(baseline, realpathSync(candidate)),
+  ]);
   const lines = [...statements.values()].map((statement) => `{ ${statement} }`);
   writeFileSync(join(application, 'program.ts'), lines.join('\n') + PRELUDE);
   // The declarations are checked too: a type that the rewriting had broken would be `any`, and pass every use.

@@ -7,7 +7,7 @@ import { compile, createApplication } from './application.ts';
 import { checkTypes } from './type-program.ts';
 
 test(
-  `a program that reads and constructs every type of ${LAST_RELEASE} compiles`,
+  `a program that reads, constructs and extends every type of ${LAST_RELEASE} compiles`,
   needs(released(LAST_RELEASE)),
   async (t) => {
     const { uses, broken } = await checkTypes(t, released(LAST_RELEASE), projectRoot);
@@ -103,6 +103,7 @@ const BREAKS: Record<string, [file: string, from: string, to: string]> = {
   'names the fields of client.ScheduleOptions': ['recipes/schedule', 'timeZone?', 'renamed?'],
   'names the fields of client.V2Keys': ['v2/keys', 'sorted?', 'renamed?'],
   'names the fields of client.Leases': ['connection/lease', 'list(settings?: CallSettings)', 'list()'],
+  'overrides the methods of client.Election': ['recipes/election', ' resign():', ' resign: () =>'],
   'imports client.Election': ['index', '{ Election,', '{ type Election,'],
 };
 

@@ -11,17 +11,16 @@ import type { CheckpointRule, LeaseCheckpointRecord } from '../state/lease/lesso
 import { adaptBackend, adaptTransport, ownBackend } from './parts.ts';
 import type {
   Agreement,
-  Backend,
   EmbeddedServer,
   Fitness,
   GoComparisons,
   MemberApi,
   MemberOptions,
-  MvccStore,
   PeerReceiver,
   PeerTransport,
   Writes,
 } from './shapes.ts';
+import type { Backend, MvccStore } from './store-shapes.ts';
 import { withOverrides } from './with-overrides.ts';
 
 export interface Member

@@ -2,7 +2,8 @@
 import { AssertionError } from '@quorate/base';
 import { LmdbBackend, type Backend as StrictBackend } from '@quorate/storage';
 import type { PeerTransport as StrictTransport } from '../contracts/transport.ts';
-import type { Backend, PeerTransport } from './shapes.ts';
+import type { PeerTransport } from './shapes.ts';
+import type { Backend } from './store-shapes.ts';
 
 export function adaptBackend(own: Backend): StrictBackend {
   // The server recognizes this class, to watch its file and to read snapshots on a thread.

@@ -2,14 +2,9 @@
 import type { EtcdError } from '@quorate/base';
 import type { AlarmMember, RangeRequest, TxnRequest } from '@quorate/proto';
 import type { Message } from '@quorate/raft';
+import type { BackendOptions } from '@quorate/storage';
 import type {
-  BackendOptions,
-  Backend as StrictBackend,
-  RangeScan as StrictScan,
-  SlicedWriteTxn as StrictSlicedWrite,
-  MvccStore as StrictStore,
-} from '@quorate/storage';
-import type {
+  DigestStatus,
   Agreement as StrictAgreement,
   GoComparisons as StrictComparisons,
 } from '../contracts/agreement.ts';
@@ -17,7 +12,10 @@ import type { Fitness as StrictFitness, Sickness as StrictSickness } from '../co
 import type {
   ApplyResult,
   FollowerStats,
+  Forwarder,
+  KeepAliveSink,
   MemberStatus,
+  OwnedLease,
   RaftOp,
   RangeOutcome,
   SelfStats,
@@ -25,8 +23,10 @@ import type {
   MemberApi as StrictMemberApi,
   ReadSink as StrictReadSink,
   ResultSink as StrictResultSink,
+  TimeToLiveSink,
   TxnResult,
 } from '../contracts/member-api.ts';
+import type { PeerReport, Rejection } from '../contracts/peer-report.ts';
 import type { StartingMember as StrictStartingMember } from '../contracts/startup.ts';
 import type {
   PeerSoftware,
@@ -36,45 +36,10 @@ import type {
   TransportCluster,
 } from '../contracts/transport.ts';
 import type { EmbeddedServer as StrictServer } from '../embed/server.ts';
+import type { QueuedCaller } from '../member/admission/held-back.ts';
 import type { Writes as StrictWrites } from '../member/admission/queues.ts';
 import type { MemberOptions as StrictOptions } from '../member/options.ts';
-
-type Optional<T, Keys extends keyof T> = Omit<T, Keys> & Partial<Pick<T, Keys>>;
-
-export interface Backend
-  extends Optional<
-    StrictBackend,
-    | 'appendRevisions'
-    | 'oldestBorrowedRevision'
-    | 'getPuts'
-    | 'pageCache'
-    | 'damage'
-    | 'reportDamage'
-    | 'removalAllowance'
-    | 'prepareRemovals'
-    | 'setWaitsForSpace'
-    | 'isOutOfSpace'
-    | 'slackBytes'
-    | 'strandedBytes'
-    | 'expediteHashes'
-  > {}
-
-export interface RangeScan
-  extends Optional<StrictScan, 'hold' | 'pauseWhenCold' | 'pausesFor' | 'borrowNext'> {}
-
-export interface ScanSource {
-  openScan(...range: Parameters<StrictStore['openScan']>): RangeScan;
-}
-
-export interface MvccStore
-  extends ScanSource,
-    Optional<
-      Omit<StrictStore, 'openScan' | 'pin' | 'beginSlicedWrite'>,
-      'prefetcher' | 'prefixUsage' | 'setCommitCheck' | 'preparesCompaction' | 'expediteCompaction'
-    > {
-  pin?(revision: number): ScanSource & { close(): void };
-  beginSlicedWrite?(): ScanSource & Omit<StrictSlicedWrite, 'openScan'>;
-}
+import type { Backend, MvccStore, Optional } from './store-shapes.ts';
 
 /** Reaches the other members. No method throws or waits; messages may be lost. */
 export interface PeerTransport
@@ -103,11 +68,29 @@ export interface PeerTransport
 
 /** What the transport needs of the member. */
 export interface PeerReceiver extends Omit<StrictReceiver, 'appliedState'> {
+  step(message: Message): void;
+  takesSnapshots(): boolean;
+  isRemoved(id: bigint): boolean;
+  report(asker?: PeerReport): PeerReport;
+  admit(sender: PeerReport): Rejection | undefined;
+  reportUnreachable(id: bigint): void;
+  reportSnapshot(id: bigint, succeeded: boolean): void;
+  appendSent(id: bigint, latencyMs: number, succeeded: boolean): void;
+  appendReceived(): void;
+  peerReachable(id: bigint): void;
+  peerGone(id: bigint): void;
+  reportFailure(cause: unknown): void;
   /** Everything that makes up a snapshot, as of now. */
   appliedState(): Omit<ReturnType<StrictReceiver['appliedState']>, 'backend'> & { readonly backend: Backend };
 }
 
-export interface Agreement extends Optional<StrictAgreement, 'committed' | 'recoveryPoints'> {}
+export interface Agreement extends Optional<StrictAgreement, 'committed' | 'recoveryPoints'> {
+  history(): ReturnType<StrictAgreement['history']>;
+  isForeign(id: bigint): boolean;
+  committed?(): ReturnType<StrictAgreement['committed']>;
+  digests(): DigestStatus;
+  onDigestMismatch(listener: () => void): () => void;
+}
 
 export interface GoComparisons extends Optional<StrictComparisons, 'newRevisions'> {}
 
@@ -138,14 +121,27 @@ export interface Fitness
   > {
   /** Undefined while the member is well. */
   readonly sickness: Sickness | undefined;
+  onChange(listener: () => void): () => void;
 }
 
 export interface Writes extends Optional<Omit<StrictWrites, 'propose'>, 'keepPlace' | 'leavePlace'> {
-  propose(caller: Parameters<StrictWrites['propose']>[0], op: RaftOp, sink: ResultSink): void;
+  propose(caller: QueuedCaller, op: RaftOp, sink: ResultSink): void;
+  keepPlace?(caller: QueuedCaller, call: { readonly cancelled: boolean }): void;
+  leavePlace?(caller: QueuedCaller): void;
 }
 
 export interface LeaseApi
-  extends Optional<StrictLeaseApi, 'batchesOverLongLink' | 'leasesInSteps' | 'count'> {}
+  extends Optional<StrictLeaseApi, 'batchesOverLongLink' | 'leasesInSteps' | 'count'> {
+  keepAlive(id: bigint, sink: KeepAliveSink, cameMs?: number, forwarder?: Forwarder): void;
+  batchesOverLongLink?(): boolean;
+  timeToLive(id: bigint, withKeys: boolean, sink: TimeToLiveSink, forwarder?: Forwarder): void;
+  leases(): readonly bigint[];
+  leasesInSteps?(): Iterable<readonly bigint[]>;
+  count?(): number;
+  setOwner(id: bigint, owner: string): void;
+  owned(): Iterable<OwnedLease>;
+  attachedKeys(id: bigint): readonly Uint8Array[] | undefined;
+}
 
 /** A running member. All methods are called on its thread, and throw only where they say so. */
 export interface MemberApi
@@ -211,6 +207,7 @@ export interface MemberApi
 /** A running server. */
 export interface EmbeddedServer extends Omit<StrictServer, 'member'> {
   readonly member: MemberApi;
+  stop(): Promise<void>;
 }
 
 export interface StartingMember extends Omit<StrictStartingMember, 'kv'> {

@@ -24,7 +24,8 @@ import {
 } from '../peer/requests/healing-service.ts';
 import type { Member } from './member.ts';
 import { adaptBackend } from './parts.ts';
-import type { Agreement, Backend, Fitness, MemberApi, MemberOptions, MvccStore } from './shapes.ts';
+import type { Agreement, Fitness, MemberApi, MemberOptions } from './shapes.ts';
+import type { Backend, MvccStore } from './store-shapes.ts';
 import { withOverrides } from './with-overrides.ts';
 
 type Comparisons = Partial<
@@ -51,6 +52,10 @@ export interface RecoverOptions
 
 export interface ReplayState extends Omit<StrictReplayState, 'kv'> {
   readonly kv: MvccStore;
+  members(): readonly ClusterMember[];
+  apply(record: Parameters<StrictReplayState['apply']>[0]): void;
+  drain(): Promise<void>;
+  settle(): Promise<void>;
 }
 
 /** Of a member that has no history, and compares no digests. */
