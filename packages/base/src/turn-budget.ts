@@ -186,6 +186,12 @@ export class TurnBudget {
     this.#schedule();
   }
 
+  /** Runs a step now if it is admitted, and otherwise in a later turn. */
+  runOrWait(step: () => void): void {
+    if (this.admits()) step();
+    else this.wait(step);
+  }
+
   /** Runs the first step now, and the others as the budget admits them. */
   run(steps: Iterator<void>): void {
     while (steps.next().done !== true) if (!this.admits()) return void this.wait(() => this.run(steps));

@@ -9,7 +9,7 @@
 // deletions are 2, 3 and 4, and the process crashes when only the first is committed. At the restart, a has just its
 // tombstone, so it is still deleted; had 4 gone before 2, a would exist again. Reads below `scheduledCompactRev` fail,
 // so no client sees the partial history. The compaction runs again on the rebuilt index, and deletes 3 and 4.
-import { type Clock, clearTimer, coverageMark, type Timer, TurnBudget } from '@quorate/base';
+import { type Clock, clearTimer, coverageMark, type Steps, type Timer, TurnBudget } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import { DroppedRevisions, type KeyIndex } from './key-index.ts';
 import { indexStepKeys, maxCompactionPassKeys, minAwaitedFreedBytes } from './limits.ts';
@@ -149,16 +149,14 @@ export class Compaction {
     // The backend prepares during the pause.
     let awaited = 2;
     const ended = (): void => {
-      if (--awaited > 0) return;
-      if (this.budget.admits()) this.slice(this.batch());
-      else this.budget.wait(() => this.slice(this.batch()));
+      if (--awaited === 0) this.budget.runOrWait(() => this.slice(this.batch()));
     };
     this.timer = clock.setTimer(Math.max(0, sleepIntervalMs - (clock.nowMs() - sinceMs)), ended);
     backend.prepareRemovals(ended);
   }
 
   /** A batch that must wait is abandoned. The next one continues from `dropped`, and asks the backend for a new allowance. */
-  private slice(batch: Generator<void>): void {
+  private slice(batch: Steps): void {
     if (this.closed) return;
     const { backend, clock, scansBelow, onError } = this.options;
     const { awaitsHash } = this;
@@ -173,7 +171,7 @@ export class Compaction {
   }
 
   /** The work between two pauses. Yields when a slice is spent. */
-  private *batch(): Generator<void> {
+  private *batch(): Steps {
     if (yield* this.prepareBatch()) return;
     const removed = yield* this.remove();
     const removedMs = this.options.clock.nowMs();
@@ -184,11 +182,7 @@ export class Compaction {
   }
 
   /** Calls `step` while `hasMore`, and reports the length of each slice. */
-  private *repeat(
-    metric: 'indexSlice' | 'removalSlice',
-    hasMore: () => boolean,
-    step: () => void,
-  ): Generator<void> {
+  private *repeat(metric: 'indexSlice' | 'removalSlice', hasMore: () => boolean, step: () => void): Steps {
     const { clock } = this.options;
     for (; ; yield) {
       const startedMs = clock.nowMs();
@@ -202,7 +196,7 @@ export class Compaction {
   }
 
   /** Takes the next batch from the index, once the last is deleted. @returns whether a fetch schedules the next slice */
-  private *prepareBatch(): Generator<void, boolean> {
+  private *prepareBatch(): Steps<boolean> {
     const { obsolete } = this;
     if (obsolete === undefined || this.droppedAt < this.dropped.mains.length) return false;
     this.dropped = new DroppedRevisions();
@@ -227,7 +221,7 @@ export class Compaction {
   }
 
   /** @returns the number of revisions deleted */
-  private *remove(): Generator<void, number> {
+  private *remove(): Steps<number> {
     const { backend, batchLimit, counters } = this.options;
     const { mains, subMarks } = this.dropped;
     const allowance = Math.min(batchLimit, backend.removalAllowance());

@@ -4,7 +4,7 @@
 // a key's state at the requested revision. If no key exists at that revision, it includes all that the compaction kept.
 // A compaction's own hash has no such exception, because there etcd counts the tombstones of that revision as kept.
 // Tombstones at exactly the compact revision are excluded (older versions removed them, newer ones keep them).
-import { coverageMark } from '@quorate/base';
+import { coverageMark, type Steps } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import type { Compaction } from './compaction.ts';
 import type { KeyIndex } from './key-index.ts';
@@ -68,7 +68,7 @@ function walk(
   const { index } = source;
   const { budget } = source.compaction;
   return new Promise((resolve, reject) => {
-    function* steps(): Generator<void> {
+    function* steps(): Steps {
       let exists = false;
       for (let slot = 0; !source.isClosed(); yield) {
         for (const end = Math.min(slot + indexStepKeys, index.slots.capacity); slot < end; slot++)

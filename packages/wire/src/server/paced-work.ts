@@ -32,8 +32,7 @@ export class PacedWork {
     // Include the work's own nextTick callbacks in the budget: a TLS socket processes the ClientHello in one.
     process.nextTick(() => {
       if (this.#waiting.size === 0) this.#isRunning = false;
-      else if (this.#budget.admits()) this.#next();
-      else this.#budget.wait(this.#next);
+      else this.#budget.runOrWait(this.#next);
     });
   };
 }

@@ -19,7 +19,7 @@ import type { V2Needs } from './needs.ts';
 import { type RecordList, sendRecordList } from './record-list.ts';
 import { sendJson, sendMessage, sendRefusal } from './respond.ts';
 
-type AuthNeeds = Pick<V2Needs, 'clusterId' | 'passwords' | 'propose' | 'defer'>;
+type AuthNeeds = Pick<V2Needs, 'clusterId' | 'passwords' | 'propose' | 'clock'>;
 
 interface Reply {
   /** Default 200. */
@@ -36,7 +36,7 @@ export class AuthApi {
 
   constructor(needs: AuthNeeds, state: V2AuthState) {
     this.#state = state;
-    this.#defer = (run) => needs.defer(run);
+    this.#defer = (run) => needs.clock.defer(run);
     this.#admin = new V2AuthAdmin(state, needs.passwords, (request) => write(needs, request));
     this.#clusterId = hex64(needs.clusterId);
   }

@@ -46,7 +46,7 @@ export class KeysApi {
   constructor(needs: V2Needs, policy: Pick<V2Policy, 'check'>) {
     this.#policy = policy;
     this.#needs = needs;
-    this.#transfers = new Transfers(() => needs.nowMs());
+    this.#transfers = new Transfers(() => needs.clock.nowMs());
     this.#listings = new Listings(needs, this.#transfers);
     this.#counters = needs.counters ?? new KeyCounters();
     this.#clusterId = hex64(needs.clusterId);
@@ -113,16 +113,22 @@ export class KeysApi {
     const { request } = parsed;
     const counters = this.#counters.method(request.method);
     if (!request.wait) counters.received++;
-    const startedMs = this.#needs.nowMs();
+    const startedMs = this.#needs.clock.nowMs();
     if (request.method === 'HEAD' || (request.method === 'GET' && !request.wait)) {
       const { path, recursive, sorted } = request;
-      const result = this.#needs.store.get(path, recursive, sorted, this.#needs.wallMs(), inlineListingNodes);
+      const result = this.#needs.store.get(
+        path,
+        recursive,
+        sorted,
+        this.#needs.clock.wallMs(),
+        inlineListingNodes,
+      );
       if (result instanceof V2Error) {
         counters.fail(result.status);
         this.#sendError(response, result);
       } else {
         this.sendEvent(response, result, parsed);
-        counters.durations.observeMs(this.#needs.nowMs() - startedMs);
+        counters.durations.observeMs(this.#needs.clock.nowMs() - startedMs);
       }
     } else if (
       request.method === 'GET' &&
@@ -146,7 +152,7 @@ export class KeysApi {
   }
 
   nowMs(): number {
-    return this.#needs.nowMs();
+    return this.#needs.clock.nowMs();
   }
 
   /** Sends the response to any request except a watch. */
@@ -175,7 +181,12 @@ export class KeysApi {
     // The client may have disconnected during a quorum read. No `close` event would then cancel the listing.
     if (response.destroyed || !this.#hasRoom(response, listingStepBytes)) return;
     const { path, recursive } = request;
-    const job = this.#needs.store.beginListing(path, recursive, keysNamespace.length, this.#needs.wallMs());
+    const job = this.#needs.store.beginListing(
+      path,
+      recursive,
+      keysNamespace.length,
+      this.#needs.clock.wallMs(),
+    );
     if (job instanceof V2Error) {
       this.#sendError(response, job);
       return;
@@ -229,8 +240,8 @@ export class KeysApi {
 
   /** Wall-clock nanoseconds: whole milliseconds of the wall clock, and a fraction to tell requests apart. */
   #unixNano(): bigint {
-    const fraction = this.#needs.nowMs() % 1;
-    return BigInt(Math.floor(this.#needs.wallMs())) * 1_000_000n + BigInt(Math.floor(fraction * 1e6));
+    const fraction = this.#needs.clock.nowMs() % 1;
+    return BigInt(Math.floor(this.#needs.clock.wallMs())) * 1_000_000n + BigInt(Math.floor(fraction * 1e6));
   }
 }
 

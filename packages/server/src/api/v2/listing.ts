@@ -36,7 +36,7 @@ export class Listings {
       response.countKeys?.(job.nodeCount - before);
       if (writer.write(job.take())) later();
     };
-    const later = (): void => this.#needs.defer(next);
+    const later = (): void => this.#needs.clock.defer(next);
     const writer = new PacedWriter(this.#transfers, response, later);
     response.on('close', () => {
       this.#open.delete(response);

@@ -29,9 +29,6 @@ export function needsOfMember(member: MemberApi, clock: Clock, options: V2Option
     counters: options.counters,
     committedIndex: () => member.committedIndex(),
     term: () => member.term(),
-    wallMs: () => clock.wallMs(),
-    nowMs: () => clock.nowMs(),
-    defer: (fn) => clock.defer(fn),
     clock,
     queues: options.queues,
     propose: (request, sink, caller) => {

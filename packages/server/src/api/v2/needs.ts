@@ -1,7 +1,7 @@
 // The interface that the v2 API needs from a member. member-needs.ts adapts a real member to it; tests use one that
 // applies requests directly to a store.
 
-import type { TurnClock } from '@quorate/base';
+import type { Clock, TurnClock } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import type { V2Store } from '@quorate/v2store';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
@@ -34,14 +34,8 @@ export interface V2Needs extends V2PolicyNeeds, V2Observers {
   committedIndex(): number;
   /** `X-Raft-Term`. */
   term(): number;
-  /** Unix milliseconds; TTLs are counted from it. */
-  wallMs(): number;
-  /** Monotonic milliseconds with a fraction: gives expirations their nanoseconds. */
-  nowMs(): number;
-  /** Calls `fn` in a later turn of the loop. */
-  defer(fn: () => void): void;
-  /** Watches share its scheduler with the member's other sliced work. */
-  readonly clock: TurnClock;
+  /** TTLs are counted from `wallMs`, and the fraction of `nowMs` gives expirations their nanoseconds. */
+  readonly clock: TurnClock & Pick<Clock, 'wallMs'>;
   /** For local reads and watches only. Writes go through `propose`. */
   readonly store: V2Store;
   /** Proposes a write or a QGET. The result has the kind 'v2'. With a caller, it goes through the fair write queue. */

@@ -11,7 +11,7 @@ export function serveStats(needs: V2Needs, { route, response }: V2Call): void {
   if (name === 'store') {
     sendJson(response, 200, needs.store.statsJson());
   } else if (name === 'self') {
-    sendJson(response, 200, selfStatsJson(needs.selfStats(), needs.wallMs()));
+    sendJson(response, 200, selfStatsJson(needs.selfStats(), needs.clock.wallMs()));
   } else {
     const followers = needs.leaderStats();
     if (followers === undefined) sendMessage(response, 403, 'not current leader');

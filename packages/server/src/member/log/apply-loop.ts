@@ -198,9 +198,8 @@ export class ApplyLoop {
   }
 
   readonly #resume = (): void => {
-    this.#scheduled = false;
-    if (this.#budget.admits()) this.#next();
-    else this.#schedule();
+    this.#scheduled = true;
+    this.#budget.runOrWait(this.#next);
   };
 
   readonly #next = (): void => {

@@ -100,7 +100,6 @@ export function assembleRequests(
     transport,
     timeoutMs: settings.requestTimeoutMs,
     electionTimeoutMs: settings.electionTimeoutMs,
-    nowMs: () => clock.nowMs(),
     isLeader: () => leadership.isLocal,
     leaderId: () => leadership.leaderId,
     isStopping: () => !lifecycle.isRunning,

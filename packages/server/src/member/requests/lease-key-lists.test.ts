@@ -21,7 +21,6 @@ class Leader {
     transport: undefined,
     timeoutMs: 10,
     electionTimeoutMs: 1000,
-    nowMs: () => this.#nowMs++,
     clock: { nowMs: () => this.#nowMs++, defer: (run) => this.#turns.push(run) },
     isLeader: () => true,
     leaderId: () => 1n,

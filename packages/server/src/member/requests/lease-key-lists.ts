@@ -1,5 +1,13 @@
 // Lists the keys of leases in time slices. Long lists are made one at a time, which bounds their memory.
-import { coverageMark, type EtcdError, errors, refusedBy, TurnBudget, type TurnClock } from '@quorate/base';
+import {
+  coverageMark,
+  type EtcdError,
+  errors,
+  refusedBy,
+  type Steps,
+  TurnBudget,
+  type TurnClock,
+} from '@quorate/base';
 import { MAX_ANSWER_BYTES } from '../../state/apply/limits.ts';
 import { answerTooLarge } from '../../state/apply/range.ts';
 import type { ListedKeys } from '../../state/lease/key-listing.ts';
@@ -43,7 +51,7 @@ export class LeaseKeyLists {
     }
   }
 
-  *#inSteps(step: () => boolean): Generator<void> {
+  *#inSteps(step: () => boolean): Steps {
     while (step()) {
       if (this.#budget.isSpent) coverageMark('the keys of a lease are listed over several turns');
       yield;
@@ -55,7 +63,7 @@ export class LeaseKeyLists {
   }
 
   /** @returns whether there are more steps */
-  #step(steps: Generator<void, ListedKeys | undefined>, request: KeyListRequest, listed: Listed): boolean {
+  #step(steps: Steps<ListedKeys | undefined>, request: KeyListRequest, listed: Listed): boolean {
     const isAbandoned = request.cancelled || this.#options.isStopping();
     const { done, value } = isAbandoned ? steps.return(undefined) : steps.next();
     if (done !== true) return true;

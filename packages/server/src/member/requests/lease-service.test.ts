@@ -23,7 +23,6 @@ const follower: LeaseServiceOptions = {
   transport: undefined,
   timeoutMs: 7000,
   electionTimeoutMs: 1000,
-  nowMs: () => 0,
   clock: { nowMs: () => 0, defer: setImmediate },
   isLeader: () => false,
   leaderId: () => 1n,
@@ -46,7 +45,7 @@ test('an unreachable leader is retried after a pause, however often entries are 
   const service = new LeaseService({
     ...follower,
     transport: { renewLease: refusing, leaseTimeToLive: refusing } as unknown as PeerTransport,
-    nowMs: () => nowMs,
+    clock: { nowMs: () => nowMs, defer: setImmediate },
   });
   const unexpected = (): never => assert.fail('no answer can have come');
   service.keepAlive(5n, { cancelled: false, renewed: unexpected, failed: unexpected });
@@ -93,7 +92,7 @@ test('renewals share the next confirmation of leadership, which is invalid if it
   const service: LeaseService = new LeaseService({
     ...follower,
     lessor: { isPrimary: true, renew: (_id: bigint, sink: RenewSink) => sink.renewed(60) } as Lessor,
-    nowMs: () => clock.nowMs(),
+    clock,
     isLeader: () => true,
     reads,
   });

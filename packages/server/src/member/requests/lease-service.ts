@@ -18,7 +18,6 @@ import { type KeyListOptions, type KeyListRequest, LeaseKeyLists } from './lease
 import type { Arrival, ReadBarriers } from './read-barriers.ts';
 
 export interface LeaseServiceOptions extends KeyListOptions {
-  readonly nowMs: () => number;
   readonly lessor: Lessor;
   readonly transport: PeerTransport | undefined;
   /** The request timeout. */
@@ -246,12 +245,12 @@ export class LeaseService implements LeaseApi {
 
   /** @internal */
   retryLater(request: LeaseRequest, pauseMs = 0): void {
-    this.#waiting.push({ request, notBeforeMs: this.#options.nowMs() + pauseMs });
+    this.#waiting.push({ request, notBeforeMs: this.#options.clock.nowMs() + pauseMs });
   }
 
   /** @internal The time that a request has waited for others does not count against its timeout. */
   resume(request: LeaseRequest): void {
-    request.arrival.deadlineMs = this.#options.nowMs() + this.#options.timeoutMs;
+    request.arrival.deadlineMs = this.#options.clock.nowMs() + this.#options.timeoutMs;
     this.#handle(request);
   }
 
@@ -270,7 +269,7 @@ export class LeaseService implements LeaseApi {
     if (this.#waiting.length === 0) return;
     const waiting = this.#waiting;
     this.#waiting = [];
-    const nowMs = this.#options.nowMs();
+    const nowMs = this.#options.clock.nowMs();
     for (const item of waiting) {
       if (nowMs >= item.notBeforeMs) this.#handle(item.request);
       else this.#waiting.push(item);
@@ -286,7 +285,7 @@ export class LeaseService implements LeaseApi {
 
   #arrive(forwarder: Forwarder | undefined, cameMs?: number): LeaseArrival {
     const { reads, timeoutMs } = this.#options;
-    const nowMs = this.#options.nowMs();
+    const nowMs = this.#options.clock.nowMs();
     return {
       earlierRounds: reads.roundsStarted,
       cameMs: cameMs ?? nowMs,
@@ -299,7 +298,7 @@ export class LeaseService implements LeaseApi {
   #handle(request: LeaseRequest): void {
     if (request.cancelled) return;
     const { transport, isLeader, leaderId, isStopping } = this.#options;
-    const nowMs = this.#options.nowMs();
+    const nowMs = this.#options.clock.nowMs();
     const leader = leaderId();
     if (isStopping()) request.failed(errors.stopped);
     else if (nowMs >= request.arrival.deadlineMs) request.failed(errors.timeout);

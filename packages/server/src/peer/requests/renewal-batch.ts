@@ -103,7 +103,7 @@ export class RenewalBatcher {
   #flush(): void {
     if (this.#hold !== undefined || this.#waiting.length === 0) return;
     const batch = this.#waiting.splice(0, MAX_BATCH_RENEWALS);
-    // Each batch in flight needs a connection, whose handshake would slow a busy leader down further. A full batch waits no longer.
+    // Each batch in flight needs a connection, whose handshake would slow a busy leader down further. A backlog that is left over gets the short wait.
     const isSlow = ++this.#inFlight >= MANY_RENEWAL_BATCHES && this.#waiting.length === 0;
     const hold = this.#clock.setTimer(
       isSlow ? MAX_RENEWAL_BATCH_WAIT_MS : Math.min(RENEWAL_BATCH_WAIT_MS, Math.ceil(this.#pacer.spacingMs)),

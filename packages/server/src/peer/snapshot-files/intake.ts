@@ -1,6 +1,6 @@
 // Receives a store as pages into a directory next to the member's own store. A worker thread verifies and writes the pages;
 // this thread forwards the bytes and builds the key index during the transfer.
-import { coverageMark, type Random, systemClock, TurnBudget } from '@quorate/base';
+import { coverageMark, type Random, type Steps, systemClock, TurnBudget } from '@quorate/base';
 import { rm, TaskThread, workerUrl } from '@quorate/host';
 import type { Message } from '@quorate/raft';
 import {
@@ -186,7 +186,7 @@ export class StoreIntake {
   }
 
   /** Sorts the keys of the index in time slices, so that the sort overlaps with the worker's sync of the store to disk. */
-  *#orderKeys(): Generator<void> {
+  *#orderKeys(): Steps {
     while (this.#failure === undefined && this.#index.orderStep()) {
       coverageMark('real member: the keys of a received store are sorted in several steps');
       yield;
