@@ -29,3 +29,9 @@ test('a timer of many weeks fires once, when it is due, unless it was cancelled'
   pass(60 * DAY_MS);
   assert.deepEqual(fired, ['kept']);
 });
+
+test('all time counts as idle under fake timers, whose performance methods return nothing', (t) => {
+  t.mock.method(performance, 'eventLoopUtilization', () => undefined);
+  t.mock.method(performance, 'now', () => 5);
+  assert.equal(systemClock.idleMs?.(), 5);
+});

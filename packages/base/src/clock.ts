@@ -27,8 +27,8 @@ const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 export const systemClock: Clock = {
   nowMs: () => performance.now(),
   wallMs: () => Date.now(),
-  // Other runtimes than Node.js lack the function, or report zero.
-  idleMs: () => performance.eventLoopUtilization?.().idle || performance.now(),
+  // Other runtimes than Node.js lack the function, or report zero. Under fake timers, it returns nothing.
+  idleMs: () => performance.eventLoopUtilization?.()?.idle || performance.now(),
   setTimer(delayMs, fn) {
     if (delayMs > MAX_TIMEOUT_MS) return startLongTimer(delayMs, fn);
     const handle = setTimeout(fn, delayMs);
