@@ -128,7 +128,7 @@ class Consumer<T> {
       // A job may never end, or may wait for another job of this queue, which must then start before it times out.
       const { jobTimeoutMs } = this.#options;
       if (turn !== undefined)
-        timer = setTimeout(turn.end, jobTimeoutMs === undefined ? SLOW_HANDLER_MS : jobTimeoutMs / 2);
+        timer = setTimeout(turn.end, jobTimeoutMs === undefined ? SLOW_HANDLER_MS : jobTimeoutMs / 2).unref();
       await this.#handle(delivery, stopping);
     } finally {
       clearTimeout(timer);

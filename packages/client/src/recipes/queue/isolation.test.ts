@@ -150,3 +150,22 @@ test('a last delivery that waits for another job of its queue does not time out'
   await cluster.pass(4000);
   assert.deepEqual([cluster.values('q/jobs/'), cluster.values('q/dead/'), reports()], [[], [], '']);
 });
+
+test("the limit on a job's turn does not keep the process alive", async (t) => {
+  const { push, consume, startedIn } = workers(t);
+  const start = setTimeout;
+  const unrefs: { callCount(): number }[] = [];
+  // `setUp` restores the function.
+  Reflect.set(globalThis, 'setTimeout', (fire: () => void, ms: number) => {
+    const timer = start(fire, ms);
+    if (ms === SLOW_HANDLER_MS) unrefs.push(t.mock.method(timer, 'unref').mock);
+    return timer;
+  });
+  await push('a:500');
+  await using _task = consume();
+  assert.equal(await startedIn(100), 'a@0');
+  assert.deepEqual(
+    unrefs.map((unref) => unref.callCount()),
+    [1],
+  );
+});
