@@ -2,6 +2,7 @@
 // restart until it next hears from the other side.
 
 import type { Disk } from '@quorate/base';
+import { withNamedPaths } from '@quorate/host';
 import { WrongHistoryError, type WrongHistoryReason } from '../state/membership/wrong-history.ts';
 import { sideFile } from './side-files.ts';
 
@@ -16,7 +17,7 @@ export const REMEMBERED: readonly WrongHistoryReason[] = [
 
 /** @throws DiskError */
 export function markSuperseded(disk: Disk, memberDir: string, { reason, message }: WrongHistoryError): void {
-  sideFile(disk, { memberDir }, 'superseded').write(`${reason}\n${message}\n`);
+  sideFile(disk, { memberDir }, 'superseded').write(`${reason}\n${withNamedPaths(message)}\n`);
 }
 
 /** @throws WrongHistoryError, DiskError */

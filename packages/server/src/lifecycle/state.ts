@@ -1,5 +1,6 @@
 // The states of a server process and the transitions between them. The log, the metrics and /readyz all show this one value.
 import { assert } from '@quorate/base';
+import { withNamedPaths } from '@quorate/host';
 import type { LifecycleStateName, LifecycleView } from '../contracts/lifecycle.ts';
 import type { Logger } from '../contracts/logger.ts';
 
@@ -30,7 +31,7 @@ export class LifecycleState implements LifecycleView {
   }
 
   get reason(): string {
-    return this.#advice === undefined ? this.#reason : `${this.#reason}. ${this.#advice}`;
+    return withNamedPaths(this.#advice === undefined ? this.#reason : `${this.#reason}. ${this.#advice}`);
   }
 
   enter(name: LifecycleStateName, reason: string): void {

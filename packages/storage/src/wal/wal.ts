@@ -21,7 +21,7 @@ import {
   runDiskSteps,
   truncateStep,
 } from '@quorate/base';
-import { renameDurably } from '@quorate/host';
+import { namedPath, renameDurably } from '@quorate/host';
 import type { Entry, HardState } from '@quorate/proto';
 import { BEGINNING, createLog } from './create.ts';
 import { WalError } from './errors.ts';
@@ -254,7 +254,7 @@ export class Wal {
       try {
         // Likewise, the previous process may have been killed before it synced the directory entries.
         this.#disk.syncDirectory(this.directory);
-        this.#disk.syncDirectory(parentPath(this.directory));
+        this.#disk.syncDirectory(parentPath(namedPath(this.directory)));
       } catch (error) {
         file.close();
         throw error;

@@ -1,7 +1,7 @@
 // A member's TLS, from its settings: the client listeners, the peer listeners, and connections to peers.
 
 import { join } from 'node:path';
-import { hostInterfaces } from '@quorate/host';
+import { hostInterfaces, namedPath } from '@quorate/host';
 import {
   type ClientTlsOptions,
   clientTls,
@@ -35,9 +35,9 @@ function byFile(
   value: (status: FileStatus) => number,
   worst: (...values: number[]) => number,
 ): FileSample[] {
-  return [...new Set(statuses.map(({ file }) => file))].map((file) => [
+  return [...new Set(statuses.map(({ file }) => namedPath(file)))].map((file) => [
     { file },
-    worst(...statuses.filter((status) => status.file === file).map(value)),
+    worst(...statuses.filter((status) => namedPath(status.file) === file).map(value)),
   ]);
 }
 
