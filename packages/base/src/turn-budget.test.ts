@@ -167,3 +167,14 @@ test('a stall of the event loop causes no longer pause than a long turn', () => 
   };
   assert.deepEqual([50, 5000].map(pausedTurns), [100, 100]);
 });
+
+test('a pause expires if its deferred call is lost, as under fake timers', () => {
+  for (const jumpMs of [1000, -1000]) {
+    const loop = new EventLoop('committed');
+    loop.turns(2, () => schedulerOf(loop).accepted());
+    loop.deferred.length = 0;
+    assert.equal(new TurnBudget(loop).admits(), false);
+    loop.now += jumpMs;
+    assert.equal(new TurnBudget(loop).admits(), true);
+  }
+});
