@@ -181,3 +181,22 @@ test('a check takes one stack trace for any number of holders, and restores the 
   assert.equal(Error.prepareStackTrace, prepareStackTrace);
   await Promise.all([...holders, cluster.pass(10_000)]);
 });
+
+test('a waiter looks at the holders rarely, and still notices a request that is awaited late', async (t) => {
+  const { cluster, scope } = setUp(t);
+  const etcd = new Keyspace(scope);
+  const set = t.mock.method(Reflect, 'set');
+  const outcome = assert.rejects(
+    etcd.withLock('l', async () => {
+      const inner = etcd.lock('l', { timeoutMs: 2 * SLOW_HANDLER_MS });
+      await sleep(keepAliveTimers, SLOW_HANDLER_MS / 2);
+      await inner;
+    }),
+    { name: 'TimeoutError' },
+  );
+  await cluster.pass(SLOW_HANDLER_MS);
+  assert.match(cluster.warnings.splice(0).join('\n'), /^"l" is requested inside itself.*$/);
+  const traces = set.mock.calls.filter(({ arguments: [, , limit] }) => limit === Number.POSITIVE_INFINITY);
+  assert.equal(traces.length, 2);
+  await Promise.all([outcome, cluster.pass(SLOW_HANDLER_MS)]);
+});

@@ -7,16 +7,17 @@ import type { Services } from '../connection/services.ts';
 import { Waits } from '../connection/waits.ts';
 import type { Claim } from './claim.ts';
 
-/** By the prefix of their queue in hex. */
-const claimsByClient = new WeakMap<Services, Map<string, Set<Claim>>>();
+/** By the prefix of their queue in hex. Each claim has the value that `claimCount` had before it. */
+const claimsByClient = new WeakMap<Services, Map<string, Map<Claim, number>>>();
+let claimCount = 0;
 
 /** Remembers the claim until it ends. */
 export function noteHeld<Held extends Claim>(client: Services, prefix: Buffer, claim: Held): Held {
-  const queues = claimsByClient.get(client) ?? new StringMap<Set<Claim>>();
+  const queues = claimsByClient.get(client) ?? new StringMap<Map<Claim, number>>();
   claimsByClient.set(client, queues);
   const id = prefix.toString('hex');
-  const claims = queues.get(id) ?? new Set();
-  queues.set(id, claims.add(claim));
+  const claims = queues.get(id) ?? new Map();
+  queues.set(id, claims.set(claim, claimCount++));
   void claim.ended.then(() => {
     claims.delete(claim);
     if (claims.size === 0) queues.delete(id);
@@ -34,10 +35,17 @@ export async function warnIfNested<Held>(
   permits: number | undefined,
   acquisition: Promise<Held>,
 ): Promise<Held> {
-  const earlier = [...(claimsByClient.get(client)?.get(prefix.toString('hex')) ?? [])];
-  if (earlier.length === 0) return acquisition;
+  const claims = claimsByClient.get(client)?.get(prefix.toString('hex'));
+  if (claims === undefined) return acquisition;
+  const earlierCount = claimCount;
+  let dueMs = 0;
   await waitChecking(acquisition, (isAwaitedBy, waitedMs) => {
-    const holders = earlier.filter(({ signal }) => !signal.aborted);
+    // A semaphore can have thousands of holders and of waiters, so the checks after the first one are rare.
+    if (waitedMs < dueMs) return false;
+    dueMs += SLOW_HANDLER_MS;
+    const holders: Claim[] = [];
+    for (const [claim, count] of claims)
+      if (count < earlierCount && !claim.signal.aborted) holders.push(claim);
     const isNested = holders.some(isAwaitedBy);
     const isStuck =
       permits !== undefined &&
