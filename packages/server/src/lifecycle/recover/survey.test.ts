@@ -62,6 +62,14 @@ test('restarts, logins and reads do not count as writes', (t) => {
   assert.deepEqual(lastWrites(t, payloads), [0, 0]);
 });
 
+test('lease checkpoints and compactions do not count as writes', (t) => {
+  const payloads = [
+    v3({ leaseCheckpoint: { checkpoints: [{ ID: 1n, remainingTTL: 60 }] } }),
+    v3({ compaction: { revision: 2, physical: false } }),
+  ];
+  assert.deepEqual(lastWrites(t, payloads), [0, 0]);
+});
+
 test('any other request counts as a write, even if it cannot be decoded', (t) => {
   for (const payload of [
     v3({ put: PutRequest.create({ key: Buffer.from('a') }) }),

@@ -49,10 +49,12 @@ export function surveyMember(disk: Disk, dataDir: string, walDir?: string): Surv
   };
 }
 
-/** What members publish at each start, logins, and reads that go through the log. */
+/** What members publish at each start, upkeep that a leader proposes even without clients, logins, and reads in the log. */
 const NOT_WRITES = [
   'clusterMemberAttrSet',
   'clusterVersionSet',
+  'leaseCheckpoint',
+  'compaction',
   'authenticate',
   'authStatus',
   'authUserGet',
