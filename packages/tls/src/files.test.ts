@@ -84,6 +84,13 @@ test('a file expires with the first of its certificates', () => {
   assert.equal(earliestExpiry(keyFile), undefined);
 });
 
+test('a file is parsed for its expiry again only after it has changed', () => {
+  const path = file('growing', one.cert);
+  const expiry = earliestExpiry(path);
+  assert.equal(earliestExpiry(path), expiry);
+  assert.notDeepEqual(earliestExpiry(file('growing', one.cert + other.cert)), expiry);
+});
+
 test('blank lines and indentation inside PEM blocks are ignored', () => {
   for (const reformat of [
     (pem: string) => pem.replaceAll('\n', '\r\n\r\n'),

@@ -104,8 +104,17 @@ export function readKeyPair(certFile: string, keyFile: string): KeyPair {
   return { cert, key };
 }
 
+/** By path. Each metrics scrape asks for a CA file that no listener has loaded. */
+const fileExpiries = new Map<string, { readonly state: string; readonly expiry: Date | undefined }>();
+
 /** When the first of a file's certificates expires; undefined if it is not a readable certificate file. */
 export function earliestExpiry(path: string): Date | undefined {
+  const state = fileState(path);
+  if (fileExpiries.get(path)?.state !== state) fileExpiries.set(path, { state, expiry: readExpiry(path) });
+  return fileExpiries.get(path)?.expiry;
+}
+
+function readExpiry(path: string): Date | undefined {
   try {
     return expiryOf(statSync(path).isFile() ? withoutBlanks(readFileSync(path, 'latin1')) : '');
   } catch {
