@@ -341,15 +341,6 @@ export class Keyspace<T, Input = T> {
    * await task.ready;
    * process.once('SIGTERM', () => task.stop());
    */
-  keepRegistered<Mock = unknown>(
-    key: Bytes,
-    value: Input,
-    options?: TaskOptions,
-  ): Registration<Input> & NoInfer<Mock>;
-  // When TypeScript compares a function with overloads, it replaces their type parameters with `any`. The first overload
-  // then accepts any result, so only this one binds a mock. Both need the parameter, or a mock's arguments get no types.
-  /** A mock or an override may return a plain `StandingClaim`. Calls use the first signature, without a type argument. */
-  keepRegistered<_Mock = unknown>(key: Bytes, value: Input, options?: TaskOptions): StandingClaim<Input>;
   keepRegistered(key: Bytes, value: Input, options: TaskOptions = {}): Registration<Input> {
     return keepRegistered(this.#scope, key, value, options);
   }

@@ -42,17 +42,25 @@ const result: ReturnType<EtcdClient['keepRegistered']> = standing;
 class Fake extends EtcdClient {
   override keepRegistered() { return standing; }
 }
+declare const etcd: EtcdClient, either: EtcdClient | Keyspace<string>;
+const tasks = [etcd.keepRegistered('a', 'b')];
+tasks.push(etcd.lead('a', 'b', () => {}));
+either.keepRegistered('a', 'b');
 // @ts-expect-error
 mock.keepRegistered = () => 1;
 `;
 
-test('mocks of keepRegistered that were written for 0.8 compile', needs(released('0.8')), async (t) => {
-  for (const build of [released('0.8'), projectRoot]) {
-    const application = createApplication(t, build);
-    writeFileSync(join(application, 'mocks.ts'), MOCKS);
-    assert.deepEqual(await compile(application, ['--noEmit', 'mocks.ts']), [], build);
-  }
-});
+test(
+  'mocks and callers of keepRegistered that were written for 0.8 compile',
+  needs(released('0.8')),
+  async (t) => {
+    for (const build of [released('0.8'), projectRoot]) {
+      const application = createApplication(t, build);
+      writeFileSync(join(application, 'mocks.ts'), MOCKS);
+      assert.deepEqual(await compile(application, ['--noEmit', 'mocks.ts']), [], build);
+    }
+  },
+);
 
 const LIBRARY = `
 import * as server from 'quorate/server';

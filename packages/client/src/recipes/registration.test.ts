@@ -27,12 +27,12 @@ test('a registration is ready when its key exists, also if it starts during an o
   const { cluster, start } = registrations(t);
   cluster.fail(/grant/, refusal('noLeader'), 3);
   const task = start();
-  const seen = task.ready.then(() => [cluster.clock.nowMs(), cluster.values('k'), task.claim?.held]);
+  const seen = task.ready!.then(() => [cluster.clock.nowMs(), cluster.values('k'), task.claim?.held]);
   await cluster.pass(1000);
   assert.deepEqual(await seen, [3 * REACQUIRE_PAUSE_MS, ['ready'], true]);
-  assert.deepEqual([await task.update('draining'), cluster.values('k')], [true, ['draining']]);
+  assert.deepEqual([await task.update!('draining'), cluster.values('k')], [true, ['draining']]);
   await task.stop();
-  assert.deepEqual([await task.update('late'), cluster.values('k')], [false, []]);
+  assert.deepEqual([await task.update!('late'), cluster.values('k')], [false, []]);
   await cluster.expectIdle();
 });
 
@@ -42,9 +42,9 @@ test('ready rejects if the task ends first, and need not be handled', async (t) 
   const { ready, done } = start();
   await assert.rejects(done, { reason: 'permissionDenied' });
   await cluster.pass();
-  await assert.rejects(ready, { reason: 'permissionDenied' });
+  await assert.rejects(ready!, { reason: 'permissionDenied' });
   const signal = AbortSignal.abort(new Error('shutdown'));
-  await assert.rejects(etcd.keepRegistered('k', '', { signal }).ready, /shutdown/);
+  await assert.rejects(etcd.keepRegistered('k', '', { signal }).ready!, /shutdown/);
 });
 
 test('an instance that drains during an outage never comes back as ready', async (t) => {
@@ -54,7 +54,7 @@ test('an instance that drains during an outage never comes back as ready', async
   cluster.fail(/./, refusal('noLeader'), 5);
   cluster.revoke(task.claim!.lease);
   await cluster.pass(500);
-  assert.deepEqual([task.claim, await task.update('draining')], [undefined, false]);
+  assert.deepEqual([task.claim, await task.update!('draining')], [undefined, false]);
   await cluster.pass(2000);
   assert.deepEqual(await history(), ['ready', undefined, 'draining']);
 });
@@ -64,7 +64,7 @@ test('an update while the registration waits for its lease replaces the first va
   cluster.delay(/grant/, 1000);
   await using task = start();
   await cluster.pass(500);
-  await task.update('draining');
+  await task.update!('draining');
   await cluster.pass(500);
   assert.deepEqual(await history(), ['draining']);
 });
@@ -74,7 +74,7 @@ test('an update while the key is being written follows that write', async (t) =>
   cluster.delay(/txn/, 100);
   await using task = start();
   await cluster.pass(50);
-  await task.update('draining');
+  await task.update!('draining');
   await cluster.pass(500);
   assert.deepEqual(await history(), ['ready', 'draining']);
 });
@@ -85,15 +85,15 @@ test('an update is repeated if the claim survives the outage, and a late write c
   await task.ready;
   const delayed: (() => unknown)[] = [];
   cluster.intercept = (_request, apply) => Promise.reject(delayed.push(apply) && refusal('noLeader'));
-  assert.equal(await task.update('busy'), false);
-  const [skipped, last] = [task.update('idle'), task.update('draining')];
+  assert.equal(await task.update!('busy'), false);
+  const [skipped, last] = [task.update!('idle'), task.update!('draining')];
   await cluster.pass(1000);
   assert.deepEqual([await skipped, await last], [false, false]);
   cluster.resends = true;
   cluster.intercept = (_request, apply) => apply();
   await cluster.pass(1000);
   for (const apply of delayed) apply();
-  await task.update('stopping');
+  await task.update!('stopping');
   assert.deepEqual(await history(), ['ready', 'draining', 'stopping']);
 });
 
@@ -102,7 +102,7 @@ test('updates of the task and of its claim follow each other', async (t) => {
   await using task = start();
   await task.ready;
   await task.claim!.update('busy');
-  assert.equal(await task.update('draining'), true);
+  assert.equal(await task.update!('draining'), true);
   assert.deepEqual(await history(), ['ready', 'busy', 'draining']);
 });
 
@@ -111,14 +111,14 @@ test('a refused update leaves the one before it in force', async (t) => {
   await using task = etcd.json().keepRegistered('k', 1, { onError });
   await task.ready;
   cluster.fail(/txn/, refusal('noLeader'), 1);
-  await task.update(2);
-  await assert.rejects(task.update(undefined), ValidationError);
+  await task.update!(2);
+  await assert.rejects(task.update!(undefined), ValidationError);
   cluster.fail(/txn/, refusal('requestTooLarge'), 1);
-  await Promise.all([assert.rejects(task.update(3), { reason: 'requestTooLarge' }), cluster.pass(1000)]);
+  await Promise.all([assert.rejects(task.update!(3), { reason: 'requestTooLarge' }), cluster.pass(1000)]);
   assert.deepEqual([cluster.values('k'), reports()], [['2'], '']);
 
   cluster.fail(/txn/, refusal('noLeader'), 1);
-  await task.update(4);
+  await task.update!(4);
   cluster.fail(/txn/, refusal('requestTooLarge'), 1);
   await cluster.pass(1000);
   assert.deepEqual([cluster.values('k'), reports()], [['2'], String(refusal('requestTooLarge'))]);
@@ -131,7 +131,7 @@ test('an update does not touch the key of a successor', async (t) => {
   await cluster.pass();
   cluster.watches.clear();
   cluster.write('k', 'successor');
-  assert.deepEqual([await task.update('draining'), cluster.values('k')], [false, ['successor']]);
+  assert.deepEqual([await task.update!('draining'), cluster.values('k')], [false, ['successor']]);
 });
 
 test('an update that waits for the next attempt resolves false when the task stops', async (t) => {
@@ -139,9 +139,9 @@ test('an update that waits for the next attempt resolves false when the task sto
   const task = start();
   await task.ready;
   cluster.fail(/txn/, refusal('noLeader'), 1);
-  await task.update('busy');
+  await task.update!('busy');
   const outcomes: boolean[] = [];
-  void task.update('draining').then((isStored) => outcomes.push(isStored));
+  void task.update!('draining').then((isStored) => outcomes.push(isStored));
   await cluster.pass();
   await task.stop();
   await cluster.pass();

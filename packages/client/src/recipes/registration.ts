@@ -16,14 +16,15 @@ import { register, registerIfUnchanged } from './coordination.ts';
 import { RegisteredValue } from './registered-value.ts';
 import { keepHolding, type StandingClaim } from './standing-claim.ts';
 
+/** `keepRegistered` always provides both members. They are optional so that any `StandingClaim` can take its result's place. */
 export interface Registration<Input> extends StandingClaim<Input> {
   /** Resolves when the key is first registered, and waits out an outage. Rejects if the task ends before that. */
-  readonly ready: Promise<void>;
+  readonly ready?: Promise<void>;
   /**
    * Replaces the value, for this and every later registration. Resolves true if it is stored now. Otherwise, as in an outage,
    * resolves false, and the task stores it later unless a newer one replaces it. Rejects if the value is invalid or refused.
    */
-  update(value: Input): Promise<boolean>;
+  update?(value: Input): Promise<boolean>;
 }
 
 export function keepRegistered<Input>(
@@ -31,7 +32,7 @@ export function keepRegistered<Input>(
   relative: Bytes,
   value: Input,
   options: TaskOptions,
-): Registration<Input> {
+): Required<Registration<Input>> {
   const reporter = new Reporter(scope.client, labelOf('keepRegistered', relative), options.onError);
   warnOfIgnoredOptions(reporter.label, options, TASK_OPTIONS);
   const registrar = new Registrar(scope, relative, value, options.ttlSeconds, reporter);
