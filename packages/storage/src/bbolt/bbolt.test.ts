@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { after, test } from 'node:test';
-import { compareBytes, seededRandom } from '@quorate/base';
+import { compareBytes, seededRandom, withProbes } from '@quorate/base';
 import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import fc from 'fast-check';
@@ -258,15 +258,17 @@ test('input that bbolt could not hold is refused before anything is written', ()
 });
 
 test('output comes in pieces of bounded size, whatever the size of the file', () => {
-  const plan = planBbolt(source(new Map([['key', filled(60_000, 17, () => 100)]])));
-  let largest = 0;
-  let total = 0;
-  for (const chunk of plan.chunks()) {
-    largest = Math.max(largest, chunk.length);
-    total += chunk.length;
-  }
-  assert.equal(total, plan.totalBytes);
-  assert.ok(total > 8_000_000 && largest <= OUTPUT_CHUNK_BYTES, `${largest} of ${total}`);
+  withProbes({ limits: { OUTPUT_CHUNK_BYTES: 16_384 }, marks: new Set() }, () => {
+    const plan = planBbolt(source(new Map([['key', filled(2000, 17, () => 100)]])));
+    let largest = 0;
+    let total = 0;
+    for (const chunk of plan.chunks()) {
+      largest = Math.max(largest, chunk.length);
+      total += chunk.length;
+    }
+    assert.equal(total, plan.totalBytes);
+    assert.ok(total > 16 * OUTPUT_CHUNK_BYTES && largest <= OUTPUT_CHUNK_BYTES, `${largest} of ${total}`);
+  });
 });
 
 /** The same entries in runs of up to `most`, over memory that is used again, as the pass wants them. */
