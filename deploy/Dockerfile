@@ -1,5 +1,5 @@
 # From the root of a checkout: docker build -f deploy/Dockerfile --build-arg VARIANT=slim -t quorate:0.9.0 .
-# With --build-context archives=FOLDER, it takes the release archive from that folder instead of building it.
+# With --build-context archives=FOLDER, it takes the download from that folder instead of building it.
 ARG BASE=debian:bookworm-slim
 
 FROM node:26-slim AS build
