@@ -73,6 +73,14 @@ declare const Transport: new () => server.PeerTransport;
 export class Silent extends Transport { override send() {} }
 declare const Sink: new () => server.ResultSink & server.ReadSink;
 export class Ignoring extends Sink { override done() {} override ready() {} }
+declare const real: server.Member, started: server.healSupport.Started;
+export const unnamed = () => ({
+  reason: real.fitness.sickness?.reason,
+  reasons: real.fitness.reasons,
+  defragment: real.backend.defragment,
+  steps: real.kv.beginSlicedWrite?.().deleteLeaseKeys([], 1),
+  member: started.member,
+});
 `;
 /** Their declarations need paths inside the package, which a project may use if it ignores `exports`. */
 const INFERRED = `

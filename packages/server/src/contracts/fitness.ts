@@ -5,8 +5,11 @@ import type { DiskSpace } from '@quorate/base';
 export const SICK_CAUSES = ['files-lost', 'disk-stalled', 'no-leader', 'apply-stalled', 'disk-full'] as const;
 export type SickCause = (typeof SICK_CAUSES)[number];
 
-/** The closed set of names that programs know. It is only for output: the server decides by the cause. */
-export type SickReason = 'disk-stalled' | 'no-leader' | 'apply-stalled' | 'disk-full';
+/**
+ * The closed set of names that programs know. It is only for output: the server decides by the cause.
+ * A program's emitted declarations spell out an indexed tuple, but would need to import a plain union.
+ */
+export type SickReason = ['disk-stalled', 'no-leader', 'apply-stalled', 'disk-full'][number];
 
 export function releasedReason(cause: SickCause): SickReason {
   return cause === 'files-lost' ? 'disk-stalled' : cause;

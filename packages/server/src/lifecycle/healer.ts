@@ -2,6 +2,7 @@
 import type { FatalError } from '@quorate/base';
 import type { MemberOrigin } from '../contracts/healing.ts';
 import { silentLogger } from '../contracts/logger.ts';
+import type { MembershipApi } from '../contracts/member-api.ts';
 import { HealRoute } from './join/heal-route.ts';
 import type { HealParts } from './parts.ts';
 import type { Instance, Learner } from './route.ts';
@@ -9,6 +10,13 @@ import { LifecycleState } from './state.ts';
 import { Supervisor } from './supervisor.ts';
 
 export interface Started extends Learner {
+  /** Read it again after each wait. The type is spelled out, because a program cannot name the server's own `MemberApi`. */
+  readonly member: {
+    readonly memberId: bigint;
+    readonly clusterId: bigint;
+    readonly membership: MembershipApi;
+    isLearner(): boolean;
+  };
   stop(): Promise<void>;
 }
 

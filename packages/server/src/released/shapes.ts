@@ -27,6 +27,7 @@ import type {
   TxnResult,
 } from '../contracts/member-api.ts';
 import type { PeerReport, Rejection } from '../contracts/peer-report.ts';
+import type { PrefixQuotaState } from '../contracts/prefix-quota.ts';
 import type { StartingMember as StrictStartingMember } from '../contracts/startup.ts';
 import type {
   PeerSoftware,
@@ -201,7 +202,7 @@ export interface MemberApi
   readonly kv: MvccStore;
   readonly backend: Backend;
   readonly lease: LeaseApi;
-  readonly prefixQuotas?: StrictMemberApi['prefixQuotas'];
+  readonly prefixQuotas?: { readonly isEnforced: boolean; states(): PrefixQuotaState[] } | undefined;
 }
 
 /** A running server. */

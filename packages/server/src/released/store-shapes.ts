@@ -1,12 +1,11 @@
 // The released types of the backend and the key-value store. Their methods inherit the comments of `packages/storage`.
-import type { Allocator, Steps } from '@quorate/base';
+import type { Allocator } from '@quorate/base';
 import type {
   BackendEntry,
   BackendObserver,
   BackendSize,
   BackendSnapshot,
   BucketName,
-  DefragmentOptions,
   HashRevisionsQuery,
   IndexPortion,
   MvccObserver,
@@ -75,7 +74,7 @@ export interface Backend
   setWaitsForSpace?(waits: boolean): void;
   size(): BackendSize;
   setObserver(observer: BackendObserver): void;
-  defragment(options?: DefragmentOptions): Promise<void>;
+  defragment(options?: { readonly mergesPages?: boolean }): Promise<void>;
   slackBytes?(): Promise<number>;
   releaseMemory(): Promise<void>;
   hashRevisions(query: HashRevisionsQuery): Promise<number>;
@@ -106,7 +105,7 @@ export interface SlicedWriteTxn extends WriteTxn, ScanSource {
   deleteFirst(
     ...range: Parameters<StrictSlicedWrite['deleteFirst']>
   ): ReturnType<StrictSlicedWrite['deleteFirst']>;
-  deleteLeaseKeys(keys: Iterable<string>, stepKeys: number): Steps;
+  deleteLeaseKeys(keys: Iterable<string>, stepKeys: number): Generator<void, void>;
 }
 
 export interface MvccStore
