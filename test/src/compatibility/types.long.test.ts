@@ -73,6 +73,10 @@ declare const Transport: new () => server.PeerTransport;
 export class Silent extends Transport { override send() {} }
 declare const Sink: new () => server.ResultSink & server.ReadSink;
 export class Ignoring extends Sink { override done() {} override ready() {} }
+declare const Checked: new () => Parameters<typeof server.startChecks>[0]['member'];
+class Go extends Checked { override runsGo() { return true; } override isPassive() { return true; } }
+declare const Healing: new () => Parameters<typeof server.healSupport.standingOf>[0]['member'];
+class Well extends Healing { override get fitness() { return undefined; } override isPassive() { return true; } }
 declare const real: server.Member, started: server.healSupport.Started;
 export const unnamed = () => ({
   reason: real.fitness.sickness?.reason,

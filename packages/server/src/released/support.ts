@@ -22,15 +22,24 @@ import {
   type HealingService as StrictHealingService,
   standingOf as strictStandingOf,
 } from '../peer/requests/healing-service.ts';
-import type { Member } from './member.ts';
 import { adaptBackend } from './parts.ts';
-import type { Agreement, Fitness, MemberApi, MemberOptions } from './shapes.ts';
+import type { Agreement, Fitness, GoComparisons, MemberApi, MemberOptions } from './shapes.ts';
 import type { Backend, MvccStore } from './store-shapes.ts';
 import { withOverrides } from './with-overrides.ts';
 
-type Comparisons = Partial<
-  Pick<Member, 'agreement' | 'runsGo' | 'goDifferences' | 'goComparisons' | 'isPassive'>
->;
+export interface Comparisons {
+  readonly agreement?: Agreement;
+  runsGo?(id: bigint): boolean;
+  readonly goDifferences?: Map<bigint, boolean>;
+  readonly goComparisons?: GoComparisons;
+  isPassive?(): boolean;
+}
+
+export interface HealingMember extends MemberApi, Comparisons {
+  readonly fitness?: Fitness | undefined;
+  readonly defragmentations?: number;
+  isPristine(): boolean;
+}
 
 interface Asking extends Omit<StrictAsking, 'member'> {
   readonly member: Pick<MemberApi, Exclude<keyof CheckedMember, keyof Comparisons | 'backend'>> &
@@ -38,12 +47,7 @@ interface Asking extends Omit<StrictAsking, 'member'> {
 }
 
 interface HealingService extends Omit<StrictHealingService, 'member'> {
-  readonly member: MemberApi &
-    Comparisons & {
-      readonly fitness?: Fitness | undefined;
-      readonly defragmentations?: number;
-      isPristine(): boolean;
-    };
+  readonly member: HealingMember;
 }
 
 export interface RecoverOptions
