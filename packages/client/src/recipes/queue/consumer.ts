@@ -1,7 +1,7 @@
 /** Runs a handler on a queue's jobs, and decides what becomes of a job that fails. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { backoffMs, StringMap } from '@quorate/base';
-import { linkedController, waitBriefly } from '../../common/abort.ts';
+import { linkedController, onAbort, waitBriefly } from '../../common/abort.ts';
 import { type OptionNames, warnOfIgnoredOptions } from '../../common/ignored-options.ts';
 import {
   JOB_CANDIDATES,
@@ -121,16 +121,21 @@ class Consumer<T> {
   async handleOne(stopping: AbortSignal, draining: AbortSignal): Promise<void> {
     const turn = await this.#isolation?.enter(draining);
     let timer: NodeJS.Timeout | undefined;
+    let ignoreDraining: (() => void) | undefined;
     try {
       const delivery = await this.#take(turn, stopping, draining);
       if (delivery === undefined) return;
       if (delivery.deliveries !== this.#maxDeliveries) turn?.share();
       // A job may never end, or may wait for another job of this queue, which must then start before it times out.
       const { jobTimeoutMs } = this.#options;
-      if (turn !== undefined)
-        timer = setTimeout(turn.end, jobTimeoutMs === undefined ? SLOW_HANDLER_MS : jobTimeoutMs / 2).unref();
+      if (turn !== undefined) {
+        timer = setTimeout(turn.end, jobTimeoutMs === undefined ? SLOW_HANDLER_MS : jobTimeoutMs / 2);
+        // Until the consumer stops, the rounds that wait for this turn have nothing else that keeps the process alive.
+        ignoreDraining = onAbort([draining], () => timer?.unref());
+      }
       await this.#handle(delivery, stopping);
     } finally {
+      ignoreDraining?.();
       clearTimeout(timer);
       turn?.end();
     }

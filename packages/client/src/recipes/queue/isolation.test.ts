@@ -151,8 +151,8 @@ test('a last delivery that waits for another job of its queue does not time out'
   assert.deepEqual([cluster.values('q/jobs/'), cluster.values('q/dead/'), reports()], [[], [], '']);
 });
 
-test("the limit on a job's turn does not keep the process alive", async (t) => {
-  const { push, consume, startedIn } = workers(t);
+test("the limit on a job's turn keeps the process alive until the consumer stops", async (t) => {
+  const { cluster, queue, push, onError } = workers(t);
   const start = setTimeout;
   const unrefs: { callCount(): number }[] = [];
   // `setUp` restores the function.
@@ -161,11 +161,16 @@ test("the limit on a job's turn does not keep the process alive", async (t) => {
     if (ms === SLOW_HANDLER_MS) unrefs.push(t.mock.method(timer, 'unref').mock);
     return timer;
   });
-  await push('a:500');
-  await using _task = consume();
-  assert.equal(await startedIn(100), 'a@0');
-  assert.deepEqual(
-    unrefs.map((unref) => unref.callCount()),
-    [1],
-  );
+  const unrefCounts = () => unrefs.map((unref) => unref.callCount());
+  await push('last', 1);
+  // After the acknowledgement there is no lease to renew, and the other round waits without a watch.
+  const task = queue.consume((job) => job.ack().then(() => new Promise(() => {})), {
+    concurrency: 2,
+    maxDeliveries: 2,
+    onError,
+  });
+  await cluster.pass(100);
+  assert.deepEqual([cluster.watches.size, cluster.keepers.size, unrefCounts()], [0, 0, [0]]);
+  void task.stop();
+  assert.deepEqual(unrefCounts(), [1]);
 });
