@@ -76,6 +76,21 @@ test('a large write that returns values is rejected only if the reported size is
   await assert.rejects(etcd.txn().put('a', value).commit(), NotAppliedError);
 });
 
+test('each operation of a transaction that returns values can make its response too large', async (t) => {
+  const [member, etcd] = await start(t);
+  const large = { requestPut: { key: 'a', value: 'v'.repeat(2000) } };
+  for (const op of [
+    { requestPut: { key: 'b', prevKv: true } },
+    { requestDeleteRange: { key: 'b', prevKv: true } },
+    { requestTxn: { failure: [{ requestRange: { key: 'b' } }] } },
+  ]) {
+    member.failures.push(
+      new EtcdError(GrpcCode.ResourceExhausted, 'grpc: received message larger than max (3043 vs. 1000)'),
+    );
+    await assert.rejects(etcd.kv.txn({ success: [large, op] }), OutcomeUnknownError);
+  }
+});
+
 test('a login that is interrupted by a failover is repeated', async (t) => {
   const [member, etcd] = await start(t, { username: 'root', password: 'pw' });
   member.tokens = new Set();
