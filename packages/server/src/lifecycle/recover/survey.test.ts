@@ -8,10 +8,12 @@ import {
   AlarmAction,
   AlarmRequest,
   ClusterMemberAttrSetRequest,
+  DeleteRangeRequest,
   EntryType,
   InternalAuthenticateRequest,
   InternalRaftRequest,
   PutRequest,
+  TxnRequest,
   V2Request,
   WalMetadata,
 } from '@quorate/proto';
@@ -73,6 +75,10 @@ test('lease checkpoints and compactions do not count as writes', (t) => {
 test('any other request counts as a write, even if it cannot be decoded', (t) => {
   for (const payload of [
     v3({ put: PutRequest.create({ key: Buffer.from('a') }) }),
+    v3({ deleteRange: DeleteRangeRequest.create() }),
+    v3({ txn: TxnRequest.create() }),
+    v3({ leaseGrant: { ID: 1n, TTL: 60 } }),
+    v3({ leaseRevoke: { ID: 1n } }),
     v3({ authEnable: {} }),
     v3({ alarm: AlarmRequest.create({ action: AlarmAction.ACTIVATE }) }),
     v2('PUT', '/1/a'),
