@@ -169,7 +169,9 @@ for (const make of [memorySubject, lmdbSubject]) {
     backend.deleteRevision(2, 0, false);
     assert.equal(backend.getRevision(2, 0, false), undefined);
     assert.deepEqual(revisions(backend, 0, 0, 4), ['3/0=two', '3/1t=']);
-    await backend.forceCommit();
+    const committed = backend.forceCommit();
+    assert.equal(backend.getRevision(2, 0, false), undefined, 'while the removal is being committed');
+    await committed;
     assert.deepEqual(revisions(backend, 0, 0, 4), ['3/0=two', '3/1t=']);
     await backend.close();
     backend = subject.open();
