@@ -77,6 +77,8 @@ declare const Checked: new () => Parameters<typeof server.startChecks>[0]['membe
 class Go extends Checked { override runsGo() { return true; } override isPassive() { return true; } }
 declare const Healing: new () => Parameters<typeof server.healSupport.standingOf>[0]['member'];
 class Well extends Healing { override get fitness() { return undefined; } override isPassive() { return true; } }
+declare const Learning: new () => server.healSupport.Started['member'];
+class Learner extends Learning { override get memberId() { return 1n; } }
 declare const real: server.Member, started: server.healSupport.Started;
 export const unnamed = () => ({
   reason: real.fitness.sickness?.reason,

@@ -10,11 +10,11 @@ import { LifecycleState } from './state.ts';
 import { Supervisor } from './supervisor.ts';
 
 export interface Started extends Learner {
-  /** Read it again after each wait. The type is spelled out, because a program cannot name the server's own `MemberApi`. */
-  readonly member: {
-    readonly memberId: bigint;
-    readonly clusterId: bigint;
-    readonly membership: MembershipApi;
+  /**
+   * Read it again after each wait. The type is spelled out, because a program cannot name the server's own `MemberApi`.
+   * `Readonly` lets a subclass override the fields with getters, which a plain object type forbids.
+   */
+  readonly member: Readonly<{ memberId: bigint; clusterId: bigint; membership: MembershipApi }> & {
     isLearner(): boolean;
   };
   stop(): Promise<void>;
