@@ -152,7 +152,7 @@ test('a last delivery that waits for another job of its queue does not time out'
 });
 
 test("the limit on a job's turn keeps the process alive until the consumer stops", async (t) => {
-  const { cluster, queue, push, onError } = workers(t);
+  const { cluster, queue, push, consume, startedIn, onError } = workers(t);
   const start = setTimeout;
   const unrefs: { callCount(): number }[] = [];
   // `setUp` restores the function.
@@ -171,6 +171,14 @@ test("the limit on a job's turn keeps the process alive until the consumer stops
   });
   await cluster.pass(100);
   assert.deepEqual([cluster.watches.size, cluster.keepers.size, unrefCounts()], [0, 0, [0]]);
+  void task.stop({ drain: true });
+  assert.deepEqual(unrefCounts(), [1]);
   void task.stop();
   assert.deepEqual(unrefCounts(), [1]);
+
+  await push('a:10');
+  const next = consume();
+  assert.equal(await startedIn(100), 'a@100');
+  await next.stop();
+  assert.deepEqual(unrefCounts(), [1, 0], 'a finished job leaves no abort listener');
 });
