@@ -62,32 +62,7 @@ test(
   },
 );
 
-const LIBRARY = `
-import * as server from 'quorate/server';
-export const dependencies = { start: server.startServer, create: server.createMember, Member: server.Member };
-export class Fake extends server.Member {
-  override async stop() { await super.stop(); }
-  override revision() { return 1; }
-}
-declare const Transport: new () => server.PeerTransport;
-export class Silent extends Transport { override send() {} }
-declare const Sink: new () => server.ResultSink & server.ReadSink;
-export class Ignoring extends Sink { override done() {} override ready() {} }
-declare const Checked: new () => Parameters<typeof server.startChecks>[0]['member'];
-class Go extends Checked { override runsGo() { return true; } override isPassive() { return true; } }
-declare const Healing: new () => Parameters<typeof server.healSupport.standingOf>[0]['member'];
-class Well extends Healing { override get fitness() { return undefined; } override isPassive() { return true; } }
-declare const Learning: new () => server.healSupport.Started['member'];
-class Learner extends Learning { override get memberId() { return 1n; } }
-declare const real: server.Member, started: server.healSupport.Started;
-export const unnamed = () => ({
-  reason: real.fitness.sickness?.reason,
-  reasons: real.fitness.reasons,
-  defragment: real.backend.defragment,
-  steps: real.kv.beginSlicedWrite?.().deleteLeaseKeys([], 1),
-  member: started.member,
-});
-`;
+const LIBRARY = readFileSync(join(projectRoot, 'test/src/compatibility/library.ts.txt'), 'utf8');
 /** Their declarations need paths inside the package, which a project may use if it ignores `exports`. */
 const INFERRED = `
 declare const member: server.Member, options: server.MemberOptions, key: Uint8Array;
