@@ -67,15 +67,20 @@ test('a backlog of connections is accepted between slices of other work, not one
   let nowMs = systemClock.nowMs() + 60_000;
   t.mock.method(systemClock, 'nowMs', () => nowMs);
   let slices = 0;
-  const isDone = () => server.stats().connections === 100;
+  let isDone = false;
+  // The loop must end with the test, or it would keep the process alive.
+  t.after(() => {
+    isDone = true;
+  });
   const next = () => {
     slices++;
     nowMs += TURN_BUDGET_MS;
-    return { done: isDone(), value: undefined };
+    isDone ||= server.stats().connections === 100;
+    return { done: isDone, value: undefined };
   };
   for (let n = 0; n < 100; n++) connect({ port, host: '127.0.0.1' }).on('error', () => undefined);
   new TurnBudget(systemClock).run({ next });
-  await until(isDone);
+  await until(() => isDone);
   assert.ok(slices < 20, `${slices} slices`);
 });
 
