@@ -358,7 +358,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
 
   private async hashAt(hashRevision: number, purpose: 'request' | 'compaction'): Promise<RevisionHash> {
     const { compactRevision, currentRevision, backend, clock, index, compaction } = this;
-    const source = { backend, clock, index, compaction, isClosed: () => this.closed };
+    const source = { backend, index, compaction, isClosed: () => this.closed };
     const startedMs = clock.nowMs();
     const hashed = await hashRevisions(source, hashRevision, compactRevision, purpose);
     this.observer?.hashedByRevision(clock.nowMs() - startedMs);

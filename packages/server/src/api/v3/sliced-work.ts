@@ -29,7 +29,6 @@ export class Slices {
   #isBusy = false;
   /** What the current step has asked for. */
   #fetch: Fetch | undefined;
-  readonly #slice = (): void => this.#runNext();
 
   constructor(clock: Clock) {
     this.#budget = new TurnBudget(clock, 'bulk');
@@ -82,6 +81,6 @@ export class Slices {
       if (more || !this.#budget.admits()) break;
     }
     coverageMark('a sliced read continues in a later turn');
-    this.#budget.wait(this.#slice);
+    this.#budget.wait(() => this.#runNext());
   }
 }
