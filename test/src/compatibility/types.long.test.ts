@@ -67,6 +67,8 @@ const LIBRARY = readFileSync(join(projectRoot, 'test/src/compatibility/library.t
 const INFERRED = `
 declare const member: server.Member, options: server.MemberOptions, key: Uint8Array;
 export const inferred = [member.fitness.sickness, member.kv.openScan(key, key, 0, 0, false), { ...options }] as const;
+declare const checks: Parameters<typeof server.startChecks>, healing: Parameters<typeof server.healSupport.standingOf>;
+export const services = [checks[0], healing[0]] as const;
 `;
 
 test('a library for 0.8 overrides methods, and emits its declarations', needs(released('0.8')), async (t) => {

@@ -41,12 +41,12 @@ export interface HealingMember extends MemberApi, Comparisons {
   isPristine(): boolean;
 }
 
-interface Asking extends Omit<StrictAsking, 'member'> {
+export interface Asking extends Omit<StrictAsking, 'member'> {
   readonly member: Pick<MemberApi, Exclude<keyof CheckedMember, keyof Comparisons | 'backend'>> &
     Comparisons & { readonly backend: Pick<Backend, 'size' | 'damage'> };
 }
 
-interface HealingService extends Omit<StrictHealingService, 'member'> {
+export interface HealingService extends Omit<StrictHealingService, 'member'> {
   readonly member: HealingMember;
 }
 
