@@ -97,11 +97,9 @@ export interface RangeScan
   close(): void;
 }
 
-export interface ScanSource {
-  openScan(...range: Parameters<StrictStore['openScan']>): RangeScan;
-}
-
-export interface SlicedWriteTxn extends WriteTxn, ScanSource {
+export interface SlicedWriteTxn extends WriteTxn {
+  /** A property, as on the result of `pin`, so a subclass may override it with a getter. */
+  openScan: MvccStore['openScan'];
   deleteFirst(
     ...range: Parameters<StrictSlicedWrite['deleteFirst']>
   ): ReturnType<StrictSlicedWrite['deleteFirst']>;
@@ -109,12 +107,12 @@ export interface SlicedWriteTxn extends WriteTxn, ScanSource {
 }
 
 export interface MvccStore
-  extends ScanSource,
-    Optional<
-      Omit<StrictStore, 'openScan' | 'pin' | 'beginSlicedWrite'>,
-      'prefetcher' | 'prefixUsage' | 'setCommitCheck' | 'preparesCompaction' | 'expediteCompaction'
-    > {
-  pin?(revision: number): ScanSource & { close(): void };
+  extends Optional<
+    Omit<StrictStore, 'openScan' | 'pin' | 'beginSlicedWrite'>,
+    'prefetcher' | 'prefixUsage' | 'setCommitCheck' | 'preparesCompaction' | 'expediteCompaction'
+  > {
+  openScan(...range: Parameters<StrictStore['openScan']>): RangeScan;
+  pin?(revision: number): Pick<MvccStore, 'openScan'> & { close(): void };
   setObserver(observer: MvccObserver): void;
   range(query: RangeQuery, maxBytes?: number): RangeResult;
   get(key: Uint8Array): Uint8Array | undefined;
