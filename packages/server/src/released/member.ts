@@ -7,6 +7,12 @@ import type { Logger } from '../logging/logger.ts';
 import { Member as StrictMember } from '../member/member.ts';
 import type { MemberParts as StrictParts } from '../member/member-parts.ts';
 import type { MemberOptions as StrictOptions } from '../member/options.ts';
+import type { AccessControl as StrictAccessControl } from '../state/auth/access-control.ts';
+import type {
+  AwaitLeader,
+  Authenticator as StrictAuthenticator,
+  LoginRequest as StrictLoginRequest,
+} from '../state/auth/authenticator.ts';
 import type { CheckpointRule, LeaseCheckpointRecord } from '../state/lease/lessor-options.ts';
 import { adaptBackend, adaptTransport, ownBackend } from './parts.ts';
 import type {
@@ -23,11 +29,29 @@ import type {
 import type { Backend, MvccStore } from './store-shapes.ts';
 import { withOverrides } from './with-overrides.ts';
 
+export interface LoginRequest extends StrictLoginRequest {
+  /** Takes the released `ResultSink`, because a program's declarations cannot name the server's own. */
+  readonly log?: Pick<MemberApi, 'propose'>;
+}
+
+export interface Authenticator extends StrictAuthenticator {
+  inherit(previous: Authenticator): void;
+  login(
+    username: string,
+    password: string,
+    request?: LoginRequest,
+    awaitLeader?: AwaitLeader,
+  ): Promise<string>;
+}
+
+export interface AccessControl extends StrictAccessControl {
+  readonly authenticator: Authenticator;
+}
+
 export interface Member
   extends MemberApi,
     Pick<
       StrictMember,
-      | 'auth'
       | 'features'
       | 'goDifferences'
       | 'waits'
@@ -37,6 +61,7 @@ export interface Member
       | 'isReplaced'
       | 'mayMergePages'
     > {
+  readonly auth: AccessControl;
   /** Receives messages and reports from the peer transport. */
   readonly receiver: PeerReceiver;
   readonly agreement: Agreement;
@@ -64,9 +89,10 @@ export interface Member
 }
 
 /** These need no adapter: the WAL and the lessor are not exported, so only `createMember` can call the constructor. */
-export interface MemberParts extends Omit<StrictParts, 'kv' | 'backend' | 'createTransport'> {
+export interface MemberParts extends Omit<StrictParts, 'kv' | 'backend' | 'auth' | 'createTransport'> {
   readonly kv: MvccStore;
   readonly backend: Backend;
+  readonly auth: AccessControl;
   readonly createTransport: ((receiver: PeerReceiver) => PeerTransport) | undefined;
 }
 

@@ -22,6 +22,7 @@ import {
   type HealingService as StrictHealingService,
   standingOf as strictStandingOf,
 } from '../peer/requests/healing-service.ts';
+import type { AccessControl } from './member.ts';
 import { adaptBackend } from './parts.ts';
 import type { Agreement, Fitness, GoComparisons, MemberApi, MemberOptions } from './shapes.ts';
 import type { Backend, MvccStore } from './store-shapes.ts';
@@ -54,8 +55,9 @@ export interface RecoverOptions
   extends Omit<StrictRecoverOptions, 'openBackend'>,
     Pick<MemberOptions, 'openBackend'> {}
 
-export interface ReplayState extends Omit<StrictReplayState, 'kv'> {
+export interface ReplayState extends Omit<StrictReplayState, 'kv' | 'auth'> {
   readonly kv: MvccStore;
+  readonly auth: AccessControl;
   members(): readonly ClusterMember[];
   apply(record: Parameters<StrictReplayState['apply']>[0]): void;
   drain(): Promise<void>;

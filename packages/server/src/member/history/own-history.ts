@@ -13,7 +13,7 @@ import {
 } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Logger } from '../../contracts/logger.ts';
-import type { LogPosition, RecoveryPoint } from '../../contracts/peer-report.ts';
+import type { RecoveryPoint } from '../../contracts/peer-report.ts';
 import { type DataPaths, reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { survivorHash } from '../../datadir/evidence/history-rules.ts';
 import { LogDoubt } from '../../datadir/log-doubt.ts';
@@ -131,10 +131,10 @@ export class OwnHistory {
   /**
    * Begins a history in which this member goes on alone.
    * @param members those of the old cluster
-   * @param last the last entry of the old history that it keeps
+   * @param last the last entry of the old history that it keeps. Its type is inline, so that a program can emit it in declarations.
    * @throws FatalError
    */
-  recover(members: readonly ClusterMember[], last?: LogPosition): void {
+  recover(members: readonly ClusterMember[], last?: { readonly index: number; readonly term: number }): void {
     const id = this.#randomId();
     const beganMs = this.#options.clock.wallMs();
     this.#originIndex = 0;
