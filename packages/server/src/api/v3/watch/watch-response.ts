@@ -1,17 +1,16 @@
 // Encodes the watch ID field and the WatchResponses that carry no events.
-import { bigintSize, ExactWatchResponse, writeBigint } from '@quorate/proto';
+import { ExactWatchResponse, writeBigint } from '@quorate/proto';
 import { varintTag } from '../encoding/protobuf-bytes.ts';
 
 /** The watch ID of a response that concerns no single watcher. */
 export const noWatchId = -1n;
 
+/** The tag, followed by room for the longest varint. */
+const idFieldBytes = Buffer.alloc(11, varintTag(2));
+
 /** The `watch_id = 2` field as a latin-1 string; empty for id 0, as proto3 leaves zero out. */
 export function watchIdField(id: bigint): string {
-  if (id === 0n) return '';
-  const out = Buffer.allocUnsafe(1 + bigintSize(id));
-  out[0] = varintTag(2);
-  writeBigint(out, 1, id);
-  return out.toString('latin1');
+  return id === 0n ? '' : idFieldBytes.toString('latin1', 0, writeBigint(idFieldBytes, 1, id));
 }
 
 /** The fields after the header of a control response. */
