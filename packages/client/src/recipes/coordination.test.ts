@@ -264,7 +264,11 @@ test("an election's observer continues after a compaction, and fails if it may n
 
 test('a refused value falls back to the one that was last accepted, and not to an older one', async (t) => {
   for (const acceptsUpdate of [false, true]) {
-    const value = new RegisteredValue('first', () => {});
+    const value = new RegisteredValue(
+      'first',
+      () => {},
+      () => {},
+    );
     const registered: string[] = [];
     const update = async (given: string) => {
       if (given !== 'third') throw refusal('noLeader');

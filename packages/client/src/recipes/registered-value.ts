@@ -8,6 +8,8 @@ export interface Given<Input> {
 }
 
 interface Version<Input> extends Given<Input> {
+  /** It was given to `set`, so the task writes it. */
+  readonly isOfTask?: boolean;
   /** What applies if this one is refused. Default: the accepted one. */
   fallback?: Version<Input> | undefined;
   /** The call of `set` that waits for the first attempt to write this value. */
@@ -24,15 +26,20 @@ function isFinalRefusal(error: unknown): boolean {
 }
 
 export class RegisteredValue<Input> {
+  /** The number of calls of a claim's `update`. */
+  claimUpdates = 0;
   #latest: Version<Input>;
   /** The last one that the cluster has taken, or else the first. */
   #accepted: Version<Input>;
   readonly #onRefused: (error: unknown) => void;
+  readonly #onOverwritten: () => void;
 
-  constructor(value: Input, onRefused: (error: unknown) => void) {
+  /** @param onOverwritten an update of the claim may have overwritten a later one of the task, which must be stored again */
+  constructor(value: Input, onRefused: (error: unknown) => void, onOverwritten: () => void) {
     this.#latest = { value };
     this.#accepted = this.#latest;
     this.#onRefused = onRefused;
+    this.#onOverwritten = onOverwritten;
   }
 
   get isStored(): boolean {
@@ -45,7 +52,7 @@ export class RegisteredValue<Input> {
       const fallback = this.#latest;
       fallback.fallback = undefined;
       this.postpone();
-      this.#latest = { value, fallback, caller: { resolve, reject } };
+      this.#latest = { value, isOfTask: true, fallback, caller: { resolve, reject } };
     });
   }
 
@@ -55,15 +62,18 @@ export class RegisteredValue<Input> {
     this.#latest.caller = undefined;
   }
 
-  /** Calls `write` with the value. Throws its error, unless the value was refused and has been dropped. */
-  async store(write: (value: Input) => Promise<void>): Promise<void> {
+  /**
+   * Calls `write` with the value. It resolves false if it gives up because the value `isReplaced`. Throws its error, unless the
+   * value was refused and has been dropped.
+   */
+  async store(write: (value: Input, isReplaced: () => boolean) => Promise<boolean>): Promise<void> {
     const given = this.#latest;
     const { caller } = given;
     given.caller = undefined;
     try {
-      await write(given.value);
-      this.#accepted = given;
-      caller?.resolve(true);
+      const isWritten = await write(given.value, () => !Object.is(this.#latest.value, given.value));
+      if (isWritten) this.#accepted = given;
+      caller?.resolve(isWritten);
     } catch (error) {
       if (!isFinalRefusal(error)) {
         caller?.resolve(false);
@@ -112,11 +122,16 @@ export class RegisteredValue<Input> {
     claim.update = async (value, options) => {
       const previous = this.#latest;
       const given = { value };
+      this.claimUpdates++;
       this.postpone();
       this.#latest = given;
       try {
         await update(value, options);
         this.#accepted = given;
+        if (this.#latest.isOfTask !== true) return;
+        // As a copy, it does not count as stored when a write that began earlier succeeds.
+        this.#latest = { ...this.#latest };
+        this.#onOverwritten();
       } catch (error) {
         if (given === this.#latest && isRefusal(error)) this.#latest = previous;
         throw error;

@@ -106,6 +106,56 @@ test('updates of the task and of its claim follow each other', async (t) => {
   assert.deepEqual(await history(), ['ready', 'busy', 'draining']);
 });
 
+/** Holds the next `count` requests. The test decides when each is applied, and when its response arrives. */
+function holdRequests({ cluster }: ReturnType<typeof registrations>, count: number) {
+  const held: { apply(): void; respond(): void }[] = [];
+  cluster.intercept = async (_request, apply) => {
+    if (held.length === count) return apply();
+    let response: ReturnType<typeof apply>;
+    const applyNow = (): void => {
+      response = apply();
+    };
+    await new Promise<void>((respond) => held.push({ apply: applyNow, respond }));
+    return response!;
+  };
+  return held;
+}
+
+for (const writers of ['claim task', 'task claim', 'claim claim'])
+  for (const applied of ['01', '10'])
+    for (const responded of ['01', '10'])
+      test(`overlapping updates (${writers}) are applied in the order ${applied}, and end in the order ${responded}`, async (t) => {
+        const world = registrations(t);
+        await using task = world.start();
+        await task.ready;
+        await world.cluster.pass();
+        const held = holdRequests(world, 2);
+        const updates: Promise<unknown>[] = [];
+        for (const [at, writer] of writers.split(' ').entries()) {
+          updates.push((writer === 'task' ? task : task.claim!).update!(['old', 'new'][at]!));
+          await world.cluster.pass();
+        }
+        for (const at of applied) held[+at]!.apply();
+        for (const at of responded) {
+          held[+at]!.respond();
+          await world.cluster.pass();
+        }
+        await Promise.all(updates);
+        const history = (await world.history()).slice(1).join(' ');
+        // The claim's updates are plain writes, and nothing repeats them.
+        if (writers === 'claim claim') assert.equal(history, applied === '01' ? 'old new' : 'new old');
+        else if (writers === 'task claim') assert.match(history, /^(old )?new( new)?$/);
+        else assert.match(history, /new$/);
+      });
+
+test('an update of the claim replaces one of the task that is still being validated', async (t) => {
+  const { start, history } = registrations(t);
+  await using task = start();
+  await task.ready;
+  assert.deepEqual(await Promise.all([task.update!('old'), task.claim!.update('new')]), [false, undefined]);
+  assert.deepEqual(await history(), ['ready', 'new']);
+});
+
 test('a refused update leaves the one before it in force', async (t) => {
   const { cluster, etcd, onError, reports } = registrations(t);
   await using task = etcd.json().keepRegistered('k', 1, { onError });

@@ -85,8 +85,10 @@ class Registrar<Input> {
     this.#relative = relative;
     this.#key = scope.key(relative);
     this.#ttlSeconds = ttlSeconds;
-    this.#value = new RegisteredValue(value, (error) =>
-      reporter.failure(`${reporter.label} returns to its previous value`, error),
+    this.#value = new RegisteredValue(
+      value,
+      (error) => reporter.failure(`${reporter.label} returns to its previous value`, error),
+      () => this.#wake?.(),
     );
     this.#onObstacle = (error) => reporter.obstacle(error);
   }
@@ -94,7 +96,9 @@ class Registrar<Input> {
   async update(value: Input): Promise<boolean> {
     const validated = this.#validated.then(() => this.#scope.codec.encode(value, this.#key));
     this.#validated = validated.catch(() => {});
+    const { claimUpdates } = this.#value;
     await validated;
+    if (claimUpdates !== this.#value.claimUpdates) return false;
     const outcome = this.#value.set(value);
     if (this.#wake === undefined) this.#value.postpone();
     else this.#wake();
@@ -153,7 +157,7 @@ class Registrar<Input> {
         continue;
       }
       try {
-        await this.#value.store((value) => this.#write(claim, value, signal));
+        await this.#value.store((value, isReplaced) => this.#write(claim, value, isReplaced, signal));
       } catch (error) {
         if (++failures > SILENT_ATTEMPTS && !signal.aborted) this.#onObstacle(error);
         await delay(pauseAfter(error), undefined, { signal }).catch(() => {});
@@ -165,7 +169,12 @@ class Registrar<Input> {
   }
 
   /** The condition on the revision keeps a write whose outcome was unknown from replacing a later value. */
-  async #write(claim: Claim<Input>, input: Input, signal: AbortSignal): Promise<void> {
+  async #write(
+    claim: Claim<Input>,
+    input: Input,
+    isReplaced: () => boolean,
+    signal: AbortSignal,
+  ): Promise<boolean> {
     const { client, codec } = this.#scope;
     const { key, lease } = claim;
     const value = await codec.encode(input, key);
@@ -185,12 +194,13 @@ class Registrar<Input> {
         });
       if (response.succeeded) {
         this.#modRevision = revisionOf(response);
-        return;
+        return true;
       }
       const stored = response.responses[0]?.responseRange?.kvs[0];
       if (stored?.lease !== lease) throw new ClaimLostError(key, 'the key was deleted or overwritten');
       this.#modRevision = stored.modRevision;
-      if (Buffer.compare(stored.value, value) === 0) return;
+      if (Buffer.compare(stored.value, value) === 0) return true;
+      if (isReplaced()) return false;
     }
   }
 }
