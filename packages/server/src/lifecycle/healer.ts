@@ -12,11 +12,17 @@ import { Supervisor } from './supervisor.ts';
 export interface Started extends Learner {
   /**
    * Read it again after each wait. The type is spelled out, because a program cannot name the server's own `MemberApi`.
-   * `Readonly` lets a subclass override the fields with getters, which a plain object type forbids.
+   * `Pick` lets a subclass override its members with getters, which a plain object type forbids.
    */
-  readonly member: Readonly<{ memberId: bigint; clusterId: bigint; membership: MembershipApi }> & {
-    isLearner(): boolean;
-  };
+  readonly member: Pick<
+    {
+      readonly memberId: bigint;
+      readonly clusterId: bigint;
+      readonly membership: MembershipApi;
+      isLearner(): boolean;
+    },
+    'memberId' | 'clusterId' | 'membership' | 'isLearner'
+  >;
   stop(): Promise<void>;
 }
 

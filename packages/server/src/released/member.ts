@@ -34,7 +34,8 @@ export interface LoginRequest extends StrictLoginRequest {
   readonly log?: Pick<MemberApi, 'propose'>;
 }
 
-export interface Authenticator extends StrictAuthenticator {
+/** It is declared as a class, because a spread copies the methods of an interface, but not those of a class. */
+export declare class Authenticator extends StrictAuthenticator {
   inherit(previous: Authenticator): void;
   login(
     username: string,
