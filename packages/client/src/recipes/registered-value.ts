@@ -26,8 +26,8 @@ function isFinalRefusal(error: unknown): boolean {
 }
 
 export class RegisteredValue<Input> {
-  /** The number of calls of a claim's `update`. */
-  claimUpdates = 0;
+  /** The validation of the task's last update. Later updates wait for it to keep their order, because a schema may be asynchronous. */
+  validation: Promise<unknown> | undefined;
   #latest: Version<Input>;
   /** The last one that the cluster has taken, or else the first. */
   #accepted: Version<Input>;
@@ -68,11 +68,13 @@ export class RegisteredValue<Input> {
    */
   async store(write: (value: Input, isReplaced: () => boolean) => Promise<boolean>): Promise<void> {
     const given = this.#latest;
+    const accepted = this.#accepted;
     const { caller } = given;
     given.caller = undefined;
     try {
-      const isWritten = await write(given.value, () => !Object.is(this.#latest.value, given.value));
-      if (isWritten) this.#accepted = given;
+      const isWritten = await write(given.value, () => this.#latest !== given);
+      // An update of the claim that has succeeded meanwhile may have been applied after this write.
+      if (isWritten && this.#accepted === accepted) this.#accepted = given;
       caller?.resolve(isWritten);
     } catch (error) {
       if (!isFinalRefusal(error)) {
@@ -120,18 +122,15 @@ export class RegisteredValue<Input> {
   #follow(claim: Claim<Input>): Claim<Input> {
     const update = claim.update.bind(claim);
     claim.update = async (value, options) => {
+      if (this.validation !== undefined) await this.validation;
       const previous = this.#latest;
-      const given = { value };
-      this.claimUpdates++;
+      const given = { value, fallback: previous.isOfTask ? previous : undefined };
       this.postpone();
       this.#latest = given;
       try {
         await update(value, options);
         this.#accepted = given;
-        if (this.#latest.isOfTask !== true) return;
-        // As a copy, it does not count as stored when a write that began earlier succeeds.
-        this.#latest = { ...this.#latest };
-        this.#onOverwritten();
+        if (this.#latest.isOfTask) this.#onOverwritten();
       } catch (error) {
         if (given === this.#latest && isRefusal(error)) this.#latest = previous;
         throw error;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import timers from 'node:timers/promises';
 import { REACQUIRE_PAUSE_MS } from '../common/limits.ts';
 import { ValidationError } from '../keyspace/codec.ts';
 import { Keyspace } from '../keyspace.ts';
@@ -152,9 +153,31 @@ test('an update of the claim replaces one of the task that is still being valida
   const { start, history } = registrations(t);
   await using task = start();
   await task.ready;
-  assert.deepEqual(await Promise.all([task.update!('old'), task.claim!.update('new')]), [false, undefined]);
-  assert.deepEqual(await history(), ['ready', 'new']);
+  await Promise.all([task.update!('old'), task.claim!.update('new')]);
+  assert.match((await history()).join(' '), /^ready (old )?new( new)?$/);
 });
+
+for (const writers of ['task claim', 'claim task'])
+  test(`the first of two overlapping updates (${writers}) applies if the second is refused`, async (t) => {
+    const { cluster, etcd, scope, onError, reports } = registrations(t);
+    await using task = etcd.keepRegistered('k', 'ready', { onError });
+    await task.ready;
+    const txn = scope.client.kv.txn.bind(scope.client.kv);
+    t.mock.method(scope.client.kv, 'txn', async (...[request, options]: Parameters<typeof txn>) => {
+      if (Buffer.from(request.success?.[0]?.requestPut?.value ?? '').toString() !== 'huge')
+        return txn(request, options);
+      await timers.setTimeout(10);
+      throw refusal('requestTooLarge');
+    });
+    const [first, second] = writers.split(' ').map((writer) => (writer === 'task' ? task : task.claim!));
+    await Promise.all([
+      first!.update!('draining'),
+      assert.rejects(second!.update!('huge'), { reason: 'requestTooLarge' }),
+      cluster.pass(1000),
+    ]);
+    assert.deepEqual(cluster.values('k'), ['draining']);
+    if (second === task) assert.equal(reports(), '');
+  });
 
 test('a refused update leaves the one before it in force', async (t) => {
   const { cluster, etcd, onError, reports } = registrations(t);

@@ -69,8 +69,6 @@ class Registrar<Input> {
   #lease: bigint | undefined;
   /** The key's revision as last seen. */
   #modRevision = 0;
-  /** Keeps updates in the order of their calls, because a schema may be asynchronous. */
-  #validated: Promise<unknown> = Promise.resolve();
   /** Set while `storeUpdates` runs. */
   #wake: (() => void) | undefined;
 
@@ -94,11 +92,10 @@ class Registrar<Input> {
   }
 
   async update(value: Input): Promise<boolean> {
-    const validated = this.#validated.then(() => this.#scope.codec.encode(value, this.#key));
-    this.#validated = validated.catch(() => {});
-    const { claimUpdates } = this.#value;
+    const earlier = this.#value.validation ?? Promise.resolve();
+    const validated = earlier.then(() => this.#scope.codec.encode(value, this.#key));
+    this.#value.validation = validated.catch(() => {});
     await validated;
-    if (claimUpdates !== this.#value.claimUpdates) return false;
     const outcome = this.#value.set(value);
     if (this.#wake === undefined) this.#value.postpone();
     else this.#wake();
