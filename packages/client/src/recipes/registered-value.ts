@@ -63,8 +63,8 @@ export class RegisteredValue<Input> {
   }
 
   /**
-   * Calls `write` with the value. It resolves false if it gives up because the value `isReplaced`. Throws its error, unless the
-   * value was refused and has been dropped.
+   * Calls `write` with the value. It resolves false if it gives up because an update of the claim has replaced the value.
+   * Throws its error, unless the value was refused and has been dropped.
    */
   async store(write: (value: Input, isReplaced: () => boolean) => Promise<boolean>): Promise<void> {
     const given = this.#latest;
@@ -72,7 +72,7 @@ export class RegisteredValue<Input> {
     const { caller } = given;
     given.caller = undefined;
     try {
-      const isWritten = await write(given.value, () => this.#latest !== given);
+      const isWritten = await write(given.value, () => this.#latest !== given && !this.#latest.isOfTask);
       // An update of the claim that has succeeded meanwhile may have been applied after this write.
       if (isWritten && this.#accepted === accepted) this.#accepted = given;
       caller?.resolve(isWritten);
@@ -130,10 +130,11 @@ export class RegisteredValue<Input> {
       try {
         await update(value, options);
         this.#accepted = given;
-        if (this.#latest.isOfTask) this.#onOverwritten();
       } catch (error) {
         if (given === this.#latest && isRefusal(error)) this.#latest = previous;
         throw error;
+      } finally {
+        if (this.#latest.isOfTask) this.#onOverwritten();
       }
     };
     return claim;

@@ -179,6 +179,35 @@ for (const writers of ['task claim', 'claim task'])
     if (second === task) assert.equal(reports(), '');
   });
 
+test('an update of the task does not give way to its next one, which may be refused', async (t) => {
+  const { start, history } = registrations(t);
+  await using task = start();
+  await task.ready;
+  await task.claim!.update('busy');
+  assert.deepEqual(await Promise.all([task.update!('idle'), task.update!('draining')]), [true, true]);
+  assert.deepEqual(await history(), ['ready', 'busy', 'idle', 'draining']);
+});
+
+test('an overwritten update of the task is restored after a refused update of the claim', async (t) => {
+  const world = registrations(t);
+  const { cluster } = world;
+  await using task = world.start();
+  await task.ready;
+  await cluster.pass();
+  const held = holdRequests(world, 1);
+  const slow = task.claim!.update('busy');
+  await cluster.pass();
+  await task.update!('draining');
+  cluster.intercept = () => timers.setTimeout(10).then(() => Promise.reject(refusal('requestTooLarge')));
+  const refused = assert.rejects(task.claim!.update('huge'), { reason: 'requestTooLarge' });
+  await cluster.pass();
+  cluster.intercept = (_request, apply) => apply();
+  held[0]!.apply();
+  held[0]!.respond();
+  await Promise.all([slow, refused, cluster.pass(100)]);
+  assert.deepEqual(cluster.values('k'), ['draining']);
+});
+
 test('a refused update leaves the one before it in force', async (t) => {
   const { cluster, etcd, onError, reports } = registrations(t);
   await using task = etcd.json().keepRegistered('k', 1, { onError });
