@@ -29,8 +29,8 @@ In a round, the two systems run a workload one after the other, each on new memb
 A run has five rounds by default, and adds them to the rounds of the same product code in \`bench/results.json\`. Clients wait for each response,
 except at a steady rate, where a request is timed from its scheduled start.
 
-The rows with one client vary most, because a virtual machine's speed can change between the two turns of a round. The load generator's own CPU time
-for a request then changes by a third or more, in step with that of the members, which is enough to reverse these rows. A busy host also wakes idle
+The rows with one client vary most, because a virtual machine's speed can change between the two turns of a round,
+by enough to reverse these rows. A busy host also wakes idle
 cores late, which has cut one client's rate to a quarter. Each round records that as steal time: the share of CPU time that the host withheld.
 
 The benchmarks need \`go\` on the \`PATH\`. The section \`kubernetes\` also needs \`kube-apiserver\`, and \`v2\` needs etcd 3.4. The first run fetches the Node.js

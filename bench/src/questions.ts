@@ -111,7 +111,7 @@ and a process's first compaction and first lease expiry, after which V8 compiles
   {
     title: 'CPU',
     text: `In the kube-apiserver row, 16 clients create, list, update and delete 3200 config maps without a pause.
-That favours Quorate, which spends more than Go etcd on starting and on compiling its code. In a shorter run, or one with restarts, Go etcd can need less.
+Quorate spends more on starting and on compiling its code, so a shorter run favours Go etcd.
 The ceiling is the inverse of the time that the leader's main thread spends on a request, with 1000 clients.`,
     layout: 'figures',
     figures: [
@@ -159,7 +159,7 @@ A follower restarts, and a leader change lasts from the leader's SIGKILL until b
     title: "A store's history",
     text: `One client fills a member with live data of the given size. Six times, it then rewrites a part of that data and compacts. A history has
 values of 100 B to 100 KiB, and may have busy keys, leases and deleted prefixes; \`bench/results.json\` describes each. The quota counts Go etcd's whole file.
-The longest commit is the upper bound of its histogram bucket; tests shared the machine with this round. A defragmentation was running at the end of "growing".
+The longest commit is the upper bound of its histogram bucket. "Growing" can start a defragmentation, whose CPU time is included.
 A run fails unless both systems end with the same hash, and every page of Quorate's file is either used or free.`,
     layout: 'workloads',
     ratios: 'none',
