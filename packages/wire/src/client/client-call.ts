@@ -207,8 +207,18 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
       });
     } else {
       const code = Number.isNaN(head.grpcStatus) ? GrpcCode.Unknown : head.grpcStatus;
-      this.#finish({ code, message: head.grpcMessage, metadata: head.map() });
+      const status = { code, message: head.grpcMessage, metadata: head.map() };
+      this.#finish(this.#isExpiry(status) ? DEADLINE_EXCEEDED : status);
     }
+  }
+
+  /** etcd 3.4 ends a call at its deadline with the code UNKNOWN, and its timer may fire before ours. */
+  #isExpiry({ code, message }: CallStatus): boolean {
+    return (
+      code === GrpcCode.Unknown &&
+      message === DEADLINE_EXCEEDED.message &&
+      this.connection.clock.nowMs() >= this.deadlineMs
+    );
   }
 
   #checkHead(head: ResponseHead): boolean {
