@@ -429,20 +429,21 @@ test("a server's reset at the deadline is DEADLINE_EXCEEDED, also before the cli
   assert.match(await failure(late.unary('/t.T/Flood', Buffer.alloc(0), { timeoutMs: 1000 })), /^4 /);
 });
 
-test("etcd 3.4's UNKNOWN status at the deadline is DEADLINE_EXCEEDED, and any other status is kept", async (t) => {
+test("an older etcd's UNKNOWN status at the deadline is DEADLINE_EXCEEDED, and any other status is kept", async (t) => {
   const clock = new FakeClock();
   const late = connectGrpc({ host: '127.0.0.1', port }, { clock });
   t.after(() => late.close({ force: true }));
-  for (const [elapsedMs, message, code] of [
-    [600_000, 'context deadline exceeded', 4],
-    [599_999, 'context deadline exceeded', 2],
-    [600_000, 'auth: user name is empty', 2],
+  for (const [elapsedMs, sent, message, code] of [
+    [600_000, 2, 'context deadline exceeded', 4],
+    [599_999, 2, 'context deadline exceeded', 2],
+    [600_000, 2, 'auth: user name is empty', 2],
+    [600_000, 14, 'context deadline exceeded', 14],
   ] as const) {
     const count = held.length;
     const outcome = failure(late.unary('/t.T/Hold', Buffer.alloc(0), { timeoutMs: 600_000 }));
     await until(() => held.length > count);
     clock.skip(elapsedMs);
-    held.pop()?.fail(2, message);
+    held.pop()?.fail(sent, message);
     assert.equal(await outcome, `${code} ${message}`);
   }
 });

@@ -212,7 +212,7 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
     }
   }
 
-  /** etcd 3.4 ends a call at its deadline with the code UNKNOWN, and its timer may fire before ours. */
+  /** etcd 3.4 and early 3.5 releases end an expired call with UNKNOWN, and their timer may fire before ours. */
   #isExpiry({ code, message }: CallStatus): boolean {
     return (
       code === GrpcCode.Unknown &&
