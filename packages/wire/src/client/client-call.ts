@@ -212,13 +212,13 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
     }
   }
 
+  #isPastDeadline(): boolean {
+    return this.connection.clock.nowMs() >= this.deadlineMs;
+  }
+
   /** etcd 3.4 and early 3.5 releases end an expired call with UNKNOWN, and their timer may fire before ours. */
   #isExpiry({ code, message }: CallStatus): boolean {
-    return (
-      code === GrpcCode.Unknown &&
-      message === DEADLINE_EXCEEDED.message &&
-      this.connection.clock.nowMs() >= this.deadlineMs
-    );
+    return code === GrpcCode.Unknown && message === DEADLINE_EXCEEDED.message && this.#isPastDeadline();
   }
 
   #checkHead(head: ResponseHead): boolean {
@@ -359,7 +359,7 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
     if (this.#statusDue !== undefined) return;
     if (code === undefined) {
       this.#endWithoutStatus(GrpcCode.Unavailable, reason);
-    } else if (code === ErrorCode.cancel && this.connection.clock.nowMs() >= this.deadlineMs) {
+    } else if (code === ErrorCode.cancel && this.#isPastDeadline()) {
       // A server may reset a call at its deadline, and its timer may fire first.
       this.#end(DEADLINE_EXCEEDED);
     } else {
