@@ -31,6 +31,9 @@ export class RegisteredValue<Input> {
   #latest: Version<Input>;
   /** The last one that the cluster has taken, or else the first. */
   #accepted: Version<Input>;
+  /** Counts of the claim's updates, from which `store` learns that one has overlapped its write. */
+  #claimUpdatesStarted = 0;
+  #claimUpdatesStored = 0;
   readonly #onRefused: (error: unknown) => void;
   readonly #onOverwritten: () => void;
 
@@ -68,13 +71,17 @@ export class RegisteredValue<Input> {
    */
   async store(write: (value: Input, isReplaced: () => boolean) => Promise<boolean>): Promise<void> {
     const given = this.#latest;
-    const accepted = this.#accepted;
+    const started = this.#claimUpdatesStarted;
+    const stored = this.#claimUpdatesStored;
     const { caller } = given;
     given.caller = undefined;
     try {
-      const isWritten = await write(given.value, () => this.#latest !== given && !this.#latest.isOfTask);
+      const isWritten = await write(
+        given.value,
+        () => this.#latest !== given && (!this.#latest.isOfTask || this.#claimUpdatesStarted !== started),
+      );
       // An update of the claim that has succeeded meanwhile may have been applied after this write.
-      if (isWritten && this.#accepted === accepted) this.#accepted = given;
+      if (isWritten && this.#claimUpdatesStored === stored) this.#accepted = given;
       caller?.resolve(isWritten);
     } catch (error) {
       if (!isFinalRefusal(error)) {
@@ -128,7 +135,9 @@ export class RegisteredValue<Input> {
       this.postpone();
       this.#latest = given;
       try {
+        this.#claimUpdatesStarted++;
         await update(value, options);
+        this.#claimUpdatesStored++;
         this.#accepted = given;
       } catch (error) {
         if (given === this.#latest && isRefusal(error)) this.#latest = previous;

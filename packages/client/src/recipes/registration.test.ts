@@ -122,6 +122,17 @@ function holdRequests({ cluster }: ReturnType<typeof registrations>, count: numb
   return held;
 }
 
+/** Refuses a write of the value "huge" after 10 ms. */
+function refuseHuge(t: TestContext, { client: { kv } }: ReturnType<typeof registrations>['scope']) {
+  const txn = kv.txn.bind(kv);
+  t.mock.method(kv, 'txn', async (...[request, options]: Parameters<typeof txn>) => {
+    if (Buffer.from(request.success?.[0]?.requestPut?.value ?? '').toString() !== 'huge')
+      return txn(request, options);
+    await timers.setTimeout(10);
+    throw refusal('requestTooLarge');
+  });
+}
+
 for (const writers of ['claim task', 'task claim', 'claim claim'])
   for (const applied of ['01', '10'])
     for (const responded of ['01', '10'])
@@ -162,13 +173,7 @@ for (const writers of ['task claim', 'claim task'])
     const { cluster, etcd, scope, onError, reports } = registrations(t);
     await using task = etcd.keepRegistered('k', 'ready', { onError });
     await task.ready;
-    const txn = scope.client.kv.txn.bind(scope.client.kv);
-    t.mock.method(scope.client.kv, 'txn', async (...[request, options]: Parameters<typeof txn>) => {
-      if (Buffer.from(request.success?.[0]?.requestPut?.value ?? '').toString() !== 'huge')
-        return txn(request, options);
-      await timers.setTimeout(10);
-      throw refusal('requestTooLarge');
-    });
+    refuseHuge(t, scope);
     const [first, second] = writers.split(' ').map((writer) => (writer === 'task' ? task : task.claim!));
     await Promise.all([
       first!.update!('draining'),
@@ -206,6 +211,85 @@ test('an overwritten update of the task is restored after a refused update of th
   held[0]!.respond();
   await Promise.all([slow, refused, cluster.pass(100)]);
   assert.deepEqual(cluster.values('k'), ['draining']);
+});
+
+test("an update of the task gives way to the claim's, also if the task's next one is refused", async (t) => {
+  const world = registrations(t);
+  const { cluster } = world;
+  await using task = world.start();
+  await task.ready;
+  await cluster.pass();
+  refuseHuge(t, world.scope);
+  const held = holdRequests(world, 1);
+  const slow = task.update!('old');
+  await cluster.pass();
+  await task.claim!.update('new');
+  const refused = assert.rejects(task.update!('huge'), { reason: 'requestTooLarge' });
+  await cluster.pass();
+  held[0]!.apply();
+  held[0]!.respond();
+  await Promise.all([slow, refused, cluster.pass(100)]);
+  assert.deepEqual(cluster.values('k'), ['new']);
+});
+
+test('an update of the task is restored after a slow update of the claim whose value the task has also written', async (t) => {
+  const world = registrations(t);
+  const { cluster } = world;
+  await using task = world.start();
+  await task.ready;
+  await cluster.pass();
+  const held = holdRequests(world, 4);
+  const finish = (at: number) => {
+    held[at]!.apply();
+    held[at]!.respond();
+    return cluster.pass();
+  };
+  const first = task.update!('first');
+  await cluster.pass();
+  const slow = task.claim!.update('second');
+  await cluster.pass();
+  await finish(0);
+  await finish(2); // The task's own write of "second".
+  const last = task.update!('last');
+  await cluster.pass();
+  held[3]!.apply();
+  await finish(1);
+  held[3]!.respond();
+  await Promise.all([first, slow, last, cluster.pass(100)]);
+  assert.deepEqual(cluster.values('k'), ['last']);
+});
+
+test('the task does not retry the value of an aborted update of the claim', async (t) => {
+  const world = registrations(t);
+  const { cluster } = world;
+  await using task = world.start();
+  await task.ready;
+  await cluster.pass();
+  const held = holdRequests(world, 3);
+  const updates = [];
+  for (const [at, writer] of [task, task.claim!].entries()) {
+    updates.push(writer.update!(['old', 'new'][at]!));
+    await cluster.pass();
+    held[at]!.apply();
+  }
+  const hold = cluster.intercept;
+  const controller = new AbortController();
+  const { signal } = controller;
+  cluster.intercept = () =>
+    new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
+  updates.push(assert.rejects(task.claim!.update('aborted', { signal }), { name: 'AbortError' }));
+  await cluster.pass();
+  cluster.intercept = hold;
+  for (const at of [0, 1]) {
+    held[at]!.respond();
+    await cluster.pass();
+  }
+  controller.abort();
+  await cluster.pass();
+  held[2]!.apply(); // The task's own write of "aborted", whose revision is stale.
+  held[2]!.respond();
+  await Promise.all([...updates, cluster.pass(100)]);
+  assert.deepEqual(cluster.values('k'), ['new']);
 });
 
 test('a refused update leaves the one before it in force', async (t) => {
