@@ -181,6 +181,8 @@ export const OBSTACLE_GONE_MS = 10_000;
 export const MAX_WARNINGS = 10;
 /** Failed attempts that a retry loop keeps to itself, because a failover explains them. */
 export const SILENT_ATTEMPTS = 2;
+/** Values that `keepRegistered` remembers while they are not stored, in case the cluster refuses the later ones. */
+export const MAX_UNSTORED_VALUES = 16;
 /** Pause before a task tries again after a refusal that someone else must resolve, such as a full store. */
 export const REFUSED_PAUSE_MS = 1_000;
 /** A handler without a timeout is reported after this time, and sooner if its signal has aborted. */

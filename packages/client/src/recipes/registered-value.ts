@@ -1,4 +1,10 @@
-/** The value of `keepRegistered`: the last one given to an `update()`, even during an outage, unless it is refused. */
+/**
+ * The value of `keepRegistered`: the last one given to an `update()`, even during an outage, unless it is refused.
+ *
+ * An update of the claim is a plain write, which is sent at once. The task writes only while none of those is running, and on
+ * the condition that the key is unchanged. Its write therefore follows every earlier update, and cannot undo a later one.
+ */
+import { MAX_UNSTORED_VALUES } from '../common/limits.ts';
 import { hasKind } from '../connection/request-error.ts';
 import { isRecoverable } from './acquire.ts';
 import { type Claim, ClaimLostError } from './claim.ts';
@@ -8,12 +14,8 @@ export interface Given<Input> {
 }
 
 interface Version<Input> extends Given<Input> {
-  /** It was given to `set`, so the task writes it. */
-  readonly isOfTask?: boolean;
-  /** What applies if this one is refused. Default: the accepted one. */
-  fallback?: Version<Input> | undefined;
-  /** The call of `set` that waits for the first attempt to write this value. */
-  caller?: { resolve(isStored: boolean): void; reject(error: unknown): void } | undefined;
+  /** The position in the order of the calls. */
+  readonly order: number;
 }
 
 function isRefusal(error: unknown): boolean {
@@ -28,60 +30,61 @@ function isFinalRefusal(error: unknown): boolean {
 export class RegisteredValue<Input> {
   /** The validation of the task's last update. Later updates wait for it to keep their order, because a schema may be asynchronous. */
   validation: Promise<unknown> | undefined;
-  #latest: Version<Input>;
   /** The last one that the cluster has taken, or else the first. */
   #accepted: Version<Input>;
-  /** Counts of the claim's updates, from which `store` learns that one has overlapped its write. */
-  #claimUpdatesStarted = 0;
-  #claimUpdatesStored = 0;
+  /** The later ones that have not been refused, oldest first. `isOwed`: the task must store this one or a later one. */
+  #unstored: (Version<Input> & { isOwed: boolean })[] = [];
+  #lastOrder = 0;
+  /** The call of `set` that waits for the first attempt to write the latest value. */
+  #caller: { resolve(isStored: boolean): void; reject(error: unknown): void } | undefined;
+  /** The updates of the current claim. Those of an earlier claim cannot change the key. */
+  #claimUpdates = { started: 0, ended: 0 };
   readonly #onRefused: (error: unknown) => void;
-  readonly #onOverwritten: () => void;
+  readonly #onDue: () => void;
 
-  /** @param onOverwritten an update of the claim may have overwritten a later one of the task, which must be stored again */
-  constructor(value: Input, onRefused: (error: unknown) => void, onOverwritten: () => void) {
-    this.#latest = { value };
-    this.#accepted = this.#latest;
+  /** @param onDue called if `isDue` is true at the end of an update of the claim */
+  constructor(value: Input, onRefused: (error: unknown) => void, onDue: () => void) {
+    this.#accepted = { value, order: 0 };
     this.#onRefused = onRefused;
-    this.#onOverwritten = onOverwritten;
+    this.#onDue = onDue;
   }
 
-  get isStored(): boolean {
-    return this.#latest === this.#accepted;
+  /** Whether the task should call `store` now. */
+  get isDue(): boolean {
+    const { started, ended } = this.#claimUpdates;
+    return started === ended && this.#unstored.some(({ isOwed }) => isOwed);
+  }
+
+  get #latest(): Version<Input> {
+    return this.#unstored.at(-1) ?? this.#accepted;
   }
 
   /** Replaces the value. Resolves true if the next `store` writes it, and false if that fails or does not happen. */
   set(value: Input): Promise<boolean> {
+    this.#add(value, true);
     return new Promise((resolve, reject) => {
-      const fallback = this.#latest;
-      fallback.fallback = undefined;
-      this.postpone();
-      this.#latest = { value, isOfTask: true, fallback, caller: { resolve, reject } };
+      this.#caller = { resolve, reject };
     });
   }
 
   /** Tells the caller of `set` that its value is not stored yet. */
   postpone(): void {
-    this.#latest.caller?.resolve(false);
-    this.#latest.caller = undefined;
+    this.#caller?.resolve(false);
+    this.#caller = undefined;
   }
 
   /**
-   * Calls `write` with the value. It resolves false if it gives up because an update of the claim has replaced the value.
+   * Calls `write` with the value. It resolves false if it gives up because an update of the claim has begun meanwhile.
    * Throws its error, unless the value was refused and has been dropped.
    */
   async store(write: (value: Input, isReplaced: () => boolean) => Promise<boolean>): Promise<void> {
     const given = this.#latest;
-    const started = this.#claimUpdatesStarted;
-    const stored = this.#claimUpdatesStored;
-    const { caller } = given;
-    given.caller = undefined;
+    const { started } = this.#claimUpdates;
+    const caller = this.#caller;
+    this.#caller = undefined;
     try {
-      const isWritten = await write(
-        given.value,
-        () => this.#latest !== given && (!this.#latest.isOfTask || this.#claimUpdatesStarted !== started),
-      );
-      // An update of the claim that has succeeded meanwhile may have been applied after this write.
-      if (isWritten && this.#claimUpdatesStored === stored) this.#accepted = given;
+      const isWritten = await write(given.value, () => this.#claimUpdates.started !== started);
+      if (isWritten) this.#accept(given);
       caller?.resolve(isWritten);
     } catch (error) {
       if (!isFinalRefusal(error)) {
@@ -111,7 +114,9 @@ export class RegisteredValue<Input> {
     try {
       const claim = await register(given.value, newer);
       if (claim === undefined) return undefined;
-      this.#accepted = given;
+      this.#accept(given);
+      // These were given during the write, to the task or to the lost claim.
+      for (const version of this.#unstored) version.isOwed = true;
       return this.#follow(claim);
     } catch (error) {
       if (signal.aborted || given === this.#accepted || !isFinalRefusal(error)) throw error;
@@ -121,29 +126,39 @@ export class RegisteredValue<Input> {
     }
   }
 
+  #add(value: Input, isOwed: boolean): Version<Input> {
+    this.postpone();
+    const version = { value, order: ++this.#lastOrder, isOwed };
+    if (this.#unstored.push(version) > MAX_UNSTORED_VALUES) this.#unstored.shift();
+    return version;
+  }
+
+  #accept(stored: Version<Input>): void {
+    if (stored.order > this.#accepted.order) this.#accepted = stored;
+    this.#unstored = this.#unstored.filter(({ order }) => order > stored.order);
+  }
+
   #drop(refused: Version<Input>): void {
-    if (this.#latest === refused) this.#latest = refused.fallback ?? this.#accepted;
-    else if (this.#latest.fallback === refused) this.#latest.fallback = undefined;
+    this.#unstored = this.#unstored.filter((version) => version !== refused);
   }
 
   #follow(claim: Claim<Input>): Claim<Input> {
     const update = claim.update.bind(claim);
+    const updates = { started: 0, ended: 0 };
+    this.#claimUpdates = updates;
     claim.update = async (value, options) => {
       if (this.validation !== undefined) await this.validation;
-      const previous = this.#latest;
-      const given = { value, fallback: previous.isOfTask ? previous : undefined };
-      this.postpone();
-      this.#latest = given;
+      const given = this.#add(value, false);
+      updates.started++;
       try {
-        this.#claimUpdatesStarted++;
         await update(value, options);
-        this.#claimUpdatesStored++;
-        this.#accepted = given;
+        this.#accept(given);
       } catch (error) {
-        if (given === this.#latest && isRefusal(error)) this.#latest = previous;
+        if (isRefusal(error)) this.#drop(given);
         throw error;
       } finally {
-        if (this.#latest.isOfTask) this.#onOverwritten();
+        updates.ended++;
+        if (this.isDue) this.#onDue();
       }
     };
     return claim;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import timers from 'node:timers/promises';
-import { REACQUIRE_PAUSE_MS } from '../common/limits.ts';
+import { MAX_UNSTORED_VALUES, REACQUIRE_PAUSE_MS } from '../common/limits.ts';
 import { ValidationError } from '../keyspace/codec.ts';
 import { Keyspace } from '../keyspace.ts';
 import { refusal, setUp } from '../testing/memory-cluster.ts';
@@ -133,7 +133,7 @@ function refuseHuge(t: TestContext, { client: { kv } }: ReturnType<typeof regist
   });
 }
 
-for (const writers of ['claim task', 'task claim', 'claim claim'])
+for (const writers of ['task claim', 'claim claim'])
   for (const applied of ['01', '10'])
     for (const responded of ['01', '10'])
       test(`overlapping updates (${writers}) are applied in the order ${applied}, and end in the order ${responded}`, async (t) => {
@@ -156,9 +156,52 @@ for (const writers of ['claim task', 'task claim', 'claim claim'])
         const history = (await world.history()).slice(1).join(' ');
         // The claim's updates are plain writes, and nothing repeats them.
         if (writers === 'claim claim') assert.equal(history, applied === '01' ? 'old new' : 'new old');
-        else if (writers === 'task claim') assert.match(history, /^(old )?new( new)?$/);
-        else assert.match(history, /new$/);
+        else assert.equal(history, applied === '01' ? 'old new' : 'new');
       });
+
+test('an update of the task waits for every running update of the claim', async (t) => {
+  const world = registrations(t);
+  await using task = world.start();
+  await task.ready;
+  await world.cluster.pass();
+  const held = holdRequests(world, 2);
+  const updates = [task.claim!.update('first'), task.claim!.update('second'), task.update!('last')];
+  for (const at of [1, 0]) {
+    await world.cluster.pass();
+    held[at]!.apply();
+    held[at]!.respond();
+  }
+  assert.deepEqual(await Promise.all(updates), [undefined, undefined, true]);
+  assert.deepEqual(await world.history(), ['ready', 'second', 'first', 'last']);
+});
+
+test('a hung update of a lost claim does not delay the task', async (t) => {
+  const world = registrations(t);
+  const { cluster } = world;
+  await using task = world.start();
+  await task.ready;
+  await cluster.pass();
+  holdRequests(world, 1);
+  void task.claim!.update('busy');
+  const waiting = task.update!('draining');
+  await cluster.pass();
+  cluster.revoke(task.claim!.lease);
+  await cluster.pass(1000);
+  assert.deepEqual([await waiting, await task.update!('stopping')], [false, true]);
+  assert.deepEqual(await world.history(), ['ready', undefined, 'draining', 'stopping']);
+});
+
+for (const refused of [MAX_UNSTORED_VALUES - 1, MAX_UNSTORED_VALUES])
+  test(`an outage holds back a valid update and ${refused} later ones that will be refused`, async (t) => {
+    const { cluster, scope, start } = registrations(t);
+    refuseHuge(t, scope);
+    cluster.delay(/txn/, 100);
+    await using task = start();
+    await cluster.pass(50);
+    for (const value of ['draining', ...Array(refused).fill('huge')]) await task.update!(value);
+    await cluster.pass(1000);
+    assert.deepEqual(cluster.values('k'), [refused < MAX_UNSTORED_VALUES ? 'draining' : 'ready']);
+  });
 
 test('an update of the claim replaces one of the task that is still being validated', async (t) => {
   const { start, history } = registrations(t);
@@ -193,7 +236,7 @@ test('an update of the task does not give way to its next one, which may be refu
   assert.deepEqual(await history(), ['ready', 'busy', 'idle', 'draining']);
 });
 
-test('an overwritten update of the task is restored after a refused update of the claim', async (t) => {
+test('a waiting update of the task is stored after a refused update of the claim', async (t) => {
   const world = registrations(t);
   const { cluster } = world;
   await using task = world.start();
@@ -202,14 +245,15 @@ test('an overwritten update of the task is restored after a refused update of th
   const held = holdRequests(world, 1);
   const slow = task.claim!.update('busy');
   await cluster.pass();
-  await task.update!('draining');
+  const waiting = task.update!('draining');
+  await cluster.pass();
   cluster.intercept = () => timers.setTimeout(10).then(() => Promise.reject(refusal('requestTooLarge')));
   const refused = assert.rejects(task.claim!.update('huge'), { reason: 'requestTooLarge' });
   await cluster.pass();
   cluster.intercept = (_request, apply) => apply();
   held[0]!.apply();
   held[0]!.respond();
-  await Promise.all([slow, refused, cluster.pass(100)]);
+  await Promise.all([slow, waiting, refused, cluster.pass(100)]);
   assert.deepEqual(cluster.values('k'), ['draining']);
 });
 
@@ -232,13 +276,13 @@ test("an update of the task gives way to the claim's, also if the task's next on
   assert.deepEqual(cluster.values('k'), ['new']);
 });
 
-test('an update of the task is restored after a slow update of the claim whose value the task has also written', async (t) => {
+test('the task does not repeat a slow update of the claim, and its next update follows it', async (t) => {
   const world = registrations(t);
   const { cluster } = world;
   await using task = world.start();
   await task.ready;
   await cluster.pass();
-  const held = holdRequests(world, 4);
+  const held = holdRequests(world, 2);
   const finish = (at: number) => {
     held[at]!.apply();
     held[at]!.respond();
@@ -249,14 +293,11 @@ test('an update of the task is restored after a slow update of the claim whose v
   const slow = task.claim!.update('second');
   await cluster.pass();
   await finish(0);
-  await finish(2); // The task's own write of "second".
   const last = task.update!('last');
   await cluster.pass();
-  held[3]!.apply();
   await finish(1);
-  held[3]!.respond();
-  await Promise.all([first, slow, last, cluster.pass(100)]);
-  assert.deepEqual(cluster.values('k'), ['last']);
+  await Promise.all([first, slow, last]);
+  assert.deepEqual(await world.history(), ['ready', 'first', 'second', 'last']);
 });
 
 test('the task does not retry the value of an aborted update of the claim', async (t) => {
@@ -265,7 +306,7 @@ test('the task does not retry the value of an aborted update of the claim', asyn
   await using task = world.start();
   await task.ready;
   await cluster.pass();
-  const held = holdRequests(world, 3);
+  const held = holdRequests(world, 2);
   const updates = [];
   for (const [at, writer] of [task, task.claim!].entries()) {
     updates.push(writer.update!(['old', 'new'][at]!));
@@ -285,11 +326,8 @@ test('the task does not retry the value of an aborted update of the claim', asyn
     await cluster.pass();
   }
   controller.abort();
-  await cluster.pass();
-  held[2]!.apply(); // The task's own write of "aborted", whose revision is stale.
-  held[2]!.respond();
   await Promise.all([...updates, cluster.pass(100)]);
-  assert.deepEqual(cluster.values('k'), ['new']);
+  assert.deepEqual(await world.history(), ['ready', 'old', 'new']);
 });
 
 test('a refused update leaves the one before it in force', async (t) => {

@@ -21,8 +21,8 @@ export interface Registration<Input> extends StandingClaim<Input> {
   /** Resolves when the key is first registered, and waits out an outage. Rejects if the task ends before that. */
   readonly ready?: Promise<void>;
   /**
-   * Replaces the value, for this and every later registration. Resolves true if it is stored now. Otherwise, as in an outage,
-   * resolves false, and the task stores it later unless a newer one replaces it. Rejects if the value is invalid or refused.
+   * Replaces the value, for this and every later registration. Resolves true if it is stored now. Otherwise resolves false, and
+   * a running task stores it later, unless a newer one replaces it. Rejects if the value is invalid or refused at once.
    */
   update?(value: Input): Promise<boolean>;
 }
@@ -141,12 +141,12 @@ class Registrar<Input> {
     }
   }
 
-  /** Writes the latest value whenever it is not stored, until the signal aborts. */
+  /** Writes the latest value whenever that is due, until the signal aborts. */
   async storeUpdates(signal: AbortSignal, claim: Claim<Input>): Promise<void> {
     this.#wake = () => {};
     const unsubscribe = onAbort([signal], () => this.#wake?.());
     for (let failures = 0; !signal.aborted; ) {
-      if (this.#value.isStored) {
+      if (!this.#value.isDue) {
         failures = 0;
         await new Promise<void>((resolve) => {
           this.#wake = resolve;
