@@ -129,7 +129,8 @@ export class RegisteredValue<Input> {
   #add(value: Input, isOwed: boolean): Version<Input> {
     this.postpone();
     const version = { value, order: ++this.#lastOrder, isOwed };
-    if (this.#unstored.push(version) > MAX_UNSTORED_VALUES) this.#unstored.shift();
+    const forgotten = this.#unstored.push(version) > MAX_UNSTORED_VALUES ? this.#unstored.shift() : undefined;
+    if (forgotten?.isOwed === true) this.#unstored[0]!.isOwed = true;
     return version;
   }
 

@@ -152,11 +152,15 @@ for (const writers of ['task claim', 'claim claim'])
           held[+at]!.respond();
           await world.cluster.pass();
         }
-        await Promise.all(updates);
+        const [isStored] = await Promise.all(updates);
+        if (writers === 'task claim') assert.equal(isStored, applied === '01');
         const history = (await world.history()).slice(1).join(' ');
         // The claim's updates are plain writes, and nothing repeats them.
         if (writers === 'claim claim') assert.equal(history, applied === '01' ? 'old new' : 'new old');
         else assert.equal(history, applied === '01' ? 'old new' : 'new');
+        world.cluster.revoke(task.claim!.lease);
+        await world.cluster.pass(1000);
+        assert.deepEqual(world.cluster.values('k'), ['new']);
       });
 
 test('an update of the task waits for every running update of the claim', async (t) => {
@@ -370,4 +374,47 @@ test('an update that waits for the next attempt resolves false when the task sto
   await task.stop();
   await cluster.pass();
   assert.deepEqual([outcomes, cluster.values('k')], [[false], []]);
+});
+
+for (const failed of [1, 2 * MAX_UNSTORED_VALUES])
+  test(`the task stores the latest value after its own update and ${failed} of the claim have failed`, async (t) => {
+    const { cluster, start, history } = registrations(t);
+    await using task = start();
+    await task.ready;
+    cluster.fail(/txn/, refusal('noLeader'), 1 + failed);
+    assert.equal(await task.update!('busy'), false);
+    for (let at = 1; at <= failed; at++) await assert.rejects(task.claim!.update(`draining ${at}`));
+    await cluster.pass(1000);
+    assert.deepEqual(await history(), ['ready', `draining ${failed}`]);
+  });
+
+for (const [reason, next] of [
+  ['noLeader', 'draining'],
+  ['prefixQuotaExceeded', 'ready'],
+] as const)
+  test(`an update of the claim that fails with ${reason} is not repeated, and "${next}" is registered next`, async (t) => {
+    const { cluster, start, history } = registrations(t);
+    await using task = start();
+    await task.ready;
+    cluster.fail(/txn/, refusal(reason), 1);
+    await assert.rejects(task.claim!.update('draining'), { reason });
+    await cluster.pass(1000);
+    cluster.revoke(task.claim!.lease);
+    await cluster.pass(1000);
+    assert.deepEqual(await history(), ['ready', undefined, next]);
+  });
+
+test('an update of the lost claim during the next registration follows that write', async (t) => {
+  const { cluster, start, history } = registrations(t);
+  await using task = start();
+  await task.ready;
+  const lost = task.claim!;
+  cluster.delay(/txn/, 1000);
+  cluster.revoke(lost.lease);
+  await cluster.pass(REACQUIRE_PAUSE_MS + 500);
+  await Promise.all([
+    assert.rejects(lost.update('draining'), { name: 'ClaimLostError' }),
+    cluster.pass(3000),
+  ]);
+  assert.deepEqual(await history(), ['ready', undefined, 'ready', 'draining']);
 });
