@@ -130,7 +130,8 @@ export class RegisteredValue<Input> {
     this.postpone();
     const version = { value, order: ++this.#lastOrder, isOwed };
     const forgotten = this.#unstored.push(version) > MAX_UNSTORED_VALUES ? this.#unstored.shift() : undefined;
-    if (forgotten?.isOwed === true) this.#unstored[0]!.isOwed = true;
+    // Any of the later ones may yet be refused, so each takes over the duty.
+    if (forgotten?.isOwed === true) for (const later of this.#unstored) later.isOwed = true;
     return version;
   }
 

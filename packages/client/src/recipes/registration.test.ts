@@ -418,3 +418,23 @@ test('an update of the lost claim during the next registration follows that writ
   ]);
   assert.deepEqual(await history(), ['ready', undefined, 'ready', 'draining']);
 });
+
+for (const hasTaskFailed of [false, true])
+  for (const refused of [0, MAX_UNSTORED_VALUES - 1])
+    test(`too many updates of the claim fail at once, number ${refused} is refused, and the task ${hasTaskFailed ? 'owes a' : 'owes no'} write`, async (t) => {
+      const { cluster, scope, start, history } = registrations(t);
+      await using task = start();
+      await task.ready;
+      refuseHuge(t, scope);
+      // The task's own update counts towards the limit.
+      const count = MAX_UNSTORED_VALUES + (hasTaskFailed ? 0 : 1);
+      const values = Array.from({ length: count }, (_, at) => (at === refused ? 'huge' : `draining ${at}`));
+      const valid = values.filter((value) => value !== 'huge');
+      cluster.fail(/txn/, refusal('noLeader'), valid.length + (hasTaskFailed ? 1 : 0));
+      if (hasTaskFailed) await task.update!('busy');
+      await Promise.all([
+        ...values.map((value) => assert.rejects(task.claim!.update(value))),
+        cluster.pass(1000),
+      ]);
+      assert.deepEqual(await history(), hasTaskFailed ? ['ready', valid.at(-1)] : ['ready']);
+    });
