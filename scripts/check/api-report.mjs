@@ -7,9 +7,16 @@ import { root, setUp } from '../setup.mjs';
 
 const ENTRY_POINTS = ['client', 'server', 'testing'];
 
+/** The compiler writes the type of the flag table on one line. This lists each flag that has a field on a line of its own. */
+function flagRows(code) {
+  const rows = code.match(/FlagSpec<(?!never, never)[^>]*>/g).sort();
+  return `const sections: readonly (\n${rows.map((row) => `    | ${row}\n`).join('')})[][];`;
+}
+
 function textOf({ statements }) {
   return statements
-    .map(({ code }) => code.replace(/^ *\/\*\*[\s\S]*?\*\/\n| *\/\*\*.*?\*\//gm, ''))
+    .map(({ code }) => (code.startsWith('const sections:') ? flagRows(code) : code))
+    .map((code) => code.replace(/^ *\/\*\*[\s\S]*?\*\/\n| *\/\*\*.*?\*\//gm, ''))
     .join('\n');
 }
 
@@ -17,7 +24,7 @@ function textOf({ statements }) {
 function referencesOf(declaration) {
   const { file } = declaration;
   const code = textOf(declaration)
-    .replace(/^ +constructor\(.*\);$/gm, '')
+    .replace(/^ +(constructor|new )\(.*;$/gm, '')
     .replace(/^ +(readonly )?\w+\??[:(]/gm, '');
   return [...code.matchAll(/import\(['"](.*?)['"]\)\.(\w+)|'[^']*'|"[^"]*"|(\w+)/g)]
     .map(([, specifier, imported, word]) => {

@@ -31,11 +31,11 @@ export function writeKnownTypes(baseline: string, candidate: string, directory: 
       .filter((match) => match[1])
       .map((match) => ({ path, name: match[2] ?? match[3] })),
   );
-  // A class that is exported under its released type is a constant there, with an interface of the same name.
+  // A class with a released type is declared again there, or is a constant with an interface of the same name.
   const releasedHomes = [...declarationsOf(candidate)]
     .filter(([path]) => path.includes('/released/'))
     .flatMap(([path, text]) =>
-      [...text.matchAll(/^export declare const (\w+)/gm)].map(([, name]) => ({ path, name })),
+      [...text.matchAll(/^export declare (?:const|class) (\w+)/gm)].map(([, name]) => ({ path, name })),
     );
   for (const [path, text] of declarationsOf(baseline)) {
     const link = (
@@ -58,6 +58,8 @@ export function writeKnownTypes(baseline: string, candidate: string, directory: 
     const known = text
       .replace(/^ *\/\*\*[\s\S]*?\*\/\n?/gm, '')
       .replace(/^ +(#private;|private (?!constructor).*)\n/gm, '')
+      // In 0.9 it narrows a method's parameter, which `asProperty` would make an error.
+      .replace('extends StrictLoginRequest', "extends Omit<StrictLoginRequest, 'log'>")
       .replace(METHOD, asProperty)
       .replace(NOMINAL, link);
     mkdirSync(dirname(join(directory, path)), { recursive: true });

@@ -13,14 +13,19 @@ export function subclassOf(type: string, code: string): string {
 
 /** For the candidate's released shapes, most of which a program reaches only through a property of an exported type. */
 export function* subclassesOfShapes(baseline: string, candidate: string): Iterable<[string, string]> {
-  const known = [...declarationsOf(baseline)]
-    .filter(([path]) => /^(server|storage)\//.test(path))
-    .flatMap(([, text]) => [...text.matchAll(DECLARATION)]);
+  const declarations = [...declarationsOf(baseline)];
+  const bodiesOf = (name: string | undefined, folder: RegExp): string[] =>
+    declarations
+      .filter(([path]) => folder.test(path))
+      .flatMap(([, text]) => [...text.matchAll(DECLARATION)])
+      .flatMap(([, found, body = '']) => (found === name ? [body] : []));
   for (const [path, text] of declarationsOf(candidate)) {
     if (!path.includes('/released/')) continue;
     const file = JSON.stringify(join(candidate, 'dist', 'types', path.replace(/\.d\.ts$/, '.js')));
     for (const [, name] of text.matchAll(DECLARATION)) {
-      const code = known.flatMap((match) => (match[1] === name ? [match[2]] : [])).join('');
+      // If the baseline has a shape, its programs never saw the internal type of that name.
+      const shapes = bodiesOf(name, /\/released\//);
+      const code = (shapes.length > 0 ? shapes : bodiesOf(name, /^(server|storage)\//)).join('');
       yield [`overrides the methods of ${name}`, subclassOf(`import(${file}).${name}`, code)];
     }
   }

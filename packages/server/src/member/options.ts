@@ -35,7 +35,8 @@ interface RenamedOptions {
   readonly slowApplyMs?: number;
 }
 
-export interface MemberOptions extends Partial<MemberFields>, RenamedOptions {
+/** The options that are the same for programs and for the server. They are released, so add internal ones to `MemberOptions`. */
+export interface CommonOptions extends Partial<MemberFields>, RenamedOptions {
   /** Created (0700) if missing; holds `member/wal`, `member/snap` and the key-value store. */
   readonly dataDir: string;
   /** `--wal-dir`. Default: `dataDir/member/wal`. */
@@ -83,12 +84,8 @@ export interface MemberOptions extends Partial<MemberFields>, RenamedOptions {
   readonly disk: Disk;
   readonly logger: Logger;
   readonly observer?: MemberObserver;
-  /** Opens the backend; `path` is a directory of its own. Default: LMDB. */
-  readonly openBackend?: (path: string, options: BackendOptions) => Backend | Promise<Backend>;
   /** A key index built while a snapshot was received. It is used if the store is still at `position`. */
   readonly stagedIndex?: { readonly position: StorePosition; readonly index: IndexBuilder };
-  /** Connections to peers; needed as soon as the cluster has any. */
-  readonly createTransport?: (receiver: PeerReceiver, cluster: TransportCluster) => PeerTransport;
   /** Queries a running cluster. Required for joining; without it, a founder does not check for an existing cluster. */
   readonly inquirer?: ClusterInquirer;
   /** @deprecated It is called once per start, and may throw to abort it. Its result is not used. */
@@ -100,8 +97,6 @@ export interface MemberOptions extends Partial<MemberFields>, RenamedOptions {
   readonly quarantineWhenCorrupt?: boolean;
   /** @deprecated Has no effect: the v2 API enforces v2 auth itself. */
   readonly servesV2?: boolean;
-  /** Inspects the restored state before the member contacts its peers. A rejection aborts the start. */
-  readonly beforeStart?: (member: StartingMember) => Promise<void>;
   /**
    * Called once when a snapshot from the leader is durable. The member has halted; call `stop()` and create it again to
    * continue from the snapshot. Without this callback, receiving a snapshot is fatal.
@@ -114,4 +109,13 @@ export interface MemberOptions extends Partial<MemberFields>, RenamedOptions {
    * acknowledges nothing more; call `stop()`.
    */
   readonly onFatal: (error: FatalError) => void;
+}
+
+export interface MemberOptions extends CommonOptions {
+  /** Opens the backend; `path` is a directory of its own. Default: LMDB. */
+  readonly openBackend?: (path: string, options: BackendOptions) => Backend | Promise<Backend>;
+  /** Connections to peers; needed as soon as the cluster has any. */
+  readonly createTransport?: (receiver: PeerReceiver, cluster: TransportCluster) => PeerTransport;
+  /** Inspects the restored state before the member contacts its peers. A rejection aborts the start. */
+  readonly beforeStart?: (member: StartingMember) => Promise<void>;
 }

@@ -1,19 +1,17 @@
 // The exports that hand a member to a program. It gets the server's own object, under the released type.
 import type { FatalError } from '@quorate/base';
 import type { ServerConfig } from '../config/index.ts';
+import type { Waits } from '../contracts/upkeep.ts';
+import type { WriteProgress } from '../contracts/write-progress.ts';
 import { startServer as startStrictServer } from '../embed/server.ts';
 import { createMember as createStrictMember } from '../lifecycle/bootstrap/create-member.ts';
 import type { Logger } from '../logging/logger.ts';
+import type { FeatureGate } from '../member/features/feature-gate.ts';
 import { Member as StrictMember } from '../member/member.ts';
-import type { MemberParts as StrictParts } from '../member/member-parts.ts';
 import type { MemberOptions as StrictOptions } from '../member/options.ts';
-import type { AccessControl as StrictAccessControl } from '../state/auth/access-control.ts';
-import type {
-  AwaitLeader,
-  Authenticator as StrictAuthenticator,
-  LoginRequest as StrictLoginRequest,
-} from '../state/auth/authenticator.ts';
 import type { CheckpointRule, LeaseCheckpointRecord } from '../state/lease/lessor-options.ts';
+import type { AccessControl } from './auth-shapes.ts';
+import type { MemberParts } from './constructor-shapes.ts';
 import { adaptBackend, adaptTransport, ownBackend } from './parts.ts';
 import type {
   Agreement,
@@ -23,45 +21,25 @@ import type {
   MemberApi,
   MemberOptions,
   PeerReceiver,
-  PeerTransport,
   Writes,
 } from './shapes.ts';
-import type { Backend, MvccStore } from './store-shapes.ts';
 import { withOverrides } from './with-overrides.ts';
 
-export interface LoginRequest extends StrictLoginRequest {
-  /** Takes the released `ResultSink`, because a program's declarations cannot name the server's own. */
-  readonly log?: Pick<MemberApi, 'propose'>;
-}
+/** @public The declarations that a program emits may refer to these types by this path. */
+export type { AccessControl, Authenticator, LoginRequest } from './auth-shapes.ts';
+export type { MemberParts } from './constructor-shapes.ts';
 
-/** It is declared as a class, because a spread copies the methods of an interface, but not those of a class. */
-export declare class Authenticator extends StrictAuthenticator {
-  inherit(previous: Authenticator): void;
-  login(
-    username: string,
-    password: string,
-    request?: LoginRequest,
-    awaitLeader?: AwaitLeader,
-  ): Promise<string>;
-}
-
-export interface AccessControl extends StrictAccessControl {
-  readonly authenticator: Authenticator;
-}
-
-export interface Member
-  extends MemberApi,
-    Pick<
-      StrictMember,
-      | 'features'
-      | 'goDifferences'
-      | 'waits'
-      | 'writeProgress'
-      | 'defragmentations'
-      | 'failure'
-      | 'isReplaced'
-      | 'mayMergePages'
-    > {
+export interface Member extends MemberApi {
+  readonly features: FeatureGate;
+  readonly goDifferences: Map<bigint, boolean>;
+  readonly waits: Waits;
+  readonly writeProgress: WriteProgress;
+  defragmentations: number;
+  /** Why the member has halted, if it has failed. */
+  readonly failure: FatalError | undefined;
+  /** Whether it has halted to install a snapshot from the leader. */
+  readonly isReplaced: boolean;
+  readonly mayMergePages: boolean;
   readonly auth: AccessControl;
   /** Receives messages and reports from the peer transport. */
   readonly receiver: PeerReceiver;
@@ -89,21 +67,14 @@ export interface Member
   checkpointLeases(records: readonly LeaseCheckpointRecord[]): void;
 }
 
-/** These need no adapter: the WAL and the lessor are not exported, so only `createMember` can call the constructor. */
-export interface MemberParts extends Omit<StrictParts, 'kv' | 'backend' | 'auth' | 'createTransport'> {
-  readonly kv: MvccStore;
-  readonly backend: Backend;
-  readonly auth: AccessControl;
-  readonly createTransport: ((receiver: PeerReceiver) => PeerTransport) | undefined;
-}
-
 /** `typeof Member`. The declarations that a program emits refer to it by this name. */
 export interface MemberConstructor {
   new (parts: MemberParts): Member;
   readonly prototype: Member;
 }
 
-export const Member = StrictMember as MemberConstructor;
+// `createMember` checks that an instance has the released type.
+export const Member = StrictMember as unknown as MemberConstructor;
 
 /**
  * Creates and starts a member. It serves requests once `onReady` fires.

@@ -1,155 +1,216 @@
 // The types of `quorate/server` that are looser than the server's own, because programs implement and mock them. See DESIGN.md.
-import type { EtcdError } from '@quorate/base';
+import type { DiskSpace, EtcdError } from '@quorate/base';
 import type { AlarmMember, RangeRequest, TxnRequest } from '@quorate/proto';
-import type { Message } from '@quorate/raft';
-import type { BackendOptions } from '@quorate/storage';
-import type {
-  DigestStatus,
-  Agreement as StrictAgreement,
-  GoComparisons as StrictComparisons,
-} from '../contracts/agreement.ts';
-import type { Fitness as StrictFitness, Sickness as StrictSickness } from '../contracts/fitness.ts';
+import type { ConfState, Message } from '@quorate/raft';
+import type { BackendOptions, History } from '@quorate/storage';
+import type { V2Store } from '@quorate/v2store';
+import type { DigestStatus } from '../contracts/agreement.ts';
+import type { ClusterMember } from '../contracts/cluster-member.ts';
+import type { SickReason } from '../contracts/fitness.ts';
+import type { InternalErrors } from '../contracts/internal-errors.ts';
 import type {
   ApplyResult,
   FollowerStats,
   Forwarder,
   KeepAliveSink,
+  MemberCounters,
   MemberStatus,
+  MembershipApi,
   OwnedLease,
   RaftOp,
   RangeOutcome,
   SelfStats,
-  LeaseApi as StrictLeaseApi,
-  MemberApi as StrictMemberApi,
-  ReadSink as StrictReadSink,
-  ResultSink as StrictResultSink,
   TimeToLiveSink,
   TxnResult,
 } from '../contracts/member-api.ts';
-import type { PeerReport, Rejection } from '../contracts/peer-report.ts';
+import type { LogPosition, PeerReport, RecoveryPoint, Rejection } from '../contracts/peer-report.ts';
 import type { PrefixQuotaState } from '../contracts/prefix-quota.ts';
-import type { StartingMember as StrictStartingMember } from '../contracts/startup.ts';
-import type {
-  PeerSoftware,
-  SendTime,
-  PeerReceiver as StrictReceiver,
-  PeerTransport as StrictTransport,
-  TransportCluster,
-} from '../contracts/transport.ts';
-import type { EmbeddedServer as StrictServer } from '../embed/server.ts';
-import type { QueuedCaller } from '../member/admission/held-back.ts';
-import type { Writes as StrictWrites } from '../member/admission/queues.ts';
-import type { MemberOptions as StrictOptions } from '../member/options.ts';
-import type { Backend, MvccStore, Optional } from './store-shapes.ts';
+import type { PeerSoftware, SendTime, TransportCluster } from '../contracts/transport.ts';
+import type { HeldBack, QueuedCaller } from '../member/admission/held-back.ts';
+import type { CommonOptions } from '../member/options.ts';
+import type { Backend, MvccStore } from './store-shapes.ts';
 
 /** Reaches the other members. No method throws or waits; messages may be lost. */
-export interface PeerTransport
-  extends Optional<
-    Omit<StrictTransport, 'askReport'>,
-    'isPostingProposal' | 'streamEndedMs' | 'batchesOverLongLink'
-  > {
+export interface PeerTransport {
+  /** Sends raft messages; those to unknown peers are dropped. */
   send(messages: readonly Message[], when: SendTime): void;
+  /** Whether a proposal is on its way to this peer outside the stream, where a later one could overtake it. */
   isPostingProposal?(id: bigint): boolean;
   addPeer(id: bigint, peerURLs: readonly string[]): void;
+  /** Also called with the member's own ID, when it has been removed. */
   removePeer(id: bigint): void;
   updatePeer(id: bigint, peerURLs: readonly string[]): void;
+  /** Monotonic time since which the peer is connected; undefined while it is not. */
   activeSinceMs(id: bigint): number | undefined;
+  /** Monotonic time at which a stream from the peer last ended, even if it was reopened at once. */
   streamEndedMs?(id: bigint): number | undefined;
+  /** The version that a peer last said it runs (`3.4.23`); undefined while unknown. */
   versionOf(id: bigint): string | undefined;
+  /** What a peer last said it runs, also if it cannot be reached now; undefined before it has said anything. */
   softwareOf(id: bigint): PeerSoftware | undefined;
+  /**
+   * Asks the leader to renew a lease; the ttl, 0 when there is no such lease. Rejects when it cannot be reached.
+   * With `term`, this member's current one, the leader may count the request as a confirmation of its leadership.
+   */
   renewLease(leader: bigint, leaseId: bigint, term?: number): Promise<number>;
+  /** Whether this leader is far away, and takes renewals in batches. */
   batchesOverLongLink?(leader: bigint): boolean;
-  promoteMember(leader: bigint, id: bigint, token?: string): Promise<void>;
-  stop(): Promise<void>;
+  /**
+   * Asks the leader for a lease's time to live; undefined when there is no such lease. Rejects with an EtcdError when the
+   * response is too large, and another when the leader cannot be reached. `keyFields` is `keys` still encoded, and far cheaper.
+   */
   leaseTimeToLive(
-    ...request: Parameters<StrictTransport['leaseTimeToLive']>
-  ): ReturnType<StrictTransport['leaseTimeToLive']>;
-  askReport?(...request: Parameters<NonNullable<StrictTransport['askReport']>>): void;
+    leader: bigint,
+    leaseId: bigint,
+    withKeys: boolean,
+    term?: number,
+  ): Promise<
+    { ttl: number; grantedTtl: number; keys: readonly Uint8Array[]; keyFields?: Uint8Array } | undefined
+  >;
+  /** Asks the leader to promote a learner. Rejects with the leader's EtcdError, or another when it cannot be reached. */
+  promoteMember(leader: bigint, id: bigint, token?: string): Promise<void>;
+  /**
+   * Asks whatever runs at a peer's URLs for its report. `done` is called in a later turn, with undefined if there is none.
+   * Without it, the member waits for no reports.
+   */
+  askReport?(id: bigint, timeoutMs: number, done: (report: PeerReport | undefined) => void): void;
+  stop(): Promise<void>;
 }
 
 /** What the transport needs of the member. */
-export interface PeerReceiver extends Omit<StrictReceiver, 'appliedState'> {
+export interface PeerReceiver {
+  /** A message from a peer. */
   step(message: Message): void;
+  /** Whether a snapshot from the leader may be received now. */
   takesSnapshots(): boolean;
   isRemoved(id: bigint): boolean;
+  /** What this member tells its peers about itself. @param asker the report of the peer that has asked for it */
   report(asker?: PeerReport): PeerReport;
+  /** Why messages from the sender of this report must not be passed to `step`, or undefined. */
   admit(sender: PeerReport): Rejection | undefined;
   reportUnreachable(id: bigint): void;
   reportSnapshot(id: bigint, succeeded: boolean): void;
+  /** An append was handed over, or could not be. */
   appendSent(id: bigint, latencyMs: number, succeeded: boolean): void;
+  /** An append came from a leader. */
   appendReceived(): void;
+  /** A connection for messages to a peer has been made. */
   peerReachable(id: bigint): void;
+  /** A peer's process has exited: a connection broke, and its port refuses new ones. */
   peerGone(id: bigint): void;
-  reportFailure(cause: unknown): void;
   /** Everything that makes up a snapshot, as of now. */
-  appliedState(): Omit<ReturnType<StrictReceiver['appliedState']>, 'backend'> & { readonly backend: Backend };
+  appliedState(): {
+    readonly backend: Backend;
+    readonly v2: V2Store;
+    readonly index: number;
+    readonly term: number;
+    readonly confState: ConfState;
+  };
+  /** The member cannot go on. */
+  reportFailure(cause: unknown): void;
 }
 
-export interface Agreement extends Optional<StrictAgreement, 'committed' | 'recoveryPoints'> {
-  history(): ReturnType<StrictAgreement['history']>;
+export interface Agreement {
+  history(): History | undefined;
   isForeign(id: bigint): boolean;
-  committed?(): ReturnType<StrictAgreement['committed']>;
+  committed?(): LogPosition;
+  recoveryPoints?: () => readonly RecoveryPoint[];
   digests(): DigestStatus;
   onDigestMismatch(listener: () => void): () => void;
 }
 
-export interface GoComparisons extends Optional<StrictComparisons, 'newRevisions'> {}
+export interface GoComparisons {
+  agreed: number;
+  differed: number;
+  inconclusive: number;
+  revision: number;
+  newRevisions?: number;
+  sinceMs: number;
+}
 
-export interface Sickness extends Omit<StrictSickness, 'cause'> {}
-
-interface Sheddable {
-  /** The member is sick, and the request is certainly not in any log. True: the owner has refused it, and it is dropped. */
-  shed?(sickness: Sickness): boolean;
+export interface Sickness {
+  readonly reason: SickReason;
+  /** Whether the other members can serve. It is `doubtful` if too many of them refuse connections. */
+  readonly othersServe: 'likely' | 'doubtful' | 'no';
+  /** It has lasted much longer than an election, and nothing suggests that it is about to end. */
+  readonly isLasting: boolean;
+  /** The stall is over and only still reported, or enough peers respond for an election. */
+  readonly isEnding?: boolean;
 }
 
 /** Receives the result of a write. */
-export interface ResultSink extends Omit<StrictResultSink, 'shed'>, Sheddable {
+export interface ResultSink {
+  /** The owner sets it to stop waiting. The write is dropped unless it has been proposed, and no result is delivered. */
+  cancelled: boolean;
+  /** The write is in the log, or on its way to the leader, and can no longer be dropped. */
   proposed?(): void;
+  /** The member is sick, and the write is certainly not in any log. Return true to drop it. */
+  shed?(sickness: Sickness): boolean;
+  /** The write was committed and applied. `result` has the same kind as the operation. */
   done(result: ApplyResult): void;
+  /** The write was refused or failed. After a timeout or `stopped`, its outcome is unknown. */
   failed(error: EtcdError): void;
 }
 
 /** `ready` is called once everything that was committed before the read has been applied. */
-export interface ReadSink extends Omit<StrictReadSink, 'shed'>, Sheddable {
+export interface ReadSink {
+  cancelled: boolean;
+  /** The member is sick. Return true to drop the read. */
+  shed?(sickness: Sickness): boolean;
   ready(): void;
   failed(error: EtcdError): void;
 }
 
-export interface Fitness
-  extends Optional<
-    Omit<StrictFitness, 'sickness' | 'causes'>,
-    'missingBytes' | 'hasLostFiles' | 'holdsProposals' | 'compactionBound'
-  > {
-  /** Undefined while the member is well. */
+export interface Fitness {
+  /** Undefined while the member is healthy. */
   readonly sickness: Sickness | undefined;
+  readonly reasons: readonly SickReason[];
+  readonly isOutOfTouch: boolean;
+  readonly space: DiskSpace | undefined;
+  readonly missingBytes?: readonly number[];
+  readonly hasLostFiles?: boolean;
+  readonly holdsProposals?: boolean;
+  readonly compactionBound?: number;
   onChange(listener: () => void): () => void;
 }
 
-export interface Writes extends Optional<Omit<StrictWrites, 'propose'>, 'keepPlace' | 'leavePlace'> {
+export interface Writes {
+  readonly heldBack: HeldBack;
   propose(caller: QueuedCaller, op: RaftOp, sink: ResultSink): void;
   keepPlace?(caller: QueuedCaller, call: { readonly cancelled: boolean }): void;
   leavePlace?(caller: QueuedCaller): void;
 }
 
-export interface LeaseApi
-  extends Optional<StrictLeaseApi, 'batchesOverLongLink' | 'leasesInSteps' | 'count'> {
+export interface LeaseApi {
+  /** Renews a lease on the leader. `cameMs` is when the request arrived, if it was queued. */
   keepAlive(id: bigint, sink: KeepAliveSink, cameMs?: number, forwarder?: Forwarder): void;
+  /** Whether renewals go to a distant leader in batches, so that many should run at once. */
   batchesOverLongLink?(): boolean;
+  /** Gets the remaining time from the leader. `withKeys` adds the attached keys. */
   timeToLive(id: bigint, withKeys: boolean, sink: TimeToLiveSink, forwarder?: Forwarder): void;
+  /** The IDs of all leases, soonest expiry first. */
   leases(): readonly bigint[];
+  /** The same in batches, between which the event loop may turn. */
   leasesInSteps?(): Iterable<readonly bigint[]>;
   count?(): number;
+  /** Records who was granted a lease. Only this member knows it, until it restarts. */
   setOwner(id: bigint, owner: string): void;
+  /** All leases. The iteration may take several turns. */
   owned(): Iterable<OwnedLease>;
+  /** The keys of a lease in byte order, or undefined if it does not exist. */
   attachedKeys(id: bigint): readonly Uint8Array[] | undefined;
 }
 
 /** A running member. All methods are called on its thread, and throw only where they say so. */
-export interface MemberApi
-  extends Pick<
-    StrictMemberApi,
-    'name' | 'memberId' | 'clusterId' | 'v2' | 'membership' | 'counters' | 'internalErrors'
-  > {
+export interface MemberApi {
+  readonly name: string;
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
+  /** Reads, and v2 watches. Never write through it. */
+  readonly v2: V2Store;
+  readonly membership: MembershipApi;
+  readonly counters: MemberCounters;
+  readonly internalErrors: InternalErrors;
   /** Current revision of the key-value store. */
   revision(): number;
   /** Term of the last applied entry: `raft_term` of headers. */
@@ -206,21 +267,31 @@ export interface MemberApi
 }
 
 /** A running server. */
-export interface EmbeddedServer extends Omit<StrictServer, 'member'> {
+export interface EmbeddedServer {
   readonly member: MemberApi;
+  /**
+   * Whether the member has stopped to restart with a new store or identity, and is not running yet. `stop` waits for it,
+   * which may take minutes. The data on disk also survives an exit at this time.
+   */
+  readonly isBetweenMembers: boolean;
+  /** Stops serving, then stops the member. Resolves when everything is on disk and closed. */
   stop(): Promise<void>;
 }
 
-export interface StartingMember extends Omit<StrictStartingMember, 'kv'> {
+/** A member that is about to start. */
+export interface StartingMember {
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
   readonly kv: MvccStore;
+  readonly backend: Pick<Backend, 'size'>;
+  readonly members: readonly ClusterMember[];
 }
 
 /**
  * The options of `createMember`. Settings have the same names as in `ServerConfig` and their flag's default, except that
  * `snapshotCount` defaults to 10 000. Times are in milliseconds.
  */
-export interface MemberOptions
-  extends Omit<StrictOptions, 'openBackend' | 'createTransport' | 'beforeStart'> {
+export interface MemberOptions extends CommonOptions {
   /** Opens the backend; `path` is a directory of its own. Default: LMDB. */
   readonly openBackend?: (path: string, options: BackendOptions) => Backend | Promise<Backend>;
   /** Connections to peers; needed as soon as the cluster has any. */

@@ -1,47 +1,41 @@
-// The released types of the backend and the key-value store. Their methods inherit the comments of `packages/storage`.
+// The released types of the backend and the key-value store. Their namesakes in `packages/storage` document each property.
 import type { Allocator } from '@quorate/base';
 import type {
+  BackendCounters,
   BackendEntry,
   BackendObserver,
   BackendSize,
   BackendSnapshot,
   BucketName,
+  DeleteResult,
   HashRevisionsQuery,
   IndexPortion,
+  MvccCounters,
   MvccObserver,
   OnCold,
+  PageCache,
+  PendingRevisions,
+  Prefetcher,
+  PrefixUsage,
   RangeQuery,
   RangeResult,
   RevisionEntry,
   RevisionHash,
   StoreDamageError,
   StoredRecord,
-  Backend as StrictBackend,
-  RangeScan as StrictScan,
-  SlicedWriteTxn as StrictSlicedWrite,
-  MvccStore as StrictStore,
+  WatchHub,
   WriteTxn,
 } from '@quorate/storage';
 
-export type Optional<T, Keys extends keyof T> = Omit<T, Keys> & Partial<Pick<T, Keys>>;
-
-export interface Backend
-  extends Optional<
-    StrictBackend,
-    | 'appendRevisions'
-    | 'oldestBorrowedRevision'
-    | 'getPuts'
-    | 'pageCache'
-    | 'damage'
-    | 'reportDamage'
-    | 'removalAllowance'
-    | 'prepareRemovals'
-    | 'setWaitsForSpace'
-    | 'isOutOfSpace'
-    | 'slackBytes'
-    | 'strandedBytes'
-    | 'expediteHashes'
-  > {
+export interface Backend {
+  readonly pendingBytes: number;
+  readonly counters: BackendCounters;
+  readonly openReaders: number;
+  readonly oldestBorrowedRevision?: number;
+  readonly pageCache?: PageCache | undefined;
+  readonly damage?: StoreDamageError | undefined;
+  readonly isOutOfSpace?: boolean;
+  readonly strandedBytes?: number | undefined;
   get(bucket: BucketName, key: Uint8Array): Uint8Array | undefined;
   put(bucket: BucketName, key: Uint8Array, value: Uint8Array): void;
   delete(bucket: BucketName, key: Uint8Array): void;
@@ -54,7 +48,7 @@ export interface Backend
     start: number,
     end: number,
   ): void;
-  appendRevisions?(revisions: Parameters<StrictBackend['appendRevisions']>[0]): void;
+  appendRevisions?(revisions: PendingRevisions): void;
   deleteRevision(main: number, sub: number, tombstone: boolean): void;
   getRevision(main: number, sub: number, tombstone: boolean, memory?: Allocator): Uint8Array | undefined;
   getPuts?(revisions: readonly number[], memory?: Allocator): (Uint8Array | undefined)[];
@@ -85,8 +79,10 @@ export interface Backend
   close(): Promise<void>;
 }
 
-export interface RangeScan
-  extends Optional<StrictScan, 'hold' | 'pauseWhenCold' | 'pausesFor' | 'borrowNext'> {
+export interface RangeScan {
+  readonly revision: number;
+  readonly count: number;
+  readonly done: boolean;
   countSome(maxKeys: number): boolean;
   hold?(): void;
   pauseWhenCold?(onCold: OnCold): void;
@@ -101,17 +97,34 @@ export interface SlicedWriteTxn extends WriteTxn {
   /** A property, as on the result of `pin`, so a subclass may override it with a getter. */
   openScan: MvccStore['openScan'];
   deleteFirst(
-    ...range: Parameters<StrictSlicedWrite['deleteFirst']>
-  ): ReturnType<StrictSlicedWrite['deleteFirst']>;
+    key: Uint8Array,
+    rangeEnd: Uint8Array,
+    limit: number,
+    options: { readonly wantPrev: boolean },
+  ): DeleteResult & { readonly nextKey: Uint8Array | undefined };
   deleteLeaseKeys(keys: Iterable<string>, stepKeys: number): Generator<void, void>;
 }
 
-export interface MvccStore
-  extends Optional<
-    Omit<StrictStore, 'openScan' | 'pin' | 'beginSlicedWrite'>,
-    'prefetcher' | 'prefixUsage' | 'setCommitCheck' | 'preparesCompaction' | 'expediteCompaction'
-  > {
-  openScan(...range: Parameters<StrictStore['openScan']>): RangeScan;
+export interface MvccStore {
+  readonly revision: number;
+  readonly compactRevision: number;
+  readonly keyCount: number;
+  readonly digest: number;
+  readonly watchHub: WatchHub;
+  readonly counters: MvccCounters;
+  readonly consistentIndex: number;
+  readonly consistentTerm: number;
+  readonly compacting: boolean;
+  readonly prefetcher?: Prefetcher | undefined;
+  readonly prefixUsage?: PrefixUsage | undefined;
+  readonly preparesCompaction?: boolean;
+  openScan(
+    key: Uint8Array,
+    rangeEnd: Uint8Array,
+    revision: number,
+    limit: number,
+    keysOnly: boolean,
+  ): RangeScan;
   pin?(revision: number): Pick<MvccStore, 'openScan'> & { close(): void };
   setObserver(observer: MvccObserver): void;
   range(query: RangeQuery, maxBytes?: number): RangeResult;

@@ -1,11 +1,11 @@
 // The deprecated functions to which a program can pass its own member or backend.
 import type { Clock } from '@quorate/base';
+import type { Entry } from '@quorate/raft';
+import type { V2Store } from '@quorate/v2store';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
-import type { MemberStanding, RosterChange } from '../contracts/healing.ts';
-import {
-  openReplayState as openStrictState,
-  type ReplayState as StrictReplayState,
-} from '../lifecycle/bootstrap/replay-state.ts';
+import type { MemberStanding, RosterChange, SurvivorPosition } from '../contracts/healing.ts';
+import type { Logger } from '../contracts/logger.ts';
+import { openReplayState as openStrictState } from '../lifecycle/bootstrap/replay-state.ts';
 import { archivedMember as strictArchivedMember } from '../lifecycle/instance/start-archive.ts';
 import {
   type Recovery,
@@ -13,16 +13,16 @@ import {
   type RecoverOptions as StrictRecoverOptions,
 } from '../lifecycle/recover/recover.ts';
 import type { ApplySettings } from '../maintenance/archive/format/manifest.ts';
+import type { BaseContents } from '../maintenance/archive/restore/playback.ts';
 import type { ArchivedMember } from '../maintenance/archive/upload/archived-member.ts';
-import type { Asking as StrictAsking } from '../maintenance/corruption/ask-all.ts';
-import type { CheckedMember } from '../maintenance/corruption/checked-member.ts';
 import { type CheckSettings, startChecks as startStrictChecks } from '../maintenance/corruption/checks.ts';
+import type { AskHash } from '../peer/requests/hash.ts';
 import {
   changeRoster as changeStrictRoster,
-  type HealingService as StrictHealingService,
   standingOf as strictStandingOf,
 } from '../peer/requests/healing-service.ts';
-import type { AccessControl } from './member.ts';
+import type { Cluster } from '../state/membership/cluster.ts';
+import type { AccessControl } from './auth-shapes.ts';
 import { adaptBackend } from './parts.ts';
 import type { Agreement, Fitness, GoComparisons, MemberApi, MemberOptions } from './shapes.ts';
 import type { Backend, MvccStore } from './store-shapes.ts';
@@ -42,24 +42,53 @@ export interface HealingMember extends MemberApi, Comparisons {
   isPristine(): boolean;
 }
 
-export interface Asking extends Omit<StrictAsking, 'member'> {
-  readonly member: Pick<MemberApi, Exclude<keyof CheckedMember, keyof Comparisons | 'backend'>> &
+export interface Asking {
+  readonly member: Pick<
+    MemberApi,
+    | 'memberId'
+    | 'clusterId'
+    | 'membership'
+    | 'alarms'
+    | 'isLeader'
+    | 'isStopping'
+    | 'moveLeader'
+    | 'onAlarm'
+    | 'propose'
+    | 'readBarrier'
+    | 'revision'
+    | 'kv'
+  > &
     Comparisons & { readonly backend: Pick<Backend, 'size' | 'damage'> };
+  readonly ask: AskHash;
+  readonly timeoutMs: number;
+  readonly logger: Logger;
 }
 
-export interface HealingService extends Omit<StrictHealingService, 'member'> {
+export interface HealingService {
   readonly member: HealingMember;
+  readonly foundedWith: readonly string[];
+  readonly acceptsChanges: boolean;
+  readonly processToken?: string | undefined;
+  readonly maxLearners?: number;
+  readonly recovery?: (SurvivorPosition & { readonly contents?: string | undefined }) | undefined;
 }
 
 export interface RecoverOptions
-  extends Omit<StrictRecoverOptions, 'openBackend'>,
-    Pick<MemberOptions, 'openBackend'> {}
+  extends Pick<
+    MemberOptions,
+    'disk' | 'clock' | 'random' | 'logger' | 'dataDir' | 'walDir' | 'openBackend' | 'walSegmentBytes'
+  > {
+  readonly bumpRevision: number;
+}
 
-export interface ReplayState extends Omit<StrictReplayState, 'kv' | 'auth'> {
+export interface ReplayState {
+  readonly revision: number;
   readonly kv: MvccStore;
+  readonly v2: V2Store;
   readonly auth: AccessControl;
+  readonly cluster: Cluster;
   members(): readonly ClusterMember[];
-  apply(record: Parameters<StrictReplayState['apply']>[0]): void;
+  apply(record: Entry & { readonly wallMs: number }): void;
   drain(): Promise<void>;
   settle(): Promise<void>;
 }
@@ -118,7 +147,11 @@ export const changeRoster: (member: MemberApi, change: RosterChange) => Promise<
   changeStrictRoster;
 
 export function openReplayState(
-  base: Parameters<typeof openStrictState>[0],
+  base: Pick<BaseContents, 'clusterId'> &
+    Partial<Pick<BaseContents, 'manifest'>> & {
+      readonly v2: Uint8Array | undefined;
+      readonly maxLearners?: number;
+    },
   backend: Backend,
   clock: Clock,
 ): Promise<ReplayState> {

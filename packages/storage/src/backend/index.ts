@@ -5,6 +5,7 @@ export { type IndexPortion, memoryOfPortion, portionMarks, portionNumbers } from
 export { LmdbBackend, type LmdbBackendOptions } from './lmdb-backend.ts';
 export type { OpenStoreFile } from './lmdb-environment.ts';
 export { MemoryBackend, type MemoryBackendOptions } from './memory-backend.ts';
+export type { PendingRevisions } from './pending-revisions.ts';
 export { encodeRevisionKey, isTombstoneKey, mainOf, subOf } from './revision-key.ts';
 export { SimulatedPages } from './simulated-pages.ts';
 export { clearDefragmentation, roomForCopy, storeFilePath, storePlacement } from './store-directory.ts';

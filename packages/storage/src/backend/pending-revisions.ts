@@ -1,6 +1,5 @@
 // Appended revisions that are not committed yet, in ascending order, found by binary search. Columns in plain arrays,
 // used again for batch after batch: a put adds no object.
-import type { Backend } from './types.ts';
 
 export class PendingRevisions {
   count = 0;
@@ -124,7 +123,17 @@ export class PendingRevisions {
   }
 
   /** Appends all records to a backend, without copying them. */
-  appendTo(backend: Pick<Backend, 'appendRevision'> & Partial<Pick<Backend, 'appendRevisions'>>): void {
+  appendTo(backend: {
+    appendRevision(
+      main: number,
+      sub: number,
+      tombstone: boolean,
+      bytes: Uint8Array,
+      start: number,
+      end: number,
+    ): void;
+    appendRevisions?(revisions: PendingRevisions): void;
+  }): void {
     if (backend.appendRevisions !== undefined) {
       backend.appendRevisions(this);
       return;
