@@ -83,7 +83,7 @@ api_report() { node scripts/check/api-report.mjs --check; }
 # Builds each release from this repository's history, for the tests of upgrades and of old archives.
 previous_release() {
   local release commit directory
-  for release in 0.1=8ac4e0c 0.2=64801a1 0.3=e3b7ef52 0.4=49c99874 0.5=07e4b2b2 0.6=84c860e3 0.7=f743aa91 0.8=ff22cff3; do
+  for release in 0.1=8ac4e0c 0.2=64801a1 0.3=e3b7ef52 0.4=49c99874 0.5=07e4b2b2 0.6=84c860e3 0.7=f743aa91 0.8=ff22cff3 0.9=d83db770; do
     commit=${release#*=} directory=$tools/quorate-${release%=*}
     [ "$(cat "$directory/.built" 2>/dev/null)" != "$commit" ] || continue
     git cat-file -e "$commit" || skip "this clone lacks the history of ${release%=*}"
@@ -224,7 +224,7 @@ released_tests() {
   export QUORATE_RELEASES=$tools QUORATE_NEWER_GO_ETCD=$tools/etcd-newest
   export QUORATE_WEED=$tools/seaweedfs/bin/weed QUORATE_MINIO=$tools/minio/bin/minio
   local release status=0
-  for release in "$tools"/quorate-0.{4,5,6,7,8}; do
+  for release in "$tools"/quorate-0.{4,5,6,7,8,9}; do
     git archive "$(cat "$release/.built")" | tar -x -m -C "$release" --wildcards 'packages/*.test.ts'
     (cd "$release" && npm run --silent build)
     offline node scripts/test/released-tests.mjs "$release" || status=1

@@ -40,7 +40,6 @@ const LEFT_OUT = {
   'jest.useFakeTimers': 'It configures test runners. test/package/platforms.test.mjs runs them with it.',
   'npm init -y': 'It needs the registry. The build is linked into the project instead.',
   'npx tsc --strict': 'All programs are compiled with these flags at once.',
-  'wrote the report of': 'It is the output of the scheduled job.',
 };
 
 const JOB_HOSTS = ['10.0.0.1', '10.0.0.2', '10.0.0.3'];

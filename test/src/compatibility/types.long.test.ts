@@ -2,23 +2,29 @@ import assert from 'node:assert/strict';
 import { cpSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { LAST_RELEASE, needs, projectRoot, released } from '../harness/tools.ts';
+import { LAST_RELEASE, needs, projectRoot, released, releasesSince } from '../harness/tools.ts';
 import { compile, createApplication } from './application.ts';
 import { checkTypes } from './type-program.ts';
 
-test(
-  `a program that reads, constructs and extends every type of ${LAST_RELEASE} compiles`,
-  needs(released(LAST_RELEASE)),
-  async (t) => {
-    const { uses, broken } = await checkTypes(t, released(LAST_RELEASE), projectRoot);
-    t.diagnostic(`${uses.length} uses`);
-    assert.equal(
-      broken.size,
-      0,
-      [...broken].map(([use, error]) => `A program that ${use}: ${error}`).join('\n'),
-    );
-  },
-);
+for (const release of releasesSince('0.5')) {
+  test(
+    `a program that reads, constructs and extends every type of ${release} compiles`,
+    needs(released(release)),
+    async (t) => {
+      const { uses, broken } = await checkTypes(t, released(release), projectRoot);
+      t.diagnostic(`${uses.length} uses`);
+      assert.equal(
+        broken.size,
+        0,
+        [...broken].map(([use, error]) => `A program that ${use}: ${error}`).join('\n'),
+      );
+    },
+  );
+}
+
+test('this build can be the baseline of the next release', needs(released(LAST_RELEASE)), async (t) => {
+  assert.deepEqual([...(await checkTypes(t, projectRoot, projectRoot)).broken.values()], []);
+});
 
 test(
   'control: the options that 0.5 widened break their readers from 0.4',
