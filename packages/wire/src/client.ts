@@ -28,7 +28,7 @@ export type Target = { readonly host: string; readonly port: number } | { readon
 
 const DEFAULT_USER_AGENT = 'grpc-quorate/0.1';
 const CONNECT_TIMEOUT_MS = 20_000;
-/** Each address of a name but the last is given so long: by default it is less than the way to another continent and back takes. */
+/** The connect timeout for each address of a host but the last. Node.js's default is below an intercontinental round trip. */
 export const ADDRESS_ATTEMPT_MS = 1000;
 
 const DIAL_FAILURES: ReadonlyMap<string | undefined, string> = new Map([
@@ -38,7 +38,7 @@ const DIAL_FAILURES: ReadonlyMap<string | undefined, string> = new Map([
   ['ECONNRESET', 'connection closed during the handshake (if the server does not serve TLS, use http://)'],
 ]);
 
-/** Starts connecting; calls may be made at once and leave when the connection is up. */
+/** Starts connecting. Calls may be made at once, and are sent when the connection is up. */
 export function connectGrpc(target: Target, options: ConnectOptions = {}): GrpcChannel {
   return new Channel(target, options);
 }
@@ -68,7 +68,7 @@ class Channel implements GrpcChannel {
   #closeReason: GrpcError | undefined;
   #readyWaiters: { resolve: () => void; reject: (error: GrpcError) => void }[] = [];
   #sweepTimer: Timer | undefined;
-  /** They run until the server's SETTINGS arrive: a listener that says nothing is no server. */
+  /** These timers run until the server's SETTINGS arrive, because a listener that stays silent does not count as connected. */
   readonly #connectTimers: Timer[] = [];
 
   constructor(target: Target, options: ConnectOptions) {
@@ -169,14 +169,14 @@ class Channel implements GrpcChannel {
     const connection = this.#connection;
     const call = new ClientCall(connection, path, options.metadata, deadlineMs, callback);
     const refusal =
-      // Not even sent: what is done for a call that is cancelled at once is done nevertheless.
+      // Do not send an aborted call: the server would execute it even if it were cancelled immediately.
       (options.signal?.aborted === true ? new GrpcError(GrpcCode.Canceled, 'context canceled') : undefined) ??
       this.#closeReason ??
       (connection.draining || connection.closed || this.state === 'draining'
         ? new GrpcError(GrpcCode.Unavailable, 'the connection is draining')
         : undefined);
     if (refusal !== undefined || !connection.open(call)) {
-      // In a later turn, as every other end of a call.
+      // A call always ends asynchronously.
       process.nextTick(() =>
         refusal === undefined
           ? call.abort(GrpcCode.ResourceExhausted, 'too many calls are waiting for a stream')
@@ -233,7 +233,7 @@ class Channel implements GrpcChannel {
     this.onClose?.(this.#closeReason);
   }
 
-  /** Status text for calls that a broken connection ends, in grpc-go's words where it has some. */
+  /** The error for the calls on a broken connection. It uses grpc-go's message where one exists. */
   #describe(failure: Error | undefined): Error {
     const error = failure ?? new Error('transport is closing');
     const code = (error as NodeJS.ErrnoException).code;

@@ -1,12 +1,12 @@
 // The limits of the wire layer. Peers are untrusted, so the memory, work and time that they can consume are bounded
 // here. Callers override individual values through `WireLimits`.
 
-/** Parts of a message that are at least so large are not copied while they wait to be sent. */
+/** Message parts of at least this size are queued by reference instead of being copied. */
 export const KEPT_PART_BYTES = 4096;
 /** Smaller messages in the queue of a stream share buffers of up to this size. */
 export const SHARED_PART_BYTES = 65_536;
 
-/** Bounds one server (or client channel) runs under. All sizes in bytes, all times in milliseconds. */
+/** The limits of one server or client channel. Sizes are in bytes, and times in milliseconds. */
 export interface WireLimits {
   /** SETTINGS_MAX_CONCURRENT_STREAMS we announce; streams beyond it are refused (REFUSED_STREAM). */
   readonly maxConcurrentStreams: number;
@@ -113,7 +113,8 @@ export const DEFAULT_LIMITS: WireLimits = Object.freeze({
 export const DEFAULT_CLIENT_LIMITS: WireLimits = Object.freeze({
   ...DEFAULT_LIMITS,
   maxReceiveMessageBytes: 0x7fffffff,
-  // The streams' windows bound the memory. Half of this one may be used up, and the rest must hold a grown stream window.
+  // The streams' windows bound the memory. Up to half of the connection window may be awaiting an update, and the other half must
+  // fit a fully grown stream window.
   connectionWindowBytes: 64 * MIB,
   maxBufferedBytes: Number.POSITIVE_INFINITY,
   keepaliveIntervalMs: Number.POSITIVE_INFINITY,
@@ -132,7 +133,7 @@ export const HTTP1_WRITE_BYTES = 64 * 1024;
 export const PROBE_ACK_DELAY_MS = 10;
 /** and only if less than this was sent since the previous ping. Bulk transfers need a true round-trip time. */
 export const PROBE_ACK_MAX_BYTES = 16 * KIB;
-/** Size of the pooled output buffers; bigger turns get a buffer of their own. */
+/** Size of the pooled output buffers; larger output gets its own buffer. */
 export const OUTPUT_BUFFER_BYTES = 64 * KIB;
 /** Pooled output buffers kept for reuse over all connections of the process. */
 export const OUTPUT_POOL_BUFFERS = 64;
@@ -144,9 +145,12 @@ export const ENCODER_TABLE_BYTES = 4 * KIB;
 export const HEADER_CACHE_ENTRIES = 8;
 /** Longest header block that is remembered. */
 export const HEADER_CACHE_BLOCK_BYTES = 256;
-/** Request heads up to this size are not counted in what a connection holds: most are shared between requests. */
+/** Request heads up to this size are not charged to a connection's memory, because most are shared between requests. */
 export const USUAL_HEAD_BYTES = 4 * KIB;
-/** Longer heads count this many times: they are kept on the JavaScript heap, which may be smaller than the budget. */
+/**
+ * Longer heads are charged at this multiple of their size. They live on the JavaScript heap, which may be smaller than the
+ * budget.
+ */
 export const HEAD_WEIGHT = 4;
 /** Memory that a header field takes beyond its size in RFC 7541 §4.1. */
 export const HEADER_FIELD_BYTES = 64;
@@ -171,7 +175,9 @@ export const DEADLINE_TICK_MS = 5;
 export const DEADLINE_BUCKETS = 2_048;
 /** Pings without open streams are expected no more often than this (as grpc-go). */
 export const IDLE_PING_INTERVAL_MS = 2 * 3600 * 1000;
-/** Where keepalive policy is not enforced, only a flood ends a connection: this many pings in a row, this close together. */
+/**
+ * Without keepalive enforcement, a connection is closed only after this many consecutive pings that are less than this far apart.
+ */
 export const PING_FLOOD_COUNT = 1_000;
 export const PING_FLOOD_GAP_MS = 10;
 /** A client's stream window grows to what its reader takes in this many round trips, */
@@ -184,11 +190,11 @@ export const WINDOW_SAMPLE_BYTES = 128 * KIB;
 export const NEARLY_EXHAUSTED_SHARE = 0.75;
 /** Calls a client channel holds back while the server's stream limit is reached. */
 export const CLIENT_WAITING_CALLS = 100_000;
-/** Time between the two GOAWAY frames of a graceful shutdown when the peer does not answer our ping. */
+/** The longest wait for the ping acknowledgement between the two GOAWAY frames of a graceful shutdown. */
 export const DRAIN_PING_TIMEOUT_MS = 1_000;
 /** How long a shutdown waits for a call from a client that reads only during calls. */
 export const IDLE_CLIENT_GRACE_MS = 100;
-/** Time a peer gets to close after it took our last GOAWAY before the socket is destroyed. */
+/** How long a peer has to close the connection after our last output was sent, before the socket is destroyed. */
 export const LINGER_TIMEOUT_MS = 1_000;
 
 /** Checks the relations between limits; a wrong set is a programming error of the embedder. */
@@ -234,7 +240,7 @@ export const QUIET_PING_MS = 20_000;
 export const RECONNECT_DELAY_MS = 2000;
 export const RECONNECT_WINDOW_MS = 100;
 
-/** A name is also looked up directly after this long in the queue for the system resolver, or this long in the resolver. */
+/** A direct lookup starts once a lookup has waited this long in the queue, or this long for the system resolver's response. */
 export const LOOKUP_TURN_MS = 50;
 export const SLOW_LOOKUP_MS = 250;
 /** The pause between direct lookups that find nothing. */

@@ -1,14 +1,18 @@
-// A timeout for another process, which does not count the pauses of this one. While the event loop is blocked, no request leaves
-// and no response is read, and afterwards Node.js runs the overdue timers before it reads its sockets.
+// A timeout for waiting on another process. It excludes the time during which this process is paused. While the event loop is
+// blocked, no request is sent and no response is read, and afterwards Node.js runs the overdue timers before it reads its
+// sockets.
 import type { Clock, Timer } from '@quorate/base';
 
-/** The time passes in steps, and a pause uses up only one. A TLS connection and a request need about six turns of the event loop. */
+/**
+ * The timeout is divided into steps, and a pause of any length consumes only one. A TLS connection and a request need about six
+ * turns of the event loop.
+ */
 const MIN_STEPS = 16;
 const MAX_STEP_MS = 250;
 /** A step that ends later than this was delayed by a pause. */
 const MIN_PAUSE_MS = 25;
 
-/** @param onPause is told by how much each pause has extended the timeout */
+/** @param onPause called after each pause, with the time by which it extended the timeout */
 export function setPausableTimeout(
   clock: Clock,
   timeoutMs: number,

@@ -18,7 +18,7 @@ export function dropRequest(request: HttpRequest): void {
  * that sends it in tiny pieces is disconnected.
  * @param done called once, unless the client has gone: with the body, or without if it is too large or was evicted. If the
  *   body has already arrived, the call is synchronous.
- * @param admits asked as the body grows; false makes it too large
+ * @param admits called as the body grows; if it returns false, the body is treated as too large
  */
 export function readBody(
   request: HttpRequest,

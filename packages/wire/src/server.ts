@@ -192,7 +192,7 @@ class Server implements WireServer {
   }
 }
 
-/** Often enough for the shortest timeout. */
+/** A sweep interval that is short enough to enforce the shortest timeout. */
 function sweepInterval(limits: WireLimits): number {
   const shortestMs = Math.min(
     limits.frameTimeoutMs,

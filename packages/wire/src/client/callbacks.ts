@@ -1,8 +1,8 @@
-// Calls of what the application gave us.
+// Invokes the application's callbacks.
 
 /**
- * Calls back. What the callback throws is thrown in a turn of its own, as an uncaught exception of the application's: here
- * it would end the reading of a chunk, and with it the answers to other calls.
+ * Invokes a callback. If it throws, the error is rethrown on the next tick as an uncaught exception. Throwing here would abort
+ * the parsing of the current chunk and lose the responses to other calls.
  */
 export function callBack<Args extends unknown[]>(
   callback: ((...args: Args) => void) | undefined,

@@ -46,9 +46,9 @@ export class ClientConnection extends Http2Connection {
   readonly gzip: boolean;
   /** No new calls: the server said GOAWAY, or the owner closed the channel. */
   draining = false;
-  /** When the socket connected, and our SETTINGS left. */
+  /** When the socket connected and our SETTINGS were sent. */
   connectedAtMs: number | undefined;
-  /** The time until they were acknowledged, which includes any TCP proxies. */
+  /** The time until our SETTINGS were acknowledged, which includes any TCP proxies. */
   roundTripMs = 0;
   /** The largest window that a unary call has needed. The next one starts with it, since it buffers its response anyway. */
   unaryWindowBytes = 0;
@@ -90,7 +90,7 @@ export class ClientConnection extends Http2Connection {
     return this.#nextStreamId > this.limits.lastStreamId * NEARLY_EXHAUSTED_SHARE;
   }
 
-  /** Opens a stream for a call, now or when the server has room. False: too many are waiting already. */
+  /** Opens a stream for a call, now or when the server's stream limit allows. Returns false if too many calls are waiting. */
   open(call: ClientCall): boolean {
     if (this.#waiting.size === 0 && this.streams.size < this.#streamLimit) {
       this.#openNow(call);
@@ -101,7 +101,7 @@ export class ClientConnection extends Http2Connection {
     return true;
   }
 
-  /** Takes a call out, whatever state its stream is in. */
+  /** Removes a waiting call from the queue, or resets the stream of an open call. */
   abandon(call: ClientCall): void {
     if (call.id === 0) this.#forgetWaiting(call);
     else this.streams.reset(call, ErrorCode.cancel);
@@ -114,7 +114,7 @@ export class ClientConnection extends Http2Connection {
   }
 
   get #streamLimit(): number {
-    // Nothing before the server said how many streams it takes: it would refuse the rest.
+    // Open no stream until the server has announced its limit, because it would refuse the excess streams.
     return this.settings.received ? this.settings.maxConcurrentStreams : 0;
   }
 
@@ -130,7 +130,7 @@ export class ClientConnection extends Http2Connection {
     if (this.#nextStreamId > this.limits.lastStreamId) this.#drain(DRAINING);
   }
 
-  /** No stream is opened any more: calls that wait for one are for another connection. */
+  /** Stops opening streams. Waiting calls fail with UNAVAILABLE, so that they can be retried on another connection. */
   #drain(reason: string): void {
     this.draining = true;
     this.#options.onDraining();
@@ -272,7 +272,7 @@ export class ClientConnection extends Http2Connection {
     if (this.openCalls === 0) this.#finish();
   }
 
-  /** There is room for another. */
+  /** Opens a waiting call, or closes a draining connection after its last stream. */
   override onStreamEnded(): void {
     if (this.#waiting.size > 0) this.#openWaiting();
     else if (this.draining && this.streams.size === 0) this.#finish();

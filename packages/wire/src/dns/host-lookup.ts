@@ -1,4 +1,4 @@
-// Resolves host names for every outgoing connection, so that a name without a response delays no other. libuv runs only two
+// Resolves host names for every outgoing connection, so that one hanging lookup does not delay the others. libuv runs only two
 // calls of the system resolver at once, for the whole process, and cannot cancel them. See DESIGN.md.
 import dns, { type LookupAddress, type LookupOptions } from 'node:dns';
 import type { LookupFunction } from 'node:net';
@@ -65,7 +65,7 @@ function lookUp(key: string, host: string, options: LookupOptions): Promise<Look
       resolver = new dns.promises.Resolver();
       const found = await lookupDirectly(host, options.family, resolver);
       if (isOver) return;
-      // After a prompt response, the system resolver will not hold its second thread for long either.
+      // If the direct lookup was fast, the system resolver will be fast too, so this lookup may skip the queue.
       const goesAhead = queue.has(takeTurn) && performance.now() - beganMs < SLOW_LOOKUP_MS;
       if (goesAhead) takeTurn();
       if (found.length === 0) bypassAfter(LOOKUP_RETRY_MS);
@@ -89,7 +89,7 @@ function lookUp(key: string, host: string, options: LookupOptions): Promise<Look
   });
 }
 
-/** The system resolver's error for a name without a response. */
+/** The error that the system resolver reports when a lookup times out. */
 function timedOut(hostname: string): Error {
   const details = { code: 'EAI_AGAIN', syscall: 'getaddrinfo', hostname };
   return Object.assign(new Error(`getaddrinfo EAI_AGAIN ${hostname}`), details);

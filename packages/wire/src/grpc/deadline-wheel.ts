@@ -1,5 +1,5 @@
-// Deadlines of calls: nearly all calls end long before theirs, so adding and removing must cost next to nothing.
-// A hashed timing wheel of intrusive lists: O(1) both ways, no timer per call, nothing left behind.
+// Call deadlines. Nearly all calls end long before their deadline, so adding and removing one must be cheap. This is a hashed
+// timing wheel of intrusive lists: both operations are O(1), no call needs its own timer, and a removed call leaves no entry.
 
 import type { Clock, Timer } from '@quorate/base';
 import { DEADLINE_BUCKETS, DEADLINE_TICK_MS } from '../limits.ts';

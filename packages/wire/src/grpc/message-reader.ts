@@ -26,7 +26,7 @@ export interface ReaderOwner {
   onReaderMessage(message: Uint8Array): void;
   /** `bytes` may be credited to the stream's flow-control window. */
   consumed(bytes: number): void;
-  /** Change of the bytes held in memory for this stream. */
+  /** Reports a change in the number of bytes buffered for this stream. */
   onHeld(change: number): void;
   /**
    * A deferred decompression has finished, and the data after it was parsed. `error` is the peer's first error, if any.

@@ -23,7 +23,7 @@ export class BodyBuffer {
     this.bytes += size;
   }
 
-  /** Puts back what was not read of the first chunk. */
+  /** Puts back the unread remainder of the first chunk. */
   unshift(chunk: Buffer): void {
     this.#chunks.unshift(chunk);
     this.bytes += chunk.length;

@@ -93,13 +93,13 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
     return this.receiveWindow.heldBytes;
   }
 
-  /** Our SETTINGS and the connection window; first thing either side sends. */
+  /** Sends our SETTINGS and opens the connection window. Both roles must send these frames first. */
   protected announce(settings: readonly (readonly [number, number])[]): void {
     this.settings.announce(settings);
     this.receiveWindow.open();
   }
 
-  /** Bytes from the socket. Never throws for what a peer sent. */
+  /** Processes bytes from the socket. Invalid input fails the connection and does not throw. */
   receive(chunk: Buffer): void {
     if (this.closed) return;
     this.#heard = true;
@@ -135,7 +135,7 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
     this.#pingSentMs = -1;
   }
 
-  /** Pings a peer that has been silent for the keepalive interval. For each role's `sweep`. */
+  /** Pings a peer that has been silent for the keepalive interval. Each role calls this from its `sweep`. */
   protected keepalive(nowMs: number, { mayPing }: { readonly mayPing: boolean }): 'ok' | 'timedOut' {
     if (this.closed) return 'ok';
     if (this.#heard) {
@@ -160,7 +160,7 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
     this.#detachAll(error);
   }
 
-  /** GOAWAY with an error, then the end of the connection. */
+  /** Sends GOAWAY with an error code, and closes the connection. */
   fail(code: number, message: string): void {
     if (this.closed) return;
     writeGoAway(this.sender, this.lastPeerStreamId(), code, message);
@@ -190,7 +190,8 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
     });
     socket.once('close', () => timer.cancel());
     socket.end();
-    // Keep reading (and dropping): closing with unread bytes would reset the connection and take our GOAWAY with it.
+    // Keep reading and discarding input. Closing with unread bytes would reset the connection, and the peer could lose our
+    // GOAWAY.
     socket.resume();
   }
 

@@ -6,7 +6,7 @@ import type { Output } from './output.ts';
 /** Longest debug text we put into GOAWAY. */
 const DEBUG_TEXT_CHARS = 200;
 
-/** The sender, as far as these frames need it. */
+/** The part of `Sender` that these functions use. */
 export interface FrameOutput {
   readonly out: Output;
   scheduleFlush(): void;

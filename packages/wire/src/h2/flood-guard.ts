@@ -22,7 +22,7 @@ export class FloodGuard {
     if (!this.#controls.take(this.#clock, count)) throw tooMany(what);
   }
 
-  /** A stream that the peer resets or makes us reset. @throws ConnectionError */
+  /** Charges for a stream that the peer reset or forced us to reset. @throws ConnectionError */
   countReset(what: string): void {
     if (!this.#resets.take(this.#clock)) throw tooMany(what);
   }

@@ -5,7 +5,7 @@ import type { WireLimits } from '../limits.ts';
 import { ConnectionError, ErrorCode, Flag, frameSizeError, MAX_STREAM_ID, protocolError } from './frame.ts';
 
 export interface HeaderBlockSink {
-  /** A complete header block of `streamId`. Must decode it, whatever becomes of the stream. */
+  /** Receives a complete header block. The sink must decode it even if the stream is refused or closed. */
   onHeaderBlock(streamId: number, bytes: Buffer, start: number, end: number, endStream: boolean): void;
 }
 

@@ -1,5 +1,5 @@
-// Remembers what a header block meant. gRPC clients send the same few bytes with every call; while the dynamic
-// table stays as it is, equal bytes mean equal headers, and the parsed head can be shared.
+// Caches parsed header blocks. gRPC clients send the same few bytes with every call. While the dynamic table is unchanged, equal
+// bytes decode to equal headers, so the parsed head can be shared.
 
 import { HEADER_CACHE_BLOCK_BYTES, HEADER_CACHE_ENTRIES } from '../limits.ts';
 
@@ -30,7 +30,7 @@ export class HeaderCache<Head> {
     return undefined;
   }
 
-  /** Remembers a block that left the dynamic table as it was. */
+  /** Caches a block. Decoding it must not have changed the dynamic table. */
   add(bytes: Uint8Array, start: number, end: number, generation: number, head: Head): void {
     if (end - start > HEADER_CACHE_BLOCK_BYTES) return;
     const entry = { block: Uint8Array.prototype.slice.call(bytes, start, end), generation, head };

@@ -22,7 +22,7 @@ export class RequestHead {
   readonly fields: readonly HeaderField[];
   /** Set by the server when it first routes the head. */
   route: Route | undefined = undefined;
-  /** How the server treats it: see server-connection.ts. */
+  /** The server's `Disposition` for requests with this head; see server-connection.ts. */
   disposition = 0;
   /** Set by the server: the client's library is known to read all messages of a DATA frame. */
   readsSharedFrames = false;
@@ -70,7 +70,7 @@ export function firstValue(fields: readonly HeaderField[], kind: number): string
   return undefined;
 }
 
-/** The head of a request; a string says what is malformed about it (RFC 9113 §8.1.1). */
+/** Parses the head of a request, or returns an error message if it is malformed (RFC 9113 §8.1.1). */
 export function parseRequestHead(list: readonly HeaderField[]): RequestHead | string {
   const pseudo: PseudoFields = {
     method: undefined,
@@ -130,7 +130,7 @@ function checkRegular(field: HeaderField): string | undefined {
   }
 }
 
-/** Trailers: no pseudo-headers. A string says what is malformed. */
+/** Returns an error message if the trailers are malformed, for example if they contain a pseudo-header. */
 export function checkTrailers(list: readonly HeaderField[]): string | undefined {
   for (const field of list) {
     if (!field.valid) return `malformed trailer ${JSON.stringify(field.name)}`;
@@ -176,7 +176,7 @@ export class ResponseHead {
   }
 }
 
-/** A response head or trailers (no :status); a string says what is malformed. */
+/** Parses response headers, or trailers, which have no :status. Returns an error message if they are malformed. */
 export function parseResponseHead(list: readonly HeaderField[]): ResponseHead | string {
   let status = 0;
   const fields: HeaderField[] = [];

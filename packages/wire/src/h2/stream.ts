@@ -1,5 +1,5 @@
-// One HTTP/2 stream (RFC 9113 §5): flow-control state and output queue. What the stream is for (gRPC call, HTTP
-// exchange) is a subclass, so that a call costs one object and the frame loop one virtual call.
+// One HTTP/2 stream (RFC 9113 §5): flow-control state and output queue. gRPC calls and HTTP exchanges are subclasses, so that
+// each needs only one object, and each frame only one virtual call.
 
 import { type FrameOutput, writeWindowUpdate } from './control-frames.ts';
 
@@ -24,7 +24,7 @@ export abstract class Http2Stream {
   receiveWindow: number;
   /** Bytes that were consumed but not yet credited with a WINDOW_UPDATE. */
   #uncredited = 0;
-  /** What `content-length` still promises; -1 without that header. */
+  /** The body bytes still expected according to `content-length`; -1 without that header. */
   expectedBytes = -1;
   /** The memory charged for the request headers until the stream closes. */
   headBytes = 0;
@@ -36,13 +36,13 @@ export abstract class Http2Stream {
   queueSpareBytes = 0;
   /** Each gRPC message starts a new DATA frame, and is split only at 16 KiB or by flow control, as in grpc-go. */
   framesEachMessage = false;
-  /** With `framesEachMessage`, what remains of a queued message that is partly sent. */
+  /** With `framesEachMessage`, the unsent bytes of a partly sent message. */
   partialMessageBytes = 0;
-  /** Called once when nothing of the queue is needed any more. */
+  /** Called once, when the queue has been written or dropped. */
   onQueueReleased: (() => void) | undefined = undefined;
   /** `finishOutput` is to be called once the queue is empty. */
   finishPending = false;
-  /** A writer was told to wait: `onWritable` is due. */
+  /** A writer hit backpressure and is waiting for `onWritable`. */
   drainWanted = false;
 
   constructor(connection: StreamConnection, id: number) {
@@ -63,9 +63,9 @@ export abstract class Http2Stream {
    * The stream was reset, or its connection closed, in which case `code` is undefined. The stream is already closed.
    */
   abstract onReset(code: number | undefined, reason: string): void;
-  /** The queue is short again after a writer was told to wait. */
+  /** Called when the queue has drained enough for a waiting writer to continue. */
   abstract onWritable(): void;
-  /** The queue is empty: write what ends the stream. */
+  /** Called when the queue is empty, to write the frame that ends the stream. */
   abstract finishOutput(): void;
 
   /** The queue was written or dropped. */

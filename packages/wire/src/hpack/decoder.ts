@@ -26,7 +26,7 @@ export class HpackDecoder {
   // Position after the last integer or string read: the decoder's cursor.
   #at = 0;
 
-  /** Changes whenever the dynamic table does: equal blocks mean equal headers while it stays. */
+  /** Changes whenever the dynamic table does. Within one generation, equal blocks decode to equal headers. */
   generation = 0;
   /** Whether the last decoded list exceeded `maxListBytes`. */
   truncated = false;
@@ -53,8 +53,8 @@ export class HpackDecoder {
   }
 
   /**
-   * Appends the fields of one complete header block to `into`. When the list exceeds the bound, decoding goes
-   * on for the table's sake, but nothing more is collected and `truncated` is set. @throws HpackError
+   * Appends the fields of one complete header block to `into`. If the list exceeds `maxListBytes`, `truncated` is set and the
+   * remaining fields are dropped. They are still decoded, to keep the dynamic table in sync. @throws HpackError
    */
   decode(bytes: Buffer, start: number, end: number, into: HeaderField[]): void {
     this.truncated = false;

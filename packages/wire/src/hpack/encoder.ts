@@ -31,7 +31,7 @@ export class HpackEncoder {
   #inserted = 0;
   readonly #pairs = new Map<string, number>();
   readonly #names = new Map<string, number>();
-  /** Smallest table size since the last block, when it changed: has to be announced (§4.2). */
+  /** The smallest table size since the last block, which the next block must announce (§4.2); -1 if the size is unchanged. */
   #announceLowest = -1;
   #out: Buffer = Buffer.allocUnsafeSlow(512);
   #length = 0;
@@ -39,7 +39,7 @@ export class HpackEncoder {
   /** Changes with every change of the dynamic table or of its size. */
   generation = 0;
 
-  /** @param maxTableBytes most we use, whatever the peer allows */
+  /** @param maxTableBytes the upper bound on the dynamic table, even if the peer allows more */
   constructor(maxTableBytes: number) {
     this.#maxTableBytes = maxTableBytes;
     this.#tableBytes = Math.min(DEFAULT_TABLE_BYTES, maxTableBytes);

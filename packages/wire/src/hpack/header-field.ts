@@ -83,7 +83,7 @@ export function isValidValue(value: string): boolean {
 export class HeaderField {
   readonly name: string;
   readonly value: string;
-  /** RFC 7541 §4.1: octets of both plus 32. */
+  /** The length of the name and the value plus 32 (RFC 7541 §4.1). */
   readonly size: number;
   readonly kind: number;
   readonly nameValid: boolean;

@@ -1,4 +1,4 @@
-// What the users of `Http1Pool` have in common: dialing a server, and buffering a whole response.
+// Helpers for the users of `Http1Pool`: dialing a server, and buffering a whole response.
 import type { IncomingHttpHeaders } from 'node:http';
 import { connect, isIP, type NetConnectOpts, type OnReadOpts, type Socket } from 'node:net';
 import { ByteCollector } from '@quorate/base';
@@ -87,7 +87,7 @@ export function callHttp1(
       },
     });
     const { socket } = call;
-    // A hung server's kernel takes a small request too.
+    // Sending a small request does not count as progress, because the kernel accepts it even if the server hangs.
     const isLarge = (request.body?.length ?? 0) > HTTP1_SMALL_BODY_BYTES;
     let transferred = 0;
     const expire = (): void => {

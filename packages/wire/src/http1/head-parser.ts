@@ -34,9 +34,9 @@ const REQUEST_TARGET = /^\/[\x21-\x7e]*$/;
 const LENGTH = /^[0-9]{1,15}$/;
 /** Headers that take a request off the fast path. */
 const UNUSUAL = new Set(['transfer-encoding', 'expect', 'te', 'trailer', 'proxy-connection']);
-/** What `Connection` may say; `upgrade` and `http2-settings` only beside an offer of h2c. */
+/** The accepted values of `Connection`. `upgrade` and `http2-settings` are accepted only with an h2c upgrade. */
 const CONNECTION_OPTIONS = new Set(['keep-alive', 'close', 'upgrade', 'http2-settings']);
-/** Header names seen, in lower case; bounded. */
+/** A bounded cache that maps header names to lower case. */
 const names = new Map<string, string>();
 const REMEMBERED_NAMES = 256;
 

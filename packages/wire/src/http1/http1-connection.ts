@@ -33,7 +33,7 @@ export class Http1Connection implements Exchange {
   readonly out: Output;
   readonly #owner: Http1Owner;
   readonly #parser = new HeadParser();
-  /** Read, not parsed. */
+  /** Bytes that were read but not yet parsed. */
   #pending: Buffer | undefined = undefined;
   #request: Http1Request | undefined = undefined;
   #response: Http1Response | undefined = undefined;
@@ -186,7 +186,7 @@ export class Http1Connection implements Exchange {
     this.#endWithInput();
   }
 
-  /** Bodies are counted by their readers. */
+  /** Charges a long head and the unparsed input to the memory budget. Bodies are charged by their readers. */
   #countMemory(): void {
     const isHeadHeld = this.#request !== undefined && this.#headBytes > USUAL_HEAD_BYTES;
     const bytes = (isHeadHeld ? HEAD_WEIGHT * this.#headBytes : 0) + (this.#pending?.length ?? 0);
@@ -248,7 +248,7 @@ export class Http1Connection implements Exchange {
     this.#scheduleFlush();
   }
 
-  /** Writes the output only. The rest of a flush happens in the scheduled one. */
+  /** Writes the output now. The other work of `flush` is left to the scheduled call. */
   flushNow(): void {
     this.out.flush();
   }
@@ -300,7 +300,7 @@ export class Http1Connection implements Exchange {
     });
   }
 
-  // ---- ends
+  // ---- ending
 
   /** Graceful shutdown: closes the connection now or after the current response. Event streams are not waited for. */
   drain(): void {

@@ -166,7 +166,7 @@ export class Http1Response extends EventEmitter implements HttpResponse {
   #headers: Header[] = [];
   #close: boolean;
   #chunked = false;
-  /** What is still missing of the chunk that `beginChunk` announced. */
+  /** The unwritten bytes of the chunk that `beginChunk` announced. */
   #chunkBytesLeft = 0;
   #closed = false;
   /** A writer was told to wait. */

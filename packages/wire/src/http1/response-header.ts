@@ -2,7 +2,7 @@
 import { isValidValue } from '../hpack/header-field.ts';
 
 const NAME = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/;
-/** Header names seen, in lower case; bounded. */
+/** A bounded cache that maps header names to lower case. */
 const lowerNames = new Map<string, string>();
 const REMEMBERED_NAMES = 256;
 

@@ -6,7 +6,7 @@ export interface ResponseEvents {
   answered(status: number, headers: Readonly<Record<string, string>>, rawHeaders: readonly string[]): void;
   /** Bytes of the body. */
   received(bytes: Buffer): void;
-  /** The body is complete; told at most once. */
+  /** The body is complete. Called at most once. */
   ended(): void;
 }
 
@@ -38,12 +38,12 @@ export class ResponseReader {
   readonly #events: ResponseEvents;
   readonly #method: string;
   #state: State = 'head';
-  /** What has come of the head. */
+  /** The part of the head that has arrived so far. */
   #head: Buffer | undefined;
   /** Bytes that are left of the body, or of the chunk. */
   #left = 0;
   #digits = 0;
-  /** Bytes of the present line of the trailer, without its end. */
+  /** The length so far of the current trailer line, without its line ending. */
   #lineBytes = 0;
   #keepsAlive = false;
 
@@ -82,12 +82,12 @@ export class ResponseReader {
     }
   }
 
-  /** The connection has ended: a body that nothing else delimits is complete with it. */
+  /** Called when the connection closes. This completes a body that has neither a length nor chunked encoding. */
   closed(): void {
     if (this.#state === 'to-close') this.#end();
   }
 
-  /** @returns where what follows the head begins */
+  /** @returns the offset of the first byte after the head, or the length of `bytes` if the head is incomplete */
   #readHead(bytes: Buffer, at: number): number {
     const before = this.#head?.length ?? 0;
     const rest = at === 0 ? bytes : bytes.subarray(at);
@@ -106,7 +106,7 @@ export class ResponseReader {
     const [statusLine = '', ...lines] = text.split('\r\n');
     const status = Number(STATUS_LINE.exec(statusLine)?.[1] ?? 0);
     if (status === 0) throw new ResponseError('malformed HTTP response');
-    // Interim responses come before the one that counts.
+    // Skip interim (1xx) responses.
     if (status < 200) return;
     const headers: Record<string, string> = Object.create(null) as Record<string, string>;
     const rawHeaders: string[] = [];
@@ -145,7 +145,7 @@ export class ResponseReader {
     return stop;
   }
 
-  /** One byte between the contents of chunks. A line ends with LF; the CR before it is no part of it. */
+  /** Parses one byte of chunk framing. A line ends with LF, and a preceding CR is ignored. */
   #readFraming(byte: number): void {
     switch (this.#state) {
       case 'chunk-size': {
@@ -168,7 +168,7 @@ export class ResponseReader {
         else if (byte !== CR) throw new ResponseError('malformed end of a chunk');
         break;
       default:
-        // The trailer, which nobody reads: up to an empty line.
+        // Skip the trailer, which ends with an empty line.
         if (byte === LF) {
           if (this.#lineBytes === 0) this.#end();
           this.#lineBytes = 0;

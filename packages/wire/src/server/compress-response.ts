@@ -6,7 +6,7 @@ import { concatBytes } from '@quorate/base';
 import { GZIP_MAX_BYTES, GZIP_MIN_BYTES } from '../limits.ts';
 import type { MessageBytes } from '../types.ts';
 
-/** What may still be compressed in this turn. */
+/** The bytes that may still be compressed in this turn. */
 let leftBytes = GZIP_MAX_BYTES;
 
 /** Returns the gzipped message, or undefined if it should be sent uncompressed. */

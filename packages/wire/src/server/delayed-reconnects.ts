@@ -12,7 +12,7 @@ const MAX_SETTINGS_BYTES = 96;
 
 type Start = (first: Buffer | undefined) => ServerConnection;
 
-/** Empty unless the first read of a connection holds the whole frame. */
+/** The client's SETTINGS frame, or an empty string unless the connection's first read contains the whole frame. */
 function settingsIn(first: Buffer): string {
   if (first.length < PREFACE.length + FRAME_HEADER_BYTES) return '';
   const length = first.readUIntBE(PREFACE.length, 3);

@@ -202,7 +202,7 @@ class Http2Request extends Readable implements HttpRequest {
   memory: HttpRequest['memory'] = undefined;
   readonly #exchange: HttpExchange;
   readonly #unread = new BodyBuffer();
-  /** The reader has asked for more than there was. */
+  /** The reader is waiting for more data. */
   #wanted = false;
   #complete = false;
 
@@ -220,7 +220,7 @@ class Http2Request extends Readable implements HttpRequest {
       this.#exchange.taken(end - start);
     } else if (this.#wanted) {
       this.#wanted = false;
-      // A copy: what a slow handler leaves in the queue must not hold the receive buffer.
+      // Copy the bytes, so that data that a slow handler leaves unread does not keep the receive buffer alive.
       this.#give(Buffer.from(bytes.subarray(start, end)));
     } else {
       this.#unread.push(bytes, start, end);

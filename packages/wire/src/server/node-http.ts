@@ -25,11 +25,14 @@ export interface NodeHttpOptions {
 /** Extends node:http's response with `isOpenEnded` and `beginChunk`, as on the fast path. */
 class NodeResponse extends ServerResponse implements HttpResponse {
   isOpenEnded = false;
-  /** What is still missing of the chunk that `beginChunk` announced. */
+  /** The unwritten bytes of the chunk that `beginChunk` announced. */
   #chunkBytesLeft = 0;
   #hasClosed = false;
 
-  /** Node.js 26 emits `close` for a destroyed response that has no socket yet, and Node.js 20 leaves that to `closeWith`. */
+  /**
+   * Emits `close` only once. For a destroyed response that has no socket yet, `closeWith` emits it, and so does Node.js 26, but
+   * not Node.js 20.
+   */
   override emit(event: string | symbol, ...args: unknown[]): boolean {
     if (event === 'close') {
       if (this.#hasClosed) return false;
@@ -69,7 +72,9 @@ export class NodeHttp {
   readonly #server: Server<typeof IncomingMessage, typeof NodeResponse>;
   /** The pending responses of each socket, in request order. */
   readonly #answers = new Map<Socket, Set<NodeResponse>>();
-  /** node:http does not tell how much of a head it holds, so a sweep counts what a socket has read since it became idle. */
+  /**
+   * node:http does not report the size of an incomplete head, so each sweep charges the bytes read since the socket became idle.
+   */
   readonly #nextHeads = new Map<Socket, { startBytes: number; readonly share: MemoryShare }>();
   readonly #memory: RequestMemory;
   #closing = false;
@@ -144,7 +149,7 @@ export class NodeHttp {
     this.#nextHeads.delete(socket);
   }
 
-  /** Counts a long head until `user` closes. */
+  /** Charges a long request head to the memory budget until `user` closes. */
   #countHead({ url = '', rawHeaders, socket }: IncomingMessage, user: EventEmitter): void {
     let bytes = url.length + (rawHeaders.length / 2) * HEADER_FIELD_BYTES;
     for (const text of rawHeaders) bytes += text.length;
@@ -263,7 +268,7 @@ function closeWith(socket: Socket, response: ServerResponse): void {
     response.destroy();
     response.emit('close');
   };
-  socket.setMaxListeners(0); // a listener for each request that a client has sent ahead
+  socket.setMaxListeners(0); // each pipelined request adds a listener
   socket.once('close', close);
   response.once('socket', () => socket.off('close', close));
 }

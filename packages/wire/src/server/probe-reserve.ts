@@ -28,7 +28,7 @@ export class ProbeReserve {
   readonly #options: ProbeOptions | undefined;
   readonly #clock: Clock;
   readonly #onRefused: () => void;
-  /** Oldest first, by remote address: with TLS, a request does not know the socket that was accepted. */
+  /** Oldest first. The key is the remote address, because a TLS request has no reference to the accepted TCP socket. */
   readonly #connections = new Map<string, ProbeConnection>();
 
   constructor(options: ProbeOptions | undefined, clock: Clock, onRefused: () => void) {

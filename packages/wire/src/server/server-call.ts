@@ -53,7 +53,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
   #halfCloseDue = false;
   #statusCode = 0;
   #statusMessage = '';
-  /** Only set where durations are asked for. */
+  /** Set only if the route records call durations. */
   #startedMs = 0;
   #extraHeaders: MetadataPair[] | undefined = undefined;
   #extraTrailers: MetadataPair[] | undefined = undefined;
@@ -216,7 +216,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
   /** The response is complete before the request is, so ask the client to stop sending (RFC 9113 §8.1). */
   #stopRequest(): void {
     const reset = (): void => this.connection.streams.reset(this, ErrorCode.noError);
-    // Some libraries end a unary request in a frame of its own, which a prompt response overtakes.
+    // Some libraries send a unary request's END_STREAM in a separate frame, which may arrive after a fast response.
     if (this.#isServed) this.connection.clock.setTimer(HALF_CLOSE_GRACE_MS, reset);
     else reset();
   }

@@ -61,11 +61,11 @@ export class ServerConnection extends Http2Connection {
   readonly #startedMs: number;
   #prefaceBytes = 0;
   #lastStreamId = 0;
-  // Keepalive enforcement and keepalive of our own.
+  // State for enforcing the keepalive policy on the client's pings.
   readonly #pingAcks = new PingAcks(this.sender);
   #pingStrikes = 0;
   #lastPingMs = Number.NEGATIVE_INFINITY;
-  /** The bytes sent as of the last sweep, and since when. */
+  /** The total bytes sent as of the last sweep, and the time since which the connection has been quiet. */
   #sentBytes = 0;
   #quietSinceMs: number;
   // Graceful shutdown: 0 no, 1 first GOAWAY sent, 2 final GOAWAY sent.
@@ -203,7 +203,7 @@ export class ServerConnection extends Http2Connection {
       case Disposition.grpc: {
         const { context } = this;
         if (context.probeReserve.refuses(this.peer, head.path)) {
-          // Quorate's client believes the refusal only after this GOAWAY.
+          // Quorate's client trusts REFUSED_STREAM only after it has received this GOAWAY.
           this.drain();
           this.streams.fail(id, ErrorCode.refusedStream, 'too many client connections');
           return;
@@ -287,7 +287,7 @@ export class ServerConnection extends Http2Connection {
     }
   }
 
-  /** Heads with a deadline are rarely cached, but the user agent of a connection rarely changes. */
+  /** Checks the user agent. The last match is remembered, because heads with a deadline are rarely in the header cache. */
   #isKnownLibrary({ fields }: RequestHead): boolean {
     for (const { name, value } of fields) {
       if (name !== 'user-agent') continue;
@@ -326,7 +326,10 @@ export class ServerConnection extends Http2Connection {
 
   override onPeerSettings(): void {}
 
-  /** Keepalive enforcement as grpc-go's: too early pings, without anything sent in between, are strikes. */
+  /**
+   * Enforces the keepalive policy as grpc-go does: an early ping is a strike, unless headers or data were sent since the last
+   * ping.
+   */
   override onPing(payload: Buffer): void {
     this.#pingAcks.acknowledge(payload);
     const now = this.clock.nowMs();
@@ -371,7 +374,7 @@ export class ServerConnection extends Http2Connection {
     this.#owner.onConnectionClosed(this, error);
   }
 
-  /** Graceful shutdown (RFC 9113 §6.8): announce, wait a round trip, then refuse what is newer. */
+  /** Starts a graceful shutdown (RFC 9113 §6.8): sends GOAWAY, waits one round trip, and then refuses new streams. */
   drain(delaysReturn?: () => boolean): void {
     if (this.closed || this.#drainStage > 0) return;
     if (delaysReturn !== undefined) this.#owner.delayReturn?.(this, delaysReturn);
@@ -451,7 +454,7 @@ export class ServerConnection extends Http2Connection {
 
 const TOO_LARGE = 'header list too large';
 
-/** Shortened, because one byte of a request can stand for a long header. */
+/** Quotes and truncates a header value. With HPACK, one byte of a request can expand to a long header. */
 const quoted = (value: string): string => JSON.stringify(value.slice(0, 100));
 
 /** `application/grpc`, alone or followed by a sub-type or parameters. */

@@ -2,7 +2,7 @@
 
 import { PREFACE } from '../h2/frame.ts';
 
-/** Bytes that decide: "PRI" differs from every registered method. */
+/** Three bytes are enough, because no registered HTTP/1.1 method begins with "PRI". */
 const DECIDING_BYTES = 3;
 
 export type Protocol = 'http2' | 'http1' | 'undecided';
