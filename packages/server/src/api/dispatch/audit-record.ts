@@ -16,7 +16,7 @@ interface Bounds {
 }
 
 const authorizedBounds: Bounds = { fieldBytes: MAX_AUDIT_FIELD_BYTES, recordBytes: MAX_AUDIT_RECORD_BYTES };
-/** Anybody can cause such a record. */
+/** Smaller limits for refused requests, because anybody can cause such a record. */
 const refusedBounds: Bounds = { fieldBytes: 256, recordBytes: 4 * 1024 };
 /** Keys are shortened to these sizes before a write is left out. */
 const shorterKeyBytes = [256, 64];

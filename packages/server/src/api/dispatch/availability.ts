@@ -12,7 +12,7 @@ import { methods } from './methods.ts';
 import { type CallCounts, RequestCounter } from './request-counter.ts';
 import { type Diversion, requiresLeader, Shedding } from './shedding.ts';
 
-/** A stream that asked for a leader and is ended when there has been none for long. */
+/** A stream that requires a leader. It is ended when the member has had no leader for a long time. */
 export interface LeaderBound {
   /** Ends the stream with this error. */
   abort(error: EtcdError): void;
@@ -72,7 +72,7 @@ export class Admission {
     this.shedding = new Shedding(member.fitness, { ...options, lacksLeader: () => this.#lacksLeader() });
   }
 
-  /** Whether a sick member sends a unary call elsewhere. What it can serve from local state stays. */
+  /** Decides whether a sick member sends a unary call to another member. Calls that local state can serve are not diverted. */
   divert<Request>(
     method: Method<Request>,
     call: CallContext,
@@ -90,14 +90,14 @@ export class Admission {
     return this.#expectsLeader && requiresLeader(call) && this.election.hasRoomFor(bytes);
   }
 
-  /** Whether the member can get an entry committed and applied, once an election that is under way has had its time. */
+  /** Waits briefly for an election in progress, then returns whether the member can get an entry committed and applied. */
   async awaitLeader(call: CallContext): Promise<boolean> {
     if (this.#expectsLeader)
       await new Promise<void>((ready, failed) => this.election.hold({ call, ready, failed }));
     return this.#member.leaderId() !== 0n && this.fitness.causes.every((cause) => cause === 'disk-full');
   }
 
-  /** Whether the call asked for a leader and is due the error `no leader`. */
+  /** Whether the call requires a leader and must fail with `no leader`. */
   lacksLeaderFor(call: CallContext): boolean {
     return this.#lacksLeader() && requiresLeader(call);
   }
@@ -115,7 +115,7 @@ export class Admission {
     return member.isQuarantined() && holds(method.readsData, request) ? errors.corrupt : undefined;
   }
 
-  /** Ends an admitted stream when the member is sick, or lacks the leader that it asked for, until `unbindFromLeader`. */
+  /** Until `unbindFromLeader`, ends an admitted stream if the member becomes sick or lacks a leader that the stream requires. */
   bindToLeader(call: CallContext, stream: LeaderBound): void {
     this.shedding.add(call, stream);
     if (requiresLeader(call)) {
@@ -129,7 +129,7 @@ export class Admission {
     this.#leaderBound.delete(stream);
   }
 
-  /** Stops the monitor; for the end of the process and of tests. */
+  /** Stops the monitor. Called at shutdown and at the end of tests. */
   close(): void {
     this.#counter?.close();
     this.#unsubscribe();

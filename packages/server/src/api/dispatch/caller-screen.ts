@@ -53,7 +53,9 @@ export class CallerScreen {
     });
   }
 
-  /** A member that cannot get a read index refuses as it would a small request, so that the client turns to another. */
+  /**
+   * A member that cannot get a read index refuses the call just like a small request, so that the client tries another member.
+   */
   #awaitReadIndex(
     waiter: Waiter & { readonly call: CallContext },
     bytes: number,

@@ -5,8 +5,8 @@ import { tunable } from '@quorate/base';
 export const maxTxnDepth = 64;
 
 /**
- * The ranges of a txn may together cover this many keys, or the whole store this many times. Later writes wait for a txn of the
- * log. (Go etcd needs about 10 µs for each key, and gives up after 7 s.)
+ * The ranges of a txn may together cover this many keys, or the whole store this many times. Later writes wait while a txn from
+ * the Raft log is applied. (Go etcd needs about 10 µs for each key, and gives up after 7 s.)
  */
 export const logTxnScanLimit = { keys: 500_000, passes: 4 };
 /** The same for a read-only txn, which only shares time slices with other reads. */
@@ -15,7 +15,7 @@ export const readTxnScanLimit = { keys: 5_000_000, passes: 16 };
 /** A lease may be granted for this many seconds at most (etcd: lease.MaxLeaseTTL). */
 export const maxLeaseTtlSeconds = 9_000_000_000;
 
-/** How often gathered request counts are handed to the observer, how many client versions are told apart, and how long ones. */
+/** How often request counts are reported to the observer, and the limits on the number and length of client version labels. */
 export const requestCountIntervalMs = 1_000;
 export const maxCountedVersions = 100;
 export const maxCountedVersionLength = 32;
@@ -31,7 +31,10 @@ export const goClientAttempts = 100;
 /** A sick member refuses a call after a pause within these bounds, which grows with the call's deadline. */
 export const minRefusalPauseMs = 70;
 export const maxRefusalPauseMs = 250;
-/** A call that would fail or succeed here at once is refused only this often, counting repeats that follow within this time. */
+/**
+ * A call that would fail or succeed here immediately is refused at most this many times. An attempt counts as a repeat if it
+ * arrives within `repeatedWithinMs`.
+ */
 export const refusalsBeforeServing = 6;
 export const repeatedWithinMs = 1_000;
 export const sameDeadlineMs = 50;

@@ -31,7 +31,7 @@ export interface Method<Request> {
   readonly category: Column<Request, Category>;
   /** Default `with-auth`. */
   readonly barrier: Column<Request, Barrier>;
-  /** Drops what cannot matter from a public request, right after decoding. */
+  /** Removes irrelevant data from a public request, right after decoding. */
   readonly trim: ((request: Request) => Request) | undefined;
   /** Runs before authorization, so it sees no stored data: its error would reveal that data to anybody. */
   readonly validate: ((request: Request, context: ValidationContext) => EtcdError | undefined) | undefined;

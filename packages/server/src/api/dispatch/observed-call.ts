@@ -59,7 +59,7 @@ export class ObservedCall extends ForwardedCall implements UnaryCall {
     else this.call.fail(code, message);
   }
 
-  /** The first response counts, and a cancellation frees it. */
+  /** Only the first response is sent. A cancellation releases it. */
   #respondAfter(recorded: Promise<unknown>, respond: () => void, released?: () => void): void {
     if (this.#held !== undefined || this.cancelled) {
       released?.();

@@ -94,7 +94,10 @@ class StreamGate implements OutputGate {
     return false;
   }
 
-  /** The drain does not wait for later records, of which a busy stream may always have one. A full transport sends its own. */
+  /**
+   * `onDrain` does not wait for later audit records, because a busy stream may always have one pending. If the transport is full,
+   * the transport calls `onDrain` itself.
+   */
   readonly #sendNext = (): void => {
     const hasRoom = this.#held.shift()?.();
     if (hasRoom && this.#held.length === 0 && !this.#isEnded) this.#stream.onDrain?.();

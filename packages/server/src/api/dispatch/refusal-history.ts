@@ -13,7 +13,9 @@ export class RefusalHistory {
     this.#clock = clock;
   }
 
-  /** Counts an attempt. True if the request has come back on one connection so often that it has nowhere else to go. */
+  /**
+   * Counts an attempt. True if the request was repeated so often on one connection that its client has no other member to try.
+   */
   keepsReturning({ peer, path, deadlineMs }: CallContext, checksum: number): boolean {
     // A retry has the deadline of its first attempt, unlike a new call with the same request.
     const deadline = Math.round(deadlineMs / sameDeadlineMs);
@@ -26,7 +28,7 @@ export class RefusalHistory {
     return count > refusalsBeforeServing;
   }
 
-  /** The time since this was first asked about the connection. */
+  /** The time since the first call of this method for the connection. */
   refusedForMs(peer: PeerInfo): number {
     const nowMs = this.#clock.nowMs();
     const firstMs = this.#firstRefusalMs.get(peer) ?? nowMs;

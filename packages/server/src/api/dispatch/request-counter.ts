@@ -1,15 +1,15 @@
-// Counts calls by client API version. A metrics library takes longer to count one call than the API to answer it, so
-// unary calls are gathered and handed on about once a second if the observer can take them that way.
+// Counts calls by client API version. A metrics library takes longer to count a call than the API takes to serve it, so unary
+// calls are reported in batches, about once a second, if the observer accepts batches.
 import type { Clock, Timer } from '@quorate/base';
 import { maxCountedVersionLength, maxCountedVersions, requestCountIntervalMs } from './limits.ts';
 
-/** A version that more different ones than can be told apart are counted under. */
+/** The label for versions that exceed the limits on the number or length of labels. */
 const otherVersions = 'other';
 
 export interface CallCounts {
   /** A call with the given `client-api-version` metadata ('unknown' without it): etcd_server_client_requests_total. */
   clientRequest(type: 'unary' | 'stream', clientApiVersion: string): void;
-  /** The same for `count` calls at once. With it unary calls are reported about once a second, which costs them less. */
+  /** The same for `count` calls at once. If it is defined, unary calls are reported about once a second, which is cheaper. */
   clientRequests?(type: 'unary' | 'stream', clientApiVersion: string, count: number): void;
 }
 
@@ -17,9 +17,9 @@ export class RequestCounter {
   readonly #observer: CallCounts;
   readonly #clock: Clock;
   readonly #counts = new Map<string, number>();
-  /** Versions that are told apart: whoever counts keeps them for as long as the server runs. */
+  /** The versions that have their own label. The observer keeps each label for as long as the server runs. */
   readonly #labels = new Set<string>();
-  /** The version seen last, counted beside the map: clients come in long runs of one version. */
+  /** The most recent version. It is counted outside the map, because calls arrive in long runs of the same version. */
   #last = '';
   #lastCount = 0;
   #timer: Timer | undefined;
@@ -43,7 +43,7 @@ export class RequestCounter {
     this.#observer.clientRequest('stream', this.#labelOf(version));
   }
 
-  /** Hands on what was counted; for the end. */
+  /** Reports the remaining counts at shutdown. */
   close(): void {
     this.#timer?.cancel();
     this.#flush();

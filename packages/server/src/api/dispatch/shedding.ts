@@ -46,7 +46,7 @@ export interface AbortableStream {
 export interface SheddingOptions {
   readonly clock: Clock;
   readonly electionTimeoutMs: number;
-  /** Whether a call that requires a leader is due the error `no leader`. */
+  /** Whether a call that requires a leader must fail with `no leader`. */
   readonly lacksLeader: () => boolean;
 }
 
@@ -138,7 +138,7 @@ export class Shedding {
 
   /**
    * Ends a new watch stream whose token was issued by another member without a quorum, or cannot be checked now. The Go client
-   * then logs in again, whereas it would give up a watch that is denied. @returns whether it does
+   * then logs in again, whereas it would give up a watch that is denied. @returns whether the stream is being ended
    */
   asksForNewLogin(stream: ServerStream, authError: EtcdError | undefined): boolean {
     if (authError === undefined || clientKindOf(stream) !== 'go') return false;
@@ -149,7 +149,7 @@ export class Shedding {
     return true;
   }
 
-  /** Whether to fail the health check on which Quorate's client leaves a member with all its watches. */
+  /** Whether to fail the health check. Quorate's client then moves all its watches to another member. */
   failsProbe(call: CallContext): boolean {
     return (
       this.#fitness.sickness?.othersServe === 'likely' &&

@@ -1,8 +1,8 @@
-// Failures as gRPC statuses: the one place where anything thrown or reported becomes a code and a text.
+// Converts thrown or reported errors to gRPC status codes and messages. No other module does this.
 //
-// `errors` of @quorate/base carries etcd's code and text of every error, quirks included (`tooManyRequests` and
-// `memberNotEnoughStarted` reach etcd's clients as Unknown). What is not an EtcdError is a bug. It is rethrown
-// here, and the dispatcher passes it to `InternalErrors`.
+// `errors` of @quorate/base has etcd's code and text for every error, including its quirks (`tooManyRequests` and
+// `memberNotEnoughStarted` reach etcd's clients as Unknown). Any error other than an EtcdError is a bug. It is rethrown here, and
+// the dispatcher passes it to `InternalErrors`.
 
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import { DecodeError } from '@quorate/proto';
@@ -14,19 +14,19 @@ export interface Failable {
   fail(code: number, message: string): void;
 }
 
-/** Ends a call with an error of a request. */
+/** Fails a call with the code and message of `error`. */
 export function failWith(call: Failable, error: EtcdError): void {
   call.fail(error.code, error.message);
 }
 
-/** Answers with what was thrown if it is a request's failure; anything else is thrown on. */
+/** Fails the call if `thrown` is a request error, and rethrows anything else. */
 export function failWithThrown(call: Failable, thrown: unknown): void {
   const error = requestFailure(thrown);
   if (error === undefined) throw thrown;
   call.fail(error.code, error.message);
 }
 
-/** The EtcdError in what was thrown; undefined when it is something else. */
+/** Converts `thrown` to an EtcdError. Returns undefined if it is not a request error. */
 export function requestFailure(thrown: unknown): EtcdError | undefined {
   // The backend has reported the damage, and the member raises its alarm.
   if (thrown instanceof StoreDamageError) return errors.corrupt;
@@ -34,10 +34,7 @@ export function requestFailure(thrown: unknown): EtcdError | undefined {
   return thrown instanceof EtcdError ? thrown : undefined;
 }
 
-/**
- * The failure of a request that could not be decoded, worded as grpc-go words it. `streamed` is for messages after
- * the first bytes of a stream, where the words differ.
- */
+/** The error for a request that could not be decoded, in grpc-go's wording, which differs between unary calls and streams. */
 export function undecodable(thrown: unknown, place: 'unary' | 'stream'): EtcdError {
   if (!(thrown instanceof DecodeError)) throw thrown;
   return new EtcdError(
@@ -49,9 +46,9 @@ export function undecodable(thrown: unknown, place: 'unary' | 'stream'): EtcdErr
 }
 
 /**
- * Errors inside Lock and Election reach etcd's clients without their code, since etcd runs these services through a
- * client of its own: same text, code Unknown. But for a member that stops: the client is to turn to another one.
- * etcd has no prefix quotas, so that error keeps its code too.
+ * Errors inside Lock and Election reach etcd's clients with the same text but the code Unknown, because etcd runs these services
+ * through an internal client. Two errors keep their code: `stopped`, so that the client tries another member, and a prefix quota
+ * error, which etcd does not have.
  */
 export function asClientSide(error: EtcdError): EtcdError {
   if (error === errors.stopped || error instanceof PrefixQuotaError) return error;

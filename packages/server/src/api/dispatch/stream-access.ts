@@ -36,7 +36,7 @@ export class StreamAccess<Request> {
       : undefined;
   }
 
-  /** For a stream that was carried over a snapshot. As any open stream does, it outlives its token. */
+  /** Restores the caller of a stream that was carried over a snapshot. Like any open stream, it outlives its token. */
   continueAs({ identity, authError }: Caller): void {
     if (identity !== undefined) Object.assign(this.caller, { identity, authError });
   }

@@ -92,7 +92,7 @@ export class V2Policy {
   /** Counts a request until the returned function has the decision. Refuses it and returns undefined if there is no room. */
   #wait(call: V2Call, decide: Decision): Decision | undefined {
     if (call.isWaiting) return decide;
-    // Its text is on the heap, both as it was received and decoded.
+    // The request's text is on the heap twice: as received, and decoded.
     const bytes =
       2 * (call.bodyBytes + (call.request.url?.length ?? 0) + (call.header('authorization')?.length ?? 0));
     if (!this.#waitingRoom.hasRoomFor(bytes)) {

@@ -7,7 +7,7 @@ import { methodAt } from './methods.ts';
 export const COMMON_NAME_IGNORED =
   'CommonName of client sending a request against gateway will be ignored and not used as expected\n';
 
-/** Whether a gateway request needs a user and has nothing to show but a certificate's common name. */
+/** Whether a gateway request needs a user, and its only credential is a certificate's common name. */
 export function reliesOnCommonName(request: HttpRequest): boolean {
   if (request.headers['authorization'] !== undefined || !peerCommonName(request)) return false;
   const method = methodAt((request.url ?? '').split('?', 1)[0] as string);

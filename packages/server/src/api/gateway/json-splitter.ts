@@ -4,14 +4,14 @@ import { ByteCollector } from '@quorate/base';
 /** Collects bytes and gives back each complete top-level JSON value. */
 export class JsonSplitter {
   readonly #maxBytes: number;
-  /** What belongs to no complete value yet. */
+  /** The bytes of the incomplete value. */
   readonly #pending = new ByteCollector();
   #scanned = 0;
   #depth = 0;
   #inString = false;
   #escaped = false;
 
-  /** @param maxBytes the longest value that is waited for */
+  /** @param maxBytes the size limit of an incomplete value */
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }

@@ -1,5 +1,5 @@
-// Websockets on the JSON gateway, as etcd has them: the upgrade of a gateway path is a POST of it. Frames from the client are
-// its body, the lines of the answer are frames to the client.
+// WebSockets on the JSON gateway, as in etcd. An upgrade of a gateway path is treated as a POST to that path. The client's frames
+// form the request body, and each line of the response is sent as a frame.
 
 import { createRequire } from 'node:module';
 import { type Duplex, Readable, Writable } from 'node:stream';
@@ -10,7 +10,7 @@ import { isGatewayPath, methodAt } from './methods.ts';
 
 const LINE_END = 10;
 
-/** Makes the handler of upgrades, which leaves alone what is no websocket of the gateway. `http` serves the calls. */
+/** Creates the upgrade handler. It ignores everything except WebSocket upgrades of gateway paths. `http` serves the calls. */
 export function createWebSockets(http: HttpHandler, maxRequestBytes: number): UpgradeHandler {
   const options = {
     noServer: true,
@@ -18,7 +18,7 @@ export function createWebSockets(http: HttpHandler, maxRequestBytes: number): Up
     perMessageDeflate: false,
     autoPong: false,
     maxPayload: maxRequestBytes * JSON_BYTES_PER_MESSAGE_BYTE,
-    closeTimeout: WEBSOCKET_CLOSE_TIMEOUT_MS, // which its types do not know
+    closeTimeout: WEBSOCKET_CLOSE_TIMEOUT_MS, // missing from the type declarations of `ws`
     handleProtocols: (protocols: Set<string>) => protocols.has('Bearer') && 'Bearer',
   } as const;
   let server: WebSocketServer | undefined;
@@ -33,7 +33,7 @@ export function createWebSockets(http: HttpHandler, maxRequestBytes: number): Up
       answerPings(client);
       const answer = new Answer(client);
       const body = bodyFrom(client, methodAt(path)?.clientStreaming === true);
-      // A websocket has no half-close: who closes it has left.
+      // A WebSocket has no half-close, so a close means that the client has disconnected.
       const end = (): void => {
         body.destroy();
         answer.destroy();
@@ -50,7 +50,9 @@ export function createWebSockets(http: HttpHandler, maxRequestBytes: number): Up
   };
 }
 
-/** `ws` does not tell how much it has buffered: it is what the socket has read and no message has accounted for. */
+/**
+ * `ws` does not report how much it has buffered, so this counts the bytes read from the socket minus those of complete messages.
+ */
 function countUnfinishedMessages(client: WebSocket, socket: Duplex, memory: HttpRequest['memory']): void {
   const share = memory?.share(() => client.terminate());
   let heldBytes = 0;
@@ -104,7 +106,7 @@ function bodyFrom(client: WebSocket, isStream: boolean): Readable {
   return body;
 }
 
-/** There is no place for a status and headers. A line may come in many pieces, each of which is a fragment of its frame. */
+/** A response over a WebSocket, which has no status or headers. Each piece of a line is sent as a fragment of one message. */
 class Answer extends Writable implements HttpResponse {
   statusCode = 200;
   headersSent = false;
@@ -125,14 +127,14 @@ class Answer extends Writable implements HttpResponse {
     const wasInLine = this.#isInLine;
     this.#isInLine = false;
     if (wasInLine) this.#send(Buffer.alloc(0), () => {});
-    // The client's own close may be behind requests that nobody takes any more.
+    // Keep reading, because the client's close frame may come after requests that are no longer consumed.
     this.#client.removeAllListeners('message');
     this.#client.resume();
     this.#client.close(1000);
     callback();
   }
 
-  /** Fails only when the client has left, which is told by its end. */
+  /** Errors are ignored: a send fails only if the client has disconnected, which the `close` event reports. */
   #send(piece: Buffer, callback: () => void): void {
     this.#client.send(piece, { binary: false, fin: !this.#isInLine }, () => callback());
   }

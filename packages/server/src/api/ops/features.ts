@@ -1,4 +1,4 @@
-// etcd's feature gates, and whether what they stand for is done by this member.
+// etcd's feature gates, and whether this member has each feature enabled.
 import { FEATURE_GATES, type FeatureGate, type ServerConfig } from '../../config/index.ts';
 import type { Feature } from './metrics/member-metrics.ts';
 

@@ -75,7 +75,7 @@ function usesSameOrigin({ cors }: GuardOptions): boolean {
   return !isOpen(cors) && cors.includes(SAME_ORIGIN);
 }
 
-/** With TLS the certificate has shown whom the client meant. */
+/** TLS requests always pass, because the client has verified the host name against the certificate. */
 function createHostCheck(options: GuardOptions): Check {
   const isSameOrigin = usesSameOrigin(options);
   if (!isSameOrigin && isOpen(options.hostWhitelist)) return () => true;
@@ -92,7 +92,7 @@ function createHostCheck(options: GuardOptions): Check {
   };
 }
 
-/** Whether a request comes from no page, from a page of this member or from a page of an allowed origin. */
+/** Accepts a request that has no Origin header, or whose origin is this member or an allowed origin. */
 function createOriginCheck(options: GuardOptions, memberUrls: MemberUrls | undefined): Check {
   if (isOpen(options.cors)) return () => true;
   const isSameOrigin = usesSameOrigin(options);

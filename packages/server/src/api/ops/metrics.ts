@@ -1,5 +1,5 @@
-// The metrics page: etcd's metric names over live numbers, read when somebody asks. See metrics.test-data for which
-// metrics there are, and DESIGN.md for those that have no meaning here.
+// The metrics page, with etcd's metric names. Values are read at each scrape. testing/etcd-metrics.ts lists etcd's metrics, and
+// DESIGN.md explains those that do not apply here.
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { memoryRefusals, QUORATE_VERSION } from '@quorate/base';
@@ -30,19 +30,19 @@ import { addSettingsMetrics } from './metrics/settings-metrics.ts';
 import { addStoreMetrics, StoreTimes, type WatchNumbers } from './metrics/store-metrics.ts';
 import { addV2HttpMetrics } from './metrics/v2-http-metrics.ts';
 
-/** The metrics of one member. The observers take what cannot be read off the member when the page is asked for. */
+/** The metrics of one member. The observers record the events that cannot be read from the member during a scrape. */
 export interface Metrics {
   readonly memberObserver: MemberObserver;
   /** The state of the process, which the health pages show too. */
   readonly lifecycle: LifecycleView | undefined;
-  /** How far the start has come: revisions of the store read. */
+  /** Startup progress: the number of revisions that have been read from the store. */
   readonly revisionsRestored: number;
   readonly v3Observer: V3Observer;
   readonly health: HealthCounters;
   readonly audit: AuditCounters;
   /** Of /v2/keys. */
   readonly v2Keys: KeyCounters;
-  /** Shows what is read off a running member, until it stops: its store is closed then, while the next one starts. */
+  /** Exposes a member's metrics until it stops, because its store is closed while the next member starts. */
   bindMember(member: MemberApi, features: readonly Feature[]): void;
   /** Shows the counters of scheduled backups, and returns them. */
   bindBackups(intervalMs: number): BackupCounters;
@@ -59,7 +59,7 @@ export interface Metrics {
   render(): Promise<{ readonly contentType: string; readonly body: string }>;
 }
 
-/** Counts by labels, few enough to keep. */
+/** A counter with labels. It keeps every combination of labels, so there must be few. */
 class LabelledCounter {
   readonly #counts = new Map<string, { readonly labels: Readonly<Record<string, string>>; value: number }>();
 
@@ -98,7 +98,7 @@ export function createMetrics(
     'Whether a certificate or CA file has changed and cannot be loaded.',
     reloadFailures,
   );
-  /** What is read off the member that runs. */
+  /** The metrics that are read from the running member. */
   const memberPart = new Exposition();
   const processPart = addProcessMetrics(page);
   const memberTimes = new MemberTimes();

@@ -1,4 +1,4 @@
-// The HTTP pages of operations: /version, /health, /livez, /readyz, /metrics; and /debug/vars, for the client port alone.
+// The operational HTTP endpoints: /version, /health, /livez, /readyz and /metrics, plus /debug/vars on the client port only.
 import { getHeapStatistics } from 'node:v8';
 import { API_LEVEL } from '@quorate/base';
 import { residentBytes } from '@quorate/host';
@@ -16,14 +16,14 @@ export interface OpsOptions {
   readonly logger: Logger;
   /** Renders the metrics page. */
   metrics(): Promise<{ readonly contentType: string; readonly body: string }>;
-  /** Counts the answers of the health pages. */
+  /** Counts the results of the health endpoints. */
   readonly counters: HealthCounters;
   readonly lifecycle?: LifecycleView | undefined;
   /** For a port that opens before the client port: whether that one accepts connections. */
   readonly servesClients?: () => boolean;
 }
 
-/** Sends a whole answer. */
+/** Sends a complete response. */
 export function respond(response: HttpResponse, status: number, contentType: string, body: string): void {
   response.statusCode = status;
   response.setHeader('Content-Type', contentType);
@@ -42,7 +42,7 @@ function refuseMethod(request: HttpRequest, response: HttpResponse, allowed: rea
   return true;
 }
 
-/** Handles the pages of operations; false when the path is none of them. */
+/** Creates the handler of the operational endpoints. It returns false for other paths. */
 export function createOpsHandler(
   member: MemberApi,
   options: OpsOptions,

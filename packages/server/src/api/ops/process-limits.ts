@@ -1,7 +1,7 @@
-// What the system lets this process have.
+// Reads the resource limits of this process.
 import { readFileSync } from 'node:fs';
 
-/** A soft limit of this process where the system tells it, else 0. */
+/** A soft limit of this process, or 0 if the system does not report it. */
 export function limitOf(name: string): number {
   let text: string;
   try {

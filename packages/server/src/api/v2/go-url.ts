@@ -88,7 +88,7 @@ export function parseForm(text: string, errors: FormErrors, sink: FieldSink): vo
   let at = 0;
   for (let fields = 1; at < text.length; fields++) {
     if (fields > maxFormFields) {
-      errors.first = 'number of URL query parameters exceeded limit'; // the words of newer Go
+      errors.first = 'number of URL query parameters exceeded limit'; // the message of newer Go versions
       return;
     }
     let end = text.indexOf('&', at);
@@ -97,7 +97,7 @@ export function parseForm(text: string, errors: FormErrors, sink: FieldSink): vo
     at = end + 1;
     if (piece === '') continue;
     if (piece.includes(';')) {
-      errors.first = 'invalid semicolon separator in query'; // Go lets it take the place of an earlier error
+      errors.first = 'invalid semicolon separator in query'; // as in Go, this replaces an earlier error
       continue;
     }
     const equals = piece.indexOf('=');

@@ -14,8 +14,8 @@ export const heldWatcherBytes = 8;
 /** Events of this size can block the stream of a client that reads at full speed. */
 export let largeWatchBatchBytes = 64 * 1024;
 /**
- * The memory of the batches that may queue after those before the stream's watchers are paused. Go etcd queues 128 responses of any
- * size, which takes its watchers through a bulk load.
+ * The memory for batches that may queue after a large batch, before the stream's watchers are paused. Go etcd queues 128
+ * responses of any size, which lets its watchers survive a bulk load.
  */
 export let watchBacklogBytes = Math.max(4 * 2 ** 20, PENDING_EVENTS_BYTES / 4);
 

@@ -1,5 +1,5 @@
-// Runs long work in time slices: tasks step until the budget is spent, then yield to the event loop. All tasks share
-// one budget per turn, so many tasks do not block the loop longer than one. Slices go round by user, connection and task.
+// Runs long work in time slices: tasks step until the budget is spent, then yield to the event loop. All tasks share one budget
+// per turn, so many tasks do not block the loop longer than one. Slices are assigned round-robin by user, connection and task.
 
 import { type Clock, coverageMark, TurnBudget } from '@quorate/base';
 import type { Fetch } from '@quorate/storage';
@@ -27,7 +27,7 @@ export class Slices {
   readonly #waiting = new FairQueue<Runnable>();
   /** Whether a slice is running or scheduled. */
   #isBusy = false;
-  /** What the current step has asked for. */
+  /** The fetch that the current step has requested. */
   #fetch: Fetch | undefined;
 
   constructor(clock: Clock) {

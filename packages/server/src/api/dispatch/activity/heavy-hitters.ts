@@ -37,7 +37,7 @@ export class HeavyHitters {
     else addTo(row, measures);
   }
 
-  /** A row weighs its largest share of any measure, so few large requests count as much as many small ones. */
+  /** A row's weight is its largest share of any measure, so a few large requests count as much as many small ones. */
   #lightest(count: number): string[] {
     const totals: number[] = [];
     for (const row of this.rows.values()) addTo(totals, row);

@@ -13,10 +13,10 @@ export const maxReportedRows = 100;
 export let maxWorkingRows = 4096;
 export let maxSlowestRequests = 20;
 
-/** The prefix of a space scan, and the part of a child's name that follows it. */
+/** The maximum length of a space scan's prefix, and of the part of a child's name that follows the prefix. */
 export const maxSpaceNameBytes = 1024;
 export const maxPrefixDepth = 6;
-/** A txn counts for so many of its prefixes. */
+/** The maximum number of prefixes under which one txn is counted. */
 export let maxTxnPrefixes = 16;
 
 /** Above this many requests and watch responses a second, only a sample of about this size is recorded. */

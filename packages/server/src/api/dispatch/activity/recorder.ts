@@ -42,9 +42,9 @@ export interface MeteredRequest {
   readonly weight: number;
   readonly bytesIn: number;
   readonly bytesOut: number;
-  /** As far as it is known without `describe`. */
+  /** The count that is known without calling `describe`. */
   readonly keysScanned: number;
-  /** Whether it may be one of the slowest requests. One that waits by design, as for a lock, may not. */
+  /** Whether it may be listed among the slowest requests. False for requests that wait by design, such as Lock. */
   readonly isRanked: boolean;
   /** Whether it may appear in the slow-request log. */
   readonly isUnary: boolean;
@@ -145,7 +145,7 @@ export class ActivityRecorder {
   #periods: Period[] = [];
   #current: Period | undefined;
   #currentEndsMs = 0;
-  /** A request that takes no longer is neither logged nor one of the current period's slowest. */
+  /** A request that takes at most this long is neither logged nor ranked among the current period's slowest. */
   #usualMs = -1;
   /** Under load, the latest clock reading of this turn of the event loop; otherwise NaN. */
   #turnMs = Number.NaN;
@@ -157,7 +157,7 @@ export class ActivityRecorder {
     this.#startedMs = clock.nowMs();
   }
 
-  /** When a request that is read now has started. Under load, the requests that are read together share a clock reading. */
+  /** The start time for a request that is being read. Under load, requests that are read together share a clock reading. */
   startMs(): number {
     if (!Number.isNaN(this.#turnMs)) return this.#turnMs;
     const nowMs = this.clock.nowMs();
@@ -172,7 +172,7 @@ export class ActivityRecorder {
     this.#turnMs = Number.NaN;
   };
 
-  /** Call it once for each request or stream message. Returns how many it stands for; 0 if it is not in the sample. */
+  /** Call once per request or stream message. Returns the number of requests that it represents, or 0 if it is not sampled. */
   weigh(nowMs: number = this.clock.nowMs()): number {
     return this.#sampler.weigh(nowMs);
   }
@@ -244,7 +244,7 @@ export class ActivityRecorder {
 
     const touched = new Set<string>();
     for (const range of ranges) if (touched.add(prefixOfRange(range)).size === maxTxnPrefixes) break;
-    // A txn is one request to each of its prefixes, which share its bytes and keys.
+    // A txn counts as one request for each of its prefixes. Its bytes and keys are divided among them.
     for (let at = 3; at < measures.length; at++) measures[at]! /= touched.size;
     for (const prefix of touched) prefixes.add(tag + prefix, measures);
   }

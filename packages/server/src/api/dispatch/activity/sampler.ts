@@ -34,7 +34,7 @@ export class Sampler {
     return weight;
   }
 
-  /** Geometric gaps are a coin toss per request, so a client with a periodic pattern cannot fall between them. */
+  /** Geometric gaps sample each request independently, so a client with a periodic pattern cannot avoid the sample. */
   #draw(): void {
     this.#stride = Math.ceil(Math.max(1, this.#count, this.#previousCount) / samplesPerSecond);
     this.#skip =

@@ -1,12 +1,12 @@
-// Measures one v2 request for the activity recorder. It is recorded with its response headers, and what follows them in
-// a watch or a large listing as it is sent.
+// Measures one v2 request for the activity recorder. The request is recorded when its response headers are written. The body of a
+// watch or a large listing is recorded as it is sent.
 import type { V2Call, V2Response } from '../v2-call.ts';
 import type { ActivityRecorder, MeteredRequest, RequestDetails } from './recorder.ts';
 
 export class V2Meter implements V2Response, MeteredRequest {
   readonly startedMs: number;
   readonly weight: number;
-  /** A watch too, because its headers are sent at once. */
+  /** True even for a watch, because its headers are sent immediately. */
   readonly isRanked = true;
   readonly isUnary = true;
   bytesOut = 0;

@@ -21,7 +21,7 @@ export function checkNewName({ name }: { readonly name: string }): EtcdError | u
     : undefined;
 }
 
-/** A login may wait long. What is cut off changes nothing: bcrypt ignores it, and no user has such a name. */
+/** Truncates a login, which may be queued for long. The result is the same: bcrypt ignores the rest, and no name is that long. */
 export function trimLogin({ name, password }: AuthenticateRequest): AuthenticateRequest {
   return { name: shorten(name, MAX_NAME_BYTES), password: shorten(password, MAX_PASSWORD_BYTES) };
 }

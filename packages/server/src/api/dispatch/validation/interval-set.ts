@@ -7,11 +7,10 @@ export class IntervalSet {
   readonly #starts: string[] = [];
   readonly #ends: (string | undefined)[] = [];
 
-  /** Adds [start, end). A range whose end does not lie behind its start holds no key and is left out. */
+  /** Adds [start, end). A range with `end <= start` is empty, and is ignored. */
   add(start: string, end: string | undefined): void {
     if (end !== undefined && end <= start) return;
-    // The first range that ends at or behind `start`, and the first that starts behind `end`: what lies
-    // between them melts into the new one.
+    // Merge all ranges that overlap or touch the new one, beginning with the first that ends at or after `start`.
     const from = this.#firstEndingFrom(start);
     let to = from;
     let mergedStart = start;

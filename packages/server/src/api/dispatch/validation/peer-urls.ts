@@ -4,7 +4,7 @@ import { unsendableCharacter } from '../../../state/membership/urls.ts';
 
 const schemes: ReadonlySet<string> = new Set(['http:', 'https:']);
 
-/** The URLs in sorted order, or undefined when the list is empty or one of them is no address of a peer. */
+/** The URLs in sorted order, or undefined if the list is empty or contains an invalid peer URL. */
 export function parsePeerUrls(texts: readonly string[]): readonly string[] | undefined {
   if (texts.length === 0) return undefined;
   const urls: string[] = [];

@@ -1,5 +1,5 @@
-// Shape checks of KV requests, before anything is read or proposed. Entries of the log are not checked: all members apply
-// them alike, and those of other versions let other shapes in. Each check returns the error to answer with, or undefined.
+// Validates the shape of KV requests before anything is read or proposed. Log entries are not checked, because all members must
+// apply them alike and other versions accept other shapes. Each check returns the error to respond with, or undefined.
 import { type EtcdError, errors } from '@quorate/base';
 import {
   type DeleteRangeRequest,
@@ -22,7 +22,7 @@ export function checkRange(request: RangeRequest): EtcdError | undefined {
   return undefined;
 }
 
-/** PutRequest: a key, and nothing given that is to be ignored. */
+/** PutRequest: needs a key, and must not set a value or a lease together with `ignore_value` or `ignore_lease`. */
 export function checkPut(request: PutRequest): EtcdError | undefined {
   if (request.key.length === 0) return errors.emptyKey;
   if (request.ignoreValue && request.value.length !== 0) return errors.valueProvided;
@@ -36,8 +36,8 @@ export function checkDeleteRange(request: DeleteRangeRequest): EtcdError | undef
 }
 
 /**
- * TxnRequest without the search for duplicate keys: `maxOps` bounds compares, then- and else-operations each; what
- * the longest of them leaves is the budget of nested txns.
+ * TxnRequest, except for the duplicate key check. `maxOps` limits each of the compare, success and failure lists. Nested txns get
+ * `maxOps` minus the length of the longest list.
  */
 export function checkTxnShape(request: TxnRequest, maxOps: number, depth = 0): EtcdError | undefined {
   const { compare, success, failure } = request;
@@ -65,7 +65,7 @@ function checkOp(op: RequestOp, nestedBudget: number, depth: number): EtcdError 
   if (op.requestPut !== undefined) return checkPut(op.requestPut);
   if (op.requestDeleteRange !== undefined) return checkDeleteRange(op.requestDeleteRange);
   if (op.requestTxn !== undefined) return checkTxnShape(op.requestTxn, nestedBudget, depth + 1);
-  return errors.keyNotFound; // an empty operation; etcd's own choice of words
+  return errors.keyNotFound; // an empty operation; etcd returns the same error
 }
 
 /** Whether a txn, or one nested in it, reads at a given revision. */
@@ -107,8 +107,8 @@ export function isReadOnlyTxn(request: TxnRequest): boolean {
 }
 
 /**
- * Whether a read-only txn asks for serializable reads and nothing else, so that no read point is needed. One that only
- * compares has asked for nothing: its answer ("am I still the owner?") must not be stale. (etcd answers it at once.)
+ * Whether a read-only txn contains only serializable reads, and so needs no read index. A txn with only comparisons does not
+ * count: its result ("am I still the owner?") must not be stale. (etcd serves such a txn without a read index.)
  */
 export function isSerializableTxn(request: TxnRequest): boolean {
   const { success, failure } = request;

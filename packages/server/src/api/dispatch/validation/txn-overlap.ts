@@ -1,10 +1,10 @@
-// Which keys a txn writes more than once. etcd's rule: on one path through the branches no key may be put twice, and
-// no key may be put that a delete beside or above it, or an earlier nested txn, covers. Then and else of one txn
-// never run together, so they may put the same key.
+// Detects keys that a txn writes more than once. etcd's rule: on any path through the branches, a key may not be put twice. Nor
+// may a key be put if a delete in the same branch, an enclosing branch or an earlier nested txn covers it. The success and
+// failure branches of one txn never both run, so they may put the same key.
 //
-// A from-key delete (range_end `\0`) is invisible to etcd's own check: it accepts a put beside it, and that stays
-// legal here. One form of it, however, makes a Go member panic in apply: a put with ignore_value or ignore_lease
-// behind a from-key delete that takes its key away. That one is refused.
+// etcd's own check misses from-key deletes (range_end `\0`), so it accepts a put together with one, and so does this check. One
+// case is refused, because it makes a Go member panic in apply: a put with ignore_value or ignore_lease after a from-key delete
+// that removes its key.
 
 import { crc32c, type EtcdError, errors, latin1Key, StringSet } from '@quorate/base';
 import type { DeleteRangeRequest, RequestOp, TxnRequest } from '@quorate/proto';
@@ -24,7 +24,7 @@ function checkBranch(ops: readonly RequestOp[]): EtcdError | undefined {
     : undefined;
 }
 
-/** Proves the common case by checksums, which cost far less than a string for each key. False means that it is not known. */
+/** Checks the common case with checksums, which are much cheaper than a string for each key. False means unknown. */
 function putsDistinctKeysOnly(ops: readonly RequestOp[]): boolean {
   const checksums = new Set<number>();
   for (const { requestPut, requestDeleteRange, requestTxn } of ops) {

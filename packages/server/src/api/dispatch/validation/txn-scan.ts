@@ -19,7 +19,7 @@ import {
 import { logTxnScanLimit, readTxnScanLimit } from '../limits.ts';
 import { isReadOnlyTxn } from './request-shape.ts';
 
-/** What it costs to count a key, beside reading it. */
+/** The cost of counting a key, relative to reading it. */
 const countedKeyCost = 0.2;
 
 type Keys = Pick<MvccStore, 'estimateCount'>;
@@ -39,7 +39,7 @@ export function checkScans(request: TxnRequest, store: MvccStore): EtcdError | u
   const fits = ({ keys, passes }: typeof logTxnScanLimit, predict: Predict): boolean =>
     costOfTxn(request, store, scanned, predict) <= Math.max(keys, passes * store.keyCount);
   if (fits(logTxnScanLimit, unpredictable)) return undefined;
-  // A txn of the log may take its other branch by the time it is applied, and can no longer be refused then.
+  // A txn that goes through the log may take its other branch when it is applied, and can no longer be refused then.
   const isAllowed = isReadOnlyTxn(request)
     ? fits(readTxnScanLimit, forecast(store))
     : fits(logTxnScanLimit, forecast(store)) && fits(readTxnScanLimit, unpredictable);
@@ -49,7 +49,7 @@ export function checkScans(request: TxnRequest, store: MvccStore): EtcdError | u
 function scannedByRange(request: RangeRequest, store: Keys): number {
   if (request.rangeEnd.length === 0) return 0;
   const keys = store.estimateCount(request.key, request.rangeEnd);
-  // How many there were at another revision is found by walking over all of them.
+  // Counting the keys at another revision requires visiting all of them.
   const counted = request.revision === 0 ? 0 : keys * countedKeyCost;
   return Math.max(counted, request.countOnly ? 0 : Math.min(keys, readLimit(request) || keys));
 }
@@ -59,7 +59,7 @@ function scannedByCompare(compare: Compare, store: Keys): number {
   return store.estimateCount(compare.key, compare.rangeEnd);
 }
 
-/** Whether the range is compared with the numbers of a missing key: the first key settles it. */
+/** Whether the comparison tests that the range is empty (version or revision equals 0). The first key decides the result. */
 function asksWhetherEmpty({ result, target, createRevision, modRevision, version }: Compare): boolean {
   const isNumber = target !== CompareTarget.VALUE && target !== CompareTarget.LEASE;
   return isNumber && result === CompareResult.EQUAL && !(createRevision || modRevision || version);

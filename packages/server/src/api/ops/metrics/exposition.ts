@@ -1,5 +1,5 @@
-// The metrics page in Prometheus' text format 0.0.4. A family knows where its numbers are and reads them when the page
-// is asked for; nothing is stored here.
+// Renders the metrics page in the Prometheus text format 0.0.4. Each metric family reads its values through a callback during a
+// scrape, so no values are stored here.
 import type { Histogram } from '../../../logging/histogram.ts';
 
 export const CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
@@ -56,8 +56,8 @@ function histogramLines(name: string, labels: Labels, histogram: Histogram, line
 }
 
 /**
- * The families of a page, or of a part of it. One that is added again replaces the one before: it reads another member.
- * A family with labels and without samples is left out, as client_golang leaves it out.
+ * The metric families of a page, or of a part of it. Adding a family again replaces it, so that it can read from a new member. A
+ * labelled family without samples is omitted, as in client_golang.
  */
 export class Exposition {
   readonly #families = new Map<string, Family>();
@@ -90,12 +90,12 @@ export class Exposition {
     this.#add({ name, help, type: 'histogram', write });
   }
 
-  /** Takes all families off the page: what they read is there no longer. */
+  /** Removes all families, when the source of their values is gone. */
   clear(): void {
     this.#families.clear();
   }
 
-  /** The page, families by name. */
+  /** Renders the page, with the families sorted by name. */
   render(): string {
     const page: string[] = [];
     for (const name of [...this.#families.keys()].sort()) {

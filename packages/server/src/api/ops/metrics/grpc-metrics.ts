@@ -1,5 +1,5 @@
-// grpc_server_*: what grpc-prometheus shows, made of the counters of the routes. Every method has all its children from
-// the beginning, as a Go server that calls its InitializeMetrics.
+// grpc_server_*: the metrics of grpc-prometheus, built from the route counters. All series of every method exist from the start,
+// as in a Go server that calls InitializeMetrics.
 import { GRPC_CODE_NAMES } from '@quorate/base';
 import { services } from '@quorate/proto';
 import type { GrpcRouter, Route } from '@quorate/wire';
@@ -24,7 +24,7 @@ function kindOf(path: string): string {
   return 'unary';
 }
 
-/** @param extensive `--metrics=extensive`: durations of calls, too, which cost two looks at the clock each */
+/** @param extensive `--metrics=extensive`: also measure call durations, which costs two clock reads per call */
 export function addGrpcMetrics(page: Exposition, router: GrpcRouter, extensive: boolean): void {
   const methods: Method[] = [];
   for (const route of router.routes()) {

@@ -1,4 +1,4 @@
-// etcd_server_health*: how the health pages answered.
+// etcd_server_health*: the results of the health endpoints.
 import type { Exposition, Sample } from './exposition.ts';
 
 interface CheckCounter {
@@ -14,7 +14,7 @@ export class HealthCounters {
   #failures = 0;
   readonly #checks = new Map<string, CheckCounter>();
 
-  /** An answer of /health. */
+  /** Counts a result of /health. */
   health(healthy: boolean): void {
     if (healthy) this.#successes++;
     else this.#failures++;

@@ -1,4 +1,4 @@
-// etcd_server_*, etcd_cluster_*, leases, and the log's and snapshots' times: what the member says of itself.
+// The member's own metrics: etcd_server_*, etcd_cluster_*, leases, and WAL and snapshot latencies.
 import { API_LEVEL, hex64 } from '@quorate/base';
 import type { MemberApi, MemberObserver } from '../../../contracts/member-api.ts';
 import { heapRoom } from '../../../contracts/memory.ts';
@@ -11,7 +11,7 @@ import { addUpkeepMetrics } from './upkeep-metrics.ts';
 
 const ALARM_NAMES: Readonly<Record<number, string>> = { 1: 'NOSPACE', 2: 'CORRUPT' };
 
-/** Whatever the member tells as it happens. */
+/** Records the events that the member reports to its observer. */
 export class MemberTimes implements MemberObserver {
   readonly walSyncs = new Histogram(DISK_BOUNDS);
   readonly recentWalSyncs = new RecentSyncs();
@@ -53,7 +53,7 @@ export class MemberTimes implements MemberObserver {
   }
 }
 
-/** A feature gate of etcd 3.7, and whether what it stands for is done here. */
+/** A feature gate of etcd 3.7, and whether this member has the feature enabled. */
 export interface Feature {
   readonly name: string;
   readonly stage: 'ALPHA' | 'BETA';
@@ -214,7 +214,7 @@ export function addMemberMetrics(
 
 const AUTH_REVISION_KEY = Buffer.from('authRevision', 'latin1');
 
-/** As it is stored: a big-endian number, which begins with 1. */
+/** The auth revision, which is stored as a big-endian number and starts at 1. */
 function authRevision(member: MemberApi): number {
   const stored = member.backend.get('auth', AUTH_REVISION_KEY);
   if (stored === undefined || stored.length !== 8) return 1;

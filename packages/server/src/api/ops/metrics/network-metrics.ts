@@ -1,4 +1,4 @@
-// etcd_network_*: clients by the wire's counters, peers by the transport's.
+// etcd_network_*: client metrics come from the wire layer's counters, and peer metrics from the transport's.
 import { hex64 } from '@quorate/base';
 import type { WireServer } from '@quorate/wire';
 import type { PeerCounters } from '../../../peer/peer-counters.ts';
@@ -18,7 +18,7 @@ export interface PeerView {
 /** What the page needs of the network. */
 export interface NetworkView {
   readonly memberId: bigint;
-  /** Those that serve gRPC. */
+  /** The servers that serve gRPC. */
   servers(): readonly WireServer[];
   peers(): readonly PeerView[];
   readonly snapshots: SnapshotReceiveCounters;

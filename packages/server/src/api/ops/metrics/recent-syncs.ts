@@ -20,7 +20,7 @@ export class RecentSyncs {
     this.#timesMs[at] = nowMs;
   }
 
-  /** The quantiles in seconds. One is 0 if there are too few recent syncs for it. */
+  /** The quantiles in seconds. A quantile is 0 if there are too few recent syncs to compute it. */
   samples(nowMs: number): Sample[] {
     return QUANTILES.map(({ share, least, most }) => {
       const durationsMs = Array.from(

@@ -48,7 +48,7 @@ export class StoreTimes implements BackendObserver, MvccObserver {
   }
 }
 
-/** What the watch API tells of its watchers. */
+/** The counts that the watch API reports. */
 export interface WatchNumbers {
   watchers: number;
   streams: number;
@@ -197,7 +197,10 @@ function v2Count(stats: StoreStats, action: (typeof V2_WRITES)[number], outcome:
   return stats[name];
 }
 
-/** The v2 store saves its counters; a metric counts from the start of the process. */
+/**
+ * The v2 store persists its counters, but a metric must count from the start of the process, so the initial values are
+ * subtracted.
+ */
 function addV2Metrics(page: Exposition, member: MemberApi): void {
   const { v2 } = member;
   const before = Object.assign(Object.create(null) as StoreStats, v2.stats);
@@ -255,7 +258,7 @@ function addV2Metrics(page: Exposition, member: MemberApi): void {
   page.gauge('etcd_debugging_store_watchers', 'Watchers of the v2 store.', () => v2.watcherCount);
 }
 
-/** Without those that never happened. */
+/** Omits the samples whose count is 0. */
 function present(samples: readonly Sample[]): Sample[] {
   return samples.filter(([, value]) => value > 0);
 }

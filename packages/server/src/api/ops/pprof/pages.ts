@@ -9,7 +9,7 @@ import type { Profiler } from './profiler.ts';
 const PAGE = /^(\/debug\/pprof\/(?:profile|heap))(?:\?(.*))?$/s;
 const DEFAULT_SECONDS = 30;
 const MAX_SECONDS = 300;
-/** Of the election timeout, which runs from the last heartbeat before the pause. */
+/** The longest allowed pause, as a fraction of the election timeout, which runs from the last heartbeat before the pause. */
 const MAX_PAUSE_SHARE = 0.75;
 const ROUTE = {
   service: 'profiles',

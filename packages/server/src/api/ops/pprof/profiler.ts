@@ -5,7 +5,7 @@ import { getHeapStatistics } from 'node:v8';
 /** Both intervals are those of Go. */
 const CPU_INTERVAL_MS = 10;
 const HEAP_INTERVAL_BYTES = 512 * 1024;
-/** CPU time. Heaps of 150 and 400 MiB of small objects took up to 4.4. */
+/** CPU time per MiB of heap. Heaps of 150 and 400 MiB of small objects took up to 4.4 ms per MiB. */
 const PAUSE_MS_PER_MIB = 5;
 /** The default period of a cgroup's CPU quota. */
 const SLOWDOWN_PROBE_MS = 100;

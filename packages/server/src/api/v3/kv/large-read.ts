@@ -107,8 +107,8 @@ class LargeRead implements SlicedTask {
   }
 
   /**
-   * If a compaction overtakes a read of the current revision, the read restarts at the newer revision. Only the store reports
-   * that: an EtcdError is a verdict on the request, which every attempt would repeat.
+   * If a compaction overtakes a read of the current revision, the read restarts at the newer revision. Only an MvccError causes a
+   * restart: an EtcdError rejects the request itself, so every attempt would fail in the same way.
    */
   #readFailed(thrown: unknown): boolean {
     const error = refusalOf(thrown);

@@ -154,7 +154,7 @@ class KeepAliveStream implements LeaderBound {
   #renewals: { readonly waiting: WaitingRenewal[]; readonly started: StartedRenewal[] } | undefined;
   /** 'resuming' means that reading restarts in a later turn. */
   #reading: 'on' | 'paused' | 'resuming' = 'on';
-  /** Requests since the last pause. A single voter renews at once, so only this count ends its turn. */
+  /** Requests since the last pause. A single voter renews synchronously, so only this count makes the stream yield. */
   #unpausedRequests = 0;
   /** While set, requests are only queued. The code that set it starts their renewals. */
   #deferRenewals = false;

@@ -41,7 +41,7 @@ interface Piece {
 }
 
 class EncodedBatch {
-  /** By their first event. They never change, and last as long as any watcher may still get that event. */
+  /** Keyed by their first event. Pieces never change, and are kept as long as any watcher may still receive that event. */
   readonly pieces = new WeakMap<WatchEvent, Piece[]>();
   events: readonly WatchEvent[] | undefined = undefined;
   bytes = emptyBytes;
@@ -123,7 +123,9 @@ export class EventsPartCache {
   }
 }
 
-/** It ends before a known piece, so batches that start at different events share the rest. A large run is not copied. */
+/**
+ * A piece ends before the next known piece, so batches that start at different events share the rest. A large run is not copied.
+ */
 function makePiece(
   all: readonly WatchEvent[],
   withPrev: boolean,

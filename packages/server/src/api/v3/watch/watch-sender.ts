@@ -338,7 +338,7 @@ export class WatchSender {
     this.#held = [];
     let sent = 0;
     while (sent < held.length && !this.#blocked) this.#sendHeld(held[sent++] as HeldBatch | HeldControl);
-    // After whatever the last batch left.
+    // Append the unsent entries after any remainder that the last batch has just queued.
     this.#held = this.#held.concat(held.slice(sent));
     if (this.#ended) this.close();
     if (this.#held.length > 0) return;

@@ -350,7 +350,7 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
     this.#ended = true;
     this.#sender.close();
     const { watchHub } = this.#context.member.kv;
-    // After a snapshot, the next instance stores its own watchers in these records, possibly before the last step.
+    // Copy the watchers now: after a snapshot, the next instance may store its own in these records before the last step.
     this.#forEachInSteps(watchersOf(this.#watchers.values()), (watcher) => watchHub.cancel(watcher));
     this.#context.options.observer?.watchers(-this.#watchers.size);
     this.#watchers.clear();
