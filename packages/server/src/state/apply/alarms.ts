@@ -25,7 +25,7 @@ export class Alarms {
     return this.#noSpace;
   }
 
-  /** Some member found its data to differ: nearly everything is refused. */
+  /** A member has raised the CORRUPT alarm, so nearly all requests are refused. */
   get corrupt(): boolean {
     return this.#corrupt;
   }
@@ -39,7 +39,7 @@ export class Alarms {
     return this.#all.find((alarm) => alarm.memberID === memberID && alarm.alarm === type);
   }
 
-  /** Raises an alarm; the existing one if it is raised already. */
+  /** Raises an alarm, or returns the existing one if it is already raised. */
   activate(memberID: bigint, type: number): AlarmMember {
     const existing = this.find(memberID, type);
     if (existing !== undefined) return existing;
@@ -50,7 +50,7 @@ export class Alarms {
     return alarm;
   }
 
-  /** Lowers an alarm; undefined if it was not raised. */
+  /** Clears an alarm. Returns undefined if it was not raised. */
   deactivate(memberID: bigint, type: number): AlarmMember | undefined {
     const existing = this.find(memberID, type);
     if (existing === undefined) return undefined;
@@ -66,13 +66,13 @@ export class Alarms {
   }
 }
 
-// An alarm of member 0 and type NONE encodes to nothing, which cannot be a key; etcd has it fail in bbolt likewise.
+// An alarm of member 0 and type NONE encodes to zero bytes, which is not a valid key. In etcd, bbolt rejects it too.
 function recordKey(alarm: AlarmMember): Uint8Array {
   const key = AlarmMember.encode(alarm);
   return key.length === 0 ? EMPTY_ALARM_KEY : key;
 }
 
-const EMPTY_ALARM_KEY = Buffer.from([0x10, 0x00]); // alarm = 0, written out: decodes to the same
+const EMPTY_ALARM_KEY = Buffer.from([0x10, 0x00]); // an explicit `alarm = 0`, which decodes to the same record
 
 function byMemberAndType(a: AlarmMember, b: AlarmMember): number {
   return a.memberID < b.memberID ? -1 : a.memberID > b.memberID ? 1 : a.alarm - b.alarm;

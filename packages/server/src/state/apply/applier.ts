@@ -1,9 +1,10 @@
-// Applies requests of the log to the key-value store, leases, alarms and cluster attributes. Everything here is replicated:
-// the outcome may depend on nothing but the log and the state made from it.
+// Applies requests from the Raft log to the key-value store, leases, alarms and cluster attributes. Everything here is
+// replicated: the outcome must depend only on the log and the state derived from it.
 //
-// Every member applies the same entry, also after a restart, so an assertion that an entry can violate would crash the whole cluster
-// for good. Assertions in this folder therefore check what apply did, never what a request or the stored data contains. For example, a
-// put with an unknown lease is refused with an EtcdError. A put that does not advance the revision is a bug, and fails an assertion.
+// Every member applies the same entry, also after a restart, so an assertion that an entry can violate would crash the whole
+// cluster permanently. Assertions in this folder therefore check what apply did, never what a request or the stored data
+// contains. For example, a put with an unknown lease is refused with an EtcdError. A put that does not advance the revision is a
+// bug, and fails an assertion.
 
 import { AssertionError, assert, EtcdError, errors, GrpcCode, type Steps } from '@quorate/base';
 import {
@@ -68,7 +69,7 @@ export type KeyOp = Extract<LogOp, { kind: 'put' | 'deleteRange' | 'txn' | 'leas
 export type ApplyOutcome =
   | {
       readonly kind: 'done';
-      /** Undefined or incomplete unless it was wanted. */
+      /** Undefined or incomplete unless `wantResult` was set. */
       readonly result: ApplyResult | undefined;
       /** The write is applied on every member, but its client should get noSpace. */
       readonly exceededQuota: boolean;
@@ -110,8 +111,9 @@ export class Applier {
   }
 
   /**
-   * Applies one request without a pause. With `wantResult` false nobody waits for the result, and reads may be skipped.
-   * @throws EtcdError the request's failure, without effect; FatalError
+   * Applies one request in a single step. If `wantResult` is false, nobody waits for the result, and reads may be skipped.
+   *
+   * @throws EtcdError if the request fails, in which case it has no effect; FatalError
    */
   apply(op: LogOp, index: number, wantResult: boolean): ApplyOutcome {
     this.#auth.check(op, op.requester);
@@ -193,7 +195,7 @@ export class Applier {
     return done(this.#revoke(lease.id, before));
   }
 
-  /** Applies a request about the cluster itself; needed by the v2 store even when the backend has seen the entry. */
+  /** Applies a request about the cluster itself. The v2 store needs it even if the backend has already applied the entry. */
   applyCluster(op: LogOp, toBackend: boolean): PlainResult {
     switch (op.kind) {
       case 'clusterVersionSet':

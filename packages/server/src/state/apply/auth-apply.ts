@@ -49,7 +49,7 @@ export class AuthApply implements AuthApplier {
     let response = emptyBytes;
     if (op.kind === 'authenticate') response = this.#login(op.request, index);
     else this.#change(op, index);
-    // Later entries are refused if their auth revision is old, so members must count alike.
+    // Later entries are refused if their auth revision is old, so all members must advance it identically.
     assert(
       store.revision === revision || store.revision === revision + 1,
       'an entry advances the auth revision by at most one',
@@ -73,7 +73,7 @@ export class AuthApply implements AuthApplier {
         return rules.txn(who, op.request);
       case 'leaseRevoke':
         return rules.lease(who, op.request.ID, 'write');
-      // Go members apply these whoever proposed them, so they can only be checked before the proposal.
+      // Go members apply these regardless of who proposed them, so they can only be checked before the proposal.
       case 'compaction':
       case 'leaseGrant':
       case 'leaseCheckpoint':

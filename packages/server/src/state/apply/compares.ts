@@ -1,4 +1,4 @@
-// Evaluates the compares of a txn against a view of the store. The outcome is replicated: etcd's rules to the letter.
+// Evaluates the compares of a txn against a view of the store. The outcome is replicated, so it follows etcd's rules exactly.
 import { compareBytes, emptyBytes, type Steps } from '@quorate/base';
 import { type Compare, CompareResult, CompareTarget, KeyValue, RangeRequest } from '@quorate/proto';
 import type { MvccStore, OnCold } from '@quorate/storage';

@@ -8,7 +8,7 @@ const V2_METHODS = ['PUT', 'POST', 'DELETE', 'QGET', 'SYNC', 'GET', 'HEAD'].map(
   Buffer.from(name, 'latin1'),
 );
 
-/** Whether the payload is a bare v2 Request: it begins with its id and one of the methods, which no other can. */
+/** Whether the payload is a bare v2 Request. Only such a payload begins with an ID followed by a v2 method. */
 export function isBareV2(data: Uint8Array): boolean {
   if (data[0] !== TAG_ID) return false;
   let at = 1;
@@ -20,14 +20,14 @@ export function isBareV2(data: Uint8Array): boolean {
   return V2_METHODS.some((name) => name.length === length && name.equals(method));
 }
 
-/** Fields of InternalRaftRequest whose effects are not all in the backend: v2, and what is about the cluster. */
+/** Whether a field of InternalRaftRequest has effects outside the backend: v2 requests and cluster attributes do. */
 function concernsMore(field: number): boolean {
   return field === 2 || field >= 1300;
 }
 
 /**
- * Whether an entry has no effect outside of the backend, so that one which the backend has seen need not be decoded.
- * When in doubt: no.
+ * Whether an entry affects only the backend, so that it need not be decoded if the backend has already applied it. Returns false
+ * when in doubt.
  */
 export function concernsBackendOnly(data: Uint8Array): boolean {
   if (isBareV2(data)) return false;
@@ -43,10 +43,10 @@ export function concernsBackendOnly(data: Uint8Array): boolean {
   return true;
 }
 
-/** The varint read last; beyond 2^32 it is not exact. */
+/** The last varint that was read. Values above 2^32 are not exact. */
 let varint = 0;
 
-/** @returns the position behind it; -1 when it is cut off */
+/** @returns the position after the varint, or -1 if it is truncated */
 function readVarint(data: Uint8Array, start: number): number {
   varint = 0;
   for (let at = start, scale = 1; at < data.length; at++, scale *= 128) {
@@ -63,7 +63,7 @@ export interface DecodedEntry {
   readonly v3: InternalRaftRequest | undefined;
 }
 
-/** Decodes a payload that is not empty. @throws FatalError: the log holds something this software does not know */
+/** Decodes a non-empty payload. @throws FatalError if this version cannot decode it */
 export function decodeEntry(data: Uint8Array, index: number): DecodedEntry {
   try {
     if (isBareV2(data)) return { v2: V2Request.decode(data), v3: undefined };

@@ -1,4 +1,4 @@
-// Requests of the log in one shape, whether they come from this member's own queue (already decoded) or from entry bytes.
+// A common type for the requests in the log, whether they come decoded from this member's queue or are decoded from an entry.
 import { FatalError } from '@quorate/base';
 import type {
   ClusterMemberAttrSetRequest,
@@ -9,7 +9,7 @@ import type {
 } from '@quorate/proto';
 import type { Op, RaftOp, Requester } from '../../contracts/member-api.ts';
 
-/** What members tell each other through the log besides what clients ask for. */
+/** The log requests that members make themselves, as opposed to those of clients. */
 export type InternalOp =
   | Op<'leaseCheckpoint', LeaseCheckpointRequest>
   | Op<'clusterVersionSet', ClusterVersionSetRequest>
@@ -59,8 +59,9 @@ function requestOf(internal: InternalRaftRequest, kind: LogOpKind): unknown {
 }
 
 /**
- * The request of a decoded entry. Undefined for one without effect (a range).
- * @throws FatalError for one that this software does not know: going on would make this member differ from the others
+ * The request of a decoded entry, or undefined if it has no effect (a range).
+ *
+ * @throws FatalError for an unknown request type, because skipping it would make this member diverge from the others
  */
 export function toLogOp(internal: InternalRaftRequest, index: number): LogOp | undefined {
   for (const kind of KINDS) {

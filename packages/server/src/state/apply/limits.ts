@@ -1,11 +1,11 @@
-// Bounds of apply.
+// Limits of the apply stage.
 import { tunable } from '@quorate/base';
 import { memoryLimitBytes } from '@quorate/host';
 import { DEFAULT_LIMITS } from '@quorate/wire';
 
-/** What answers may hold together, while they are made and until their clients have taken them: a quarter of the memory. */
+/** The memory budget of all responses, from when they are built until their clients have read them: a quarter of the memory. */
 export const MAX_ANSWERS_BYTES = Math.floor(memoryLimitBytes() / 4);
-/** The largest answer: what a gRPC message may hold, as in etcd, where there is the memory for it. */
+/** The largest response: the gRPC message size limit, as in etcd, unless the memory budget is smaller. */
 export const MAX_ANSWER_BYTES = Math.min(DEFAULT_LIMITS.maxSendMessageBytes, MAX_ANSWERS_BYTES);
 
 /** A request that deletes more keys than this is applied in steps of this size. */
@@ -18,7 +18,7 @@ export let COUNT_STEP_KEYS = 2048;
 export const COUNTED_KEYS_PER_KEY = 16;
 /** A sorted or filtered range with a limit up to this reads only the values that it returns. */
 export let LOOKED_UP_KEYS = 1024;
-/** A large range in a txn of the log is encoded into chunks of this size. */
+/** A large range in a txn from the Raft log is encoded into chunks of this size. */
 export let TXN_CHUNK_BYTES = 64 * 1024;
 
 /** Keys looked at in one step while a compare walks a range. */
@@ -29,14 +29,14 @@ export let COMPARE_SCAN_BYTES = 4 * 1024 * 1024;
 export let FORECAST_KEYS = 256;
 export const FORECAST_KEYS_PER_RECORD = 16;
 
-/** Backend size that counts as full when none is configured. */
+/** The backend quota if none is configured. */
 export const DEFAULT_QUOTA_BYTES = 2 * 1024 * 1024 * 1024;
-/** What a key costs beside its bytes, and what a lease costs (etcd's estimates). */
+/** The quota cost of a key in addition to its bytes, and that of a lease (etcd's estimates). */
 export const KEY_OVERHEAD_BYTES = 256;
 export const LEASE_OVERHEAD_BYTES = 64;
 /** NOSPACE clears itself when usage has come down to this share of the quota. */
 export const QUOTA_CLEAR_SHARE = 0.95;
-/** A sorted range in a txn that returns at most this many keys is not worth fetching all its candidates. */
+/** If a sorted range in a txn returns at most this many keys, its candidate records are not prefetched. */
 export let UNFETCHED_PICKED_KEYS = 8;
 
 tunable({ DELETE_STEP_KEYS }, (value) => (DELETE_STEP_KEYS = value));

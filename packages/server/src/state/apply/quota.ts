@@ -1,4 +1,4 @@
-// What writes cost against the backend quota, and whether it is exceeded. etcd's arithmetic.
+// Computes the cost of writes against the backend quota, as etcd does, and checks whether the quota is exceeded.
 import type { PutRequest, RequestOp, TxnRequest } from '@quorate/proto';
 import {
   DEFAULT_QUOTA_BYTES,
@@ -24,12 +24,12 @@ function opsCost(ops: readonly RequestOp[]): number {
   return cost;
 }
 
-/** The dearer branch, nested txns included. 0: nothing is put. */
+/** The cost of the more expensive branch, including nested txns. It is 0 if the txn has no put. */
 export function txnCost(request: TxnRequest): number {
   return Math.max(opsCost(request.success), opsCost(request.failure));
 }
 
-/** Whether a NOSPACE alarm keeps a txn of the log from being applied. Every release refuses one that has a put at its top level. */
+/** Whether a NOSPACE alarm prevents a committed txn from being applied. Every release refuses a txn with a top-level put. */
 export function isCapped(request: TxnRequest, { capsNestedPuts } = { capsNestedPuts: false }): boolean {
   return capsNestedPuts ? txnCost(request) > 0 : request.success.some(isPut) || request.failure.some(isPut);
 }
@@ -47,7 +47,7 @@ export interface UsageGauge {
   noteWritten(bytes: number): void;
 }
 
-/** The space a member grants its backend. */
+/** The backend quota of a member. */
 export class Quota {
   /** Bytes; Infinity when disabled. */
   readonly limitBytes: number;
@@ -60,10 +60,10 @@ export class Quota {
     this.#usage = usage;
   }
 
-  /** Whether a write of this cost fits. What costs nothing always fits. */
+  /** Whether a write of this cost fits. A write with cost 0 always fits. */
   fits(cost: number): boolean {
     if (cost === 0 || this.#usage.estimateBytes() + cost < this.limitBytes) return true;
-    // The estimate errs on the high side; refusing takes a measurement.
+    // The estimate may be too high, so measure before refusing.
     return this.#usage.measureBytes() + cost < this.limitBytes;
   }
 
@@ -72,7 +72,7 @@ export class Quota {
     this.#usage.noteWritten(cost);
   }
 
-  /** Whether usage is so far below the quota that the alarm can go. */
+  /** Whether usage is far enough below the quota to clear the alarm. */
   hasRecovered(): boolean {
     return this.#usage.measureBytes() < this.limitBytes * QUOTA_CLEAR_SHARE;
   }

@@ -1,17 +1,17 @@
-// Ranges for the api: the store's answer with the store's errors turned into etcd's.
+// Reads ranges for the API, and converts the store's errors to etcd's.
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import type { RangeRequest } from '@quorate/proto';
 import { MvccError, MvccErrorKind, type MvccStore } from '@quorate/storage';
 import type { RangeOutcome } from '../../contracts/member-api.ts';
 import { MAX_ANSWER_BYTES } from './limits.ts';
 
-/** In the words of grpc-go, which is what finds out in etcd. */
+/** Uses the wording of grpc-go, which is what enforces this limit in etcd. */
 export const answerTooLarge = new EtcdError(
   GrpcCode.ResourceExhausted,
   `grpc: trying to send message larger than max (${MAX_ANSWER_BYTES})`,
 );
 
-/** The error a client sees for an error of the store. Anything else is a bug and is thrown on. */
+/** Converts a store error to the error that clients see. Anything else is a bug, and is rethrown. */
 export function toEtcdError(error: unknown): EtcdError {
   if (!(error instanceof MvccError)) throw error;
   switch (error.kind) {

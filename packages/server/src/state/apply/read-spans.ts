@@ -63,7 +63,9 @@ export function* spansOfOps(ops: Iterable<RequestOp>, readers: Readers): Generat
   }
 }
 
-/** A range that picks a few keys by their revisions, as every lock does, reads only those. */
+/**
+ * Whether a range's records are worth prefetching. A range that selects a few keys by revision, as locks do, reads only those.
+ */
 function readsRecords(range: RangeRequest): boolean {
   const { countOnly, keysOnly, revision, sortTarget, limit } = range;
   const picksFew = limit > 0 && limit <= UNFETCHED_PICKED_KEYS && readLimit(range) === 0;

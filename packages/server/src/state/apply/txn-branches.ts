@@ -5,7 +5,7 @@ import type { MvccStore, OnCold } from '@quorate/storage';
 import { comparesHold, comparesHoldInSteps } from './compares.ts';
 import { spansOfCompares } from './read-spans.ts';
 
-/** The branches a txn takes, in the order in which the txn and its nested ones are met. */
+/** The branches that a txn and its nested txns take, in execution order. */
 export class BranchPath {
   readonly #taken: boolean[] = [];
   #next = 0;

@@ -10,7 +10,9 @@ export type Predict = (compares: readonly Compare[]) => boolean | undefined;
 
 export const unpredictable: Predict = () => undefined;
 
-/** For one walk over one txn. It does not know the outcome of a compare that covers many keys or would wait for the disk. */
+/**
+ * A predictor for one traversal of one txn. It gives no result for a compare that covers many keys or would wait for the disk.
+ */
 export function forecast(store: MvccStore): Predict {
   let keysLeft = FORECAST_KEYS;
   const isAffordable = (compare: Compare): boolean => {

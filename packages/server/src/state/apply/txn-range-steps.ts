@@ -1,4 +1,4 @@
-// A large range inside a txn that writes, read in steps like the deletes beside it.
+// Reads a large range inside a write txn in steps, like the txn's deletes.
 import type { Steps } from '@quorate/base';
 import type { RangeRequest } from '@quorate/proto';
 import type { SlicedWriteTxn } from '@quorate/storage';

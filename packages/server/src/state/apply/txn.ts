@@ -1,5 +1,5 @@
-// Runs txns. The branches taken, nested ones too, are decided on the state before the txn; then everything that can
-// fail is checked, so that a txn either fails without a trace or runs to its end.
+// Runs txns. First, the branches are chosen, including nested ones, from the state before the txn. Then everything that can fail
+// is checked, so that a txn either fails with no effect or runs to completion.
 
 import { assert, emptyBytes, errors, type Steps } from '@quorate/base';
 import {
@@ -93,7 +93,7 @@ function countReads(store: MvccStore, rangesBefore: number): void {
   if (store.counters.ranges - rangesBefore > 1) store.counters.txns++;
 }
 
-/** Reads of a txn: the store's for one that only reads, the write txn's own otherwise. */
+/** The source of a txn's reads: the store for a read-only txn, and the write txn otherwise. */
 interface TxnReader {
   range(query: RangeQuery, maxBytes: number): RangeResult;
 }
@@ -169,7 +169,7 @@ export function runReadTxn(
 
 /**
  * Checks a txn that writes against the current state, without running it.
- * @throws EtcdError keyNotFound, leaseNotFound, futureRevision, compacted: it would fail now
+ * @throws EtcdError keyNotFound, leaseNotFound, futureRevision, compacted, if the txn would fail now
  */
 export function checkWriteTxn(store: MvccStore, leases: LeaseLookup, txn: TxnRequest): void {
   const path = new BranchPath();
@@ -178,8 +178,9 @@ export function checkWriteTxn(store: MvccStore, leases: LeaseLookup, txn: TxnReq
 }
 
 /**
- * Runs a txn of the log. With `wantResult` false its ranges are checked but not read, and the result is undefined.
- * @throws EtcdError keyNotFound, leaseNotFound, futureRevision, compacted; then nothing has happened
+ * Runs a committed txn. If `wantResult` is false, its ranges are checked but not read, and the result is undefined.
+ *
+ * @throws EtcdError keyNotFound, leaseNotFound, futureRevision, compacted; the txn then has no effect
  */
 export function runWriteTxn(
   store: MvccStore,
@@ -200,8 +201,8 @@ export function runWriteTxn(
 }
 
 /**
- * Like runWriteTxn, for a txn that covers many keys. A step throws its errors, before anything has happened. With `onCold`, it
- * fetches the records that it will read, once it knows its branches.
+ * Like runWriteTxn, for a txn that covers many keys. Its errors are thrown by a step, before anything is changed. With `onCold`,
+ * it prefetches the records that it will read, once its branches are known.
  */
 export function* runLargeTxn(
   store: MvccStore,

@@ -24,8 +24,8 @@ export interface V2Membership {
 const NOTHING: V2Applied = { event: undefined, error: undefined };
 
 /**
- * Applies a PUT, POST, DELETE, QGET or SYNC. @throws FatalError for an entry that no member can have written: going on
- * would leave this member's store different from the others'.
+ * Applies a PUT, POST, DELETE, QGET or SYNC.
+ * @throws FatalError for an entry that no member can have written, because continuing would make this member's store diverge
  */
 export function applyV2Request(
   store: V2Store,
@@ -35,7 +35,7 @@ export function applyV2Request(
 ): V2Applied {
   const before = store.index;
   const result = applyMethod(store, membership, request, nowMs);
-  // `prevIndex` and the names of in-order keys depend on the index, so members must count alike.
+  // `prevIndex` and the names of in-order keys depend on the index, so all members must advance it identically.
   if (result.error !== undefined || request.method === 'QGET')
     assert(store.index === before, 'a read or a refused write keeps the v2 index');
   else if (result.event !== undefined)

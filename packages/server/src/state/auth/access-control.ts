@@ -15,7 +15,7 @@ export interface AccessControlOptions {
   readonly authenticator: Authenticator;
   readonly passwords: Passwords;
   readonly leaseKeys: LeaseKeys;
-  /** Of the leases that have keys. */
+  /** The IDs of the leases that have keys. */
   readonly leaseIds: () => Iterable<bigint>;
 }
 
@@ -56,7 +56,9 @@ export class AccessControl {
     return this.#store.findRole(role)?.keyPermission ?? [];
   }
 
-  /** Calls `listener` after every change of the auth state, before the next entry is applied. Returns its remover. */
+  /**
+   * Calls `listener` after every change of the auth state, before the next entry is applied. Returns a function to unsubscribe.
+   */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -30,7 +30,7 @@ const FIRST_REVISION = 1;
 
 export type Access = 'read' | 'write';
 
-/** What a user's roles add up to. */
+/** The combined permissions of a user's roles. */
 export interface Grants extends Readonly<Record<Access, KeyRanges>> {
   readonly isRoot: boolean;
 }
@@ -132,7 +132,7 @@ export class AuthStore {
     return revision >= (this.#passwordRevisions.get(name) ?? this.#loadedRevision);
   }
 
-  /** Keeps what the store before a snapshot knew of the passwords that are unchanged. Every new hash has a new salt. */
+  /** After a snapshot, keeps the previous store's revisions for unchanged passwords. A changed password always has a new salt. */
   inherit(previous: AuthStore): void {
     for (const name of this.userNames()) {
       const before = previous.findUser(name)?.password;
@@ -288,7 +288,7 @@ export class AuthStore {
     return this.#grants.add(name, grants, GRANTS_BYTES + name.length + rangesBytes);
   }
 
-  /** A call of its own, so that the decoded role is garbage before the next is decoded. */
+  /** A separate function, so that each decoded role can be garbage-collected before the next is decoded. */
   #addRanges(table: RangeTable, role: string): void {
     for (const permission of this.#roles.get(role)?.keyPermission ?? [])
       table.add(permission, permission.permType);

@@ -53,10 +53,10 @@ const hashNotSupported = new EtcdError(
   'etcdserver: hashedPassword needs cluster version 3.5 or later; send the password instead',
 );
 
-/** Resolves with whether the member has a leader, once an election that is under way has had its time. */
+/** Waits briefly for an election in progress, then resolves with whether the member has a leader. */
 export type AwaitLeader = () => Promise<boolean>;
 
-/** After these a login is tried again. Applying it twice only leaves an unused token. */
+/** A login is retried after these errors. Applying it twice only leaves an unused token. */
 const ELECTION_ERRORS: ReadonlySet<unknown> = new Set([
   errors.leaderChanged,
   errors.timeoutDueToLeaderFail,
@@ -68,7 +68,10 @@ const BEARER = 'Bearer ';
 export class Authenticator {
   readonly #options: AuthenticatorOptions;
   readonly #store: AuthStore;
-  /** A salted digest of each user's verified password, so that repeated logins skip bcrypt. A changed user is a new key. */
+  /**
+   * A salted digest of each user's verified password, so that repeated logins skip bcrypt. A changed user is a new `User` object,
+   * and so misses the cache.
+   */
   readonly #verified = new WeakMap<User, string>();
   readonly #salt = randomUUID();
   readonly #passwordDigests = new WeakMap<User, string>();
@@ -190,7 +193,7 @@ export class Authenticator {
     return { username, authRevision, proof: authRevision < revision ? 'outdated token' : 'token', isLocal };
   }
 
-  /** It tells nothing about the password, because it does not reveal the hash's salt. */
+  /** The digest reveals nothing about the password, because it does not reveal the hash's salt. */
   #passwordDigest(username: string): string | undefined {
     const user = this.#store.findUser(username);
     if (user === undefined) return undefined;
@@ -239,8 +242,8 @@ export class Authenticator {
   }
 
   /**
-   * For the requests that a member serves without a quorum, which local state authorizes anyway. The token carries the local
-   * auth revision, so it ends as soon as a member knows of a newer password.
+   * Logs in for the requests that a member serves without a quorum, which local state authorizes anyway. The token carries the
+   * local auth revision, so it becomes invalid as soon as a member knows of a newer password.
    */
   async #loginLocally(username: string, password: string, request?: Cancellable): Promise<string> {
     const { tokens, random } = this.#options;

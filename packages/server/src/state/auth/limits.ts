@@ -5,7 +5,7 @@ import { memoryShare, RAM_BYTES } from '../../contracts/memory.ts';
 /** bbolt's key limit: a longer user or role name would crash a Go member. */
 export const MAX_NAME_BYTES = 32_768;
 
-/** The encoded users and roles together, and one user's key ranges. A member holds them twice while it installs a snapshot. */
+/** The limit for all encoded users and roles plus one user's key ranges. Installing a snapshot holds them twice. */
 export const MAX_AUTH_BYTES = RAM_BYTES / 3;
 /** For each of the caches: decoded users, decoded roles, and users' key ranges. */
 export let AUTH_CACHE_BYTES = memoryShare(1 / 128);
@@ -20,7 +20,7 @@ export const DECODED_RECORD_BYTES = 700;
 export const GRANTS_BYTES = 900;
 /** The same for the items of a decoded record, with the copies of their list that a change makes. */
 export const DECODED_ITEM_BYTES = { roleName: 56, key: 184, range: 280 } as const;
-/** A permission among a user's key ranges, besides its keys: outside the heap, on it while they are sorted, and as strings. */
+/** Bytes per permission in a user's key ranges, excluding its keys: off the heap, on the heap during sorting, and as strings. */
 export const RANGE_BYTES = 32;
 export const SORTED_RANGE_BYTES = 16;
 export const UNPACKED_RANGE_BYTES = 112;
@@ -38,7 +38,7 @@ export let MAX_WAITING_HASHES = 1024;
 /** User names of the logins in progress, in characters. Names up to `USUAL_NAME_LENGTH` are not counted. */
 export const MAX_PENDING_NAME_LENGTH = 4 * 1024 * 1024;
 export const USUAL_NAME_LENGTH = 128;
-/** Attempts of a login or a read index that changes of leader interrupt. */
+/** The maximum attempts of a login or a read index that is interrupted by leader changes. */
 export const MAX_ELECTION_ATTEMPTS = 5;
 
 export const DEFAULT_TOKEN_TTL_MS = 300_000;
@@ -56,7 +56,7 @@ export const JWT_KEY_RELOAD_MS = 1000;
 export let LONG_PERMISSION_KEY_BYTES = 64;
 /** A record up to this length is a latin-1 string, which then takes less of the heap than the header of a buffer. */
 export let MAX_STRING_RECORD_BYTES = 160;
-/** A shorter record is decoded again to measure it. */
+/** A record shorter than this is decoded again to measure it; the size of a longer one is cached. */
 export let MIN_MEASURED_BYTES = 4096;
 /** Verified v2 credentials kept in memory. The oldest are verified again. */
 export let MAX_CACHED_LOGINS = 10_000;

@@ -34,7 +34,7 @@ export class RangeTable {
     const to = from + key.length;
     this.#bytes.set(key, from);
     this.#bytes.set(rangeEnd, to);
-    // A single key ends at itself followed by a zero.
+    // The exclusive end of a single key is that key followed by a zero byte.
     const endFrom = rangeEnd.length === 0 ? from : to;
     this.#usedBytes = isInfinite(rangeEnd) ? to : to + Math.max(1, rangeEnd.length);
     this.#rows.set([from, to, endFrom, this.#usedBytes, type], COLUMNS * this.#count++);

@@ -32,13 +32,13 @@ export class Records<T extends { readonly name: Uint8Array }> {
   readonly #itemBytesOf: (record: T) => number;
   readonly #byName = new StringMap<Encoded>();
   readonly #decoded = new BoundedCache<T>();
-  /** `#itemBytesOf` the long records. */
+  /** Caches the result of `#itemBytesOf` for long records. */
   readonly #itemBytes = new WeakMap<Uint8Array, number>();
-  /** Of all records. */
+  /** The total over all records. */
   encodedBytes = 0;
   /** Each of a user's roles and of a role's permissions is a field. */
   fields = 0;
-  /** Of any one record since the start. */
+  /** The maximums of any single record since startup. */
   maxEncodedBytes = 0;
   maxFields = 0;
   maxDecodedBytes = 0;
@@ -84,11 +84,11 @@ export class Records<T extends { readonly name: Uint8Array }> {
     if (encoded === undefined) return undefined;
     const record = this.#decode(encoded);
     const bytes = DECODED_RECORD_BYTES + this.#itemBytesOf(record) + encoded.length;
-    // The heap need not have room for two large records.
+    // A large record is not cached, because the heap may not have room for two.
     return bytes > AUTH_CACHE_BYTES ? record : this.#decoded.add(name, record, bytes);
   }
 
-  /** The total of those records that exist, without decoding them. */
+  /** The total size of the named records, without decoding them. Missing records count as empty. */
   measure(names: readonly string[]): { encodedBytes: number; fields: number } {
     const total = { encodedBytes: 0, fields: 0 };
     for (const name of names) {
@@ -99,7 +99,7 @@ export class Records<T extends { readonly name: Uint8Array }> {
     return total;
   }
 
-  /** At least the records that contain the text. */
+  /** Yields all records that contain the text, and possibly others. */
   *containing(text: string): Generator<T> {
     // A replacement character may stand for any invalid bytes.
     const wanted = text.includes('\ufffd') ? '' : latin1Key(utf8Bytes(text));
@@ -169,7 +169,7 @@ export class Records<T extends { readonly name: Uint8Array }> {
     return this.#codec.decode(typeof encoded === 'string' ? new Uint8Array(keyFromLatin1(encoded)) : encoded);
   }
 
-  /** A call of its own, so that the decoded record is garbage before the next is decoded. */
+  /** A separate function, so that each decoded record can be garbage-collected before the next is decoded. */
   #load(encoded: Uint8Array): void {
     this.#remember(this.#codec.decode(encoded), encoded);
   }

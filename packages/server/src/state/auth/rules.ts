@@ -18,7 +18,7 @@ export type LeaseKeys = (id: bigint, permitted?: Grants[Access]) => Iterable<str
 /** The generation of etcd's password and token handling. */
 export type RuleSet = 'current' | '3.4';
 
-/** What a member demands of its own clients. */
+/** The rules that a member applies to its own clients. */
 const STRICT: PermissionRules = {
   exemptsRootFromLeaseChecks: true,
   authorizesNestedTxns: true,

@@ -78,7 +78,7 @@ export class SimpleTokens {
 
   inherit(previous: SimpleTokens): void {
     const table = previous.#table;
-    // Every row is in use, because one is freed only for the next token.
+    // Every row is in use, because a row is freed only to be reused for the next token.
     for (let row = 0; row < table.index.end; row++) {
       const words = tokenWords.map((_, at) => table.index.keys.get(row * tokenWords.length + at));
       this.#put(words, table.sessionAt(row), table.expiries.get(row));

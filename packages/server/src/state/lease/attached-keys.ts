@@ -4,18 +4,21 @@ import { Column, NO_ROW } from '../tables/column.ts';
 import { KeyListing, type ListedKeys } from './key-listing.ts';
 import { MIN_KEYS_TO_REMEMBER_CHECKS } from './limits.ts';
 
-/** As a previous slot: the key's lease did not exist when it was attached. */
+/** In `#previous`, marks a key whose lease did not exist when the key was attached. */
 const UNLISTED = -2;
 
-/** Latin-1 keys. It never changes. */
+/** An immutable set of latin-1 keys. */
 export interface KeySet {
   has(key: string): boolean;
 }
 
 interface PassedChecks {
-  /** Counts the lease's attachments. Each goes to the front of the list, so the first `n` keys include all that remain of the last `n`. */
+  /**
+   * Counts the lease's attachments. New keys go to the front of the list, so the keys that remain from the last `n` attachments
+   * are all among the first `n`.
+   */
   attachments: number;
-  /** That count when a set last held every key. */
+  /** For each set, the value of `attachments` when the set last contained every key. */
   readonly passedAt: WeakMap<KeySet, number>;
 }
 
@@ -77,7 +80,7 @@ export class AttachedKeys {
       yield this.#keyAt(slot);
   }
 
-  /** One of the keys that `set` lacks, if any. It reads only those that were attached since `set` last held them all. */
+  /** Returns a key that `set` lacks, if any. It reads only the keys that were attached since `set` last contained them all. */
   findOutside(row: number, set: KeySet): string | undefined {
     let checks = this.#checks.get(row);
     let left = (checks?.attachments ?? 0) - (checks?.passedAt.get(set) ?? Number.NEGATIVE_INFINITY);

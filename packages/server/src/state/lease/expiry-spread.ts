@@ -34,7 +34,7 @@ export class ExpirySpread {
     return found;
   }
 
-  /** Long leases may each have a second of their own. The Misra-Gries algorithm keeps only the crowded ones. */
+  /** Long leases may each expire in a different second. The Misra-Gries algorithm keeps counts only for the crowded seconds. */
   #forgetSparseSeconds(): void {
     this.#uncounted++;
     for (const [second, count] of this.#counts) {

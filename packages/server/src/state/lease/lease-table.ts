@@ -20,7 +20,7 @@ function idAt(keys: Column, row: number): bigint {
   return wholeId[0] as bigint;
 }
 
-/** What only the primary knows. A demotion discards it. `Lease` explains the fields. */
+/** Lease state that only the primary has. A demotion discards it. `Lease` explains the fields. */
 export class Epoch {
   /** NEVER until the lease has entered the epoch. For an overdue lease, the time at which it is reported again. */
   readonly expiries = new Deadlines();

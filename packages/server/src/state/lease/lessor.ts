@@ -71,7 +71,7 @@ export class Lessor {
   /** The countdown's elapsed time at the last promotion. */
   #countedMs = 0;
   #hasLeader = false;
-  /** When the current leader was first seen, and how long after the one before. */
+  /** When the current leader was first seen, and the time between that and the previous leader's election. */
   #electedMs = Number.NEGATIVE_INFINITY;
   #previousTermMs = Number.POSITIVE_INFINITY;
   /** Spreads the expiry of inherited leases. */

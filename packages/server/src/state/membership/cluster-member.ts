@@ -15,7 +15,7 @@ export {
   sortedIds,
 } from '@quorate/storage';
 
-/** The context of a promotion: only the id counts. */
+/** The conf change context of a promotion. Only the ID is used. */
 export function encodePromotion(id: bigint): string {
   return `{"id":${id},"peerURLs":null,"isPromote":true}`;
 }

@@ -42,7 +42,7 @@ import {
 
 const MEMBERS = '/0/members';
 const REMOVED_MEMBERS = '/0/removed_members';
-/** The v2 path below which the keys of clients are. */
+/** The v2 path under which client keys are stored. */
 export const KEYS_PATH = '/1';
 /** The v2 path that holds the cluster version. */
 export const CLUSTER_VERSION_PATH = '/0/version';
@@ -53,7 +53,7 @@ const NO_DOWNGRADE: DowngradeInfo = { enabled: false, targetVersion: '' };
 /** Values under /0 have no TTL, so the time of events about them does not matter. */
 const NO_TIME = 0;
 
-/** The v2 path of what a member publishes of itself. */
+/** The v2 path of a member's published attributes. */
 export function attributesPath(id: bigint): string {
   return `${MEMBERS}/${hex64(id)}/attributes`;
 }
@@ -82,7 +82,10 @@ export interface ClusterOptions {
   readonly listener?: ClusterListener;
 }
 
-/** All members. `toBackend` of the changing methods is false for entries that the backend has seen before the restart. */
+/**
+ * The cluster's members. The mutating methods take `toBackend`, which is false for entries that the backend applied before a
+ * restart.
+ */
 export class Cluster {
   readonly localId: bigint;
   readonly clusterId: bigint;
@@ -119,8 +122,8 @@ export class Cluster {
     const version = this.#v2.get(CLUSTER_VERSION_PATH, false, false, NO_TIME);
     this.#version = undefined;
     if (!(version instanceof V2Error)) this.#adoptVersion(version.node.value ?? '');
-    // An etcd without API 2 writes this store for each snapshot anew: its members, what they have published, who was removed, and
-    // the version last. Ours publish once there is a version.
+    // An etcd without the v2 API rebuilds this store for each snapshot. It writes the members, their published attributes, the
+    // removed IDs, and the version last. Quorate members publish their attributes only after a version is set.
     const published = this.members().filter(({ clientURLs }) => clientURLs.length > 0);
     if (published.length === 0 && !(version instanceof V2Error))
       coverageMark('a snapshot has a version and no published member');
@@ -133,7 +136,7 @@ export class Cluster {
     this.#downgrade = this.#readDowngrade();
   }
 
-  /** Fills an empty v2 store from the backend, in the order that `recover` takes as the sign of a foreign v2 index. */
+  /** Fills an empty v2 store from the backend. `recover` recognizes this write order as the sign of a foreign v2 index. */
   recoverFromBackend(): void {
     for (const member of storedMembers(this.#backend)) {
       this.addMember(member, false);
@@ -154,7 +157,7 @@ export class Cluster {
     return version === undefined ? undefined : utf8Text(version);
   }
 
-  /** After `recover`, for a backend that may name the members of another cluster. */
+  /** Rewrites the backend's members. Call it after `recover` if the backend may list the members of another cluster. */
   replaceStoredMembers(): void {
     for (const bucket of ['members', 'members_removed'] as const) {
       for (const { key } of this.#backend.range(bucket, emptyBytes, undefined, 0)) {
@@ -210,23 +213,23 @@ export class Cluster {
     return this.#version !== undefined && compareVersions(this.#version, version) >= 0;
   }
 
-  /** Whether members publish themselves and the version by entries of the v3 form, which etcd before 3.5 does not know. */
+  /** Whether member attributes and the cluster version are published as v3 entries, which etcd before 3.5 does not support. */
   usesV3Entries(): boolean {
     return this.hasReached(V3_MEMBERSHIP_VERSION);
   }
 
-  /** Whether this member's v2 index began in a snapshot of an etcd without API 2, and so may not be that of the others. */
+  /** Whether the v2 index comes from a snapshot of an etcd without the v2 API, and so may differ from that of other members. */
   get hasForeignV2Index(): boolean {
     return this.#hasForeignV2Index;
   }
 
   /**
-   * Lets all members go on from the same v2 index, however they came by theirs, as long as there are no keys. To be called for
-   * each entry in which a member says that it has a foreign one.
+   * Moves all members to the same v2 index, provided that there are no v2 keys. Call it for each entry in which a member reports
+   * a foreign v2 index.
    */
   renewV2Index(entryIndex: number): void {
     if (!this.hasReached(V2_IS_OURS_VERSION) || !this.#v2.isEmpty(KEYS_PATH)) return;
-    // No index is beyond this one: an entry makes one, or two if what it made expires or if it removes a member.
+    // No member's v2 index exceeds this. An entry advances it by one, or by two if its key expires or it removes a member.
     this.#v2.advanceTo(2 * entryIndex);
   }
 
@@ -235,8 +238,8 @@ export class Cluster {
   }
 
   /**
-   * Why a committed conf change must not be applied, or undefined. Decided on replicated state only, as etcd does; `voters`
-   * are raft's.
+   * The reason to reject a committed conf change, or undefined. As in etcd, it depends only on replicated state. `voters` comes
+   * from the Raft configuration.
    */
   refusal(change: ConfChange, voters: readonly bigint[]): EtcdError | undefined {
     const id = change.nodeID;
@@ -257,7 +260,7 @@ export class Cluster {
       }
       case ConfChangeType.ConfChangeRemoveNode:
         if (existing === undefined) return errors.memberNotFound;
-        // Learners cannot go on without the last voter; a Go member ends over this.
+        // Learners cannot continue without the last voter. A Go member crashes on its removal.
         return voters.length === 1 && voters[0] === id ? errors.memberNotEnoughStarted : undefined;
       case ConfChangeType.ConfChangeUpdateNode: {
         if (existing === undefined) return errors.memberNotFound;
@@ -303,7 +306,7 @@ export class Cluster {
     this.#keep({ ...member, peerURLs: attributes.peerURLs, isLearner: attributes.isLearner }, toBackend);
   }
 
-  /** What a member published of itself; of a removed member it is ignored. @throws FatalError for an unknown member */
+  /** Stores a member's published attributes. A removed member is ignored. @throws FatalError for an unknown member */
   updateAttributes(id: bigint, attributes: MemberAttributes, toBackend: boolean): void {
     const member = this.#members.get(id);
     if (member === undefined) {
@@ -316,7 +319,7 @@ export class Cluster {
     this.#keep({ ...member, name: attributes.name, clientURLs: attributes.clientURLs }, toBackend);
   }
 
-  /** @throws FatalError when the cluster is beyond what this software understands */
+  /** @throws FatalError if the cluster version is newer than this server supports */
   setVersion(text: string, toBackend: boolean): void {
     const before = this.clusterVersion();
     this.#adoptVersion(text);
@@ -327,7 +330,7 @@ export class Cluster {
   }
 
   setDowngradeInfo(info: DowngradeInfo, toBackend: boolean): void {
-    // One to below 3.5, which an etcd let in, is none: its end would be one more entry that its target does not know.
+    // Ignore a downgrade to below 3.5 that Go etcd accepted. Ending it would log another entry that the target does not support.
     this.#downgrade = info.enabled && isDowngradeTarget(info.targetVersion) ? info : NO_DOWNGRADE;
     if (!toBackend) return;
     const target = JSON.stringify(this.#downgrade.targetVersion);
@@ -339,7 +342,7 @@ export class Cluster {
   isReadyToAddVoter(): boolean {
     const voters = this.votingMembers();
     const started = voters.filter(isStarted).length;
-    // A lone member restoring a cluster may always grow.
+    // A single member may always add a voter, so that a restored cluster can grow.
     if (started === 1 && voters.length === 1) return true;
     return started >= quorum(voters.length + 1);
   }
@@ -407,7 +410,7 @@ export class Cluster {
   }
 }
 
-/** The members as of what the store has applied; the log may have more to say about them. */
+/** The members according to the entries that the store has applied. Later log entries may change them. */
 export function storedMembers(backend: Backend): ClusterMember[] {
   return backend
     .range('members', emptyBytes, undefined, 0)

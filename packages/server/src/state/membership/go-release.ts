@@ -32,8 +32,8 @@ const RECORD_KEY = utf8Bytes('quorateGoRelease');
 const RECORD_USER = 'quorate-go-release:';
 
 /**
- * The header that makes a request to list the alarms a record; for every other implementation it has no effect. No client can forge it,
- * because a user's auth revision is at least 1. An empty release means that no Go member is left.
+ * The header that turns an alarm list request into a record of the Go release. Other implementations ignore it. No client can
+ * forge it, because a user's auth revision is at least 1. An empty release means that no Go member is left.
  */
 export function recordHeader(release: string): Requester {
   return { username: RECORD_USER + release, authRevision: 0 };
@@ -62,7 +62,7 @@ export class GoRelease {
     return this.#recorded;
   }
 
-  /** The release to follow, if any. A log or snapshot that only Go members wrote has no record, so what they announce stands in. */
+  /** The release to follow, if any. Data written only by Go members has no record, so the version that they announce is used. */
   get followed(): string | undefined {
     if (this.#recorded !== undefined) return this.#recorded;
     for (const { id } of this.#cluster.members()) {

@@ -13,8 +13,8 @@ function hasPort(host: string): boolean {
 }
 
 /**
- * The first character that no header of HTTP can hold, if there is one. Go's members can be reached there, since their headers
- * are UTF-8; ours would have to name the URL in `Host` and, as their own, in `X-PeerURLs`.
+ * The first character that an HTTP header cannot hold, if any. Go members can use such a URL, because their headers are UTF-8.
+ * Quorate would have to send it in `Host` and, if it is its own URL, in `X-PeerURLs`.
  */
 export function unsendableCharacter(url: string): string | undefined {
   return /[^ -~\x80-\xff]/u.exec(url)?.[0];
@@ -70,7 +70,7 @@ export function initialClusterText(cluster: InitialCluster): string {
   return pairs.sort().join(',');
 }
 
-/** Refuses a list without this member, with other URLs for it, or with a URL twice. @throws FatalError */
+/** Refuses a list that lacks this member, gives it other URLs than it advertises, or repeats a URL. @throws FatalError */
 export function verifyInitialCluster(
   cluster: InitialCluster,
   name: string,

@@ -1,28 +1,28 @@
-// Which version the cluster should have: rules of etcd 3.6.
+// Decides the cluster version, by the rules of etcd 3.6.
 import { compareVersions, parseVersion, type Version } from './version.ts';
 
-/** The version of a cluster some of whose members cannot be asked, as long as it has none. */
+/** The initial cluster version, if the version of some member is unknown. */
 const MIN_VERSION: Version = { major: 3, minor: 0 };
 
 export interface VersionFacts {
   /** The cluster's version; undefined until there is one. */
   readonly current: Version | undefined;
-  /** The lowest version among the members; undefined while somebody's is unknown. */
+  /** The lowest version among the members; undefined while any member's version is unknown. */
   readonly lowest: Version | undefined;
-  /** What a downgrade aims at; undefined when none is in progress. */
+  /** The target of the downgrade in progress, if any. */
   readonly target: Version | undefined;
 }
 
 /**
- * The version to change to, or undefined. It rises with the slowest member. A downgrade lowers it by one minor version at
- * once, so that members can be restarted with the older version, and keeps it there.
+ * The version to change to, or undefined. It rises to the lowest version among the members. A downgrade lowers it by one minor
+ * version at once, so that members can be restarted with the older version, and keeps it there.
  */
 export function decideVersion({ current, lowest, target }: VersionFacts): Version | undefined {
   if (current === undefined) return lowest ?? MIN_VERSION;
   if (lowest === undefined) return undefined;
   if (target !== undefined) {
     const isNext = isOneBelow(target, current);
-    // Members that already run the older version do not count against it; newer ones by one minor at most.
+    // The lowest member version must be the target itself, or one minor version above it.
     return isNext && (isOneBelow(target, lowest) || compareVersions(target, lowest) === 0)
       ? target
       : undefined;
@@ -35,7 +35,7 @@ export function isOneBelow(lower: Version, upper: Version): boolean {
   return lower.major === upper.major && lower.minor === upper.minor - 1;
 }
 
-/** Whether all members run the version that a downgrade aims at: it is over. */
+/** Whether all members run the target version, so that the downgrade is complete. */
 export function isDowngraded(target: string, versions: readonly (string | undefined)[]): boolean {
   const aim = parseVersion(target);
   if (aim === undefined) return false;

@@ -25,20 +25,22 @@ export function clusterVersionText(version: Version): string {
 /** The version of this software as a cluster version. */
 export const SERVER_VERSION: Version = parseVersion(API_LEVEL) as Version;
 
-/** From this cluster version on, members publish themselves and the version by entries of the v3 form. */
+/** From this cluster version on, member attributes and the cluster version are published as v3 entries. */
 export const V3_MEMBERSHIP_VERSION: Version = { major: 3, minor: 5 };
-/** From this cluster version on, members of Go etcd have no API 2: their snapshots hold a v2 store made from the membership alone. */
+/**
+ * From this cluster version on, Go members have no v2 API. The v2 store in their snapshots is built from the membership alone.
+ */
 export const V2_IS_OURS_VERSION: Version = { major: 3, minor: 6 };
 /**
- * Whether a downgrade may aim at a version. None before 3.5 knows the entries that tell of a downgrade, nor what else a log holds
- * that has once been at 3.5.
+ * Whether a version is a valid downgrade target. Versions before 3.5 support neither downgrade entries nor the other entries that
+ * a log contains once the cluster has been at 3.5.
  */
 export function isDowngradeTarget(text: string): boolean {
   const version = parseVersion(text);
   return version !== undefined && compareVersions(version, V3_MEMBERSHIP_VERSION) >= 0;
 }
 
-/** From this cluster version on, leaders write the remaining time of leases down when all members are ours. */
+/** From this cluster version on, leaders checkpoint the remaining TTL of leases if all members run Quorate. */
 export const CHECKPOINT_VERSION: Version = { major: 3, minor: 7 };
 /** From this cluster version on, lease checkpoints are kept on disk. */
 export const CHECKPOINT_PERSIST_VERSION: Version = { major: 3, minor: 6 };

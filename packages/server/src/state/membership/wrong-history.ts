@@ -1,4 +1,4 @@
-// How a member ends that finds itself on the wrong side of a restore, a recovery or a wiped disk.
+// The errors with which a member exits when a restore, a recovery or a wiped disk has left it with the wrong history.
 import { FatalError, hex64, joinPath } from '@quorate/base';
 import { replacementAdvice, shellWord } from './replacement.ts';
 

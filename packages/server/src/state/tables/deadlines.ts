@@ -8,7 +8,9 @@ export const NEVER = Number.POSITIVE_INFINITY;
 
 interface Group extends HeapItem {
   readonly firstRow: number;
-  /** No row of the group is earlier. Postponing a row leaves it too low, until the group reaches the top. */
+  /**
+   * A lower bound for the group's times. After a row is postponed, it stays too low until the group reaches the top of the heap.
+   */
   bound: number;
 }
 

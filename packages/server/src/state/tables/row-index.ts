@@ -83,7 +83,7 @@ export class RowIndex {
     return true;
   }
 
-  /** A bucket that does not exist yet is still a part of the one without its highest bit. */
+  /** A hash whose bucket does not exist yet maps to the bucket whose number lacks the highest bit. */
   #bucketOf(hash: number): number {
     const mask = -1 >>> Math.clz32(this.#bucketCount);
     return (hash & mask) < this.#bucketCount ? hash & mask : hash & (mask >>> 1);

@@ -1,4 +1,4 @@
-// Merge sort in small steps, so that sorting a large range never holds the loop. What is sorted are the numbers of rows.
+// A merge sort of row numbers in small steps, so that sorting a large range never blocks the event loop.
 import { tunable } from '@quorate/base';
 
 /** Items sorted or merged in one step. */

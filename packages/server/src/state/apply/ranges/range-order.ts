@@ -1,7 +1,7 @@
 // How the sort options, filters and limit of a range determine how much of it is read.
 import { type RangeRequest, SortOrder, SortTarget } from '@quorate/proto';
 
-/** Whether key-values come out in the store's own order with nothing left out, so that a limit is a limit on reading. */
+/** Whether the result is in key order and unfiltered, so that reading can stop at the limit. */
 export function isInKeyOrder(request: RangeRequest): boolean {
   return (
     request.sortTarget === SortTarget.KEY && request.sortOrder !== SortOrder.DESCEND && !hasFilter(request)
@@ -13,7 +13,7 @@ export function readLimit(request: RangeRequest): number {
   const { limit, sortOrder } = request;
   if (limit <= 0) return 0;
   if (isInKeyOrder(request)) return limit;
-  // etcd reads the limit and one, unless an order or a filter is given, and sorts only those.
+  // Unless an order or a filter is given, etcd reads `limit + 1` keys and sorts only those.
   return sortOrder === SortOrder.NONE && !hasFilter(request) ? limit + 1 : 0;
 }
 

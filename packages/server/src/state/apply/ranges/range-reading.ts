@@ -1,5 +1,5 @@
-// Reads one range in short steps, at one revision: count, read, filter, sort and encode. Ranges, txns that only read and txns of
-// the log all use it, each at its own pace.
+// Reads one range in short steps, at one revision: count, read, filter, sort and encode. Range requests, read-only txns and
+// committed txns all use it, each at its own pace.
 import { type RangeRequest, SortTarget } from '@quorate/proto';
 import type { MvccStore, OnCold, RangeScan } from '@quorate/storage';
 import type { SlicedSort } from '../../tables/sliced-sort.ts';
@@ -26,7 +26,7 @@ export class RangeReading {
   readonly #request: RangeRequest;
   readonly #options: RangeReadingOptions;
   readonly #scan: RangeScan;
-  /** A few keys are picked from many, so the rows hold no values, and those of the picked keys are looked up. */
+  /** True if a few keys are selected from many. The rows then hold no values, and only the selected keys are looked up. */
   readonly #looksUpValues: boolean;
   #phase: 'count' | 'read' | 'sort' | 'layOut' = 'count';
   #laidOut = 0;
@@ -34,7 +34,7 @@ export class RangeReading {
   #rows: RangeRows | undefined;
   #sort: SlicedSort | undefined;
 
-  /** Call `release` in the end. @throws MvccError compacted, futureRevision */
+  /** The caller must call `release` when it is done. @throws MvccError compacted, futureRevision */
   constructor(request: RangeRequest, options: RangeReadingOptions) {
     const { key, rangeEnd, revision, keysOnly, sortTarget, limit } = request;
     this.#request = request;

@@ -6,7 +6,7 @@ import { COUNTED_KEYS_PER_KEY } from '../limits.ts';
 import { costOfTxn, forecast, type TxnCosts } from '../txn-forecast.ts';
 import { readLimit } from './range-order.ts';
 
-/** In keys that are read. A result above `threshold` may be far too low. */
+/** The work, measured in key reads. A result above `threshold` may be far too low. */
 export function rangeWork(request: RangeRequest, store: MvccStore, threshold: number): number {
   const { key, rangeEnd, revision } = request;
   if (rangeEnd.length === 0) return 0;
