@@ -29,8 +29,8 @@ export async function defaultApi(args: readonly string[]): Promise<'2' | '3'> {
 }
 
 /**
- * Runs a command that defaulted to v2, with a note on a terminal. If both APIs have the command, a failure gets the note
- * everywhere: its usual cause is a key, user or role that an earlier command created in v3.
+ * Runs a command that defaulted to v2, and prints a note on a terminal. If the command exists in both APIs and fails, the note is
+ * printed even without a terminal, because the usual cause is a key, user or role that was created in v3.
  */
 export async function explainV2Default(
   args: readonly string[],
@@ -99,7 +99,7 @@ async function commandWords(args: readonly string[]): Promise<readonly string[]>
     const words = flags.parse(args, false);
     return flags.bool('version') && words.length === 0 ? ['--version'] : words;
   } catch {
-    // Not v2's global flags. If the command is still a v2 one, v2 reports the flag that it does not know.
+    // The global flags are not valid for v2. If the command is a v2 command anyway, the v2 parser will report the unknown flag.
     const at = firstWord(args, v3Flags);
     return at === -1 ? [] : args.slice(at);
   }

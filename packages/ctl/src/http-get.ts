@@ -1,4 +1,4 @@
-/** One HTTP GET to a member, for pages that have no RPC, with what the exchange reveals about its clock and certificate. */
+/** Sends one HTTP GET to a member, for pages that have no RPC. Also reports the member's clock offset and certificate expiry. */
 import type { OnReadOpts, Socket } from 'node:net';
 import { unescape as percentDecode } from 'node:querystring';
 import { isTlsSocket, joinHostPort } from '@quorate/base';
@@ -28,7 +28,7 @@ export interface Page {
   readonly certificateExpiryMs: number | undefined;
 }
 
-/** Resolves whatever the status. A user and password in the endpoint are sent as Basic credentials. */
+/** Resolves for any HTTP status. A user and password in the endpoint are sent as Basic credentials. */
 export async function httpGet(
   endpoint: string,
   path: string,

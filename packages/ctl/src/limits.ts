@@ -10,10 +10,10 @@ export const DEFAULT_KEEPALIVE_TIMEOUT_NS = 6_000_000_000n;
 /** Time-to-live of the lease behind `lock`, in seconds. */
 export const LOCK_TTL_SECONDS = 10;
 
-/** Largest value read from standard input; servers refuse far less. */
+/** The largest value read from standard input. The servers' request limits are far lower. */
 export const MAX_STDIN_BYTES = 512 * 1024 * 1024;
 
-/** Commands this similar to a mistyped one are suggested. */
+/** Commands within this edit distance of a mistyped name are suggested. */
 export const SUGGESTION_DISTANCE = 2;
 
 /** Cells of a table are wrapped at this width. */
@@ -27,9 +27,9 @@ export const MIRROR_REPORT_MS = 30_000;
 export const MIRROR_RETRY_MS = 500;
 /** Default of make-mirror's --max-txn-ops. */
 export const MIRROR_TXN_OPS = 128;
-/** Keys and values in one transaction of make-mirror; servers take requests of 1.5 MiB unless told otherwise. */
+/** The maximum bytes of keys and values in one make-mirror transaction. Servers limit requests to 1.5 MiB by default. */
 export const MIRROR_TXN_BYTES = 1024 * 1024;
-/** Changes that make-mirror keeps in memory while its destination is away; later ones are asked for again. */
+/** The maximum bytes of changes that make-mirror buffers while its destination is unavailable. Later changes are fetched again. */
 export const MIRROR_WAITING_BYTES = 64 * 1024 * 1024;
 
 /** import raises shorter and expired TTLs to this, as etcd 2 did, so that their owners have time to refresh them. */

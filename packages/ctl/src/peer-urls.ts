@@ -1,7 +1,7 @@
 /** Peer URLs as the user typed them. */
 import { isUnixUrl } from '@quorate/base';
 
-/** What is wrong with the URLs, in the words of etcdctl; undefined if nothing is. The server would only say that. */
+/** Returns etcdctl's error message for the first invalid URL, or undefined. The server's error would not say what is wrong. */
 export function mistakeInUrls(urls: readonly string[]): string | undefined {
   for (const url of urls) {
     if (isUnixUrl(url.trim())) continue;

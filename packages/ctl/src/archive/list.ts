@@ -1,4 +1,4 @@
-/** archive list: what can be restored, going by the names of the objects. It needs no key. */
+/** archive list: shows what can be restored. It reads only the object names, so it needs no decryption key. */
 import { hex64 } from '@quorate/base';
 import { type ReadSpan, restorableRanges } from '@quorate/server/internal';
 import { localAdvice } from '../cli/advice.ts';

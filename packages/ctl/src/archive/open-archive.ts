@@ -26,7 +26,7 @@ export function urlOf({ args }: Invocation): string {
   return args[0] as string;
 }
 
-/** Reports the archive's errors as the command's. */
+/** Runs `work`, and converts archive, recovery and settings errors to `ExitError`. */
 export async function reportingErrors<Result>(work: () => Promise<Result>): Promise<Result> {
   try {
     return await work();
@@ -39,8 +39,8 @@ export async function reportingErrors<Result>(work: () => Promise<Result>): Prom
 }
 
 /**
- * @param flags with --identity and --span, which the commands that replay the archive have
- * @param target if it is left out, the archive serves any target but a time
+ * @param flags the flags of a command that replays the archive, which include --identity and --span
+ * @param target if omitted, the opened archive supports any target except a time
  */
 export async function openArchive(url: string, flags?: Flags, target?: Target): Promise<OpenArchive> {
   const wanted = flags?.string('span') ?? '';
@@ -63,7 +63,7 @@ export async function openArchive(url: string, flags?: Flags, target?: Target): 
     planRestore(archive.spans, target, Date.now());
     return archive;
   } catch (error) {
-    // Unless the choice is ambiguous, the refusal describes what can be restored instead, which takes the whole log.
+    // Unless the choice of span is ambiguous, the error lists what can be restored instead, which requires listing the whole log.
     return error instanceof ArchiveError && error.code === 'NOT_ARCHIVED' ? archive : open('all');
   }
 }
@@ -76,7 +76,7 @@ function selectSpans(reader: ArchiveReader, wanted: string, url: string): OpenAr
   return { reader, spans };
 }
 
-/** Waits for a failing server, so that a long download does not start over. */
+/** An object store that retries failed requests, so that a long download does not start over. */
 function retryingStore(url: string): ReturnType<typeof openObjectStore> {
   const warnings = new Throttle(RETRY_WARNING_INTERVAL_MS);
   const onRetry = (reason: string): void => {

@@ -48,7 +48,7 @@ function targetOf(flags: Flags): Target {
   return { kind: 'revision', revision: flags.int('revision') };
 }
 
-/** The flags for `snapshot restore`. Turning either half of the bump off turns the other off too. */
+/** The flags for `snapshot restore`. Disabling either --bump-revision or --mark-compacted disables both. */
 function snapshotFlagsOf(flags: Flags): Flags {
   const passed = flags.definitions.filter(
     ({ name }) => flags.changed(name) && restoreFlags.some((one) => one.name === name),

@@ -10,8 +10,8 @@ import { terminal } from '../etcdutl/terminal.ts';
 import { openArchive, reportingErrors } from './open-archive.ts';
 
 /**
- * Another cluster's spans are used only if --span names one.
- * @param wallMs the only time that `use` may ask the history for
+ * Calls `use` with the history in the archive. Another cluster's spans are used only if --span names one.
+ * @param wallMs the only timestamp that `use` may look up in the history
  */
 export function withArchiveHistory<Result>(
   flags: Flags,

@@ -15,7 +15,7 @@ export type Advised = Pick<Invocation, 'flags' | 'apiIsDefault'>;
 
 type Tool = 'etcd' | 'etcdctl' | 'etcdutl';
 
-/** The global flags that decide which cluster a command reaches, and how. Secrets are handled apart. */
+/** The global flags that decide which cluster a command reaches, and how. Secrets are handled separately. */
 const CONNECTION_FLAGS = [
   'discovery-srv',
   'discovery-srv-name',
@@ -37,7 +37,7 @@ function realPath(path: string): string | undefined {
   }
 }
 
-/** The bare name if the shell finds this installation's tool by it, or else the path: the name may be Go etcd's tool. */
+/** The tool's bare name if PATH resolves it to this installation. Otherwise its path, because the name may run Go etcd's tool. */
 export function programOf(tool: Tool, env: NodeJS.ProcessEnv = process.env): string {
   const script = realPath(process.argv[1] ?? '');
   if (script === undefined || !/^etcd(ctl|utl)?$/.test(basename(script))) return tool;
@@ -73,7 +73,7 @@ export function connectionOf(
   return {
     program: programOf('etcdctl', env),
     flags: {
-      // Also the default, so that the command means the same in another shell.
+      // Included even if it is the default, so that the command reaches the same cluster from another shell.
       endpoints: printableEndpoints(flags.list('endpoints')),
       ...Object.fromEntries(given.map((name) => [name, flags.text(name)])),
       ...(user !== '' && { user }),

@@ -63,7 +63,7 @@ export function commandArguments(): string[] {
     }
     return all.slice(all.length - given.length);
   } catch {
-    // Not Linux: what Node gives is all there is.
+    // Without /proc (outside Linux), only Node.js's decoded arguments are available.
     return given;
   }
 }

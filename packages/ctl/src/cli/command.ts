@@ -6,7 +6,7 @@ import type { FlagDefinition, Flags } from './flag-set.ts';
 /** What a command is called with. */
 export interface Invocation {
   readonly args: readonly string[];
-  /** How many arguments stood before `--`; -1: there was none. */
+  /** The number of arguments before `--`, or -1 if there was no `--`. */
   readonly dashAt: number;
   readonly flags: Flags;
   /** True if etcdctl chose the v3 API because ETCDCTL_API is unset. */
@@ -17,7 +17,7 @@ export type Run = (invocation: Invocation) => Promise<void> | void;
 
 export interface Command {
   readonly name: string;
-  /** Wins an ambiguous abbreviation, which meant this command before the others were added. */
+  /** Chosen when an abbreviation is ambiguous, because the abbreviation selected this command before the others were added. */
   readonly preferred?: boolean;
   /** What follows the name in the usage line. */
   readonly synopsis?: string;
@@ -51,8 +51,8 @@ export function flagsOf(path: readonly Command[]): FlagDefinition[] {
 }
 
 /**
- * Walks down the tree by the arguments that are no flags. A name may be shortened as long as it fits one command
- * only. Throws UnknownCommandError if a word names no command where one is required.
+ * Walks down the command tree, following the arguments that are not flags. A name may be abbreviated to any unambiguous prefix.
+ * Throws UnknownCommandError if a subcommand is required and the word matches none.
  */
 export function findCommand(root: Command, args: readonly string[]): Found {
   let path: readonly Command[] = [root];

@@ -9,7 +9,7 @@ export function completionCommand(program: string, root: () => Command): Command
     name: 'completion',
     synopsis: '<shell>',
     summary: 'Print a shell completion script.',
-    // Help in place of a script would be run by the shell that asked for one.
+    // An unknown shell is an error. If help were printed instead, the calling shell would execute it as the script.
     load:
       async () =>
       ({ args }) => {

@@ -24,7 +24,7 @@ complete -o default -F ${name} ${root.name}
 `;
 }
 
-/** The same for zsh, which understands bash's. */
+/** A completion script for zsh, which runs the bash script through bashcompinit. */
 export function zshCompletion(root: Command): string {
   return `#compdef ${root.name}\nautoload -U +X bashcompinit && bashcompinit\n${bashCompletion(root)}`;
 }
@@ -33,7 +33,7 @@ function pathsBelow(path: readonly Command[]): (readonly Command[])[] {
   return [path, ...(path.at(-1)?.commands ?? []).flatMap((child) => pathsBelow([...path, child]))];
 }
 
-/** Names without the root's, each after a blank. */
+/** The command names of a path, without the root, each preceded by a space. */
 function nameOf(path: readonly Command[]): string {
   return path
     .slice(1)

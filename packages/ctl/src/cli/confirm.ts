@@ -4,7 +4,7 @@ import { ExitCode, ExitError } from './exit.ts';
 import { stderr } from './output.ts';
 import { readWord } from './stdin.ts';
 
-/** Returns if the user agrees. Without a terminal nobody can. @throws ExitError */
+/** Asks for confirmation. @throws ExitError if the user declines or standard input is not a terminal */
 export function confirm(question: string): void {
   if (!isatty(0))
     throw new ExitError(ExitCode.Error, 'nothing was changed; pass --yes to proceed without a terminal');

@@ -1,6 +1,6 @@
-/** How commands end. */
+/** Exit codes, and the error that makes a command exit. */
 
-/** Exit codes of etcdctl, API 3. */
+/** Exit codes of etcdctl's v3 commands. */
 export const ExitCode = {
   Success: 0,
   Error: 1,

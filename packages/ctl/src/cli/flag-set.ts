@@ -19,7 +19,7 @@ export interface FlagDefinition {
   /** One-letter form. */
   readonly short?: string;
   readonly kind: FlagKind;
-  /** As it would be typed; default: false, "", 0. */
+  /** The default value, in command-line syntax. If omitted, the default is false, "" or 0. */
   readonly defaultText?: string;
   readonly usage: string;
   /** The value is never printed. */
@@ -36,7 +36,7 @@ export function secretFlag(name: string, usage: string): FlagDefinition {
   return { name, kind: 'string', usage, secret: true };
 }
 
-/** A flag that does not exist, or a value that does not fit. */
+/** An unknown flag or an invalid value. */
 export class FlagError extends Error {
   override readonly name = 'FlagError';
 }
@@ -96,7 +96,7 @@ export class Flags {
     return this.#get(name) as string[];
   }
 
-  /** An integer; beyond 2^53, where only "no limit" and mistakes are, the last one before. */
+  /** An integer, clamped to the safe range. Larger values are either mistakes or mean "no limit". */
   int(name: string): number {
     const value = Number(this.#get(name) as bigint);
     return Math.max(Number.MIN_SAFE_INTEGER, Math.min(value, Number.MAX_SAFE_INTEGER));
@@ -128,7 +128,7 @@ export class Flags {
     this.#values.set(name, parseValue(definition, text));
   }
 
-  /** Reads the arguments; returns those that are no flags, and how many of them stood before `--` (-1: no `--`). */
+  /** Parses the flags. Returns the positional arguments, and how many of them precede `--` (-1 if there is no `--`). */
   parse(args: readonly string[]): { positional: string[]; dashAt: number } {
     const positional: string[] = [];
     for (let i = 0; i < args.length; i++) {

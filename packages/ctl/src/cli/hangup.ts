@@ -1,7 +1,7 @@
-/** Hangups (SIGHUP) under nohup: the command ignores them, but Node.js resets that in every child process. */
+/** Under nohup, etcdctl ignores SIGHUP, but Node.js restores the default handling in every child process. */
 import { spawnSync } from 'node:child_process';
 
-/** The command line that makes a command ignore hangups if etcdctl does. */
+/** Wraps a command so that it ignores SIGHUP if etcdctl does. */
 export function deafToHangups(command: readonly string[]): readonly string[] {
   if (process.listenerCount('SIGHUP') === 0) return command;
   // Without a controlling terminal there are no hangups, and a missing command must fail in spawn, not in the shell.

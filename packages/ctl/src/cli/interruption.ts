@@ -1,6 +1,6 @@
 /**
- * SIGINT and SIGTERM for commands that have something to give back before they end. They listen from before they take it;
- * until then, and for all other commands, a signal ends the process as usual.
+ * Handles SIGINT and SIGTERM for commands that must release a resource before they exit. Such a command starts listening before
+ * it acquires the resource. Until then, and in all other commands, a signal terminates the process as usual.
  */
 import { ExitCode, ExitError } from './exit.ts';
 

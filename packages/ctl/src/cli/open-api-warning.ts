@@ -28,7 +28,7 @@ async function isV3Open(url: string, { tls, timeoutMs }: GetSettings): Promise<b
     return !(await ask(tls, ({ auth }) => auth.status({ timeoutMs }))).enabled;
   } catch (error) {
     if (!hasCode(error, GrpcCode.Unimplemented)) throw error;
-    // etcd 3.4 has no status. The read goes without the client's certificate, which may name a user.
+    // etcd 3.4 has no AuthStatus call, so try a read instead. It omits the client certificate, which may identify a user.
     await ask(unverifiedTls(), ({ kv }) => kv.range({ key: 'health', countOnly: true }, { timeoutMs }));
     return true;
   }

@@ -1,6 +1,6 @@
 /**
- * Output, written synchronously: commands are short, and process.stdout costs start-up time. A reader that went
- * away ends the process as it ends other commands.
+ * Output, written synchronously: commands are short, and process.stdout costs start-up time. If the reader closes the pipe, the
+ * process exits as it would on SIGPIPE.
  */
 import { writeSync } from 'node:fs';
 import { ExitCode, ExitError } from './exit.ts';
@@ -31,13 +31,13 @@ class FileOutput implements Output {
       } catch (error) {
         const code = (error as NodeJS.ErrnoException).code;
         if (code === 'EPIPE') process.exit(BROKEN_PIPE_CODE);
-        // The terminal has gone away; what was begun is finished all the same.
+        // The terminal has closed. Drop the output and let the command finish.
         if (code === 'EIO') return;
         if (code !== 'EAGAIN') {
           if (this.#fd === STDERR) return;
           throw new ExitError(ExitCode.Io, `cannot write output: ${(error as Error).message}`);
         }
-        // A pipe somebody else made non-blocking is full: wait a little and go on.
+        // The pipe is full, and another process has made it non-blocking. Wait briefly and retry.
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
       }
     }

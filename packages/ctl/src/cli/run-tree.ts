@@ -8,7 +8,7 @@ import { stderr, stdout } from './output.ts';
 
 /**
  * Resolves with the exit code. Rejects with any error other than ExitError and usage errors.
- * @param onRefused called before one of those two is printed
+ * @param onRefused called before an ExitError or a usage error is printed
  */
 export async function runCommandTree(
   root: Command,

@@ -8,7 +8,7 @@ import { stderr, stdout } from './output.ts';
 
 const STDIN = 0;
 const CHUNK_BYTES = 64 * 1024;
-/** By byte order mark, both in hexadecimal. */
+/** The UTF-16 newline for each byte order mark. Keys and values are in hexadecimal. */
 const UTF16_NEWLINES: Readonly<Record<string, string>> = { fffe: '0a00', feff: '000a' };
 
 /** Everything up to the end of input. Throws ExitError. */
@@ -39,7 +39,7 @@ function readBlocking(chunk: Buffer): number {
   }
 }
 
-/** The next line without its newline, read byte by byte: what follows is for whoever reads next. */
+/** The next line without its newline. It reads byte by byte, so that the remaining input is left for the next reader. */
 function readLine(): Buffer {
   const line: number[] = [];
   const byte = Buffer.alloc(1);
@@ -47,7 +47,9 @@ function readLine(): Buffer {
   return Buffer.from(line);
 }
 
-/** Like `readLine`, but in UTF-16 the byte of a newline may be half of another character. A UTF-16 line keeps its newline. */
+/**
+ * Like `readLine`, but handles UTF-16, in which the byte 0x0a may be half of another character. A UTF-16 line keeps its newline.
+ */
 function readLineOfText(): Buffer {
   const line: number[] = [];
   const byte = Buffer.alloc(1);

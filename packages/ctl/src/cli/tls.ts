@@ -2,7 +2,7 @@
 import { type ClientTlsOptions, type ClientTlsSettings, clientTls, TlsError } from '@quorate/tls';
 import { stderr } from './output.ts';
 
-/** Prints warnings on stderr. Throws what `fail` makes of the message about an unusable file. */
+/** Loads the TLS options, and prints warnings on stderr. If a file is unusable, throws the error that `fail` creates. */
 export function commandTls(settings: ClientTlsSettings, fail: (message: string) => Error): ClientTlsOptions {
   try {
     return clientTls({

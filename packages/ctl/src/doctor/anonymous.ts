@@ -13,7 +13,7 @@ export function unverifiedTls(): ClientTlsOptions | undefined {
   return loadTls({ ...files, insecureTransport: false, insecureSkipVerify: true });
 }
 
-/** Whether a server responds at a URL. A refused certificate proves that as well as a page does. */
+/** Whether a server responds at a URL. A certificate error also counts as a response. */
 export async function responds(url: string, timeoutMs: number): Promise<boolean> {
   try {
     await httpGet(url, '/version', {

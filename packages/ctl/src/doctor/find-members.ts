@@ -60,7 +60,7 @@ const hasPage = ({ metrics, isStatusOnly }: Scrape): boolean => metrics !== unde
 const isGrpcOnly = ({ isStatusOnly, clientPort }: Scrape): boolean =>
   isStatusOnly === true || clientPort === 'needs-login';
 
-/** Whether a URL with metrics serves gRPC too. Nothing is asked if no other URL could. */
+/** Whether a URL that serves metrics also serves gRPC. If it is the member's only client URL, this is assumed without a request. */
 async function servesBoth(
   { url }: Scrape,
   clientURLs: readonly string[],
@@ -87,7 +87,7 @@ async function combine(
 /**
  * @param clientAt opens a client of one endpoint
  * @param note reports a check that could not be made
- * @param onUnlisted receives each endpoint at which none of the members is
+ * @param onUnlisted receives each endpoint that belongs to none of the members
  */
 export async function findMembers(
   endpoints: readonly string[],
@@ -102,8 +102,8 @@ export async function findMembers(
   };
   const given = await Promise.all(endpoints.map(examine));
   const responded = given.filter(({ id }) => id !== undefined);
-  // A member that is cut off may have an outdated list. A proxy may have no metrics, but pass the request on.
-  // If some URLs serve only gRPC, the others may serve only HTTP.
+  // Choose where to get the member list. A partitioned member may have an outdated list. A proxy may have no metrics but still
+  // forward the request. If some URLs serve only gRPC, the others may serve only HTTP.
   const candidates = [...given.filter(isGrpcOnly), ...responded];
   const source =
     candidates.find(({ metrics }) => metrics?.sum('etcd_server_has_leader')) ?? candidates[0] ?? given[0];

@@ -1,4 +1,4 @@
-/** Collects the facts that `doctor` judges. What cannot be learned is noted, and the rest goes on. */
+/** Collects the facts for `doctor`'s diagnosis. A check that cannot be made is recorded, and the others continue. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type ClusterFacts,
@@ -52,7 +52,7 @@ export interface Examination {
   readonly unchecked: readonly string[];
 }
 
-/** Whether a member would be blamed for a timeout that distance or a busy host can explain as well. */
+/** Whether the diagnosis would blame a member for a timeout that network latency or a busy host could also explain. */
 function restsOnTimeout({ facts, unchecked }: Examination): boolean {
   const isUnexplained = (member: MemberFacts): boolean =>
     member.metrics === undefined
@@ -67,7 +67,7 @@ function restsOnTimeout({ facts, unchecked }: Examination): boolean {
   );
 }
 
-/** Examines the cluster, and once more with longer timeouts if the verdict would rest on one. */
+/** Examines the cluster. If the diagnosis would depend on a timeout, examines it again with longer timeouts. */
 export async function gatherFacts(context: CommandContext): Promise<Examination> {
   const timeoutMs = context.flags.durationMs('dial-timeout') || 2000;
   const first = await examineCluster(context, timeoutMs, 0);
@@ -183,7 +183,7 @@ async function examineCluster(
   const examineAbsent = async (member: FoundMember): Promise<MemberFacts> => {
     const { id, url, peerURLs } = member;
     const isSilent = url !== undefined && member.clientPort === 'silent';
-    // The second examination follows in any case.
+    // Skip the probes for now, because a silent port always causes a second examination.
     if (isSilent && extraMs === 0) return member;
     const [otherPorts, clientPort] = await Promise.all([
       id === '' && url !== undefined ? probeUsualPorts(url, settings) : probePeerPort(peerURLs, settings),

@@ -44,7 +44,7 @@ export async function findOpenPorts(
     )
     .finally(() => client.close());
   if (hasAuth === false && remoteUrl !== undefined) ports.push({ kind: 'v3', url: remoteUrl });
-  // Whoever enables v3 authentication means to protect the member, even on a local port.
+  // Enabled v3 authentication shows that the member should be protected, so an open v2 API is reported even on a local port.
   if (
     (hasAuth || (httpUrl === url ? remoteUrl !== undefined : !isLocal(httpUrl))) &&
     /"enabled":\s*false/.test((await get(httpUrl, '/v2/auth/enable')) ?? '')

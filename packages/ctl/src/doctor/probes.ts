@@ -18,13 +18,14 @@ async function timeRead(client: EtcdClient, url: string, settings: GetSettings):
     await client.kv.range({ key: 'health', countOnly: true }, { timeoutMs });
     return { ms: performance.now() - startedMs };
   } catch (error) {
-    // A learner of etcd 3.4 refuses with the code of an outage.
+    // A learner of etcd 3.4 rejects the read with UNAVAILABLE, which does not indicate an outage here.
     const isUnavailable =
       hasCode(error, GrpcCode.Unavailable) && !/not supported for learner/.test(describeError(error));
     const hasFailed = isUnavailable || hasCode(error, GrpcCode.DeadlineExceeded);
     const failure = hasFailed ? { error: describeError(error) } : undefined;
     if (hasFailed && client.connectionError === undefined) return failure;
-    // The read was refused: for want of a login or a connection, or by a learner. This check needs none of them.
+    // The read was rejected because there was no login or no connection, or because the member is a learner. /readyz works in all
+    // three cases.
     startedMs = performance.now();
     try {
       const { status, text } = await httpGet(url, '/readyz/linearizable_read', settings);
@@ -43,11 +44,11 @@ async function timeRead(client: EtcdClient, url: string, settings: GetSettings):
 /** A linearizable read. Undefined if the member refuses it and has no other way to try one. */
 export async function probeRead(client: EtcdClient, url: string, settings: GetSettings): Promise<Read> {
   const first = await timeRead(client, url, settings);
-  // The first one includes the time to connect.
+  // Measure a second read, because the first includes the time to connect.
   return first !== undefined && 'ms' in first ? timeRead(client, url, settings) : first;
 }
 
-/** Tells a silent process from a link that is slow or drops large packets, at a port whose metrics did not arrive. */
+/** For a port whose metrics timed out, distinguishes a hung process from a link that is slow or drops large packets. */
 export async function probeSilentPort(
   url: string,
   settings: GetSettings,
@@ -96,8 +97,8 @@ export async function probePeerPort(
 }
 
 /**
- * Without a member list, nothing names the other ports of an endpoint. Beside a client port that ends in 2379 they are by convention
- * 2380 for peers and 2381 for metrics. Only a lifecycle line counts, because anything may listen there.
+ * Without a member list, the other ports of an endpoint are unknown. If the client port ends in 2379, this tries the conventional
+ * 2380 for peers and 2381 for metrics. Only a response with a lifecycle line counts, because any program may listen there.
  */
 export async function probeUsualPorts(
   clientUrl: string,
@@ -111,7 +112,7 @@ export async function probeUsualPorts(
   return waiting === undefined ? {} : { waiting };
 }
 
-/** Those of the endpoints, which have not served, at which a process says why it waits. Never rejects. */
+/** Of the given endpoints, which are not serving, returns those whose process reports why it is waiting. Never rejects. */
 export async function findWaiting(
   endpoints: readonly Pick<Scrape, 'url' | 'waiting'>[],
   settings: GetSettings,

@@ -53,8 +53,8 @@ async function waitingFor(
 }
 
 /**
- * A port closes a connection at once if it is at its limit, but also if only one side speaks TLS, or, without an alert,
- * if it does not trust the client's certificate.
+ * Finds out why a port closed the connection immediately. It may be at its connection limit, only one side may be using TLS, or
+ * it may have rejected the client certificate without an alert.
  */
 async function explainClosing(url: string, { tls, timeoutMs }: GetSettings): Promise<string | undefined> {
   if (url.startsWith('unix')) return undefined;

@@ -30,7 +30,7 @@ function asScrape(url: string, status: StatusResponse): Scrape {
 
 /**
  * Undefined if the port does not serve gRPC. Never rejects.
- * @param clientAt opens a client with the user's login. Without it, or unless a member asks for one, no password is sent.
+ * @param clientAt opens a client with the user's login. A password is sent only if this is given and the member requires a login.
  */
 export async function scrapeStatus(
   url: string,

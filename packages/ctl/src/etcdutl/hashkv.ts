@@ -1,4 +1,4 @@
-/** hashkv: the hash of a snapshot's key-values, computed by the code that a member computes it with. */
+/** hashkv: hashes a snapshot's key-values with the same code as a running member. */
 import { dirname, join } from 'node:path';
 import { makeScratchDirectory, rmSync } from '@quorate/host';
 import { hashFile } from '@quorate/recovery';
@@ -13,7 +13,7 @@ export async function hashKv({ args, flags }: Invocation): Promise<void> {
   checkFormat(flags);
   const asked = flags.int('rev');
   if (asked < 0) throw badArgs('--rev must not be negative');
-  // The store of the file, for as long as it takes.
+  // The file is loaded into a temporary store for hashing.
   const scratch = makeScratchDirectory('etcdutl-hashkv-', ['.', dirname(path), '/dev/shm']);
   try {
     const { hash, compactRevision, hashRevision } = await hashFile(

@@ -6,7 +6,7 @@ import { badArgs } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
 import { terminal } from './terminal.ts';
 
-/** Finds and holds the member that --data-dir names. @throws RecoveryError when there is none or it runs */
+/** Finds and locks the member that --data-dir names. @throws RecoveryError if it does not exist or is running */
 export function holdMember(
   { flags }: Invocation,
   options: Pick<HoldOptions, 'acceptsGoEtcd'> = {},

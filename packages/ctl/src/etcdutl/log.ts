@@ -1,4 +1,4 @@
-/** What a command does, told on standard error in etcd's form of log lines. */
+/** Logs a command's progress to standard error, in etcd's log format. */
 
 import type { LogFields } from '@quorate/recovery';
 import { stderr } from '../cli/output.ts';

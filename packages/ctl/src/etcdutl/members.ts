@@ -27,8 +27,8 @@ function parsePeerUrls(given: readonly string[]): string[] {
 }
 
 /**
- * The cluster of an --initial-cluster list, seen by the member `name`.
- * @throws ExitError for a list that does not fit the member
+ * Parses an --initial-cluster list for the member `name`.
+ * @throws ExitError if the list is invalid for that member
  */
 export function clusterFromFlags(
   list: string,

@@ -12,7 +12,7 @@ export interface Column {
   readonly field: string;
   readonly jsonName: string;
   readonly value: number | string;
-  /** In `simple` and `table`, where that differs. */
+  /** The text for the `simple` and `table` formats, if it differs from `value`. */
   readonly text?: string;
 }
 

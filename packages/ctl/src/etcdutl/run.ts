@@ -17,7 +17,7 @@ function withTwoDashes(word: string): string {
 }
 
 function report(error: unknown): number {
-  // Failures of files and of what is in them; anything else is a bug and ends the process with its trace.
+  // Report I/O errors and invalid file contents. Any other error is a bug, and crashes the process with a stack trace.
   const isOfFiles =
     error instanceof BboltError ||
     error instanceof DiskError ||

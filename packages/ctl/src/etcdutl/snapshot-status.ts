@@ -1,4 +1,4 @@
-/** snapshot status: checks a snapshot file and sums it up. */
+/** snapshot status: verifies a snapshot and prints its hash, revision, key count and size. */
 
 import { existsSync } from 'node:fs';
 import { nodeDisk } from '@quorate/host';
@@ -25,9 +25,9 @@ export function snapshotStatus({ args, flags }: Invocation): void {
   printRecord(flags, [...statusColumns(status), versionColumn(version), ...reportV2(path, flags)]);
 }
 
-/** Checks a snapshot file and sums it up. Throws what reading it throws. */
+/** Verifies a snapshot file and returns its status. Read errors are passed on to the caller. */
 export function readSnapshotStatus(path: string): { status: EtcdSnapshotStatus; version: string } {
-  // In etcdctl's words, which scripts may look for.
+  // This is etcdctl's message, which scripts may match.
   if (!existsSync(path)) throw new ExitError(ExitCode.Error, `stat ${path}: no such file or directory`);
   if (isStoreFile(path)) {
     throw new ExitError(

@@ -1,6 +1,6 @@
 /**
- * JSON of messages as Go's encoding/json prints them: numbers as numbers (64-bit ones too), enums as numbers, a
- * oneof as an object in an object. The gateway's form is another one, see @quorate/proto.
+ * JSON of messages as Go's encoding/json prints them: numbers as numbers (64-bit ones too), enums as numbers, a oneof as an
+ * object in an object. The gateway uses a different format; see @quorate/proto.
  */
 import {
   type AnyMessageType,
@@ -11,7 +11,7 @@ import {
   type MessageValue,
 } from '@quorate/proto';
 
-/** Takes text, piece by piece. */
+/** Receives the output text in pieces. */
 export type Write = (piece: string) => void;
 
 /** How the members of a oneof are named: `ResponsePut` or `response_put`. */
@@ -45,7 +45,7 @@ function joined(produce: (write: Write) => void): string {
   return text;
 }
 
-/** Base64 in quotes; null for no bytes at all. */
+/** Bytes as a quoted base64 string. */
 export function goJsonBytes(bytes: Uint8Array): string {
   return `"${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64')}"`;
 }

@@ -49,8 +49,8 @@ const QUOTED =
   /"((?:[^"\\\n]|\\(?:[abfnrtv\\"']|x[0-9a-fA-F]{2}|[0-7]{3}|u[0-9a-fA-F]{4}|U[0-9a-fA-F]{8}))*)"|`([^`]*)`/y;
 
 /**
- * Reads the quoted string that begins at a position: its value (as an argument, bad bytes kept) and where it ends;
- * undefined if there is none.
+ * Parses the quoted string at `start`. Returns its value, with invalid UTF-8 preserved as in `bytesArgument`, and its end offset.
+ * Returns undefined if no quoted string starts there.
  */
 export function unquoteAt(text: string, start: number): { value: string; end: number } | undefined {
   QUOTED.lastIndex = start;

@@ -1,4 +1,4 @@
-/** Tables with a frame: upper-case headers in the middle, cells to the right, long texts wrapped. */
+/** Formats bordered tables, with centered upper-case headers, right-aligned cells and wrapped text. */
 import { TABLE_CELL_WIDTH } from '../limits.ts';
 
 /** Columns a text takes: wide East Asian characters count twice, combining marks not at all. */
@@ -16,7 +16,7 @@ function displayWidth(text: string): number {
   return width;
 }
 
-/** Breaks words into lines so that the squares of the space left at their ends sum up to the least. */
+/** Breaks words into lines, minimizing the sum of the squares of the unused space on each line. */
 function wrapWords(words: readonly string[], limit: number): string[] {
   const count = words.length;
   const cost = new Array<number>(count + 1).fill(Number.POSITIVE_INFINITY);
@@ -28,7 +28,7 @@ function wrapWords(words: readonly string[], limit: number): string[] {
     for (let next = first + 1; next <= count; next++) {
       width += 1 + (widths[next - 1] as number);
       if (width > limit && next > first + 1) break;
-      // The last line may end anywhere.
+      // Unused space on the last line costs nothing.
       const raggedness = next === count && width <= limit ? 0 : (limit - width) ** 2;
       const total = raggedness + (cost[next] as number);
       if (total < (cost[first] as number)) {

@@ -46,7 +46,7 @@ export async function listVoters(peerUrl: string, tls: Tls): Promise<ListedMembe
 export async function observeVoter(member: ListedMember, tls: Tls): Promise<Voter> {
   const host = peerHostOf(member);
   const [clientUrl] = member.clientURLs ?? [];
-  // In this order, a member whose hook ends in between is not taken for one that stays.
+  // Check the hook first, so that a member that stops between the two probes is not reported as ready and staying.
   const isStopping = await responds(`http://${host}:${STOPPING_PORT}`, '/');
   const isReady = clientUrl !== undefined && (await responds(clientUrl, '/readyz', tls));
   return { name: member.name || host, isReady, isStopping };

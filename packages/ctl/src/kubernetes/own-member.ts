@@ -1,4 +1,4 @@
-// What the preStop hook checks about the member in its own container, and how it ends one that hangs.
+// The preStop hook's checks on the member in its own container, and the termination of a hung member.
 import { Resolver } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -11,7 +11,7 @@ const textOf = (path: string): Promise<string> => readFile(path, 'utf8').catch((
 
 /**
  * Whether DNS states that a pod's name does not exist. The system's resolver also sends a name that ends in `.svc` upstream, and
- * gives no verdict if that fails, so the cluster's DNS is asked for the full name first.
+ * reports only a temporary failure if upstream does not respond, so the cluster's DNS is asked for the full name first.
  */
 export async function hasLostName(host: string): Promise<boolean> {
   const zone = /^search\b.*?\ssvc\.(\S+)/m.exec(await textOf('/etc/resolv.conf'))?.[1];
@@ -27,8 +27,8 @@ export async function hasLostName(host: string): Promise<boolean> {
 }
 
 /**
- * After the hook, a kubelet sends SIGTERM and waits out the grace period, which a frozen member would use up. This signals
- * process 1 only if it is that member. The hook ends with it.
+ * Terminates a hung member. Otherwise the kubelet would send SIGTERM after the hook and wait for the whole grace period. Process
+ * 1 is signaled only if it is that member. The hook dies when process 1 exits.
  */
 export async function endHungMember(name: string, log: (line: string) => void): Promise<void> {
   const [command, ...args] = (await textOf('/proc/1/cmdline')).split(/[\0 ]/);

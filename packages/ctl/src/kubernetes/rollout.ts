@@ -4,7 +4,7 @@ import { ordinalOf, type Pod, type StatefulSet } from './api.ts';
 
 export type RolloutStep =
   | { readonly action: 'wait'; readonly reason: string }
-  /** The pod serves nobody, and the new template may be what repairs it. */
+  /** The pod is outdated and not ready, and the new template may repair it. */
   | { readonly action: 'delete'; readonly pod: Pod }
   | { readonly action: 'evict'; readonly pod: Pod; readonly others: readonly Pod[] };
 

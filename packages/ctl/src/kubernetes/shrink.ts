@@ -53,7 +53,7 @@ export async function removeOne(
   if (leader !== undefined)
     await call(leader.clientURLs, (client) => client.maintenance.moveLeader(successor, limited));
 
-  // The cluster refuses to lose a live member while it needs that vote, so a member that is down may have to go first.
+  // The cluster refuses to remove a live member that the quorum needs, so a member that is down may have to be removed first.
   let refusal: unknown;
   for (const member of leaving.toSorted((a, b) => ordinal(b) - ordinal(a))) {
     try {

@@ -1,5 +1,5 @@
-// The v3 side of a migration. Every transaction also writes an empty journal key, so a key is an untouched copy exactly
-// when its mod revision is that of a journal key. This holds after a crash at any point, with no local state.
+// The v3 side of a migration. Every transaction also writes an empty journal key, so a key is an unmodified copy if and only if
+// its mod revision equals that of a journal key. This holds after a crash at any point, with no local state.
 import { isUtf8 } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
 import { errors, StringSet } from '@quorate/base';

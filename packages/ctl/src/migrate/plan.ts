@@ -12,7 +12,7 @@ export interface PlanOptions {
 
 export interface Plan {
   readonly changes: Change[];
-  /** Differences that stay. */
+  /** The differences that the migration will not resolve. */
   readonly problems: { readonly path: string; readonly reason: string }[];
   equal: number;
 }

@@ -1,4 +1,4 @@
-/** Asks members for their activity, each on its own, so that a frozen one delays none of the others. */
+/** Polls each member for its activity independently, so that a frozen member does not delay the others. */
 
 import { type Activity, readActivity } from '@quorate/admin';
 import {
@@ -26,7 +26,7 @@ export interface Report {
   readonly state: 'ok' | 'unsupported' | 'failed' | 'waiting';
   readonly error?: string;
   readonly activity?: Activity;
-  /** Tells two endpoints of one member from two members. */
+  /** The member ID, used to detect two endpoints that belong to the same member. */
   readonly id?: bigint | undefined;
 }
 

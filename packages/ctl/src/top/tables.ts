@@ -1,4 +1,4 @@
-/** The tables of `etcdctl top` as lines of text. Numbers come first, so that a long key runs off the screen alone. */
+/** The tables of `etcdctl top` as lines of text. Numbers come first, so that a long key does not push them off the screen. */
 import {
   type Activity,
   describeQuota,
@@ -15,14 +15,14 @@ import {
 
 export interface Table {
   readonly header: readonly string[];
-  /** So many columns, from the left, hold numbers. */
+  /** The number of leading columns that hold numbers. */
   readonly numberColumns: number;
   readonly rows: readonly (readonly string[])[];
   /** The headers of the columns that a narrow terminal omits, in this order. */
   readonly optional?: readonly string[];
 }
 
-/** The least room for the last column, which names the key. */
+/** The minimum width of the last column, which names the key. */
 const NAME_WIDTH = 28;
 
 const withApi = (api: string, name: string): string => (api === 'v2' ? `v2 ${name}` : name);
@@ -143,7 +143,7 @@ export function linesOf(
   return lines.map((cells) => shown.map((column) => pad(cells[column] ?? '', column)).join('  '));
 }
 
-/** The most rows of each table with which all fit into `height` lines, headers included. At least one. */
+/** The largest number of rows per table, at least one, at which all tables and their headers fit into `height` lines. */
 export function rowsThatFit(tables: readonly Table[], height: number): number {
   const linesWith = (rows: number): number =>
     tables.reduce((lines, table) => lines + 1 + Math.min(rows, table.rows.length), 0);

@@ -1,6 +1,6 @@
 /**
- * backup: a copy of a member's data without the cluster it belonged to, to be started with --force-new-cluster. The
- * log is rewritten without membership changes and, unless --with-v3, without requests of API 3.
+ * backup: a copy of a member's data without the cluster it belonged to, to be started with --force-new-cluster. The log is
+ * rewritten without membership changes and, unless --with-v3, without v3 requests.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -40,7 +40,7 @@ import { terminal } from '../etcdutl/terminal.ts';
 import { plainFailure, type V2Context } from './context.ts';
 
 const DIRECTORY_MODE = 0o700;
-/** Where the old log kept the attributes of a member; a new cluster has other members. */
+/** The v2 paths of member attributes. They are dropped from the log, because the new cluster has different members. */
 const memberAttributes = /^\/0\/members\/[0-9a-fA-F]{1,16}\/attributes$/;
 
 interface Directories {
@@ -55,7 +55,7 @@ export async function backup({ flags }: V2Context): Promise<void> {
   try {
     if (!Wal.exists(nodeDisk, source.wal)) throw new Error(`no WAL found in ${source.wal}`);
     const handOver = keepOwnership(flags.string('backup-dir'), target.wal, terminal);
-    // Nobody may write to the store while it is copied; the log alone can be read beside its owner.
+    // The store must not change while it is copied. The log alone can be read while the member is running.
     const held = withV3 ? nodeDisk.lockDirectory(source.wal) : undefined;
     try {
       await copy(source, target, withV3);
@@ -81,7 +81,7 @@ async function copy(source: Directories, target: Directories, withV3: boolean): 
   if (snapshot !== undefined) new Snapshotter(nodeDisk, target.snap).save(snapshot);
   const { metadata, hardState } = contents;
   const kept = withoutCluster(contents.entries, withV3);
-  // What the store has applied was committed, whatever the log knows of that.
+  // Entries that the store has applied are committed, even if the log's commit index is lower.
   const end = withV3 ? Math.max(committed, await copyStore(source, target, kept.removedUpTo)) : committed;
   const commit = end - kept.removedUpTo(end);
   if (!withV3) await makeEmptyStore(target, { index: commit, term: hardState.term });
@@ -96,7 +96,7 @@ interface KeptEntries {
   readonly removedUpTo: (index: number) => number;
 }
 
-/** Leaves out what belongs to the old cluster; the entries that stay are numbered anew without a gap. */
+/** Removes the entries that belong to the old cluster, and renumbers the rest consecutively. */
 function withoutCluster(entries: readonly Entry[], withV3: boolean): KeptEntries {
   const kept: Entry[] = [];
   const removed: number[] = [];
@@ -126,11 +126,11 @@ function reasonToRemove(entry: Entry, withV3: boolean): string | undefined {
 interface ReadRequest {
   readonly v2: V2Request | undefined;
   readonly isV3: boolean;
-  /** Whether it tells the name and the client URLs of a member, as clusters from 3.5 on write it. */
+  /** Whether the request publishes a member's name and client URLs, in the format of etcd 3.5 and later. */
   readonly publishes: boolean;
 }
 
-/** An entry holds a request that wraps one of either API, or, in old logs, a bare one of API 2. */
+/** Decodes an entry. It holds a wrapper around a v2 or v3 request or, in old logs, a bare v2 request. */
 function requestOf({ data }: Entry): ReadRequest {
   let request: InternalRaftRequest;
   try {
@@ -145,7 +145,7 @@ function requestOf({ data }: Entry): ReadRequest {
   };
 }
 
-/** A store without keys that has seen the whole log: what API 3 did is not in the backup. */
+/** Creates an empty store that is marked as having applied the whole log, because the backup omits the v3 data. */
 async function makeEmptyStore(target: Directories, position: StorePosition): Promise<void> {
   const builder = new StoreBuilder(join(target.snap, 'db.lmdb'));
   putPosition(builder, position);
@@ -160,7 +160,7 @@ function putPosition(builder: StoreBuilder, { index, term }: StorePosition): voi
 const clusterBuckets: readonly BucketName[] = ['members', 'members_removed', 'cluster'];
 const dataBuckets = bucketNames.filter((name) => !clusterBuckets.includes(name));
 
-/** Copies the store, ours or one of Go etcd's, without the membership. @returns index of the entry it has applied last */
+/** Copies a Quorate or Go etcd store without its membership. @returns the source store's applied index */
 async function copyStore(
   source: Directories,
   target: Directories,
@@ -207,8 +207,8 @@ async function copyStore(
 }
 
 /**
- * Writes the new log: of a cluster that never was, so that nobody of the old one talks to it, but of the same member,
- * which the snapshot knows.
+ * Writes the new log. It has a new cluster ID, so that members of the old cluster cannot talk to it. It keeps the member ID,
+ * which the snapshot refers to.
  */
 function writeLog(
   target: Directories,

@@ -37,7 +37,7 @@ export async function clusterHealth(context: V2Context): Promise<void> {
   }
 }
 
-/** Asks the member's client URLs one after the other; prints what comes out. */
+/** Checks the member's client URLs in turn, and prints the results. */
 async function checkMember(context: V2Context, { id, clientURLs }: V2Member): Promise<boolean> {
   if (clientURLs.length === 0) {
     stdout.write(`member ${id} is unreachable: no available published client urls\n`);

@@ -11,7 +11,7 @@ import { commandTls } from '../cli/tls.ts';
 import { discoverEndpoints } from '../v3/discovery.ts';
 import type { GoFlags } from './go-flags.ts';
 
-/** Exit codes of etcdctl, API 2. */
+/** Exit codes of etcdctl's v2 commands. */
 export const V2Exit = {
   Success: 0,
   BadArgs: 1,
@@ -37,7 +37,7 @@ export async function plainly<T>(call: Promise<T>, before = ''): Promise<T> {
   }
 }
 
-/** Ends the command as etcdctl does: `Error:  ` and the message, then what each endpoint said. */
+/** Creates an exit error in etcdctl's format: `Error:  ` and the message, followed by the error from each endpoint. */
 export function failure(code: number, error: unknown): ExitError {
   const message = error instanceof Error ? error.message : String(error);
   const details =
@@ -68,7 +68,7 @@ export class V2Context {
     return { deadlineMs: performance.now() + timeout };
   }
 
-  /** A client of the endpoints given, brought up to date with the member list unless --no-sync. Throws ExitError. */
+  /** A client whose endpoints are synced with the member list, unless --no-sync is given. Throws ExitError. */
   async client(): Promise<V2Client> {
     const client = await this.clientWithoutSync();
     const debug = this.global.bool('debug');
@@ -86,7 +86,7 @@ export class V2Context {
           throw failure(V2Exit.ServerError, error);
         }
         if (isConnectionError(error)) throw failure(V2Exit.BadConnection, error);
-        // Anything else: the endpoints as given may still serve.
+        // Ignore other errors, because the given endpoints may still work.
       }
       if (debug) stderr.write(`got endpoints(${client.endpoints.join(',')}) after sync\n`);
     }
@@ -172,7 +172,7 @@ export class V2Context {
   }
 }
 
-/** As etcdctl sees it: an endpoint that was too slow to begin its answer may still serve. */
+/** Follows etcdctl: a timeout for the response headers is not a connection error, because the endpoint may still work. */
 function isConnectionError(error: unknown): boolean {
   if (error instanceof V2DeadlineError) return true;
   if (!(error instanceof V2ClusterError)) return false;

@@ -1,5 +1,5 @@
 /**
- * Flags in the style of Go's flag package, which etcdctl's API 2 has: `-name value`, `--name=value`, `-bool`,
+ * Flags in the style of Go's flag package, which etcdctl's v2 commands use: `-name value`, `--name=value`, `-bool`,
  * `-bool=false`. Within a command flags and arguments may be mixed; `--` ends the flags.
  */
 import { parseDuration, parseGoBool, withoutValue } from '@quorate/base';
@@ -8,12 +8,12 @@ export interface GoFlag {
   /** The name, then its other spellings. */
   readonly names: readonly [string, ...string[]];
   readonly kind: 'bool' | 'string' | 'int' | 'duration' | 'list';
-  /** As it would be typed. */
+  /** The default value, in command-line syntax. */
   readonly defaultText?: string;
   readonly usage: string;
 }
 
-/** A flag that does not exist, or a value that does not fit. */
+/** An unknown flag or an invalid value. */
 export class GoFlagError extends Error {
   override readonly name = 'GoFlagError';
 }

@@ -7,7 +7,7 @@ import { readAllStdin } from '../cli/stdin.ts';
 import { failure, plainFailure, type V2Context, V2Exit } from './context.ts';
 import { printEvent, printNames } from './print.ts';
 
-/** Makes a client, then awaits what `work` does with it; failures end the command. */
+/** Creates a client and awaits `work`. A failure makes the command exit. */
 async function serve(context: V2Context, work: (client: V2Client) => Promise<V2Event>): Promise<V2Event> {
   const client = await context.client();
   try {

@@ -9,7 +9,7 @@ import { type GoFlag, GoFlagError, GoFlags, GoHelpRequested } from './go-flags.t
 /** Exit code of an unknown command. */
 const UNKNOWN_COMMAND = 3;
 
-/** Runs an API 2 command; resolves with the exit code. */
+/** Runs a v2 command; resolves with the exit code. */
 export async function runEtcdctlV2(args: readonly string[]): Promise<number> {
   const path: V2Command[] = [etcdctlV2];
   try {

@@ -1,4 +1,4 @@
-/** How the v2 commands print what a keys request answered. */
+/** Prints the responses of the v2 keys commands. */
 import type { V2Event, V2Node } from '@quorate/client';
 import { jsonString } from '@quorate/proto';
 import { stderr, stdout } from '../cli/output.ts';
@@ -51,7 +51,7 @@ function nodeJson(node: V2Node | undefined): string {
   return `{${members.join(',')}}`;
 }
 
-/** Names of a node and of all below it, a line each; directories end in a slash if `slashes`. */
+/** Prints the keys of a node and its descendants, one per line. With `slashes`, directories end in a slash. */
 export function printNames(node: V2Node, slashes: boolean): void {
   stdout.write(`${node.key}${node.dir === true && slashes ? '/' : ''}\n`);
   for (const child of node.nodes ?? []) printNames(child, slashes);

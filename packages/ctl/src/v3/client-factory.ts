@@ -1,4 +1,4 @@
-/** Clients as the global flags ask for: endpoints, TLS, credentials. */
+/** Creates clients from the global flags: endpoints, TLS and credentials. */
 
 import { typedPassword } from '@quorate/base';
 import { type ClientOptions, EndpointError, EtcdClient } from '@quorate/client';
@@ -9,7 +9,7 @@ import { askSecret, warnIfOdd } from '../cli/stdin.ts';
 import { commandTls } from '../cli/tls.ts';
 import { dialWithLimits } from './message-limits.ts';
 
-/** Where to find certificates; empty names: none. */
+/** The certificate files and TLS settings. An empty file name means that there is no such file. */
 export interface TlsFiles {
   readonly cert: string;
   readonly key: string;
@@ -86,7 +86,10 @@ export async function credentialsOf(flags: Flags): Promise<UserAndPassword | und
   return splitCredentials(flags.string('user'), flags.string('password'), () => askSecret('Password: '));
 }
 
-/** For credentials that are passed on without a client, which would try the password both as typed and as saved in its file. */
+/**
+ * Returns the form of the password that the server accepts: as it would be typed, or else as saved in its file. A client tries
+ * both forms itself, so this is only for credentials that are passed on without one.
+ */
 export async function asStored(
   saved: UserAndPassword,
   logIn: (typed: UserAndPassword) => Promise<unknown>,

@@ -20,7 +20,7 @@ export class CommandContext {
   #client: EtcdClient | undefined;
 
   /**
-   * Takes the environment into account; throws ExitError for an unknown output format.
+   * Applies the ETCDCTL_* environment variables to the flags. Throws ExitError for an unknown output format.
    * @param ownFormats further values of --write-out, which the command prints itself
    */
   constructor(invocation: Invocation, ownFormats: readonly string[] = []) {
@@ -53,7 +53,7 @@ export class CommandContext {
     return client;
   }
 
-  /** Another client, of other endpoints; with credentials, it has them checked. Throws ExitError. */
+  /** Creates a separate client for the given endpoints, and authenticates it if there are credentials. Throws ExitError. */
   async newClient(endpoints: readonly string[]): Promise<EtcdClient> {
     const credentials = await this.credentials();
     const client = openClient(endpoints, this.tls(), credentials, this.flags);
@@ -84,7 +84,7 @@ export class CommandContext {
     return { timeoutMs: this.flags.durationMs('command-timeout') };
   }
 
-  /** Awaits a call; its failure ends the command with the code. `wrap` may word the message. */
+  /** Awaits a call. If it fails, the command exits with `code`. `wrap` may rewrite the message. */
   async call<T>(
     promise: Promise<T>,
     code: ExitCode = ExitCode.Error,

@@ -2,7 +2,7 @@
 import { describeError } from '@quorate/client';
 import { stderr } from '../cli/output.ts';
 
-/** etcdctl's text for the error. That is only a timeout if there was no connection, so the cause goes to standard error. */
+/** etcdctl's text for the error. For a failed connection that text only reports a timeout, so the cause is printed to stderr. */
 export function explainError(error: unknown): string {
   const { message } = error as Error;
   if (message.startsWith('no connection: ')) stderr.write(`warning: ${message}\n`);

@@ -27,7 +27,7 @@ export const getFlags: readonly FlagDefinition[] = [
   { name: 'max-mod-rev', kind: 'int', usage: 'Return only keys last modified at this revision or earlier.' },
 ];
 
-/** Of get and watch, but not in transactions. */
+/** A flag of get and watch. It is not available in transactions. */
 export const decodeFlag: FlagDefinition = {
   name: 'decode',
   kind: 'bool',

@@ -21,7 +21,7 @@ const SORT_TARGETS: Readonly<Record<string, number>> = {
   VERSION: SortTarget.VERSION,
 };
 
-/** Throws ExitError for arguments that do not fit. */
+/** Throws ExitError for invalid arguments. */
 export function rangeRequestOf({ args, flags }: Invocation): RangeRequest {
   if (args.length === 0) {
     throw badArgs('get command needs one argument as key and an optional argument as range_end');
@@ -37,7 +37,7 @@ export function rangeRequestOf({ args, flags }: Invocation): RangeRequest {
   const order = SORT_ORDERS[flags.string('order').toUpperCase()];
   if (order === undefined)
     throw new ExitError(ExitCode.BadFeature, `bad sort order ${flags.string('order')}`);
-  // Ascending by key is what the server does anyway, and faster unasked.
+  // The server returns keys in ascending order anyway, and is faster if no sort order is requested.
   const natural = target === SortTarget.KEY && order === SortOrder.ASCEND;
   return RangeRequest.create({
     ...range,
@@ -55,7 +55,7 @@ export function rangeRequestOf({ args, flags }: Invocation): RangeRequest {
   });
 }
 
-/** `readValue` is called for a value that is no argument. Throws ExitError. */
+/** `readValue` is called if the value is not given as an argument. Throws ExitError. */
 export function putRequestOf({ args, flags }: Invocation, readValue: () => Uint8Array): PutRequest {
   const usage = 'put command needs 1 argument and input from stdin or 2 arguments';
   if (args.length === 0) throw badArgs(usage);
@@ -89,7 +89,7 @@ function leaseFlag(text: string): bigint {
   }
 }
 
-/** Throws ExitError for arguments that do not fit. */
+/** Throws ExitError for invalid arguments. */
 export function deleteRequestOf({ args, flags }: Invocation): DeleteRangeRequest {
   if (args.length === 0 || args.length > 2) {
     throw badArgs('del command needs one argument as key and an optional argument as range_end');

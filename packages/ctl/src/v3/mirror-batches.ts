@@ -2,7 +2,7 @@
 import type { RequestOp } from '@quorate/proto';
 import { MIRROR_TXN_BYTES } from '../limits.ts';
 
-/** Cuts operations, in their order, into groups of at most `maxOps`; only a single one has more than MIRROR_TXN_BYTES. */
+/** Splits operations, in order, into batches of at most `maxOps`. A batch exceeds MIRROR_TXN_BYTES only if it has one operation. */
 export function* mirrorBatches(ops: readonly RequestOp[], maxOps: number): Generator<RequestOp[]> {
   let batch: RequestOp[] = [];
   let bytes = 0;

@@ -1,4 +1,4 @@
-/** A bundle's report is made anew from these facts, so that no wording of a finding can reveal more than they hold. */
+/** Filters the facts for a bundle. Its report is regenerated from them, so that a finding's text cannot reveal anything else. */
 import { type MemberFacts, Metrics } from '@quorate/admin';
 import { printableEndpoints } from '../../cli/advice.ts';
 import type { Examination } from '../gather.ts';
@@ -42,7 +42,7 @@ function allowedMember(member: MemberFacts, filter: (page: string) => string): M
   return allowed;
 }
 
-/** A note is `doctor`'s own text, in which a URL may appear, and after a colon its cause. */
+/** Filters a note. Its text is written by `doctor` but may contain a URL, and may end with a colon and an error message. */
 function allowedNote(note: string, urls: readonly string[]): string {
   const text = urls.reduce((result, url) => result.replaceAll(url, allowedUrl(url)), note);
   const [check = '', ...cause] = text.split(': ');

@@ -11,7 +11,7 @@ export function allowedUrl(url: string): string {
   return address === undefined ? HIDDEN : scheme + address;
 }
 
-/** The conditions of `doctor` depend on `tls: ` and `ENOENT: `. */
+/** The error causes to keep. `tls: ` and `ENOENT: ` are included because `doctor` derives a member's condition from them. */
 const CAUSES = new RegExp(
   [
     'connection (refused|closed without a response|reset)|no response within \\d+ ms|i/o timeout|deadline exceeded',
@@ -42,7 +42,10 @@ const PLAIN_LABEL_VALUE = /^[\w.,+' -]*$/;
 const SAMPLE = /^(\w+)(?:\{(.*)\})? ([-+\d.e]+|[-+]?Inf|NaN)$/;
 const TYPE_LINE = /^# TYPE \w+ (counter|gauge|histogram|summary|untyped)$/;
 
-/** Makes a filter for pages of metrics. It numbers other labels' values, so that series stay distinct and comparable between pages. */
+/**
+ * Creates a filter for metrics pages. It replaces the values of labels outside `LABELS` with numbers, so that series stay
+ * distinct and can be compared between pages.
+ */
 export function metricsFilter(): (page: string) => string {
   const numbers = new Map<string, number>();
   const allowedLabel = ([whole, name = '', value = '']: RegExpMatchArray): string => {

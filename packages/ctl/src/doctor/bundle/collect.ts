@@ -19,7 +19,7 @@ export interface Collected {
   readonly missing: string[];
 }
 
-/** Its message is written here, so it may enter the bundle whole. */
+/** An error whose message is written in this file, and can therefore go into the bundle unfiltered. */
 class Unavailable extends Error {}
 
 export const asJson = (value: unknown): string => `${JSON.stringify(value, undefined, 2)}\n`;

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { softwareOf } from '@quorate/admin';
 import { QUORATE_VERSION } from '@quorate/base';
-// The entry point for Node.js also loads what its asynchronous functions need.
+// The browser entry point is used because the Node.js one also loads the dependencies of the asynchronous functions.
 import { zipSync } from 'fflate/browser';
 import { ExitCode, ExitError } from '../../cli/exit.ts';
 import { printable, stderr } from '../../cli/output.ts';
@@ -12,7 +12,9 @@ import { metricsFilter } from './allowed.ts';
 import { allowedExamination, allowedName } from './allowed-facts.ts';
 import { asJson, type Content, collectMember } from './collect.ts';
 
-/** ZIP's dates begin in 1980, and the library's end in 2099. They are local times, so these keep a day's distance. */
+/**
+ * ZIP dates start in 1980, and the library supports them until 2099. They are local times, so these bounds leave a day's margin.
+ */
 const EARLIEST_DATE_MS = Date.UTC(1980, 0, 2);
 const LATEST_DATE_MS = Date.UTC(2099, 11, 31);
 
@@ -48,7 +50,7 @@ export async function writeBundle(
     examination.facts.members.map(async (member, at) => {
       const name = allowedName(member);
       const collected = await collectMember(context, member, filter);
-      // Names need be neither distinct nor valid in a path.
+      // Member names may be duplicates, and may contain characters that are invalid in a path.
       const folder = `members/${at + 1}-${name.replace(/[^\w-]+/g, '_').slice(0, 64)}`;
       for (const [file, content] of Object.entries(collected.files)) files[`${folder}/${file}`] = content;
       return collected.missing.map((text) => `${printable(name)}: ${text}\n`);

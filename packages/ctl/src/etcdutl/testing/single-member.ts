@@ -1,4 +1,4 @@
-// A single member in this process, with WAL segments so small that a test can outlive the first ones.
+// A single member in this process, with WAL segments so small that a test can write enough to purge the first ones.
 import assert from 'node:assert/strict';
 import { closeSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -101,7 +101,7 @@ export const put = (member: Member, key: string, value: string): Promise<unknown
   submit(member, 'put', PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) }));
 
 /**
- * Every kind of write. Users change in the first half only, and a compaction comes after a third.
+ * Makes random writes of every kind. Users change only in the first half, and a compaction runs after the first third.
  * @returns the keys just before that compaction
  */
 export async function writeAtRandom(

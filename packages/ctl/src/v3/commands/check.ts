@@ -1,4 +1,4 @@
-/** check perf and check datascale: whether the cluster bears a load of a given size. */
+/** check perf and check datascale: test whether the cluster can sustain a given load. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeError, type EtcdClient, prefixRange } from '@quorate/client';
@@ -49,13 +49,13 @@ const PERF_KEY_BYTES = 256;
 const PERF_VALUE_BYTES = 1024;
 const DATA_KEY_BYTES = 512;
 const DATA_VALUE_BYTES = 512;
-/** A write rate below this part of the one wanted fails. */
+/** The check fails if the write rate is below this fraction of the target. */
 const LEAST_RATE = 0.9;
 const SLOWEST_SECONDS = 0.5;
 const MOST_DEVIATION_SECONDS = 0.1;
 const MAINTENANCE_TIMEOUT_MS = 30_000;
 
-/** How the writes went. */
+/** The latencies and errors of the writes. */
 class Report {
   readonly errors = new Map<string, number>();
   readonly #seconds: number[] = [];
@@ -94,7 +94,7 @@ function chosenLoad<T>(invocation: Invocation, loads: Readonly<Record<string, T>
   return load;
 }
 
-/** Clients, the first of which has found the prefix empty. */
+/** Opens `count` clients. Throws ExitError if the prefix already has keys. */
 async function openClients(context: CommandContext, count: number, prefix: string): Promise<EtcdClient[]> {
   const first = await context.client();
   const present = await context.call(first.kv.range({ ...prefixRange(prefix), limit: 1 }));
@@ -147,7 +147,7 @@ export async function checkPerf(invocation: Invocation): Promise<void> {
   if (!passed) throw new ExitError(ExitCode.Error);
 }
 
-/** Writes at a steady rate for a minute; no client has two writes under way. */
+/** Writes at a steady rate for a minute; each client has at most one write in flight. */
 async function writeAtRate(clients: readonly EtcdClient[], rate: number, prefix: string): Promise<Report> {
   const report = new Report();
   const value = Buffer.alloc(PERF_VALUE_BYTES);
@@ -214,7 +214,7 @@ function showProgress(done: number, all: number): void {
   if (process.stderr.isTTY) stderr.write(`\r${done} / ${all}${done === all ? '\n' : ''}`);
 }
 
-/** True if there were none. */
+/** Prints the report's errors. Returns true if there were none. */
 function tellErrors({ errors }: Report): boolean {
   if (errors.size === 0) return true;
   stdout.write('FAIL: too many errors\n');

@@ -42,7 +42,8 @@ function report(
   format: 'simple' | 'json',
 ): { text: string; isHealthy: boolean } {
   const findings = diagnose(facts);
-  // A wait may be the operator's own doing, as after move-leader, and a fault that causes one has its own finding.
+  // Postponed work is not a problem in itself. The operator may have caused it, as with move-leader, and a fault that causes it
+  // is reported separately.
   const problems = findings.filter(({ check }) => check !== 'postponed');
   const isHealthy = problems.length === 0;
   const trials = trialsOf(facts);

@@ -18,7 +18,7 @@ export function printHelp(path: readonly Command[]): void {
   stdout.write(helpText(path, { tool: API_LEVEL, api: API_VERSION }));
 }
 
-/** The path to the command of these words; to the root, with a word about it, if there is none. */
+/** The path to the command that the words name. For an unknown command, prints a message and returns the root. */
 function topic(words: readonly string[]): readonly Command[] {
   try {
     return findCommand(etcdctl, words).path;

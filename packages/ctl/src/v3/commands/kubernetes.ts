@@ -23,7 +23,9 @@ import { removeOne } from '../../kubernetes/shrink.ts';
 import { CommandContext } from '../context.ts';
 
 const POLL_INTERVAL_MS = 2_000;
-/** Several elections. A member that is of no use for this long does not hold the quorum together. */
+/**
+ * Long enough for several elections. A member that has been unavailable for this long is not sustaining the quorum, and may stop.
+ */
 const UNAVAILABLE_LIMIT_MS = 15_000;
 
 /** Prints a timestamped line unless it repeats the previous one. */
@@ -39,7 +41,7 @@ async function respondsAsReady({ status: { podIP = '' } }: Pod): Promise<boolean
   return podIP !== '' && isReadyAt(podIP);
 }
 
-/** @returns what it did or waits for */
+/** Performs one step of the rollout. @returns a description of the action taken, or of the reason for waiting */
 async function advance(api: KubernetesApi, name: string): Promise<string> {
   const set = await api.statefulSet(name);
   const step = nextStep(set, await api.pods(set), Date.now());
@@ -110,7 +112,7 @@ export async function preStop(invocation: Invocation): Promise<void> {
   let logged: Promise<unknown> = Promise.resolve();
   const log = changeLog((text) => {
     stdout.write(text);
-    // The guard matters more than its log.
+    // A failure to write the log must not stop the hook from protecting the quorum.
     if (logFile) logged = logged.then(() => appendFile(logFile, text)).catch(() => {});
   });
 
@@ -136,7 +138,7 @@ export async function preStop(invocation: Invocation): Promise<void> {
       mayStop: false,
       reason: message,
     }));
-    // Twice in a row, so that pods that are deleted at the same moment see each other's announcement.
+    // Require two consecutive decisions, so that pods that are deleted at the same moment see each other's announcement.
     if (mayStop && couldStop) {
       log(`pre-stop: stopping, because ${reason}`);
       break;

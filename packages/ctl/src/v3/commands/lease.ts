@@ -32,7 +32,7 @@ export async function leaseGrant(invocation: Invocation): Promise<void> {
   }
   const context = new CommandContext(invocation);
   const client = await context.client();
-  // Beyond 2^53 every time-to-live is refused as too large.
+  // Clamping is harmless, because the server rejects any TTL of this size as too large.
   const seconds = Math.max(-Number.MAX_SAFE_INTEGER, Math.min(Number.MAX_SAFE_INTEGER, Number(ttl)));
   const granting = client.lease.grant(seconds, 0n, context.limited);
   context.printer.grant(

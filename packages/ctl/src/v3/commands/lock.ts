@@ -45,7 +45,7 @@ async function holdLock(
       ETCD_LOCK_KEY: bytesArgument(key),
       ETCD_LOCK_REV: String(mutex.header?.revision ?? 0),
     });
-    // Also after a command that could not be started: the next in the queue waits.
+    // Unlock even if the command could not be started, because other clients are waiting for the lock.
     const unlocked = mutex.unlock();
     if (failure === undefined) return unlocked;
     await unlocked.catch(() => undefined);
@@ -59,7 +59,7 @@ async function holdLock(
   await mutex.unlock();
 }
 
-/** Runs a command to its end; resolves with what went wrong, or undefined. */
+/** Runs a command until it exits. Resolves with its error, or with undefined on success. */
 function runCommand(command: readonly string[], env: Record<string, string>): Promise<ExitError | undefined> {
   const [file = '', ...args] = deafToHangups(command);
   return new Promise((resolve) => {

@@ -71,7 +71,7 @@ class Mirror {
   readonly #destinationPrefix: Buffer;
   readonly #maxOps: number;
   readonly #startRevision: number;
-  /** Clusters that have answered: from then on they are waited for, be it a restart or a night. */
+  /** The clusters that have responded at least once. If one of them becomes unavailable, it is retried indefinitely. */
   readonly #reached = new Set<EtcdClient>();
 
   constructor(source: EtcdClient, target: EtcdClient, flags: Flags) {
@@ -84,7 +84,7 @@ class Mirror {
     this.#startRevision = flags.int('rev');
   }
 
-  /** Goes on for ever; rejects when the mirror cannot. */
+  /** Mirrors indefinitely. Rejects if mirroring cannot continue. */
   async run(): Promise<void> {
     const revision = this.#startRevision > 0 ? this.#startRevision - 1 : await this.#copyAll();
     const request = { ...prefixRange(this.#prefix), startRevision: revision + 1 };
@@ -113,7 +113,7 @@ class Mirror {
   }
 
   async #replay(response: WatchResponse): Promise<void> {
-    // One revision is one transaction there too, as far as its size allows.
+    // Each source revision becomes one transaction at the destination, unless it is too large for one.
     let revision = 0;
     let ops: RequestOp[] = [];
     for (const event of response.events) {
@@ -138,7 +138,7 @@ class Mirror {
     return RequestOp.create({ requestPut: PutRequest.create({ key: this.#renamed(key), value }) });
   }
 
-  /** The key with its prefix exchanged. */
+  /** The key with the source prefix replaced by the destination prefix. */
   #renamed(key: Uint8Array): Uint8Array {
     return Buffer.concat([this.#destinationPrefix, key.subarray(this.#prefix.length)]);
   }
@@ -149,14 +149,14 @@ class Mirror {
       await this.#insist(
         this.#target,
         ({ kv }): Promise<unknown> =>
-          // The largest value that the source took leaves no room for a transaction around it.
+          // Send a single put without a transaction, whose overhead could push a maximum-size value over the request limit.
           put === undefined ? kv.txn({ success }) : kv.put(put.key, put.value),
       );
       this.copied += success.length;
     }
   }
 
-  /** Makes a call, again and again while a cluster that was there is unavailable: nothing here does harm done twice. */
+  /** Makes a call, and retries while a previously reached cluster is unavailable. All of the mirror's calls are safe to repeat. */
   async #insist<T>(client: EtcdClient, call: (client: EtcdClient) => Promise<T>): Promise<T> {
     for (;;) {
       try {

@@ -77,8 +77,8 @@ export async function roleRevokePermission(invocation: Invocation): Promise<void
 }
 
 /**
- * The range of a permission. The server takes the range end `\0` for "no end", and the key `\0` for the first key
- * there is, so the empty key becomes that.
+ * The range of a permission. The server treats the range end `\0` as "no end" and the key `\0` as the lowest key, so an empty key
+ * is sent as `\0`.
  */
 function permissionRange(args: readonly string[], flags: Flags): KeyRange {
   const [keyText = '', endText] = args;

@@ -1,4 +1,4 @@
-/** snapshot status and restore: work on files, as etcdutl does; etcdctl had them first. */
+/** snapshot status and restore, which work on files. They match etcdutl's commands, and were originally part of etcdctl. */
 
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
@@ -41,7 +41,7 @@ function fileWork<T>(work: () => T): T {
   }
 }
 
-/** Whatever is wrong with a file ends the command with its message. */
+/** Converts any error about a file to an `ExitError` with the same message. */
 function fileFailure(error: unknown): ExitError {
   return error instanceof ExitError ? error : new ExitError(ExitCode.Error, (error as Error).message);
 }

@@ -39,7 +39,7 @@ async function save(context: CommandContext, path: string): Promise<void> {
   const metadata = await v2Credentials(context.flags);
   const progress = new Progress('Saving snapshot', humanBytes);
   const download = async (file: FileHandle): Promise<void> => {
-    // Without --command-timeout on the command line a snapshot may take as long as it takes.
+    // A snapshot has no timeout unless --command-timeout is given on the command line.
     const settings = context.flags.changed('command-timeout') ? context.limited : { timeoutMs: 0 };
     const hash = createHash('sha256');
     let tail: Buffer = Buffer.alloc(0);
@@ -48,7 +48,7 @@ async function save(context: CommandContext, path: string): Promise<void> {
       await file.writeFile(blob);
       size += blob.length;
       progress.update(size, size + remainingBytes);
-      // The last 32 bytes are the hash of all before them; a piece may end anywhere.
+      // The last 32 bytes are the hash of all preceding bytes, and may span chunks.
       const unread = Buffer.concat([tail, blob]);
       const known = Math.max(0, unread.length - HASH_BYTES);
       hash.update(unread.subarray(0, known));

@@ -110,7 +110,7 @@ function print(reports: readonly Report[], { isJson, sortBy, maxRows }: TopOptio
 /** All members hold the same keys, so the first that can scan them is enough. */
 async function printSpace(context: CommandContext, { isJson, maxRows }: TopOptions): Promise<void> {
   const client = await context.client();
-  // A scan takes as long as the store is large, so only the request that shows the member to be alive is limited.
+  // A scan's duration grows with the store, so by default only the preceding status request has a timeout.
   const settings = context.flags.changed('command-timeout') ? context.limited : {};
   const request = { prefix: argumentBytes(context.args[0] ?? ''), children: context.args.length > 0 };
   const failures: Report[] = [];

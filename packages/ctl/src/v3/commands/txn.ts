@@ -173,7 +173,7 @@ export function parseRequest(line: string): RequestOp {
   throw invalid(`invalid txn request: ${line}`);
 }
 
-/** Standard input holds the transaction; a put in it must bring its value along. */
+/** A put in a transaction cannot read its value from standard input, which holds the transaction itself. */
 function noValue(): Uint8Array {
   return Buffer.alloc(0);
 }

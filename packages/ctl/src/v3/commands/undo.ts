@@ -126,7 +126,7 @@ async function listRecentChanges({ live, prefix, matches }: Undo): Promise<void>
 
 async function listArchivedChanges({ prefix, matches }: Undo, archive: ArchiveHistory): Promise<void> {
   const found = new Map<Searched, PastChange[]>();
-  // Only the largest changes outlive their stretch, so that memory does not grow with the archive's gaps.
+  // Keep only the largest changes of each contiguous stretch, so that memory does not grow with the archive's gaps.
   let endStretch = (): void => {};
   const skipped: string[] = [];
   await archive.search(prefixRange(prefix), {
@@ -149,13 +149,16 @@ async function listArchivedChanges({ prefix, matches }: Undo, archive: ArchiveHi
     throw new ExitError(ExitCode.Error, `a part of the archive was not searched: ${skipped.join('\n')}`);
 }
 
-/** A member that has diverged from its cluster goes on archiving. That shows only while the cluster still has the revision. */
+/**
+ * Warns if the archive's keys differ from the cluster's, because a diverged member keeps archiving. The comparison is possible
+ * only while the cluster still has the revision.
+ */
 async function warnIfDifferent({ live, prefix }: Undo, archive: KeyHistory, revision: number): Promise<void> {
   const firstKeys = async (history: KeyHistory): Promise<unknown[]> => {
     const { keys } = await history.page(prefixRange(prefix), revision, COMPARED_KEYS);
     return keys.map(({ key, value, modRevision }) => [key, value, modRevision]);
   };
-  // The plan reports what is wrong with the revision.
+  // Ignore errors here, because planning reports an unavailable revision.
   const own = await firstKeys(live).catch(() => undefined);
   if (own === undefined || isDeepStrictEqual(own, await firstKeys(archive))) return;
   stderr.write(
@@ -181,7 +184,7 @@ async function plan(job: Undo, past: KeyHistory, revision: number): Promise<Undo
   });
 }
 
-/** Equal states prove nothing: a key may have been created and deleted since, or changed and changed back. */
+/** Checks the events, because comparing states would miss a key that was created and deleted, or changed and changed back. */
 async function mayHaveChanged({ live, prefix, matches }: Undo, since: number): Promise<boolean> {
   const range = prefixRange(prefix);
   const { currentRevision } = await live.page(range, 0, 1);
@@ -193,7 +196,7 @@ async function mayHaveChanged({ live, prefix, matches }: Undo, since: number): P
 }
 
 /**
- * A time says when the keys were right, but not which of the later changes was wrong.
+ * Plans an undo for --time. The time tells when the keys were correct, but not which later change was the mistake.
  * @returns undefined if the archive has yet to receive changes that may lie before that time
  */
 async function planForTime(
@@ -229,7 +232,7 @@ async function planForTime(
   for (const change of listed) {
     const before = change.firstRevision - 1;
     stdout.write(`To undo only ${describeChange(change)}:\n`);
-    // --rev ignores pauses, so it would take the next deletes for part of this change.
+    // --rev ignores pauses, so without --until it would treat the following deletes as part of this change.
     const isRun = [change, all[all.indexOf(change) + 1]].every(
       (one) => one && one.created + one.overwritten === 0,
     );
@@ -246,7 +249,7 @@ async function planForTime(
   throw new ExitError(ExitCode.Error, `nothing was changed, because undo cannot tell ${doubt}`);
 }
 
-/** The command shows its changes and asks, whether or not this invocation has --yes. */
+/** Prints a suggested undo command. It never includes --yes, so it will show its changes and ask for confirmation. */
 function printCommand(
   { context, flags }: Undo,
   revision: number,

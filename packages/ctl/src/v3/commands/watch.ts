@@ -56,7 +56,7 @@ async function printerFor({ printer }: CommandContext, flags: Flags, lineFlags =
   return flags.bool('decode') || lineFlags.bool('decode') ? decodingPrinter(printer, flags) : printer;
 }
 
-/** Throws ExitError for arguments that do not fit. */
+/** Throws ExitError for invalid arguments. */
 export function watchArguments(invocation: Invocation, environment: EnvironmentKey): WatchArguments {
   const { args, dashAt, flags } = invocation;
   const before = dashAt === -1 ? args : args.slice(0, dashAt);
@@ -96,7 +96,7 @@ function follow(printer: Printer, client: EtcdClient, { request, command }: Watc
       onResponse: (response) => {
         try {
           if (watch.error !== undefined) {
-            // A watch that was never begun ends with the bare reason, as in etcdctl.
+            // If the watch was rejected at creation, print only the server's reason, as etcdctl does.
             const bare = response.created ? response.cancelReason : '';
             stderr.write(`watch was canceled (${bare || describeError(watch.error)})\n`);
           }

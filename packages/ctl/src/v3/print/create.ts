@@ -7,7 +7,7 @@ import { ProtobufPrinter } from './protobuf.ts';
 import { SimplePrinter } from './simple.ts';
 import { TablePrinter } from './table.ts';
 
-/** Throws ExitError for a format there is not. */
+/** Throws ExitError for an unknown format. */
 export function createPrinter(format: string, hex: boolean, version = '3.4'): Printer {
   if (version !== '3.4' && version !== '3.7') {
     throw new ExitError(

@@ -202,7 +202,7 @@ export class FieldsPrinter extends GenericPrinter {
   override roleGet(_role: string, response: AuthRoleGetResponse): void {
     headerFields(response.header);
     for (const { permType, key, rangeEnd } of response.perm) {
-      // The second blank is etcdctl's.
+      // etcdctl also prints two spaces here.
       stdout.write(`"PermType" :  ${PermissionTypeNames[permType] ?? permType}\n`);
       field('Key', quote(key));
       field('RangeEnd', quote(rangeEnd));

@@ -1,6 +1,6 @@
 /**
- * The base of the formats that print every response by one rule of their own: a subclass says what to do with a
- * message, and overrides the cases that differ.
+ * The base class of the formats that print all responses in a uniform way. A subclass supplies the function that prints a
+ * message, and overrides the exceptions.
  */
 import {
   AlarmResponse,
@@ -40,7 +40,7 @@ import {
 import { ExitCode, ExitError } from '../../cli/exit.ts';
 import type { EndpointHash, EndpointHealth, EndpointStatus, Printer } from './printer.ts';
 
-/** The error of a format that has no form for something. */
+/** The error for a response that the format does not support. */
 export function unsupported(format: string): ExitError {
   return new ExitError(ExitCode.BadFeature, `${format} not supported as output format`);
 }

@@ -17,7 +17,7 @@ import { goJson, goJsonBytes, goJsonMembers, type Write, writeGoJson, writeList 
 import { GenericPrinter } from './generic.ts';
 import type { EndpointHash, EndpointHealth, EndpointStatus, OutputVersion } from './printer.ts';
 
-/** Text is written when there is so much of it: a string that holds a whole answer may be longer than strings can be. */
+/** Output is flushed at this length, because a whole response may exceed the maximum length of a string. */
 const PIECE_LENGTH = 1 << 16;
 
 function line(text: string): void {

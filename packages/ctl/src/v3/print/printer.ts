@@ -1,4 +1,4 @@
-/** What every output format can print. Formats that lack a form end the command with code 4. */
+/** The interface of the output formats. If a format does not support a response, the command exits with code 4. */
 import type {
   AlarmResponse,
   AuthRoleAddResponse,

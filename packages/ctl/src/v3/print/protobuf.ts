@@ -10,7 +10,7 @@ import {
 import { stdout } from '../../cli/output.ts';
 import { GenericPrinter } from './generic.ts';
 
-/** Of lease responses etcdctl prints the header alone. */
+/** For lease responses, etcdctl prints only the header. */
 function headerOnly(header: ResponseHeader | undefined): void {
   stdout.write(ResponseHeader.encode(header ?? ResponseHeader.create()));
 }

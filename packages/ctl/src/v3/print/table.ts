@@ -1,4 +1,4 @@
-/** The table format; it has forms for lists of members and endpoints only. */
+/** The table format. It supports only lists of members and endpoints. */
 import type { MemberListResponse } from '@quorate/proto';
 import { stdout } from '../../cli/output.ts';
 import { formatTable } from '../../go/table.ts';
