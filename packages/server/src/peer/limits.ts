@@ -73,7 +73,7 @@ export const MAX_REMOTES = 32;
 export const CLUSTER_QUESTION_TIMEOUT_MS = 10_000;
 /** A snapshot transfer is aborted after this long without progress. */
 export const SNAPSHOT_STALL_MS = 30_000;
-/** A failed snapshot transfer is retried at once this often, then after a pause that doubles within these bounds. */
+/** A failed snapshot transfer is retried immediately this many times, then after a pause that doubles within these bounds. */
 export const SNAPSHOT_PROMPT_RETRIES = 3;
 export const SNAPSHOT_RETRY_MIN_MS = 500;
 export const SNAPSHOT_RETRY_MAX_MS = 30_000;

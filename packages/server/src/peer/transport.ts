@@ -23,7 +23,7 @@ import type { SnapshotSender } from './snapshot-transfer/sender.ts';
 interface Remote {
   readonly picker: UrlPicker;
   readonly pipeline: Pipeline;
-  /** Of its last request. A joining member needs the leader's release before it has connected to it. */
+  /** The headers of its last request. A joining member needs the leader's release before it has connected to the leader. */
   headers?: Headers;
 }
 

@@ -1,4 +1,4 @@
-// Which way of discovery the settings ask for, and what it finds, for a member that has no log yet.
+// Runs the discovery method that the settings select, for a member that has no log yet.
 import { type Clock, FatalError, hex64 } from '@quorate/base';
 import { clientTls } from '@quorate/tls';
 import type { DiscoverySettings, V3DiscoverySettings } from '../../config/discovery-settings.ts';
@@ -13,7 +13,7 @@ import { retryWhileUnresolved } from './unresolved.ts';
 import { V2Registry } from './v2-registry.ts';
 import { V3Registry } from './v3-registry.ts';
 
-/** What discovery has to know of a member. */
+/** The settings of a member that discovery uses. */
 export interface DiscoveringMember {
   readonly name: string;
   /** `--initial-advertise-peer-urls`. */
@@ -101,7 +101,7 @@ export function openRegistry(
     : new V3Registry({ ...discovery, tls: clientTls(discovery), secure: isSecure(discovery), clock });
 }
 
-/** What an operator should look at, as etcd says it. */
+/** Logs advice for the operator, as etcd does. */
 function advise(error: DiscoveryFailure, member: DiscoveringMember, logger: Logger): void {
   const token = member.discovery.kind === 'v3' ? member.discovery.token : 'of --discovery';
   const fields = { name: member.name, 'discovery-token': token, error: error.message };

@@ -1,11 +1,11 @@
-// Why discovery fails, with etcd's texts.
+// Discovery errors, with etcd's messages.
 
-/** Ends discovery: waiting longer would not help. */
+/** A permanent error, which ends discovery. */
 export class DiscoveryFailure extends Error {
   override readonly name = 'DiscoveryFailure';
 }
 
-/** The service could not be asked just now; asking again may help. */
+/** A transient error: the request to the service can be retried. */
 export class RegistryUnavailable extends Error {
   override readonly name = 'RegistryUnavailable';
 }

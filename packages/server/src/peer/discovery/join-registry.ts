@@ -1,5 +1,5 @@
-// The way into a cluster through a registry, the same for both generations of the service: see whether there is room,
-// register, and wait until as many members have registered as the cluster shall have.
+// Joins a cluster through a v2 or v3 discovery registry. It checks that the cluster is not full, registers, and waits until the
+// number of registered members reaches the cluster size.
 import { Backoff, type Clock, sleep } from '@quorate/base';
 import type { Logger } from '../../contracts/logger.ts';
 import { parseInitialCluster } from '../../state/membership/urls.ts';
@@ -10,19 +10,19 @@ import { FIRST_BACKOFF_MS, MAX_BACKOFF_MS, MAX_CLUSTER_SIZE, SHORTEST_WATCH_MS }
 export interface Registration {
   /** Member id in hexadecimal, as it is registered. */
   readonly id: string;
-  /** `name=url`, several with commas between. */
+  /** A comma-separated list of `name=url`. */
   readonly value: string;
 }
 
-/** Everybody registered, in the order of registration, and the point in the registry's history that this was read at. */
+/** All registered members in order of registration, and the registry's index or revision at which they were read. */
 export interface Registrations {
   readonly members: readonly Registration[];
   readonly position: number;
 }
 
 /**
- * Where members of one future cluster find each other. Methods reject with RegistryUnavailable when asking again may
- * help, and with DiscoveryFailure when it will not.
+ * The service through which the members of a new cluster find each other. Methods reject with RegistryUnavailable for a transient
+ * error, and with DiscoveryFailure for a permanent one.
  */
 export interface Registry {
   /** For log lines; without credentials. */
@@ -30,9 +30,9 @@ export interface Registry {
   /** The text of the size key. */
   size(): Promise<string>;
   list(): Promise<Registrations>;
-  /** `taken`: somebody has registered this id before, maybe this member itself. */
+  /** `taken` means that this ID is already registered, possibly by this member itself. */
   register(self: Registration): Promise<'registered' | 'taken'>;
-  /** Resolves when something changed after `position`, or when the service will not wait any longer. */
+  /** Resolves when the registry has changed after `position`, or when the wait times out. */
   changed(position: number): Promise<void>;
   close(): void;
 }
@@ -40,12 +40,12 @@ export interface Registry {
 export interface JoinOptions {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** This member has made its log in an earlier run, and has registered before that. */
+  /** An earlier run of this member registered and then created its log. */
   readonly resuming: boolean;
 }
 
 interface Look {
-  /** As many as the cluster shall have, or fewer. */
+  /** The first `size` registered members, or all of them if there are fewer. */
   readonly members: readonly Registration[];
   readonly size: number;
   readonly position: number;
@@ -81,7 +81,7 @@ class Joining {
 
   async run(): Promise<string> {
     const { logger } = this.#options;
-    // A full cluster is left alone.
+    // Check first, so that a member does not register with a full cluster.
     await this.#retried('reading the registered members', () => this.#look());
     if (this.#self !== undefined) await this.#register(this.#self);
     for (;;) {
@@ -104,7 +104,7 @@ class Joining {
     return { members: members.slice(0, size), size, position };
   }
 
-  /** Tries to register until there is an answer. One that got lost on its way may have been a yes. */
+  /** Retries the registration until it gets a response. An attempt whose response was lost may have succeeded. */
   async #register(self: Registration): Promise<void> {
     let mayBeOurs = this.#options.resuming;
     const answer = await this.#retried('registering this member', async () => {
@@ -179,7 +179,7 @@ function parseSize(text: string): number {
   return size;
 }
 
-/** Checks what the others have registered, and joins it into one list. */
+/** Validates the registrations and joins them into one `--initial-cluster` list. */
 function initialCluster(members: readonly Registration[], size: number): string {
   const text = members.map(({ value }) => value).join(',');
   let names: ReturnType<typeof parseInitialCluster>;

@@ -1,5 +1,5 @@
-// The registry behind `--discovery URL`: keys below the URL's path, spoken to in etcd's v2 API. The service is a
-// public discovery service, or the v2 API of any etcd.
+// The registry for `--discovery URL`: the keys under the URL's path, accessed through the v2 API. The service is a public
+// discovery service, or any etcd with the v2 API.
 import type { Clock } from '@quorate/base';
 import type { BufferedResponse } from '@quorate/wire';
 import { DiscoveryFailure, RegistryUnavailable, reasons } from './failures.ts';
@@ -10,7 +10,7 @@ import { parseProxyUrl, RequestTimeout, V2Transport } from './v2-transport.ts';
 const KEY_NOT_FOUND = 100;
 const NODE_EXISTS = 105;
 
-/** A node of a v2 answer, as far as it is of use here. */
+/** The fields of a v2 response node that discovery uses. */
 interface Node {
   readonly key: string;
   readonly value: string;
@@ -31,7 +31,7 @@ export class V2Registry implements Registry {
   readonly #base: URL;
   readonly #transport: V2Transport;
 
-  /** @throws DiscoveryFailure: no such URL or proxy */
+  /** @throws DiscoveryFailure if the URL or the proxy is invalid */
   constructor({ url, proxy, clock }: V2RegistryOptions) {
     this.#base = parseDiscoveryUrl(url);
     this.#transport = new V2Transport(parseProxyUrl(proxy), clock);
@@ -76,7 +76,7 @@ export class V2Registry implements Registry {
 
   async changed(position: number): Promise<void> {
     try {
-      // The answer says what has changed; whoever waits reads the list anew, which says it of every case.
+      // The response is ignored, because the caller reads the whole list again, which covers every kind of change.
       await this.#transport.send({
         method: 'GET',
         url: this.#url('', `wait=true&recursive=true&waitIndex=${position + 1}`),
@@ -88,7 +88,7 @@ export class V2Registry implements Registry {
   }
 
   close(): void {
-    // Every request has a connection of its own, which ends with it.
+    // Nothing to close: each request has its own connection, which closes with it.
   }
 
   #get(key: string, query: string): Promise<BufferedResponse> {
@@ -110,7 +110,7 @@ export function parseDiscoveryUrl(text: string): URL {
   if (url.protocol !== 'http:' && url.protocol !== 'https:') throw new DiscoveryFailure(reasons.invalidUrl);
   const path = url.pathname.split('/').filter((part) => part !== '');
   if (path.length === 0) throw new DiscoveryFailure(`${reasons.invalidUrl}: missing token`);
-  // Not changed in place: that ends Node.js 24 when the host (http://😀xn--) is none once it is read again.
+  // Build a new URL. Changing one in place crashes Node.js 24 if its host (http://😀xn--) is invalid when parsed again.
   return parseUrl(`/${path.join('/')}`, url);
 }
 
@@ -123,7 +123,7 @@ function parseUrl(text: string, base?: URL): URL {
 }
 
 function parsed(response: BufferedResponse): Record<string, unknown> {
-  // A key's answer has nothing but a JSON object; a web page is no discovery service's.
+  // A discovery service always responds with a JSON object. Anything else, such as a web page, means a wrong endpoint.
   if (response.body.length === 0) throw new RegistryUnavailable('the response is empty');
   let value: unknown;
   try {
@@ -135,7 +135,7 @@ function parsed(response: BufferedResponse): Record<string, unknown> {
   return value as Record<string, unknown>;
 }
 
-/** The error that an answer carries; undefined when it is a success. @throws DiscoveryFailure, RegistryUnavailable */
+/** The error in a response, or undefined on success. @throws DiscoveryFailure, RegistryUnavailable */
 export function errorOf(
   response: BufferedResponse,
 ): { readonly code: number; readonly text: string } | undefined {
@@ -145,7 +145,7 @@ export function errorOf(
   return { code: errorCode, text: `${errorCode}: ${message} (${cause}) [${index}]` };
 }
 
-/** The node that an answer is about. @throws DiscoveryFailure, RegistryUnavailable */
+/** The node in a response. @throws DiscoveryFailure, RegistryUnavailable */
 export function nodeOf(response: BufferedResponse): Node {
   const { node } = parsed(response);
   if (typeof node !== 'object' || node === null) throw new DiscoveryFailure(reasons.badEndpoint);
@@ -154,7 +154,7 @@ export function nodeOf(response: BufferedResponse): Node {
   return { ...readNode(node), nodes: children.map((child: unknown) => readNode(Object(child) as object)) };
 }
 
-/** A node by itself: what may be nested deeper in an answer is of no use here. */
+/** Reads a node without its children. Discovery does not need deeper levels. */
 function readNode(node: object): Omit<Node, 'nodes'> {
   const { key, value, createdIndex } = node as Record<string, unknown>;
   return {

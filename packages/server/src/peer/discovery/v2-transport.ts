@@ -16,7 +16,7 @@ export interface RegistryRequest {
   readonly timeoutMs: number;
 }
 
-/** The time given for a request ran out. */
+/** A request timed out. */
 export class RequestTimeout extends RegistryUnavailable {}
 
 /** Reads `--discovery-proxy`: a URL, or host and port alone. @throws DiscoveryFailure */
@@ -59,7 +59,7 @@ export class V2Transport {
     this.#clock = clock;
   }
 
-  /** @throws RegistryUnavailable (rejects) without a connection or a whole response, and for a server error */
+  /** @throws RegistryUnavailable (rejects) if the connection fails, the response is incomplete, or the status is 5xx */
   async send(request: RegistryRequest): Promise<BufferedResponse> {
     let url = request.url;
     for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
@@ -101,7 +101,7 @@ function redirected(from: URL, location: string): URL {
   if (to.protocol !== 'http:' && to.protocol !== 'https:') {
     throw new RegistryUnavailable(`${from.host} redirects to ${to.protocol}, which is not HTTP`);
   }
-  // Credentials go to nobody but the one they were given for.
+  // Credentials are sent only to the origin that they were given for.
   if (to.origin === from.origin && to.username === '') {
     to.username = from.username;
     to.password = from.password;

@@ -16,14 +16,14 @@ import {
 import { DiscoveryFailure, RegistryUnavailable } from './failures.ts';
 import { MAX_ANSWER_BYTES } from './limits.ts';
 
-/** What is needed of a connection. */
+/** The part of a gRPC channel that this client uses. */
 export type V3Channel = Pick<GrpcChannel, 'state' | 'ready' | 'unary' | 'stream' | 'close'>;
 
 export interface V3ClientOptions extends ChannelSettings {
   readonly endpoints: readonly string[];
   readonly dialTimeoutMs: number;
   readonly requestTimeoutMs: number;
-  /** Empty: nobody logs in. */
+  /** If empty, the client does not log in. */
   readonly user: string;
   readonly password: string;
   readonly clock: Clock;
@@ -31,7 +31,7 @@ export interface V3ClientOptions extends ChannelSettings {
   readonly connect?: (target: Target, options: ConnectOptions) => V3Channel;
 }
 
-/** Codes of calls that another endpoint, or the same one later, may answer. */
+/** Status codes after which a retry may succeed, on another endpoint or later on the same one. */
 const TRANSIENT_CODES: ReadonlySet<number> = new Set([
   GrpcCode.Unavailable,
   GrpcCode.DeadlineExceeded,
@@ -80,7 +80,7 @@ export class V3Client {
     throw new RegistryUnavailable(failed.join('; '));
   }
 
-  /** A stream on the connection that answered last. @throws RegistryUnavailable (rejects) */
+  /** Opens a stream on the connection that responded last. @throws RegistryUnavailable (rejects) */
   async stream(path: string): Promise<ClientStream> {
     try {
       const { channel, options } = await this.#connected();

@@ -1,4 +1,4 @@
-// The registry behind `--discovery-token` and `--discovery-endpoints`: keys of any etcd, in its v3 API.
+// The registry for `--discovery-token` and `--discovery-endpoints`: keys in any etcd, accessed through the v3 API.
 import { posix } from 'node:path';
 import { prefixRangeEnd, utf8Bytes, utf8Text } from '@quorate/base';
 import { services, WatchCreateRequest, WatchRequest, WatchResponse } from '@quorate/proto';
@@ -20,7 +20,7 @@ export class V3Registry implements Registry {
   readonly #sizeKey: Uint8Array;
   readonly #members: string;
 
-  /** @throws DiscoveryFailure: an endpoint that is none */
+  /** @throws DiscoveryFailure for an invalid endpoint */
   constructor(options: V3RegistryOptions) {
     this.#client = new V3Client(options);
     const base = posix.join(REGISTRY, options.token);
@@ -46,7 +46,7 @@ export class V3Registry implements Registry {
     return { members, position: header.revision };
   }
 
-  /** As etcd does: whoever registers again, after a failed start, takes its place anew. */
+  /** As in etcd, a member that registers again after a failed start overwrites its earlier registration. */
   async register({ id, value }: Registration): Promise<'registered'> {
     await this.#client.unary(services.KV.Put, {
       key: utf8Bytes(this.#members + id),
@@ -68,7 +68,7 @@ export class V3Registry implements Registry {
             return;
           }
           const { events, canceled, compactRevision, cancelReason } = response;
-          // Compacted away: the list, read anew, says what has happened.
+          // After a compaction, resolve too: the caller reads the list again, and so sees any change.
           if (events.length > 0 || (canceled && compactRevision > 0)) resolve();
           else if (canceled) reject(new RegistryUnavailable(cancelReason));
         };

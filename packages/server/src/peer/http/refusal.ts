@@ -17,7 +17,7 @@ export const HISTORY_MISMATCH = 'cluster history mismatch';
 
 const MIN_VERSION = parseVersion(MIN_CLUSTER_VERSION) as Version;
 
-/** Why the sender is kept out. One without a report is admitted. */
+/** The reason to reject the sender, if any. A sender without a report is admitted. */
 export function rejectionIn(headers: Headers, { admit }: Identity): Rejection | undefined {
   const sender = senderReport(headers);
   return sender && admit?.(sender);

@@ -1,4 +1,4 @@
-// Keeps the entries that earlier releases logged from harming a Go member that catches up.
+// Re-encodes the entries that earlier releases logged, so that a Go member that catches up does not misread them.
 import { EntryType, type Message } from '@quorate/raft';
 import { canonicalEntry } from '../../state/apply/canonical-entry.ts';
 

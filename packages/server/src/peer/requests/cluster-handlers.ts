@@ -26,7 +26,7 @@ export function serveMembers(parts: PeerPortParts, request: HttpRequest, respons
   respond(response, 200, JSON_TYPE, membersBody(parts.member.membership.members()));
 }
 
-/** Responds to anybody, because a member that is kept out must learn why. */
+/** Responds to any sender, because a rejected member must learn the reason. */
 export function serveReport(
   { transport }: PeerPortParts,
   request: HttpRequest,
@@ -136,7 +136,8 @@ export function serveHash(parts: PeerPortParts, request: HttpRequest, response: 
       fail(response, 400, 'error reading body');
       return;
     }
-    // Over a different hash, a Go leader stops all writes and a Go member refuses to start. Every release skips a peer that gives none.
+    // On a hash mismatch, a Go leader stops all writes and a Go member refuses to start. Every release skips a peer that returns
+    // no hash.
     if (parts.member.isPassive()) {
       fail(response, 503, 'a Quorate learner gives no hash; it compares the hashes itself');
       return;

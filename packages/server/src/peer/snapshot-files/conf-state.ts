@@ -1,7 +1,7 @@
-// The record `confState` of the bucket `meta`, which Go etcd from 3.5 on wants in a database.
+// The `confState` record in the `meta` bucket, which Go etcd 3.5 and later require in a database.
 import { confStateKey, type ExtraMeta } from '@quorate/storage';
 
-/** Who votes, as raft has it. */
+/** The Raft configuration: voters and learners. */
 export interface Voters {
   readonly voters: readonly bigint[];
   readonly learners: readonly bigint[];
@@ -10,7 +10,7 @@ export interface Voters {
   readonly autoLeave?: boolean;
 }
 
-/** In JSON as Go writes it: empty lists are left out, ids are bare numbers. */
+/** Encodes it as JSON like Go does: empty lists are omitted, and IDs are bare numbers. */
 export function encodeConfState(state: Voters): string {
   const fields: string[] = [];
   const list = (name: string, ids: readonly bigint[] | undefined): void => {
@@ -24,7 +24,7 @@ export function encodeConfState(state: Voters): string {
   return `{${fields.join(',')}}`;
 }
 
-/** For the file of a store. */
+/** The `meta` record to add to the bbolt file of a store. */
 export function confStateMeta(state: Voters): ExtraMeta {
   return [[confStateKey, Buffer.from(encodeConfState(state))]];
 }

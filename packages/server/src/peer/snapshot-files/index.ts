@@ -1,4 +1,4 @@
-// Snapshots of the store: going out to clients and peers, coming in from peers and from Go etcd. See DESIGN.md.
+// Store snapshots: those sent to clients and peers, and those received from peers or imported from Go etcd. See DESIGN.md.
 export {
   dropStaged,
   stageSnapshot,

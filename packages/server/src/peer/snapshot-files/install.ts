@@ -1,16 +1,16 @@
-// Puts another store in the place of the member's own, so that a crash at any moment leaves one of the two whole.
+// Replaces the member's store with another one, so that a crash at any moment leaves one of the two intact.
 //
-//   db.lmdb            the store
-//   db.lmdb.building   a store being made; worth nothing
-//   db.lmdb.coming.N   one that comes page by page; worth nothing
-//   db.lmdb.ready      a complete one that waits
-//   db.lmdb.replaced   the old one, after the exchange has begun
-//   db.lmdb.fetched    one that is looked at before it may become the one that waits
-//   db.lmdb.corrupt    an old one that was found to be wrong, for a person to look at
+//   db.lmdb            the live store
+//   db.lmdb.building   a store that is being built; safe to delete
+//   db.lmdb.coming.N   a store that is being received as pages; safe to delete
+//   db.lmdb.ready      the staged store, which is complete and waits for the switch
+//   db.lmdb.replaced   the old store, once the switch has begun
+//   db.lmdb.fetched    a store that must be checked before it is staged
+//   db.lmdb.corrupt    an old store that was found to be corrupt, kept for inspection
 //
-// Life of a snapshot from the leader: `stageSnapshot` (the old store goes on working) → the member writes the .snap file
-// and its log record → closes the store → `switchStore` → opens the new one. What a start finds is settled by
-// `recoverStore`: once the log names the snapshot, the store that was made of it counts, before that the old one.
+// A snapshot from the leader is installed in this order: `stageSnapshot`, while the old store keeps serving → the member writes
+// the .snap file and its WAL record → it closes the store → `switchStore` → it opens the new store. At startup, `recoverStore`
+// resolves an interrupted install: it uses the new store if the WAL records the snapshot, and the old store otherwise.
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { FatalError, systemClock } from '@quorate/base';
@@ -40,10 +40,10 @@ const READY = '.ready';
 const REPLACED = '.replaced';
 const FETCHED = '.fetched';
 
-/** What a store is renamed to that was thrown away because its data was wrong. */
+/** The suffix of a store that was discarded because its data was corrupt. */
 export const CORRUPT_SUFFIX = '.corrupt';
 
-/** Moments at which tests let the process end. */
+/** The steps after which tests simulate a crash. */
 export type InstallStep = 'built' | 'ready' | 'moved-away' | 'switched' | 'removed-old' | 'backed-up';
 
 export interface InstallHooks {
@@ -52,9 +52,10 @@ export interface InstallHooks {
 }
 
 /**
- * Makes a store of a file beside the member's own, which goes on working. Validates everything; after it `switchStore`
- * will not fail for what is in the file.
- * @throws Error (rejects): nothing has changed
+ * Builds and stages a store from a bbolt file, while the member's own store keeps serving. The file is fully validated, so its
+ * contents cannot make `switchStore` fail.
+ *
+ * @throws Error (rejects), in which case nothing has changed
  */
 export async function stageSnapshot(
   file: string,
@@ -82,7 +83,7 @@ export async function stageSnapshot(
   return loaded;
 }
 
-/** Where a store is made that has to be looked at first. */
+/** The path of a store that must be checked before it is staged. */
 export function fetchedPath(storeDirectory: string): string {
   return storeDirectory + FETCHED;
 }
@@ -91,7 +92,7 @@ export function stagedPath(storeDirectory: string): string {
   return storeDirectory + READY;
 }
 
-/** Where a store is made that comes page by page, the nth of this process. */
+/** The path of the nth store that this process receives as pages. */
 export function intakePath(storeDirectory: string, n: number): string {
   return `${storeDirectory}${COMING}${n}`;
 }
@@ -112,7 +113,7 @@ export interface SwitchOptions extends InstallHooks {
   readonly keepOldAs?: string;
 }
 
-/** Puts the staged store in the place of the old one, which must be closed. */
+/** Replaces the old store, which must be closed, with the staged store. */
 export function switchStore(storeDirectory: string, hooks: SwitchOptions = {}): void {
   const replaced = storeDirectory + REPLACED;
   if (existsSync(storeDirectory)) {
@@ -140,7 +141,7 @@ export function keepReplacedStore(storeDirectory: string, suffix: string): void 
     moveDirectory(nodeDisk, replaced, storeDirectory + suffix);
 }
 
-/** Where the store in a directory stands; undefined when there is none. */
+/** The applied index and term of the store in a directory, or undefined if there is no store. */
 export async function storedPosition(storeDirectory: string): Promise<StorePosition | undefined> {
   if (!existsSync(storeFilePath(storeDirectory))) return undefined;
   const view = new StoreView(storeDirectory);
@@ -151,7 +152,7 @@ export async function storedPosition(storeDirectory: string): Promise<StorePosit
   }
 }
 
-/** Whether an earlier process left something for `recoverStore` to settle. */
+/** Whether an earlier process left files that `recoverStore` must deal with. */
 export function hasUnfinishedInstall(storeDirectory: string): boolean {
   return (
     [BUILDING, READY, REPLACED].some((suffix) => existsSync(storeDirectory + suffix)) ||
@@ -161,9 +162,10 @@ export function hasUnfinishedInstall(storeDirectory: string): boolean {
 }
 
 /**
- * Settles what a process that ended has left behind. `snapshot` is the newest one that the log names: the store must
- * stand there or later. Call it before the store is opened.
- * @throws FatalError (rejects) when a file received for it is no good
+ * Completes or rolls back an install that an earlier process left unfinished. `snapshot` is the newest one in the WAL, and the
+ * store must be at or after it. Call this before the store is opened.
+ *
+ * @throws FatalError (rejects) if the file that was received for the snapshot is invalid
  */
 export async function recoverStore(
   storeDirectory: string,
@@ -199,8 +201,8 @@ export async function recoverStore(
 }
 
 /**
- * The log is ahead of the store: the store that was received with the snapshot takes its place. Only that very one: the log
- * goes on after the snapshot, and a store further on would not fit it.
+ * When the log is ahead of the store, installs the store that was received with the snapshot. Its index must match exactly,
+ * because the log continues after the snapshot, and a later store would not fit it.
  */
 async function takeStaged(
   storeDirectory: string,
@@ -211,7 +213,7 @@ async function takeStaged(
 ): Promise<void> {
   const staged = await storedPosition(storeDirectory + READY);
   if (staged?.index !== snapshot.index) {
-    if (!existsSync(received)) return; // the start finds out that the store does not fit, and says so
+    if (!existsSync(received)) return; // startup then reports that the store does not fit the log
     logger.info('installing a received snapshot', { path: received, 'snapshot-index': snapshot.index });
     try {
       await stageSnapshot(received, storeDirectory, { ...hooks, atLeast: snapshot });
@@ -223,7 +225,7 @@ async function takeStaged(
   switchStore(storeDirectory, hooks);
 }
 
-/** A defragmentation may have been cut short while neither file had the store's name; opening it settles that. */
+/** A defragmentation may have been interrupted while neither file had the store's name. Opening the store repairs that. */
 async function settleDefragmentation(storeDirectory: string): Promise<void> {
   const failures: Error[] = [];
   const backend = new LmdbBackend({
@@ -236,12 +238,12 @@ async function settleDefragmentation(storeDirectory: string): Promise<void> {
     throw new FatalError(`cannot open ${storeDirectory}: ${failures[0].message}`);
 }
 
-/** Files received with snapshots (`%016x.snap.db`), also those that a process was killed over (`tmp.PID.N.snap.db`). */
+/** Files received with snapshots (`%016x.snap.db`), including the partial files of a killed process (`tmp.PID.N.snap.db`). */
 function receivedFiles(storeDirectory: string): string[] {
   return besideStore(storeDirectory, (name) => /^([0-9a-f]{16}|tmp\.\d+\.\d+)\.snap\.db$/.test(name));
 }
 
-/** Stores that came page by page when the process ended. */
+/** Stores that were still being received as pages when the process exited. */
 function unfinishedIntakes(storeDirectory: string): string[] {
   const begin = basename(storeDirectory) + COMING;
   return besideStore(storeDirectory, (name) => name.startsWith(begin));

@@ -10,10 +10,10 @@ import type { StoreSource } from './store-source.ts';
 const DATA_PATHS = ['/1', '/2'];
 
 export interface V2Capture {
-  /** It must have replayed its log. */
+  /** The member must have replayed its log. */
   readonly member: Pick<MemberApi, 'v2' | 'appliedIndex'>;
   readonly clock: Clock;
-  /** Whether the caller may have the v2 store; asked in the turn of the capture. */
+  /** Whether the caller may read the v2 store. It is called in the same turn as the capture. */
   readonly isAllowed: () => boolean;
 }
 

@@ -1,5 +1,5 @@
-// Snapshots for peers: the whole state at one place of the log. The key-value store goes as a file, the v2 store and the
-// configuration in the raft message before it, and all three are of the same entry.
+// Provides snapshots for peers: the whole state at one log index. The key-value store is sent as a file, and the v2 store and the
+// configuration in the Raft message that precedes it.
 import { type Clock, coverageMark } from '@quorate/base';
 import type { ConfState, Snapshot } from '@quorate/raft';
 import type { Backend, StorePosition } from '@quorate/storage';
@@ -8,14 +8,14 @@ import { confStateMeta } from './conf-state.ts';
 import { MAX_PIN_TRIES, V2_NODES_PER_SLICE } from './limits.ts';
 import { type StoreFile, storeSource } from './store-source.ts';
 
-/** The member's state as it is at this moment: asked and used in one turn. */
+/** The member's current applied state. It must be used in the turn in which it is read. */
 export interface AppliedState extends StorePosition {
   readonly confState: ConfState;
 }
 
-/** Everything a member has applied, about to be sent; the three parts are of the same entry. */
+/** Everything that a member has applied, ready to be sent. All parts are at the same log index. */
 export interface WholeState {
-  /** The v2 store in etcd's JSON, the configuration, and the entry that all of it is of. */
+  /** The v2 store in etcd's JSON format, the configuration, and their log index and term. */
   readonly snapshot: Snapshot;
   /** The key-value store; its consistent_index is the index of `snapshot`. Close it. */
   readonly store: StoreFile;
@@ -38,19 +38,20 @@ export class SnapshotProvider {
   }
 
   /**
-   * Opens a snapshot of the present state; close it. It costs a thread, and pages of the store that are kept meanwhile.
-   * @param takesPages whether it may go as pages, which costs the receiver much less, or has to be a bbolt file; the moment is
-   *   looked for while that is found out
-   * @throws Error (rejects) when the store fails, or when commits keep slipping in between
+   * Opens a snapshot of the current state. The caller must close it, because it holds a thread and pins pages of the store.
+   *
+   * @param takesPages whether the receiver accepts pages, which cost it much less than a bbolt file. If it is a promise, the
+   * state is pinned while it is pending.
+   * @throws Error (rejects) if the store fails, or if a commit interferes with every attempt to pin it
    */
   async open(takesPages: boolean | Promise<boolean>): Promise<WholeState> {
     const { backend, v2, applied } = this.#options;
     const source = storeSource(backend);
     try {
-      await source.pin(); // starts the thread, so that the next one is quick
+      await source.pin(); // starts the thread, so that the next pin is fast
       for (let tries = 0; tries < MAX_PIN_TRIES; tries++) {
         const state = applied();
-        // Sees the tree as of now, whatever happens meanwhile.
+        // The job captures the tree as it is now, and is not affected by later writes.
         const job = v2.beginSave();
         let position: StorePosition;
         try {
