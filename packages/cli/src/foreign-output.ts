@@ -5,7 +5,7 @@ import type { Logger } from '@quorate/server';
 
 const INTERVAL_MS = 1000;
 
-/** @returns a function that logs what is pending, to call before the last record */
+/** @returns a function that logs any pending output; call it before the last log record */
 export function logForeignOutput(logger: Logger): () => void {
   // Node.js prints warnings from a listener of its own, unless they are turned off.
   const printer = process.listeners('warning').find(({ name }) => name === 'onWarning');

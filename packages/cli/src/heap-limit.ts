@@ -10,13 +10,13 @@ import type { Logger, ServerConfig } from '@quorate/server';
 const HEAP_PER_STORED_BYTE = 4;
 const MIB = 2 ** 20;
 
-/** In order of their names, which is oldest first. */
+/** The sizes of the matching files, sorted by name, which puts the oldest first. */
 function fileSizes(directory: string, extension: string): number[] {
   try {
     const names = readdirSync(directory).filter((name) => name.endsWith(extension));
     return names.sort().map((name) => statSync(join(directory, name)).size);
   } catch {
-    // The member's start creates the directory, or reports what is wrong with it.
+    // Member startup creates the directory, or reports why it cannot be read.
     return [];
   }
 }
@@ -34,7 +34,10 @@ function usesInheritedFiles(): boolean {
   return process.channel !== undefined || /\/dev\/(fd|stdin)\b|\/proc\/self\/fd/.test(settings);
 }
 
-/** Call while no member runs. Returns only if the process keeps its heap limit, as it does with a limit that the user set. */
+/**
+ * Restarts the process with a larger heap if needed, and then does not return. A limit that the user set is never changed. Call
+ * it while no member is running.
+ */
 export function raiseHeapLimitIfNeeded(config: ServerConfig, logger: Logger): void {
   if (/--max[-_]old[-_]space[-_]size/.test([process.env['NODE_OPTIONS'], ...process.execArgv].join(' ')))
     return;

@@ -1,4 +1,5 @@
-// Once `setV8Flags` has run, Node.js compiles its own modules from source, which takes four times as long.
+// Loads modules before `setV8Flags` runs. Afterwards, Node.js compiles its own modules from source, which takes four times as
+// long.
 import { loadCLibrary } from '@quorate/host';
 import type { ServerConfig } from '@quorate/server';
 
@@ -11,6 +12,6 @@ export function preloadMemberModules({ clientTls, peerTls }: ServerConfig): void
   try {
     if (process.platform === 'linux') loadCLibrary();
   } catch {
-    // Locking the data directory reports a missing addon.
+    // A missing addon is reported later, when the data directory is locked.
   }
 }

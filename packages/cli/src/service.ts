@@ -11,7 +11,7 @@ export interface Service {
   /** Names the service in the last log line. */
   readonly name: string;
   readonly logFields?: Readonly<Record<string, string>>;
-  /** True while it serves nobody and `stop` could take minutes. */
+  /** True while the service serves no clients and `stop` could take minutes. */
   isRestarting?(): boolean;
   stop(): Promise<void>;
 }

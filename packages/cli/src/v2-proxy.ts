@@ -27,7 +27,7 @@ export async function startV2Proxy(
     'from-cluster-file': saved.length > 0,
   });
 
-  // As in etcd, the peer settings also serve for the client ports if there are no client settings.
+  // As in etcd, the peer TLS settings are also used for the client ports if there are no client TLS settings.
   const { certFile, trustedCaFile, auto } = config.clientTls;
   const toClientPorts = outgoingTls(
     certFile || trustedCaFile || auto ? config.clientTls : config.peerTls,
