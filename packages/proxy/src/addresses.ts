@@ -21,7 +21,7 @@ export class AddressBook {
     return [...this.#resolved.values()].flat();
   }
 
-  /** Resolves every name again. A name that does not resolve keeps its addresses. `onResolved` follows each lookup. */
+  /** Resolves every name again. A name that does not resolve keeps its addresses. `onResolved` is called after each lookup. */
   async refresh(onResolved?: () => void): Promise<void> {
     await Promise.all([...this.#resolved.keys()].map((endpoint) => this.#resolve(endpoint).then(onResolved)));
   }

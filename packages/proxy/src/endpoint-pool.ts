@@ -21,7 +21,7 @@ export class EndpointPool {
   readonly #retryDelayMs: number;
   readonly #logger: ProxyLogger;
   #slots: readonly Slot[] = [];
-  /** What `pickCurrent` returns until it fails. */
+  /** The endpoint that `pickCurrent` returns until it fails. */
   #current: Slot | undefined;
 
   constructor(retryDelayMs: number, logger: ProxyLogger) {
@@ -58,7 +58,7 @@ export class EndpointPool {
     return best?.endpoint;
   }
 
-  /** Like `pick`, but stays with one endpoint until it fails. The choice is random, which spreads many proxies. */
+  /** Like `pick`, but keeps one endpoint until it fails. The choice is random, to spread many proxies across the members. */
   pickCurrent(tried: readonly Endpoint[]): PoolEndpoint | undefined {
     if (this.#current === undefined || tried.includes(this.#current.endpoint)) {
       const candidates = this.#candidates(tried);

@@ -44,7 +44,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const probe = new GatewayProbe();
   const health = new PoolHealth({ pool, probe: probe.check, intervalMs: options.healthIntervalMs });
   const resolver = repeat(async () => {
-    // Not awaited, so that a name without a response does not delay the next round.
+    // Not awaited, so that a hanging DNS lookup does not delay the next round.
     void addresses.refresh(() => pool.set(addresses.endpoints));
     return RESOLVE_INTERVAL_MS;
   });

@@ -14,7 +14,7 @@ export const CONTROL_RETRY_MS = 1_000;
 export const MAX_CONTROL_RESPONSE_BYTES = 8 * MIB;
 /** Interval between the health checks of a member that is in use. */
 export const HEALTH_INTERVAL_MS = 1_000;
-/** A member is left after two checks in a row, so within one interval and two timeouts. */
+/** The timeout of a health check. A member is abandoned after two failures in a row, so within one interval and two timeouts. */
 export const HEALTH_TIMEOUT_MS = 1_000;
 /** How long the gateway remembers that a member rejects a kind of health check. */
 export const PROBE_KIND_TTL_MS = 600_000;
@@ -31,7 +31,7 @@ export const REQUEST_OVERHEAD_BYTES = 2 * KIB;
 export const MAX_HTTP_BODY_BYTES = 16 * MIB;
 /** Idle HTTP connections kept for each member. */
 export const MAX_IDLE_CONNECTIONS = 256;
-/** They are closed after this time, before a member would close them. */
+/** Idle HTTP connections are closed after this time, before the member would close them. */
 export const IDLE_CONNECTION_MS = 30_000;
 
 /** Attempts for a read that fails with UNAVAILABLE. */

@@ -16,7 +16,7 @@ export interface MembershipOptions extends UpstreamOptions {
   readonly resolverPrefix?: string;
   /** TTL of this proxy's registration; 0 does not register it. */
   readonly resolverTtlSeconds?: number;
-  /** How often the endpoints are replaced by the members' client URLs; 0 keeps them. */
+  /** How often the endpoints are replaced by the members' client URLs; 0 disables this. */
   readonly autoSyncIntervalMs?: number;
   /** `name:password` for the proxy's own requests. Never used for a forwarded request. */
   readonly user?: string;

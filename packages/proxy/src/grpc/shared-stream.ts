@@ -22,7 +22,7 @@ export interface Hub {
 
 /** The hub's end of the stream. */
 export interface HubStream {
-  /** Does nothing while no stream is open: `onOpen` follows. */
+  /** Does nothing while no stream is open. `onOpen` is called once a new one is. */
   send(message: Uint8Array): void;
   /** Holds back the messages of the current stream. @returns the function that resumes them */
   pause(): () => void;

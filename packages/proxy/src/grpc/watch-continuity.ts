@@ -1,5 +1,5 @@
-// What lets a hub resume its watches on a new stream. Its clients stay connected meanwhile, so the hub must do for them
-// what the client library does for its own watches: notice a restore, and keep idle watches ahead of compaction.
+// Lets a hub resume its watches on a new stream. Its clients stay connected meanwhile, so the hub must do what the client library
+// does for its own watches: detect a restore, and keep idle watches ahead of compaction.
 import { systemClock, type Timer } from '@quorate/base';
 import { advance, askForOrderedProgress, isRolledBack, type WatchPosition } from '@quorate/client/internal';
 import { EventType, type WatchResponse } from '@quorate/proto';
@@ -34,7 +34,7 @@ export class WatchContinuity {
   }
 
   /**
-   * Whether the member has another history than the one seen so far, which is then forgotten.
+   * Whether the member's history differs from the one seen so far. If so, the recorded position is discarded.
    * @throws GrpcError if the member fails
    */
   async isRolledBack(member: MemberCaller): Promise<boolean> {
@@ -43,7 +43,7 @@ export class WatchContinuity {
       if (!(await isRolledBack(member, this.#position, this.#readableKey))) return false;
     } catch (error) {
       if (isMemberFailure(error)) throw error;
-      // The member will deny the watch too, in its own words.
+      // The member will deny the watch too, and the client will get that error.
       return false;
     }
     this.#position = undefined;

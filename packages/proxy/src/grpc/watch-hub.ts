@@ -45,7 +45,7 @@ export class WatchHub implements Hub, SessionHub {
     this.#continuity = new WatchContinuity(options.namespace, () => this.#advanceIdleFeeds());
   }
 
-  /** The number of watches that coalescing saves the member. */
+  /** The number of watches that the member does not have to serve, because they are coalesced. */
   get coalescedWatchers(): number {
     return [...this.#feeds.values()].reduce((sum, { watchers }) => sum + watchers.size - 1, 0);
   }
@@ -179,7 +179,7 @@ export class WatchHub implements Hub, SessionHub {
     this.attach(unaffected);
   }
 
-  /** The member's next response waits until every watcher has got this one. */
+  /** Delivers a response, over several turns if necessary. The member's stream is paused until every watcher has it. */
   #deliver(turns: Generator<void>, resume?: () => void): void {
     if (turns.next().done === true) return void resume?.();
     const resumeLater = resume ?? this.#stream.pause();
@@ -206,7 +206,7 @@ export class WatchHub implements Hub, SessionHub {
       receivers++;
       if (!isPaced || receivers === feed.watchers.size || budget.admits()) continue;
       yield;
-      // Its watchers have left, or continue from their own positions on a new stream.
+      // The feed was removed meanwhile. Its watchers have left, or continue from their own positions on a new stream.
       if (this.#feeds.get(response.watchId) !== feed) return;
     }
     feed.nextRevision = Math.max(feed.nextRevision, nextRevision);

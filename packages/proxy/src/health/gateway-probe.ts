@@ -13,13 +13,13 @@ const TLS_HANDSHAKE_RECORD = 0x16;
 export class GatewayProbe {
   // The check sends no secret and only chooses among the configured endpoints. Clients verify the member themselves.
   readonly #transport = new HttpTransport({ rejectUnauthorized: false });
-  /** The most informative first. */
+  /** The kinds of health check, most informative first. */
   readonly #kinds: readonly ((endpoint: Endpoint) => Promise<ProbeResult>)[] = [
     (endpoint) => probeHttp(this.#transport, { ...endpoint, secure: false }),
     (endpoint) => probeHttp(this.#transport, { ...endpoint, secure: true }),
     probeTlsHello,
   ];
-  /** Remembered because members log every rejected handshake. */
+  /** The kind of check that each member accepts. It is cached because members log every rejected handshake. */
   readonly #accepted = new WeakMap<Endpoint, { readonly kind: number; readonly expiresAtMs: number }>();
 
   readonly check = async (endpoint: Endpoint): Promise<Health> => {

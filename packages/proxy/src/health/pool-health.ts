@@ -61,8 +61,8 @@ export class PoolHealth {
   }
 
   /**
-   * An election makes every member fail for a moment, so a member is left only if it still fails after another one has
-   * passed. Without a quorum nobody moves.
+   * Whether to move clients off an endpoint. An election makes every member fail briefly, so the endpoint must still fail after
+   * another one has passed its check. Without a quorum, no member passes, and no client moves.
    */
   async #shouldLeave(endpoint: Endpoint): Promise<boolean> {
     const others = this.#others(endpoint);
