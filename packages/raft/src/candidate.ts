@@ -14,7 +14,7 @@ export class Candidate {
   wasRejected = false;
   readonly #shared: Shared;
   readonly #context: Uint8Array;
-  /** The term in which it wants to lead. */
+  /** The term that this candidate is campaigning for. */
   readonly #term: number;
   readonly #supporters: Set<bigint>;
   #owesRequests = true;
@@ -28,7 +28,10 @@ export class Candidate {
     this.#supporters = new Set([shared.id]);
   }
 
-  /** Requests wait too. Otherwise it could restart with a shorter log, and count votes that the longer one had earned. */
+  /**
+   * Whether the term and vote still need a sync. Vote requests also wait for it. Otherwise this member could restart with a
+   * shorter log, and count votes that were granted for the longer one.
+   */
   get #awaitsDisk(): boolean {
     return !this.isPreVote && !this.#shared.journal.isVoteDurable;
   }

@@ -1,4 +1,4 @@
-// The core as its caller sees it.
+// The public interface of the Raft core.
 import { assert } from '@quorate/base';
 import {
   type ConfChange,
@@ -86,7 +86,8 @@ export class Consensus {
   /** Tells the core the caller's monotonic time. It may be repeated before further inputs. */
   beginTurn(nowMs: number): void {
     assert(nowMs >= this.#nowMs, 'the clock went back');
-    // A turn is due in every heartbeat interval. A longer gap is a pause of this process, not the peers' silence.
+    // The caller runs a turn at least once per heartbeat interval. A longer gap means that this process was paused, and must not
+    // count as silence from the peers.
     this.#shared.timeMs += Math.min(nowMs - this.#nowMs, this.#shared.options.heartbeatMs);
     this.#nowMs = nowMs;
   }
@@ -116,7 +117,7 @@ export class Consensus {
     return receive(this.#shared, this.#elections, message);
   }
 
-  /** Why a proposal of any size would be refused now. A follower does not know its leader's reasons. */
+  /** Why a proposal of any size would be refused now. A follower cannot tell whether its leader would refuse it. */
   obstacle(kind: 'entry' | 'change'): Refusal | undefined {
     return this.leader === 0n ? 'no-leader' : this.#elections.leading?.obstacle(kind);
   }
@@ -178,7 +179,7 @@ export class Consensus {
     this.#elections.leaderExited();
   }
 
-  /** Holds until it is changed again. A member starts fully eligible. */
+  /** The change stays in effect until the next one. A member starts fully eligible. */
   setEligibility(change: Partial<Eligibility>): void {
     Object.assign(this.#elections.eligibility, change);
     if (change.mayLead === false && this.role !== 'follower')
@@ -217,7 +218,7 @@ export class Consensus {
     this.#shared.log.discardThrough(index);
   }
 
-  /** A message to this peer was lost. It gets only heartbeats until it responds. */
+  /** Reports that a message to this peer was lost. The peer gets only heartbeats until it responds. */
   unreachable(id: bigint): void {
     this.#elections.leading?.feeds.get(id)?.interrupt();
   }

@@ -24,7 +24,7 @@ export interface Options {
   readonly nowMs: number;
   readonly heartbeatMs: number;
   readonly electionTimeoutMs: number;
-  /** Under steady load, a new commit index waits this long for the next entries to carry it. Default: 0. */
+  /** Under steady load, a new commit index is held back this long, so that it can be sent with the next entries. Default: 0. */
   readonly commitDelayMs?: number;
   readonly preVote: boolean;
   readonly random: Pick<Random, 'nextFloat'>;
@@ -66,7 +66,7 @@ export type ProposalResult =
 
 export type MessageProblem =
   | { readonly kind: 'invalid'; readonly reason: string }
-  /** The leader counts on entries that this member lacks. If that persists, the member has lost data. */
+  /** The leader's commit index refers to entries that this member lacks. If that persists, the member has lost data. */
   | { readonly kind: 'commit-beyond-log' };
 
 export interface Write {
@@ -85,7 +85,7 @@ export interface ConfirmedRead {
   readonly index: number;
 }
 
-/** The work that results from one turn. No part of it waits for another. */
+/** The work that results from one turn. The caller may carry out its parts concurrently. */
 export interface Effects {
   /** No other write follows until the caller has called `written`. */
   readonly write: Write | undefined;
@@ -93,7 +93,7 @@ export interface Effects {
   /** The next entries to apply. They are durable on this member. If more are committed, another turn may deliver them. */
   readonly committed: Entry[];
   readonly reads: ConfirmedRead[];
-  /** When a turn is due, on the caller's clock. It is infinite if the turn of the next `heartbeat` comes soon enough. */
+  /** When the next turn is due, on the caller's clock. It is infinite if the next `heartbeat` turn will come soon enough. */
   readonly wakeAtMs: number;
 }
 
@@ -105,7 +105,7 @@ export interface Lag {
   readonly lowMs: number;
   /** Nearly all recent entries took at most this long, including one that is still outstanding. */
   readonly highMs: number;
-  /** The same for all of them. It may stem from an outage that is over. */
+  /** The longest time that any recent entry took. It may come from an outage that is over. */
   readonly peakMs: number;
 }
 
@@ -124,7 +124,7 @@ export interface LogView {
   readonly first: number;
   readonly last: number;
   readonly end: Position;
-  /** The end of what was handed to the disk. */
+  /** The last index that was handed to the disk in a write. */
   readonly handed: number;
   readonly durable: number;
   readonly committed: number;

@@ -15,7 +15,10 @@ export class Delivery {
     this.#delivered = this.applied;
   }
 
-  /** @param syncedCommit the durable commit index. A change waits for it, so that a restart cannot undo the change. */
+  /**
+   * @param syncedCommit the durable commit index. A membership change is delivered only once this covers it, so that a restart
+   * cannot undo the change.
+   */
   take(syncedCommit: number, maxBytes: number): Entry[] {
     const log = this.#log;
     const batch: Entry[] = [];

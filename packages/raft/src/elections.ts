@@ -15,7 +15,10 @@ export class Elections {
   readonly eligibility: Eligibility = { mayLead: true, mayAppend: true, mayElect: () => true };
   readonly #shared: Shared;
   #timeoutAtMs = 0;
-  /** Since the last leader: this member's ballots that won the pre-vote, and then timed out without a rejection. */
+  /**
+   * The number of this member's ballots, since it last knew a leader, that won the pre-vote and then timed out without a
+   * rejection.
+   */
   #unansweredBallots = 0;
 
   constructor(shared: Shared) {
@@ -37,7 +40,7 @@ export class Elections {
     this.#timeoutAtMs = timeMs + options.electionTimeoutMs * (1 + options.random.nextFloat());
   }
 
-  /** An election's time does not run while this member's vote is being synced. A candidate then allows for the voters' syncs. */
+  /** Restarts the election timer while this member's vote is being synced. A candidate also adds time for the voters' syncs. */
   allowForSync(): void {
     const { journal, timeMs, options } = this.#shared;
     if (this.role.leader !== 0n || journal.vote === 0n || journal.isVoteDurable) return;
@@ -52,7 +55,7 @@ export class Elections {
   }
 
   #assume<Next extends Role>(role: Next, reason: string): Next {
-    // A follower's timer runs on, so that a candidate with an outdated log cannot keep it from campaigning.
+    // A follower's timer keeps running, so that a candidate with an outdated log cannot stop this member from campaigning.
     if (!(this.role instanceof Follower && role instanceof Follower)) this.#restartTimer();
     this.role = role;
     if (role.leader !== 0n) this.#unansweredBallots = 0;
@@ -105,7 +108,10 @@ export class Elections {
     return true;
   }
 
-  /** Campaigns before the timeout, but abandons an election only after a rejection: votes may be waiting for slow disks. */
+  /**
+   * Campaigns before the timeout. An election in progress is restarted only after a rejection, because votes may be waiting for
+   * slow disks.
+   */
   standEarly(): boolean {
     const { role } = this;
     if (role instanceof Follower && role.leader === 0n && this.#shared.isRecent(role.votedMs)) return false;
@@ -119,7 +125,7 @@ export class Elections {
     const { log, journal } = shared;
     const { from, term, index, logTerm } = request;
     if (term < journal.term) {
-      // This type conveys the term without counting as a vote in it.
+      // A pre-vote response tells the sender the current term, and cannot be counted as a vote in that term.
       shared.send(from, Type.MsgPreVoteResp, { reject: true });
       return;
     }
@@ -155,14 +161,16 @@ export class Elections {
   }
 
   /**
-   * The candidate cannot win against this member's log, and this member may be unable to win in its old configuration.
-   * Equal indexes and terms imply equal logs up to there (paper, 5.3), so the candidate's commit index is as good as a leader's.
+   * Learns from an outdated candidate that a membership change is committed. That candidate cannot win against this member's log,
+   * and this member may be unable to win in its old configuration. Logs with the same term at an index are equal up to that index
+   * (paper, 5.3), so the candidate's commit index is as reliable as a leader's.
    */
   #learnCommittedChange({ type, term, index: last, commit, rejectHint: commitTerm }: RaftMessage): void {
     const { log } = this.#shared;
     if (this.role instanceof Leader || commit > last || log.termAt(commit) !== commitTerm) return;
     if (!log.changes.some((index) => index > log.committed && index <= commit)) return;
-    // Otherwise it would acknowledge this commit index to an earlier leader, whose log may differ.
+    // Adopt the candidate's term first. Otherwise this member would acknowledge the commit index to an earlier leader, whose log
+    // may differ.
     this.observeTerm(type === Type.MsgPreVote ? term - 1 : term);
     log.commit(commit);
   }
@@ -174,7 +182,8 @@ export class Elections {
     const hasLiveLeader =
       role instanceof Leader || (role instanceof Follower && this.#shared.isRecent(role.heardMs));
     if (hasLiveLeader && term > journal.term && !equalBytes(context, TRANSFER_CONTEXT)) return true;
-    // On slow disks, each election would be overtaken by the next before its votes were durable.
+    // Ignore pre-votes while a vote is being synced. Otherwise, on slow disks, each election would be superseded by the next
+    // before its votes were durable.
     const isVoting = journal.vote !== 0n && !journal.isVoteDurable;
     if (isVoting && type === Type.MsgPreVote && term > journal.term) return true;
     return journal.incoming !== undefined || !this.eligibility.mayElect({ index, term: logTerm });

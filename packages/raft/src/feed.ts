@@ -21,13 +21,13 @@ export class Feed {
   snapshotIndex: number | undefined;
   /** The time of the last response. A new follower counts as just heard. */
   heardMs: number;
-  /** The newest round of reads that it has confirmed. */
+  /** The newest round of reads that the follower has confirmed. */
   round = 0;
   owesHeartbeat = false;
   readonly lag: LagMeter;
   readonly #shared: Shared;
   readonly #id: bigint;
-  /** Where the follower's log ends if everything sent arrives and fits. It is at least `acknowledged`. */
+  /** The follower's last index once it has received and accepted everything sent so far. It is at least `acknowledged`. */
   #cursor: number;
   #window: Span[] = [];
   #windowBytes = 0;
@@ -37,7 +37,7 @@ export class Feed {
   /** The index of the last empty append. */
   #checkedIndex: number | undefined;
   #nextSnapshotMs = 0;
-  /** The commit index that follows from the last append. */
+  /** The commit index that the follower learns from the last append. */
   #announced = 0;
   #awaited = 0;
 
@@ -54,13 +54,13 @@ export class Feed {
     this.#contact = 'responding';
   }
 
-  /** A client of this follower waits until the follower knows that `index` is committed. */
+  /** Announces the commit of `index` without the usual delay, because a client of this follower is waiting for it. */
   expedite(index: number): void {
     this.#awaited = Math.max(this.#awaited, index);
   }
 
   onAcknowledgement(index: number): void {
-    // Index 0 responds to a message of an earlier term.
+    // An acknowledgement of index 0 is the response to a message from an earlier term.
     if (index === 0 || index > this.#shared.log.last) return;
     this.heard();
     if (index < this.acknowledged) return;
@@ -83,7 +83,7 @@ export class Feed {
     this.#restartAt(this.#shared.log.lastAtMost(bound, logTerm || Infinity));
   }
 
-  /** Only heartbeats follow until it responds. */
+  /** Stops replication. The follower gets only heartbeats until it responds. */
   interrupt(): void {
     this.#contact = 'interrupted';
     this.isStreaming = false;
@@ -114,8 +114,8 @@ export class Feed {
   }
 
   /**
-   * @param context what a heartbeat must carry to confirm the waiting reads
-   * @param announceAtMs when the commit index stops waiting for entries to carry it
+   * @param context the context that a heartbeat must carry to confirm the waiting reads
+   * @param announceAtMs when to send a new commit index on its own, if no entries have carried it by then
    */
   plan(context: Uint8Array, announceAtMs: number): void {
     if (this.snapshotIndex === undefined && this.#contact !== 'interrupted') this.#replicate(announceAtMs);
@@ -147,7 +147,7 @@ export class Feed {
       this.#offerSnapshot();
       return;
     }
-    // An empty append bypasses the window. Either response to it opens the window again.
+    // An empty append bypasses the window. The response reopens the window, whether it is an acknowledgement or a rejection.
     const isOverdue = this.acknowledged < this.#cursor && this.heardMs >= this.#overdueMs;
     if (isOverdue) this.#expectResponse();
     if (isOverdue || this.#needsCommit(announceAtMs)) {

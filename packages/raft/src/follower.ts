@@ -1,4 +1,4 @@
-// A follower in one term. It records the responses that it owes, and sends them when the disk has caught up.
+// A follower in one term. It records its pending responses, and sends them once the state that they promise is durable.
 import { assert } from '@quorate/base';
 import { type RaftMessage, type RaftSnapshot, RaftMessageType as Type } from '@quorate/proto';
 import type { MessageProblem } from './contract.ts';

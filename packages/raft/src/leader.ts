@@ -25,7 +25,7 @@ export class Leader {
   /** The uncommitted payload of this term. */
   #backlogBytes = 0;
   #committedAtMs = -Infinity;
-  /** Whether the last proposal came so soon after a commit that the next one probably will too. */
+  /** Whether the last proposal arrived so soon after a commit that another proposal is likely to follow the next commit quickly. */
   #isBusy = false;
   #announceAtMs = 0;
 
@@ -94,7 +94,10 @@ export class Leader {
     return { kind: 'appended', firstIndex, term: journal.term };
   }
 
-  /** The sender learns of no refusal, so a change that comes too early is dropped without the rest of its batch. */
+  /**
+   * Handles a forwarded proposal. The sender is never told of a refusal, so a membership change that is not allowed yet is
+   * dropped alone, and the rest of the batch is appended.
+   */
   onProposal({ from, entries }: RaftMessage): void {
     const admitted = this.obstacle('change') === undefined ? entries.findIndex(isChange) : -1;
     const { kind } = this.propose(entries.filter((entry, at) => !isChange(entry) || at === admitted));
@@ -138,7 +141,7 @@ export class Leader {
 
   heartbeat(): void {
     for (const feed of this.feeds.values()) feed.owesHeartbeat = true;
-    // The signal may have been lost, or the target may not have been able to campaign yet.
+    // Resend MsgTimeoutNow, which may have been lost or may have arrived before the target could campaign.
     if (this.handover !== undefined) this.handover.isSignalled = false;
   }
 
@@ -169,7 +172,7 @@ export class Leader {
     assert(index < log.last || this.#backlogBytes === 0, 'a fully committed log has no backlog');
     log.commit(index);
     this.#committedAtMs = timeMs;
-    // A separate announcement costs each follower a wakeup and a response.
+    // Under load, let the next entries carry the commit index. A separate message costs each follower a wakeup and a response.
     this.#announceAtMs = timeMs + (this.#isBusy || index < log.last ? (options.commitDelayMs ?? 0) : 0);
   }
 

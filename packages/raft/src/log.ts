@@ -96,7 +96,7 @@ export class Log implements LogView {
     assert(index >= this.committed, 'a committed entry would be replaced');
     this.#entries.length = index - this.#base.index;
     this.changes = this.changes.filter((change) => change <= index);
-    // The write in progress now proves nothing beyond this index.
+    // The write in progress holds replaced entries after this index, so it must not mark them as durable.
     this.handed = Math.min(this.handed, index);
     this.durable = Math.min(this.durable, index);
   }

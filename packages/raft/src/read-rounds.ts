@@ -45,7 +45,8 @@ export class ReadRounds {
     const { id: self, members, log, isVoter } = this.#shared;
     const reads: Read[] = [];
     for (const read of this.#arrived.splice(0)) {
-      // A requester accepts the response only in this term, which proves as much as its heartbeat response.
+      // No heartbeat round is needed if the leader and the requester form a quorum. The requester accepts the response only in
+      // this term, which proves as much as its heartbeat response would.
       if (isVoter && members.isQuorum((id) => id === self || id === read.from))
         this.#serve(read, log.committed);
       else reads.push(read);

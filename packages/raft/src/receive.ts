@@ -40,7 +40,8 @@ export function receive(
 function fromLeader(shared: Shared, elections: Elections, message: RaftMessage): MessageProblem | undefined {
   const { type, from, term, entries, snapshot } = message;
   if (term < shared.journal.term) {
-    // A candidate with a stalled disk would depose the leader without being able to replace it.
+    // Tell the stale leader the newer term, but only once that term is durable. Otherwise a candidate with a stalled disk would
+    // depose the leader without being able to replace it.
     if (type !== Type.MsgSnap && shared.journal.isVoteDurable) shared.send(from, Type.MsgAppResp);
     return undefined;
   }

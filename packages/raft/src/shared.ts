@@ -55,7 +55,7 @@ export class Shared {
     });
   }
 
-  /** The message leaves at the end of this turn, so whatever it promises must already be durable. */
+  /** Queues a message. It is sent at the end of this turn, so any state that it promises must already be durable. */
   send(to: bigint, type: RaftMessageType, fields?: Partial<RaftMessage>): void {
     assert(to !== this.id && to !== 0n, 'a message must go to another member');
     const message = newMessage(type, to);

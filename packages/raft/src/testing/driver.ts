@@ -111,7 +111,7 @@ export class Driver {
     return found.map((message) => message[field]);
   }
 
-  /** Makes it the leader of term 3, whose first entry has index 13. */
+  /** Makes member 1 the leader of term 3, whose first entry has index 13. */
   elect(): this {
     this.turn((core) => core.campaign());
     this.receive(Type.MsgVoteResp);
@@ -119,7 +119,7 @@ export class Driver {
     return this;
   }
 
-  /** Also commits entry 13 with member 2. */
+  /** Like `elect`, but also commits entry 13 with member 2's acknowledgement. */
   lead(): this {
     this.elect().receive(Type.MsgAppResp, { index: 13 });
     this.#messages = [];
