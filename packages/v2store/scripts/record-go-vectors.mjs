@@ -1,6 +1,6 @@
-// Records what Go etcd's v2 store answers to a fixed pseudo-random run of operations, as test vectors:
+// Records the responses of Go etcd's v2 store to a fixed pseudo-random sequence of operations, as test vectors:
 //   node record-go-vectors.mjs <built gostore program> > ../testdata/go-store-vectors.jsonl
-// Build the program from gostore/main.go with etcd 3.4's Go packages at hand.
+// Build the program from gostore/main.go against etcd 3.4's Go packages.
 import { spawnSync } from 'node:child_process';
 
 const program = process.argv[2];
@@ -19,7 +19,7 @@ const chance = (percent) => random(100) < percent;
 
 const names = ['a', 'b', 'c', '_h', 'ab'];
 function path(kind) {
-  // Go's get and set show the path as it was asked for; the HTTP side only ever hands on clean ones.
+  // Go's get and set echo the path as it was given, and the HTTP layer only ever passes them clean paths.
   const unclean = kind === 'get' || kind === 'set' ? [] : ['/1/', '1/a', '/1//a/', '/1/b/../a', '/1/./c'];
   const depth = pick([0, 1, 1, 1, 2, 2, 2, 3, 3]);
   const odd = random(60);
@@ -29,7 +29,7 @@ function path(kind) {
   return text;
 }
 const values = ['', 'x', 'y', 'longer value', '<&>"\\\n\u2028é😀'];
-// The year 2100 and later: far from now, so that only SYNC decides about expiry; all different.
+// Distinct times from the year 2100 on. They are far in the future, so that only SYNC makes nodes expire.
 const base = 4102444800n * 1_000_000_000n;
 let serial = 0n;
 const expiration = () =>
@@ -88,7 +88,7 @@ for (let at = 0; at < Number(process.argv[4] ?? 2600); at++) {
       operations.push({ Op: kind, Path, Recursive: chance(50), Sorted: true });
       break;
     case 'watch': {
-      // Streams start now: Go's store does not go on after an event of the history.
+      // Stream watches start at the current index, because Go's store stops them after an event from the history.
       const Stream = chance(40);
       const Since = Stream || chance(40) ? 0 : Math.max(1, index - random(60) + 5);
       operations.push({ Op: kind, ID: ++watcher, Path, Recursive: chance(50), Stream, Since });

@@ -1,7 +1,6 @@
-// A walk over a subtree that may take many turns of the event loop while the tree goes on changing, and still
-// shows the tree as it was when the walk began. Files are never changed in place and every change has a new
-// index, so "newer than the walk" can be read off a node; what is taken out of a directory before the walk got
-// there is handed to the walk by the store. Nothing is copied up front.
+// Walks a subtree over many event loop turns, and shows it as it was when the walk began, although the tree keeps changing. Files
+// are never modified in place and every change has a new index, so a node's indexes show whether it is newer than the walk. The
+// store reports the nodes that it removes before the walk reaches them. Nothing is copied up front.
 
 import { assert, Heap, type HeapItem } from '@quorate/base';
 import type { ExpireTime } from './expire-time.ts';
@@ -16,7 +15,7 @@ export interface CaptureVisitor {
   leave(node: TreeNode): void;
 }
 
-/** What a walk shows: everything below its top, all but hidden nodes, or only the top's children that are not hidden. */
+/** The nodes that a walk visits: all descendants, all that are not hidden, or only the direct children that are not hidden. */
 export type CaptureScope = 'all' | 'visible' | 'visibleChildren';
 
 /** One directory being walked. */
@@ -34,7 +33,7 @@ export class TreeCapture {
   readonly #onClose: () => void;
   readonly #removed = new Map<TreeNode, TreeNode[]>();
   readonly #retimed = new Map<TreeNode, ExpireTime | undefined>();
-  /** Directories whose children were collected: later removals from them change nothing. */
+  /** Directories whose children have been collected. Later removals from them do not affect the walk. */
   readonly #collected = new Set<TreeNode>();
   readonly #stack: Frame[] = [];
   #started = false;
@@ -47,7 +46,7 @@ export class TreeCapture {
     this.#onClose = onClose;
   }
 
-  /** The store takes `node` out of its directory, or puts another in its place. */
+  /** Called when the store removes `node` from its directory or replaces it. */
   noteRemoved(node: TreeNode): void {
     const parent = node.parent as TreeNode;
     if (this.#isNewer(node) || this.#collected.has(parent)) return;
@@ -61,7 +60,9 @@ export class TreeCapture {
     if (!this.#isNewer(dir) && !this.#retimed.has(dir)) this.#retimed.set(dir, dir.expiration);
   }
 
-  /** Walks on over about `nodes` nodes, or fewer long ones. @returns whether the walk is complete (the capture is closed then) */
+  /**
+   * Visits about `nodes` more nodes, or fewer if they are large. @returns whether the walk is complete, which closes the capture
+   */
   step(nodes: number, visitor: CaptureVisitor): boolean {
     assert(!this.#closed, 'a capture is not walked after its end');
     let left = nodes;
@@ -92,7 +93,7 @@ export class TreeCapture {
     return true;
   }
 
-  /** Ends the walk, at its end or before. */
+  /** Ends the walk, whether or not it is complete. */
   close(): void {
     if (this.#closed) return;
     this.#closed = true;

@@ -1,4 +1,4 @@
-// v2 errors: etcd's numeric codes and texts, and the HTTP status each one is answered with.
+// v2 errors: etcd's numeric codes and messages, and their HTTP statuses.
 
 /** etcd's v2 error codes. */
 export const V2ErrorCode = {
@@ -74,7 +74,7 @@ export const v2ErrorMessages: Readonly<Record<V2ErrorCodeValue, string>> = {
   500: 'Client Internal Error',
 };
 
-/** HTTP status of an error code; what is not listed is 400. */
+/** The HTTP status for an error code. The default is 400. */
 export function v2ErrorStatus(errorCode: V2ErrorCodeValue): number {
   switch (errorCode) {
     case V2ErrorCode.keyNotFound:
@@ -96,8 +96,8 @@ export function v2ErrorStatus(errorCode: V2ErrorCodeValue): number {
 }
 
 /**
- * A request's problem. Returned, not thrown: a miss is a normal answer and must not pay for a stack trace.
- * `cause` is a path, a comparison such as `[a != b]`, or a text; `index` the store index it was found at.
+ * The error of a request. It is returned instead of thrown, because a missing key is a normal result and should not pay for a
+ * stack trace. `cause` is a path, a comparison such as `[a != b]`, or a message. `index` is the store index at the time.
  */
 export class V2Error {
   readonly errorCode: V2ErrorCodeValue;
@@ -112,7 +112,7 @@ export class V2Error {
     this.index = index;
   }
 
-  /** HTTP status etcd answers with. */
+  /** The HTTP status of etcd's response. */
   get status(): number {
     return v2ErrorStatus(this.errorCode);
   }

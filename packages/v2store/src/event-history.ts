@@ -17,7 +17,7 @@ export class EventHistory {
   /** The size of the event in each slot, and their sum. */
   readonly #slotBytes: number[];
   #bytes = 0;
-  /** A restored ring is measured on first use: a clone that is only saved never is. */
+  /** A restored ring is measured on first use, so a clone that is only saved is never measured. */
   #isMeasured = false;
   #size = 0;
   #front = 0;
@@ -128,7 +128,7 @@ export class EventHistory {
    */
   scan(key: string, recursive: boolean, index: number, storeIndex: number): V2Event | V2Error | undefined {
     if (index < this.#startIndex) {
-      // Without the limit on its bytes, the history would reach back this far.
+      // Count a refusal only if the history would reach back this far without the byte limit.
       if (this.#wasShortened && index >= this.#startIndex - (this.capacity - this.#size))
         countRefusal('v2-events');
       return new V2Error(

@@ -1,4 +1,4 @@
-// What the store answers and what watchers get: an action on a node, as it was at that moment.
+// The events that the store returns and sends to watchers. Each describes an action, and the node as it was at that moment.
 
 import type { V2Error } from './errors.ts';
 import type { ExpireTime } from './expire-time.ts';
@@ -44,7 +44,7 @@ export class NodeView {
   }
 }
 
-/** One change, or the answer to a get. Immutable; shared by the answer, the history and all watchers. */
+/** One change, or the result of a get. It is immutable, and shared by the response, the history and all watchers. */
 export class V2Event {
   readonly action: V2Action;
   readonly node: NodeView;
@@ -53,7 +53,7 @@ export class V2Event {
   readonly etcdIndex: number;
   /** A TTL refresh: kept in the history, shown to no watcher. */
   readonly refresh: boolean;
-  /** A get that found more nodes than it was to list: `node` has no `nodes`. */
+  /** True for a get that found more nodes than its limit. `node` then has no `nodes`. */
   readonly partial: boolean;
 
   constructor(
@@ -72,7 +72,7 @@ export class V2Event {
     this.partial = partial;
   }
 
-  /** Whether the change made a node where none was: the answer is 201, not 200. */
+  /** Whether the change created a node that did not exist. The HTTP status is then 201 instead of 200. */
   get isCreated(): boolean {
     return this.action === 'create' || (this.action === 'set' && this.prevNode === undefined);
   }

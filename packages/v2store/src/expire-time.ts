@@ -1,5 +1,5 @@
-// Points in time with nanoseconds, as etcd keeps expirations: exact where a double of milliseconds is not.
-// Permanent nodes have no ExpireTime (`undefined`); etcd's zero time is the same thing.
+// Timestamps with nanosecond precision, as in etcd's expirations. A double of milliseconds could not hold them exactly. Permanent
+// nodes have no ExpireTime (`undefined`); etcd's zero time is the same thing.
 
 /** A moment: whole Unix seconds (may be negative) and 0–999 999 999 nanoseconds after them. */
 export interface ExpireTime {
@@ -15,7 +15,7 @@ export const zeroTimeText = '0001-01-01T00:00:00Z';
 /** Unix second of etcd's zero time. */
 const zeroTimeSeconds = -62_135_596_800;
 
-/** Unix seconds with which the year 0 begins and the year 9999 ends. */
+/** The first Unix second of the year 0, and the last one of the year 9999. */
 const firstSecond = -62_167_219_200;
 const lastSecond = 253_402_300_799;
 
@@ -53,9 +53,9 @@ export function compareExpireTimes(a: ExpireTime, b: ExpireTime): number {
 }
 
 /**
- * Seconds left at `nowMs` (Unix milliseconds), rounded up; zero or negative when the moment has passed. Both are
- * first cut to whole milliseconds: clocks often have no more, and a node must not begin with a second too many
- * because its expiration does.
+ * Seconds left at `nowMs` (Unix milliseconds), rounded up; zero or negative when the moment has passed. Both times are first
+ * truncated to milliseconds. Clocks often have no finer resolution, and an expiration's extra precision must not add a second to
+ * a new node's TTL.
  */
 export function ttlSeconds(time: ExpireTime, nowMs: number): number {
   const leftMs = time.seconds * 1000 + Math.floor(time.nanos / 1e6) - Math.floor(nowMs);
@@ -93,7 +93,7 @@ export function parseExpireTime(text: string): ExpireTime | undefined {
   date.setUTCHours(part(4), part(5), part(6));
   let seconds = date.getTime() / 1000;
   if (match[8] !== undefined) seconds -= (match[8] === '-' ? -1 : 1) * (part(9) * 3600 + part(10) * 60);
-  // The offset may lead out of the years that the text form has.
+  // The offset may move the time outside the years 0 to 9999, which the text form cannot represent.
   if (!isDay || !isTime || seconds < firstSecond || seconds > lastSecond) {
     throw new RangeError(`no such time: ${JSON.stringify(text)}`);
   }

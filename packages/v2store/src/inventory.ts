@@ -25,7 +25,7 @@ export class Inventory {
   readonly #expiry = new Heap(expiresBefore);
   readonly #unreleased: Iterator<TreeNode>[] = [];
 
-  /** Takes stock of a whole tree. */
+  /** Adds all nodes of a tree. */
   constructor(root: TreeNode) {
     const pending = [root];
     for (let node = pending.pop(); node !== undefined; node = pending.pop()) {
@@ -46,7 +46,7 @@ export class Inventory {
     if (node.expiration !== undefined) this.#expiry.push(node);
   }
 
-  /** Releases a node; those below it are left to `sweep`. */
+  /** Releases a node. Its descendants are left to `sweep`. */
   remove(node: TreeNode): void {
     this.#digest = (this.#digest - node.digest) | 0;
     this.sizeBytes -= node.sizeBytes;
@@ -75,7 +75,7 @@ export class Inventory {
     return true;
   }
 
-  /** The node of the tree that expires first, unless that is after `cutoff`. Independent of how far the sweep is. */
+  /** The node that expires first, unless it expires after `cutoff`. The result does not depend on the sweep's progress. */
   nextToExpire(cutoff?: ExpireTime): TreeNode | undefined {
     for (let node = this.#expiry.peek(); node !== undefined; node = this.#expiry.peek()) {
       if (cutoff !== undefined && compareExpireTimes(node.expiration as ExpireTime, cutoff) > 0) break;

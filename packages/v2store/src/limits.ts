@@ -4,10 +4,13 @@ import { tunable } from '@quorate/base';
 /** Events kept for watchers that ask for a past index (etcd: 1000). */
 export const eventHistoryCapacity = 1000;
 
-/** Default size of the values and long keys in those events: a history of longer ones reaches less far back. It is in every saved store. */
+/**
+ * The default limit on the total size of the values and long keys in the event history. With large values, the history therefore
+ * holds fewer events. Every saved store includes the history.
+ */
 export const eventHistoryChars = 256 * 1024 * 1024;
 
-/** Events that may wait for one watcher; one more removes the watcher (etcd: 100). */
+/** The most events that a watcher may buffer. One more ends the watch (etcd: 100). */
 export const watcherBufferCapacity = 100;
 
 /** Expirations before this Unix second (2000-01-01T00:00:00Z) mean "permanent" when a node is created. */
@@ -24,7 +27,7 @@ export let sortRunChars = 256 * 1024;
 /** Bytes of JSON text gathered before it is encoded into a chunk of a saved store. */
 export let saveChunkChars = 64 * 1024;
 
-/** Characters of a path and value that cost about as much to write down as a node: long ones count as several nodes. */
+/** Serializing this many characters of path and value costs about as much as one node, so a long node counts as several. */
 export const charsPerNode = 512;
 
 /** Nodes that servers list in one go; larger listings are made in slices of this size (about two milliseconds). */
@@ -33,7 +36,7 @@ export let inlineListingNodes = 2000;
 /** Bytes of JSON that are parsed in one go; their text is on the heap beside the tree that is being built. */
 export let jsonPartBytes = 8 * 1024 * 1024;
 
-/** What a node costs beside its path and value. */
+/** The bytes charged for a node in addition to its path and value. */
 export const nodeOverheadBytes = 320;
 
 /** Keys up to this length do not count against the size of the history; its capacity bounds them. */

@@ -1,4 +1,4 @@
-// The answer to a get of a large directory: its JSON, made in slices, showing the tree as it was at the beginning.
+// Produces the JSON response to a get of a large directory in slices. It shows the tree as it was when the listing began.
 
 import { legacyJsonString } from '@quorate/base';
 import type { CaptureVisitor, TreeCapture } from './capture.ts';
@@ -51,7 +51,7 @@ export class ListingJob {
     return text;
   }
 
-  /** Gives the listing up. */
+  /** Aborts the listing. */
   cancel(): void {
     this.#capture.close();
     this.#complete = true;

@@ -1,4 +1,4 @@
-// Walks down the tree along a path. `index` is the store's, for errors.
+// Looks up paths in the tree. The `index` parameters are the store's current index, which errors include.
 import { V2Error, V2ErrorCode } from './errors.ts';
 import { childPath, type TreeNode } from './node.ts';
 import { cleanPath } from './path.ts';
@@ -29,7 +29,7 @@ export function find(root: TreeNode, index: number, path: string): Found {
   return node;
 }
 
-/** A file that is as expected. */
+/** Finds a file and checks that it has the expected value and index. */
 export function findExpected(root: TreeNode, index: number, path: string, expected: Expected): Found {
   const node = find(root, index, path);
   if (node instanceof V2Error) return node;

@@ -1,5 +1,5 @@
-// A node's share of the store's digest. It leaves out whatever may differ between healthy members, because it passed through a
-// snapshot of Go etcd: the membership, empty auth directories, indexes, and bytes that are not UTF-8.
+// A node's share of the store's digest. It omits data that may differ between healthy members after passing through a Go etcd
+// snapshot: the membership, empty auth directories, indexes, and bytes that are not UTF-8.
 import type { ExpireTime } from './expire-time.ts';
 import type { TreeNode } from './node.ts';
 

@@ -1,5 +1,5 @@
-// Nodes of the tree. A file never changes once it is in the tree: an update puts a new object in its place, so
-// that whoever walks the tree in slices (capture.ts) can tell by the indexes what is newer than its walk.
+// Nodes of the tree. A file never changes once it is in the tree: an update puts a new object in its place, so that an
+// incremental walk (capture.ts) can tell from the indexes which nodes are newer than the walk.
 
 import { NodeView } from './event.ts';
 import { type ExpireTime, ttlSeconds } from './expire-time.ts';
@@ -20,7 +20,7 @@ export class TreeNode {
   readonly value: string;
   readonly children: Map<string, TreeNode> | undefined;
   readonly createdIndex: number;
-  /** Of a directory: always its `createdIndex`, as in etcd. */
+  /** For a directory, this always equals `createdIndex`, as in etcd. */
   readonly modifiedIndex: number;
   /** `undefined`: permanent. Changes on directories only (a TTL update). */
   expiration: ExpireTime | undefined;
@@ -28,7 +28,7 @@ export class TreeNode {
   heapIndex = -1;
   /** Its share of the store's digest, kept so that removing it need not read its value. Owned by inventory.ts. */
   digest = 0;
-  /** What this node costs, without its children. */
+  /** The bytes charged for this node, without its children. */
   readonly sizeBytes: number;
   readonly pathDigest: number | undefined;
 
@@ -60,7 +60,7 @@ export function childPath(parent: TreeNode, name: string): string {
   return parent.parent === undefined ? `/${name}` : `${parent.path}/${name}`;
 }
 
-/** What it costs to write a node down, in nodes. */
+/** The cost of serializing a node, in units of one small node. */
 export function costOf(node: TreeNode): number {
   return 1 + Math.floor((node.path.length + node.value.length) / charsPerNode);
 }
@@ -91,9 +91,9 @@ function visibleChildren(children: Map<string, TreeNode>): TreeNode[] {
 }
 
 /**
- * A node as a get shows it: a directory with its children, and with everything below them when `recursive`;
- * `undefined` when these cost more than `maxNodes`, hidden ones counted.
- * The walk keeps its own stack: a path may have as many segments as a URL has room for.
+ * The view that a get returns: a directory with its children or, if `recursive`, all its descendants. Returns `undefined` if
+ * their cost, including hidden nodes, exceeds `maxNodes`. The walk uses an explicit stack, because only the length of a URL
+ * limits the depth of a path.
  */
 export function listingOf(
   node: TreeNode,

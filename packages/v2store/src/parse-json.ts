@@ -1,5 +1,5 @@
-// JSON from its bytes, as JSON.parse reads it from a string, but of any length: a string holds 512 MiB at most, and a saved
-// store may be longer. Long objects and arrays are read a few members at a time.
+// Parses JSON of any length from bytes. JSON.parse needs a string, which holds at most 512 MiB, and a saved store may be larger.
+// Long objects and arrays are parsed a few members at a time.
 
 import { MAX_HASHED_LENGTH, utf8Text } from '@quorate/base';
 import { jsonPartBytes } from './limits.ts';
@@ -13,7 +13,7 @@ const arrayEnd = 0x5d;
 const objectStart = 0x7b;
 const objectEnd = 0x7d;
 
-/** Stands for the bytes `[start, end)`. */
+/** Replacement text for the bytes `[start, end)`. */
 interface Alias {
   readonly start: number;
   readonly end: number;
@@ -21,8 +21,8 @@ interface Alias {
 }
 
 /**
- * The value that UTF-8 text stands for. @throws SyntaxError when it is not JSON
- * @param aliasOf replaces the very long names in a long text, which would take V8 quadratic time as the names of properties
+ * Parses UTF-8 JSON. @throws SyntaxError if it is invalid
+ * @param aliasOf replaces very long property names in a long text, because V8 would take quadratic time for them
  */
 export function parseJson(
   bytes: Uint8Array,
@@ -60,7 +60,7 @@ export function parseJson(
         if (open.length === 0 || closed.isArray !== (bytes[at] === arrayEnd))
           throw new SyntaxError(`unexpected bracket at byte ${at}`);
         inner = open[open.length - 1] as Container;
-        // A short one is read with what is around it.
+        // A short container is parsed later, together with the text around it.
         if (at - closed.start > partBytes) inner.takeLong(closed.start, at + 1, closed.finish(at));
         break;
       }
@@ -73,7 +73,7 @@ export function parseJson(
   return values[0];
 }
 
-/** Place of the closing quote of the string that begins at `start`. */
+/** The offset of the closing quote of the string that begins at `start`. */
 function endOfString(bytes: Uint8Array, start: number): number {
   for (let at = start + 1; at < bytes.length; at++) {
     if (bytes[at] === backslash) at++;
@@ -82,20 +82,22 @@ function endOfString(bytes: Uint8Array, start: number): number {
   throw new SyntaxError('unexpected end of JSON text');
 }
 
-/** An object or array that is not closed yet; or the text itself, taken for an array of one value. */
+/** An object or array that is not closed yet. The whole text is treated as an array with one element. */
 class Container {
   readonly isArray: boolean;
-  /** Place of its bracket. */
+  /** The offset of its opening bracket. */
   readonly start: number;
   readonly #bytes: Uint8Array;
   readonly #aliases: readonly Alias[];
   /** Names (in an object) and values of the members that were read. */
   readonly #names: string[] = [];
   readonly #values: unknown[] = [];
-  /** Text from here on was not read; `#head`, if there is one, comes before it. */
+  /** The offset of the first unparsed byte. `#head`, if set, precedes the text there. */
   #unread: number;
   #lastComma = -1;
-  /** Text of a member up to and with its value, where that was long: `null` stands for it there. */
+  /**
+   * The text of the current member, if its value is long. `null` replaces the value, which is already parsed and kept in `#long`.
+   */
   #head = '';
   #long: unknown = undefined;
 
@@ -112,7 +114,7 @@ class Container {
     if (this.#head !== '' || at - this.#unread > partBytes) this.#read(at);
   }
 
-  /** Takes the value of the present member, whose text is `[start, end)`. */
+  /** Records the parsed value of the current member, whose text is `[start, end)`. */
   takeLong(start: number, end: number, value: unknown): void {
     if (this.#lastComma >= this.#unread) this.#read(this.#lastComma);
     this.#head = `${this.#textUpTo(start)}null`;
@@ -120,7 +122,7 @@ class Container {
     this.#unread = end;
   }
 
-  /** The whole value; its bracket is at `end`. Of members with the same name the last one counts. */
+  /** Returns the complete value. The closing bracket is at `end`. If a name occurs twice, the last value wins. */
   finish(end: number): unknown {
     this.#read(end);
     if (this.isArray) return this.#values;
@@ -138,7 +140,7 @@ class Container {
     return text + utf8Text(this.#bytes.subarray(at, end));
   }
 
-  /** Reads the members up to `end`, where a comma or the bracket is. */
+  /** Parses the members up to `end`, which is the offset of a comma or of the closing bracket. */
   #read(end: number): void {
     const text = this.#textUpTo(end);
     const isLong = this.#head !== '';
@@ -153,7 +155,7 @@ class Container {
         this.#values.push(isLong ? this.#long : members[name]);
       }
     }
-    // All but the last were read up to a comma.
+    // Every earlier call ended at a comma, so earlier values mean that a comma precedes this text.
     const isBesideComma = before > 0 || this.#bytes[end] === comma;
     if (isBesideComma && this.#values.length === before) throw new SyntaxError(`no value before byte ${end}`);
     this.#head = '';

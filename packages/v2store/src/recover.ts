@@ -1,4 +1,4 @@
-// Reading a saved store, ours or Go etcd's. Everything is checked before anything is handed out.
+// Parses a store that Quorate or Go etcd saved. It validates all of the data before it returns any.
 
 import { StringMap } from '@quorate/base';
 import { NodeView, type V2Action, V2Event } from './event.ts';
@@ -74,14 +74,14 @@ function stringAt(value: unknown, where: string): string {
   return value;
 }
 
-/** Of an event, which is never about the root. */
+/** Parses the key of an event. An event is never about the root, so the key is always present. */
 function keyAt(value: unknown): string {
   const key = stringAt(value, 'key');
   if (!key.startsWith('/')) fail('a path', 'key');
   return key;
 }
 
-/** Seconds that were left, or fewer than none. */
+/** The remaining TTL in seconds; negative if it has expired. */
 function ttlAt(value: unknown): number {
   if (value === undefined) return 0;
   if (!Number.isSafeInteger(value)) fail('a number of seconds', 'ttl');
@@ -129,7 +129,7 @@ function readNode(
   if (isDir) objectAt(saved, `Children of ${path}`);
   const created = numberAt(from['CreatedIndex'], `CreatedIndex of ${path}`);
   const modified = numberAt(from['ModifiedIndex'], `ModifiedIndex of ${path}`);
-  // A capture leaves out what is newer than its store.
+  // A capture would omit a node whose index is higher than the store's.
   if (Math.max(created, modified) > index) fail('within CurrentIndex', `index of ${path}`);
   const value = stringAt(from['Value'], `Value of ${path}`);
   const expiration = timeAt(from['ExpireTime'], `ExpireTime of ${path}`);

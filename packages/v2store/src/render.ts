@@ -1,10 +1,10 @@
-// Events as JSON: the body of /v2/keys answers and the events of a saved store.
+// Renders events as JSON, for the bodies of /v2/keys responses and for the history in a saved store.
 
 import { legacyJsonString } from '@quorate/base';
 import type { NodeView, V2Event } from './event.ts';
 import { formatExpireTime } from './expire-time.ts';
 
-/** How much of the front of each key is left out (`/1`.length for user keys, 0 for a saved store). */
+/** The number of leading characters to remove from each key: the length of `/1` for user keys, or 0 for a saved store. */
 export type KeyTrim = number;
 
 /** JSON of an event; fields as etcd writes them, zero ones left out. No newline. */
@@ -14,7 +14,7 @@ export function eventJson(event: V2Event, trim: KeyTrim): string {
   return `${text}}`;
 }
 
-/** As eventJson, with the mark of a refresh: only a saved store shows it. */
+/** Like eventJson, but includes the `refresh` field, which appears only in a saved store. */
 export function savedEventJson(event: V2Event): string {
   const text = eventJson(event, 0);
   return event.refresh ? `${text.slice(0, -1)},"refresh":true}` : text;
@@ -46,7 +46,7 @@ export function indexFields(view: { readonly modifiedIndex: number; readonly cre
   return text;
 }
 
-/** A listing. Keeps its own stack, as deep as the listing is. */
+/** Renders a listing. It uses an explicit stack, because a listing may be very deep. */
 function deepViewJson(top: NodeView, trim: KeyTrim): string {
   let text = `{${headFields(top, trim)},"nodes":[`;
   const stack: { view: NodeView; at: number }[] = [{ view: top, at: 0 }];

@@ -46,7 +46,7 @@ export class SaveJob {
     };
   }
 
-  /** Whether all is in `chunks`. */
+  /** Whether `chunks` holds the whole store. */
   get complete(): boolean {
     return this.#complete;
   }
@@ -83,7 +83,7 @@ export class SaveJob {
     return Buffer.concat(this.#chunks);
   }
 
-  /** Gives the job up. */
+  /** Aborts the job. */
   cancel(): void {
     this.#capture.close();
     this.#complete = true;

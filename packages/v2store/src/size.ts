@@ -1,4 +1,4 @@
-// What keys and values cost. The measure covers both the heap and the JSON of a snapshot, whichever is larger.
+// Measures keys and values by their size on the heap or in a snapshot's JSON, whichever is larger.
 import { nodeOverheadBytes } from './limits.ts';
 
 const notPlainAscii = /[^ !#-%'-;=?-[\]-~]/;

@@ -1,7 +1,7 @@
 // Counters of /v2/stats/store, also part of every saved store. They count as etcd's do, its oddities included:
 // see the comments at the places in store.ts where a refused request counts as a success.
 
-/** Counters since the store was made (or its snapshot's first member was). */
+/** Cumulative counters. A store that is recovered from a snapshot continues from the snapshot's counts. */
 export class StoreStats {
   getsSuccess = 0;
   getsFail = 0;

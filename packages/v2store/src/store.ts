@@ -25,7 +25,7 @@ export type { Expected };
 export interface TtlOptions {
   /** `undefined`: the node becomes permanent. */
   readonly expiration: ExpireTime | undefined;
-  /** Keep the value, tell no watcher. */
+  /** Keep the value, and do not notify watchers. */
   readonly refresh: boolean;
 }
 
@@ -33,8 +33,8 @@ export interface TtlOptions {
 export const permanent: TtlOptions = { expiration: undefined, refresh: false };
 
 /**
- * The v2 store. Operations return an event or a V2Error and never throw for a request's problem.
- * Paths may be unclean; they are seen as absolute.
+ * The v2 store. Operations return an event or a V2Error, and never throw because of a bad request. Paths are cleaned and treated
+ * as absolute.
  */
 export class V2Store {
   /** Directories that exist from the start and cannot be changed, `/` included. */
@@ -109,7 +109,7 @@ export class V2Store {
     return growthOf(this.#root, path, value);
   }
 
-  /** Releases more of a large deleted directory; only `sizeBytes` shows it. @returns whether to call again */
+  /** Releases more of a large deleted directory, which does not change the tree. @returns whether to call again */
   sweep(): boolean {
     return this.#inventory.sweep();
   }
@@ -129,7 +129,7 @@ export class V2Store {
     return storeStatsJson(this.#stats, this.#hub.count);
   }
 
-  /** The value at a path, for this process itself: statistics count what clients read. */
+  /** The value at a path, for internal use. It is not counted in the statistics, which cover only clients' reads. */
   valueAt(path: string): string | undefined {
     const found = this.#find(cleanPath(path));
     return found instanceof V2Error ? undefined : found.value;
@@ -147,7 +147,7 @@ export class V2Store {
     return found instanceof V2Error || (found.children?.size ?? 0) === 0;
   }
 
-  /** Leaves out indices: the next change has one beyond `index`. What was before them leaves the history, which has no gaps. */
+  /** Skips indexes, so that the next change has `index + 1`. This clears the history, which must not have gaps. */
   advanceTo(index: number): void {
     if (index <= this.#index) return;
     this.#index = index;
@@ -155,8 +155,8 @@ export class V2Store {
   }
 
   /**
-   * A node; of a directory also its children, and all below them when `recursive`; hidden ones are left out.
-   * With more than `maxNodes` of them the event is `partial`; beginListing makes such listings in slices.
+   * Returns a node. For a directory, it includes the children or, if `recursive`, all descendants, except hidden ones. If there
+   * are more than `maxNodes`, the event is `partial`, and beginListing can produce the listing in slices.
    */
   get(
     path: string,
@@ -179,8 +179,8 @@ export class V2Store {
   }
 
   /**
-   * The JSON of a get, made in slices and sorted, of the tree as it is now; to be called after a get was `partial`
-   * (which has been counted in the stats). `trim`: how much of the front of each key is left out.
+   * Starts a job that produces the sorted JSON of a get in slices, showing the tree as it is now. Call it after a `partial` get,
+   * which has already been counted in the statistics. `trim` is the number of leading characters to remove from each key.
    */
   beginListing(path: string, recursive: boolean, trim: KeyTrim, nowMs: number): ListingJob | V2Error {
     const found = this.#find(cleanPath(path));
@@ -189,7 +189,7 @@ export class V2Store {
     return new ListingJob(this.beginCapture(found, scope), this.#index, nowMs, trim);
   }
 
-  /** Creates a file or directory, and directories above it. Fails where something is already. */
+  /** Creates a file or directory, and any missing parents. Fails if the path exists. */
   create(path: string, dir: boolean, value: string, ttl: TtlOptions, nowMs: number): V2Result {
     return this.#counted('create', this.#put('create', cleanPath(path), dir, value, ttl.expiration, nowMs));
   }
@@ -209,7 +209,7 @@ export class V2Store {
   /** Changes value and TTL of a file, or the TTL of a directory. */
   update(path: string, value: string, ttl: TtlOptions, nowMs: number): V2Result {
     const clean = cleanPath(path);
-    // etcd counts the next refusal, and the one of a value for a directory, as successes.
+    // etcd counts this refusal as a success, and likewise the refusal of a value for a directory below.
     if (this.#readOnly.has(clean)) return this.#counted('update', this.#readOnlyError(), true);
     const node = this.#find(clean);
     if (node instanceof V2Error) return this.#counted('update', node);
@@ -263,14 +263,14 @@ export class V2Store {
   compareAndDelete(path: string, expected: Expected, nowMs: number): V2Result {
     const node = findExpected(this.#root, this.#index, cleanPath(path), expected);
     if (node instanceof V2Error) {
-      // etcd counts all but a missing key as successes.
+      // etcd counts every error except a missing key as a success.
       const missing = node.errorCode === V2ErrorCode.keyNotFound || node.errorCode === V2ErrorCode.notDir;
       return this.#counted('compareAndDelete', node, !missing);
     }
     return this.#counted('compareAndDelete', this.#removeAndTell('compareAndDelete', node, nowMs));
   }
 
-  /** Removes every node whose time is up at `cutoff`. Called by applying a SYNC entry, with its time, only. */
+  /** Removes every node that has expired by `cutoff`. It must be called only to apply a SYNC entry, with that entry's time. */
   deleteExpired(cutoff: ExpireTime, nowMs: number): void {
     for (;;) {
       const node = this.#inventory.nextToExpire(cutoff);
@@ -282,8 +282,8 @@ export class V2Store {
   }
 
   /**
-   * Watches a path, and all below it when `recursive`, from index `since` on (0: from now on). A past event of the
-   * history is in the buffer at once; a `stream` watch gets all of them and goes on.
+   * Watches a path and, if `recursive`, its descendants, starting at index `since` (0 means now). The first matching event in the
+   * history is buffered immediately. A `stream` watch gets all matching past events and then continues.
    */
   watch(path: string, recursive: boolean, stream: boolean, since: number): V2Watcher | V2Error {
     this.#stats.process.watchRequests++;
@@ -303,8 +303,8 @@ export class V2Store {
   }
 
   /**
-   * Replaces everything by a saved store, ours or Go etcd's. Watchers stay and get what the new history has for
-   * them. The store is unchanged if the text is bad. @throws RangeError
+   * Replaces the contents with a store that Quorate or Go etcd saved. Watchers stay, and receive their events from the new
+   * history. If the data is invalid, the store is unchanged. @throws RangeError
    */
   recover(saved: Uint8Array): void {
     const state = recoverStore(saved);
@@ -379,7 +379,7 @@ export class V2Store {
     const nameAt = path.lastIndexOf('/') + 1;
     const parent = this.#makeDirs(path, nameAt - 1, index);
     if (parent instanceof V2Error) {
-      // A set looks at the old node first and fails there; a create fails here and counts as a failed set too.
+      // Only a create fails here, and it also counts as a failed set. A set has already failed when it looked up the old node.
       if (action === 'create') this.#stats.setsFail++;
       return parent;
     }
@@ -401,7 +401,7 @@ export class V2Store {
     return this.#publish(event);
   }
 
-  /** The directory at `path[0, end)`, made where it is missing. Nothing is made when a file is in the way. */
+  /** Returns the directory at `path[0, end)`, and creates any that are missing. Creates nothing if a file is in the way. */
   #makeDirs(path: string, end: number, index: number): Found {
     let node = this.#root;
     let start = 1;
@@ -412,7 +412,7 @@ export class V2Store {
       const name = path.slice(start, stop);
       let child = this.#childrenOf(node).get(name);
       if (child === undefined) {
-        // A directory may outlive the long key that made it; it keeps at most twice its own path alive.
+        // A directory may outlive the long key that created it, so its path is a slice of a copy that is at most twice as long.
         if (copy.length < stop) copy = ownText(path.slice(0, 2 * stop));
         child = new TreeNode(
           copy.slice(0, stop),
@@ -466,7 +466,7 @@ export class V2Store {
     return this.#publish(event);
   }
 
-  /** Puts an event in the history and, unless it is a refresh, before the watchers. */
+  /** Adds an event to the history and, unless it is a refresh, notifies the watchers. */
   #publish(event: V2Event): V2Event {
     if (event.refresh) this.#hub.record(event);
     else this.#hub.notify(event);

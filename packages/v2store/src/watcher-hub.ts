@@ -1,5 +1,5 @@
-// Who waits for what: watchers by path, told of each change as it is applied. A watcher that cannot keep up loses
-// its place rather than memory.
+// Tracks watchers by path, and notifies them of each change as it is applied. A watcher that cannot keep up is ended, so that its
+// buffer stays bounded.
 
 import { countRefusal, StringMap } from '@quorate/base';
 import { V2Error, V2ErrorCode } from './errors.ts';
@@ -24,16 +24,16 @@ export class V2Watcher {
   readonly startIndex: number;
   /** Called from within the store's write; must not call back into the store. */
   onReady: (() => void) | undefined = undefined;
-  /** Set by an owner that has put off taking events. It is called in time for it to take them, so that the delay ends no watch. */
+  /** Set by an owner that has deferred taking events. It is called just before the buffered events would end the watch. */
   onUrgent: (() => void) | undefined = undefined;
-  /** Why the watch ended, where there is a reason to give. */
+  /** The error that ended the watch, if there was one. */
   error: V2Error | undefined = undefined;
   #ended = false;
-  /** It varies, so that one write is not urgent for all watchers. */
+  /** The buffer length that triggers `onUrgent`. It varies between watchers, so that one write does not trigger all of them. */
   readonly #urgentEvents: number;
   #buffer: V2Event[] = [];
   readonly #detach: (watcher: V2Watcher) => void;
-  /** Holds this watcher while events wait in its buffer. */
+  /** The hub's set of watchers with buffered events. This watcher is in it while its buffer is not empty. */
   readonly #lagging: Set<V2Watcher> | undefined;
 
   constructor(
@@ -74,7 +74,7 @@ export class V2Watcher {
     return event;
   }
 
-  /** Gives the watch up: no further call of `onReady`, waiting events are dropped. */
+  /** Cancels the watch and drops the buffered events. `onReady` is not called again. */
   remove(): void {
     this.onReady = undefined;
     this.onUrgent = undefined;
@@ -138,7 +138,7 @@ export class WatcherHub {
 
   readonly #historyBytes: number;
   readonly #lagging = new Set<V2Watcher>();
-  /** The index at the last look at lagging watchers, and the size of the events since. */
+  /** The index at which lagging watchers were last checked, and the total size of the events since then. */
   #checkedIndex = 0;
   #uncheckedBytes = 0;
 
@@ -193,7 +193,7 @@ export class WatcherHub {
     return watcher;
   }
 
-  /** Remembers an event that nobody is told of (a refresh). */
+  /** Adds an event to the history without notifying watchers, as a refresh requires. */
   record(event: V2Event): void {
     this.#uncheckedBytes += this.history.add(event);
     if (this.#uncheckedBytes <= this.#historyBytes) return;
@@ -231,7 +231,7 @@ export class WatcherHub {
     for (const { path } of nodes.slice(1)) this.notifyAt(event, path, true);
   }
 
-  /** Tells the watchers on one path; `deleted`: the path went away with the directory of the event. */
+  /** Notifies the watchers on one path. `deleted` means that the path was removed along with the event's directory. */
   notifyAt(event: V2Event, path: string, deleted: boolean): void {
     const watchers = this.#byPath.get(path);
     if (watchers === undefined) return;
@@ -244,8 +244,8 @@ export class WatcherHub {
   }
 
   /**
-   * The store was replaced: watchers get what the new history holds for them, and end with error 400 where it
-   * does not reach back to what they have seen (`seenIndex`: the old store's index).
+   * Called when the store has been replaced. Watchers receive their events from the new history. They end with error 400 if it
+   * does not reach back to `seenIndex`, the old store's index.
    */
   recover(history: EventHistory, seenIndex: number, storeIndex: number): void {
     history.limitTo(this.#historyBytes);
@@ -269,7 +269,7 @@ export class WatcherHub {
 
   #remove(watcher: V2Watcher): void {
     const sharers = this.#byPath.get(watcher.key);
-    if (sharers?.delete(watcher) !== true) return; // it was answered from the history
+    if (sharers?.delete(watcher) !== true) return; // it was served from the history and never registered
     this.#count--;
     if (sharers.size === 0) this.#byPath.delete(watcher.key);
   }
