@@ -1,4 +1,4 @@
-// What an archive holds, going by its object names. A span is an unbroken piece of one log: its bases and log objects.
+// The contents of an archive, derived from its object names. A span is a contiguous part of one log: its bases and log objects.
 import { parseHeadName } from './format/heads.ts';
 import {
   type BaseObject,
@@ -14,26 +14,26 @@ import type { ObjectStore } from './stores/object-store.ts';
 export interface Base extends Mark {
   readonly stem: string;
   readonly uploader: bigint;
-  /** Undefined while the base is uploaded, and if that was interrupted. */
+  /** Undefined while the base is being uploaded, or if its upload was interrupted. */
   manifest: BaseObject | undefined;
   /** Empty in an outline, which has `partCount`. */
   readonly parts: BaseObject[];
   readonly partCount?: number;
 }
 
-/** One log object or, in an outline, consecutive ones. Those have the last one's mark, and no name or size. */
+/** One log object or, in an outline, a run of consecutive ones. A run has the mark of its last object, and no name or size. */
 export interface LogRun extends LogObject {
   readonly highestRevision?: number;
 }
 
 /** What an outline (`listing/outline.ts`) keeps in place of a span's log objects. */
 export interface LogOutline {
-  /** Those of the first object, of the highest revision, of the objects that decide `plannedWallMs`, and of the last object. */
+  /** The marks of the first and last objects, the one with the highest revision, and those that decide `plannedWallMs`. */
   readonly marks: readonly Mark[];
   readonly plannedWallMs: number | undefined;
   /** The lowest index at which an object ends. */
   readonly lowestIndex: number;
-  /** These two cover the part of the log that was asked for. */
+  /** The count and the size cover only the part of the log that was requested. */
   readonly objectCount: number;
   readonly sizeBytes: number;
 }
@@ -57,7 +57,7 @@ export interface Span extends SpanName {
 export interface Catalog {
   /** By number. */
   readonly spans: readonly Span[];
-  /** Names that are not of this format. */
+  /** Names that do not match the archive's format. */
   readonly unknown: readonly string[];
 }
 

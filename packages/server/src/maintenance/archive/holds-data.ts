@@ -15,9 +15,10 @@ export async function archiveHoldsData(url: string, signal?: AbortSignal): Promi
 }
 
 /**
- * The same, for a member that is about to found a cluster. A directory counts as empty only if the member could begin an archive in
- * it. Otherwise it may be a mount point without its volume.
- * @throws Error (rejects) if that is unknown
+ * Like `archiveHoldsData`, for a member that is about to found a cluster. A directory counts as empty only if the member could
+ * begin an archive in it. Otherwise it may be a mount point without its volume.
+ *
+ * @throws Error (rejects) if it cannot tell whether the archive holds data
  */
 export async function inspectBeforeFounding(url: string, signal: AbortSignal): Promise<boolean> {
   if (await archiveHoldsData(url, signal)) return true;

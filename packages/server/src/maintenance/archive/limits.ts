@@ -3,7 +3,7 @@ import { assert, tunable } from '@quorate/base';
 
 const MIB = 2 ** 20;
 
-/** How often the uploader looks at its buffer. */
+/** How often the uploader checks its buffer. */
 export const TICK_MS = 250;
 /** The uploading member collects entries for this long, unless they fill an object. */
 export const UPLOAD_DELAY_MS = 1000;
@@ -23,13 +23,13 @@ export const SEGMENT_BYTES = 256 * 1024;
 export let OBJECT_BYTES = 4 * MIB;
 /** Released segments that are kept for reuse. */
 export let SPARE_SEGMENTS = (2 * OBJECT_BYTES) / SEGMENT_BYTES;
-/** Pending entries are dated in at most this many groups. */
+/** The ages of pending entries are tracked in at most this many groups. */
 export let MAX_AGE_GROUPS = 1000;
 
 /** A new base is due after this share of the retention, but at least every `MAX_BASE_INTERVAL_MS`. */
 export const BASES_PER_RETENTION = 4;
 export const MAX_BASE_INTERVAL_MS = 6 * 3_600_000;
-/** It is also due when the log after it is larger than the base and than this. */
+/** A base is also due when the log after the last base is larger than both that base and this size. */
 export let MIN_LOG_BYTES_PER_BASE = 256 * MIB;
 /** Another member's unfinished base is kept this long after the retention, unless a later base is complete. */
 export const ABANDONED_BASE_MS = 24 * 3_600_000;
@@ -37,7 +37,7 @@ export const MAX_UPKEEP_INTERVAL_MS = 3_600_000;
 export const MAX_UPKEEP_RETRY_MS = 600_000;
 /** A head gets a new name after this many writes. Versioned buckets allow 1000 versions of an object, or more. */
 export let MAX_HEAD_WRITES = 100;
-/** The uploader checks the archive at an interval that grows with the names listed. For other members it grows faster. */
+/** The interval of archive checks grows with the number of listed names. On members that do not upload, it grows faster. */
 export const MIN_INSPECTION_INTERVAL_MS = 30_000;
 export const MAX_INSPECTION_INTERVAL_MS = 900_000;
 export const INSPECTION_MS_PER_OBJECT = 3;
@@ -65,7 +65,9 @@ export let LIST_PAGE_NAMES = 1000;
 export const MAX_OBJECT_ENTRIES = Math.ceil((OBJECT_BYTES + SEGMENT_BYTES) / 20);
 /** A member's routine listings resume this many entries before the newest base. */
 export let LOOKBACK_ENTRIES = 1000;
-/** Runs of log objects that a command, or a member, holds. One pass over a directory covers four times as many objects. */
+/**
+ * The most runs of log objects that a command, or a member, keeps. One pass over a directory covers four times as many objects.
+ */
 export let MAX_LOG_RUNS = 2 ** 17;
 export let MAX_MEMBER_LOG_RUNS = 2 ** 14;
 /** A replay lists this many log objects ahead. */

@@ -1,4 +1,4 @@
-// Types of the web platform that the declarations of age-encryption and aws4fetch name, and that Node.js 20's lack.
+// Web platform types that the declarations of age-encryption and aws4fetch use, but the declarations of Node.js 20 lack.
 import type { webcrypto } from 'node:crypto';
 
 declare global {

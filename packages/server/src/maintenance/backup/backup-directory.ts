@@ -25,12 +25,12 @@ export interface Backup {
 
 export class BackupDirectory {
   readonly #pinnedPath: string;
-  /** Its name at the start of the current backup, which may outlast the member that holds the directory. */
+  /** The directory's path at the start of the current backup, which may outlast the member that pins the directory. */
   #path: string;
   readonly #prefix: string;
   readonly #dataDirectories: readonly string[];
 
-  /** @param dataDirectories those whose disk a backup must not fill */
+  /** @param dataDirectories the directories whose disk a backup must not fill */
   constructor(path: string, prefix: string, dataDirectories: readonly string[]) {
     this.#pinnedPath = path;
     this.#path = namedPath(path);

@@ -1,5 +1,5 @@
-// Automatic compaction: what both modes share. A compactor watches the clock and the store's revision and asks
-// for compactions; it knows nothing of the log, which the owner's `compact` goes through.
+// The part of automatic compaction that both modes share. A compactor watches the clock and the store's revision, and requests
+// compactions. It does not touch the log: the host's `compact` proposes them.
 import { assert, type Clock, type Timer } from '@quorate/base';
 
 /** What a compactor needs of the member it works for. */
@@ -8,15 +8,15 @@ export interface CompactorHost {
   /** The store's current revision. */
   revision(): number;
   /**
-   * Compacts at `revision` and calls `done` once, with the failure if there was one. A revision that is
-   * compacted already counts as done (`isCompacted` true).
+   * Compacts at `revision` and calls `done` once, with the failure if there was one. A failure with `isCompacted` counts as a
+   * success.
    */
   compact(revision: number, done: (failure: CompactionFailure | undefined) => void): void;
   /** Structured log, in etcd's field names. */
   log?(level: 'info' | 'warn', message: string, fields: Readonly<Record<string, unknown>>): void;
 }
 
-/** Why a compaction was not made. */
+/** Why a compaction failed. */
 export interface CompactionFailure {
   readonly message: string;
   /** True when the revision had been compacted before: nothing is left to do. */

@@ -4,7 +4,7 @@ import { tunable } from '@quorate/base';
 /** How often the revision mode looks at the store (etcd: every five minutes). */
 export const revisionCheckIntervalMs = 5 * 60_000;
 
-/** Periodic mode compacts at most once per this interval, however long the retention. */
+/** The longest interval between compactions in periodic mode, however long the retention. */
 export const periodicMaxIntervalMs = 60 * 60_000;
 
 /** Periodic mode samples the revision this many times per interval. */
@@ -14,7 +14,7 @@ export const samplesPerInterval = 10;
 export const DEFRAG_CHECK_MS = 2000;
 /** Less free space is not worth a defragmentation. */
 export let DEFRAG_MIN_FREE_BYTES = 2 ** 20;
-/** After a defragmentation that failed. */
+/** The delay before a failed defragmentation is retried. */
 export const DEFRAG_RETRY_MS = 60 * 60_000;
 /** The same while writes are refused. It doubles with each failure, up to `DEFRAG_RETRY_MS`. */
 export const DEFRAG_URGENT_RETRY_MS = 10_000;

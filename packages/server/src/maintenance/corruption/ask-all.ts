@@ -1,4 +1,4 @@
-// One question to all other members.
+// Requests the hashes of all other members.
 import { hex64 } from '@quorate/base';
 import type { Logger } from '../../contracts/logger.ts';
 import { type AskHash, hashTimeoutMs, onlyFrom, type PeerHash } from '../../peer/requests/hash.ts';
@@ -12,7 +12,9 @@ export interface Asking {
   readonly logger: Logger;
 }
 
-/** The other members' hashes at a revision (0: what each has now). Those without an answer are logged and left out. */
+/**
+ * The other members' hashes at a revision, or at their current ones for 0. Members that return no hash are logged and omitted.
+ */
 export async function askAll(asking: Asking, revision: number): Promise<Map<bigint, PeerHash>> {
   const { member, ask, logger } = asking;
   const timeoutMs = hashTimeoutMs(asking.timeoutMs, member.backend);

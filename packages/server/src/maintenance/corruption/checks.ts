@@ -1,4 +1,4 @@
-// The comparisons that a running member makes, as the settings have them.
+// Starts the periodic hash comparisons that the settings enable.
 import { type Clock, hex64 } from '@quorate/base';
 import { raiseCorruptAlarm, UNKNOWN_MEMBER } from './alarm.ts';
 import type { Asking } from './ask-all.ts';
@@ -13,7 +13,7 @@ export interface CheckSettings {
   readonly compactionIntervalMs: number;
 }
 
-/** Starts what is on. @returns what stops it */
+/** Starts the enabled checks. @returns a function that stops them */
 export function startChecks(asking: Asking, settings: CheckSettings, clock: Clock): () => void {
   const { member, logger } = asking;
   const tasks: LeaderTask[] = [];
@@ -33,7 +33,7 @@ export function startChecks(asking: Asking, settings: CheckSettings, clock: Cloc
   start('compaction hash checking', 'failed to check compaction hashes', settings.compactionIntervalMs, () =>
     compactions.run(),
   );
-  // Each member speaks only for itself, so the alarm also names a leader, and needs no leader that has digests.
+  // Each member raises the alarm only for itself, so this also covers a corrupt leader, and works under a leader without digests.
   const stopDigests = member.agreement.onDigestMismatch(() => {
     if (!member.agreement.digests().isInDoubt) return;
     // Between two members, no majority can ever tell which is wrong.

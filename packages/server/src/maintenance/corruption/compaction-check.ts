@@ -1,5 +1,5 @@
-// `--compact-hash-check-enabled`: members hash what they held when a compaction came, and the leader compares those
-// hashes. Each is of a place that all members pass, so that nobody has to be at the same revision as the leader now.
+// `--compact-hash-check-enabled`: each member hashes its store at every compaction, and the leader compares those hashes. All
+// members apply the same compactions, so they need not be at the leader's current revision.
 import { errors, hex64 } from '@quorate/base';
 import type { RevisionHash } from '@quorate/storage';
 import type { PeerHash } from '../../peer/requests/hash.ts';
@@ -17,8 +17,8 @@ export class CompactionCheck {
   }
 
   /**
-   * Compares the newest compaction that all members know; older ones only where somebody does not know a newer one.
-   * Rejects when leadership was lost meanwhile.
+   * Compares the hashes of the newest compaction. It tries older compactions only if some member has no hash for a newer one.
+   * Rejects if leadership was lost meanwhile.
    */
   async run(): Promise<void> {
     const { member, logger } = this.#asking;
@@ -42,7 +42,7 @@ export class CompactionCheck {
     });
   }
 
-  /** Whether nothing is left to be found out at older compactions. */
+  /** Whether the result is conclusive, so that older compactions need not be compared. */
   #isSettled(own: RevisionHash, answers: ReadonlyMap<bigint, PeerHash>): boolean {
     const { member, logger } = this.#asking;
     const members = member.membership.members().length;

@@ -1,17 +1,17 @@
-// Who has other data than the rest: pure comparison of what the members answered.
+// Finds the members whose data differs from the rest, by a pure comparison of their hashes.
 
 import type { PeerHash } from '../../peer/requests/hash.ts';
 import { UNKNOWN_MEMBER } from './alarm.ts';
 
 export interface Comparison {
   readonly localId: bigint;
-  /** Our own hash, of before the others were asked. */
+  /** This member's hash, computed before the others were asked. */
   readonly own: PeerHash;
-  /** Our newest revisions after the others had answered and everything committed by then was applied. */
+  /** This member's revisions after the others have responded and everything committed by then has been applied. */
   readonly revision: number;
   readonly compactRevision: number;
   readonly answers: ReadonlyMap<bigint, PeerHash>;
-  /** Members of the cluster, those without an answer included. */
+  /** The number of cluster members, including those that did not respond. */
   readonly members: number;
 }
 
@@ -21,9 +21,9 @@ export interface Difference {
 }
 
 /**
- * What differs from the leader's point of view. A follower can neither be ahead of it nor have compacted more; and with
- * the same compact revision the hashes must be equal. If they are not, the ones outside of a majority are named, and
- * without a majority nobody is (UNKNOWN_MEMBER).
+ * The differences from the leader's point of view. A follower cannot have a higher revision or compact revision than the leader.
+ * Members with the same compact revision must have equal hashes. If they do not, the members outside the majority are reported,
+ * or UNKNOWN_MEMBER if there is no majority.
  */
 export function differences(comparison: Comparison): Difference[] {
   const { localId, own, revision, compactRevision, answers, members } = comparison;
@@ -47,8 +47,7 @@ export function differences(comparison: Comparison): Difference[] {
 }
 
 /**
- * Members with another hash than the majority of all members; the unknown one when hashes differ and none has a
- * majority.
+ * The members whose hash differs from that of a majority of all members, or UNKNOWN_MEMBER if hashes differ without a majority.
  */
 export function outvoted(votes: ReadonlyMap<bigint, number>, members: number): bigint[] {
   const groups = new Map<number, bigint[]>();

@@ -99,7 +99,7 @@ export class GoComparison {
     if (response.kind !== 'hash')
       throw new Error(response.kind === 'failed' ? response.error : response.kind);
     if (revision !== 0) return { ...response.found, revision };
-    // After a compaction at revision 0, Go etcd takes 0 for a request for the hash of that compaction.
+    // After a compaction at revision 0, Go etcd interprets revision 0 as a request for the hash of that compaction.
     const isOutdated = response.found.compactRevision < 0 && member.kv.compactRevision >= 0;
     return isOutdated ? this.#hashOf(peer, Math.max(response.found.revision, 1)) : response.found;
   }
@@ -148,7 +148,7 @@ export class GoComparison {
         reason: kind === 'different' ? 'it applied an entry differently' : 'it skipped a write, or is stuck',
         advice: 'save a snapshot of each member, then follow "If members differ" in the migration guide',
       });
-      // A peer that is only cut off from its leader stands still too, and a count cannot be taken back when it catches up.
+      // A peer that is merely partitioned from its leader also stands still, and the count cannot be undone when it catches up.
       return kind === 'different' ? 'differed' : 'inconclusive';
     }
     if (kind !== 'equal' && kind !== 'behind') return 'inconclusive';

@@ -1,4 +1,4 @@
-// `--experimental-initial-corrupt-check`: a member whose data is not that of the others does not start.
+// `--experimental-initial-corrupt-check`: a member whose data differs from the others' refuses to start.
 import { FatalError, hex64 } from '@quorate/base';
 import type { Logger } from '../../contracts/logger.ts';
 import type { StartingMember } from '../../contracts/startup.ts';
@@ -12,8 +12,8 @@ export interface InitialCheckOptions {
 }
 
 /**
- * Compares our data at our newest revision with every other member that serves. Those that cannot be reached, are behind
- * or have compacted further say nothing about it. @throws FatalError (rejects) when data differs
+ * Compares this member's hash at its newest revision with that of every other serving member. Members that are unreachable, lag
+ * behind or have compacted further are skipped. @throws FatalError (rejects) if the data differs
  */
 export async function checkInitially(member: StartingMember, options: InitialCheckOptions): Promise<void> {
   const { memberId, clusterId, kv } = member;

@@ -1,4 +1,4 @@
-// Something that the leader does from time to time, one round after the other.
+// A periodic task that runs only on the leader. Its rounds never overlap.
 import type { Clock, Timer } from '@quorate/base';
 import type { CheckedMember } from './checked-member.ts';
 
@@ -7,7 +7,7 @@ export interface LeaderTaskOptions {
   readonly clock: Clock;
   readonly intervalMs: number;
   readonly run: () => Promise<unknown>;
-  /** A round could not be done. */
+  /** Called when a round fails. */
   readonly failed: (error: Error) => void;
 }
 

@@ -1,5 +1,5 @@
-// `--corrupt-check-time`: the leader compares the members' data from time to time, and stops the cluster's writes with
-// the alarm CORRUPT when it differs.
+// `--corrupt-check-time`: the leader periodically compares the members' data. If it differs, the leader raises the CORRUPT alarm,
+// which stops writes in the cluster.
 import { errors, hex64 } from '@quorate/base';
 import type { PeerHash } from '../../peer/requests/hash.ts';
 import { raiseCorruptAlarm } from './alarm.ts';
@@ -13,7 +13,7 @@ export async function compareData(asking: Asking): Promise<readonly Difference[]
   const { hash, compactRevision, hashRevision, currentRevision } = await kv.hashByRevision(0);
   const own: PeerHash = { hash, compactRevision, revision: currentRevision };
   const answers = await askAll(asking, hashRevision);
-  // Whatever the others had applied when they answered is committed: now it is applied here, too.
+  // Everything that the others had applied when they responded is committed, so after the barrier it is applied here too.
   await readBarrier(member);
   if (member.isStopping() || !member.isLeader()) throw errors.leaderChanged;
   const found = differences({

@@ -1,14 +1,14 @@
-// Whether a member's data is the cluster's: what the members hold now, compared without taking anybody's word for more than
-// one vote.
+// Decides whether a member's data matches the cluster's, by comparing the members' current hashes. No member has more than one
+// vote.
 import type { DigestStatus } from '../../contracts/agreement.ts';
 import type { PeerHash } from '../../peer/requests/hash.ts';
 
 export type Verdict =
-  /** We hold what a majority of all members holds. */
+  /** This member has the same data as a majority of all members. */
   | { readonly kind: 'sound' }
-  /** A majority of all members holds the same, and it is not what we hold. */
+  /** A majority of all members agree on data that differs from this member's. */
   | { readonly kind: 'corrupt'; readonly agreeing: readonly bigint[] }
-  /** Too many do not answer, are somewhere else, or differ among themselves. */
+  /** There is no majority: too many members do not respond, are at other revisions, or differ among themselves. */
   | { readonly kind: 'unclear' };
 
 /**

@@ -7,7 +7,7 @@ export const ARCHIVE_FORMAT = 1;
 const CHECKSUM_BYTES = 4;
 const MAX_HEADER_BYTES = 512;
 
-/** @param allocate returns exactly so many bytes, with any contents */
+/** @param allocate returns a buffer of exactly that size, which may be uninitialized */
 export function seal(
   name: string,
   body: readonly Uint8Array[],

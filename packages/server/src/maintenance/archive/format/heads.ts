@@ -16,7 +16,7 @@ const HEAD_NAME = new RegExp(String.raw`^${HEADS}/([^.]+)(?:\.([1-9]\d{0,14}))?$
 export interface Head {
   readonly point: Point;
   readonly uploader: bigint;
-  /** The log object that ends at the point; none in a new span. */
+  /** The log object that ends at `point`; undefined in a new span. */
   readonly object?: string | undefined;
   /** The `recipientsDigest` of the keys that the span is encrypted to. Quorate 0.3 did not record it. */
   readonly recipients?: string | undefined;
@@ -45,7 +45,7 @@ export class HeadFile {
     this.#generation = generation;
   }
 
-  /** For a generation that a listing showed. Retention may have deleted those in between. */
+  /** Skips to a generation that a listing showed. Retention may have deleted those in between. */
   skipTo(generation: number): void {
     this.#generation = Math.max(this.#generation, generation);
   }
@@ -72,7 +72,8 @@ export class HeadFile {
     if (this.#writes === 0) return this.#put(this.#generation, 1, head);
     const moveOn = (): Promise<void> => this.#put(this.#generation + 1, 1, head);
     if (this.#writes >= MAX_HEAD_WRITES) return moveOn();
-    // Servers have no common error for too many versions, and Quorate 0.3 may have used them up.
+    // On any error, try the next generation. Servers have no common error for too many versions, and Quorate 0.3 may have used
+    // them all.
     return this.#put(this.#generation, this.#writes + 1, head).catch(moveOn);
   }
 

@@ -1,4 +1,4 @@
-// Object names. They hold everything that listing, retention and choosing a restore point need, so those take no key.
+// Object names. They hold everything needed for listing, retention and choosing a restore point, so these need no decryption key.
 import { hex64 } from '@quorate/base';
 
 /** Appended to the name of an encrypted object. */
@@ -18,7 +18,7 @@ export interface Mark {
 /** The folder of one span: `NUMBER-TAG-CLUSTER-HISTORY`. */
 export interface SpanName {
   readonly folder: string;
-  /** Counts the spans of an archive. Members that begin one at the same moment differ only in the tag. */
+  /** The span's sequence number in the archive. Spans that members begin at the same moment differ only in the tag. */
   readonly number: number;
   /** `NUMBER-TAG` without leading zeros. */
   readonly id: string;
@@ -38,7 +38,7 @@ export interface LogObject extends Mark {
 export interface BaseObject extends Mark {
   readonly kind: 'part' | 'manifest';
   readonly name: string;
-  /** What the names of one base begin with. */
+  /** The common prefix of the object names of one base. */
   readonly stem: string;
   readonly uploader: bigint;
   /** The part's number, from 1; for a manifest, the number of parts. */

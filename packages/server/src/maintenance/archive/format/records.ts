@@ -11,7 +11,7 @@ const NUMBER_BYTES = 6;
 
 export type LogRecord = Entry & Mark;
 
-/** A mark that also tells logs apart. */
+/** A mark that also identifies which log it belongs to. */
 export interface Point extends Mark {
   readonly term: number;
   /**

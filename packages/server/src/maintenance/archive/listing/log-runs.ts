@@ -1,5 +1,6 @@
-// Merges log objects into runs without holes. In index order they need one run. In a directory's arbitrary order, up to a quarter
-// as many runs as objects exist at once, so the highest runs are dropped at a limit, and their objects must be listed again.
+// Merges log objects into contiguous runs. Objects that arrive in index order need only one run. In a directory's arbitrary
+// order, there can be up to a quarter as many runs as objects. So at a limit, the highest runs are dropped, and their objects
+// must be listed again.
 import type { LogRun } from '../catalog.ts';
 import type { LogObject } from '../format/names.ts';
 import { CHUNK_RUNS } from '../limits.ts';
@@ -97,7 +98,7 @@ export class LogRuns {
   }
 }
 
-/** Of the objects that end at the same index, the one that a replay reads gives the mark. */
+/** If several objects end at the same index, the run takes its mark from the one that a replay would read. */
 function merge(run: Run, other: Run): void {
   run.firstIndex = Math.min(run.firstIndex, other.firstIndex);
   run.highestRevision = Math.max(run.highestRevision, other.highestRevision);
@@ -111,7 +112,7 @@ function merge(run: Run, other: Run): void {
   run.lastFirstIndex = other.lastFirstIndex;
 }
 
-/** A binary search. `holds` must hold for every item after the first for which it does. */
+/** Binary search for the first item that satisfies `holds`. All later items must satisfy it too. */
 function firstWhere<Item>(items: readonly Item[], holds: (item: Item) => boolean): number {
   let low = 0;
   for (let high = items.length; low < high; ) {

@@ -12,7 +12,7 @@ import { LOG_WINDOW_OBJECTS, MAX_OBJECT_ENTRIES } from '../limits.ts';
 import type { ObjectStore } from '../stores/object-store.ts';
 import { copyOf } from './outline.ts';
 
-/** The objects of a folder that end after the index `after`, and begin at `through` at the latest. */
+/** The objects of a folder that end after the index `after` and begin at or before `through`. */
 interface Window {
   readonly folder: string;
   readonly after: number;

@@ -21,7 +21,7 @@ import type { ObjectStore } from '../stores/object-store.ts';
 import { type LogOptions, LogSummary } from './log-summary.ts';
 
 export interface OutlineOptions extends LogOptions {
-  /** Of the other spans, only the heads and the mark of the first base are reliable. */
+  /** Selects the spans to summarize. For the others, only the heads and the mark of the first base are reliable. */
   readonly wants?: (span: SpanName) => boolean;
   /** The stem of a base. Earlier bases of its span may be left out, or seem incomplete. */
   readonly fromBase?: string | undefined;
@@ -170,7 +170,8 @@ class SpanListing {
   async finish(listFolder: () => AsyncIterable<readonly string[]>): Promise<Span> {
     const missedStart =
       this.#hasSkippedLogs && !this.#summary?.hasStart && this.#lookbackEntries < MAX_OBJECT_ENTRIES;
-    // An unordered listing may show an object that is uploaded meanwhile, and miss the one before it. That is no hole.
+    // An unordered listing may show an object that was uploaded meanwhile, yet miss the one before it. Ignore such new objects,
+    // so that this does not look like a hole.
     const newestFirstIndex = this.#hasSkippedLogs ? Number.POSITIVE_INFINITY : this.#newestFirstIndex;
     if (missedStart) this.#lookbackEntries = MAX_OBJECT_ENTRIES;
     if (missedStart || this.#summary === undefined) this.#summary = this.#newSummary();

@@ -19,7 +19,7 @@ export interface ReadSpan extends Span {
 }
 
 export class ArchiveReader {
-  /** By number. What an interrupted deletion left of a span is not included. */
+  /** Ordered by number. The remains of a span whose deletion was interrupted are not included. */
   readonly spans: readonly ReadSpan[];
   readonly unknown: readonly string[];
   /** Set if `unknown` has only the first few names. */
@@ -56,7 +56,7 @@ export class ArchiveReader {
     const { spans } = catalog;
     const read = spans.flatMap((span): ReadSpan[] => {
       const head = heads.get(span.folder) ?? missing(headName(span.folder));
-      // An interrupted base can be ahead of the log. It counts only where no head tells how far the log went.
+      // An interrupted base can be ahead of the log. It counts only if there is no readable head to show where the log ends.
       const marks =
         head instanceof ArchiveError
           ? [lastMark(span)]
@@ -74,7 +74,7 @@ export class ArchiveReader {
     return parseManifest(manifest, await this.read(manifest.name));
   }
 
-  /** The v2 store and then the bbolt file. No part holds some of both. */
+  /** Yields the parts of the v2 store, then those of the bbolt file. No part mixes the two. */
   async *parts({ stem, manifest }: Base): AsyncGenerator<Buffer> {
     const suffix = manifest?.name.endsWith(ENCRYPTED) ? ENCRYPTED : '';
     const length = manifest?.part ?? 0;
@@ -84,7 +84,7 @@ export class ArchiveReader {
     for await (const [, body] of this.#readAll(parts)) yield body;
   }
 
-  /** The records after a point, an object at a time. @throws ArchiveError where they end before the span does */
+  /** Yields the records after a point, one object at a time. @throws ArchiveError if they end before the span does */
   async *records(span: ReadSpan, from: Point): AsyncGenerator<readonly LogRecord[]> {
     let lastMissing = span.end.index;
     const logs = this.#logs.after(span.folder, from.index, span.end.index, (nextIndex) => {
@@ -129,7 +129,7 @@ export class ArchiveReader {
     const ahead: Promise<[Named, Buffer]>[] = [];
     for await (const object of objects) {
       const body = this.read(object.name).then((bytes): [Named, Buffer] => [object, bytes]);
-      body.catch(() => {}); // reported in its turn, if the reader gets that far
+      body.catch(() => {}); // reported when this object is awaited, if the reader gets that far
       if (ahead.push(body) === READ_AHEAD_OBJECTS) yield await (ahead.shift() as typeof body);
     }
     for (const body of ahead) yield await body;
@@ -140,7 +140,7 @@ function missing(name: string): ArchiveError {
   return new ArchiveError('MISSING', `archive object ${name} is missing`);
 }
 
-/** Names the object that should follow `index`, as far as its neighbours tell. */
+/** The error for the missing object after `index`. Its name is inferred from the neighbouring objects and the head. */
 function missingAfter({ folder, head }: ReadSpan, index: number, lastIndex: number): ArchiveError {
   const first = logPrefix(folder, index + 1);
   const named = head instanceof ArchiveError || !head.object?.startsWith(first) ? undefined : head.object;

@@ -59,7 +59,7 @@ export function planRestore(all: readonly ReadSpan[], target: Target, nowMs: num
   return { span: newest, bases, isReached: never, isBeyond: never };
 }
 
-/** By number, but without a span that a member began and gave up while an earlier span of the same log went on. */
+/** The spans by number, except those that a member began and abandoned while an earlier span of the same log continued. */
 function inOrder(spans: readonly ReadSpan[], nowMs: number): ReadSpan[] {
   // An idle member that replaces a damaged span begins the new one at the same entry.
   const outlasts = (earlier: ReadSpan, later: ReadSpan): boolean =>
@@ -76,7 +76,7 @@ function inOrder(spans: readonly ReadSpan[], nowMs: number): ReadSpan[] {
 const isWhole = (span: ReadSpan): boolean =>
   !(span.head instanceof ArchiveError) && restorableRanges(span).at(-1)?.last.index === span.end.index;
 
-/** Two members date the same entry differently. */
+/** Ignores the time, because two members may give the same entry different timestamps. */
 function isSamePoint(a: ReadSpan['head'], b: ReadSpan['head']): boolean {
   if (a instanceof ArchiveError || b instanceof ArchiveError) return false;
   return a.point.index === b.point.index && a.point.fingerprint === b.point.fingerprint;
@@ -128,7 +128,7 @@ function planTime(spans: readonly ReadSpan[], wallMs: number, nowMs: number): Re
   const later = spans.slice(spans.indexOf(span) + 1);
   if (span.end.wallMs < wallMs) {
     if (span.head instanceof ArchiveError) throw refusal(span.head.message, [span], span.head.code);
-    // After a restore the log starts again. Where it went on, entries were written that nobody archived.
+    // After a restore, the log starts again. If it continued instead, entries were written that no member archived.
     const wentOn = (next: ReadSpan): boolean =>
       timelinesOf([span, next]).length === 1 && (next.bases[0] ?? next.end).index > span.end.index;
     if (later.some(wentOn)) throw refusal(`${time} is in a gap of the archive`, [span]);

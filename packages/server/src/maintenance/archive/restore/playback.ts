@@ -25,7 +25,7 @@ export interface BaseContents {
 
 export interface PlaybackOptions<State> {
   load(base: BaseContents): Promise<State>;
-  /** Told of a base that cannot be read. An earlier one leads to the same state. */
+  /** Called for a base that cannot be read. Playback then tries an earlier base, which leads to the same state. */
   onBadBase(error: ArchiveError): void;
 }
 

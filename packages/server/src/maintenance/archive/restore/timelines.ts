@@ -6,7 +6,7 @@ import { type Mark, NO_HISTORY } from '../format/names.ts';
 import { CLOCK_TOLERANCE_MS } from '../limits.ts';
 import type { ReadSpan } from './archive-reader.ts';
 
-/** The spans of one Raft log. That is one history, and the time before the cluster had an ID for it. */
+/** The spans of one Raft log: those of one history, including any from before the cluster had a history ID. */
 export interface Timeline {
   /** By number. Never empty. */
   readonly spans: ReadSpan[];
@@ -32,7 +32,7 @@ const startOf = (span: ReadSpan): Mark => firstMark(span) ?? span.end;
 function continues(span: ReadSpan, earlier: ReadSpan): boolean {
   if (span.clusterId !== earlier.clusterId) return false;
   if (span.history !== NO_HISTORY && earlier.history !== NO_HISTORY) return span.history === earlier.history;
-  // Without IDs, a new log shows only in that its index or revision has gone back.
+  // Without history IDs, the only sign of a new log is that its index or revision has gone back.
   const [start, { end }] = [startOf(span), earlier];
   const wentBack = start.index < end.index || (start.revision !== 0 && start.revision < end.revision);
   return start.wallMs <= end.wallMs || !wentBack;
@@ -44,7 +44,7 @@ const ancestorsOf = ({ spans }: Timeline): string[] =>
 const recordsAncestors = ({ newest: { head } }: Timeline): boolean =>
   !(head instanceof ArchiveError) && head.ancestors !== undefined;
 
-/** Why `later` cannot be taken to have replaced `earlier`. Undefined if it has. */
+/** The reason to doubt that `later` replaced `earlier`, or undefined if there is none. */
 export function doubtAboutSuccession(earlier: Timeline, later: Timeline, nowMs: number): string | undefined {
   const { end, clusterId, history } = earlier.newest;
   if (end.wallMs > later.first.wallMs && end.wallMs <= nowMs + CLOCK_TOLERANCE_MS)

@@ -20,7 +20,7 @@ export interface HttpRequest {
   readonly body?: Uint8Array;
 }
 
-/** A failure that repeating the request does not cure. Any other error of a request is worth a retry. */
+/** A failure that a retry cannot fix. Any other request error is worth a retry. */
 export class PermanentError extends Error {}
 
 /** @throws Error (rejects) unless a whole response arrives */

@@ -2,7 +2,7 @@
 import type { BufferedResponse } from '@quorate/wire';
 import { PermanentError } from './aws-request.ts';
 
-/** Codes with a 4xx status that a second attempt can cure. Every attempt looks up the credentials again. */
+/** Error codes with a 4xx status that a retry can fix. Every attempt looks up the credentials again. */
 const TRANSIENT_CODES = new Set([
   'BadDigest',
   'ConditionalRequestConflict',

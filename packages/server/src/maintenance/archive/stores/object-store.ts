@@ -1,4 +1,4 @@
-/** Receives the last name of a page, and may return a later name up to which the caller needs none. */
+/** Receives the last name of a page. It may return a later name, and the listing may then skip to that name. */
 export type Skip = (last: string) => string | undefined;
 
 /** Where an archive lives. Names have the form `folder/file`. Every method rejects with ArchiveError UNAVAILABLE. */

@@ -89,7 +89,7 @@ export class S3Store implements ObjectStore {
     const xml = String(await this.#request({ method: 'GET', url }));
     const [token] = xmlTexts(xml, 'NextContinuationToken');
     const isLast = xmlTexts(xml, 'IsTruncated')[0] === 'false';
-    // A partial listing would pass for an older archive.
+    // A partial listing would be mistaken for an older archive.
     if (!xml.includes('</ListBucketResult>') || (!isLast && !token)) {
       throw new ArchiveError('UNAVAILABLE', `GET ${url}: the response is not a complete S3 listing`);
     }

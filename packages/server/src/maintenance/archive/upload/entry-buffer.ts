@@ -1,4 +1,4 @@
-// The applied entries that may not be archived yet, already encoded. It never blocks: past its limit the oldest are lost.
+// Buffers the applied entries that may not be archived yet, in encoded form. It never blocks: at its limit, it drops the oldest.
 import type { Clock } from '@quorate/base';
 import type { Entry } from '@quorate/raft';
 import { type Point, RECORD_HEADER_BYTES, splitRun, writeRecord } from '../format/records.ts';
@@ -76,7 +76,7 @@ export class EntryBuffer {
     return segment === undefined || index < segment.after.index ? undefined : split(segment, index).after;
   }
 
-  /** About one object's worth of the entries after `index`. Undefined if there are none, or the first is lost. */
+  /** About one object's worth of the entries after `index`. Undefined if there are none, or if the first has been dropped. */
   after(index: number): Batch | undefined {
     const records: Buffer[] = [];
     let [sizeBytes, lastIndex] = [0, index];

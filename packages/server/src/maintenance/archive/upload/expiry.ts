@@ -14,7 +14,7 @@ export class Expiry {
   readonly #store: ObjectStore;
   readonly #memberId: bigint;
   readonly #signal: AbortSignal;
-  /** From the last complete listing. They only tell when the next one is worthwhile, and never what to delete. */
+  /** The times from the last complete listing. They decide only when another listing is worthwhile, never what to delete. */
   #times: UploadTimes | undefined;
 
   constructor(store: ObjectStore, memberId: bigint, signal: AbortSignal) {
@@ -80,7 +80,7 @@ export function spanIn(spans: readonly Span[], folder: string): Span {
   return span;
 }
 
-/** Grows whenever a plan deletes more than one without a cutoff. */
+/** A measure of how much a plan deletes. It is higher whenever a plan deletes more than the plan without a cutoff. */
 const extentOf = (plan: readonly Expired[]): number =>
   plan.reduce(
     (sum, { heads, bases, logsThrough }) => sum + heads.length + bases.length + Number(logsThrough >= 0),

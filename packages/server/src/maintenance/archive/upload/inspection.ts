@@ -29,7 +29,7 @@ import { baseIntervalMs } from './upkeep.ts';
 import type { UploadContext } from './upload-context.ts';
 
 export interface Defect {
-  /** `base` also stands for a hole in the log after the newest base. A new base cures both. */
+  /** `base` also covers a hole in the log after the newest base. A new base fixes both. */
   readonly lacks: 'head' | 'base';
   /** No member has added anything to the span for a while, so nobody is repairing it. */
   readonly isUnattended: boolean;
@@ -56,12 +56,12 @@ export class Inspection {
   /** When the archive was last listed, or else when the member started. */
   #listedAtMs: number;
   #lastError: string | undefined;
-  /** The span, if the last listing showed it whole. */
+  /** The span's folder, if the last listing showed it to be intact. */
   #intactFolder: string | undefined;
   /** The time of the newest point that the last listing showed to be restorable. */
   #restorableWallMs = Number.NEGATIVE_INFINITY;
   #progress = { objects: 0, atMs: 0 };
-  /** Since when the newest archived entry has been known not to be restorable. */
+  /** When the newest archived entry was first found to be unrestorable. */
   unrestorableSinceMs: number | undefined;
 
   constructor(context: UploadContext, onDefect: (defect: Defect) => void) {

@@ -1,4 +1,4 @@
-// Since when the entries that are not archived have been waiting, by the monotonic clock.
+// Tracks how long unarchived entries have been waiting, by the monotonic clock.
 import { MAX_AGE_GROUPS } from '../limits.ts';
 
 export class PendingAges {

@@ -12,7 +12,7 @@ export function recipientsDigest(recipients: readonly string[]): string {
   return createHash('sha256').update(keys).digest('hex').slice(0, DIGEST_DIGITS);
 }
 
-/** An age file does not show its recipients, so an encrypted span of Quorate 0.3 may be for any keys. */
+/** An age file does not show its recipients, so the keys of an encrypted span from Quorate 0.3 are unknown and never match. */
 export function hasRecipients({ recipients, object }: Head, digest: string): boolean {
   if (recipients !== undefined) return recipients === digest;
   return digest === '' && !object?.endsWith(ENCRYPTED);

@@ -28,7 +28,7 @@ export interface RetentionRule {
 /** What to delete of one span. */
 export interface Expired {
   readonly span: Span;
-  /** Generations. Earlier ones that the outline has left out go with them. */
+  /** The head generations to delete. Earlier ones that the outline omits are deleted with them. */
   readonly heads: readonly number[];
   readonly bases: readonly Base[];
   /** The log objects that end at this index or before; -1 if there are none. */
@@ -52,7 +52,7 @@ export function planExpiry(spans: readonly Span[], rule: RetentionRule): Expired
       isSameHistory(span, live) && restorable.includes(live)
         ? live
         : restorable.findLast((other) => isSameHistory(other, span));
-    // A later span may end sooner: a member began it, and gave it up while the earlier one went on.
+    // A later span may end sooner, if a member began it and then abandoned it while the earlier span continued.
     const isReplaced = span !== live && kept !== undefined && span !== kept && reachesAsFar(kept, span);
     const hasEnded = (lastMark(span)?.wallMs ?? 0) <= cutoffMs;
     const { headGenerations: heads, bases } = span;

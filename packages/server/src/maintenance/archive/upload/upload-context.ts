@@ -5,7 +5,7 @@ import type { ArchiveCounters, ArchivedMember } from './archived-member.ts';
 import type { EntryBuffer } from './entry-buffer.ts';
 import type { WriteObject } from './object-writer.ts';
 
-/** What the uploader and its upkeep share. */
+/** The state that the uploader and its upkeep share. */
 export interface UploadContext {
   readonly member: ArchivedMember;
   readonly buffer: EntryBuffer;

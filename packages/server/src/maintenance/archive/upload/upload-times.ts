@@ -1,6 +1,6 @@
-// Finds retention's cutoff from the dates of a cluster's objects, which come in any order. The cutoff is the retention before now,
-// but a period without uploads counts as `maxGapMs` at most. Otherwise a member that starts with its clock a year ahead would
-// find the whole archive expired.
+// Finds the retention cutoff from the timestamps of a cluster's objects, which come in any order. The cutoff is the current time
+// minus the retention, but a period without uploads counts as at most `maxGapMs`. Otherwise a member that starts with its clock a
+// year ahead would find the whole archive expired.
 
 export interface CutoffRule {
   readonly nowMs: number;
@@ -10,9 +10,9 @@ export interface CutoffRule {
 
 export class UploadTimes {
   readonly #rule: CutoffRule;
-  /** The first and last date in each period of `maxGapMs`, counted back from now. No gap inside a period is too long. */
+  /** The first and last time in each period of `maxGapMs`, counted back from now. No gap within a period exceeds `maxGapMs`. */
   #periods = new Map<number, { firstMs: number; lastMs: number }>();
-  /** Every two periods with uploads count for `maxGapMs` or more, so the cutoff lies within this many. */
+  /** Any two periods with uploads count for at least `maxGapMs`, so the cutoff lies within this many periods. */
   readonly #neededPeriods: number;
 
   constructor(rule: CutoffRule) {

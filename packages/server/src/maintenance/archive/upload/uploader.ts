@@ -165,7 +165,7 @@ export class Uploader {
     this.#lastError = undefined;
   }
 
-  /** A member that has yet to learn the history's ID goes by the fingerprint alone. */
+  /** A member that does not know the history ID yet relies on the fingerprint alone. */
   #mayContinue(history: string | undefined): boolean {
     const own = this.#context.member.history();
     return own === history || own === NO_HISTORY;
@@ -182,7 +182,7 @@ export class Uploader {
   async #followHead(span: OwnSpan): Promise<void> {
     const { buffer, member } = this.#context;
     const head = await this.#readHead(span.head);
-    // A head that is older than the buffer was written by a slower member, or entries are lost; the latter shows below.
+    // An older head means that a slower member wrote it, or that entries are lost. The check below detects the latter.
     const isStale = head !== undefined && head.point.index < span.archived.index;
     if (head === undefined || (!isStale && !(await this.#isOwn(head)))) {
       this.#span = undefined;
@@ -226,7 +226,7 @@ export class Uploader {
     const { buffer, member, recipients = '' } = this.#context;
     const { point } = head;
     if (!hasRecipients(head, recipients)) return false;
-    // Only committed entries are archived, so a head that is still ahead afterwards belongs to another log.
+    // Only committed entries are archived, so a head that is still ahead after catching up belongs to another log.
     if (point.index > buffer.lastIndex && !this.#isStopped) await member.catchUp();
     const own = buffer.pointAt(point.index);
     return own?.term === point.term && own.fingerprint === point.fingerprint;

@@ -1,4 +1,4 @@
-// Uploads the member's state in parts, without a temporary file. The manifest comes last and makes the base count.
+// Uploads the member's state in parts, without a temporary file. The manifest is written last, and marks the base as complete.
 import { assert } from '@quorate/base';
 import type { Manifest } from '../format/manifest.ts';
 import { baseObjectName, baseStem } from '../format/names.ts';
