@@ -39,7 +39,7 @@ export function archiveSettings(settings: Settings): ArchiveSettings | undefined
     throw new SettingsError('--archive-retention must be 0 or at least 1s');
   }
   const recipients = settings.list('archive-recipient');
-  // The value is not repeated, because it may be a private key.
+  // The error does not quote the value, because it may be a private key.
   if (!recipients.every((recipient) => /^age1[a-z0-9]+$/.test(recipient))) {
     throw new SettingsError('--archive-recipient takes age public keys, which begin with "age1"');
   }

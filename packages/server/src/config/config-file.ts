@@ -20,7 +20,7 @@ const YAML_FALSE = /^(n|no|off|false)$/i;
 /** Lists of common names and of file paths. */
 const ITEMS_WITH_COMMAS = /-allowed-cn$|^log-outputs$/;
 
-/** The settings that decide where data is stored, with what is appended to make the directory's name. */
+/** The settings that decide where data is stored, each with the suffix that turns its value into the directory name. */
 const DIRECTORY_SUFFIXES: ReadonlyMap<string, string> = new Map([
   ['name', '.etcd'],
   ['data-dir', ''],
@@ -84,7 +84,7 @@ class FileReader {
       } else if (typeof target === 'object') this.readGroup(value, target, [...parents, name]);
       else if (target !== '') {
         this.#readValue(flagByName.get(target) as FlagSpec, value, where);
-        // It may have lost its indentation, and have been meant for the peers.
+        // The key may have lost its indentation, and may have been meant for the peer listeners.
         if (parents.length === 0 && TLS_KEYS.includes(name) && sourceOf(value)) {
           this.settings.warnings.push(
             `${where} applies to the client listeners; Go etcd reads it only inside client-transport-security or peer-transport-security`,
@@ -153,7 +153,7 @@ class FileReader {
   }
 }
 
-/** Whether skipping a misspelt key of a TLS group could admit someone whom it was meant to keep out. */
+/** Whether ignoring a misspelt key of a TLS group could admit a client that the key was meant to exclude. */
 function weakensTls(nearest: string | undefined, value: unknown, group: Mapping): boolean {
   const source = sourceOf(value);
   if (nearest === undefined || source === '' || YAML_FALSE.test(source ?? '')) return false;

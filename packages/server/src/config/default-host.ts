@@ -1,8 +1,8 @@
-// The address under which other machines reach this one, as far as the system tells.
+// Finds the address at which other machines can reach this one, from the routing table.
 import { readFileSync } from 'node:fs';
 import { hostInterfaces } from '@quorate/host';
 
-/** The IPv4 address of the interface behind which the default route begins; empty where that is not known. */
+/** The IPv4 address of the default route's interface, or empty if it is unknown. */
 export function defaultHost(): string {
   let routes: string;
   try {
@@ -14,7 +14,7 @@ export function defaultHost(): string {
   return addresses?.find(({ family }) => family === 'IPv4')?.address ?? '';
 }
 
-/** Reads Linux's table of routes; empty when there is no default one. */
+/** Parses Linux's routing table. Returns an empty string if there is no default route. */
 export function interfaceOfDefaultRoute(routes: string): string {
   const found = routes
     .split('\n')

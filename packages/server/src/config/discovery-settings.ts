@@ -1,11 +1,11 @@
-// The settings of cluster discovery: which of its ways to take, if any.
+// The settings of cluster discovery: which method to use, if any.
 import { type Settings, SettingsError } from './settings.ts';
 
 export interface V2DiscoverySettings {
   readonly kind: 'v2';
   /** The service's URL, with the token as its path; the whole text is the cluster token as well. */
   readonly url: string;
-  /** HTTP proxy on the way there; empty for none. */
+  /** The HTTP proxy for requests to the service; empty for none. */
   readonly proxy: string;
   /** What to do when the cluster is full without this member. */
   readonly fallback: 'exit' | 'proxy';
@@ -40,7 +40,7 @@ export type DiscoverySettings =
 
 const V3_ONLY = ['token', 'endpoints', 'cert', 'key', 'cacert', 'user', 'password'];
 
-/** @throws SettingsError with etcd's words: more than one way to a cluster, half of a way */
+/** @throws SettingsError with etcd's message, if several bootstrap methods are set or the flags of one are incomplete */
 export function discoverySettings(settings: Settings): DiscoverySettings {
   const text = (name: string): string => settings.text(name).trim();
   const ways = ['initial-cluster', 'discovery', 'discovery-endpoints', 'discovery-srv'];
@@ -108,7 +108,7 @@ function v3Settings(settings: Settings): V3DiscoverySettings {
   };
 }
 
-/** `name:password` in one flag, or each in its own. */
+/** Reads the credentials from `name:password` in the user flag, or from separate user and password flags. */
 export function credentials(
   settings: Settings,
   prefix: 'discovery' | 'join',

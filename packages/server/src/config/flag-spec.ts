@@ -40,7 +40,7 @@ export interface FlagSpec<
   readonly memberField?: MemberField;
   /** 0, or a negative integer, selects the default. */
   readonly zeroIsDefault?: boolean;
-  /** Never set. */
+  /** Never set at run time; it only carries the type. */
   readonly valueType?: Value;
 }
 

@@ -1,4 +1,4 @@
-// Checks a value against its flag's type, and decides how much of the user's text a message may repeat.
+// Checks a value against its flag's type, and decides how much of the user's text an error message may quote.
 import { HIDDEN, withoutUserInfo } from '@quorate/base';
 import type { FlagSpec } from './flag-spec.ts';
 import { parseGoBool, parseGoDuration, parseGoInt } from './go-values.ts';

@@ -1,4 +1,4 @@
-// From a command line to a configuration: which of the sources count, and in which order.
+// Builds the configuration from the command line, the environment or the config file, and decides which of them take effect.
 import { readFileSync } from 'node:fs';
 import { readConfigFile } from './config-file.ts';
 import { makeServerConfig, type ServerConfig } from './server-config.ts';
@@ -27,7 +27,7 @@ function takeConfigFile(args: readonly string[]): {
   return { others: args };
 }
 
-/** etcd asks for this of flags and variables only: with a config file the default is advertised. */
+/** etcd requires this only for flags and variables. With a config file, it advertises the default URL. */
 function requireAdvertisedUrls(settings: Settings): void {
   if (settings.text('proxy') !== 'off') return;
   if (settings.isSet('listen-client-urls') && !settings.isSet('advertise-client-urls')) {
@@ -46,7 +46,7 @@ export function loadCommand(
   if (args.some((word) => /^--?version(=true)?$/.test(word))) return { kind: 'version' };
   const { path = env['ETCD_CONFIG_FILE'], others } = takeConfigFile(args);
   let settings = new Settings();
-  // Also beside a config file, where they do not count: they have to be flags.
+  // The arguments must be valid flags even with a config file, which overrides them all.
   readArguments(settings, others);
   if (path !== undefined && path !== '') {
     let text: string;

@@ -14,7 +14,7 @@ function fields(text: string): ReadonlyMap<string, unknown> {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw new SettingsError('invalid log rotation config: expected a JSON object');
   }
-  // As Go reads JSON: names in any case, unknown ones left out.
+  // Like Go's JSON decoder, match names in any case and ignore unknown ones.
   return new Map(Object.entries(value).map(([name, item]) => [name.toLowerCase(), item]));
 }
 

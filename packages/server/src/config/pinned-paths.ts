@@ -1,11 +1,11 @@
-// Gives every path of an embedded member's configuration the meaning that it has at the start. URLs that the member advertises stay as
-// they are written, because its ID derives from them, and are pinned when they are dialed.
+// Resolves every path in an embedded member's configuration against the working directory at startup. Advertised URLs stay as
+// written, because the member's ID derives from them. They are pinned when they are dialed.
 import { pinPath, pinSocketPath } from '@quorate/host';
 import type { ServerConfig } from './server-config.ts';
 import type { ListenUrl } from './url-settings.ts';
 
 export interface PinnedConfig extends ServerConfig {
-  /** The working directory at the start, by its name or through a descriptor. */
+  /** The working directory at startup, as its own path or as a path through a descriptor. */
   readonly pinnedTo?: string;
 }
 

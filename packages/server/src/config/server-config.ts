@@ -54,7 +54,7 @@ export interface ServerConfig extends Partial<FlagFields> {
   readonly heartbeatIntervalMs: number;
   readonly electionTimeoutMs: number;
   readonly initialElectionTickAdvance: boolean;
-  /** After which streams between members count as broken. */
+  /** The timeouts after which a stream between members counts as broken. */
   readonly raftReadTimeoutMs: number;
   readonly raftWriteTimeoutMs: number;
   /** Source address of connections to peers; by default the kernel chooses. */
@@ -86,7 +86,7 @@ export interface ServerConfig extends Partial<FlagFields> {
   readonly strictReconfigCheck: boolean;
   /** Highest cluster version to agree to (`3.4`); empty for none. */
   readonly clusterVersionLimit: string;
-  /** How often it is looked at whether a downgrade is over. */
+  /** The interval between checks for a finished downgrade. */
   readonly downgradeCheckMs: number;
   readonly forceNewCluster: boolean;
   readonly maxLearners: number;
@@ -144,7 +144,7 @@ export interface ServerConfig extends Partial<FlagFields> {
   readonly corruptCheckTimeMs: number;
   /** Default true. */
   readonly leaseCheckpoints?: boolean;
-  /** Whether the hashes of compactions are made and compared, and how often. */
+  /** Whether compaction hashes are computed and compared, and how often. */
   readonly compactHashCheck: boolean;
   readonly compactHashCheckTimeMs: number;
   /** A member whose data differs from the majority's rejects reads and resyncs. */
@@ -154,7 +154,10 @@ export interface ServerConfig extends Partial<FlagFields> {
 
 const MIN_PROGRESS_INTERVAL_MS = 100;
 
-/** Go etcd takes such a duration's nanoseconds for a number of revisions, so it starts and never compacts. */
+/**
+ * Whether revision mode was given a duration. Go etcd reads its nanoseconds as a number of revisions, so it starts and never
+ * compacts.
+ */
 export function retainsDurationOfRevisions(settings: Settings): boolean {
   const retentionMs = parseGoDuration(settings.text('auto-compaction-retention')) ?? 0;
   return settings.text('auto-compaction-mode') === 'revision' && retentionMs > 0;
@@ -188,7 +191,7 @@ function autoCompaction(settings: Settings): AutoCompaction {
   return retentionMs === 0 ? { mode: 'off' } : { mode: 'periodic', retentionMs };
 }
 
-/** Makes and checks the configuration. @throws SettingsError with etcd's words where etcd has them */
+/** Builds and validates the configuration. @throws SettingsError, with etcd's message where etcd has one */
 export function makeServerConfig(settings: Settings): ServerConfig {
   refusePlanned(settings);
   const name = settings.text('name');
@@ -261,7 +264,7 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     metrics: settings.text('metrics') as 'basic' | 'extensive',
     logLevel: settings.bool('debug') ? 'debug' : settings.text('log-level'),
     logOutputs: [...new Set(settings.list('log-outputs'))],
-    // A terminal may be a container's, read by a log collector; only a bare `etcd` is taken to be run by hand.
+    // A container's terminal may be read by a log collector, so only a bare `etcd` is assumed to be run by hand.
     logFormat: settings.names().length > 0 ? (settings.text('log-format') as 'json' | 'console') : undefined,
     backup: backupSettings(settings),
     archive: archiveSettings(settings),
@@ -280,7 +283,7 @@ export function makeServerConfig(settings: Settings): ServerConfig {
   };
 }
 
-/** `--initial-cluster`, or empty. As in Go etcd, its default gives way to `--name`. */
+/** `--initial-cluster`, or empty. As in Go etcd, its default value is ignored if `--name` is changed. */
 function givenInitialCluster(settings: Settings): string {
   const given = settings.list('initial-cluster').join(',');
   return given === DEFAULT_INITIAL_CLUSTER && settings.isChanged('name') ? '' : given;

@@ -135,8 +135,8 @@ export function readArguments(settings: Settings, args: readonly string[]): void
 }
 
 /**
- * A command line as anybody may see it. Only flags of the table and their non-secret values remain, because a member
- * may be embedded in a program that has secrets of its own. The prefixes of quotas are parts of keys, so they are hidden too.
+ * Redacts a command line for public display. Only flags of the table and their non-secret values remain, because a member may be
+ * embedded in a program that has secrets of its own. The prefixes of quotas are parts of keys, so they are hidden too.
  */
 export function publicArguments(args: readonly string[]): string[] {
   let awaitingValue: FlagSpec | undefined;
@@ -203,7 +203,7 @@ export function readEnvironment(settings: Settings, env: Readonly<Record<string,
   }
 }
 
-/** Settings of flags that this release does not serve yet, and that would break a promise if passed over. */
+/** Refuses flags that this release does not support yet, and that would be unsafe to ignore. */
 export function refusePlanned(settings: Settings): void {
   for (const spec of flagTable) {
     if (spec.status === 'planned' && settings.isChanged(spec.name)) {

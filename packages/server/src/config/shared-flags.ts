@@ -12,7 +12,7 @@ const SHARED_SECTIONS = ['Member', 'Clustering', 'Security', 'Auth', 'Profiling 
 const NOT_SHARED =
   /^(name|(data|wal)-dir|(listen|advertise)-(client|peer)-urls|initial-(advertise|cluster).*|(peer-)?(client-)?key-file|peer-client-cert-file|distributed-tracing-instance-id|quota-backend-bytes)$/;
 
-/** Their rows do not say so, because other files read them. */
+/** Flags for which 0 selects the default. Their rows lack `zeroIsDefault`, because other files read their values. */
 const ZERO_IS_DEFAULT = [
   'auth-token-ttl',
   'bcrypt-cost',
@@ -54,7 +54,7 @@ export function sharedFlags(settings: Settings): Record<string, string> {
 /** Skips what it does not understand, because the program may be a newer etcd, or one that embeds etcd. */
 function readCommandLine(words: readonly string[]): Settings {
   const settings = new Settings();
-  // etcd ignores its flags then.
+  // With a config file, etcd ignores its flags.
   if (words.some((word) => /^--?config-file(=|$)/.test(word))) return settings;
   for (const [at, word] of words.entries()) {
     const [, name = '', attached] = /^--?([^=]+)(?:=(.*))?$/s.exec(word) ?? [];

@@ -13,7 +13,7 @@ export interface TlsFiles {
   readonly allowedCns: readonly string[];
   /** Accepted host names; empty accepts any. */
   readonly allowedHostnames: readonly string[];
-  /** Certificate and key for our own connections; empty: the listeners'. */
+  /** The certificate and key for outgoing connections. If empty, those of the listeners are used. */
   readonly clientCertFile: string;
   readonly clientKeyFile: string;
   /** Do not compare the address of a connection with its certificate. */

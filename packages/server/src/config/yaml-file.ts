@@ -77,7 +77,7 @@ function withoutSource({ message }: Error): string {
   return message.replace(/: .*/s, '');
 }
 
-/** Each takes about a kilobyte to parse. A file that sets everything has about two thousand. */
+/** Each lexeme takes about a kilobyte to parse. A file that sets everything has about two thousand. */
 const MAX_LEXEMES = 100_000;
 
 function lineAt(text: string, offset: number): number {
