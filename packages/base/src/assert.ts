@@ -1,4 +1,4 @@
-// Invariants and unrecoverable failures: the two ways in which the process, not a request, is at fault.
+// Broken invariants and unrecoverable failures. Both are errors of the whole process, not of one request.
 
 /** A broken invariant: always a bug, never the user's fault. Not meant to be caught. */
 export class AssertionError extends Error {
@@ -17,8 +17,8 @@ export const ExitCode = {
 } as const;
 
 /**
- * A failure of the environment that the process cannot outlive (disk error, corrupt log, port taken).
- * `message` is written for the person who has to act on it.
+ * An unrecoverable failure of the environment, such as a disk error, a corrupt log or a port in use. `message` is written for the
+ * operator who has to act on it.
  */
 export class FatalError extends Error {
   override readonly name = 'FatalError';

@@ -1,4 +1,4 @@
-/** The delay after `retries` earlier ones, of which each was twice the one before, up to a limit. */
+/** Exponential backoff: `firstMs`, doubled for each of the `retries` earlier retries, up to `maxMs`. */
 export function backoffMs(firstMs: number, maxMs: number, retries: number): number {
   // An infinite factor would turn a first delay of 0 into NaN.
   return Math.min(firstMs * 2 ** Math.min(retries, 64), maxMs);

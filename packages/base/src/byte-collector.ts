@@ -1,6 +1,6 @@
 /**
- * Puts together bytes that come in pieces. They lie in one buffer that doubles as it grows, so that they take memory and time
- * as there are bytes, however small the pieces: each of them kept by itself would take a hundred times what a byte does.
+ * Collects bytes that arrive in pieces. They are kept in one buffer that doubles as it grows, so memory and time are proportional
+ * to the byte count, however small the pieces are. A separate Buffer for each piece would cost as much as a hundred bytes.
  */
 export class ByteCollector {
   #buffer: Buffer = Buffer.alloc(0);
@@ -10,17 +10,17 @@ export class ByteCollector {
     return this.#length;
   }
 
-  /** The memory that it takes, in bytes. */
+  /** The size of the buffer in bytes. */
   get capacity(): number {
     return this.#buffer.length;
   }
 
-  /** What has come so far: a view that may change with the next `append`. */
+  /** The bytes collected so far, as a view that may change with the next `append`. */
   get bytes(): Buffer {
     return this.#buffer.subarray(0, this.#length);
   }
 
-  /** Appends a piece. The first one is not copied: it must stay as it is. */
+  /** Appends a piece. The first piece is not copied, so the caller must not modify it. */
   append(piece: Buffer): void {
     const length = this.#length + piece.length;
     if (this.#length === 0) this.#buffer = piece;

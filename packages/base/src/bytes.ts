@@ -18,7 +18,7 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && Buffer.compare(a, b) === 0;
 }
 
-/** One new byte string out of many. */
+/** Concatenates byte strings. A single part is returned without copying. */
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   return parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts);
 }
@@ -33,7 +33,7 @@ export function utf8Text(bytes: Uint8Array): string {
   return asBuffer(bytes).toString('utf8');
 }
 
-/** A key as a one-char-a-byte string: compares and hashes natively in the order of its bytes. */
+/** A key as a string with one character per byte. Such strings compare in byte order, and can be hashed natively. */
 export function latin1Key(bytes: Uint8Array): string {
   return asBuffer(bytes).toString('latin1');
 }
@@ -44,8 +44,8 @@ export function keyFromLatin1(key: string): Uint8Array {
 }
 
 /**
- * The smallest key greater than every key with this prefix; `\0` ("from the key on") when there is none,
- * as etcd's clients ask for it.
+ * The smallest key that is greater than every key with this prefix. If there is none, returns `\0`, which etcd's API uses for a
+ * range without an upper bound.
  */
 export function prefixRangeEnd(prefix: Uint8Array): Uint8Array {
   for (let at = prefix.length - 1; at >= 0; at--) {

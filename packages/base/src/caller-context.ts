@@ -1,7 +1,7 @@
 // Carries the async context of a call, such as its AsyncLocalStorage values, to callbacks that a shared socket or timer triggers.
 import { AsyncResource } from 'node:async_hooks';
 
-/** The context in which it was created. */
+/** Captures the async context in which it is constructed. */
 export class CallerContext extends AsyncResource {
   constructor() {
     super('QuorateCallback');

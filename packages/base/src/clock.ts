@@ -1,4 +1,4 @@
-// Time as a parameter: everything that waits or stamps takes a Clock, so that a simulation can own it.
+// The clock interface. All code that waits or reads the time takes a Clock, so that a simulation can control it.
 
 /** A pending timer; opaque to its owner. */
 export interface Timer {
@@ -16,11 +16,11 @@ export interface Clock {
   idleMs?(): number;
   /** Calls `fn` once after `delayMs` milliseconds. */
   setTimer(delayMs: number, fn: () => void): Timer;
-  /** Calls `fn` once in a later turn of the event loop, after pending I/O has been looked at. */
+  /** Calls `fn` once in a later turn of the event loop, after pending I/O has been polled. */
   defer(fn: () => void): void;
 }
 
-/** Longest time setTimeout can wait, some 25 days; asked for more it does not wait at all. */
+/** The longest delay that setTimeout supports, about 25 days. With a longer one, it fires immediately. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
 /** The process's own clock. Timers do not keep the process alive. */

@@ -12,13 +12,13 @@ interface CrcAddon {
 
 /** Below this, calling the addon costs more than it saves. */
 const NATIVE_FROM_BYTES = 512;
-/** Loading the addon takes as long as the tables take for several MB, so it waits until this much has come. */
+/** Loading the addon takes as long as checksumming several MB with the tables, so it is loaded only after this many bytes. */
 const LOAD_AFTER_BYTES = 2 ** 20;
 
 let native: CrcAddon | undefined;
 let bytesUntilLoad = LOAD_AFTER_BYTES;
 
-/** The addon, to checksum `length` more bytes. Undefined until loading it pays, and where it has no build. */
+/** Returns the addon for checksumming `length` more bytes. Undefined until it is worth loading, or if the platform has no build. */
 export function crcAddonFor(length: number): CrcAddon | undefined {
   if (bytesUntilLoad <= 0) return native;
   bytesUntilLoad -= length;
@@ -46,7 +46,7 @@ const TABLE = /* @__PURE__ */ (() => {
   return table;
 })();
 
-/** From this length, reading whole words pays for a view. */
+/** From this length on, reading whole words is worth the cost of creating a DataView. */
 const WORDS_FROM_BYTES = 64;
 /** Callers mostly pass one buffer again and again, so its view is kept, unless that would retain much memory. */
 const MAX_KEPT_BYTES = 8 * 2 ** 20;

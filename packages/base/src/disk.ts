@@ -1,9 +1,9 @@
-// The disk as a parameter: what the log, the snapshots and the file interchange need of a file system, in a
-// form that a simulation can own (crash at any operation, lose or tear what was not synced, fail on demand).
+// The disk interface: the file system operations that the log, the snapshots and the file interchange need, in a form that a
+// simulation can control (crash at any operation, lose or tear what was not synced, fail on demand).
 //
 // Rules every implementation keeps:
-// - a synchronous call has happened when it returns; an asynchronous one when its callback runs, never earlier,
-//   and the callback never runs inside the call that took it;
+// - a synchronous call is complete when it returns; an asynchronous one when its callback runs, never earlier,
+//   and the callback never runs inside the call that received it;
 // - data is durable after `dataSync` of its file *and* `syncDirectory` of the directories that name it;
 // - an error is always a DiskError; a failed write may have written any part of its bytes.
 import { win32 } from 'node:path';
@@ -85,20 +85,20 @@ export interface DiskFile {
   dataSync(): void;
   dataSyncAsync(done: DiskCallback): void;
   /**
-   * Writes and syncs in one hand-over to another thread, and blocks for at most `waitMs`. Returns true if that has succeeded;
-   * otherwise `late` gets the outcome. A disk that cannot hang needs neither this nor the other optional methods.
+   * Writes and syncs in a single request to another thread, and blocks for at most `waitMs`. Returns true if both succeeded in
+   * that time; otherwise `late` receives the outcome. A disk that cannot hang needs neither this nor the other optional methods.
    */
   writeWithin?(write: DiskWrite, waitMs: number, late: DiskCallback): boolean;
   /** @deprecated Never called. Without `writeWithin`, a member uses `write` and `dataSyncAsync`. */
   dataSyncWithin?(waitMs: number, late: DiskCallback): boolean;
-  /** Cuts or extends the file; an extension reads as zeros and reserves no space. */
+  /** Truncates or extends the file; an extension reads as zeros and reserves no space. */
   truncate(size: number): void;
   truncateAsync?(size: number, done: DiskCallback, priority?: DiskPriority): void;
   size(): number;
   close(): void;
 }
 
-/** What `stat` tells. */
+/** The result of `stat`. */
 export interface DiskStat {
   readonly size: number;
   readonly isDirectory: boolean;
@@ -116,7 +116,7 @@ export interface DiskSpace {
 
 /** Exclusive ownership of a directory until released or the process ends, however it ends. */
 export interface DiskLock {
-  /** Gives the directory up; harmless when called again. */
+  /** Releases the lock. Further calls do nothing. */
   release(): void;
   /** Extends the lock to a file that is about to become the last WAL segment. @throws DiskError */
   addSegment?(path: string): void;
@@ -144,14 +144,14 @@ export interface Disk {
   remove(path: string): void;
   /** `remove` off the event loop: freeing a large file's blocks takes a while. */
   removeAsync(path: string, done: DiskCallback): void;
-  /** Removes a file or a directory with everything in it; nothing there is fine. */
+  /** Removes a file, or a directory with its contents. A missing path is not an error. */
   removeTree(path: string): void;
   /** Makes the names in a directory durable. */
   syncDirectory(path: string): void;
   syncDirectoryAsync(path: string, done: DiskCallback, priority?: DiskPriority): void;
   /**
    * Takes exclusive ownership of an existing directory.
-   * @throws DiskError ELOCKED, saying who has it as far as that can be told
+   * @throws DiskError ELOCKED, whose message names the holder if it is known
    */
   lockDirectory(path: string): DiskLock;
   space(path: string): DiskSpace;

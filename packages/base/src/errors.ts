@@ -1,4 +1,5 @@
-// Errors of requests: etcd's own codes and texts, made once. The text is API: clients match on it.
+// Request errors with etcd's codes and messages, each created once. The messages are part of the API, because clients match on
+// them.
 
 /** gRPC status codes. */
 export const GrpcCode = {

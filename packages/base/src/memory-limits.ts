@@ -1,4 +1,5 @@
-// Counts the requests and clients that a limit on memory has refused or dropped. The counts belong to the process, as its memory does.
+// Counts the requests and clients that a limit on memory has refused or dropped. Like the memory itself, the counts are per
+// process.
 
 const counts = {
   watches: 0,

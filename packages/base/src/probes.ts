@@ -1,4 +1,4 @@
-// The two probes that tests have in the product: coverage marks, and limits that a test makes small. A server installs neither.
+// Two test hooks in production code: coverage marks, and limits that a test can lower. A server installs neither.
 import { assert } from './assert.ts';
 
 /** Values by the name of their limit. */
@@ -11,7 +11,7 @@ export interface Probes {
 
 let probes: Probes | undefined;
 
-/** By name, what sets a limit to the value of the current probes. */
+/** For each limit name, the function that sets the limit from the current probes. */
 const updates = new Map<string, () => void>();
 
 /** Names a rare branch. CI fails unless a test run reaches it. `name` must be a string literal. */
@@ -21,7 +21,7 @@ export function coverageMark(name: string): void {
 
 /**
  * Lets tests replace a limit that its module declares with `let`. Importers see the new value through their live bindings, so
- * reading it costs a server nothing. A value that is derived from it when a module loads does not follow.
+ * reading it costs a server nothing. A value that is derived from it when a module loads is not updated.
  *
  *     export let stepKeys = 256;
  *     tunable({ stepKeys }, (value) => (stepKeys = value));

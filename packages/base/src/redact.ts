@@ -1,4 +1,4 @@
-// How much of a user's text a message, a log or a page may repeat when the text may contain a secret.
+// Removes possible secrets from user input before it is repeated in a message, a log or a page.
 
 /** Stands for the value of a secret setting. */
 export const HIDDEN = '(hidden)';

@@ -81,7 +81,7 @@ export class Scratch implements Allocator {
   }
 }
 
-/** A copy in `memory`, or else one that the caller owns. */
+/** Copies the bytes into `memory`, or without it into a new buffer that the caller owns. */
 export function copyBytes(bytes: Uint8Array, memory?: Allocator): Buffer {
   const copy = memory === undefined ? Buffer.allocUnsafe(bytes.length) : memory.take(bytes.length);
   copy.set(bytes);

@@ -34,8 +34,9 @@ function textOf(key: string | LongKey): string {
 }
 
 /**
- * Returns a function that makes a native iterator restore each of its items. It stays native, unlike a generator, so it prints its
- * contents and goes on after a loop has left it. It gets a new prototype, because an own `next` would deoptimize all iterators in V8.
+ * Returns a function that makes a native iterator pass each of its items through `restore`. Unlike a generator, the iterator
+ * stays native, so it prints its contents and can be resumed after a loop breaks. It gets a new prototype, because an own `next`
+ * property would deoptimize all iterators in V8.
  */
 function restoring<Item>(sample: Iterator<unknown>, restore: (item: Item) => Item) {
   const native: Iterator<Item> = Object.getPrototypeOf(sample);

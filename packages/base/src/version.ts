@@ -9,5 +9,5 @@ export const API_LEVEL = '3.7.0';
 /** Major and minor of API_LEVEL, as `etcdctl version` prints them. */
 export const API_VERSION = '3.7';
 
-/** The oldest cluster version that a member of this level can live in. */
+/** The oldest cluster version that a member at this API level can join. */
 export const MIN_CLUSTER_VERSION = '3.0.0';

@@ -1,4 +1,5 @@
-// The seed of a test that can try only a few of its inputs in one run. Every commit tries others, and repeats its own.
+// The seed of a test that can try only a few of its inputs in one run. Each commit gets different inputs, and the same ones in
+// every run.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { assert } from '../assert.ts';
