@@ -17,15 +17,17 @@ type Done = (error: WriteFailure | undefined) => void;
 
 /** One member needs one thread. A process with more busy members than this uses the thread pool too. */
 const MAX_THREADS = 8;
-/** Each but the first ends after one or two such periods without work. */
+/** Every thread except the first exits after one or two idle periods of this length. */
 const UNUSED_THREAD_MS = 2000;
-/** A stop waits this long for a thread whose disk hangs. The thread still ends when its call does. */
+/** Shutdown waits this long for a thread whose disk hangs. The thread still exits once its call returns. */
 const MAX_END_WAIT_MS = 2000;
 
 interface Request {
-  /** Starts it on that thread, or without one in the thread pool. */
+  /** Starts the request on the given thread, or in the thread pool if `thread` is undefined. */
   start(thread: SyncThread | undefined): void;
-  /** A probe often meets its own member's sync, which must not cost another thread. */
+  /**
+   * Whether the request may start a new thread. A probe often has to wait for its own member's sync, which does not justify one.
+   */
   readonly mayAddThread: boolean;
 }
 
@@ -39,13 +41,15 @@ const exits = new Set<Promise<unknown>>();
 const holds = new Set<SyncThreadHold>();
 
 export interface SyncThreadHold {
-  /** From then on, the member does not need the thread pool in place of a sync thread. */
+  /** Resolves when the first sync thread has started. From then on, the member does not fall back to the thread pool. */
   readonly started: Promise<unknown>;
   /** The last release ends the threads. */
   release(): Promise<void>;
 }
 
-/** For each embedded member. A command keeps its first thread until it exits, because that is also its watchdog. */
+/**
+ * Each embedded member calls this. A command instead keeps its first thread until it exits, because that thread is its watchdog.
+ */
 export function holdSyncThreads(): SyncThreadHold {
   threads[0] ??= new SyncThread(startWaiting);
   const hold: SyncThreadHold = {

@@ -3,7 +3,7 @@
 import * as fs from 'node:fs';
 import * as promises from 'node:fs/promises';
 
-/** A lasting refusal is reported after about 1.3 s. */
+/** The retry delays. A persistent error is reported after about 1.3 s. */
 const DELAYS_MS = [10, 20, 40, 80, 160, 320, 320, 320];
 
 type Done = (error?: unknown) => void;

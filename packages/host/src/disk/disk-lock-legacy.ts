@@ -7,7 +7,7 @@ import { type DiskLock, lockedError } from '@quorate/base';
 import { realPath } from './real-path.ts';
 
 const LOCK_PREFIX = '.lock';
-/** How long another owner's socket may take to answer before it counts as alive (it exists, so: better not start). */
+/** The timeout for probing another owner's socket. On a timeout the owner counts as alive, because not starting is safer. */
 const PROBE_TIMEOUT_MS = 15_000;
 
 /** Refuses a directory that Quorate 0.1 holds, and keeps 0.1 out of it. @throws DiskError ELOCKED, or a system error */
@@ -22,16 +22,19 @@ export function lockAgainstLegacy(directory: string): DiskLock {
   return { release: () => server.close() };
 }
 
-/** Node.js 20 pads abstract names with zeros and later versions do not, so binding the name would not tell. */
+/**
+ * Checks /proc/net/unix. Binding the name would not detect it, because Node.js 20 pads abstract names with zeros and later
+ * versions do not.
+ */
 function isBound(name: string): boolean {
   try {
     return new RegExp(` @${name}@*$`, 'm').test(fs.readFileSync('/proc/net/unix', 'latin1'));
   } catch {
-    return false; // Without /proc, the socket file still tells.
+    return false; // Without /proc, the socket file check still detects the owner.
   }
 }
 
-/** Socket files of dead processes are removed on the way: they break directory copies. */
+/** Also removes the socket files of dead processes, because they break copies of the directory. */
 function hasLiveSocketFile(real: string): boolean {
   const descriptor = fs.openSync(real, 'r');
   try {
@@ -47,7 +50,7 @@ function hasLiveSocketFile(real: string): boolean {
   }
 }
 
-/** Connects from a thread of its own while this one waits: locking is synchronous, connecting is not. */
+/** Connects from a worker thread while this thread blocks, because locking is synchronous and connecting is not. */
 function isAnswering(path: string): boolean {
   const ANSWERING = 1;
   const REFUSED = 2;

@@ -6,7 +6,10 @@ import { type DiskLock, lockedError } from '@quorate/base';
 import { rmSync } from './busy-retry.ts';
 import { realPath } from './real-path.ts';
 
-/** A second line, which older releases ignore: the writer also holds a kernel lock, so that lock tells if it is alive. */
+/**
+ * A second line in the file, which older releases ignore. It means that the writer also holds a kernel lock, which shows whether
+ * the writer is alive.
+ */
 const KERNEL_LOCK_MARK = 'kernel-lock';
 const MAX_ATTEMPTS = 3;
 

@@ -1,4 +1,4 @@
-// Windows cannot lock a directory. Instead a file in it stays open without sharing, which ends with the process.
+// Windows cannot lock a directory. Instead, a file in it is held open without sharing, at most until the process exits.
 import * as fs from 'node:fs';
 import { type DiskLock, lockedError } from '@quorate/base';
 import { rmSync } from './busy-retry.ts';
@@ -36,7 +36,7 @@ export function lockWindowsDirectory(directory: string): DiskLock {
     }
   };
   try {
-    // Some shared folders ignore share modes. There the process id must decide.
+    // Some shared folders ignore share modes. In that case, the PID file provides the lock.
     const second = openExclusively(path);
     if (second !== undefined) fs.closeSync(second);
     pidFile = lockPidFile(directory, { hasKernelLock: second === undefined });

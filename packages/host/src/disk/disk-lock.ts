@@ -11,8 +11,8 @@ import { lockPidFile } from './disk-lock-pid-file.ts';
 import { lockWindowsDirectory } from './disk-lock-windows.ts';
 
 /**
- * Every writer of a WAL must lock its last segment. The one before it stays locked for a process that listed the
- * directory just before a cut. Older ones are closed, or purging them would free no space.
+ * Every writer of a WAL must lock its last segment. The previous one stays locked too, to exclude a process that listed the
+ * directory just before the new segment was created. Older ones are closed, or purging them would free no space.
  */
 const LOCKED_SEGMENTS = 2;
 

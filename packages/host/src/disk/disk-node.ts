@@ -44,7 +44,10 @@ function diskError(cause: unknown, operation: string, path: string): DiskError {
   });
 }
 
-/** Not with `recursive`: that never returns where the system says that nothing is there whatever the parent, as in /proc. */
+/**
+ * Creates a directory and its parents. Node.js's `recursive` option loops forever where mkdir fails with ENOENT although the
+ * parent exists, as in /proc.
+ */
 function makeTree(path: string): void {
   try {
     fs.mkdirSync(path, DIRECTORY_MODE);
@@ -251,7 +254,7 @@ class NodeDisk implements Disk {
     });
   }
 
-  /** Outside the disk's share of the thread pool, which a hung backup volume must not use up. */
+  /** Bypasses `withPoolThread`, so that a hung backup volume cannot use up the disk's share of the thread pool. */
   syncDirectoryAsync(path: string, done: DiskCallback, priority?: DiskPriority): void {
     if (process.platform === 'win32') {
       setImmediate(done, undefined);
@@ -275,7 +278,7 @@ class NodeDisk implements Disk {
     try {
       return lockNodeDirectory(path);
     } catch (error) {
-      // An addon that cannot be loaded says nothing about the directory.
+      // A failure to load the addon is not a disk error, so it is rethrown unchanged.
       throw error instanceof FatalError ? error : diskError(error, 'lock', path);
     }
   }

@@ -9,10 +9,10 @@ import { type ReadKernelFile, readKernelFile } from '../system/kernel-files.ts';
 const EXT4 = 0xef53;
 const XFS = 0x58465342;
 const TMPFS = 0x01021994;
-/** These count blocks in `f_bsize`, and report real numbers of inodes. Others may invent them. */
+/** These file systems count blocks in units of `f_bsize`, and report real inode counts. Others may report made-up values. */
 const PLAIN_TYPES = [EXT4, XFS, TMPFS];
 const CAP_SYS_RESOURCE = 1n << 24n;
-/** More than `struct statvfs` takes. Its second word is `f_frsize`. */
+/** The size of a buffer that is larger than `struct statvfs`. The struct's second word is `f_frsize`. */
 const STATVFS_WORDS = 32;
 const MAX_CACHED_PATHS = 64;
 

@@ -1,6 +1,6 @@
-// The calls with which a running member checks its files. An embedded member makes them on a sync thread, which neither the mocks nor
-// the full thread pool of its application can reach. A command owns its pool, and keeps them out of the way of the WAL's writes.
-// Each rejects with the system's error.
+// The calls with which a running member checks its files. An embedded member makes them on a sync thread, where its application's
+// mocks and a full thread pool cannot affect them. A command owns its thread pool and makes them there, so that they do not delay
+// WAL writes. Each call rejects with the system's error.
 import { open, readdir, stat } from 'node:fs/promises';
 import { areSyncThreadsHeld, callOnSyncThread } from './bounded-write.ts';
 import type { CallResult, FileSample, Probe } from './sync-protocol.ts';

@@ -1,4 +1,4 @@
-// On Linux, `/proc/self/fd/N` leads to an open directory whatever it is renamed to, and whatever the working directory is.
+// On Linux, `/proc/self/fd/N` refers to an open directory even after it is renamed or the working directory changes.
 import { closeSync, constants, existsSync, openSync, readlinkSync } from 'node:fs';
 
 const HELD_PATH = /\/proc\/self\/fd\/\d+/g;
@@ -23,12 +23,15 @@ export function holdDirectory(directory: string): HeldDirectory | undefined {
   return undefined;
 }
 
-/** The path with the present name of its held directory, or the last name of a deleted one. Any other path stays as it is. */
+/**
+ * Replaces a leading held-directory path with that directory's current name, or its last name if it was deleted. Other paths are
+ * unchanged.
+ */
 export function namedPath(path: string): string {
   return path.replace(HELD_PATH, (held, at) => (at === 0 ? nameOf(held) : held));
 }
 
-/** Does the same for the paths in a message. A name is quoted if a command in the message would need that. */
+/** Like `namedPath`, for all paths in a message. A name is quoted if the shell would require it. */
 export function withNamedPaths(message: string): string {
   return message.replace(HELD_PATH, (held, at) => {
     const name = nameOf(held);

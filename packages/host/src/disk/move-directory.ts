@@ -6,7 +6,7 @@ import { attempt } from './disk-node.ts';
 import { renameDurably } from './durable-file.ts';
 
 /**
- * Makes `to` appear with all the files of `from`, atomically and durably. If `from` cannot be renamed, they are hard links.
+ * Creates `to` with all the files of `from`, atomically and durably. If `from` cannot be renamed, its files are hard-linked.
  * @returns whether `from` is gone
  * @throws DiskError
  */
@@ -31,7 +31,7 @@ export function renameOrLinkDirectory(disk: Disk, from: string, to: string): boo
 
 /**
  * After a crash, either `from` is unchanged or `to` is complete. In the second case, some of `from` may remain.
- * @param first the subdirectories of `from` that must go before the rest. Their files go in the order of their names.
+ * @param first the subdirectories of `from` that must be removed before the rest. Their files are removed in name order.
  * @throws DiskError
  */
 export function moveDirectory(disk: Disk, from: string, to: string, first: readonly string[] = []): void {

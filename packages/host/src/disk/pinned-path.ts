@@ -9,8 +9,9 @@ import { realPath } from './real-path.ts';
 const MAX_SOCKET_PATH_BYTES = process.platform === 'linux' ? 107 : 103;
 
 /**
- * The working directory, or undefined if paths must stay relative. A command's do, so that they follow a directory that is renamed.
- * So do those in a directory that has no usable path, because it is deleted or a parent is closed to this user.
+ * The working directory, or undefined if paths must stay relative. A command keeps relative paths, so that they still work if the
+ * directory is renamed. Paths also stay relative if the directory has no usable path, because it was deleted or a parent is
+ * inaccessible to this user.
  */
 export function pinningDirectory(): string | undefined {
   if (threadOwner() === 'command') return undefined;
@@ -23,7 +24,7 @@ export function pinningDirectory(): string | undefined {
   }
 }
 
-/** An empty path means that there is none. The directory may be the path of a `HeldDirectory`. */
+/** Resolves `path` against `directory`, which may be the path of a `HeldDirectory`. An empty path means "none", and stays empty. */
 export function pinPath(directory: string | undefined, path: string): string {
   if (directory === undefined || path === '' || isAbsolute(path)) return path;
   // `path.join` would resolve `..` within the descriptor's own path.

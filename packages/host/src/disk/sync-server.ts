@@ -135,7 +135,7 @@ function failureOf(error: unknown): Failure {
   return { code, message, syscall };
 }
 
-/** The thread loads no other package, so that it starts quickly. Its error fails the pending requests. */
+/** A local assert, because the thread loads no other package, so that it starts quickly. A failure fails the pending requests. */
 function assert(condition: boolean, message: string): void {
   if (!condition) throw new Error(message);
 }

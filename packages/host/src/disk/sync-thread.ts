@@ -1,5 +1,5 @@
-// Makes disk calls on a thread of its own. They could block the calling thread for ever, and an application may have filled the
-// thread pool, where a write and its sync would also be two round trips. Requests are passed in shared memory.
+// Makes disk calls on a dedicated thread. On the calling thread they could block forever. The thread pool may have been filled by
+// an application, and would need two round trips for a write and its sync. Requests are passed in shared memory.
 import { Worker } from 'node:worker_threads';
 import { assert, type DiskWrite, WORKER_CODE_RANGE_MB } from '@quorate/base';
 import { watchdogMemory } from '../threads/spin-watchdog.ts';
@@ -70,8 +70,8 @@ function startWorker(memory: SyncMemory, events: ThreadEvents): Thread | undefin
   } catch {
     return undefined;
   }
-  // After the sockets have been read, so that their requests join the next batch. Node.js also empties a port before it polls
-  // again, so a chain of quick syncs would starve them.
+  // Handle the message after the sockets have been read, so that their requests join the next batch. Node.js also drains a
+  // message port before it polls again, so a chain of fast syncs would starve the sockets.
   worker.on('message', (message: Message) => setImmediate(() => events.received(message)));
   worker.on('error', events.failed);
   return worker;
@@ -124,7 +124,7 @@ export class SyncThread {
     return this.#worker !== undefined && !this.isStarting;
   }
 
-  /** Whether it takes a write. That may follow a probe, so that the two need only one wakeup. */
+  /** Whether the thread can accept a write. A write may be queued after a probe, so that the two need only one wakeup. */
   get isReady(): boolean {
     return (
       this.isRunning && this.#write === undefined && (this.#call === undefined || isProbe(this.#call.name))
@@ -136,7 +136,7 @@ export class SyncThread {
     return this.#write !== undefined && this.#write.write.position < 0;
   }
 
-  /** Whether it takes a call. */
+  /** Whether the thread can accept a call. */
   get isIdle(): boolean {
     return this.isReady && this.#call === undefined;
   }
@@ -182,7 +182,7 @@ export class SyncThread {
     this.#worker?.ref();
   }
 
-  /** Whether it has had no request since the previous call. */
+  /** Whether the thread has had no request since the previous `checkUnused`. */
   checkUnused(): boolean {
     const requests = Atomics.load(this.#words, Word.requests);
     const isUnused = this.isIdle && requests === this.#checkedRequests;

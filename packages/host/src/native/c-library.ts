@@ -20,7 +20,7 @@ interface Koffi {
 const STANDARD_ERROR = 2;
 const O_CLOEXEC = process.platform === 'linux' ? 0x80000 : 0x1000000;
 const F_GETFL = 3;
-/** An unusual combination, by which each thread recognizes the descriptor of the exit handlers. */
+/** An unusual combination of flags, by which each thread recognizes the /dev/null descriptor that the exit handlers use. */
 const DEV_NULL_FLAGS = constants.O_WRONLY | constants.O_APPEND | constants.O_NONBLOCK | constants.O_SYNC;
 
 let koffi: Koffi | undefined;
@@ -54,7 +54,7 @@ function disarmExitHandler(): void {
   register('close', STANDARD_ERROR);
 }
 
-/** The descriptor stays open until the process exits, so a new one for each worker thread would be a leak. */
+/** Finds the descriptor that another thread opened. It stays open until the process exits, so one per worker thread would leak. */
 function findDevNull(): number | undefined {
   try {
     const { rdev } = statSync('/dev/null');

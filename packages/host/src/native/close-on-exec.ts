@@ -41,7 +41,7 @@ function loadFcntl(): ReturnType<typeof cFunction> | undefined {
 /** Calls `open`, and marks the descriptors of `path`. If the process has the file open already, `open` must share that descriptor. */
 export function openCloseOnExec<T>(path: string, open: () => T): T {
   const owner = threadOwner();
-  // Windows passes on only the handles that ask for it.
+  // On Windows, child processes inherit only the handles that are marked as inheritable.
   if (owner === 'command' || process.platform === 'win32') return open();
   if (owner === 'guest' && allDescriptors().some(refersTo(path))) return open();
   const fcntl = loadFcntl();

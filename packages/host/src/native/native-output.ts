@@ -1,5 +1,5 @@
 // Collects what native libraries print to C's `stderr`, by giving that stream a large buffer and emptying it from JavaScript.
-// Unlike a pipe in place of the descriptor, this lets the last words of a crash through: Node.js and V8 flush the stream.
+// Unlike a pipe in place of the descriptor, this preserves the final output of a crash, because Node.js and V8 flush the stream.
 import { constants } from 'node:os';
 import { cAddress, cCall, cFunction, isCLibraryLoaded } from './c-library.ts';
 

@@ -23,12 +23,12 @@ export function isInPageCache(file: number, position: number): boolean | undefin
   }
 }
 
-/** Has the kernel read these bytes in the background. */
+/** Asks the kernel to read these bytes in the background. */
 export function startReading(file: number, position: number, length: number): void {
   if (!isSupported) return;
   try {
     const advise = cFunction('int posix_fadvise(int, long, long, int)');
-    // Without this call, a probe would only delay the read that follows it.
+    // If readahead fails, disable `isInPageCache` too, because its probe would only delay the read that follows.
     isSupported = advise(file, position, length, POSIX_FADV_WILLNEED) === 0;
   } catch {
     isSupported = false;

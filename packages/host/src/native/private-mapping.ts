@@ -1,4 +1,4 @@
-// A store into a shared file mapping is a write to the file system, and blocks while that is frozen.
+// Makes file mappings private. Writing to a shared mapping writes to the file system, and blocks while that is frozen.
 import { closeSync, openSync } from 'node:fs';
 import { FatalError } from '@quorate/base';
 import { realPath } from '../disk/real-path.ts';

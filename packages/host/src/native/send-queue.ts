@@ -1,4 +1,4 @@
-// Tells a slow connection to a peer from a stalled one.
+// Distinguishes a slow peer connection from a stalled one.
 
 import { descriptorOf, writeProgress } from '../runtime/socket-internals.ts';
 import { cFunction } from './c-library.ts';

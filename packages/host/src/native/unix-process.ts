@@ -49,9 +49,9 @@ export function exitOnSignalsAsPid1(): void {
 }
 
 /**
- * Like `process.exit`, but a failure skips C's exit handlers. The one of `koffi` syncs standard output, which never
- * returns if that is on a disk that hangs, and a member would keep its ports. They are also skipped during a DNS
- * lookup, for which libuv's would wait.
+ * Like `process.exit`, but skips C's exit handlers after a failure. The handler of `koffi` syncs standard output, which never
+ * returns on a hung disk, so a member would keep its ports. The handlers are also skipped during a DNS lookup, because libuv's
+ * handler would wait for it.
  */
 export function exitProcess(code: number): never {
   const isResolving = process.getActiveResourcesInfo?.().includes('GetAddrInfoReqWrap');
@@ -88,7 +88,7 @@ export function restartProcess(nodeFlags: readonly string[]): never {
   throw new Error(`execv ${process.execPath}: ${cErrorCode()}`);
 }
 
-/** @returns whether the call returned 1, with which the allocator's functions report an effect */
+/** @returns whether the call returned 1, which for the allocator's functions means that it had an effect */
 function callGlibc(prototype: string, ...parameters: number[]): boolean {
   // Loading the addon now could block on a hung disk, or fail after an upgrade has replaced it.
   if (process.platform !== 'linux' || !isCLibraryLoaded()) return false;
@@ -117,7 +117,8 @@ export interface AllocatorThresholds {
 
 /** By itself, glibc only ever raises these thresholds. Does nothing with another C library. */
 export function setAllocatorThresholds({ trimBytes, mmapBytes }: AllocatorThresholds): void {
-  // Setting either ends the automatic adjustment of both, and glibc can refuse only the first.
+  // Setting either threshold disables the automatic adjustment of both. Set the mmap threshold first, because only it can be
+  // refused.
   if (callGlibc('int mallopt(int, int)', M_MMAP_THRESHOLD, mmapBytes))
     callGlibc('int mallopt(int, int)', M_TRIM_THRESHOLD, trimBytes);
 }

@@ -19,8 +19,9 @@ const flagsOf = (cache: Buffer | undefined): number =>
     : Number.NaN;
 
 /**
- * `etcd` sets flags of the collector and the optimizers before it starts threads, and V8 would then reject their caches. Bytecode
- * for the initial flags is still valid, as is that of the code which is already running.
+ * Patches a cache to match V8's current flags. `etcd` sets collector and optimizer flags before it starts threads, and V8 would
+ * then reject those threads' caches. Bytecode compiled under the initial flags is still valid, just like the code that is already
+ * running.
  */
 function forCurrentFlags(cache: Buffer | undefined): Buffer | undefined {
   if (cache === undefined || flagsOf(cache) !== getEnvironmentData(INITIAL_FLAGS)) return cache;

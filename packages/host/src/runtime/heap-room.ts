@@ -11,7 +11,7 @@ const MIB = 2 ** 20;
 
 /** Above 80 %, V8 ends the process if its collections take most of the time. */
 const FULL_SHARE = 0.77;
-/** Usage may exceed that by this share until the next collection has shown how much of it is garbage. */
+/** Usage may exceed FULL_SHARE by this share of the heap, until the next collection shows how much of it is garbage. */
 const UNVERIFIED_SHARE = 0.03;
 /** A full collection of a larger heap could cost a leader its term, so it runs in the background, with more tolerance. */
 const MAX_PAUSED_HEAP_BYTES = 256 * MIB;
@@ -56,19 +56,19 @@ export class HeapRoom {
     return old.reduce((sum, { space_used_size }) => sum + space_used_size, 0);
   }
 
-  /** For one object, of which there may be many more of the same size, with `spareBytes` left over. */
+  /** Whether an object of this size fits with `spareBytes` left over, given that the heap may hold many more of the same size. */
   fitsObject(bytes: number, spareBytes = 0): boolean {
     if (!Number.isFinite(this.limitBytes)) return true;
     const unusedShare = Math.min(bytes / PAGE_BYTES, MAX_UNUSED_SHARE);
     if (this.fits(bytes + spareBytes + this.limitBytes * unusedShare)) return true;
-    // That assumed the worst of every page. The pages in use may show that there is room.
+    // That check assumed the worst-case waste on every page. The actual page usage may still show that there is room.
     let pageBytes = bytes + spareBytes;
     for (const { space_name, space_size, space_used_size } of getHeapSpaceStatistics())
       pageBytes += space_name === 'new_space' ? space_used_size / (1 - unusedShare) : space_size;
     return pageBytes <= this.limitBytes;
   }
 
-  /** For small objects of this total size. */
+  /** Whether small objects of this total size fit. */
   fits(bytes: number): boolean {
     const allowedBytes = this.limitBytes - bytes;
     if (allowedBytes < 0) return false;

@@ -7,7 +7,7 @@ export function hostProcess(): NodeJS.Process {
   return runInThisContext('process') as NodeJS.Process;
 }
 
-/** For the use of an experimental API, about which users can do nothing. */
+/** Runs `action` with process warnings suppressed. It is for experimental APIs, whose warnings users cannot act on. */
 export function withoutWarnings<T>(action: () => T): T {
   const host = hostProcess();
   const { emitWarning } = host;

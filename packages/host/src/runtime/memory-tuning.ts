@@ -18,7 +18,10 @@ const MIN_SCAVENGE_BYTES = 3 * MIB;
 
 /** A main thread that is busier than this would soon need the memory again. Even a saturated one idles during some syncs. */
 const BUSY_UTILIZATION = 0.75;
-/** So would a process with this many page faults between two checks. Large values cause them while the main thread waits. */
+/**
+ * The same holds for a process with this many page faults between two checks. Large values cause them while the main thread
+ * waits.
+ */
 const BUSY_PAGE_FAULTS = 8000;
 const BUSY_ALLOCATOR: AllocatorThresholds = { trimBytes: 64 * MIB, mmapBytes: 32 * MIB };
 const QUIET_ALLOCATOR: AllocatorThresholds = { trimBytes: MIB / 8, mmapBytes: 2 * MIB };
@@ -63,14 +66,14 @@ function watchMarking(): () => boolean {
 }
 
 /**
- * V8 doubles the young generation whenever enough objects have survived in it, however long that took. Every write leaves
- * some, so at any rate it would fill its maximum of 64 MiB, and keep dead buffers for as much longer. If it is collected by
- * the clock, only the pages that one interval needs become resident.
+ * Collects the young generation on a timer. V8 doubles it whenever enough objects have survived, however long that took. Every
+ * write leaves some survivors, so at any write rate it would grow to its maximum of 64 MiB, and keep dead buffers correspondingly
+ * longer. With a timer, only the pages that one interval needs become resident.
  */
 function scavengePeriodically(): void {
   const isMarking = watchMarking();
   setInterval(() => {
-    // V8 would finish the full collection in one pause instead.
+    // During incremental marking, a scavenge would make V8 finish the full collection in one pause.
     if (isMarking()) return;
     const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space');
     if ((young?.space_used_size ?? 0) >= MIN_SCAVENGE_BYTES) loadCollector()?.({ type: 'minor' });

@@ -1,14 +1,14 @@
 // Names the flag of Node.js that caused a failure. The flags are not refused in advance, because some programs work with them.
 import { isError } from '@quorate/base';
 
-/** Errors lose their codes between threads, and when they are wrapped. */
+/** Failures are matched by their text, because errors lose their codes between threads and when they are wrapped. */
 const FLAGS_BY_TEXT: readonly (readonly [RegExp, readonly string[]])[] = [
   [/Permission Model|Access to this API has been restricted/, ['--permission', '--experimental-permission']],
   [/loading addons is disabled/, ['--no-addons', '--permission', '--experimental-permission']],
   [/Code generation from strings disallowed/, ['--disallow-code-generation-from-strings']],
 ];
 
-/** What to do about a failure with this text, if a flag caused it and the text does not say so yet. */
+/** Advice for a failure with this message, if a Node.js flag caused it and the message does not already say so. */
 export function nodeFlagAdvice(text: string): string | undefined {
   const flags = FLAGS_BY_TEXT.find(([pattern]) => pattern.test(text))?.[1];
   if (flags === undefined || text.includes('the Node.js flag')) return undefined;

@@ -7,7 +7,7 @@ function isOriginal(value: unknown, name: string): boolean {
 }
 
 /**
- * An export of a built-in module as it is now, whatever replaces the module or the export later.
+ * Returns the current value of a built-in module's export, which later mocks of the module or the export do not affect.
  * @param imported the module's ES namespace, which keeps the original when a spy replaces a property of the default export
  */
 export function unmocked(moduleName: string, name: string, imported: Record<string, unknown> = {}): unknown {
@@ -16,6 +16,6 @@ export function unmocked(moduleName: string, name: string, imported: Record<stri
   if (typeof value !== 'function' || isOriginal(value, name)) return value;
   // Vitest's mock of a module throws if a missing export is read.
   if (name in imported && isOriginal(imported[name], name)) return imported[name];
-  // It is already replaced. A spy stops working when it is restored, so each call looks the function up.
+  // The export is already mocked. A spy stops working once it is restored, so look the function up on each call.
   return new Proxy(value, { apply: (_target, _this, args) => exports[name]?.(...args) });
 }

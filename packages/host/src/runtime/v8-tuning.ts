@@ -50,7 +50,7 @@ function collectorFlags(version: number): string[] {
 
 /**
  * Call once, before any data is opened or any worker thread starts: Node.js warns that changing a flag can crash a running
- * program. Load modules first, because a changed flag invalidates the code cache of Node.js's own.
+ * program. Load modules first, because a changed flag invalidates the code cache of Node.js's built-in modules.
  */
 export function setV8Flags(): void {
   if ('bun' in process.versions || 'deno' in process.versions) return;

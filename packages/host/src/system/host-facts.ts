@@ -1,4 +1,5 @@
-// Facts about the host that a service can do without. A sandbox may deny the system call or hide the file behind each.
+// Optional facts about the host. Each has a fallback, because a sandbox may deny the system call or hide the file that provides
+// it.
 import { homedir, networkInterfaces } from 'node:os';
 
 function orElse<T>(read: () => T, fallback: T): T {
@@ -14,7 +15,7 @@ export function hostInterfaces(): ReturnType<typeof networkInterfaces> {
   return orElse(networkInterfaces, {});
 }
 
-/** The root directory for a user with neither HOME nor an entry in the user database, as container runtimes have it. */
+/** Falls back to `/` for a user with neither HOME nor an entry in the user database, as container runtimes do. */
 export function homeDirectory(): string {
   return orElse(homedir, '/');
 }

@@ -1,5 +1,5 @@
-// The memory that this process may use. Node.js reads only the process's own cgroup, and takes the soft limit of cgroup v1, which
-// is a reservation, for a limit.
+// The memory that this process may use. Node.js's own figure considers only the process's own cgroup, and treats cgroup v1's soft
+// limit, which is only a reservation, as a limit.
 import { totalmem } from 'node:os';
 import { type ReadKernelFile, readKernelFile } from './kernel-files.ts';
 

@@ -38,8 +38,8 @@ export function skippedPreloads(): string[] {
 }
 
 /**
- * For the duration of a Worker's constructor. Its option `env` is no substitute, because Node.js then refuses the flags in NODE_OPTIONS
- * that apply to a whole process, such as `--use-openssl-ca`.
+ * Removes the preloads from NODE_OPTIONS while a Worker is constructed. The Worker's `env` option cannot be used instead, because
+ * Node.js then refuses the flags in NODE_OPTIONS that apply to a whole process, such as `--use-openssl-ca`.
  * @returns a function that restores the variable
  */
 export function hidePreloads(): (() => void) | undefined {

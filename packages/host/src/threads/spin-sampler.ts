@@ -15,7 +15,7 @@ export interface SpinOrder {
   readonly limitMs: number;
   /** The fatal line for each descriptor or path of the log. `{time}` stands for an ISO time, and `{clock}` for its time of day. */
   readonly lines: readonly { readonly output: number | string; readonly text: string }[];
-  /** Follow `lines` if the main thread reveals its stack, for which `{stack}` stands. */
+  /** Logged after `lines` if the main thread reports its stack, which replaces `{stack}`. */
   readonly stackLines?: SpinOrder['lines'];
 }
 
@@ -69,7 +69,7 @@ export class SpinSampler {
       this.#endProcess(parsed);
   }
 
-  /** Neither the first line nor the kill depends on the stack. */
+  /** Logs the fatal lines and kills the process. Both happen even if the stack cannot be obtained. */
   #endProcess({ lines, stackLines = [] }: SpinOrder): void {
     const { words, order } = this.#memory;
     try {

@@ -57,7 +57,7 @@ function forget(worker: Worker): void {
   if (workers.delete(worker) && workers.size === 0) hostProcess().off('exit', parkWorkers);
 }
 
-/** Only for an exit, since they never continue. */
+/** Parks all workers. Call it only when the process is exiting, because parked workers never resume. */
 export function parkWorkers(): void {
   const deadlineMs = performance.now() + MAX_WAIT_MS;
   for (const [worker, shared] of workers) {
@@ -97,7 +97,7 @@ export function limitParkingWait(): void {
   requiredWaitMs = MAX_WAIT_MS;
 }
 
-/** Says that no application shares this process. */
+/** Records that this process is a command, and not shared with an application. */
 export function markAsCommand(): void {
   isCommand = true;
 }

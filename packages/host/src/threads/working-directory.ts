@@ -14,7 +14,8 @@ const EARLY_CWD_FLAG = '--require=node:process';
 let mayLeave = false;
 
 /**
- * For a command, which owns its process. A path through `..` still works in a deleted directory, so a command with one stays.
+ * Allows the process to leave a deleted working directory. Only a command may call this, because it owns its process. If a
+ * setting has a path with `..`, the process stays, because such a path still works in a deleted directory.
  * @param settings contains every path that the command uses
  */
 export function tolerateDeletedDirectory(settings: string): void {
