@@ -33,7 +33,7 @@ function isWrittenWhenZero({ presence, repeated, kind }: FieldInfo): boolean {
   return presence || repeated || kind === 'message';
 }
 
-/** For the varint that was read last. Of a tenth byte, only one bit counts. */
+/** Whether the varint that was read last has its shortest encoding. In a tenth byte, only the lowest bit is significant. */
 function isShortest(bytes: Uint8Array, start: number): boolean {
   const size = cursor.pos - start;
   const last = bytes[cursor.pos - 1];

@@ -1,12 +1,12 @@
-/** The JSON form of long messages, made a piece at a time so that no piece takes long and no text grows too long. */
+/** Converts long messages to JSON in pieces, so that no step takes long and no string grows too large. */
 import { toJson } from './json.ts';
 import type { AnyMessageType, FieldInfo, MessageType } from './runtime/message-type.ts';
 import { cursor, readLength, readTag, skipField } from './runtime/reader.ts';
 
 /**
- * The text of an encoded message in pieces: joined they are what `toJson` makes of it. Each is made from about `pieceBytes` of
- * the message, or from one longer field that holds no message. Fields must come in the order of their numbers, as `encode`
- * writes them. Not for raft's own messages: they have parts that are never absent. Throws DecodeError.
+ * Yields the JSON of an encoded message in pieces, which concatenate to the output of `toJson`. Each piece covers about
+ * `pieceBytes` of the message, or one longer field that is not a message. Fields must be in field number order, as `encode`
+ * writes them. Raft messages are not supported, because they have fields that are never absent. Throws DecodeError.
  */
 export function* jsonPieces(
   type: AnyMessageType,
@@ -39,7 +39,8 @@ export function* jsonPieces(
     } else {
       next = endOfRun(bytes, next, Math.min(end, at + pieceBytes), tag);
       const text = toJson(type as MessageType<unknown>, type.decode(bytes, at, next));
-      // What is zero or unknown is left out. The rest is a message of one field: take its value, without the list's brackets.
+      // Zero and unknown fields are omitted. Otherwise `text` is an object with one field: take its value, without any list
+      // brackets.
       if (field !== undefined && text !== '{}') {
         const around = field.repeated ? 1 : 0;
         yield begin(field) + text.slice(`{"${field.name}":`.length + around, -1 - around);
@@ -50,7 +51,7 @@ export function* jsonPieces(
   yield list === undefined ? '}' : ']}';
 }
 
-/** Where the run of fields ends that have the same tag as the one before `start`, as far as they lie below the limit. */
+/** The end of the run of fields at `start` that have the given tag. Only fields that end at or before `limit` are included. */
 function endOfRun(bytes: Uint8Array, start: number, limit: number, tag: number): number {
   let at = start;
   while (at < limit && readTag(bytes, at, bytes.length) === tag) {

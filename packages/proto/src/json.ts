@@ -9,7 +9,7 @@ import { JsonError, JsonNumber, type JsonValue, parseJson } from './json-parse.t
 import { describeDepthLimit, MAX_DECODE_DEPTH } from './limits.ts';
 import type { AnyMessageType, FieldInfo, MessageType, MessageValue } from './runtime/message-type.ts';
 
-/** How much of a wrong value an error repeats. */
+/** The maximum number of characters of an invalid value that an error message quotes. */
 const QUOTED_CHARS = 50;
 
 /** The JSON text of a message. */
@@ -64,7 +64,7 @@ function valueText(field: FieldInfo, value: unknown): string {
   }
 }
 
-/** The largest value of a field decodes to the double above it. */
+/** Formats an integer. A field's maximum value is rounded up to a larger double when decoded, so the result is clamped. */
 function integerText(field: FieldInfo, value: number | bigint): string {
   if (typeof value === 'bigint' || Number.isSafeInteger(value)) return String(value);
   const [, most] = RANGES[field.kind] as readonly [bigint, bigint];
@@ -165,7 +165,7 @@ function readInteger(type: AnyMessageType, field: FieldInfo, value: JsonValue): 
 }
 
 function readBase64(type: AnyMessageType, field: FieldInfo, value: string): Uint8Array {
-  // Encoders for mail break lines, and Go reads over that.
+  // MIME encoders insert line breaks, and Go ignores them.
   const text = value.includes('\n') || value.includes('\r') ? withoutLineBreaks(value) : value;
   const body = text.slice(0, text.length - (text.endsWith('==') ? 2 : text.endsWith('=') ? 1 : 0));
   const wellFormed = /^(?:[A-Za-z0-9+/]*|[A-Za-z0-9_-]*)$/.test(body) && body.length % 4 !== 1;

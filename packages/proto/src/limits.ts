@@ -4,8 +4,8 @@
 export const MAX_DECODE_DEPTH = 100;
 
 /**
- * Requests in the log may nest deeper than those of clients: other etcds let txns of 129 levels in, two messages each, and more
- * with a higher --max-txn-ops. Recursion over so many takes a quarter of the stack.
+ * The nesting limit for requests in the log, which is higher than that for clients. Other etcd implementations accept txns of 129
+ * levels, at two messages per level, and more with a higher --max-txn-ops. Recursion to this depth uses a quarter of the stack.
  */
 export const MAX_LOG_DEPTH = 1000;
 

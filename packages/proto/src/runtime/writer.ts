@@ -13,7 +13,7 @@ import {
 } from '../limits.ts';
 import type { MessageType } from './message-type.ts';
 
-/** Lengths measured by the sizing pass: the next free (then the next unread) slot, and the slots. */
+/** The lengths that the sizing pass measured. `next` is the next free slot while sizing, and the next unread slot while writing. */
 export const lengths = { next: 0, slots: new Uint32Array(LENGTH_SLOTS_INITIAL) };
 
 const halves = new Uint32Array(2);
@@ -196,7 +196,7 @@ export class Writer {
   buffer: Buffer = Buffer.allocUnsafeSlow(WRITER_INITIAL_BYTES);
   position = 0;
 
-  /** Forgets what was written and keeps the buffer. Views taken before then change under their holders. */
+  /** Discards the contents and keeps the buffer. Later writes overwrite any views that were taken earlier. */
   reset(): void {
     this.position = 0;
   }
