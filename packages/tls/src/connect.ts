@@ -90,7 +90,8 @@ export function connectTls(options: ConnectOptions): TLSSocket {
       return error as Error;
     }
   };
-  // A listener could not keep the event from the other listeners, which take it to mean that the server is trusted.
+  // Intercept `emit`, because a listener could not hide the event from other listeners, which would assume that the server is
+  // trusted.
   const emit = socket.emit.bind(socket);
   socket.emit = (event: string, ...values: unknown[]): boolean => {
     if (event !== 'secureConnect') return emit(event, ...values);
@@ -114,6 +115,6 @@ function refusal(reason: string | undefined, code: string): Error | undefined {
 
 /** An agent for `node:https` that connects with `connectTls` and never resumes a session. */
 export function createTlsAgent(options?: AgentOptions): Agent {
-  // A subclass would make every command load `node:https`.
+  // This is not a subclass, which would make every command load `node:https`.
   return Object.assign(new Agent(options), { createConnection: connectTls });
 }

@@ -104,7 +104,7 @@ export function readKeyPair(certFile: string, keyFile: string): KeyPair {
   return { cert, key };
 }
 
-/** By path. Each metrics scrape asks for a CA file that no listener has loaded. */
+/** Cached expiry times by path. Every metrics scrape requests the expiry of any CA file that no listener has loaded. */
 const fileExpiries = new Map<string, { readonly state: string; readonly expiry: Date | undefined }>();
 
 /** When the first of a file's certificates expires; undefined if it is not a readable certificate file. */
@@ -137,13 +137,16 @@ function fileState(path: string): string {
   }
 }
 
-/** The pair comes first: a renewal that is incomplete holds back a new CA file, but an unusable CA file holds back no renewal. */
+/**
+ * The reload order. The key pair comes first, so an incomplete renewal delays a new CA file, but an unusable CA file does not
+ * delay a renewal.
+ */
 const PARTS = ['pair', 'ca'] as const;
 type Part = (typeof PARTS)[number];
 
 /**
- * Returns a getter for what `build` makes of the files' current contents. While changed files are unusable, as in the
- * middle of a renewal, their previous contents stay in use.
+ * Returns a getter for the result of calling `build` with the files' current contents. While changed files are unusable, as in
+ * the middle of a renewal, their previous contents stay in use.
  * @throws TlsError if the files are unusable now
  */
 export function reloading<T>(settings: FileSettings, build: (material: TlsMaterial) => T): () => T {
@@ -162,7 +165,7 @@ export function reloading<T>(settings: FileSettings, build: (material: TlsMateri
   let material: TlsMaterial = { pair: read.pair(), ca: read.ca() };
   let current = build(material);
   let failure: { readonly part: Part; readonly state: string } | undefined;
-  // Every metrics scrape asks, and a CA bundle may be large.
+  // Cached, because every metrics scrape reads them and a CA bundle may be large.
   let expiries: Readonly<Record<Part, Date | undefined>> | undefined;
   // A pipe, such as a shell's process substitution, can be read only once.
   const reloadable = PARTS.filter((part) =>

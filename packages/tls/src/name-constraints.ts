@@ -59,7 +59,7 @@ function isAllowed(
   const host = lowerCase(content);
   if (tag !== DNS || !HOST_NAME.test(host)) return false;
   const contains = (domain: string): boolean => isInDomain(host, domain);
-  // A wildcard is excluded if any host that it stands for is.
+  // A wildcard name is excluded if any host that it matches is excluded.
   const overlaps = (domain: string): boolean => contains(domain) || domain.replace(/^[^.]+/, '*') === host;
   return (
     !excluded.map(lowerCase).some(overlaps) &&

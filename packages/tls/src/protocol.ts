@@ -59,7 +59,7 @@ export function protocolOptions(settings: ProtocolSettings): SecureContextOption
   return { ciphers: defaultCiphers(), ...configuredProtocol(settings) };
 }
 
-/** Like `protocolOptions` without the default cipher suites, for which a command would have to load `node:tls`. */
+/** Like `protocolOptions`, but without the default cipher suites, which would make a command load `node:tls`. */
 export function configuredProtocol(settings: ProtocolSettings): SecureContextOptions {
   const minVersion = secureVersion('tls-min-version', settings.minVersion || 'TLS1.2');
   const maxVersion = secureVersion('tls-max-version', settings.maxVersion || 'TLS1.3');

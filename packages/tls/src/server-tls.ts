@@ -16,7 +16,7 @@ type Refusal = string | undefined | Promise<string | undefined>;
 export interface ServerTlsOptions extends TlsOptions {
   /** Called before every handshake. Returns the same object until the certificates change. */
   readonly refresh?: () => SecureContextOptions;
-  /** Has the last word on the client's chain, in place of OpenSSL: why it is not trusted, or undefined. */
+  /** Verifies the client's chain in place of OpenSSL. Returns why it is not trusted, or undefined. */
   readonly verifyChain?: (socket: TLSSocket) => string | undefined;
   /** Called once the chain is trusted, before anything is read. */
   readonly verifyPeer?: (socket: TLSSocket) => Refusal;
@@ -32,7 +32,7 @@ export interface ServerTlsSettings extends FileSettings, ProtocolSettings, Allow
   readonly renew?: (() => Promise<void>) | undefined;
 }
 
-/** Makes handshakes start a due renewal. Unlike a timer, this ends with the listener. */
+/** Starts a due renewal from a handshake. Unlike a timer, this needs no cleanup when the listener closes. */
 function renewing<T>({ renew, logger }: ServerTlsSettings, current: () => T): () => T {
   if (renew === undefined) return current;
   let checkedAtMs = Date.now();
@@ -50,7 +50,7 @@ function renewing<T>({ renew, logger }: ServerTlsSettings, current: () => T): ()
 /** Changes to the files apply to the next connection. @throws TlsError naming the file or flag that cannot be used */
 export function serverTls(settings: ServerTlsSettings): ServerTlsOptions {
   if (!settings.certFile) throw new TlsError('a TLS listener needs a certificate file and a key file');
-  // Go has no renegotiation. It lets a client order handshakes at will, and would bypass the checks of its certificate.
+  // Like Go, disable renegotiation. It would let a client force handshakes at will, and would bypass the certificate checks.
   const protocol = { ...protocolOptions(settings), secureOptions: constants.SSL_OP_NO_RENEGOTIATION };
   const revoked = settings.crlFile ? new RevocationList(settings.crlFile) : undefined;
   if (settings.clientCertAuth !== true && !settings.caFile) {
