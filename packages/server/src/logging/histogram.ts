@@ -5,7 +5,7 @@ export function exponentialBounds(start: number, factor: number, count: number):
   return Array.from({ length: count }, (_, power) => start * factor ** power);
 }
 
-/** What etcd measures the disk with: 1 ms to 8 s, in seconds. */
+/** etcd's buckets for disk latencies: 1 ms to 8 s, in seconds. */
 export const DISK_BOUNDS: readonly number[] = exponentialBounds(0.001, 2, 14);
 
 /** Prometheus' default bounds, which the gRPC metrics use. */
@@ -13,7 +13,7 @@ export const DEFAULT_BOUNDS: readonly number[] = [0.005, 0.01, 0.025, 0.05, 0.1,
 
 export class Histogram {
   readonly bounds: readonly number[];
-  /** Observations at most as large as the bound, and larger than the one before; the last one counts the rest. */
+  /** For each bound, the observations above the previous bound and at most this one. The extra last element counts the rest. */
   readonly counts: Float64Array;
   sum = 0;
 

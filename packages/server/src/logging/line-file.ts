@@ -14,15 +14,15 @@ const WRITE_WAIT_MS = 100;
 const MAX_WAITING_BYTES = 16 * 1024 * 1024;
 
 export interface LineOptions {
-  /** The caller awaits the result and heeds `isBacklogged`, so it never blocks, and no line is dropped for waiting. */
+  /** The caller awaits the result and checks `isBacklogged`. The write then never blocks, and is not dropped by a backlog. */
   readonly inBackground?: boolean;
 }
 
 export interface Rotation {
   readonly maxBytes: number;
-  /** Of the file when it was opened. */
+  /** The size of the file when it was opened. */
   readonly sizeBytes: number;
-  /** Resolves with the descriptor of an empty file, or with undefined to go on in the old one. Never rejects. */
+  /** Resolves with the descriptor of an empty file, or with undefined to keep using the old one. Never rejects. */
   rotate(descriptor: number): Promise<number | undefined>;
 }
 
@@ -60,11 +60,14 @@ export class LineFile {
     return this.#waitingBytes > MAX_WAITING_BYTES;
   }
 
-  /** @returns undefined if the line is written, or else a promise that rejects if it is lost @throws if it is lost at once */
+  /**
+   * @returns undefined if the line has been written, or else a promise that rejects if the line is lost
+   * @throws if the line is lost immediately
+   */
   write(bytes: Buffer, { inBackground = false }: LineOptions = {}): Promise<void> | undefined {
     if (this.#isClosed) throw new Error('the file is closed');
     const isNext = this.#draining === undefined && this.#fits(bytes.length) && !inBackground;
-    // A process that runs no member, or not yet, is not worth a thread.
+    // A process that is not running a member does not need a thread for its log.
     if (this.#isEnding || (isNext && !hasSyncThread())) {
       writeFileSync(this.#descriptor, bytes);
       this.#sizeBytes += bytes.length;
@@ -150,7 +153,7 @@ export class LineFile {
     if (this.#isClosed) close(this.#descriptor, () => {});
   }
 
-  /** The lines that fit the file and one write, and at least one. */
+  /** Takes as many lines as fit in both the file and one write, but at least one. */
   #takeLines(): Line[] {
     let totalBytes = 0;
     const count = this.#waiting.findIndex(({ bytes }) => {

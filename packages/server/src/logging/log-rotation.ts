@@ -1,5 +1,5 @@
-// A log file that is put aside when it has grown too large: `name-2006-01-02T15-04-05.000.ext` beside it, compressed
-// and removed again as the settings say. Names and rules are those of the log rotation that etcd uses.
+// A log file that is rotated when it grows too large. The old file is renamed to `name-2006-01-02T15-04-05.000.ext`, and is
+// compressed and removed according to the settings. The names and rules match etcd's log rotation.
 import {
   createReadStream,
   createWriteStream,
@@ -42,7 +42,7 @@ function stamp(time: Date, localTime: boolean): string {
   return shifted.toISOString().slice(0, -1).replaceAll(':', '-');
 }
 
-/** The time that a name carries, Unix ms; undefined when it carries none. */
+/** The time in a file name, in Unix milliseconds, or undefined if it has none. */
 function timeOf(text: string, localTime: boolean): number | undefined {
   const match = /^(\d{4}-\d{2}-\d{2})T(\d{2})-(\d{2})-(\d{2}\.\d{3})$/.exec(text);
   if (match === null) return undefined;
@@ -61,11 +61,11 @@ export class RotatingFile {
   readonly #settings: RotationSettings;
   readonly #wallMs: () => number;
   readonly #file: LineFile;
-  /** The tidying up under way, and whether another round is due after it. */
+  /** The cleanup of old files that is in progress, and whether another is due after it. */
   #tidying: Promise<void> | undefined;
   #tidyAgain = false;
 
-  /** Opens or makes the file. @throws what the system says */
+  /** Opens or creates the file. @throws the system's error */
   constructor(path: string, settings: RotationSettings, wallMs: () => number = Date.now) {
     this.#path = pinPath(pinningDirectory(), path);
     this.#settings = settings;
@@ -75,7 +75,7 @@ export class RotatingFile {
     this.#file = new LineFile(descriptor, {
       maxBytes: (settings.maxSizeMib || DEFAULT_SIZE_MIB) * MIB,
       sizeBytes: fstatSync(descriptor).size,
-      // The old file takes the lines until a new one can be had.
+      // If rotation fails, lines keep going to the old file until a new one can be opened.
       rotate: (full) => this.#rotate(full).catch(() => undefined),
     });
   }
@@ -118,12 +118,12 @@ export class RotatingFile {
     try {
       await rename(this.#path, await this.#backupPath());
     } catch (error) {
-      // Somebody may have taken the file away.
+      // The file may already have been moved or deleted.
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
     }
   }
 
-  /** A name that is free: within one millisecond, time is moved on. */
+  /** An unused name for the old file. If a name is taken, its timestamp is advanced by a millisecond. */
   async #backupPath(): Promise<string> {
     const extension = extname(this.#path);
     const stem = basename(this.#path, extension);
@@ -139,7 +139,7 @@ export class RotatingFile {
       this.#tidyAgain = true;
       return;
     }
-    // The log itself is the place where a failure would be told; a file that stays is no reason to end the process.
+    // Failures are ignored: they could only be reported to this log, and a leftover file is no reason to exit.
     this.#tidying = this.#tidy()
       .catch(() => {})
       .finally(() => {

@@ -30,7 +30,7 @@ const PRIORITIES: Readonly<Record<LogLevel, number>> = {
   fatal: 2,
 };
 
-/** Writes log lines; made for one part of the program by `named`. */
+/** Writes log lines. `named` creates a logger for one part of the program. */
 export interface Logger {
   debug(message: string, fields?: LogFields): void;
   info(message: string, fields?: LogFields): void;
@@ -50,7 +50,7 @@ export interface LogOptions {
   readonly rotation?: RotationSettings | undefined;
 }
 
-/** JSON.stringify, but for values that it refuses. */
+/** Like JSON.stringify, but writes bigints in hexadecimal and errors as their message. */
 function toJson(value: unknown): string {
   return JSON.stringify(value, (_key, item: unknown) => {
     if (typeof item === 'bigint') return item.toString(16);
@@ -72,7 +72,7 @@ function consoleLine(
   colour: boolean,
 ): string {
   const now = new Date().toISOString();
-  // Only a terminal has colour. Other lines are kept, so they need their date.
+  // Only a terminal gets colour. Other output is stored, so its lines need the date.
   const time = colour ? now.slice(11, 23) : now;
   const details = Object.entries(fields)
     .map(
@@ -93,7 +93,7 @@ interface Shape {
 
 interface Target extends Shape {
   write(line: string): void;
-  /** What comes is the last: it is waited for. */
+  /** The process is about to exit, so the remaining lines must be waited for. */
   end?(): void;
   close(): void;
 }
@@ -148,7 +148,7 @@ function lineTarget(fd: number, shape: Shape): Target {
   };
 }
 
-/** A disk that is full or blocked must not end the member. */
+/** A full or blocked disk must not crash the member. */
 function fileTarget(file: LineFile | RotatingFile, shape: Shape): Target {
   let lost = 0;
   const write = (line: string): void => {
@@ -213,22 +213,22 @@ function openTarget(output: string, { format, rotation }: LogOptions): Target {
   }
 }
 
-/** A full pipe is waited for so long, of so much time: who does not read, or reads too slowly, must not hold the member up. */
+/** Writes wait at most this long for a full pipe in each interval, so that a slow or stalled reader does not block the member. */
 const FULL_PIPE_WAIT_MS = 100;
 const FULL_PIPE_INTERVAL_MS = 10_000;
 const FULL_PIPE_POLL_MS = 1;
-/** For the last lines of the process, which say why it ended, there is time. */
+/** The last lines of the process say why it exits, so they may wait longer. */
 const LAST_LINES_WAIT_MS = 1000;
 
-/** Lines on their way to a pipe or a terminal. A log that is gone is no reason to end the process. */
+/** Writes lines to a pipe or a terminal. A closed output does not crash the process. */
 class LineWriter {
   readonly #fd: number;
-  /** Tells how many lines were lost. */
+  /** Formats the line that reports how many lines were lost. */
   readonly #lossLine: (lines: number) => string;
-  /** What is left of lines of which a part has been written. */
+  /** The unwritten remainder of a partial write. */
   #rest: Buffer = Buffer.alloc(0);
   #lost = 0;
-  /** What is left of the time for waiting, and since when it is counted. */
+  /** The remaining wait time in the current interval, and when that interval began. */
   #waitLeftMs = 0;
   #countedFromMs = Number.NEGATIVE_INFINITY;
 
@@ -250,7 +250,7 @@ class LineWriter {
     this.#lost++;
   }
 
-  /** The process ends with the next lines: whoever reads slowly gets the time to take them. */
+  /** The process is about to exit, so a slow reader gets extra time for the last lines. */
   end(): void {
     this.#countedFromMs = performance.now();
     this.#waitLeftMs = LAST_LINES_WAIT_MS;
@@ -269,7 +269,7 @@ class LineWriter {
     return true;
   }
 
-  /** Lets whoever reads go on for a moment; false when there is no more time for that. */
+  /** Sleeps briefly, so that the reader can drain the pipe. Returns false if the wait time is used up. */
   #wait(): boolean {
     const startedMs = performance.now();
     if (startedMs - this.#countedFromMs >= FULL_PIPE_INTERVAL_MS) {
@@ -285,7 +285,7 @@ class LineWriter {
 
 /** The logger of a whole process. */
 export interface RootLogger extends Logger {
-  /** To be called before what is logged last: otherwise a log that is read too slowly loses it. */
+  /** Call this before the last lines are logged. Otherwise they are lost if the log is read too slowly. */
   end(): void;
   /** Logs why the process exits. It does not exit. */
   fatal(message: string, fields?: LogFields): void;
@@ -324,7 +324,7 @@ export function createLogger(options: LogOptions): RootLogger {
   };
 }
 
-/** A logger that keeps quiet. */
+/** A logger that discards everything. */
 export const silentLogger: Logger = {
   debug: () => undefined,
   info: () => undefined,

@@ -3,7 +3,7 @@ import { type Clock, type MemoryLimit, memoryRefusals, Throttle, type Timer } fr
 import type { Logger } from '../contracts/logger.ts';
 
 const POLL_MS = 1000;
-/** For each limit. The next warning counts the refusals in between. */
+/** The minimum interval between warnings about one limit. The next warning counts the refusals in between. */
 const WARNING_INTERVAL_MS = 60_000;
 
 const MORE_HEAP = 'raise --max-old-space-size in NODE_OPTIONS';
@@ -25,7 +25,7 @@ const EFFECTS: Readonly<Record<MemoryLimit, string>> = {
   'v2-events': 'dropped v2 events that watchers still needed; look for a slow client, or add memory',
 };
 
-/** @returns the function that ends it, and logs what has not been logged yet */
+/** @returns a function that stops the warnings, and logs any refusals that have not been logged yet */
 export function warnAboutMemoryLimits(clock: Clock, logger: Pick<Logger, 'warn'>): () => void {
   const logged = memoryRefusals();
   const throttles = new Map<MemoryLimit, Throttle>();
