@@ -1,5 +1,5 @@
-// Lets an embedded member's relative paths follow the working directory when it is renamed. They then lead through a descriptor, so
-// its log and its errors show the directory's name in that place.
+// Lets an embedded member's relative paths follow the working directory when it is renamed. The paths go through a descriptor of
+// that directory, so logs and errors replace the descriptor's path with the directory's name.
 import { isDeepStrictEqual } from 'node:util';
 import { isError } from '@quorate/base';
 import { holdDirectory, namedPath, withNamedPaths } from '@quorate/host';
@@ -8,7 +8,7 @@ import type { LogFields, Logger } from '../logging/logger.ts';
 
 export interface HeldPaths {
   readonly config: PinnedConfig;
-  /** For when the member has stopped. */
+  /** Call this when the member has stopped. */
   release(): void;
 }
 
@@ -43,7 +43,9 @@ export function namePathsIn<Thrown>(thrown: Thrown): Thrown {
   return thrown;
 }
 
-/** The logger itself if the configuration has no path through a descriptor. */
+/**
+ * Wraps the logger to replace descriptor paths with directory names. Returns it unchanged if the configuration has no such path.
+ */
 export function loggerWithNames(logger: Logger, { pinnedTo = '' }: PinnedConfig): Logger {
   return namedPath(pinnedTo) === pinnedTo ? logger : namingPaths(logger);
 }
@@ -71,5 +73,5 @@ function namedValue(value: unknown): unknown {
   return Array.isArray(value) ? value.map(namedValue) : namePathsIn(value);
 }
 
-/** A text that starts with a path is no command, so that path needs no quotes. */
+/** A text that starts with a path is not a shell command, so that path needs no quotes. */
 const namedText = (text: string): string => withNamedPaths(namedPath(text));

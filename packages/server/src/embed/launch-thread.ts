@@ -59,7 +59,7 @@ export async function launchThread({
   };
 }
 
-/** Nothing in a failure shows whether a preload, such as a resolver of host names, would have prevented it. */
+/** Adds advice about skipped preloads to any failure, because nothing shows whether one, such as a DNS resolver, was needed. */
 function namePreloadsIn(error: Error, skipped: readonly string[]): Error {
   if (skipped.length === 0) return error;
   return addAdvice(

@@ -21,13 +21,13 @@ export interface LaunchedServer {
 
 export async function launch({ config, logger, onFatal, signal }: LaunchOptions): Promise<LaunchedServer> {
   const server = await startServer(config, loggerFor(logger), onFatal, signal);
-  // Once the store's writer has answered, it has the file open, and the application cannot delete it too early.
+  // Once the store's writer has responded, it has the file open, so the application cannot delete the file too early.
   const { backend } = server.member;
   if (backend instanceof LmdbBackend) await backend.isFileLost();
   return handleOf(server);
 }
 
-/** An application may keep the handle after `stop`, so it then lets go of the server. */
+/** An application may keep the handle after `stop`, so `stop` drops the reference to the server. */
 function handleOf(started: EmbeddedServer): LaunchedServer {
   let server: EmbeddedServer | undefined = started;
   return {

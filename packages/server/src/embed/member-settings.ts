@@ -1,4 +1,5 @@
-// From the typed options of an embedded member to its configuration, by way of the command's flags and their checks.
+// Builds an embedded member's configuration from its typed options, by converting them to the command's flags and validating
+// those.
 
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server } from 'node:net';
@@ -211,7 +212,7 @@ function listedPeerUrl({ name = 'default', initialCluster, flags = {} }: StartOp
   return initialCluster?.[String(flags['name'] ?? name)];
 }
 
-/** With an advertised URL of its own, the member may be behind a port mapping, so the listed port says nothing. */
+/** A member with an explicit advertised URL may be behind a port mapping, so the listed port need not be the one to listen on. */
 function listedPeerPort(options: StartOptions): number | undefined {
   if (options.flags?.['initial-advertise-peer-urls'] !== undefined) return undefined;
   const port = /:(\d+)\/?$/.exec(listedPeerUrl(options) ?? '')?.[1];

@@ -31,7 +31,7 @@ const OPTION_BY_FLAG: Readonly<Record<string, string>> = {
   'peer-trusted-ca-file': '"peerTls.trustedCaFile"',
 };
 
-/** A command for the operator, whose flags stay, or else a flag. */
+/** Matches either a command for the operator, whose flags are left unchanged, or a single flag. */
 const COMMAND_OR_FLAG = /\betcd(?:ctl|utl) .*?(?=\. |["`;\n]|$)|(?<![\w/.-])(?:--|flag -)([a-z][a-z\d-]*)/g;
 
 export function withOptionNames(message: string, flags: MemberFlags = {}): string {

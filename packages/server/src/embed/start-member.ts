@@ -11,7 +11,7 @@ import { memberClient } from './member-client.ts';
 import { resolveSettings, type StartOptions } from './member-settings.ts';
 import { nameOptionsIn, withOptionNames } from './option-names.ts';
 
-/** Starts that may fail because another process took a picked port first. */
+/** The maximum number of start attempts when another process takes a picked port first. */
 const MAX_PORT_ATTEMPTS = 5;
 
 /** A member that is serving clients. */
@@ -74,7 +74,7 @@ async function run(
   const ending = new Promise<Error | undefined>((resolve) => {
     end = resolve;
   });
-  // `stopped` reports a removal, and no supervisor undoes it.
+  // A removal must fail the member: `stopped` reports it, and there is no supervisor that would undo it.
   const selfHeal = config.selfHeal && { ...config.selfHeal, whenRemoved: 'fail' as const };
   // Without the package's worker files no member can start, and `launch` says why.
   const start = options.thread === true && isWriterThreadInstalled() ? launchThread : launch;

@@ -1,4 +1,4 @@
-// What an application's thread and its member's thread tell each other. The application only ever sends `stop`.
+// The messages between an application's thread and its member's thread. The application sends only `stop`.
 import { FatalError } from '@quorate/base';
 import { type ServerConfig, SettingsError } from '../config/index.ts';
 import type { LogFields, Logger } from '../contracts/logger.ts';
@@ -20,7 +20,7 @@ export type ThreadMessage =
     }
   | { readonly kind: 'started' }
   | { readonly kind: 'fatal'; readonly error: PackedError }
-  /** The last message. The error is that of the start or of the stop. */
+  /** The last message. It has an error if the start or the stop failed. */
   | { readonly kind: 'ended'; readonly error?: PackedError };
 
 /** Cloning an error would drop its class and its properties. */
