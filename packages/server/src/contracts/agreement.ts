@@ -3,12 +3,12 @@ import type { History } from '@quorate/storage';
 import type { LogPosition, RecoveryPoint } from './peer-report.ts';
 
 export interface DigestStatus {
-  /** Peers whose digest was equal, and different, at the last comparison. The others have none, or do not respond. */
+  /** The peers whose digest was equal or different at the last comparison. Other peers have no digest, or did not respond. */
   readonly equal: readonly bigint[];
   readonly different: readonly bigint[];
   /** Peers that differ from this member, agree with each other, and are a majority of all members. Empty without one. */
   readonly outvotedBy: readonly bigint[];
-  /** A difference has lasted, and no majority of all members backs this one. */
+  /** A difference has persisted, and no majority of all members agrees with this member. */
   readonly isInDoubt: boolean;
   /** No majority backs this member, and a difference is in the v2 store, which HashKV cannot settle. */
   readonly isV2Disputed: boolean;
@@ -17,14 +17,14 @@ export interface DigestStatus {
 export interface Agreement {
   /** Undefined until a cluster that Go etcd or an earlier release founded has adopted one. */
   history(): History | undefined;
-  /** Whether what responds at this member's peer URLs has another history. */
+  /** Whether the process at that member's peer URLs has another history. */
   isForeign(id: bigint): boolean;
   /** How far the log is known to be committed. */
   committed(): LogPosition;
   /** The recoveries that led to this history. */
   recoveryPoints(): readonly RecoveryPoint[];
   digests(): DigestStatus;
-  /** Called after each comparison that found a difference. Returns the function that stops it. */
+  /** Called after each comparison that found a difference. Returns a function to unsubscribe. */
   onDigestMismatch(listener: () => void): () => void;
 }
 
@@ -34,10 +34,10 @@ export interface GoComparisons {
   differed: number;
   /** The peer did not respond or stood still, a compaction intervened, or a difference had yet to be confirmed. */
   inconclusive: number;
-  /** The highest revision at which one agreed. */
+  /** The highest revision at which a comparison agreed. */
   revision: number;
-  /** How many revisions up to that one were written after this member had caught up. The others may be a mere copy. */
+  /** How many revisions up to `revision` were written after this member had caught up. Earlier ones may just be a copy. */
   newRevisions: number;
-  /** When the first one ended, in Unix milliseconds, or 0. */
+  /** When the first comparison ended, in Unix milliseconds, or 0. */
   sinceMs: number;
 }

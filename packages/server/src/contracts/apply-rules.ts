@@ -15,6 +15,8 @@ export interface ApplyRules extends PermissionRules {
   readonly validatesGrants: boolean;
   /** Under NOSPACE, a txn is refused even if all its puts are in nested txns. */
   readonly capsNestedPuts: boolean;
-  /** Otherwise only the alarm raised last counts until the member restarts, which apply cannot follow. */
+  /**
+   * Every active alarm is enforced. Otherwise only the most recent one is, until the member restarts, which apply cannot imitate.
+   */
   readonly enforcesEveryAlarm: boolean;
 }

@@ -51,25 +51,25 @@ import type { V2Applied } from './v2-applied.ts';
 
 // ---------------------------------------------------------------------------------------------------- writes
 
-/** Who asks; both zero values while auth is off. Travels in the entry's header. */
+/** The user who made a request, which is sent in the entry's header. Both fields are zero values while auth is off. */
 export interface Requester {
   readonly username: string;
   readonly authRevision: number;
 }
 
 /**
- * What can be put into the log by a request. `raw` is the encoded `request` exactly as the client sent it: the entry
- * is built around it if it is canonical. Otherwise, and with `raw` undefined, the member encodes `request` itself.
- * `request` must not be changed after `propose`. `requester` is undefined while auth is off.
+ * A request that can be proposed to the log. `raw` is the encoded `request` exactly as the client sent it: the entry is built
+ * around it if it is canonical. Otherwise, and with `raw` undefined, the member encodes `request` itself. `request` must not be
+ * changed after `propose`. `requester` is undefined while auth is off.
  *
- * Checked by the caller: shape of the request (empty key, txn limits, duplicate keys, sort options, known alarm action).
- * Checked by the member before proposing: request size, quotas and alarms, overload, leader, stopping.
+ * Checked by the caller: shape of the request (empty key, txn limits, duplicate keys, sort options, known alarm action). Checked
+ * by the member before proposing: request size, quotas and alarms, overload, leader, stopping.
  */
 export type RaftOp =
   | Op<'put', PutRequest>
   | Op<'deleteRange', DeleteRangeRequest>
   | Op<'txn', TxnRequest>
-  /** With `physical` the answer waits until the compaction is done and on disk. */
+  /** With `physical`, the response waits until the compaction is complete and on disk. */
   | Op<'compaction', CompactionRequest>
   /** ID 0: the member chooses a random positive id. */
   | Op<'leaseGrant', LeaseGrantRequest>
@@ -124,30 +124,30 @@ export interface MemberUpdateChange {
 }
 export interface MemberPromoteChange {
   readonly id: bigint;
-  /** The caller's auth token, which a Go leader wants to see when the request is forwarded. */
+  /** The caller's auth token, which a Go leader requires when the request is forwarded. */
   readonly token?: string | undefined;
 }
 
-/** Where the answer to a write goes. Make it a class with fixed fields: one is allocated per request. */
+/** Receives the result of a write. Implement it as a class with fixed fields, because one is allocated per request. */
 export interface ResultSink {
   /**
-   * Set by the owner when nobody waits any more (cancelled, deadline passed). A cancelled write that was not yet
-   * proposed is dropped; after that it runs its course and its answer is not delivered.
+   * Set by the owner when the request is cancelled or its deadline has passed. A cancelled write is dropped if it has not been
+   * proposed. Otherwise it proceeds, but its result is not delivered.
    */
   cancelled: boolean;
   /** The write is in the log, or on its way to the leader: it can no longer be dropped. */
   proposed?(): void;
-  /** The member is sick, and the write is certainly not in any log. True: the owner has refused it, and it is dropped. */
+  /** Called when the member is sick and the write is certainly not in any log. Return true to refuse the write and drop it. */
   shed?(sickness: Sickness): boolean;
   /** The write was committed and applied. The kind of `result` equals the kind of the op. */
   done(result: ApplyResult): void;
-  /** The write was refused, failed in apply, timed out, or its fate is unknown (timeouts, `stopped`). */
+  /** The write was refused, failed in apply, or has an unknown outcome (timeouts, `stopped`). */
   failed(error: EtcdError): void;
 }
 
 /**
- * What apply answers. `revision` is the one for the response header. KeyValues are given as encoded
- * `mvccpb.KeyValue` bytes (views of stored bytes; frame them, do not change them).
+ * The result of applying an entry. `revision` is for the response header. Key-values are encoded `mvccpb.KeyValue` bytes. They
+ * are views of stored bytes, so do not modify them.
  */
 export type ApplyResult =
   | PutResult
@@ -172,7 +172,7 @@ export interface DeleteRangeResult {
   readonly kind: 'deleteRange';
   readonly revision: number;
   readonly deleted: number;
-  /** Encoded previous KeyValues when asked for, else empty. Undefined: more than an answer may hold. */
+  /** The encoded previous KeyValues if requested, and otherwise empty. Undefined if they exceed the response size limit. */
   readonly prevKvs: readonly Uint8Array[] | undefined;
   /** Set for a large delete: `prevKvs` as encoded `prev_kvs` fields of the response, which are much cheaper to send. */
   readonly prevKvFields?: readonly Uint8Array[];
@@ -182,8 +182,8 @@ export interface TxnResult {
   readonly revision: number;
   readonly succeeded: boolean;
   /**
-   * The encoded `repeated ResponseOp responses = 3` of TxnResponse, tags and lengths included, ready to append. Undefined:
-   * more than an answer may hold; the txn has run all the same.
+   * The encoded `repeated ResponseOp responses = 3` of TxnResponse, tags and lengths included, ready to append. Undefined if they
+   * exceed the response size limit; the txn has still been applied.
    */
   readonly responses: Uint8Array | undefined;
 }
@@ -206,7 +206,7 @@ export interface AlarmResult {
   readonly revision: number;
   readonly alarms: readonly AlarmMember[];
 }
-/** v2 errors (`V2Error`) come inside `applied`, not through `failed`: they are answers of the store. */
+/** v2 errors (`V2Error`) are results of the store, so they arrive inside `applied` and not through `failed`. */
 export interface V2Result {
   readonly kind: 'v2';
   readonly revision: number;
@@ -225,7 +225,7 @@ export interface PlainResult {
   readonly kind: 'leaseCheckpoint' | 'clusterVersionSet' | 'clusterMemberAttrSet' | 'downgradeInfoSet';
   readonly revision: number;
 }
-/** Auth answers: `response` is the encoded response message without its header (empty for most). */
+/** The result of an auth request. `response` is the encoded response message without its header, and is usually empty. */
 export interface AuthResult {
   readonly kind: 'auth';
   readonly revision: number;
@@ -234,16 +234,16 @@ export interface AuthResult {
 
 // ----------------------------------------------------------------------------------------------------- reads
 
-/** Called once: `ready` in a turn in which everything committed before the read was asked for has been applied. */
+/** Called once. `ready` runs when everything that was committed before the read was requested has been applied. */
 export interface ReadSink {
   cancelled: boolean;
   ready(): void;
-  /** The member is sick. True: the owner has refused the read, and it is dropped. */
+  /** Called when the member is sick. Return true to refuse the read and drop it. */
   shed?(sickness: Sickness): boolean;
   failed(error: EtcdError): void;
 }
 
-/** What a RangeRequest answers. Key-values are encoded bytes in response order. */
+/** The result of a RangeRequest. Key-values are encoded bytes in response order. */
 export interface RangeOutcome {
   /** For the header: the store's current revision, even for an old read. */
   readonly revision: number;
@@ -284,8 +284,8 @@ export interface Forwarder {
 
 export interface LeaseApi {
   /**
-   * Renews on the leader (forwarded by followers); waits when an expired lease is just being revoked. `cameMs`: when the request
-   * came, if others were before it.
+   * Renews a lease on the leader; a follower forwards the request. It waits if the lease has expired and is being revoked.
+   * `cameMs` is the request's arrival time, if it was queued behind others.
    */
   keepAlive(id: bigint, sink: KeepAliveSink, cameMs?: number, forwarder?: Forwarder): void;
   /** Whether renewals go to a distant leader in batches, so that many should run at once. */
@@ -297,7 +297,7 @@ export interface LeaseApi {
   /** The same in batches, between which the event loop may turn. */
   leasesInSteps(): Iterable<readonly bigint[]>;
   count(): number;
-  /** Notes who was granted a lease. Only this member knows it, until it restarts. */
+  /** Records who was granted a lease. Only this member knows the owner, and only until it restarts. */
   setOwner(id: bigint, owner: string): void;
   /** All leases. The iteration may take several turns. */
   owned(): Iterable<OwnedLease>;
@@ -373,7 +373,7 @@ export interface MemberObserver {
   restoring?(revisions: number): void;
 }
 
-/** `/v2/stats/self`. Times as RFC 3339 with nanoseconds. */
+/** `/v2/stats/self`. The API formats the times as RFC 3339 with nanoseconds. */
 export interface SelfStats {
   readonly name: string;
   readonly id: string;
@@ -402,7 +402,7 @@ export interface FollowerStats {
 
 // --------------------------------------------------------------------------------------------------- the api
 
-/** Everything a server needs of its member. All methods are called on the member's thread and never throw unless said. */
+/** Everything that a server needs from its member. Methods are called on the member's thread, and throw only where documented. */
 export interface MemberApi {
   readonly name: string;
   readonly memberId: bigint;
@@ -424,17 +424,17 @@ export interface MemberApi {
 
   /** Adds a write to the backlog. Writes with the same `connection` keep their order. */
   propose(op: RaftOp, sink: ResultSink, connection?: unknown): void;
-  /** A linearizable read point, shared by all reads of the turn (ReadIndex). */
+  /** Waits for a read index, which all reads of the turn share. Reads after that are linearizable. */
   readBarrier(sink: ReadSink): void;
   /**
-   * Answers a range from the local store now: sort, filters, limit, keys_only, count_only. Call after `readBarrier`,
-   * or at once for a serializable read. @throws EtcdError (compacted, futureRevision; answerTooLarge once more than `maxBytes`
-   * were read)
+   * Reads a range from the local store now, with sorting, filters, limit, keys_only and count_only. Call it after `readBarrier`,
+   * or directly for a serializable read.
+   * @throws EtcdError compacted, futureRevision, or answerTooLarge once more than `maxBytes` have been read
    */
   range(request: RangeRequest, maxBytes?: number): RangeOutcome;
-  /** Answers a txn that holds only ranges, from the local store now. Beyond `maxBytes` it has no `responses`. @throws EtcdError */
+  /** Runs a read-only txn on the local store now. Beyond `maxBytes`, the result has no `responses`. @throws EtcdError */
   readTxn(request: TxnRequest, maxBytes?: number): TxnResult;
-  /** Whether a txn that writes could be applied now. Call after `readBarrier`. @throws EtcdError what it would fail with */
+  /** Checks that a write txn could be applied now. Call it after `readBarrier`. @throws EtcdError that the txn would fail with */
   checkTxn(request: TxnRequest): void;
 
   /** Reads, and the watch hub. Never write through it. */
@@ -446,9 +446,9 @@ export interface MemberApi {
   readonly membership: MembershipApi;
   /** Active alarms, ordered by member id and type. */
   alarms(): readonly AlarmMember[];
-  /** Called after an alarm was raised or lowered. Returns the function that stops it. */
+  /** Called after an alarm was raised or cleared. Returns a function to unsubscribe. */
   onAlarm(listener: () => void): () => void;
-  /** This member's data has been found to differ from the others': reads of it are refused until that is settled. */
+  /** Whether this member's data has been found to differ from the others'. Reads are refused until that is resolved. */
   isQuarantined(): boolean;
 
   readonly agreement: Agreement;
@@ -473,15 +473,19 @@ export interface MemberApi {
   defragment(): Promise<void>;
   /** Whether a compaction may have left partly empty pages that a defragmentation would merge now. */
   readonly mayMergePages: boolean;
-  /** CRC-32C over the whole backend, bookkeeping excepted, as Maintenance.Hash has it; made off the loop. */
+  /**
+   * CRC-32C of the whole backend except its bookkeeping, for Maintenance.Hash. It is computed without blocking the event loop.
+   */
   hash(): Promise<number>;
   /** Hands leadership over and waits until it has happened. @throws EtcdError notLeader, badLeaderTransferee, timeout */
   moveLeader(target: bigint): Promise<void>;
 
-  /** Called after every change of leader (0n: none) with the new id. Returns the function that stops it. */
+  /** Called after every leader change with the new ID, or 0n for no leader. Returns a function to unsubscribe. */
   onLeaderChange(listener: (leaderId: bigint) => void): () => void;
-  /** Called once when the member begins to stop: open streams should end. Returns the function that stops it. */
+  /** Called once when the member begins to stop, so that open streams can end. Returns a function to unsubscribe. */
   onStopping(listener: () => void): () => void;
-  /** Called once when this member has published itself and the cluster serves requests (at once if it already has). */
+  /**
+   * Called once this member has published its attributes and the cluster serves requests, or immediately if that is already so.
+   */
   onReady(listener: () => void): () => void;
 }

@@ -20,19 +20,22 @@ export function memoryShare(share: number, maxBytes = Number.POSITIVE_INFINITY):
   return Math.min(Math.floor(MEMORY_BYTES * share), maxBytes);
 }
 
-/** Of the whole process. Ask it before keeping anything of which a client can request any number. */
+/** The heap of the whole process. Check it before keeping any state of which a client can request an unlimited amount. */
 export const heapRoom = new HeapRoom();
 
-/** Each kind of state may take this much even of a full heap, which another kind or an embedding application may have filled. */
+/**
+ * Each kind of state may take this much even if the heap is full, because another kind or an embedding application may have
+ * filled it.
+ */
 export const ASSURED_BYTES = memoryShare(1 / 256);
 /** The heap that a stream, a watch or a waiter takes at most, if its key is short. */
 const WAIT_BYTES = 4096;
 const SHORT_KEY_BYTES = 512;
 
-/** The heap that a watcher needs besides while it lags, or while its cancellation waits for a slow client. */
+/** The additional heap that a watcher needs while it lags, or while its cancellation waits for a slow client. */
 const LAGGING_BYTES = 32;
 
-/** The heap for events on their way to watchers, and again for those that blocked streams hold. */
+/** The heap budget for events on their way to watchers. Events that blocked streams hold have a second budget of this size. */
 export let PENDING_EVENTS_BYTES = memoryShare(1 / 64);
 tunable({ PENDING_EVENTS_BYTES }, (value) => (PENDING_EVENTS_BYTES = value));
 

@@ -12,7 +12,7 @@ export const REJECTIONS = [
   'forked',
   /** It has no entries, although it has run before. */
   'data-lost',
-  /** It has data from before histories, but has never run in this one. */
+  /** Its data predates history IDs, but it has never run in this history. */
   'stranger',
   /** Another process responds at its peer URL. */
   'duplicate',
@@ -45,13 +45,13 @@ export interface TermStart extends LogPosition {
   readonly fingerprint?: number | undefined;
 }
 
-/** How much of the history that it replaced a recovery knew of. */
+/** How much of the replaced history a recovery knew about. */
 export interface RecoveryPoint {
   /** The history that the recovery began. */
   readonly historyId: string;
   /** The ID of the history that it replaced; empty if that had none. */
   readonly predecessor: string;
-  /** The last entry that it kept, or that the operator gave up after a refused start. */
+  /** The last entry that the recovery kept, or that the operator chose to discard after a refused start. */
   readonly last: LogPosition;
 }
 
@@ -93,10 +93,10 @@ export interface PeerReport {
   readonly last?: LogPosition | undefined;
   /** Its newest committed request. */
   readonly lastRequest?: EntryIdentity | undefined;
-  /** Where its latest terms began, and the index before which it does not know that. Quorate 0.3 sends neither. */
+  /** The starts of its latest terms, and the index before which it does not know them. Quorate 0.3 sends neither. */
   readonly terms?: readonly TermStart[] | undefined;
   readonly wantsTermsBefore?: number | undefined;
-  /** In a response: the starts that the member that asked wants. */
+  /** In a response: the term starts that the requesting member wants. */
   readonly earlierTerms?: readonly TermStart[] | undefined;
   /** In a response: the recoveries that led to its history. Quorate 0.8 does not send them. */
   readonly recoveryPoints?: readonly RecoveryPoint[];
@@ -131,14 +131,14 @@ export function stoppedReport(memberId: bigint, clusterId: bigint, history: Hist
   };
 }
 
-/** Undefined if the value is not one. */
+/** Undefined if the value is not a valid `LogPosition`. */
 export function parsePosition(value: unknown): LogPosition | undefined {
   const { index, term } = { ...(value as object) } as Record<keyof LogPosition, unknown>;
   const isCount = (one: unknown): one is number => Number.isSafeInteger(one) && (one as number) >= 0;
   return isCount(index) && isCount(term) ? { index, term } : undefined;
 }
 
-/** Skips whatever is not one. A history and each of its ancestors have at most one. */
+/** Skips invalid items. A history and each of its ancestors have at most one recovery point. */
 export function parseRecoveryPoints(value: unknown): RecoveryPoint[] {
   return (Array.isArray(value) ? (value as unknown[]) : []).slice(0, MAX_ANCESTORS + 1).flatMap((item) => {
     const { historyId, predecessor, last } = { ...(item as object) } as Record<keyof RecoveryPoint, unknown>;
@@ -149,7 +149,7 @@ export function parseRecoveryPoints(value: unknown): RecoveryPoint[] {
   });
 }
 
-/** Empty if the value is not an ascending list of them. */
+/** Empty if the value is not an ascending list of term starts. */
 export function parseTermStarts(value: unknown): TermStart[] {
   const starts: TermStart[] = [];
   for (const item of Array.isArray(value) ? (value as unknown[]) : []) {

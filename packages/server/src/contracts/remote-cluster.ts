@@ -1,4 +1,4 @@
-// What is asked of the members of a running cluster before this one takes part.
+// Queries to the members of a running cluster, made before this member joins it.
 
 import type { ClusterMember } from './cluster-member.ts';
 import type { PeerReport } from './peer-report.ts';
@@ -9,7 +9,7 @@ export interface RemoteCluster {
   readonly members: readonly ClusterMember[];
 }
 
-/** What a member runs, and the version its cluster has agreed on (not a version until it has). */
+/** A member's server version and its cluster version. The latter is not a valid version until the cluster has agreed on one. */
 export interface RemoteVersions {
   readonly server: string;
   readonly cluster: string;
@@ -17,7 +17,7 @@ export interface RemoteVersions {
 
 /** Asks members at their peer URLs. No method rejects. */
 export interface ClusterInquirer {
-  /** The first answer of any of the URLs; undefined when none gives one in time. */
+  /** The first response from any of the URLs, or undefined if none responds in time. */
   members(peerURLs: readonly string[], timeoutMs: number): Promise<RemoteCluster | undefined>;
   versions(peerURLs: readonly string[]): Promise<RemoteVersions | undefined>;
   /** The first report from any of the URLs. Go etcd and Quorate up to 0.2 have none. */

@@ -4,7 +4,7 @@ import type { ClusterMember } from './cluster-member.ts';
 
 /**
  * Finds the initial cluster; may wait for the other members as long as it takes.
- * @param resuming the member has an empty log, made in an earlier run after it had registered
+ * @param resuming whether an earlier run registered the member and then created its log, which is still empty
  * @throws FatalError (rejects) with etcd's reasons
  */
 export type Discover = (resuming: boolean) => Promise<DiscoveredCluster>;

@@ -6,14 +6,14 @@ import type { V2Store } from '@quorate/v2store';
 import type { ClusterMember } from './cluster-member.ts';
 import type { PeerReport, Rejection } from './peer-report.ts';
 
-/** At once, or after what the callbacks of this turn have to say to clients. */
+/** Send immediately, or after the responses that this turn's callbacks send to clients. */
 export type SendTime = 'now' | 'after-answers';
 
 /** What a member runs. */
 export interface PeerSoftware {
-  /** Of Go etcd, or of the API that ours has: `3.4.23`. */
+  /** The version of Go etcd, or the etcd version that a Quorate member implements: `3.4.23`. */
   readonly version: string;
-  /** Whether it is this software, and no Go etcd. */
+  /** Whether it is Quorate, as opposed to Go etcd. */
   readonly isOurs: boolean;
   /** The protocol extensions that it announces. Go etcd and Quorate up to 0.2 announce none. */
   readonly capabilities?: readonly string[];
@@ -26,7 +26,7 @@ export interface PeerTransport {
   /** Whether a proposal is on its way to this peer outside the stream, where a later one could overtake it. */
   isPostingProposal(id: bigint): boolean;
   addPeer(id: bigint, peerURLs: readonly string[]): void;
-  /** Also told of the member itself: from then on it only waits to hear it from one of the others. */
+  /** Also called with the member's own ID when it is removed. The member then only waits for a peer to confirm the removal. */
   removePeer(id: bigint): void;
   updatePeer(id: bigint, peerURLs: readonly string[]): void;
   /** Monotonic time since which the peer is connected; undefined while it is not. */
@@ -38,15 +38,16 @@ export interface PeerTransport {
   /** What a peer last said it runs, also if it cannot be reached now; undefined before it has said anything. */
   softwareOf(id: bigint): PeerSoftware | undefined;
   /**
-   * Asks the leader to renew a lease; the ttl, 0 when there is no such lease. Rejects when it cannot be reached.
-   * With `term`, this member's current one, the leader may count the request as a confirmation of its leadership.
+   * Asks the leader to renew a lease. Resolves with the TTL, or 0 if the lease does not exist, and rejects if the leader is
+   * unreachable. If `term` gives this member's current term, the leader may count the request as confirming its leadership.
    */
   renewLease(leader: bigint, leaseId: bigint, term?: number): Promise<number>;
   /** Whether this leader is far away, and takes renewals in batches. */
   batchesOverLongLink(leader: bigint): boolean;
   /**
-   * Asks the leader for a lease's time to live; undefined when there is no such lease. Rejects with an EtcdError when the
-   * answer is too large, and another when the leader cannot be reached. `keyFields` is `keys` still encoded, and far cheaper.
+   * Asks the leader for a lease's TTL. Resolves with undefined if the lease does not exist. Rejects with an EtcdError if the
+   * response is too large, and with another error if the leader is unreachable. `keyFields` is `keys` still encoded, which is far
+   * cheaper.
    */
   leaseTimeToLive(
     leader: bigint,
@@ -59,8 +60,8 @@ export interface PeerTransport {
   /** Asks the leader to promote a learner. Rejects with the leader's EtcdError, or another when it cannot be reached. */
   promoteMember(leader: bigint, id: bigint, token?: string): Promise<void>;
   /**
-   * Asks whatever runs at a peer's URLs for its report. `done` is called in a later turn, with undefined if there is none.
-   * It is undefined if a program's own transport carries no reports. The member then does not wait for any.
+   * Requests a report from the process at a peer's URLs. `done` is called in a later turn, with undefined if there is no report.
+   * The method is undefined if a program's own transport carries no reports; the member then does not wait for any.
    */
   readonly askReport:
     | ((id: bigint, timeoutMs: number, done: (report: PeerReport | undefined) => void) => void)
@@ -68,7 +69,7 @@ export interface PeerTransport {
   stop(): Promise<void>;
 }
 
-/** The member's place, which is known before the transport is made. */
+/** The member's identity and initial peers, which are known before the transport is created. */
 export interface TransportCluster {
   readonly memberId: bigint;
   readonly clusterId: bigint;
@@ -81,8 +82,8 @@ export interface PeerReceiver {
   /** A message from a peer. */
   step(message: Message): void;
   /**
-   * Whether the store of a leader's snapshot may be put beside the member's own. Not while raft holds one that the log does
-   * not name yet: a restart would find the log at the one and the store at the other.
+   * Whether the store from a leader's snapshot may be staged. It may not while Raft holds a snapshot that the WAL does not record
+   * yet: after a restart, the log would be at one snapshot and the store at the other.
    */
   takesSnapshots(): boolean;
   isRemoved(id: bigint): boolean;
@@ -92,13 +93,13 @@ export interface PeerReceiver {
   admit(sender: PeerReport): Rejection | undefined;
   reportUnreachable(id: bigint): void;
   reportSnapshot(id: bigint, succeeded: boolean): void;
-  /** An append was handed over, or could not be. */
+  /** Reports whether an append was sent or dropped. */
   appendSent(id: bigint, latencyMs: number, succeeded: boolean): void;
   /** An append came from a leader. */
   appendReceived(): void;
   /** A connection for messages to a peer has been made. */
   peerReachable(id: bigint): void;
-  /** The process of a peer has ended: a connection broke, and where it listened nobody does any more. */
+  /** A peer's process has exited: a connection broke, and its address now refuses connections. */
   peerGone(id: bigint): void;
   /** Everything that makes up a snapshot, as of now. */
   appliedState(): {
@@ -108,6 +109,6 @@ export interface PeerReceiver {
     readonly term: number;
     readonly confState: ConfState;
   };
-  /** The member cannot go on. */
+  /** Reports a failure after which the member cannot continue. */
   reportFailure(cause: unknown): void;
 }

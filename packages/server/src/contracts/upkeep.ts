@@ -10,7 +10,7 @@ export interface LastingWait {
 }
 
 export interface Waits {
-  /** Called whenever an action is considered. The reason is undefined if it is not due, or goes ahead. */
+  /** Called whenever an action is considered. The reason is undefined if the action is not due, or is not being delayed. */
   note(action: AutomaticAction, reason: string | undefined): void;
   lasting(): LastingWait[];
 }

@@ -7,6 +7,6 @@ export interface WriteProgress {
   inFlight(): number;
   /** Whether the store commits more slowly than entries arrive, so that apply would soon have to pause. */
   isStoreBusy(): boolean;
-  /** Called after each batch of applied entries. Returns the function that stops it. */
+  /** Called after each batch of applied entries. Returns a function to unsubscribe. */
   onApplied(listener: () => void): () => void;
 }
