@@ -8,9 +8,9 @@ export interface Connection {
   readonly program: string;
   /** The values of global flags by name, such as `endpoints`, `cacert` and `user`. None holds a password. */
   readonly flags: Readonly<Record<string, string>> & { readonly endpoints: string };
-  /** The `ETCDCTL_*` variables that were set. etcdctl refuses a flag whose variable is set, even to nothing. */
+  /** The `ETCDCTL_*` variables that were set. etcdctl refuses a flag whose variable is set, even if it is empty. */
   readonly variables?: readonly string[];
-  /** The flags that held a secret, which the command takes from the shell's variable of that flag. */
+  /** The flags that held a secret. The printed command takes each from its environment variable in the user's shell. */
   readonly secrets?: readonly ('user' | 'auth-jwt-token')[];
 }
 

@@ -46,7 +46,7 @@ export interface WatcherGroup extends Source {
   readonly bufferedBytes: number;
 }
 
-/** A connection whose requests had to wait in a fair queue. The counts start when they first did. */
+/** A connection whose requests had to wait in a fair queue. The counts start at its first wait. */
 export interface HeldBackClient extends Omit<Source, 'range'> {
   readonly queue: string;
   readonly waiting: number;
@@ -175,7 +175,7 @@ export function sorted(activity: Activity): Activity {
 
 /** `KV/Put` for `/etcdserverpb.KV/Put`. */
 const shortMethod = (method: string): string => method.replace(/^\/[\w.]+\./, '');
-/** A client on a Unix socket has no address, nor has one that left before its request was recorded. */
+/** The address is empty for a client on a Unix socket, or for one that disconnected before its request was recorded. */
 const clientName = (address: string): string => address || '(unknown)';
 
 function readUsage(rows: Message[], nameOf: (name: string) => string, hasApi: boolean): Usage[] {

@@ -6,7 +6,7 @@ export function perSecond({ windowSeconds }: Activity, count: number): number {
   return count / Math.max(1, windowSeconds);
 }
 
-/** A single request in a minute must not read as none. */
+/** Formats a rate. One request in a minute is shown as `<0.1`, so that it does not look like zero. */
 export function formatPerSecond(activity: Activity, count: number): string {
   const rate = perSecond(activity, count);
   return rate > 0 && rate < 0.1 ? '<0.1' : formatCount(rate);

@@ -1,8 +1,8 @@
-// A prefix quota as `etcdctl top --space` and the console word it.
+// Formats a prefix quota for `etcdctl top --space` and the console.
 import { formatCount, formatSize } from '../format.ts';
 import type { PrefixQuota } from './activity.ts';
 
-/** The share of a limit from which the alert fires too. */
+/** A quota counts as nearly full from this share of its limit. The alert uses the same threshold. */
 export const NEARLY_FULL_SHARE = 0.9;
 
 /** The used share of the nearer limit. It exceeds 1 if the prefix is over its quota. */

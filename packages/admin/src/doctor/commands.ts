@@ -10,7 +10,7 @@ export const AS_TABLE = { 'write-out': 'table' } as const;
 
 type Flags = CommandOptions['flags'];
 
-/** A command for certain members. Without a URL for any, it goes to the observer's endpoints. */
+/** A command for specific members. If none of them has responded at a URL, the command uses the observer's endpoints. */
 export function atMembers(
   facts: ClusterFacts,
   members: readonly MemberFacts[],
@@ -40,7 +40,7 @@ export function statusTable(facts: ClusterFacts): string {
   return atMembers(facts, responding(facts), ['endpoint', 'status'], AS_TABLE);
 }
 
-/** Shows who loads a member. Go etcd does not collect that. */
+/** A `top` command that shows which clients load a member. Undefined for Go etcd, which does not collect that data. */
 export function topAt(facts: ClusterFacts, member: MemberFacts, ...words: string[]): string | undefined {
   const canRank = responding(facts).some((one) => one === member && isQuorate(one));
   return canRank ? atMembers(facts, [member], ['top', ...words]) : undefined;

@@ -31,7 +31,7 @@ const WORST_FIRST = [
   'prefix-quota',
 ];
 
-/** A finding of the first check is left out if one of the others reports all of its members. */
+/** A finding of the check in the key is omitted if a finding of one of the listed checks covers all of its members. */
 const EXPLAINED_BY: Readonly<Record<string, readonly string[]>> = {
   lag: ['slow-disk', 'peer-link'],
   overload: ['slow-disk'],

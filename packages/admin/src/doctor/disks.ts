@@ -15,9 +15,9 @@ const FSYNC_LIMITS = [
   { share: 0.5, syncs: 10, seconds: 0.02, label: 'Half of the' },
   { share: 0.99, syncs: 500, seconds: 0.25, label: 'One in a hundred' },
 ] as const;
-/** The totals of a process that is no older than this count as recent. */
+/** If a process is at most this old, its totals since startup count as recent. */
 const RECENT_SECONDS = 300;
-/** A volume is nearly full below this share, unless the rest is ample for the store. */
+/** A volume is nearly full if less than this share is free, unless the free space is ample for the store. */
 const FREE_SHARE = 0.1;
 const AMPLE_FREE_BYTES = 2 * 1024 ** 3;
 
@@ -30,7 +30,10 @@ export function hasTooFewSlowSyncs(interval: Interval): boolean {
   return syncsIn(interval) < syncs && (quantile([interval], FSYNC, share) ?? 0) >= seconds;
 }
 
-/** Totals since the start would hide a disk that has just become slow, and accuse one that has recovered. */
+/**
+ * A quantile of recent sync times. Totals since startup would hide a disk that just became slow, and blame one that has
+ * recovered.
+ */
 function recentSyncSeconds(
   facts: ClusterFacts,
   member: RespondingMember,

@@ -70,7 +70,7 @@ export interface ClusterFacts {
   readonly nowMs: number;
   /** A scan of the store. It is made only if the store is filling up, and needs the root role. */
   readonly space?: Space | undefined;
-  /** The endpoints at which a process waits that is not in the list of members. */
+  /** Endpoints at which a process is waiting that is not in the member list. */
   readonly waitingEndpoints?: readonly { readonly url: string; readonly reason: string }[];
   /** How the observer reached the cluster. The findings' commands reach it in the same way. */
   readonly connection: Connection;

@@ -12,7 +12,7 @@ export const MTU_ADVICE =
 
 const COMMITTED = 'etcd_server_proposals_committed_total';
 
-/** Whether a follower has applied all that it has, and lacks entries that its leader had committed earlier. */
+/** Whether a follower has applied all of its committed entries, and lacks entries that its leader had committed earlier. */
 function lacksEntries({ metrics }: RespondingMember, leader: RespondingMember): boolean {
   return (
     metrics.sum(COMMITTED) < (leader.earlierMetrics?.sum(COMMITTED) ?? 0) &&
@@ -30,8 +30,9 @@ export function isReceivingEntries(member: RespondingMember, leader: RespondingM
 }
 
 /**
- * A follower that exchanges heartbeats with its leader, has applied all that it has, and gets no further entries. This
- * needs only the metrics that Go etcd has too. With a hung disk, Go etcd stops responding to heartbeats, and Quorate is sick.
+ * Whether a follower exchanges heartbeats with its leader, has applied all of its committed entries, and gets no further entries.
+ * This needs only the metrics that Go etcd has too. With a hung disk, Go etcd stops responding to heartbeats, and Quorate is
+ * sick.
  */
 function getsOnlyHeartbeats(member: RespondingMember, leader: RespondingMember): boolean {
   const { metrics, earlierMetrics } = member;

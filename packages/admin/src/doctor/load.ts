@@ -5,10 +5,10 @@ import type { MemberFacts } from './facts.ts';
 
 const BUSY_REQUESTS_PER_SECOND = 1000;
 const BUSY_BYTES_PER_SECOND = 10 * 1024 * 1024;
-/** Few requests can be expensive, such as counting a large prefix. Those show in the member's busy time. */
+/** Even a few requests can be expensive, such as counting a large prefix. They show up in the member's busy time. */
 const BUSY_TIME_SHARE = 0.7;
 const SATURATED_SHARE = 0.95;
-/** More than the observer itself sends. */
+/** A request count above what the observer itself sends. */
 const SOME_REQUESTS = 10;
 
 /** The growth per second of these counters between the two scrapes. */
@@ -50,8 +50,8 @@ export function isSaturated(member: MemberFacts): boolean {
 }
 
 /**
- * The time that distance can add to a read: a round trip to the member, and four between members, which a busy follower of
- * Go etcd takes. Load delays a peer's probes too, so only its fastest one counts, at the middle of its bucket.
+ * The time that network latency can add to a read: one round trip to the member, and the four between members that a busy Go etcd
+ * follower needs. Load also delays peer probes, so only each peer's fastest probe counts, at the middle of its histogram bucket.
  */
 export function travelMs({ metrics, connectMs = 0 }: MemberFacts): number {
   const fastest = new Map<string | undefined, number>();

@@ -1,10 +1,10 @@
-// Findings about what clients pile up in a Quorate member's memory.
+// Findings about the memory that clients consume in a Quorate member.
 import { formatCount, formatSize } from '../format.ts';
 import { checkAgain, topAt } from './commands.ts';
 import { type ClusterFacts, type Finding, responding } from './facts.ts';
 
 const LEASES_WARNING_SHARE = 0.5;
-/** Higher, because the figure includes garbage. */
+/** Higher than the threshold for leases, because heap usage includes garbage. */
 const HEAP_WARNING_SHARE = 0.85;
 
 export function* checkMemory(facts: ClusterFacts): Generator<Finding> {

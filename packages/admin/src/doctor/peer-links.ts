@@ -33,11 +33,12 @@ export function oneWayLink(facts: ClusterFacts, member: MemberFacts): string | u
   return link && ` ${describeLink(...link)}`;
 }
 
-/** Moves leadership to a voter that reaches this member, which the leader has lost, and all that the leader still reaches. */
+/** A command that moves leadership to a voter that reaches both the lost member and every member that the leader still reaches. */
 export function moveToConnected(facts: ClusterFacts, lost: MemberFacts): string | undefined {
   const leader = leaderOf(facts);
   if (leader === undefined || !cannotReach(leader, lost)) return undefined;
-  // Raft recovers over the other direction, and the other members may be about to lose this one too.
+  // Do not move leadership if the lost member still reaches the leader. Raft recovers over that direction, and the other members
+  // may be about to lose their connections to it too.
   if (responding(facts).some((one) => one === lost && seesPeer(one, leader.id))) return undefined;
   const wanted = responding(facts).filter((one) => one === lost || !cannotReach(leader, one));
   const reachesAll = (one: RespondingMember): boolean =>

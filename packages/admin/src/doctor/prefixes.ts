@@ -13,7 +13,7 @@ import {
   responding,
 } from './facts.ts';
 
-/** These hold everything, so a quota on them would stop every write, as the store's does. */
+/** These prefixes hold all keys, so a quota on them would stop every write, just like the store's quota. */
 const ROOTS = ['/', '/registry/'];
 /** Smaller records are mostly metadata, which a limit on bytes does not count. */
 const SMALL_RECORD_BYTES = 256;
@@ -37,7 +37,7 @@ function dominantPrefix({ total, prefixes }: Space): PrefixSpace | undefined {
     .find((prefix) => sizeOf(prefix) > sizeOf(total) / 2);
 }
 
-/** No more than the prefix holds now. */
+/** A limit to suggest, which is at most the prefix's current usage. */
 function suggestedLimit({ keys, liveBytes }: PrefixSpace): string {
   const roundDown = (count: number): number => count - (count % 10 ** Math.max(0, `${count}`.length - 2));
   if (liveBytes < SMALL_RECORD_BYTES * keys) return `${roundDown(keys)}keys`;
@@ -83,7 +83,7 @@ export function describeDominantPrefix(facts: ClusterFacts): Pick<Finding, 'prob
   // A prefix quota does not limit history.
   if (prefix.historyBytes > prefix.liveBytes)
     return { problem: `${problem}, mostly as history.`, advice: '' };
-  // Go etcd does not start with the flag.
+  // Do not suggest --prefix-quota if there are Go members, which would not start with that flag.
   if (!responding(facts).every(isQuorate)) return { problem: `${problem}.`, advice: '' };
   return { problem: `${problem}.`, advice: ` ${capAdvice(prefix, space)}` };
 }

@@ -4,9 +4,9 @@ import { replicating } from './condition.ts';
 import { type ClusterFacts, isQuorate, type RespondingMember } from './facts.ts';
 
 const MIB = 2 ** 20;
-/** A member wants this much beside its copy, because it goes on writing. */
+/** The free space that a member requires in addition to its copy, because it keeps writing during a defragmentation. */
 const COPY_SPARE = { share: 0.1, bytes: 4 * MIB };
-/** What the store adds to a record. Small records fill their pages, and larger ones at least half. */
+/** The store's overhead for each record. Small records fill their pages, and larger ones fill at least half. */
 const RECORD = { overheadBytes: 32, smallBytes: 512, smallPadding: 1.2, largePadding: 2 };
 /** Fewer free pages than this share of the file are not worth a defragmentation. */
 const WORTHWHILE_FREE_SHARE = 0.05;
@@ -21,7 +21,9 @@ export function usageOf(member: RespondingMember): { quota: number; counted: num
   return { quota: metrics.sum('etcd_server_quota_backend_bytes'), counted, inUse };
 }
 
-/** It discards at least half of the history. Undefined if there is none, because the command would then fail. */
+/**
+ * A compaction command that discards at least half of the history. Undefined if there is no history, because it would then fail.
+ */
 export function compaction(
   facts: ClusterFacts,
   { metrics }: RespondingMember,
@@ -51,7 +53,10 @@ export function hasCompacted({ metrics }: RespondingMember): boolean {
   return metrics.sum('etcd_debugging_mvcc_compact_revision') > 0;
 }
 
-/** It is false after a defragmentation, so that the advice moves on. Other software tells only whether it has ever run one. */
+/**
+ * Whether a defragmentation may merge partly empty pages. It is false after one, so that the advice moves on to the next step.
+ * Members without this metric report only whether they have ever defragmented.
+ */
 export function mayMergePages(member: RespondingMember): boolean {
   const { metrics } = member;
   const [reported] = metrics.samples('quorate_defrag_may_merge_pages');
@@ -86,7 +91,7 @@ export function formatMissing(bytes: number): string {
   return `${Math.ceil(bytes / MIB)} MiB`;
 }
 
-/** It leaves out the members that would refuse, and is undefined if none remains. */
+/** A defrag command for these members, except those that would refuse it. Undefined if none remains. */
 export function defragmentation(
   facts: ClusterFacts,
   members: readonly RespondingMember[],

@@ -9,7 +9,7 @@ export interface MemberSettings {
   readonly servesV2: boolean | undefined;
 }
 
-/** Older members and Go etcd show only their command line, which proves nothing about a flag that it lacks. */
+/** Older members and Go etcd show only their command line. A flag that is absent there is unknown, not off. */
 export function settingsOf({
   metrics,
   commandLine = [],

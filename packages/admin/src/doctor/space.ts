@@ -33,7 +33,7 @@ import { settingsOf } from './settings.ts';
 const QUOTA_WARNING_SHARE = 0.8;
 /** The share below which a member disarms its alarm. */
 export const QUOTA_CLEAR_SHARE = 0.95;
-/** Less is no reason to rewrite a store, or to discard its history, for the sake of the disk. */
+/** The smallest gain in disk space that justifies rewriting a store or discarding its history. */
 const WORTHWHILE_DISK_BYTES = { defragmentation: 2 ** 20, compaction: 8 * 2 ** 20 };
 /** A file that grows despite this much free space is reported, a little before its member defragments it. */
 const STRANDED = { share: 1 / 6, bytes: 16 * 2 ** 20 };
@@ -139,7 +139,10 @@ function remedy(facts: ClusterFacts, witness: RespondingMember, isAlarmed: boole
   };
 }
 
-/** A compaction can be run only once, so this one is left to the finding about the quota if there is one. */
+/**
+ * A compaction command to free disk space. It can be run only once, so it is omitted if a finding about the quota will suggest
+ * one.
+ */
 function compactionForDisk(facts: ClusterFacts): string | undefined {
   const [witness] = replicating(facts);
   if (witness === undefined || withFullDisk(facts).every(isOnTrial) || responding(facts).some(isNearQuota))
@@ -150,7 +153,7 @@ function compactionForDisk(facts: ClusterFacts): string | undefined {
   return isWorthwhile ? compaction(facts, witness, 0) : undefined;
 }
 
-/** What the stores can give back to the disks of these members, if anything. */
+/** A remedy that returns space from these members' stores to their disks, if there is one. */
 export function diskRemedy(facts: ClusterFacts, members: readonly RespondingMember[]): Remedy | undefined {
   const loose = members.filter((member) => {
     const mergedBytes = usageOf(member).inUse - copyBytes(facts, member);

@@ -110,7 +110,7 @@ export function trialsOf(facts: ClusterFacts): Trial[] {
     .map((learner) => trialOf(facts, learner));
 }
 
-/** As a voter, its quota and its hash can stop the cluster's writes. */
+/** Whether the learner is safe to promote. Once it votes, its quota and its hash can stop the cluster's writes. */
 export function mayPromote(facts: ClusterFacts, learner: RespondingMember): boolean {
   const { newRevisions = 0, hasDifference, beforeSwitch } = trialOf(facts, learner);
   return newRevisions > 0 && !hasDifference && beforeSwitch.length === 0;
@@ -127,7 +127,10 @@ function describeComparisons({ comparisons, hasDifference, agreedRevision, since
   ].join('');
 }
 
-/** Agreement on the data that it was sent does not show that it applies writes as Go etcd does. */
+/**
+ * A note if no comparison has covered a new write. Matching initial data does not show that the learner applies writes as Go etcd
+ * does.
+ */
 function newWritesNote({ comparisons, newRevisions }: Trial): string[] {
   if (comparisons.agreed === 0 || newRevisions) return [];
   return newRevisions === undefined

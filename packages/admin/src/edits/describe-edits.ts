@@ -6,7 +6,7 @@ import type { PastChange } from './past-changes.ts';
 
 const MAX_LINES_PER_SIDE = 20;
 const MAX_LINE_BYTES = 200;
-/** Of a long line, this much is shown before its first difference. */
+/** For a long line, this many bytes are shown before its first difference. */
 const CONTEXT_BYTES = 40;
 
 function side(sign: string, lines: readonly Bytes[], skippedBytes: number): string[] {

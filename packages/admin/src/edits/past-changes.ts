@@ -2,7 +2,10 @@
 import { type Bytes, sharedLength } from '../bytes.ts';
 import type { KeyEvent } from './key-space.ts';
 
-/** Memory is bounded, because an archive can hold days of revisions: at the first count, the second is kept. */
+/**
+ * Bounds memory, because an archive can hold days of revisions. Beyond MAX_CHANGES, only the KEPT_CHANGES largest are kept,
+ * together with the first and the last.
+ */
 const [MAX_CHANGES, KEPT_CHANGES] = [200_000, 1000];
 
 /** One revision, or a series of revisions that only delete, as a script that deletes key by key produces. */

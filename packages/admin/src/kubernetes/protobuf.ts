@@ -14,7 +14,7 @@ function append<Key>(lists: Map<Key, Tree>, key: Key, item: Tree): void {
   else lists.set(key, list === undefined ? [item] : [list, item]);
 }
 
-/** Only repetition shows that an unknown field is a list. */
+/** Adds an unknown field. It becomes a list only when its number occurs again. */
 function addUnknown(mapping: Mapping, number: number, item: Tree): void {
   if (mapping.has(number)) append(mapping, number, item);
   else mapping.set(number, item);
@@ -71,7 +71,8 @@ export class MessageReader {
     if (item === undefined) return false;
     if (shape === '[]') append(mapping, name, item);
     else if (name === '' && item instanceof Map) {
-      // The numbers of an inlined message stay under its own, where they cannot collide with its parent's.
+      // The unknown fields of an inlined message stay nested under its field number, so that they cannot collide with the
+      // parent's.
       const unknown = [...item].filter(([key]) => typeof key === 'number');
       for (const [key, value] of item) if (typeof key === 'string') mapping.set(key, value);
       if (unknown.length > 0) addUnknown(mapping, field.number, new Map(unknown));

@@ -29,7 +29,7 @@ export function schemaOf(message: string): Schema {
   return schema;
 }
 
-/** Of an unknown kind, only the metadata has names. */
+/** For an unknown kind, only the metadata fields have names. */
 export function schemaOfKind(apiVersion: string, kind: string): Schema {
   const message = `${PACKAGES.get(apiVersion)}.${kind}`;
   return schemaOf(MESSAGES.has(message) ? message : 'meta/v1.PartialObjectMetadata');

@@ -10,7 +10,7 @@ export interface Placeholder {
 
 /** Integers are bigints, because they have 64 bits. */
 export type Tree = null | boolean | bigint | number | string | Placeholder | Tree[] | Mapping;
-/** A key that is a number is that of an unknown field. */
+/** A numeric key is the field number of an unknown field. */
 export type Mapping = Map<string | number, Tree>;
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
