@@ -6,7 +6,7 @@ export const PROBE_TIMEOUT_MS = 3_000;
 /** For requests that read or rewrite a whole store. */
 export const MAINTENANCE_TIMEOUT_MS = 600_000;
 export const POLL_INTERVAL_MS = 2_000;
-/** The first polls follow each other quickly, because a rate needs two of them and a line three. */
+/** The first polls follow each other quickly, because a rate needs two of them and a chart line needs three. */
 export const FIRST_POLLS = 4;
 export const FIRST_POLL_INTERVAL_MS = 300;
 export const AUTH_POLL_INTERVAL_MS = 60_000;
@@ -27,7 +27,7 @@ export const SCAN_BATCH_BYTES = 2 * 1024 * 1024;
 export const MAX_SCAN_BATCH_KEYS = 1_000;
 /** A store up to this size is scanned for its history without being asked. */
 export const AUTOMATIC_SCAN_BYTES = 32 * 1024 * 1024;
-/** Between two such scans lies this many times their duration. */
+/** The pause between two automatic scans is this multiple of a scan's duration. */
 export const SCAN_REST_FACTOR = 10;
 export const SEARCH_BATCH_KEYS = 5_000;
 /** Keys read at a time for export, import and undo. With the largest values, a response still fits in a string. */
@@ -54,7 +54,7 @@ export const CHART_POINTS = 150;
 
 export const QUOTA_WARNING_SHARE = 0.8;
 export const CERTIFICATE_WARNING_SECONDS = 30 * 86_400;
-/** A search examines this many folders with a key that is named like a lock's. */
+/** A search examines at most this many folders that contain a key named like a lock key. */
 export const MAX_CONTEST_CANDIDATES = 100;
-/** Before keys are created, this many of their folders are searched for a lock, each by this many keys. */
+/** Before keys are created, this many of their parent folders are checked for a lock, by reading this many keys in each. */
 export const LOCK_CHECK = { folders: 16, keys: 20 } as const;

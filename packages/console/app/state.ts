@@ -46,7 +46,9 @@ export interface Route {
 
 const toSeparator = (text: string | null): Separator | undefined => SEPARATORS.find((one) => one === text);
 
-/** What groups v3 keys into folders: that of the last link that named one, or else this browser's last choice. */
+/**
+ * The separator that groups v3 keys into folders. It comes from the last link that named one, or else this browser's last choice.
+ */
 let separator = toSeparator(localStorage.getItem('separator')) ?? '/';
 
 export const separatorOf = (api: Api): Separator => (api === 'v2' ? '/' : separator);

@@ -67,7 +67,7 @@ export interface Cluster {
 
 export const cluster = new Shared<{ readonly data?: Cluster | undefined; readonly error?: Error }>({});
 
-/** If requests go to Go etcd, a Quorate member for those that Go etcd cannot serve. */
+/** If requests go to Go etcd, the URL of a Quorate member to use for the requests that Go etcd cannot serve. */
 export function quorateBase(): string | undefined {
   const { current, members = [] } = cluster.value.data ?? {};
   if (current === undefined || !isGoEtcd(current)) return undefined;
@@ -152,7 +152,7 @@ async function readCluster(previous: Cluster | undefined): Promise<Cluster> {
   ]);
   const own = scraped.find(({ ID }) => ID === header.member_id);
   const isLed = hasLeader(own ?? {}) ?? (status === undefined || status.leader !== undefined);
-  // Without a leader the read would only time out, and delay the news.
+  // Without a leader, the read would only time out and delay the status update.
   const { readMs, isStalled = false } = isLed ? await timeRead() : {};
   const leaderId = status?.leader ?? scraped.find(({ metrics }) => metrics?.sum('etcd_server_is_leader'))?.ID;
   const witness = scraped.find(({ ID }) => ID === leaderId)?.metrics ?? own?.metrics;

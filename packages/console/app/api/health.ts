@@ -1,4 +1,4 @@
-// Gathers the facts for doctor's checks, and sums up the cluster's state for every page.
+// Gathers the facts for doctor's checks, and summarizes the cluster's state for every page.
 import { hexId, type MemberFacts, settingsOf, type Verdict } from '@quorate/admin';
 import { type AuthState, assessHealth, type Health, inferOpenPorts } from '../../src/model/health.ts';
 import { AUTH_POLL_INTERVAL_MS, MAINTENANCE_TIMEOUT_MS, POLL_INTERVAL_MS } from '../limits.ts';
@@ -66,7 +66,7 @@ function currentStatus(): Status {
 }
 
 function update(): void {
-  // Other members reveal it only when a v2 request fails.
+  // A member that does not publish this setting reveals it only when a v2 request fails.
   const isServed = settingsOf(cluster.value.data?.current ?? {}).servesV2;
   if (isServed !== undefined && isServed !== servesV2.value) servesV2.set(isServed);
   status.set(currentStatus());
@@ -115,7 +115,7 @@ async function keepTokenAlive(): Promise<void> {
   );
 }
 
-/** Rarely, because Go etcd appends a log entry for each request. */
+/** Polls the authentication status infrequently, because Go etcd appends a log entry for each request. */
 async function pollAuth(): Promise<never> {
   for (;;) {
     while (!isVisible.value || !status.value.isServing) await sleep(POLL_INTERVAL_MS / 10);

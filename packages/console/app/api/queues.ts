@@ -14,7 +14,7 @@ export interface Job {
   readonly state: JobState;
   readonly entry: Entry;
   readonly deliveries: number;
-  /** Of the consumer that runs it. */
+  /** The lease of the consumer that is running the job. */
   readonly lease: string | undefined;
 }
 

@@ -33,8 +33,8 @@ async function confirmSchedules(names: readonly Bytes[], signal: AbortSignal): P
 }
 
 /**
- * The contests of keys that are named like a caller's, also if they have left their leases. Applications have such names too, so
- * the lease, the value or the history must agree.
+ * Finds the contests of keys that are named like a contender's key, even if they are no longer attached to their leases.
+ * Applications use such names too, so the lease, the value or the history must confirm each one.
  */
 async function confirmContests(keys: readonly Bytes[], signal: AbortSignal): Promise<Recipe[]> {
   const wasCaller = async ({ key, version, created }: Entry): Promise<boolean> => {

@@ -61,7 +61,7 @@ async function adoptUser(user: string): Promise<void> {
   }
 }
 
-/** Reading the roles needs a quorum. Without one the page must appear all the same, to say so. */
+/** Waits only briefly, because reading the roles needs a quorum. Without a quorum, the page must still appear and report that. */
 function adoptUserSoon(user: string): Promise<void> {
   return Promise.race([adoptUser(user), sleep(POLL_INTERVAL_MS)]);
 }

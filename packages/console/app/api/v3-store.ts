@@ -52,7 +52,7 @@ export function readRange(range: KeyRange, options: object, signal?: AbortSignal
   return call('kv/range', { ...encodeRange(range), ...options }, { signal });
 }
 
-/** With no readable part, the whole prefix: the member then says why it is refused. */
+/** The readable parts of a prefix. If there are none, returns the whole prefix, so that the member reports why access is denied. */
 export function readableParts(prefix: Bytes): KeyRange[] {
   const parts = intersect(prefixRange(prefix), session.value.readable);
   return parts.length > 0 ? parts : [prefixRange(prefix)];
@@ -183,7 +183,7 @@ export const v3Store: KeyStore = {
   },
 
   async removePrefix(prefix) {
-    // Only what `count` covers: a user may be able to delete keys that they cannot see.
+    // Delete only the ranges that `count` covers, because a user may be allowed to delete keys that they cannot read.
     await call('kv/txn', {
       success: readableParts(prefix).map((part) => ({ request_delete_range: encodeRange(part) })),
     });
@@ -235,7 +235,7 @@ export const v3Store: KeyStore = {
 export interface KeyVersions {
   /** Newest first. */
   readonly versions: readonly Entry[];
-  /** What comes before the oldest of them. */
+  /** Why the list ends: the key was created there, the earlier history is compacted, or there are more versions. */
   readonly end: 'created' | 'compacted' | 'more';
 }
 

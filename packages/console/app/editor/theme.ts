@@ -53,7 +53,7 @@ export const theme: Extension = [
       font: 'inherit',
       fontSize: '12.5px',
     },
-    // It needs multiple selections, which are off.
+    // Hide the button that selects all matches. It needs multiple selections, which are disabled.
     '.cm-button[name=select]': { display: 'none' },
     '.cm-button::first-letter': { textTransform: 'uppercase' },
     '.cm-panel :focus-visible': { outline: '2px solid var(--accent)', outlineOffset: '-1px' },

@@ -79,7 +79,7 @@ export function Picker<T extends string>({ label, options, value, onChange }: Pi
 }
 
 export function ApiChoice({ route }: { readonly route: Route }): VNode | null {
-  // After a link to a v2 page, the choice stays as the way back.
+  // If the user followed a link to a v2 page, keep the control so that they can switch back.
   if (!useShared(servesV2) && route.api === 'v3') return null;
   return (
     <Choice

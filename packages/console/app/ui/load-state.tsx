@@ -44,7 +44,7 @@ interface ShowProps<T> {
   readonly children: (data: T) => ComponentChildren;
 }
 
-/** Through a temporary failure the last data stays, marked as out of date, so that an open editor keeps its draft. */
+/** During a temporary failure, the last data stays visible and is marked as out of date, so that an open editor keeps its draft. */
 export function Show<T>({ of: { data, error }, children }: ShowProps<T>): VNode {
   const isTemporary = isKind(error, 'unavailable') || isKind(error, 'unauthenticated');
   if (error !== undefined && (data === undefined || !isTemporary)) return <Failure error={error} />;

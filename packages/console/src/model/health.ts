@@ -78,7 +78,9 @@ function mayServeV2(metrics: Metrics | undefined): boolean {
   return !isGo || /^3\.[0-5]\./.test(metrics?.label('etcd_server_version', 'server_version') ?? '');
 }
 
-/** A browser cannot connect without its certificate, so only plain-text URLs are known to be open. */
+/**
+ * Infers the open ports. A browser cannot test a TLS port without its certificate, so only plain-text URLs are known to be open.
+ */
 export function inferOpenPorts(
   member: {
     readonly clientURLs?: readonly string[];
@@ -94,7 +96,7 @@ export function inferOpenPorts(
   const ports = peers.filter(isRemote).map((url): OpenPort => ({ kind: 'peer', url }));
   const remoteUrl = clients.find(isRemote);
   if (auth.v3 === false && remoteUrl !== undefined) ports.push({ kind: 'v3', url: remoteUrl });
-  // Whoever enables v3 authentication means to protect the member, even on a local port.
+  // Enabled v3 authentication shows that the member should be protected, so an open v2 API is reported even on a local port.
   const v2Url = remoteUrl ?? (auth.v3 ? clients[0] : undefined);
   if (auth.v2 === false && v2Url !== undefined && mayServeV2(member.metrics))
     ports.push({ kind: 'v2', url: v2Url });

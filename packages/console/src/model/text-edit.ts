@@ -79,7 +79,7 @@ export function mergeValues(base: Bytes, mine: Bytes, theirs: Bytes): Bytes | un
     const last = merged.at(-1);
     if (last?.start === hunk.start && last.end === hunk.end && last.items.join('') === hunk.items.join(''))
       continue;
-    // Nothing decides the order of an insertion and a change that it touches.
+    // If an insertion touches another change, their order is ambiguous.
     const touches = last?.end === hunk.start && (last.start === last.end || hunk.start === hunk.end);
     if (touches || (last !== undefined && last.end > hunk.start)) return undefined;
     merged.push(hunk);

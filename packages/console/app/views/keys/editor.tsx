@@ -96,7 +96,7 @@ export function Editor({ store, original, onClose }: EditorProps): VNode {
     () => shownSyntax && draft.text.length <= MAX_LIVE_CHECK_LENGTH && syntaxError(draft.text, shownSyntax),
     [draft],
   );
-  /** What a failed save found instead of the original. Null if the key is gone. */
+  /** The entry that a failed save found in place of the original. Null if the key was deleted. */
   const [stored, setStored] = useState<Entry | null>();
   const hasConflict = stored !== undefined;
   const mine = useMemo(() => (hasConflict ? tryValue(draft) : undefined), [draft, hasConflict]);

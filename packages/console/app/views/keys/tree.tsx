@@ -90,7 +90,7 @@ interface Run {
   readonly next?: Bytes;
 }
 
-/** Loads the children from a path on; none without a path. The function loads a further page. */
+/** Loads the children starting at `from`, or none if it is undefined. The returned function loads another page. */
 function useRun({ store, prefix }: LevelProps, from: Bytes | undefined): [Loaded<Run>, () => void] {
   const [limit, setLimit] = useState(PAGE_ROWS);
   const loaded = useLoad<Run>(
@@ -109,7 +109,7 @@ function useRun({ store, prefix }: LevelProps, from: Bytes | undefined): [Loaded
   return [loaded, () => setLimit(limit + PAGE_ROWS)];
 }
 
-/** Counts one folder at a time, which leaves the browser's other connections to what the user does. */
+/** Counts one folder at a time, which leaves the browser's other connections free for the user's actions. */
 function useCounts(store: KeyStore, children: readonly Child[]): ReadonlyMap<Bytes, number> | undefined {
   // v2 can count keys only by reading them all.
   const folders = children.filter(({ isFolder }) => isFolder && store.api === 'v3').map(({ path }) => path);
