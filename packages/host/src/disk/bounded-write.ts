@@ -96,7 +96,7 @@ export function writeWithin(descriptor: number, write: DiskWrite, waitMs: number
   if (fits && ready !== undefined) return ready.write(descriptor, write, waitMs, late);
   const start: Request['start'] = (thread) =>
     thread === undefined ? writeInPool(descriptor, write, late) : thread.write(descriptor, write, 0, late);
-  // A log line that meets a sync is not worth another thread.
+  // A blocking write (a log line) that finds no ready thread uses the thread pool, because it is not worth another thread.
   if (fits && waitMs === 0) enqueue({ start, mayAddThread: true });
   else start(undefined);
   return false;
