@@ -15,6 +15,6 @@ export interface Observer {
   /** A finding that the operator should see before the operation ends, because it may still fail or take long. */
   report(sentence: string): void;
   progress(step: string, unit: 'bytes' | 'entries' | 'records'): ProgressMeter;
-  /** Registers what must run if the caller abandons the operation. @returns a function that withdraws it */
+  /** Registers a cleanup to run if the caller abandons the operation. @returns a function that unregisters it */
   onInterrupt(cleanUp: () => void): () => void;
 }

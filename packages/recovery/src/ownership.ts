@@ -1,4 +1,7 @@
-/** Root's files have mode 0600 like all others, so a member that runs as another user could not open what an offline command wrote. */
+/**
+ * Fixes the ownership of files that an offline command writes as root. They have mode 0600 like all member files, so a member
+ * that runs as another user could not open them.
+ */
 import {
   closeSync,
   constants,
@@ -14,8 +17,8 @@ import { dirname, join, resolve } from 'node:path';
 import type { Observer } from './observer.ts';
 
 /**
- * To be called before a command writes. The function that it returns gives root's files there to the owner of the directory that
- * holds them. It leaves alone the directories that exist already, `lost+found`, and whatever a link leads to.
+ * Call this before a command writes. The returned function changes the owner of root's files in these directories to the owner of
+ * their parent directory. It skips the directories that already existed, `lost+found`, and the targets of links.
  */
 export function keepOwnership(dataDir: string, walDir: string, observer: Observer): () => void {
   if (process.geteuid?.() !== 0) return () => {};
@@ -25,7 +28,7 @@ export function keepOwnership(dataDir: string, walDir: string, observer: Observe
   );
   const existing = roots.filter((path) => existsSync(path));
   const missing = roots.filter((path) => !existing.includes(path)).map(firstMissing);
-  // The two directories that the flags name may also hold files of others.
+  // The data directory and the WAL directory may also hold unrelated files, which keep their owner.
   const kept = new Set([
     ...existing,
     ...[dataDir, walDir].flatMap(entriesOf).filter((path) => !/\.(wal|tmp)$/.test(path)),
@@ -59,7 +62,7 @@ function handOver(path: string, owner: Stats): void {
   const descriptor = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
   try {
     const found = fstatSync(descriptor);
-    // Through the descriptor, because the owner could replace the directory with a link meanwhile.
+    // List the directory through its descriptor, because its owner could replace it with a link meanwhile.
     const opened = existsSync('/proc/self/fd') ? `/proc/self/fd/${descriptor}` : path;
     if (found.isDirectory()) for (const entry of entriesOf(opened)) handOver(entry, owner);
     if (found.uid === 0 && (found.isDirectory() || found.nlink === 1))

@@ -1,4 +1,4 @@
-/** A member that is not running: its store, held so that nobody starts it meanwhile. */
+/** Locks the files of a member that is not running, so that it cannot be started meanwhile. */
 
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -61,7 +61,7 @@ export function holdDirectory(
     throw new RecoveryError(`no WAL found in ${walDir}: set --wal-dir`);
   }
   const handOver = keepOwnership(dataDir, walDir, observer);
-  // Both, since --wal-dir may name another directory than the one that a running member uses.
+  // Lock both directories, because --wal-dir may differ from the WAL directory that a running member uses.
   const held = [lock(walDir, lockTimeoutMs)];
   const release = (): void => {
     for (const one of held) one.release();

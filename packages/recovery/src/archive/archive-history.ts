@@ -41,7 +41,7 @@ interface Stretch {
 
 /** Consecutive revisions that a search has read. */
 export interface Searched {
-  /** The first span in which they lie; none if only the cluster has them. */
+  /** The first span that contains them; undefined if only the cluster has them. */
   readonly span: ReadSpan | undefined;
   readonly first: number;
   last: number;
@@ -50,7 +50,7 @@ export interface Searched {
 export interface SearchListener {
   /** Called at the start and after every gap. @returns the callback for the events until the next gap */
   begin(searched: Searched): Report;
-  /** A stretch of the archive cannot be read. */
+  /** Called for a stretch of the archive that cannot be read. */
   skip(reason: string): void;
 }
 
@@ -62,7 +62,7 @@ export class ArchiveHistory implements KeyHistory {
   readonly #isSelected: boolean;
   #playback: Playback | undefined;
 
-  /** @param live has the newest state, and the events that are not archived yet */
+  /** @param live the running cluster, which has the newest state and the events that are not archived yet */
   constructor(
     archive: OpenArchive,
     workspace: Workspace,
@@ -102,7 +102,9 @@ export class ArchiveHistory implements KeyHistory {
     return { ...found, undatedUntil };
   }
 
-  /** The ID that --span needs in order to select a revision, if it needs one. @param span any of the same history */
+  /**
+   * The span ID to pass as --span to select a revision, or undefined if none is needed. @param span any span of the same history
+   */
   spanFor(revision: number, span = this.#playback?.span): string | undefined {
     const timelines = timelinesOf(this.#archive.spans).filter(
       (one) => spansWithRevision(one.spans, revision).length > 0,
@@ -234,7 +236,7 @@ export class ArchiveHistory implements KeyHistory {
     throw new RecoveryError(`revision ${revision} is not in the archive; the nearest is ${nearest}`);
   }
 
-  /** Of the spans of one history that hold the revision, the newest is the most likely to open with the current key. */
+  /** Prefers the newest span of the history that holds the revision, because the current key is most likely to decrypt it. */
   #planFor(revision: number): RestorePlan {
     const target = { kind: 'revision', revision } as const;
     // An undo is about the running cluster, so an earlier history that no longer holds the revision does not make it ambiguous.

@@ -5,10 +5,10 @@ import { RecoveryError } from '../recovery-error.ts';
 import type { Playback } from './workspace.ts';
 
 /**
- * Once a quorum has been restored and started, the newest state is that of the restored cluster. A member that is restored
- * from it begins yet another history, and cannot join. Such a member shows by having no client URLs, which it would have
- * published at its first start.
- * @param spans those that the restore may choose from
+ * Refuses to restore a member from the archive of the cluster that it is meant to join. Once a quorum has been restored and
+ * started, the newest archived state is that cluster's. A member restored from it would begin yet another history, and could not
+ * join. Such a member is recognized by having no client URLs, which it would have published at its first start.
+ * @param spans the spans that the restore may choose from
  * @throws RecoveryError
  */
 export function checkIsNotLate(

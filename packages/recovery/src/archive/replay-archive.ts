@@ -42,7 +42,7 @@ export interface ReplayOptions {
   readonly observer: Observer;
 }
 
-/** @returns what the cluster's other members must be restored with @throws RecoveryError, ArchiveError (rejects) */
+/** @returns the span and bump to use for the cluster's other members @throws RecoveryError, ArchiveError (rejects) */
 export async function replayArchive(
   { reader, spans }: OpenArchive,
   options: ReplayOptions,
@@ -77,7 +77,7 @@ export async function replayArchive(
   }
 }
 
-/** Beside the destination, which has room for a store, unless TMPDIR is set. */
+/** Creates a scratch directory next to the destination, where there is room for a store, unless TMPDIR is set. */
 function scratchNear(destination: string): string {
   const prefix = '.etcdutl-archive-';
   try {
@@ -118,7 +118,7 @@ function describeChoice(
     );
 }
 
-/** @param spans all of the archive, since clients may have been connected to any of its histories */
+/** @param spans all spans of the archive, because clients may have been connected to any of its histories */
 function chooseBump(
   revision: number,
   spans: readonly ReadSpan[],

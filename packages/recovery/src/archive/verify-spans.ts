@@ -1,4 +1,4 @@
-/** Replays each span of an archive from base to base, and compares what the replay reaches with the next base. */
+/** Replays each span of an archive from base to base, and compares the replayed state with the next base. */
 
 import { makeScratchDirectory } from '@quorate/host';
 import {
@@ -34,7 +34,7 @@ export async function verifySpans({ reader, spans }: OpenArchive, observer: Obse
   } finally {
     await workspace.remove();
   }
-  // An earlier span without a base is only a gap. The newest one makes a restore fail.
+  // An earlier span without a base is only a gap, but a restore fails if the newest span has no base.
   await attempt(async () => planRestore(spans.slice(-1), { kind: 'newest' }, Date.now()));
   return [...new Set(problems)];
 }

@@ -27,7 +27,7 @@ type Until = Parameters<Playback['advance']>[0];
 
 export interface OpenArchive {
   readonly reader: ArchiveReader;
-  /** Those that the operator selected. Never empty. */
+  /** The spans that the operator selected. Never empty. */
   readonly spans: readonly ReadSpan[];
 }
 

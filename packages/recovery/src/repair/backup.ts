@@ -24,28 +24,28 @@ import type { Copy } from './copies.ts';
 import { fitsLog, type MemberRemains, Refusal } from './member-remains.ts';
 import { putsOf } from './rewind.ts';
 
-/** No file records the --bump-revision of a restore, but the history's origin confirms a right guess. */
+/** Guesses for the --bump-revision of a restore. No file records it, but the history's origin hash confirms a correct guess. */
 const USUAL_BUMPS = Array.from({ length: 13 }, (_, power) =>
   [1, 2, 5].map((digit) => digit * 10 ** power),
 ).flat();
 
 export interface Backup {
   readonly file: EtcdSnapshot;
-  /** It is the database that an import has left in the member's own directory. */
+  /** Whether the file is the database that an import left in the member's own directory. */
   readonly isImported: boolean;
 }
 
 interface Place extends Pick<Base, 'name' | 'unproven' | 'load'> {
   readonly index: number;
   readonly v2: Uint8Array | undefined;
-  /** What a restore has added to the file's revision. */
+  /** The bump that a restore added to the file's revision. */
   readonly bump: number;
 }
 
 interface Contents {
   readonly file: EtcdSnapshot;
   readonly lineage: readonly string[];
-  /** As a restore counts them. */
+  /** The number of records, counted in the same way as a restore does. */
   readonly records: number;
   readonly revision: number;
   readonly v2: Uint8Array | undefined;
@@ -74,7 +74,7 @@ export function placeBackup(
     index: place.index,
     v2: place.v2,
     wholeUpTo: revision,
-    // Its revision is at least that of its compaction, and proves as much.
+    // No compaction revision is needed: `wholeUpTo` is at least as high, and proves just as much.
     compacted: 0,
     unproven,
     read(visit) {
@@ -142,7 +142,7 @@ function findPlace(remains: MemberRemains, contents: Contents, isImported: boole
   );
 }
 
-/** A snapshot of this log. */
+/** Places the backup within this log, at `index`. */
 function inLog({ file, v2 }: Contents, index: number): Place {
   return {
     name: `the backup at index ${index}`,
@@ -156,7 +156,7 @@ function inLog({ file, v2 }: Contents, index: number): Place {
   };
 }
 
-/** The file with which a restore began this log. */
+/** Places the backup before this log, as the file from which the member was restored. */
 function beforeLog(remains: MemberRemains, { file, revision, v2: saved }: Contents, bump: number): Place {
   const members = foundersOf(remains);
   const v2 = encodeV2Store(members, saved);
@@ -176,13 +176,13 @@ function beforeLog(remains: MemberRemains, { file, revision, v2: saved }: Conten
   };
 }
 
-/** Once the first entries are purged, the present members are the best guess. */
+/** The members at the time of the restore. If the first entries have been purged, the current members are the best guess. */
 function foundersOf({ wal, restoredAt, members }: MemberRemains): MemberRemains['members'] {
   const founders = addedMembers(wal.confChanges.filter(({ index }) => index <= restoredAt));
   return founders.length > 0 && founders.length === restoredAt ? founders : members;
 }
 
-/** A bump leaves an empty record. @returns 0 if the store has none after the file's revision */
+/** Finds a restore's bump from the empty record that it leaves. @returns 0 if the store has none after the file's revision */
 function bumpInStore({ store }: MemberRemains, { revision }: Contents): number {
   let first = Number.POSITIVE_INFINITY;
   for (const { key, value } of store.revisions())
@@ -190,7 +190,7 @@ function bumpInStore({ store }: MemberRemains, { revision }: Contents): number {
   return Number.isFinite(first) ? first - revision : 0;
 }
 
-/** Whether the file looks like the result of the log up to `index`: it has a value of the last entry that puts any. */
+/** Whether the file appears to be the result of the log up to `index`: it contains a value from the last entry that has a put. */
 function followsLog(
   { wal, restoredAt, lastIndex }: MemberRemains,
   file: EtcdSnapshot,
@@ -205,7 +205,8 @@ function followsLog(
     }));
     if (found.length > 0) puts = found;
   }
-  // Without a put, a replay from the restore on repeats no revision, and skips nothing.
+  // Without a put, the file can be taken for the restore's source: a replay from the restore repeats no revision and skips
+  // nothing.
   if (puts.length === 0) return restoredAt === 0;
   for (const [, record] of file.entries('key')) {
     const { key, value } = decodeKeyValue(record);

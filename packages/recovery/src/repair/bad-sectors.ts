@@ -1,9 +1,12 @@
 /** Reads files past the sectors that a disk can no longer read. */
 import { type Disk, type DiskFile, isBadSector } from '@quorate/base';
 
-/** The kernel reads whole pages, so smaller reads would save no more. */
+/** The kernel reads whole pages, so smaller reads would not recover more data. */
 const PAGE_BYTES = 4096;
-/** Not zero, which in a WAL means that nothing was written. This is no valid record length, and fails any checksum. */
+/**
+ * Fills unreadable sectors. In a WAL, zero would mean "never written". 0xff is never a valid record length, and fails any
+ * checksum.
+ */
 const FILLER = 0xff;
 
 /** A disk on which an unreadable sector reads as damaged data instead of failing. */

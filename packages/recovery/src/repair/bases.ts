@@ -14,19 +14,19 @@ import { type Copy, findAuthCopy, findSpares, storeCopy } from './copies.ts';
 import { type MemberRemains, Refusal, surveyCommit } from './member-remains.ts';
 import { rewriteLostRevisions } from './rewind.ts';
 
-/** Weights, in lost records, of what cannot be counted. They only order the bases. */
+/** Weights for losses that cannot be counted, expressed in lost records. They are used only to sort the bases. */
 const LOSS = { unproven: 0.5, bucket: 100, position: 10_000, trees: 1e12, beginning: 1e13 };
 
 export interface Base {
   readonly kind: 'log' | 'archive' | 'backup' | 'pages';
-  /** Completes "Base: ". */
+  /** Completes the sentence "Rebuilt from ..." in the report. */
   readonly name: string;
-  /** The last entry that it has applied, or can reach. Undefined if that is unknown. */
+  /** The index of the last entry that the base has applied or can reach. Undefined if that is unknown. */
   readonly index: number | undefined;
-  /** Why it may be wrong although nothing is missing. */
+  /** Why the base may be wrong even if nothing is missing from it. */
   readonly unproven?: string | undefined;
   readonly salvage?: Salvage;
-  /** Builds it in the workspace's store directory. @returns its v2 store, if it has one */
+  /** Builds the base in the workspace's store directory. @returns its v2 store, if it has one */
   load(workspace: Workspace): Promise<Uint8Array | undefined>;
 }
 
@@ -36,7 +36,7 @@ export interface PeerStore {
   readonly copy: Copy;
 }
 
-/** Members apply the same entries, so the member's WAL also continues another's store. */
+/** Bases from the stores of other members. All members apply the same entries, so this member's WAL can be replayed onto them. */
 export function peerBases(
   remains: MemberRemains,
   peers: readonly PeerStore[],
@@ -87,7 +87,7 @@ export function archiveBase(
   if (own.length === 0) throw foreign('archive');
   const plan = planRestore(own, { kind: 'newest' }, Date.now());
   const { id, end } = plan.span;
-  // Objects that the WAL makes unnecessary may be missing.
+  // Replay the archive only as far as the WAL has gaps, so that it does not matter if later objects are missing.
   const needed = log.gaps(0, end.index).at(-1)?.last ?? 0;
   return {
     kind: 'archive',
@@ -105,7 +105,7 @@ export function archiveBase(
   };
 }
 
-/** The commit with what the copies can add, and the same with its remaining lost revisions written again. */
+/** Up to two bases for a commit: one with holes filled from the copies, and one that also rewrites the remaining lost revisions. */
 function pageBases(
   remains: MemberRemains,
   commit: StoreCommit | undefined,
@@ -136,7 +136,7 @@ function pageBases(
   return [base, rewound];
 }
 
-/** @param revisions those to take from the copies */
+/** @param revisions the revisions to take from the copies */
 function filledBase(
   { store }: MemberRemains,
   { commit, salvage: own, authRevision, name }: ReturnType<typeof surveyCommit> & { readonly name: string },

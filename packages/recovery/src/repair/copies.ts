@@ -20,7 +20,7 @@ export interface Copy {
   readonly index: number;
   /** The v2 store at that entry. */
   readonly v2?: Uint8Array | undefined;
-  /** Up to this revision, it lacks only what a compaction has removed. */
+  /** The copy is complete up to this revision, except for records that a compaction removed. */
   readonly wholeUpTo: number;
   /** The revision of its last finished compaction, or 0. */
   readonly compacted: number;
@@ -69,18 +69,20 @@ export function firstDifference(a: StoreRemains, b: StoreRemains): number | unde
 export interface Spares {
   /** The lost revisions that the store certainly had. */
   readonly proven: ReadonlySet<string>;
-  /** They include all other lost revisions up to the compaction, so they are right if the store's count comes out. */
+  /**
+   * Candidates that include all other lost revisions up to the compaction. They are correct if the store's record count matches.
+   */
   readonly possible: ReadonlySet<string> | undefined;
 }
 
-/** @param salvage without any spares */
+/** @param salvage the result of a salvage without spares */
 export function findSpares(store: StoreRemains, salvage: Salvage, copies: readonly Copy[]): Spares {
   const { position, compaction, holes, lostRevisions } = salvage;
   const proven = new Set<string>();
   let possible: Set<string> | undefined;
   if (position === undefined) return { proven, possible };
   for (const copy of copies) {
-    // Only a hole's upper bound shows that a later copy's revision is part of this commit.
+    // A later copy's revision is known to belong to this commit only if it lies in a hole with an upper bound.
     const end =
       copy.index > position.index && holes.at(-1)?.last === Number.POSITIVE_INFINITY
         ? (holes.at(-1)?.first ?? 0)
@@ -103,7 +105,10 @@ export function findSpares(store: StoreRemains, salvage: Salvage, copies: readon
   return { proven, possible };
 }
 
-/** The copy's revisions in the holes that the store's compaction has kept, unless it has also removed all trace of a later change. */
+/**
+ * The copy's revisions that lie in the store's holes and appear to have survived the store's compaction. One of them may still be
+ * obsolete, if the compaction also removed every trace of a later change to its key.
+ */
 function mayHaveSurvived(store: StoreRemains, salvage: Salvage, copy: Copy): string[] {
   const { revision } = salvage.compaction;
   const newest = new StringMap<string>();

@@ -46,7 +46,7 @@ export function keysInDoubt(
     doubts.push(
       `These keys were not taken from ${copy.name}, because they may have been changed or deleted since: ${keysText(missing.sort().map(bytesOf), missing.length)}.`,
     );
-  // Without a store, that would be nearly every key of the copy.
+  // If the store had no readable revisions, this is nearly every key of the copy, so the list is truncated.
   const listed = foundRevisions === 0 ? undefined : taken.size;
   if (taken.size > 0)
     doubts.push(
@@ -67,7 +67,10 @@ function liveKeys(copy: Copy): Map<string, number> {
   return live;
 }
 
-/** A key shows that its lease existed, so any copy of that lease will do. @returns the doubt about the remaining keys */
+/**
+ * Restores lost leases from the copies. An attached key proves that its lease existed, so any copy of the lease is valid.
+ * @returns a doubt that names the keys whose leases are still missing
+ */
 export function restoreLeases(result: Backend, copies: readonly Copy[]): string[] {
   const leases = new Set(
     result.range('lease', emptyBytes, undefined, 0).map(({ key }) => Buffer.from(key).readBigInt64BE()),

@@ -1,4 +1,4 @@
-/** What an incomplete repair cannot vouch for, and how the report says it. */
+/** The doubts of an incomplete repair, and their wording in the report. */
 
 import { isUtf8 } from 'node:buffer';
 import { StringSet } from '@quorate/base';
@@ -39,7 +39,7 @@ export function keysText(keys: readonly Buffer[], limit = MAX_LISTED_KEYS): stri
   return names.slice(0, limit).join(', ') + more;
 }
 
-/** The members are not among them, because the v2 store has them too. */
+/** The doubts about a salvaged store. Damage to the member records causes none, because the v2 store also has the members. */
 export function salvageDoubts({ doubtful, damagedKeys, damagedBuckets }: Salvage): string[] {
   const doubts = damagedBuckets.flatMap((bucket) => BUCKET_DOUBTS[bucket] ?? []);
   if (doubtful.length === 0) return doubts;

@@ -1,4 +1,4 @@
-/** Looks at the stopped members that `recover` is given, damaged or not, and chooses the one to go on with. */
+/** Inspects the stopped members that are passed to `recover`, damaged or not, and chooses the one to recover. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodeDisk } from '@quorate/host';
@@ -61,7 +61,7 @@ export function surveyInspected(inspection: Inspection): Candidate {
 
 /** The most up-to-date one and, among equals, the least damaged. @throws FatalError */
 export function chooseCandidate(candidates: readonly Candidate[]): Candidate {
-  // The others can fill the holes in a store, but not those in a log.
+  // The other members can fill the holes in a store, but not the gaps in a log.
   const rank = ({ damage }: Candidate): number =>
     damage === undefined ? 0 : damage.log === undefined ? 1 : 2;
   return chooseSurvivor(candidates.toSorted((a, b) => rank(a) - rank(b))) as Candidate;

@@ -28,7 +28,7 @@ export interface Installation {
   readonly damage: Damage;
   readonly remains: MemberRemains;
   readonly rebuilt: Rebuilt;
-  /** Holds the rebuilt store, on the file system of the member's. */
+  /** The directory of the rebuilt store. It is on the same file system as the member's store. */
   readonly storeDirectory: string;
 }
 
@@ -39,7 +39,8 @@ export function install(installation: Installation): string {
   const earlier = readRecoveryRecord(disk, paths);
   const leavesCluster = rebuilt.members.length > 1;
   const keepsHistory = rebuilt.doubts.length === 0 && !leavesCluster;
-  // A WAL that reaches far back is the best base of the next repair. An interrupted run may have begun to replace it.
+  // Keep the WAL if possible, because a long one is the best base for the next repair. An interrupted run may have begun to
+  // replace it.
   const keepsWal = keepsHistory && damage.log === undefined && earlier === undefined;
   const record = earlier ?? { copy: unusedCopyName({ disk, dataDir }), from: remains.history?.id ?? '' };
   const copy = join(dataDir, record.copy);
@@ -61,7 +62,7 @@ export function install(installation: Installation): string {
       history.recover(rebuilt.members, leavesCluster ? lastVouchedFor(rebuilt) : undefined);
     if (leavesCluster) recordSurvivor(installation, history.current?.id ?? '', record.from);
   }
-  // First, or a crash without a WAL would leave only side files, which a start takes for a reset.
+  // Create this first. Otherwise a crash while there is no WAL would leave only side files, which a start would treat as a reset.
   makeDirectoryDurable(disk, backendDir);
   if (keepsWal) extendLog(installation);
   else replaceLog(installation);
@@ -78,12 +79,12 @@ function endOfLog({ position, appended }: Rebuilt): Rebuilt['position'] {
   return { index: position.index - appended.length, term: position.term };
 }
 
-/** An incomplete result vouches for no entry, so no other survivor gives way to it. */
+/** The log position that the recovery claims. An incomplete result claims none, so that no other survivor yields to it. */
 function lastVouchedFor(rebuilt: Rebuilt): Rebuilt['position'] {
   return rebuilt.doubts.length === 0 ? endOfLog(rebuilt) : { index: 0, term: 0 };
 }
 
-/** What a recovery leaves for the first start, which must not replace members that hold more. */
+/** Writes the recovery records for the first start, which must not replace members that hold more data. */
 function recordSurvivor(
   { disk, paths, remains, rebuilt }: Installation,
   historyId: string,
@@ -125,7 +126,7 @@ function extendLog({ disk, paths, rebuilt: { appended, position } }: Installatio
   }
 }
 
-/** The new log begins with a snapshot, as that of a follower that has received one. */
+/** Replaces the log with one that begins with a snapshot, like the log of a follower that has received one. */
 function replaceLog({
   disk,
   paths: { walDir, snapDir },

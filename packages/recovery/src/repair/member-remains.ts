@@ -34,7 +34,7 @@ import { pastBadSectors } from './bad-sectors.ts';
 
 export interface Damage {
   readonly store: string | undefined;
-  /** Of the WAL, or of the `.snap` file from which it continues. */
+  /** The damage to the WAL, or to the `.snap` file from which it continues. */
   readonly log: string | undefined;
 }
 
@@ -44,7 +44,7 @@ export interface MemberRemains {
   readonly memberId: bigint;
   readonly clusterId: bigint;
   readonly history: History | undefined;
-  /** Whoever may be a member, by the snapshot, the later entries and the store. */
+  /** Every possible member, according to the snapshot, the later entries and the store. */
   readonly members: readonly ClusterMember[];
   /** The last entry that a restore wrote, and the last that a restore or a recovery wrote; 0 if the WAL shows none. */
   readonly restoredAt: number;
@@ -88,7 +88,7 @@ export async function checkFiles(paths: DataPaths): Promise<FileCheck> {
   if (found.log !== undefined) {
     const { snapshot, contents } = found.log;
     const last = contents.entries.at(-1)?.index ?? snapshot?.metadata.index ?? 0;
-    // A start takes a zeroed sector for the end of the log. In a cluster, the other members have the rest.
+    // A start treats a zeroed sector as the end of the log. That matters only for a single member, because peers have the rest.
     const isAlone = membersOf(snapshot, contents.entries).filter((id) => !refused.includes(id)).length <= 1;
     try {
       if (isAlone && new WalRemains(nodeDisk, walDir).lastIndex > last)
@@ -187,7 +187,7 @@ export function mergeMembers(records: readonly ClusterMember[]): ClusterMember[]
   return [...members.values()];
 }
 
-/** Ends the repair, because no other base would make it safe. */
+/** Aborts the repair. Trying another base would not make it safe. */
 export class Refusal extends FatalError {}
 
 /** False if the WAL has another term at that index. Go etcd 3.4 stores no term. */
@@ -209,8 +209,8 @@ function logAfter(wal: WalRemains, since: number): UsableLog {
 }
 
 /**
- * The WAL may have lost the entries that added a member. And a refused `member add` is in the log like any other: only a store
- * that has applied it shows that it added nobody.
+ * Corrects the logged members with those in the store. The WAL may have lost the entries that added a member. Also, a refused
+ * `member add` looks like any other in the log, and only a store that has applied it shows that no member was added.
  */
 function withStoredMembers(logged: ClusterMember[], wal: WalRemains, store: StoreRemains): ClusterMember[] {
   const [commit] = store.commits;

@@ -11,7 +11,10 @@ import type { Backend } from '@quorate/storage';
 import { type MemberRemains, mergeMembers, Refusal } from './member-remains.ts';
 import { UnusableBase } from './scratch-store.ts';
 
-/** A member's addition may be in a gap, and the entry in which it publishes its name would then end the replay. */
+/**
+ * Blanks the entries in which an unknown member publishes its name. Its addition may lie in a gap, and they would abort the
+ * replay.
+ */
 export function* withoutUnknownMembers(entries: Iterable<Entry>, cluster: Cluster): Generator<Entry> {
   for (const entry of entries) {
     const { type, data, index } = entry;
@@ -24,9 +27,9 @@ export function* withoutUnknownMembers(entries: Iterable<Entry>, cluster: Cluste
 }
 
 /**
- * Any file may have lost some members, so whoever is listed in one of them counts.
- * @param stored those of the rebuilt store, if the replay may have missed a change
- * @returns the members until now
+ * Removes all other members. Any file may have lost some members, so a member that any file lists is included.
+ * @param stored the members in the rebuilt store, if the replay may have missed a change
+ * @returns the members before the removal
  * @throws Refusal, UnusableBase
  */
 export function leaveAlone(
@@ -50,7 +53,7 @@ export function leaveAlone(
   }
   if (cluster.member(memberId)?.isLearner) cluster.promoteMember(memberId, false);
   cluster.replaceStoredMembers();
-  // Nobody would disarm the alarms of the others.
+  // Delete the alarms of the removed members, because nobody would disarm them.
   for (const { key } of members.length > 1 ? backend.range('alarm', emptyBytes, undefined, 0) : [])
     if (AlarmMember.decode(key).memberID !== memberId) backend.delete('alarm', key);
   const version = cluster.clusterVersion();

@@ -47,13 +47,13 @@ export interface Rebuilt {
   readonly base: Base;
   /** Sentences for the operator. Empty if the result is complete. */
   readonly doubts: readonly string[];
-  /** After the bump, if the result is incomplete or has left a cluster. */
+  /** The final revision. It includes the bump if the result is incomplete or the member has left a cluster. */
   readonly revision: number;
   readonly position: StorePosition;
   readonly v2: Uint8Array;
-  /** Its `contentsOf`, by which a survivor later tells whether it has writes of its own. */
+  /** The `contentsOf` value of the result. A survivor later uses it to tell whether it has writes of its own. */
   readonly contents: string;
-  /** Those before the repair, which removes the others. */
+  /** The members before the repair, which removes all but this one. */
   readonly members: ReturnType<ReplayState['members']>;
   /** Entries that the store has applied after those of the WAL. */
   readonly appended: readonly Entry[];
@@ -198,7 +198,10 @@ async function replayOnto(attempt: Attempt, baseV2: Uint8Array | undefined, bump
   return { ...rebuilt, revision, v2: rebuilt.v2.save(), contents: contentsOf(revision, rebuilt.v2, backend) };
 }
 
-/** A replay onto an empty store lacks all that came before its first entry, which a list of missing entries does not convey. */
+/**
+ * The doubts for a replay onto an empty store from a log without its beginning. All earlier data is lost, which a list of missing
+ * entries would not convey.
+ */
 function lostBeginning({ remains, backend }: Attempt, baseIndex: number): string[] {
   if (baseIndex > 0 || remains.log.gaps(0, 1).length === 0) return [];
   const loss =
@@ -210,7 +213,7 @@ function lostBeginning({ remains, backend }: Attempt, baseIndex: number): string
   ];
 }
 
-/** That a client may have seen. */
+/** The highest revision that a client may have seen. */
 function highestRevision(
   { remains, base, doubts, storedRevision }: Attempt,
   rebuilt: number,
@@ -234,7 +237,7 @@ interface V2Start {
   readonly index: number;
 }
 
-/** The store holds no v2 data, so that may need earlier entries than the base does. */
+/** Chooses the v2 state to replay from. The store holds no v2 data, so the v2 replay may have to start earlier than the base. */
 function v2Start(
   { remains: { snapshot, log }, copies, doubts }: Attempt,
   baseIndex: number,
@@ -325,7 +328,10 @@ function contradiction({ kind }: Base, detail: string): Error {
   return kind === 'backup' || kind === 'archive' ? foreign(kind) : new Contradiction(detail);
 }
 
-/** As entries, because a later repair replays the ones that raised the alarms. */
+/**
+ * Returns entries that disarm the CORRUPT alarms. They must be in the log, because a later repair replays the entries that raised
+ * the alarms.
+ */
 function disarmCorruptAlarms(backend: Backend, { index, term }: StorePosition): Entry[] {
   return backend
     .range('alarm', emptyBytes, undefined, 0)
@@ -339,8 +345,8 @@ function disarmCorruptAlarms(backend: Backend, { index, term }: StorePosition): 
 }
 
 /**
- * The writes of a lost user would be denied in the replay, so it runs without authentication.
- * @returns the function that enables it again, unless it is known to have been off, or nobody could administer it
+ * Disables authentication for the replay if the auth data is damaged, because the writes of a lost user would be denied.
+ * @returns a function that enables it again, unless it is known to have been off or there is no root user
  */
 function suspendDamagedAuth({ base, backend, doubts }: Attempt): (() => void) | undefined {
   const damaged = base.salvage?.damagedBuckets ?? [];

@@ -45,9 +45,9 @@ export interface RepairReport {
   readonly recovery: QuorumRecovery | undefined;
 }
 
-/** What it means that a member becomes a cluster of one. */
+/** The consequences of making a member a cluster of one. */
 export interface QuorumRecovery extends Pick<Candidate, 'others' | 'lastIndex' | 'committedIndex'> {
-  /** Those of the others that may have later writes. */
+  /** The other members that may have later writes. */
   readonly unseen: readonly bigint[];
   /** The members that may be running but could not be asked. */
   readonly unchecked: readonly string[];
@@ -137,7 +137,7 @@ async function planRecovery(
   };
 }
 
-/** @returns none, and reports why, if its records may not be this member's */
+/** @returns an empty list, after reporting why, if the peer's records may not belong to this member's history */
 function openPeerStore(
   remains: MemberRemains,
   { dataDir, source, history }: Candidate,

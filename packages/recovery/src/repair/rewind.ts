@@ -40,7 +40,7 @@ export async function rewriteLostRevisions(
   salvage: Salvage,
   { storeDirectory: directory, observer }: Workspace,
 ): Promise<void> {
-  // An open backend only appends above the highest revision that it has had.
+  // Rewind and replay in separate sessions, because an open backend only appends above the highest revision that it has held.
   const { revision, keptRecords, requests, restore } = await withBackend(directory, async (backend) =>
     rewind(backend, remains.log, salvage),
   );
@@ -59,7 +59,7 @@ export async function rewriteLostRevisions(
 interface Rewound {
   readonly revision: number;
   readonly keptRecords: number;
-  /** They lead from that revision to the store's last one. */
+  /** The requests that lead from `revision` to the store's last revision. */
   readonly requests: Iterable<Uint8Array>;
   /** Puts back everything but the revisions. */
   restore(backend: Backend): void;
@@ -139,7 +139,7 @@ function* numbered(requests: Rewound['requests']): Generator<Entry> {
   for (const data of requests) yield { type: EntryType.EntryNormal, index: ++index, term: 1, data };
 }
 
-/** The requests that can lead to a revision. */
+/** The requests that can create a revision, or affect whether a later request does. */
 function* writesOf(entries: Iterable<Entry>): Generator<Uint8Array> {
   for (const entry of entries) {
     const { put, deleteRange, txn, leaseGrant, leaseRevoke, alarm } = requestOf(entry) ?? {};
@@ -147,7 +147,7 @@ function* writesOf(entries: Iterable<Entry>): Generator<Uint8Array> {
   }
 }
 
-/** What happened first to each lease that the entries grant or revoke. @throws UnusableBase if they change permissions */
+/** For each lease that the entries grant or revoke, which came first. @throws UnusableBase if the entries change permissions */
 function leasesOf(entries: Iterable<Entry>): Map<bigint, 'granted' | 'revoked'> {
   const leases = new Map<bigint, 'granted' | 'revoked'>();
   for (const entry of entries) {
@@ -166,7 +166,7 @@ function requestOf({ type, data, index }: Entry): InternalRaftRequest | undefine
   return type === EntryType.EntryNormal && data.length > 0 ? decodeEntry(data, index).v3 : undefined;
 }
 
-/** Those of both branches of a transaction. */
+/** The puts in an entry, including those in both branches of a transaction. */
 export function putsOf(entry: Entry): PutRequest[] {
   const { put, txn } = requestOf(entry) ?? {};
   return put ? [put] : putsIn(txn);

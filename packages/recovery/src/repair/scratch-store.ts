@@ -12,7 +12,7 @@ import {
 } from '@quorate/storage';
 import type { Observer } from '../observer.ts';
 
-/** Entries that are applied before the store may commit. */
+/** The number of entries to apply before the store gets a chance to commit. */
 const APPLY_BATCH_ENTRIES = 200;
 
 /** This base cannot be used, but another may. */

@@ -57,7 +57,7 @@ export async function restoreSnapshot(path: string, options: RestoreOptions): Pr
   observer.info('restored snapshot', fields);
 }
 
-/** The store, under its name only when it is complete. */
+/** Builds the store under a temporary name, and renames it when it is complete. */
 async function makeStore(
   source: RestoreSource,
   directory: string,

@@ -28,7 +28,10 @@ export function findRestoreTarget(dataDir: string, givenWalDir: string): Restore
   return { dataDir, snapDir, walDir };
 }
 
-/** Runs `fill` under the data directory's lock. A failure removes what it made: half a member would pass for a whole one. */
+/**
+ * Runs `fill` under the data directory's lock. After a failure it removes the new files, because a partial restore would look
+ * like a complete member.
+ */
 export async function fillRestoreTarget(
   { dataDir, snapDir, walDir }: RestoreTarget,
   observer: Observer,

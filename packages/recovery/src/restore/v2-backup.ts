@@ -11,7 +11,7 @@ export const missingV2Text = {
     'the snapshot was saved by Go etcd; its v2 data is left over from an earlier restore and is ignored',
 } as const;
 
-/** Of a file whose hash has been checked. */
+/** Reads the v2 data of a file whose hash has already been checked. */
 export function v2BackupOf(path: string): ReturnType<typeof readV2Backup> {
   const snapshot = readEtcdSnapshot(nodeDisk, path, { skipHash: true });
   try {

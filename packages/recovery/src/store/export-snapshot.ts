@@ -40,7 +40,8 @@ export async function exportSnapshot(
 }
 
 /**
- * A member commits to its store after it has answered for a write: after a crash the log alone holds the latest ones.
+ * Checks that the store is not behind the log. A member acknowledges a write before it commits its store, so after a crash only
+ * the log holds the latest writes.
  * @throws RecoveryError
  */
 function expectWhole(applied: number, walDirectory: string, snapDirectory: string, observer: Observer): void {
@@ -70,7 +71,7 @@ function refusal(reason: string): RecoveryError {
   return new RecoveryError(`${reason}. ${advice}`);
 }
 
-/** Go etcd from 3.5 on wants to find the configuration in a database; ours keeps it with the log. */
+/** Go etcd 3.5 and later expect the Raft configuration in the database. Quorate keeps it with the log. */
 export function confStateOf(view: StoreView): ExtraMeta {
   return [[confStateKey, Buffer.from(encodeVoters([...view.entries('members')].map(([, value]) => value)))]];
 }
@@ -92,7 +93,7 @@ export function writeSnapshotFile(path: string, plan: EtcdSnapshotPlan, observer
   }
 }
 
-/** The configuration that stored members make, in Go's JSON. */
+/** The Raft configuration for the stored members, in Go's JSON format. */
 export function encodeVoters(stored: readonly Uint8Array[]): string {
   const voters: bigint[] = [];
   const learners: bigint[] = [];

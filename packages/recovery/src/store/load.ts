@@ -1,4 +1,4 @@
-/** A snapshot file as a store in a directory. */
+/** Loads a snapshot file into a new store. */
 
 import {
   type EtcdSnapshot,
@@ -11,7 +11,7 @@ import type { Observer } from '../observer.ts';
 
 /**
  * Makes a store in `directory`, which must not exist. `adjust` may change it before it is finished.
- * @throws BboltError when the file is no store of etcd's
+ * @throws BboltError if the file is not an etcd database
  */
 export async function loadStore(
   snapshot: EtcdSnapshot,

@@ -7,7 +7,7 @@ export interface WalScan {
   metadata: WalMetadata;
   hardState: HardState;
   lastIndex: number;
-  /** Runs of entries with rising indexes. A later leader overwrote those of a run from its `endIndex` on. */
+  /** Runs of entries with increasing indexes. A later leader overwrote the entries of each run from its `endIndex` on. */
   readonly runs: { count: number; endIndex: number }[];
   /** Why the WAL could not be read to its end. */
   damage: WalError | undefined;

@@ -1,4 +1,4 @@
-// What a release of Go etcd cannot start on.
+// The conditions under which a release of Go etcd cannot start on a member's data.
 import { hex64 } from '@quorate/base';
 import { type Entry, EntryType } from '@quorate/raft';
 import {

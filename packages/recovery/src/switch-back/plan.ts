@@ -15,7 +15,7 @@ import {
 } from '@quorate/server/internal';
 import { type Backend, MemoryBackend, readHistory, readMemberLog, readPosition } from '@quorate/storage';
 
-/** Entries that are applied before the store may commit. */
+/** The number of entries to apply before the store gets a chance to commit. */
 const APPLY_BATCH_ENTRIES = 1000;
 
 interface Replay {

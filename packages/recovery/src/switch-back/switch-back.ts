@@ -126,7 +126,7 @@ async function convert(
   plan: Plan,
   storeBytes: number,
 ): Promise<string> {
-  // An interrupted run's copy holds nothing that the member's files, which were just verified, lack.
+  // An interrupted run's copy can be deleted, because the member's files were just verified and contain all of its data.
   const unfinished = join(paths.dataDir, `${COPY_NAME}.unfinished`);
   for (const path of [unfinished, `${unfinished}.part`]) nodeDisk.removeTree(path);
   checkSpace(paths, storeBytes);
@@ -186,7 +186,7 @@ async function updateStore(backend: Backend, plan: Plan, target: Version): Promi
   }
   await backend.forceCommit();
   if (!lacksV2(target)) return v2;
-  // It also takes the empty directories of deleted v2 users for data, and refuses to start.
+  // This Go etcd also treats the empty directories of deleted v2 users as data and refuses to start, so keep only the membership.
   const membership = new V2Store();
   new Cluster({ localId: 0n, clusterId: 0n, v2: membership, backend }).recoverFromBackend();
   return membership;
