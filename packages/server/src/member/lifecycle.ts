@@ -5,7 +5,7 @@ import { Listeners } from './listeners.ts';
 type Stage = 'running' | 'stopping' | 'failed' | 'stopped';
 
 export class Lifecycle {
-  /** It has received a snapshot, and another member takes over in this process. */
+  /** Whether it has received a snapshot, so that a new member instance takes over in this process. */
   isReplaced = false;
   #stage: Stage = 'running';
   #isReady = false;

@@ -102,7 +102,9 @@ export interface CommonOptions extends Partial<MemberFields>, RenamedOptions {
    * continue from the snapshot. Without this callback, receiving a snapshot is fatal.
    */
   readonly onReplaced?: () => void;
-  /** Told of every entry after it is applied, in order. The revision is 0 while a restart replays what the store already has. */
+  /**
+   * Called for every entry after it is applied, in order. The revision is 0 while a restart replays what the store already has.
+   */
   readonly onApplied?: ((entry: Entry, revision: number) => void) | undefined;
   /**
    * Called once on a fatal error: a disk failure, corruption or removal from the cluster. The member has halted and

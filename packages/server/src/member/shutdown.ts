@@ -74,7 +74,7 @@ export class Shutdown {
     lifecycle.failed(error);
     driver.stop();
     lessor.demote();
-    // The advice follows when the process exits, which it may not have to.
+    // Log only the diagnosis. The advice is logged when the process exits, which may not be necessary.
     logger.error('fatal error; stopping member', { error: diagnosisOf(error) });
     halt();
     onFatal(error);
@@ -114,7 +114,7 @@ export class Shutdown {
     await this.#close();
   }
 
-  /** A Go member does not propose again what it forwarded during the handover, so this one stays to send it to the new leader. */
+  /** A Go member does not retry what it forwarded during the handover, so this member stays to pass that on to the new leader. */
   async #passOnProposals(): Promise<void> {
     const { cluster, transport, clock, settings } = this.#options;
     if (!cluster.members().some(({ id }) => transport?.softwareOf(id)?.isOurs === false)) return;

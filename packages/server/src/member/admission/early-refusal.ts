@@ -1,4 +1,4 @@
-// Requests that are refused before they are proposed, because apply could not refuse them without parting from Go members.
+// Requests that are refused before they are proposed, because refusing them in apply would diverge from Go members.
 import { EtcdError, equalBytes, errors, GrpcCode } from '@quorate/base';
 import { type AuthRoleGrantPermissionRequest, PermissionType } from '@quorate/proto';
 import type { RaftOp } from '../../contracts/member-api.ts';

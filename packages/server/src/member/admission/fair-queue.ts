@@ -57,7 +57,7 @@ interface Share {
   /** How many of its connections have items and are not paused. */
   ready: number;
   isInRotation: boolean;
-  /** Turns that it still misses for what it has used. */
+  /** The turns that it must still skip to pay for what it has used. */
   debt: number;
 }
 
@@ -73,7 +73,7 @@ class Rotation<Member extends Share> {
     member.isInRotation = true;
   }
 
-  /** Some member must be ready. */
+  /** At least one member must be ready. */
   next(forget: (member: Member) => void): Member {
     for (;;) {
       this.#wasFresh = this.#fresh.length > 0 && (!this.#wasFresh || this.#backlogged.length === 0);
@@ -107,7 +107,7 @@ interface Connection<Item> extends Share {
 export interface Sized {
   /** Positive. The caller whose items add up to the most is the heaviest. */
   readonly size: number;
-  /** A connection's items leave by this number, and otherwise as they came. */
+  /** A connection's items are served in order of this number, and then in order of arrival. */
   readonly order?: number;
 }
 
@@ -141,7 +141,7 @@ export class FairQueue<Item extends Sized> {
     return this.#waiting.get(connection)?.items.first;
   }
 
-  /** A connection's items leave in order. While it has some, further ones therefore count for the user of the first. */
+  /** A connection's items are served in order. So while it has items queued, new ones count for the user of the first. */
   push(user: string, key: object, item: Item): void {
     let connection = this.#waiting.get(key);
     if (connection === undefined) {
@@ -178,7 +178,7 @@ export class FairQueue<Item extends Sized> {
     const connection = this.#served;
     if (connection === undefined || units <= 1) return;
     const debt = Math.ceil(units) - 1;
-    // Without a rival, there is nobody to give the missed turns to.
+    // Without a competitor, there is nobody to give the skipped turns to.
     if (this.#users.size > 1) connection.user.debt += debt;
     if (connection.user.connections.size > 1) connection.debt += debt;
   }
@@ -245,7 +245,7 @@ export class FairQueue<Item extends Sized> {
     assert(item !== undefined, 'a connection with a size has an item');
     this.#resize(connection, -item.size);
     if (connection.size === 0) {
-      // Only a rotation forgets a share.
+      // Only a rotation removes a share, so a paused connection must rejoin its rotation first.
       if (connection.ready === 0) this.#makeReady(connection);
       this.#waiting.delete(connection.key);
       connection.ready--;

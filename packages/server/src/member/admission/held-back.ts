@@ -80,7 +80,7 @@ export class HeldBack {
     row.series.refused++;
   }
 
-  /** The connections that were held back in the last minute, with their counts since they first were. */
+  /** The connections that were held back in the last minute, with their counts since they were first held back. */
   connections(): HeldBackConnection[] {
     this.#prune(this.#clock.nowMs());
     return [...this.#connections];

@@ -20,7 +20,7 @@ export function byDelete(
   return rangeEnd.length === 0 ? 1 : keys.estimateCount(key, rangeEnd);
 }
 
-/** The comparisons and the predicted branch, or else the larger one. */
+/** The keys of the comparisons plus those of the predicted branch, or of the larger branch if there is no prediction. */
 export function byTxn(request: TxnRequest, keys: StoredKeys, predict: Predict = unpredictable): number {
   return costOfTxn(request, keys, scanned, predict);
 }

@@ -18,23 +18,25 @@ export let maxQueuedBytes = memoryShare(1 / 8);
 export const queuedRequestOverheadBytes = 1024;
 /** Admin calls are refused while this many writes wait for the next batch. */
 export const maxNextWrites = 20_000;
-/** A write is authorized again this often before its client gets "revision of auth store is old". */
+/** A write is reauthorized at most this many times before its client gets "revision of auth store is old". */
 export const maxReauthorizations = 8;
-/** How often waiting writes look whether the store is still busy. */
+/** How often waiting writes check whether the store is still busy. */
 export const pollIntervalMs = 5;
 
 /** Write costs are in units of one small put. These many bytes, operations of a txn or scanned keys cost one more unit. */
 export const bytesPerUnit = 4 * 1024;
 export const operationsPerUnit = 4;
 export const keysPerUnit = 32;
-/** Txns in flight are not charged for this many keys in branches that they are not expected to take. One alone may have more. */
+/** The total keys in unexpected branches for which txns in flight are not charged. A single txn may exceed it. */
 export let maxWaivedKeys = 500_000;
 /** No write costs more. */
 export const maxWriteUnits = 4096;
 
 /** The units that may be in flight. Smaller batches than the minimum cost noticeably more CPU time for each write. */
 export let minWindowUnits = 512;
-/** If so many take longer than this, latency matters more, and the window may shrink further. */
+/**
+ * If a window of `minWindowUnits` takes longer than this, latency matters more than CPU time, and the window may shrink further.
+ */
 export const tolerableLatencyMs = 50;
 export let smallestWindowUnits = 64;
 export let initialWindowUnits = 1024;
@@ -44,11 +46,13 @@ export const targetLatencyFactor = 3;
 export const targetLatencySlackMs = 15;
 /** The lowest latency is measured again in each such period. */
 export const latencyPeriodMs = 10_000;
-/** A full window shrinks to this size for that, until so many writes have been timed or their latencies add up to this. */
+/**
+ * To measure it, a full window shrinks to `probeUnits` until `probeSamples` writes are timed or their latencies total `probeMs`.
+ */
 export let probeUnits = 32;
 export const probeSamples = 4;
 export const probeMs = 40;
-/** It also probes when writes take twice the target, at most this often. */
+/** The window also probes when writes take twice the target latency, at most once in this interval. */
 export const probeIntervalMs = 2000;
 /** A probe replaces the lowest latency if at most this many entries, of all members, were applied during each of its writes. */
 export const probeEntries = 256;
@@ -56,7 +60,7 @@ export const probeEntries = 256;
 export let spareUnits = 64;
 export let revocationUnits = 256;
 
-/** The first reads of a slice run however long they take. */
+/** This many reads at the start of a slice run regardless of the time budget. */
 export let freeReadsPerTurn = 8;
 /** A stream with many waiting requests is served for this long, and that ends the turn. */
 export let streamTurnMs = 0.5;

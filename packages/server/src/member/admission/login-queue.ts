@@ -26,7 +26,7 @@ export class LoginQueue {
     });
   }
 
-  /** `name` is only claimed, so it separates the logins of one host, and is never shown. */
+  /** `name` is unverified, so it only separates the logins of one host, and is never shown. */
   turnOf(caller: QueuedCaller, name: string): InTurn {
     return async (check) => {
       if (this.#freeThreads > 0) this.#freeThreads--;

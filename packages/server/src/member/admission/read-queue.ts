@@ -5,7 +5,7 @@ import type { HeldBack, QueuedCaller } from './held-back.ts';
 import { freeReadsPerTurn, maxQueuedRequests, maxReadUnits, readUnitMs, streamTurnMs } from './limits.ts';
 import { RequestQueue } from './request-queue.ts';
 
-/** One of its methods is called, once. Neither may throw. */
+/** Exactly one of its methods is called, once. Neither may throw. */
 export interface WaitingRead {
   takeTurn(): void;
   failed(error: EtcdError): void;
@@ -18,7 +18,7 @@ export class ReadQueue {
   /** A stream has used up its time, which ends the slice. */
   #isStreamOver = false;
   #isScheduled = false;
-  /** Set while a waiting read takes its turn. If that is a stream, its next requests may follow until then. */
+  /** Set while a waiting read takes its turn. If the read is a stream, its next requests may run until this time. */
   #streamUntilMs: number | undefined;
 
   constructor(clock: Clock, heldBack: HeldBack) {

@@ -6,7 +6,7 @@ import { FairQueue } from './fair-queue.ts';
 import type { HeldBack, HeldBackConnection, QueuedCaller, QueueName } from './held-back.ts';
 import { maxQueuedBytes, queuedRequestOverheadBytes } from './limits.ts';
 
-/** Whose share a request counts for. Callers without a login or a certificate are told apart by their host. */
+/** The name of the share that a request counts against. Callers without a login or a certificate are grouped by host. */
 export function shareOf(caller: QueuedCaller): string {
   return userOf(caller) || caller.peer.remoteAddress;
 }

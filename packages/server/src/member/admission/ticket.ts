@@ -11,9 +11,9 @@ export class Ticket {
   sink: ResultSink | undefined;
   /** Its position among all arrivals at this member. */
   readonly order: number;
-  /** No write can depend on a login, or on a lease whose ID the member has yet to choose. */
+  /** Whether it may be reordered. No write can depend on a login, or on a lease whose ID the member has yet to choose. */
   readonly commutes: boolean;
-  /** Both are undefined for admin calls and the member's own writes, which need no room in the window. */
+  /** `caller` and `lane` are undefined for admin calls and the member's own writes, which need no room in the window. */
   caller: QueuedCaller | undefined = undefined;
   lane: Lane | undefined = undefined;
   /** Made by the member itself: limits of clients do not apply. */
@@ -22,17 +22,17 @@ export class Ticket {
   units = 0;
   pool: Pool | undefined = undefined;
   v2Bytes = 0;
-  /** The keys that `units` leaves out, because a txn is not expected to take their branch. */
+  /** The keys that `units` leaves out, because they are in a branch that the txn is not expected to take. */
   waivedKeys = 0;
   /** Its timeout runs from its first turn. */
   startedMs = Number.POSITIVE_INFINITY;
-  /** Whether a check has asked for a read index, and whether one from after its arrival is applied. */
+  /** Whether a check has asked for a read index, and whether a read index from after the write's arrival has been applied. */
   needsReadIndex = false;
   hasReadIndex = false;
   /** Whether it may be in a log. It is then neither refused nor proposed again without proof that it had no effect. */
   isProposed = false;
   reauthorizations = 0;
-  /** Its index if this member appended it; its request ID, and whether it can only be appended in one term, if it was forwarded. */
+  /** Its log index, if this member appended it. If it was forwarded: its request ID, and whether it is bound to one term. */
   index = 0;
   id = 0n;
   isTermBound = false;
@@ -54,7 +54,7 @@ export class Ticket {
 export class Lane {
   /** The calls that are still in the dispatcher, by ascending order. */
   places: Map<number, { readonly cancelled: boolean }> | undefined = undefined;
-  /** How many are proposed, and the lowest auth revision since there were none. */
+  /** The number of proposed writes, and their lowest auth revision since that number was last 0. */
   proposed = 0;
   authRevision = Number.POSITIVE_INFINITY;
   appliedOrder = 0;

@@ -12,7 +12,7 @@ import { bytesPerUnit, keysPerUnit, maxWriteUnits, operationsPerUnit } from './l
 /** Memory of a decoded operation of a txn. */
 const OPERATION_BYTES = 256;
 
-/** By how many keys the larger branches of a txn exceed those that it would take now. */
+/** How many more keys the larger branches of a txn cover than the branches that it would take now. */
 export function untakenKeysOf(op: RaftOp, store: MvccStore): number {
   if (op.kind !== 'txn' || !hasWideBranch(op.request)) return 0;
   return byTxn(op.request, store) - byTxn(op.request, store, forecast(store));
@@ -29,7 +29,7 @@ export function unitsOf(op: RaftOp, keys: StoredKeys, waivedKeys = 0): number {
   return Math.min(Math.floor(units), maxWriteUnits);
 }
 
-/** What it holds while it waits. */
+/** The memory that a write holds while it waits. */
 export function memoryOf(op: RaftOp): number {
   // A v2 value is on the heap, in two forms, and the heap is at most half of the memory.
   if (op.kind === 'v2') return 4 * contentBytes(op);
@@ -43,7 +43,7 @@ export function storeCostOf(op: RaftOp | InternalOp): number {
   return op.kind === 'leaseGrant' ? leaseGrantCost() : 0;
 }
 
-/** A v2 write that is no delete counts as much as a put of its value. */
+/** A v2 write other than a delete costs as much as a put of its value. */
 export function diskCostOf(op: RaftOp | InternalOp): number {
   if (op.kind !== 'v2') return storeCostOf(op);
   const { method, path, val } = op.request;

@@ -110,7 +110,7 @@ export class WriteWindow {
     this.#wasFull = false;
   }
 
-  /** Nobody waits any more, so a later burst must not find the window narrowed. */
+  /** Called when no write is waiting, so that a later burst does not find the window narrowed. */
   stopProbing(): void {
     this.#probe = undefined;
   }
@@ -143,7 +143,8 @@ export class WriteWindow {
       const least = Math.max(smallestWindowUnits, Math.min(tolerable, minWindowUnits));
       this.#limit = Math.max(least, Math.min(limit, maxWindowUnits));
     }
-    // By the wall clock, so that all members probe together: each would otherwise take the others' backlog for the disk's latency.
+    // Periods follow the wall clock, so that all members probe together. Otherwise each would mistake the others' backlog for
+    // disk latency.
     const period = Math.floor(this.#clock.wallMs() / latencyPeriodMs);
     if (period !== this.#period) {
       this.#period = period;

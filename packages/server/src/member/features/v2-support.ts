@@ -26,8 +26,8 @@ export function hasV2Data(v2: V2Store): boolean {
 }
 
 /**
- * Why a request for v2 keys must not be proposed, or undefined. If v2 data already exists it may be: a member without the v2 API
- * then gets neither the entries nor a snapshot, and the data can still be deleted to let it in.
+ * Why a request for v2 keys must not be proposed, or undefined. It is allowed if v2 data already exists: a member without the v2
+ * API then gets neither the entries nor a snapshot, and the data can still be deleted to let that member catch up.
  */
 export function v2Rejection({
   features,

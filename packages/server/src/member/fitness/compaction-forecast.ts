@@ -5,14 +5,14 @@ import type { MvccStore } from '@quorate/storage';
 /** A cluster whose compactions keep this much history is expected to keep doing so. */
 const KEPT_MS = 60_000;
 const SAMPLE_MS = 5_000;
-/** How long after a compaction that kept less another one is expected. */
+/** For this long after a compaction that kept less history, another such compaction is expected. */
 const DISTRUST_MS = 3_600_000;
 
 type Revisions = Pick<MvccStore, 'revision' | 'compactRevision'>;
 
 export class CompactionForecast {
   readonly #store: Revisions;
-  /** The first is the newest that is at least `KEPT_MS` old, if the member has run that long. */
+  /** The first sample is the newest one that is at least `KEPT_MS` old, if the member has run that long. */
   readonly #samples: { readonly atMs: number; readonly revision: number }[] = [];
   #compactRevision = 0;
   #distrustedUntilMs = Number.NEGATIVE_INFINITY;
@@ -21,7 +21,7 @@ export class CompactionForecast {
     this.#store = store;
   }
 
-  /** To be called while the member is well. */
+  /** Call this while the member is healthy. */
   observe(nowMs: number): void {
     const { revision, compactRevision } = this.#store;
     const samples = this.#samples;

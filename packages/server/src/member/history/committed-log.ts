@@ -1,4 +1,4 @@
-// What this member can show of its committed entries, so that a peer can tell whether it has the same ones.
+// Describes this member's committed entries, so that a peer can tell whether it has the same ones.
 import { EntryType, type LogView } from '@quorate/raft';
 import type { EntryIdentity, LogPosition } from '../../contracts/peer-report.ts';
 import { fingerprintOf } from '../../datadir/evidence/log-position.ts';
@@ -10,7 +10,7 @@ const MAX_SKIPPED_ENTRIES = 64;
 export class CommittedLog {
   readonly #log: LogView;
   readonly #loop: Pick<ApplyLoop, 'appliedIndex' | 'appliedTerm'>;
-  /** The replay takes a while to get this far. */
+  /** The committed position at startup, which the replay takes a while to reach. */
   readonly #atStart: LogPosition;
 
   constructor(log: LogView, loop: Pick<ApplyLoop, 'appliedIndex' | 'appliedTerm'>) {

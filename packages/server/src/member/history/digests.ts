@@ -6,9 +6,9 @@ import { DIGEST_ENTRIES } from '../limits.ts';
 import { Listeners } from '../listeners.ts';
 import type { MemberParts } from '../member-parts.ts';
 
-/** In place of the v2 digest while a large deleted directory is being released. Known ones are odd. */
+/** Stands in for the v2 digest while a large deleted directory is being released. Real v2 digests are always odd. */
 const UNKNOWN = 0;
-/** A difference without a majority against this member is left to the other side for one round. */
+/** Without a majority against this member, it waits one round for the other side to raise the doubt. */
 const ROUNDS_UNTIL_DOUBT = 2;
 
 interface Peer {
@@ -52,7 +52,7 @@ export class Digests {
     return own && { index, ...own, agreesWith: this.#peersWhere(({ last }) => last?.differs === undefined) };
   }
 
-  /** @param report what a peer of this history responded; undefined if it did not */
+  /** @param report the response of a peer with this history; undefined if it did not respond */
   received(id: bigint, report: PeerReport | undefined): void {
     if (report?.digest === undefined) {
       this.#peers.delete(id);
@@ -63,7 +63,7 @@ export class Digests {
     const peer =
       known?.instance === instance ? known : { instance, waiting: undefined, last: undefined, rounds: 0 };
     this.#peers.set(id, peer);
-    // The earlier one stays, or a member that always lags would never reach one.
+    // Keep the earlier digest. Otherwise a member that always lags would never reach the index of any.
     peer.waiting ??= digest;
     this.compare();
   }

@@ -1,5 +1,5 @@
 // Holds Raft messages back until a peer has been asked for its report. A leader's entries would hide a fork, and an election
-// would pass over a peer that has applied more. To Raft this is a slow network.
+// would overlook a peer that has applied more. To Raft, this looks like a slow network.
 import { type Message, MessageType } from '@quorate/raft';
 import { MAX_HELD_MESSAGES, REPORT_POLL_MS } from '../limits.ts';
 
@@ -15,7 +15,7 @@ const ELECTION: ReadonlySet<number> = new Set([
 export class HeldMessages {
   /** The peers whose report is awaited, and until when. */
   readonly #awaited = new Map<bigint, number>();
-  /** Those of them that have not been asked since this member started. */
+  /** The awaited peers that have not been asked since this member started. */
   readonly #unasked: Set<bigint>;
   #held: (() => void)[] = [];
 

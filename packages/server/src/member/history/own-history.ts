@@ -64,7 +64,7 @@ export class OwnHistory {
     return this.#options.paths;
   }
 
-  /** Those of the recoveries that led to the current history. */
+  /** The recovery points of the recoveries that led to the current history. */
   get recoveryPoints(): RecoveryPoint[] {
     return this.#points.all.filter(({ historyId }) => lineageOf(this.#current).includes(historyId));
   }
@@ -93,8 +93,8 @@ export class OwnHistory {
   }
 
   /**
-   * The first request after the origin names the history, because its request ID holds the time. At the latest that is the request
-   * with which this member publishes itself, so it does not serve yet and may block. @throws FatalError
+   * Derives the history's ID from the first request after the origin, whose request ID contains the time. At the latest, that is
+   * the request that publishes this member, so the member is not serving yet and may block. @throws FatalError
    */
   applying(entry: Entry): void {
     const { index, term, type, data } = entry;
@@ -121,7 +121,7 @@ export class OwnHistory {
     );
   }
 
-  /** Names a log that has no ID. @param unnamed what any member knows of its origin @throws FatalError (rejects) */
+  /** Generates an ID for a log that has none. @param unnamed what any member knows of its origin @throws FatalError (rejects) */
   adopt(unnamed: History | undefined): Promise<void> {
     const id = this.#randomId();
     const beganMs = this.#options.clock.wallMs();
@@ -129,9 +129,10 @@ export class OwnHistory {
   }
 
   /**
-   * Begins a history in which this member goes on alone.
+   * Begins a history in which this member continues alone.
    * @param members those of the old cluster
-   * @param last the last entry of the old history that it keeps. Its type is inline, so that a program can emit it in declarations.
+   * @param last the last entry of the old history that it keeps. Its type is inline, so that a program can emit it in
+   * declarations.
    * @throws FatalError
    */
   recover(members: readonly ClusterMember[], last?: { readonly index: number; readonly term: number }): void {

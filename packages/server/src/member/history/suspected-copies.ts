@@ -1,5 +1,5 @@
-// A recovery that responds at a peer URL which its survivor never had has two meanings: a copy was listed by mistake, or the member
-// was recovered in the middle of a move. Only a request from the original proves the first.
+// A recovered history that responds at a peer URL which its survivor never had has two possible explanations: a copy was listed
+// by mistake, or the member was recovered in the middle of a move. Only a request from the original proves the first.
 import { DUPLICATE_EXIT_MS } from '../limits.ts';
 
 export class SuspectedCopies {
@@ -7,7 +7,7 @@ export class SuspectedCopies {
   /** By member, the history that has been proved to be a copy. */
   readonly #proven = new Map<bigint, string>();
 
-  /** Until then this cluster may have been replaced, and must not elect a leader. */
+  /** While a suspicion is open, this cluster may have been replaced, and must not elect a leader. */
   get isSettled(): boolean {
     return this.#suspects.size === 0;
   }

@@ -9,7 +9,7 @@ import { fingerprintOf } from '../../datadir/evidence/log-position.ts';
 import { type SideFile, sideFile } from '../../datadir/side-files.ts';
 import { MAX_TERM_STARTS } from '../limits.ts';
 
-/** In every report, and in one response to a peer that lacks the earlier ones. */
+/** The number of term starts in every report, and in one response to a peer that lacks the earlier ones. */
 const REPORTED = 4;
 let PASSED_ON = 256;
 tunable({ PASSED_ON }, (value) => (PASSED_ON = value));
@@ -29,7 +29,7 @@ export class TermStarts {
     this.#logger = logger;
   }
 
-  /** Keeps what the file says only if it reaches the snapshot from which the log continues. */
+  /** Keeps the file's term starts only if they reach the snapshot from which the log continues. */
   load(historyId: string | undefined, snapshot: LogPosition, lastIndex = Number.POSITIVE_INFINITY): void {
     const recorded = this.#read(historyId);
     const reached = recorded.at(-1)?.index ?? 0;
@@ -71,7 +71,7 @@ export class TermStarts {
     return this.#starts.slice(-REPORTED);
   }
 
-  /** The index before which this member would take more starts from a peer. Undefined if there are none, or it has enough. */
+  /** The index before which this member wants more term starts from a peer. Undefined if there are none, or it has enough. */
   get wantedBefore(): number | undefined {
     const from = this.#starts[0]?.index ?? this.#end.index + 1;
     return from === 1 || this.#starts.length >= MAX_TERM_STARTS ? undefined : from;
@@ -82,7 +82,7 @@ export class TermStarts {
     return index > this.#end.index ? undefined : this.#starts.findLast((one) => one.index <= index)?.term;
   }
 
-  /** The starts just before `index`. None while this member may yet commit another one. */
+  /** The term starts just before `index`. Empty while this member may still commit another start before it. */
   before(index: number): readonly TermStart[] {
     if (index > this.#end.index + 1) return [];
     return this.#starts.filter((one) => one.index < index).slice(-PASSED_ON);
@@ -119,7 +119,7 @@ export class TermStarts {
     }
   }
 
-  /** A file that is damaged, or describes another history, must not accuse a peer. */
+  /** A file that is damaged, or describes another history, is ignored, so that it cannot make a peer look forked. */
   #read(historyId: string | undefined): TermStart[] {
     try {
       if (historyId === undefined) return [];

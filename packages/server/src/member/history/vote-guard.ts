@@ -81,12 +81,12 @@ export class VoteGuard {
   /** The truncated entries are on another voter if they were ever committed, so the best log of all voters has them. */
   #objectionAfterTruncation(last: LogPosition): string | undefined {
     const { cluster, clock, transport, history } = this.#context;
-    // A power cut tears only entries that nobody has counted on, and must not leave a quorum waiting for ever.
+    // A power cut tears only unacknowledged entries, and must not leave a quorum waiting forever.
     if (clock.nowMs() - this.#startedMs >= TORN_TAIL_WAIT_MS) return undefined;
     for (const { id } of cluster.votingMembers()) {
       if (id === cluster.localId) continue;
       const theirs = this.#last.get(id);
-      // A connection says nothing about a log. It is enough only from a peer that will never report one.
+      // A connection says nothing about a peer's log. It suffices only for a peer that will never report its log position.
       const reports =
         history.current?.id !== undefined &&
         transport?.softwareOf(id)?.capabilities?.includes('history') === true;

@@ -22,9 +22,12 @@ export interface Voter {
   readonly reach: number;
   /** It does not reach a member that the leader reaches. */
   readonly losesMember: boolean;
-  /** How much longer it must stay healthy and lose no such member to depose a healthy leader. Negative once that has passed. */
+  /**
+   * How much longer it must stay healthy, and reach all members that the leader reaches, before it may replace a healthy leader.
+   * Negative once that time has passed.
+   */
   readonly probationLeftMs: number;
-  /** It is healthy, and for a while it has reached the leader's voters and one that the leader has lost. */
+  /** It is healthy, and for some time it has reached all of the leader's voters, plus one that the leader cannot reach. */
   readonly regainsVoter: boolean;
 }
 

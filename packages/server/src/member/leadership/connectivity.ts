@@ -1,4 +1,4 @@
-// Who reaches whom, according to the peers' reports, and for how long another voter would have served more of them.
+// Tracks which members reach each other according to their reports, and how long another voter would have reached more of them.
 import type { MemberStatus } from '@quorate/raft';
 import { RECONNECT } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
@@ -6,11 +6,11 @@ import { type PeerReports, sendsNoReports } from './peer-reports.ts';
 
 /** What would change if another voter led. */
 export interface Reach {
-  /** How many of the other followers that vote it reaches. */
+  /** The number of other voting followers that it reaches. */
   readonly voters: number;
   /** A member, possibly a learner, that the leader reaches and it does not. */
   readonly loses?: bigint | undefined;
-  /** A voter that it reaches and the leader does not. Undefined if it would lose another voter. */
+  /** A voter that it reaches and the leader does not. Undefined if it would lose another voter in exchange. */
   readonly gains?: bigint | undefined;
 }
 
@@ -22,10 +22,10 @@ export class Connectivity {
   /** The peers whose software reported no links when it was last heard. */
   readonly #older = new Set<bigint>();
   #voters = new Map<bigint, { readonly reach: Reach; readonly gainsSinceMs: number }>();
-  /** Each one doubles the delay before the next. */
+  /** The number of leadership offers made. Each doubles the delay before the next. */
   #offers = 0;
   #lastGainMs = 0;
-  /** The last offer does not count if this member takes it. */
+  /** If this member becomes the leader, the last offer is not counted. */
   #exempt: bigint | undefined;
 
   constructor(context: MemberContext, reports: PeerReports) {
@@ -33,7 +33,7 @@ export class Connectivity {
     this.#reports = reports;
   }
 
-  /** For this member's report. */
+  /** The members that this member reaches, for its report. */
   get reached(): bigint[] {
     return this.#context.cluster.members().flatMap(({ id }) => (this.#reaches(id) ? id : []));
   }
@@ -72,8 +72,8 @@ export class Connectivity {
   }
 
   /**
-   * A preferred leader already returns ever later. If it also left ever later, it would end up leading through every outage of
-   * its link.
+   * A preferred leader already waits longer before each return. If it also waited longer before each handover, it would end up
+   * leading through every outage of its link.
    */
   offered(id: bigint, { isPreferred }: { readonly isPreferred: boolean }): void {
     this.#offers++;

@@ -52,7 +52,9 @@ export class Elections {
     this.#campaign();
   }
 
-  /** No leader has been seen since the start, so there is no timeout to wait out: campaigns as soon as a quorum is reachable. */
+  /**
+   * If no leader has been seen since startup, there is no timeout to wait for, so it campaigns as soon as a quorum is reachable.
+   */
   peerReachable(id: bigint): void {
     const { leadership, cluster } = this.#options;
     if (!this.#firstIsDue || leadership.leaderSinceMs !== 0) return;

@@ -25,7 +25,7 @@ export class Leadership {
   leaderId = 0n;
   /** When the present leader was first seen, wall-clock ms. */
   leaderSinceMs = 0;
-  /** The term in which this member leads and has applied everything of earlier ones; 0: none. */
+  /** The term in which this member leads and has applied all entries of earlier terms, or 0. */
   #begunTerm = 0;
   #isSoleVoter = false;
 

@@ -1,5 +1,5 @@
-// The state behind --leader-priority: the peers' priorities, how long each must prove itself, and an operator's choice.
-// Every member keeps its own count of the failures, because a flapping member forgets its own.
+// The state behind --leader-priority: the peers' priorities, how long each must prove itself, and an operator's choice. Every
+// member counts its peers' failures, because a flapping member forgets its own.
 import { hex64 } from '@quorate/base';
 import type { MemberStatus } from '@quorate/raft';
 import type { Candidacy } from '../../contracts/peer-report.ts';
@@ -10,11 +10,11 @@ import type { Connectivity } from './connectivity.ts';
 import { isFit, type PeerReports, sendsNoReports } from './peer-reports.ts';
 
 interface Peer {
-  /** The last one that it reported, or undefined if its software has none. */
+  /** The last priority that it reported, or undefined if its software does not support priorities. */
   priority: number | undefined;
   /** Since when this leader has seen it healthy and caught up. */
   readySinceMs: number | undefined;
-  /** When it last did not reach a member that this leader reached. */
+  /** The last time at which it could not reach a member that this leader reached. */
   lostMemberMs: number;
   /** How often it has lost leadership early, or has failed to take it. */
   failures: number;
@@ -28,7 +28,7 @@ export class Priorities {
   readonly #peers = new Map<bigint, Peer>();
   #leader = { id: 0n, sinceMs: 0 };
   #pin = { id: 0n, untilMs: 0 };
-  /** Until then, a former leader's report says that an operator has chosen this member. */
+  /** Until this time, this member counts as an operator's choice, according to a former leader's report. */
   #chosenUntilMs = 0;
 
   constructor(context: MemberContext, reports: PeerReports) {
@@ -36,7 +36,10 @@ export class Priorities {
     this.#reports = reports;
   }
 
-  /** All priorities count as 0 beside a voter that has none. It would keep leadership, and could not report a `move-leader`. */
+  /**
+   * All priorities count as 0 if any voter lacks support for them. That voter would keep leadership, and could not report a
+   * `move-leader`.
+   */
   of(id: bigint): number {
     const { cluster, settings } = this.#context;
     for (const { priority } of this.#peers.values()) if (priority === undefined) return 0;

@@ -34,7 +34,7 @@ export class Succession {
   /** The value of `#stalledMs` when leadership was offered during this sync. */
   #offeredAtMs = Infinity;
   #probeIndex = 0;
-  /** It has stopped campaigning because its files are lost. */
+  /** Whether this member has stopped campaigning because its files are lost. */
   #abstains = false;
 
   constructor(context: MemberContext, driver: LogDriver, fitness: Fitness, reports: PeerReports) {
@@ -101,7 +101,10 @@ export class Succession {
     }
   }
 
-  /** A leader without its files stays until a voter that has them takes over, so a volume that all have lost costs no election. */
+  /**
+   * A leader without its files keeps leading until a voter that has its own takes over, so a volume that all have lost causes no
+   * election.
+   */
   #yieldsWithoutFiles(): boolean {
     const { node, files, cluster } = this.#context;
     const abstains = files.isLost && !node.isLeader;

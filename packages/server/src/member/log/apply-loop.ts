@@ -31,9 +31,9 @@ export class ApplyLoop {
   #at = 0;
   /** The remaining steps of the entry at `#at`. */
   #steps: Steps | undefined;
-  /** What the last step has asked for. */
+  /** The fetch that the last step requested. */
   #fetch: Fetch | undefined;
-  /** The entry after this index has waited too long for a fetch, and waits for no other. */
+  /** The entry after this index has waited too long for a fetch, and does not wait for further ones. */
   #overdueIndex = -1;
   #waitingBytes = 0;
   #running = false;
@@ -123,7 +123,7 @@ export class ApplyLoop {
       while (this.#batches.length > 0) {
         const batch = this.#batches[0] as readonly Entry[];
         while (this.#at < batch.length) {
-          // Most entries take next to nothing, but any of them may take longer than a slice.
+          // Most entries are very fast, but any of them may take longer than a slice.
           if (isSliced && steps++ > 0 && !this.#budget.admits()) break;
           isPreparing = isSliced && this.#hooks.prepare?.(batch[this.#at] as Entry) === false;
           if (isPreparing) break;

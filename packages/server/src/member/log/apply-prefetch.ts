@@ -39,7 +39,9 @@ export class ApplyPrefetch {
     return steps.next().done === true ? undefined : steps;
   }
 
-  /** One round trip to the fetching thread for each entry would limit the rate of writes. */
+  /**
+   * Also fetches for the following entries, because one round trip to the fetching thread per entry would limit the write rate.
+   */
   *#spansFrom(op: LogOp, index: number, readers: Readers): Generator<ReadSpan> {
     let isReading = false;
     for (const span of this.#spansOf(op, readers, forecast(this.#kv))) {
@@ -73,7 +75,7 @@ function opOf({ type, data, index }: Entry): LogOp | undefined {
     const { v3 } = decodeEntry(data, index);
     return v3 && toLogOp(v3, index);
   } catch (error) {
-    // It is reported when the entries before it have been applied.
+    // The error is reported once the entries before this one have been applied.
     if (error instanceof FatalError) return undefined;
     throw error;
   }

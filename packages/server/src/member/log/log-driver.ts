@@ -60,13 +60,13 @@ export class LogDriver {
   #pumping = false;
   /** The core may have had input since its last turn. */
   #needsTurn = false;
-  /** When the commit index needs a write of its own. Undefined if a batch has carried it. */
+  /** When the commit index must be written on its own. Undefined if a batch has already included it. */
   #commitDueMs: number | undefined;
   #commitTimer: Timer | undefined;
   #syncing = false;
   #isRecordingSnapshot = false;
   #stopped = false;
-  /** Set during `startBlocking`: the ends of its syncs. */
+  /** Set during `startBlocking`: the completion callbacks of its syncs. */
   #blockingSyncs: (() => void)[] | undefined;
 
   constructor(options: LogDriverOptions) {
@@ -127,8 +127,8 @@ export class LogDriver {
   }
 
   /**
-   * Records a local snapshot in the WAL, with a sync that is watched like that of a batch. One at a time.
-   * `done` learns whether the record is durable. It is not if the driver has stopped or failed.
+   * Records a local snapshot in the WAL, with a sync that is watched like that of a batch. One at a time. `done` receives whether
+   * the record is durable, which is false if the driver has stopped or failed.
    */
   recordSnapshot(mark: WalSnapshotRecord, done: (isDurable: boolean) => void): void {
     if (this.#syncing) {
@@ -143,7 +143,7 @@ export class LogDriver {
     this.#isRecordingSnapshot = this.#syncing;
   }
 
-  /** Adds a commit index that no later batch has carried to the WAL's next write. */
+  /** Adds the commit index to the WAL's next write, unless a batch has already included it. */
   saveCommit(): void {
     const { log, synced } = this.#node;
     const commit = Math.min(log.committed, log.durable);
@@ -168,7 +168,7 @@ export class LogDriver {
     const { messages, reads, write, committed, wakeAtMs } = this.#node.endTurn();
     this.#wakeAt(wakeAtMs);
     this.#reportRole();
-    // A sync may be that of a committed removal, after which nothing more reaches the removed member.
+    // Send at once before a sync: it may be for a committed removal, after which no message reaches the removed member.
     const mayWait = write?.needsSync !== true && messages.every(isEmptyAppend);
     if (messages.length > 0) this.#transport?.send(messages, mayWait ? 'after-answers' : 'now');
     if (reads.length > 0) {
@@ -312,7 +312,7 @@ export class LogDriver {
     // Also after a failure, so that their callers do not hang.
     for (const write of this.#waiting.splice(0)) write();
     if (this.#stopped) return;
-    // Before the next sync starts: other members' entries may keep this one syncing without a pause.
+    // Resume before the next sync starts, because other members' entries may keep this member syncing continuously.
     this.#hooks.resumed();
     this.pump();
     if (!this.#syncing && this.#node.log.committed > this.#savedCommit) this.#saveCommitSoon();
@@ -324,7 +324,7 @@ export class LogDriver {
   }
 }
 
-/** It usually only announces the commit index, which is less urgent than the responses to the leader's own clients. */
+/** An empty append usually only announces the commit index, which is less urgent than responses to the leader's own clients. */
 function isEmptyAppend({ type, entries }: Message): boolean {
   return type === MessageType.MsgApp && entries.length === 0;
 }

@@ -103,7 +103,7 @@ export class SnapshotKeeper {
     });
   }
 
-  /** Takes a snapshot of the state as of `index`, which is the present one, if one is due. */
+  /** Takes a snapshot if one is due. `index` and `term` are those of the current state. */
   maybeTake(index: number, term: number): void {
     if (this.#running !== undefined || this.#stopped) return;
     this.#maybeTrim(index);
@@ -116,7 +116,7 @@ export class SnapshotKeeper {
     this.#begin(index, term);
   }
 
-  /** Takes a snapshot of the present state, which is as of `index`, now. One at a time. */
+  /** Starts a snapshot of the current state, which is at `index`. Only one runs at a time. */
   #begin(index: number, term: number): void {
     assert(this.#running === undefined, 'one snapshot is taken at a time');
     this.#bytesSince = 0;
@@ -130,7 +130,7 @@ export class SnapshotKeeper {
       });
   }
 
-  /** Takes a snapshot unless one is running or the last one is of `index`, and waits for it. */
+  /** Takes a snapshot unless one is running or the last one is at `index`, and waits for it. */
   takeIfChanged(index: number, term: number): Promise<void> {
     if (this.#running === undefined && index > this.#snapshotIndex) this.#begin(index, term);
     return this.finish();
@@ -141,14 +141,14 @@ export class SnapshotKeeper {
     return this.#snapshotIndex;
   }
 
-  /** Takes a snapshot even if the last one is of `index`. @returns false if one is running */
+  /** Takes a snapshot even if the last one is at `index`. @returns false if one is running */
   takeNow(index: number, term: number): boolean {
     if (this.#running !== undefined || this.#savingReceived !== undefined || this.#stopped) return false;
     this.#begin(index, term);
     return true;
   }
 
-  /** Deletes the WAL segments that only --max-wals keeps, unless it says to keep all. */
+  /** Deletes the WAL segments that are kept only because of --max-wals, unless that is 0, which keeps all. */
   shrinkWal(): void {
     const { wal, settings, logger } = this.#options;
     if (settings.maxWals <= 0 || this.#stopped) return;
@@ -181,7 +181,7 @@ export class SnapshotKeeper {
       'local-member-snapshot-index': this.#snapshotIndex,
       'local-member-snapshot-count': this.#options.settings.snapshotCount,
     });
-    // Begun in the turn in which `index` was applied: it sees the tree as of then, whatever happens meanwhile.
+    // Starts in the turn in which `index` was applied, so it captures the tree at that index, regardless of later writes.
     const job = v2.beginSave();
     while (!job.step(SNAPSHOT_NODES_PER_SLICE)) {
       coverageMark('a snapshot of the v2 tree continues in a later turn');
@@ -256,7 +256,7 @@ export class SnapshotKeeper {
     logger.info('compacted Raft logs', { 'compact-index': compactIndex });
   }
 
-  /** Some entries stay for followers that lag a little, as many as are asked for and fit. */
+  /** Keeps some entries for slightly lagging followers: as many as configured, within `CATCH_UP_BYTES`. */
   #compactIndex(index: number): number {
     const { node, settings } = this.#options;
     const oldest = Math.max(index - settings.snapshotCatchupEntries, node.log.first - 1);

@@ -140,8 +140,8 @@ export class StateMachine {
   }
 
   /**
-   * Only this moves the consistent index, and only once the entry can no longer pause. It precedes whatever can force a commit within
-   * the step, such as a compaction's hash or the receiver of a response.
+   * The only place that advances the consistent index, and only once the entry can no longer pause. It must run before anything
+   * in the step that can force a commit, such as a compaction's hash or the receiver of a response.
    */
   #advance(entry: Entry): void {
     assert(entry.index > this.#kv.consistentIndex, 'the consistent index advances once for each entry');

@@ -108,7 +108,8 @@ export class PeerInbox implements PeerReceiver {
       if (this.#node.isLeader && this.#node.term === message.term) this.#accept({ ...message, term: 0 });
       return;
     }
-    // Otherwise the log would grow at the cluster's pace until memory or disk space runs out. The leader sends them again.
+    // Stop appending, or the log would grow at the cluster's pace until memory or disk space runs out. The leader resends the
+    // entries.
     const mayAppend =
       log.loop.waitingBytes <= MAX_UNAPPLIED_BYTES && !context.room.isExhausted && !context.files.isLost;
     if (message.type === MessageType.MsgProp && !mayAppend) return;
@@ -180,7 +181,7 @@ export class PeerInbox implements PeerReceiver {
       for (const request of waiting) {
         if (request.untilMs <= nowMs) continue;
         if (this.#mustWait(request.message)) this.#hold(request);
-        // Not through the pacer, which may hold later ones.
+        // Bypass the pacer, which may be holding later proposals.
         else if (!this.#replica.historyWatch.isForeign(request.message.from)) this.#accept(request.message);
       }
     });
@@ -203,7 +204,7 @@ export class PeerInbox implements PeerReceiver {
     const report = historyWatch.report(asker);
     const { compactRevision } = context.kv;
     const { candidacy } = leading.succession;
-    // A Quorate voter that no majority backs would raise an alarm over a different digest.
+    // A passive learner sends no digest, because a difference would make a Quorate voter without a majority raise an alarm.
     const digest = context.isPassive() ? undefined : report.digest;
     return {
       ...report,

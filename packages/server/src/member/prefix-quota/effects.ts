@@ -6,7 +6,7 @@ import { branchesOf, type Predict } from '../../state/apply/txn-forecast.ts';
 
 export type KeyWrite = Extract<RaftOp, { kind: 'put' | 'deleteRange' | 'txn' }>;
 
-/** One way in which a write can turn out: it makes at most these puts, and at least these deletes. */
+/** One possible outcome of a write: it makes at most these puts, and at least these deletes. */
 export interface Effect {
   readonly puts: PutRequest[];
   readonly deletes: DeleteRangeRequest[];
@@ -60,7 +60,7 @@ function collect(ops: readonly RequestOp[], predict: Predict, effect: Effect): v
     else if (requestDeleteRange !== undefined) effect.deletes.push(requestDeleteRange);
     else if (requestTxn !== undefined) {
       const branches = branchesOf(requestTxn, predict);
-      // Nested branches are merged, because their combinations are exponential. Neither's deletes are certain then.
+      // Nested branches are merged, because their combinations are exponential. The deletes of neither branch are then certain.
       const target = branches.length === 1 ? effect : { ...effect, deletes: [] };
       for (const branch of branches) collect(branch, predict, target);
       if (branches.length > 1) effect.isCertain = false;

@@ -1,5 +1,5 @@
-// The room beyond a quota in which the consumers of a work queue make room: they must add keys before they can delete a job.
-// Their writes are recognized by the key layout in the client's `recipes/queue/layout.ts`.
+// Extra room beyond a quota for the consumers of a work queue, which must add keys before they can delete a job. Their writes are
+// recognized by the key layout in the client's `recipes/queue/layout.ts`.
 import { latin1Key } from '@quorate/base';
 import type { Amount } from '../../contracts/prefix-quota.ts';
 import type { Effect } from './effects.ts';

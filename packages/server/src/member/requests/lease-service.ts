@@ -139,7 +139,7 @@ class TimeToLiveRequest implements LeaseRequest, KeyListRequest {
     return this.#sink.cancelled;
   }
 
-  /** An ordinary linearizable read; waiting costs no lease its life. */
+  /** An ordinary linearizable read. Unlike for a renewal, waiting cannot make a lease expire. */
   needsReadIndex(): boolean {
     return true;
   }

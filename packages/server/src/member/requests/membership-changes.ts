@@ -73,7 +73,7 @@ export class MembershipChanges {
         // Up to 3.4, members take the learner flag from the entry, so the member must be known here. Otherwise apply decides
         // whether it exists.
         if (member === undefined && !this.#cluster.usesV3Entries()) throw errors.memberNotFound;
-        // A leader takes this ID for a malformed entry, and would drop the whole batch of forwarded proposals.
+        // A leader treats an entry with ID 0 as malformed, and would drop the whole batch of forwarded proposals.
         if (id === 0n) throw errors.memberNotFound;
         const isLearner = member?.isLearner ?? false;
         const context = encodeMember({ id, name: '', peerURLs, clientURLs: [], isLearner });

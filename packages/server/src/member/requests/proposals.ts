@@ -1,4 +1,4 @@
-// Encodes the writes that admission lets go as one batch of entries per turn, and tracks them until they are applied.
+// Encodes the admitted writes as one batch of entries per turn, and tracks them until they are applied.
 
 import { assert, type Clock, coverageMark, EtcdError, errors, type Random } from '@quorate/base';
 import { ConfChange, DowngradeInfoSetRequest } from '@quorate/proto';
@@ -38,7 +38,7 @@ export class Proposals {
   #batch: Ticket[] = [];
   #entries: Entry[] = [];
   #batchBytes = 0;
-  /** Proposed here as leader, by index; proposed through another leader, by request id. */
+  /** Proposals that this member appended as the leader, in index order, and those that it forwarded, by request ID. */
   readonly #appended = new Deque<Ticket>();
   readonly #forwarded = new Map<bigint, Ticket>();
   /** The term in which all of them were proposed. */

@@ -24,7 +24,7 @@ export class RequestIds {
       return;
     }
     this.low = 0;
-    // The prefix stays when the 48-bit suffix runs over.
+    // The prefix is kept when the 48-bit suffix wraps around.
     const prefix = Math.floor(this.high / 0x10000);
     this.high = prefix * 0x10000 + (((this.high & 0xffff) + 1) & 0xffff);
   }

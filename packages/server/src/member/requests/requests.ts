@@ -79,7 +79,7 @@ export class Requests {
     this.#backlog.propose(connection === undefined ? undefined : EMBEDDER, op, sink);
   }
 
-  /** Something that the member proposes by itself. */
+  /** Proposes an entry on the member's own behalf. */
   submit(
     op: RaftOp | InternalOp,
     done: (result: ApplyResult) => void,

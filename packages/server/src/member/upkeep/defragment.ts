@@ -1,4 +1,5 @@
-// `compact --physical` waits for one member only, so a defragmentation often reaches another one that is still compacting.
+// Defragments the store, after waiting for a running compaction. `compact --physical` waits for one member only, so a
+// defragmentation often reaches another member that is still compacting.
 
 import { sleep } from '@quorate/base';
 import type { MemberContext } from '../member-parts.ts';
@@ -30,11 +31,11 @@ async function compactionEnds(
 export interface Defragmentation {
   /** The compaction that had finished before it, or 0. */
   readonly compactRevision: number;
-  /** Otherwise pages were merged only if that saved much. */
+  /** Whether pages were merged unconditionally. Otherwise they were merged only if that saved much space. */
   readonly mergesPages: boolean;
 }
 
-/** A few percent may then decide whether writes resume. */
+/** While writes are refused, a few percent of space may decide whether they resume. */
 const refusesWrites = ({ alarms, room }: Parts): boolean => alarms.noSpace || room.isFull;
 
 export function mayMergePages(parts: Parts, last: Defragmentation | undefined): boolean {

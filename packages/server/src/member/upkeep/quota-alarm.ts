@@ -9,7 +9,7 @@ import type { InternalOp } from '../../state/apply/internal-op.ts';
 import type { Quota } from '../../state/apply/quota.ts';
 import { ALARM_CLEAR_MS } from '../limits.ts';
 
-/** Proposes something of the member's own. */
+/** Proposes an entry on the member's own behalf. */
 export type Submit = (
   op: RaftOp | InternalOp,
   done: (result: ApplyResult) => void,

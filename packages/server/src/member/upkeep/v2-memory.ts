@@ -12,7 +12,7 @@ import { MAX_V2_VALUE_BYTES } from '../limits.ts';
 /** The parts of the tree that clients can grow. */
 const CLIENT_PATHS = [KEYS_PATH, USERS_PATH, ROLES_PATH];
 
-/** As long as the name that a POST creates. */
+/** A placeholder of the same length as the name that a POST creates. */
 const IN_ORDER_NAME = '0'.repeat(20);
 
 export class V2Memory {
@@ -29,7 +29,10 @@ export class V2Memory {
     this.#quotaBytes = quotaBytes;
   }
 
-  /** @returns the bytes to release when the write is over, or why it is refused. What does not grow the tree always passes. */
+  /**
+   * @returns the bytes to release when the write has ended, or why it is refused. A write that does not grow the tree always
+   * passes.
+   */
   reserve(request: V2Request): number | EtcdError {
     const growth = this.#growthOf(request);
     if (growth <= 0) return 0;

@@ -80,7 +80,7 @@ export class VersionMonitor {
     });
   }
 
-  /** Changes the cluster version if it should be another one. */
+  /** Proposes a new cluster version if one is due. */
   update(): void {
     const { cluster } = this.#options;
     if (this.#inFlight) return;
