@@ -38,7 +38,7 @@ export class EtcdError extends Error {
 
 function server(code: GrpcCode, text: string): EtcdError {
   const before = Error.stackTraceLimit;
-  // It is made once at load, so a stack would only mislead. An assignment would throw under --frozen-intrinsics.
+  // Each error is created once at load, so a stack would only mislead. A plain assignment would throw under --frozen-intrinsics.
   Reflect.set(Error, 'stackTraceLimit', 0);
   const error = new EtcdError(code, `etcdserver: ${text}`);
   Reflect.set(Error, 'stackTraceLimit', before);
@@ -77,7 +77,7 @@ export const errors = {
   noSpace: server(ResourceExhausted, 'mvcc: database space exceeded'),
   // Quorate's own. On the wire, a colon, the prefix and the limit follow.
   prefixQuotaExceeded: server(ResourceExhausted, 'prefix quota exceeded'),
-  // On the wire etcd sends the next one, and notEnoughStarted, without their code (see v3rpc's error mapping).
+  // etcd sends this error and memberNotEnoughStarted with the code Unknown (see v3rpc's error mapping).
   tooManyRequests: server(Unknown, 'too many requests'),
 
   leaseNotFound: server(NotFound, 'requested lease not found'),

@@ -56,7 +56,7 @@ function afterNumber(field: FieldInfo, bytes: Uint8Array, start: number, end: nu
   return isKept && (exact >= 0n || !field.kind.startsWith('uint')) ? cursor.pos : -1;
 }
 
-/** The same for a length-delimited field. */
+/** The position after a length-delimited field's content, or -1 if it is not canonical. */
 function afterContent(field: FieldInfo, bytes: Uint8Array, start: number, end: number): number {
   const length = readLength(bytes, start, end);
   if (!isShortest(bytes, start)) return -1;

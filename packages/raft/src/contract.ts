@@ -41,7 +41,10 @@ export interface Options {
   ) => number | undefined;
   /** Whether proposals that are forwarded to this leader carry the term. */
   readonly bindsProposals?: (leader: bigint) => boolean;
-  /** Unlike Quorate, Go etcd is silent during its own sync, and as leader resends entries for each heartbeat response. */
+  /**
+   * Whether a peer runs Quorate. A Go etcd member is silent during its own sync, and a Go leader resends entries for each
+   * heartbeat response.
+   */
   readonly isQuorate?: (peer: bigint) => boolean;
 }
 
@@ -72,7 +75,7 @@ export type MessageProblem =
 export interface Write {
   /** Replaces the log and the state machine. The caller installs it, and then starts a new core. */
   readonly snapshot: RaftSnapshot | undefined;
-  /** They replace the stored entries from their first index on, and precede the hard state. */
+  /** These replace the stored entries from their first index on, and must be written before the hard state. */
   readonly entries: readonly Entry[];
   readonly hardState: HardState;
   /** If false, only the commit index has changed, and the write may be reported without a sync. */

@@ -35,7 +35,7 @@ export class ClusterMember implements TestClusterMember {
   readonly #dataDir: string;
   readonly #options: TestOptions;
   readonly #clientLink = new Link();
-  /** By the member that dials. The link of this member to itself is its advertised peer URL. */
+  /** The links to this member, keyed by the member that dials. This member's link to itself is its advertised peer URL. */
   readonly #peerLinks = new Map<ClusterMember, Link>();
   #running: RunningMember | undefined;
   #starting = new AbortController();

@@ -33,7 +33,7 @@ export class TrustStore {
     );
     const mark = ({ raw }: X509Certificate): string =>
       toPem('TRUSTED CERTIFICATE', Buffer.concat([raw, TRUST_SUFFIXES[purpose]]));
-    // Of two copies of a certificate OpenSSL keeps the first.
+    // The marked copies come first, because OpenSSL keeps the first of two copies of a certificate.
     this.ca = [...this.#marked.map(mark), ...bundles];
   }
 

@@ -19,7 +19,7 @@ export class StoreStats {
   compareAndDeleteFail = 0;
   expireCount = 0;
 
-  /** For metrics, since this process began; not saved. */
+  /** Counters for metrics. They start with this process, and are not saved. */
   readonly process = { getRecursiveSuccess: 0, getRecursiveFail: 0, watchRequests: 0 };
 }
 

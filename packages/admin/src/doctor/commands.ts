@@ -31,7 +31,7 @@ export function atCluster(facts: ClusterFacts, words: readonly string[], flags: 
   return atMembers(facts, chosen === undefined ? [] : [chosen], words, flags);
 }
 
-/** For a problem that has to be fixed on a member's host. */
+/** The command that reruns doctor, for a problem that has to be fixed on a member's host. */
 export function checkAgain(facts: ClusterFacts): string {
   return etcdctl(facts, ['doctor']);
 }

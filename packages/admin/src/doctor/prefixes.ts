@@ -45,7 +45,7 @@ function suggestedLimit({ keys, liveBytes }: PrefixSpace): string {
   return `${Math.max(1, roundDown(Math.floor(liveBytes / size)))}${unit}`;
 }
 
-/** For a quota that overlaps the prefix, so that the prefix cannot get one of its own. */
+/** Advice for a prefix that cannot get its own quota, because an existing quota overlaps it. */
 function existingQuotaAdvice(quota: PrefixQuota, prefix: PrefixSpace): string {
   if (!quota.isEnforced) return 'only warns; restart the members with --prefix-quota-mode=enforce';
   if (!unescapeBytes(prefix.name).startsWith(unescapeBytes(quota.name)))

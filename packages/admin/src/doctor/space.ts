@@ -98,7 +98,7 @@ function remedy(facts: ClusterFacts, witness: RespondingMember, isAlarmed: boole
   if (full.length === 0) return recovered;
   const cap = describeDominantPrefix(facts).advice;
   const defragmentAll = defragmentation(facts, responding(facts));
-  // Only Go etcd counts free pages.
+  // Only Go etcd counts free pages against the quota.
   const loose = full.filter(
     (member) => mayMergePages(member) || (!isQuorate(member) && hasFreePages(member)),
   );

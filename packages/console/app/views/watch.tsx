@@ -44,7 +44,7 @@ interface EventRowProps {
   readonly isNewest: boolean;
 }
 
-/** The newest object is open until the next event arrives, or for good once the user has clicked in it. */
+/** The newest object is expanded until the next event arrives. Once the user has clicked in it, it stays expanded. */
 function EventRow({ api, row, isNewest }: EventRowProps): VNode {
   const [isOpen = isNewest, setOpen] = useState<boolean>();
   return (

@@ -7,7 +7,7 @@ import { loadTls } from '../v3/client-factory.ts';
 export const anonymousClient = (url: string, { tls, timeoutMs }: GetSettings): EtcdClient =>
   new EtcdClient({ endpoints: [url], tls, dialTimeoutMs: timeoutMs });
 
-/** For probes that send no secret, so that the server's certificate does not matter. Peers often have a CA of their own. */
+/** TLS without verification, for probes that send no secret. Peer ports often have their own CA. */
 export function unverifiedTls(): ClientTlsOptions | undefined {
   const files = { cert: '', key: '', cacert: '', serverName: '' };
   return loadTls({ ...files, insecureTransport: false, insecureSkipVerify: true });

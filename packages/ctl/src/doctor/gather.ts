@@ -39,7 +39,7 @@ import { withLackingFlags } from './trial-flags.ts';
 const SETTLE_MS = 500;
 /** A disk that looks slow is watched for up to this many further intervals. */
 const MAX_EXTRA_SCRAPES = 8;
-/** For the scan of a store that is filling up, unless --command-timeout is given. */
+/** The timeout for scanning a store that is filling up, unless --command-timeout is given. */
 const SCAN_TIMEOUT_MS = 30_000;
 
 /** The second examination has this multiple of the dial timeout. */

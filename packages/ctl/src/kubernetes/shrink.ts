@@ -28,7 +28,7 @@ export async function removeOne(
     }
   };
   const list = (client: EtcdClient) => client.cluster.memberList({ linearizable: true }, limited);
-  // By URL, because a member that has not started yet has no name.
+  // Identify the pod by its peer URL, because a member that has not started yet has no name.
   const podOf = ({ peerURLs: [url = ''] }: Member): string => /\/\/([^.:]+)/.exec(url)?.[1] ?? '';
   const ordinal = (member: Member): number => ordinalOf(podOf(member), set) ?? -1;
 

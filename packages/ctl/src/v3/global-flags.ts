@@ -132,7 +132,7 @@ export function applyEnvironment(
   }
   for (const variable of Object.keys(env)) {
     if (variable.startsWith(ENV_PREFIX) && !known.has(variable) && !IGNORED_VARIABLES.has(variable)) {
-      // Never the value: it may be a password under a mistyped name.
+      // Never print the value, which may be a password under a mistyped name.
       stderr.write(`warning: unrecognized environment variable ${variable}\n`);
     }
   }

@@ -91,7 +91,7 @@ export class SpinSampler {
       try {
         const descriptor = typeof output === 'number' ? output : openSync(output, flags);
         const line = text.replace('{time}', time).replace('{clock}', time.slice(11, 23));
-        // In the thread pool, because the log may be blocked.
+        // Write through the thread pool, because the log may be blocked.
         write(
           descriptor,
           line.replace('{stack}', () => stack),

@@ -3,7 +3,7 @@
 const HOOK = 'quorate.spinStack';
 const MAX_FRAMES = 30;
 
-/** For the main thread. `report` gets the frames as one line that needs no escaping in JSON, the innermost first. */
+/** Call on the main thread. `report` gets the frames, innermost first, as one line that needs no escaping in JSON. */
 export function onStackRequest(report: (stack: string) => void): void {
   const hook = (): void => {
     Error.stackTraceLimit = MAX_FRAMES;
@@ -14,7 +14,7 @@ export function onStackRequest(report: (stack: string) => void): void {
   Reflect.set(globalThis, Symbol.for(HOOK), hook);
 }
 
-/** For another thread, just before it ends the process. It does not wait. @throws Error without an inspector */
+/** Call on another thread, just before it kills the process. It does not wait for the stack. @throws Error without an inspector */
 export function requestStack(): void {
   const session = new (process.getBuiltinModule('node:inspector').Session)();
   session.connectToMainThread();

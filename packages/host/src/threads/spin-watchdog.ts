@@ -21,7 +21,7 @@ export function watchdogMemory(): WatchdogMemory | undefined {
   return memory;
 }
 
-/** For the main thread. It does nothing under Node.js's inspector, which runs its commands on that thread. */
+/** Starts the watchdog; call it on the main thread. It is disabled under Node.js's inspector, whose commands run on that thread. */
 export function watchForSpin(order: SpinOrder): void {
   const shared = watchdogMemory();
   const bytes = Buffer.from(JSON.stringify(order));

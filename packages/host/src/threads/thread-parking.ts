@@ -92,7 +92,7 @@ export function requireParking(): void {
   parkIfAsked();
 }
 
-/** For an exit that terminates no threads, and must not wait for a disk that hangs. */
+/** Bounds the wait for parking, for an exit that terminates no threads and must not wait for a hung disk. */
 export function limitParkingWait(): void {
   requiredWaitMs = MAX_WAIT_MS;
 }

@@ -65,7 +65,7 @@ function lookUp(key: string, host: string, options: LookupOptions): Promise<Look
       resolver = new dns.promises.Resolver();
       const found = await lookupDirectly(host, options.family, resolver);
       if (isOver) return;
-      // If the direct lookup was fast, the system resolver will be fast too, so this lookup may skip the queue.
+      // Skip the queue if the direct lookup was fast, because the system resolver will then free its second thread quickly too.
       const goesAhead = queue.has(takeTurn) && performance.now() - beganMs < SLOW_LOOKUP_MS;
       if (goesAhead) takeTurn();
       if (found.length === 0) bypassAfter(LOOKUP_RETRY_MS);

@@ -10,7 +10,7 @@ export const Indexing = {
   add: 0,
   /** Not put into the table: values that differ from call to call. */
   none: 1,
-  /** Never indexed, by intermediaries either: secrets (§7.1.3). */
+  /** Never indexed, not even by intermediaries. For secrets (§7.1.3). */
   never: 2,
 } as const;
 

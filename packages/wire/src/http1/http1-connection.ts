@@ -1,5 +1,5 @@
-// An HTTP/1.1 connection on the fast path. Plain requests, pipelined or not, are served one at a time and in order. At
-// the first other request, the socket and its unread bytes are handed to node:http for good.
+// An HTTP/1.1 connection on the fast path. Plain requests, pipelined or not, are served one at a time and in order. At the first
+// other request, the socket and its unread bytes are handed to node:http permanently.
 
 import type { Socket } from 'node:net';
 import type { Clock } from '@quorate/base';

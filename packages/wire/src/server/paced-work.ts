@@ -37,5 +37,5 @@ export class PacedWork {
   };
 }
 
-/** For gzip. Shared by all servers, because they share the event loop. */
+/** The queue for gzip work. It is shared by all servers, because they share the event loop. */
 export const pacedWork = new PacedWork(systemClock);

@@ -80,7 +80,8 @@ export function askToImport(): void {
     isReadOnly: true,
     async submit(field, { data, signal }) {
       const upload = data.get('file') as File;
-      // As bytes, because the parser detects the encoding. One byte too many lets it report the size limit.
+      // Pass bytes, because the parser detects the encoding. Read one byte beyond the limit, so that it can report an oversized
+      // file.
       const file = readKeyFile(new Uint8Array(await upload.slice(0, MAX_KEY_FILE_BYTES + 1).arrayBuffer()), {
         name: upload.name,
       });
