@@ -1,5 +1,6 @@
 // How many failures a cluster can survive, in plain words.
 import { plural } from './format.ts';
+import { countVoters } from './voters.ts';
 
 export interface Verdict {
   readonly tone: 'good' | 'warn' | 'bad';
@@ -11,9 +12,8 @@ export function assessQuorum(
   members: readonly { readonly isLearner: boolean; readonly isUp: boolean }[],
   { hasLeader }: { readonly hasLeader: boolean },
 ): Verdict {
-  const voters = members.filter(({ isLearner }) => !isLearner);
-  const up = voters.filter(({ isUp }) => isUp).length;
-  const quorum = Math.floor(voters.length / 2) + 1;
+  const { voters, quorum, working } = countVoters(members, ({ isUp }) => (isUp ? 'working' : 'failed'));
+  const up = working.length;
   const detail = `${up} of ${plural(voters.length, 'voting member')} ${up === 1 ? 'is' : 'are'} up, and a quorum needs ${quorum}.`;
   if (up < quorum) {
     const advice = `Writes fail until you bring back ${plural(quorum - up, 'member')}.`;

@@ -1,14 +1,15 @@
 // Findings about members that do not work, and about the quorum.
 import { formatCount, formatSize, plural } from '../format.ts';
+import { countVoters } from '../voters.ts';
 import { AS_TABLE, atCluster, checkAgain, statusTable, topAt } from './commands.ts';
 import {
   bytesPerSecondFrom,
   type Condition,
   conditionOf,
   conditionsOf,
-  countsTowardsQuorum,
   spaceShortageOf,
   toleranceOf,
+  votersOf,
   working,
 } from './condition.ts';
 import {
@@ -27,7 +28,7 @@ import { isReceivingEntries, MTU_ADVICE } from './large-packets.ts';
 import { isSaturated, loadOf, travelMs } from './load.ts';
 import { moveToConnected, oneWayLink } from './peer-links.ts';
 import { settingsOf } from './settings.ts';
-import { forceStep, recoverStep } from './survivors.ts';
+import { forceStep, recoverStep, snapshotStep } from './survivors.ts';
 import { mayPromote } from './trial.ts';
 
 /** A member lags if it has not applied this many entries that were committed at the earlier scrape. */
@@ -35,7 +36,7 @@ const LAG_ENTRIES = 1000;
 /** Under heavy load, a read that takes this much longer than its round trips is a problem. */
 const SLOW_READ_MS = 200;
 /** Members in these conditions may never return, so a quorum that lacks them may need a recovery. */
-const ABSENT: readonly Condition[] = ['down', 'unstarted', 'waiting', 'hung'];
+const ABSENT: readonly Condition[] = ['down', 'unstarted', 'waiting', 'hung', 'files-lost'];
 
 type Description = Pick<Finding, 'check' | 'problem' | 'advice'> &
   Partial<Pick<Finding, 'command' | 'severity'>>;
@@ -130,7 +131,7 @@ function wait(facts: ClusterFacts, member: MemberFacts): Description {
       waiting?.state === 'resyncing' && hasOnlyGoPeers
         ? 'Its store is damaged, and Go etcd cannot send it a new one. Remove the member, and add it again with an empty directory.'
         : // With peer TLS, the member's own reason may be unreadable.
-          `Its log has the details. A restart with the same flags does not help.${waiting ? '' : learnerPlaceAdvice(facts, member)}`,
+          `Its log has the details, and says so if a restart helps.${waiting ? '' : learnerPlaceAdvice(facts, member)}`,
   };
 }
 
@@ -259,6 +260,7 @@ function describe(facts: ClusterFacts, member: MemberFacts, condition: Condition
     case 'working':
       return member.metrics && describeWorking(facts, member as RespondingMember);
     case 'disk-full':
+    case 'files-lost':
     case 'blocked':
       return undefined;
   }
@@ -307,6 +309,8 @@ function describeWorking(facts: ClusterFacts, member: RespondingMember): Descrip
 }
 
 function recoveryAdvice(facts: ClusterFacts): string {
+  const snapshot = snapshotStep(facts);
+  if (snapshot !== undefined) return snapshot;
   // The procedure depends on the software, which a status does not name.
   if (facts.members.some(({ isStatusOnly }) => isStatusOnly))
     return "If their disks are lost, add the survivors' HTTP or metrics URLs to --endpoints, and doctor says how to recover.";
@@ -319,9 +323,11 @@ function recoveryAdvice(facts: ClusterFacts): string {
 /** One finding for the outage and the absent members that cause it. */
 function outage(facts: ClusterFacts, absent: readonly MemberFacts[]): Finding {
   const { title, detail } = toleranceOf(facts);
-  const causes = absent.map((member) => describe(facts, member, conditionOf(facts, member))?.problem);
-  const haveOthersQuorum = 2 * absent.length < facts.members.filter(({ isLearner }) => !isLearner).length;
-  const otherwise = haveOthersQuorum
+  const causes = absent.flatMap(
+    (member) => describe(facts, member, conditionOf(facts, member))?.problem ?? [],
+  );
+  const others = countVoters(facts.members, (member) => (absent.includes(member) ? 'failed' : 'working'));
+  const otherwise = others.hasQuorum
     ? 'The others are enough for a quorum once they work and reach each other.'
     : recoveryAdvice(facts);
   return {
@@ -339,8 +345,7 @@ function outage(facts: ClusterFacts, absent: readonly MemberFacts[]): Finding {
 
 function* checkSize(facts: ClusterFacts): Generator<Finding> {
   // A single member is a deliberate choice; two members double the risk of an outage.
-  if (facts.members.length !== 2) return;
-  if (!facts.members.every((member) => !member.isLearner && countsTowardsQuorum(facts, member))) return;
+  if (facts.members.length !== 2 || votersOf(facts).working.length !== 2) return;
   const { title, detail } = toleranceOf(facts);
   yield {
     check: 'failure-tolerance',
@@ -356,7 +361,8 @@ function* checkSize(facts: ClusterFacts): Generator<Finding> {
 
 export function* checkAvailability(facts: ClusterFacts): Generator<Finding> {
   const isOutage = responding(facts).length === 0 || toleranceOf(facts).tone === 'bad';
-  const failed = facts.members.filter((member) => !member.isLearner && !countsTowardsQuorum(facts, member));
+  const count = votersOf(facts);
+  const failed = count.voters.filter((member) => !count.working.includes(member));
   const absent =
     isOutage && responding(facts).length > 0 && spaceShortageOf(facts) === undefined
       ? failed.filter((member) => ABSENT.includes(conditionOf(facts, member)))

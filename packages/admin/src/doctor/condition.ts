@@ -1,6 +1,7 @@
 // Decides what state each member is in, and from that how many failures the cluster can survive.
 import { increase } from '../metrics.ts';
 import { assessQuorum, type Verdict } from '../quorum.ts';
+import { type Ability, abilityOfRunning, countVoters, type VoterCount } from '../voters.ts';
 import {
   type ClusterFacts,
   leaderOf,
@@ -25,6 +26,8 @@ export type Condition =
   | 'waiting'
   | 'out-of-connections'
   | 'disk-full'
+  /** It responds and may serve reads, but neither writes nor votes. */
+  | 'files-lost'
   /** It responds, but its disk or apply loop makes no progress. */
   | 'stalled'
   /** Reads fail while clients keep it busy. */
@@ -134,8 +137,9 @@ function hasLostLeader(facts: ClusterFacts, member: RespondingMember): boolean {
 }
 
 function conditionOfResponding(facts: ClusterFacts, member: RespondingMember): Condition {
+  if (isSick(member, 'files-lost')) return 'files-lost';
   if (isSick(member, 'disk-full')) return 'disk-full';
-  if (isSick(member, 'disk-stalled') || isSick(member, 'apply-stalled')) return 'stalled';
+  if (abilityOfRunning((reason) => isSick(member, reason)) === 'failed') return 'stalled';
   if (hasLostLeader(facts, member)) return 'cut-off';
   if (member.metrics.sum('etcd_server_has_leader') === 0) return 'blocked';
   if (!hasFailedRead(member)) return isOutOfConnections(member) ? 'out-of-connections' : 'working';
@@ -184,7 +188,7 @@ export function withFullDisk(facts: ClusterFacts): RespondingMember[] {
 }
 
 /** A member counts if it works, or if only its clients have trouble and it still replicates. */
-export function countsTowardsQuorum(facts: ClusterFacts, member: MemberFacts): boolean {
+function countsTowardsQuorum(facts: ClusterFacts, member: MemberFacts): boolean {
   const condition = conditionOf(facts, member);
   if (condition === 'tls-failure' || condition === 'out-of-connections')
     return member.metrics !== undefined || isConnected(facts, member);
@@ -192,25 +196,30 @@ export function countsTowardsQuorum(facts: ClusterFacts, member: MemberFacts): b
   return VOTING.includes(condition);
 }
 
+function abilityOf(facts: ClusterFacts, member: MemberFacts): Ability {
+  if (countsTowardsQuorum(facts, member)) return 'working';
+  if (conditionOf(facts, member) !== 'disk-full' || hasFailedRead(member)) return 'failed';
+  return abilityOfRunning((reason) => isSick(member as RespondingMember, reason));
+}
+
+export function votersOf(facts: ClusterFacts): VoterCount<MemberFacts> {
+  return countVoters(facts.members, (member) => abilityOf(facts, member));
+}
+
 /** The count of a verdict, without its advice. */
 const countOf = ({ detail }: Verdict): string => detail.split(/(?<=\.) /)[0] ?? '';
 
-function assess(facts: ClusterFacts, isUp: (member: MemberFacts) => boolean): Verdict {
-  const members = facts.members.map((member) => ({ isLearner: member.isLearner, isUp: isUp(member) }));
+function assess(facts: ClusterFacts, up: readonly MemberFacts[]): Verdict {
+  const members = facts.members.map((member) => ({ isLearner: member.isLearner, isUp: up.includes(member) }));
   return assessQuorum(members, { hasLeader: hasLeader(facts) });
 }
 
 /** The verdict on a cluster that has a quorum only with the members whose disks are full. Otherwise undefined. */
 export function spaceShortageOf(facts: ClusterFacts): Verdict | undefined {
-  const counts = (member: MemberFacts): boolean => countsTowardsQuorum(facts, member);
-  if (assess(facts, counts).tone !== 'bad') return undefined;
-  const withFull = assess(
-    facts,
-    (member) => counts(member) || (conditionOf(facts, member) === 'disk-full' && !hasFailedRead(member)),
-  );
-  if (withFull.tone === 'bad') return undefined;
+  const { hasQuorum, canCommit, replicating } = votersOf(facts);
+  if (hasQuorum || !canCommit || !hasLeader(facts)) return undefined;
   const title = 'The cluster serves reads, but too few members have disk space for writes';
-  return { tone: 'bad', title, detail: countOf(withFull) };
+  return { tone: 'bad', title, detail: countOf(assess(facts, replicating)) };
 }
 
 /** Raft works over one direction of a link, so both must have failed. */
@@ -221,13 +230,13 @@ function hasSeparatedVoters(facts: ClusterFacts): boolean {
 
 /** One direction is enough, because either voter may have to send entries to the other. */
 function hasVotersWithoutLargePackets(facts: ClusterFacts): boolean {
-  const voters = facts.members.filter((one) => !one.isLearner && countsTowardsQuorum(facts, one));
+  const voters = votersOf(facts).working;
   return voters.some((one) => voters.some((other) => dropsLargePackets(one, other)));
 }
 
 /** How many failures the cluster can survive. */
 export function toleranceOf(facts: ClusterFacts): Verdict {
-  const verdict = assess(facts, (member) => countsTowardsQuorum(facts, member));
+  const verdict = assess(facts, votersOf(facts).working);
   if (!hasLeader(facts)) return verdict;
   const count = countOf(verdict);
   if (!servesReads(facts)) return { tone: 'bad', title: 'The cluster serves no reads', detail: count };

@@ -179,13 +179,16 @@ function* checkFiles(facts: ClusterFacts): Generator<Finding> {
   for (const member of facts.members) {
     const { name, metrics, hashError = '' } = member;
     if (metrics?.sum('quorate_member_sick', (labels) => labels['reason'] === 'files-lost')) {
+      // The member itself knows whether a restart is harmless.
+      const restart = metrics.sum('quorate_member_needs_restart')
+        ? 'Restart it if that mounts its volume again: it cannot found an empty cluster. '
+        : '';
       yield {
         check: 'member-files',
         severity: 'critical',
         members: [name],
         problem: `The files of ${name} were deleted or replaced while it runs, so it refuses writes.`,
-        advice:
-          'It recovers if they were moved or unmounted and you put them back. It may hold the last copy of the data. If they are gone for good, save a snapshot before you stop it, and restore that.',
+        advice: `${restart}It recovers if they were moved or unmounted and you put them back. It may hold the last copy of the data. If they are gone for good, save a snapshot before you stop it, and restore that if no other member has its files.`,
         command: atMembers(
           facts,
           [member],

@@ -129,7 +129,7 @@ test('a member counts only if it works, and its fault is told from the others', 
   assert.equal(judge(member('c', {}, TIMED_OUT)), 'member-stalled 2');
   assert.equal(judge(member('c', {}, TIMED_OUT), lacks('c')), 'member-cut-off 2');
   assert.equal(judge(sick('disk-stalled')), 'member-stalled 2');
-  assert.match(judge(sick('files-lost')), /^member-files /);
+  assert.equal(judge(sick('files-lost')), 'member-files 2');
   assert.equal(judge(sick('disk-full')), 'disk-space 2');
   assert.equal(judge(member('c', lacks('b'))), 'peer-link 3');
   const busy = { earlierMetrics: member('c').metrics, intervalSeconds: 1 };

@@ -55,3 +55,27 @@ test('doctor names a learner that may keep a wiped voter out, also if it cannot 
     assert.doesNotMatch(adviceWith(), /learner/);
   }
 });
+
+const lost = (name: string, values: Record<string, number> = {}): MemberFacts =>
+  member(name, { ...QUORATE, 'quorate_member_sick{reason="files-lost"}': 1, ...values });
+
+test('members that serve reads without their files are no quorum, and are never recovered', () => {
+  const outageOf = (...members: MemberFacts[]): string => {
+    const { problem, advice } = report(...members).find(({ check }) => check === 'quorum') ?? {};
+    return `${problem} ${advice}`;
+  };
+  assert.match(
+    outageOf(lost('a'), lost('b'), member('c', QUORATE)),
+    /1 of 3 voting.*recover on the data directory of c\./,
+  );
+  const ahead = lost('b', { etcd_server_proposals_committed_total: 5001 });
+  for (const third of [member('c', QUORATE), lost('c')]) {
+    assert.match(outageOf(lost('a'), ahead, third), /save a snapshot of b before you stop it/);
+    assert.doesNotMatch(outageOf(lost('a'), ahead, third), /etcdutl recover/);
+  }
+});
+
+test('doctor advises restarting a member without its files only if the member offers that', () => {
+  assert.match(report(lost('a', { quorate_member_needs_restart: 1 }))[0]!.advice, /^Restart it/);
+  assert.doesNotMatch(report(lost('a'))[0]!.advice, /restart/i);
+});

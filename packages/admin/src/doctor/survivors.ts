@@ -25,9 +25,21 @@ function mostUpToDate(facts: ClusterFacts, candidates: readonly RespondingMember
   return `${best.name}, which has committed the most (index ${commitIndexOf(best)}; ${next.name} has ${commitIndexOf(next)})`;
 }
 
+/** The responding members that still have a data directory to recover. */
+const withFiles = (facts: ClusterFacts): RespondingMember[] =>
+  responding(facts).filter((member) => conditionOf(facts, member) !== 'files-lost');
+
+/** Undefined unless a member whose files are lost has committed more than any that has its files. Stopping it would lose those writes. */
+export function snapshotStep(facts: ClusterFacts): string | undefined {
+  const [best] = responding(facts).sort((a, b) => commitIndexOf(b) - commitIndexOf(a));
+  if (best === undefined || withFiles(facts).some((one) => commitIndexOf(one) === commitIndexOf(best)))
+    return undefined;
+  return `Only if their files are gone for good, save a snapshot of ${best.name} before you stop it, because it may hold the only copy of the newest writes, and restore the cluster from that.`;
+}
+
 /** For a cluster of Quorate members. A learner can be recovered too. */
 export function recoverStep(facts: ClusterFacts): string {
-  const best = mostUpToDate(facts, responding(facts));
+  const best = mostUpToDate(facts, withFiles(facts));
   const compare =
     'copy their data directories to one host and pass --data-dir for each: it shows the most up-to-date log before it asks.';
   return best === undefined
@@ -37,7 +49,7 @@ export function recoverStep(facts: ClusterFacts): string {
 
 /** For a cluster with Go members, in which only a voter can go on alone. */
 export function forceStep(facts: ClusterFacts): string {
-  const voters = responding(facts).filter(({ isLearner }) => !isLearner);
+  const voters = withFiles(facts).filter(({ isLearner }) => !isLearner);
   const best =
     mostUpToDate(facts, voters) ?? 'the voter with the highest commit index, which each logs at its start';
   return `use --force-new-cluster for one start of ${best}.`;

@@ -53,6 +53,9 @@ export interface Fitness {
   readonly missingBytes: readonly number[];
   /** Its files were deleted or replaced. `causes` follows at the next tick. */
   readonly hasLostFiles: boolean;
+  readonly filesLostSinceMs: number | undefined;
+  /** Its files stay away, and a restart may bring them back and can do no harm. Liveness probes then fail. */
+  readonly needsRestart: boolean;
   /** The member is silent or behind, so it proposes nothing for now. */
   readonly holdsProposals: boolean;
   /** The revision up to which the other members may have compacted by now. Infinite if there is no telling. */

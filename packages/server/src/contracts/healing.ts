@@ -65,6 +65,8 @@ export interface MemberStanding {
   /** For --auto-defrag. Quorate 0.5 and earlier report neither. */
   readonly isSick?: boolean;
   readonly isDefragmenting?: boolean;
+  /** Why it is sick. Quorate 0.9 and earlier do not say. */
+  readonly sickCauses?: readonly string[];
   /** The recoveries that led to its history, and its --max-learners. Quorate 0.8 and earlier report neither. */
   readonly recoveryPoints?: readonly RecoveryPoint[];
   readonly maxLearners?: number;

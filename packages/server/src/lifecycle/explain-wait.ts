@@ -1,5 +1,6 @@
 // Says for whom and for what a member waits between its start and serving. Its client ports are closed then, so the lifecycle's reason
 // and the log are all that an operator has.
+import { countVoters } from '@quorate/admin/voters';
 import { hex64, type Timer } from '@quorate/base';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
@@ -27,16 +28,19 @@ export function describeWait(member: Waiter, { remotes, isConnected }: PeerLinks
     return `catching up with the leader ${leader ? nameOf(leader) : hex64(member.leaderId())}`;
   }
   if (members.length === 0) return 'waiting for a leader to connect to this member';
-  const voters = members.filter(({ isLearner }) => !isLearner);
-  const absent = voters.flatMap((voter) => {
-    if (member.agreement.isForeign(voter.id)) return [`${nameOf(voter)} has another history`];
-    return voter.id === member.memberId || isConnected(voter.id) ? [] : [`${nameOf(voter)} is not connected`];
-  });
-  const quorum = (voters.length >> 1) + 1;
-  const what =
-    voters.length - absent.length < quorum
-      ? `a quorum of ${quorum} of the ${voters.length} voters`
-      : 'the election of a leader';
+  const absenceOf = (voter: ClusterMember): string | undefined => {
+    if (member.agreement.isForeign(voter.id)) return `${nameOf(voter)} has another history`;
+    return voter.id === member.memberId || isConnected(voter.id)
+      ? undefined
+      : `${nameOf(voter)} is not connected`;
+  };
+  const { voters, quorum, hasQuorum } = countVoters(members, (voter) =>
+    absenceOf(voter) ? 'failed' : 'working',
+  );
+  const absent = voters.flatMap((voter) => absenceOf(voter) ?? []);
+  const what = hasQuorum
+    ? 'the election of a leader'
+    : `a quorum of ${quorum} of the ${voters.length} voters`;
   const foreign = voters.filter(({ id }) => member.agreement.isForeign(id)).length;
   // A history that has an ID has had a quorum, so this member is not the one that was just restored.
   const isOutvoted = foreign >= quorum && member.agreement.history()?.id === undefined;

@@ -10,10 +10,13 @@ import { checkForceIsNew, forcesNewCluster, recordForce } from './bootstrap/forg
 import type { OpenedLog } from './bootstrap/open-log.ts';
 import type { Startup } from './bootstrap/startup.ts';
 import { runningQuorum } from './recover/running-quorum.ts';
+import { standingOf } from './testing/fixtures.ts';
 
 const STATES = ['running', 'silent', 'unstarted', 'in another cluster', 'learner'] as const;
+/** The causes for which a running voter may be sick. */
+const SICK = ['files-lost', 'disk-stalled', 'disk-full', 'no-leader'] as const;
 
-function clusterOf(peers: readonly (typeof STATES)[number][]) {
+function clusterOf(peers: readonly string[]) {
   const states = ['own', ...peers];
   const members = states.map((state, at) => ({
     id: BigInt(at),
@@ -35,18 +38,18 @@ function clusterOf(peers: readonly (typeof STATES)[number][]) {
 
 const peerLists = [0, 1, 2, 3, 4].flatMap((length) => sequences(STATES, length));
 
-test('a recovery is refused exactly if the running voters outnumber the rest', async () => {
-  for (const { states, members, inquirer, count } of peerLists.map(clusterOf)) {
+test('a recovery is refused exactly if the voters that can append entries outnumber the rest', async () => {
+  const withSick = [0, 1, 2, 3, 4].flatMap((length) => sequences([...STATES, ...SICK], length));
+  for (const { states, members, inquirer, count } of withSick.map(clusterOf)) {
     const found = await runningQuorum(
       inquirer,
       ['0'],
       members.map(({ name }) => name),
+      async (url) =>
+        standingOf(members, { sickCauses: SICK.filter((cause) => cause === states[Number(url)]) }),
     );
-    assert.equal(
-      found.length > 0,
-      count('running') > count('own', 'silent', 'unstarted', 'in another cluster'),
-      String(states),
-    );
+    const appending = count('running', 'disk-full', 'no-leader');
+    assert.equal(found.length > 0, appending > states.length - count('learner') - appending, String(states));
   }
 });
 

@@ -82,6 +82,8 @@ export interface MemberContext extends MemberParts {
   readonly room: DiskRoom;
   readonly files: {
     readonly isLost: boolean;
+    readonly lostSinceMs: number | undefined;
+    readonly needsRestart: boolean;
     readonly holdsWrites: boolean;
     readonly shouldHandOver: boolean;
   };

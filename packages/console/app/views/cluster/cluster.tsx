@@ -70,6 +70,7 @@ function Certificate({ member }: { readonly member: Member }): VNode {
 const FAULTS: Partial<Record<Condition, string>> = {
   stalled: 'Stalled',
   'disk-full': 'Disk full',
+  'files-lost': 'Files lost',
   'out-of-connections': 'Connection limit',
 };
 

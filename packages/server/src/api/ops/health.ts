@@ -1,6 +1,7 @@
 // /health, /livez and /readyz: whether this member can do its work, by the rules and words of etcd 3.4 to 3.7.
 import { sickText, unreadiness } from '../../contracts/fitness.ts';
 import type { MemberApi, ReadSink } from '../../contracts/member-api.ts';
+import { NEEDS_RESTART } from '../../datadir/restart-verdict.ts';
 
 /** Alarm types by their number in the API. */
 const ALARM_NAMES: Readonly<Record<number, string>> = { 1: 'NOSPACE', 2: 'CORRUPT' };
@@ -39,6 +40,8 @@ export async function checkHealth(
     const name = ALARM_NAMES[alarm] ?? 'UNKNOWN';
     if (!options.exclude.has(name)) return { healthy: false, reason: `ALARM ${name}` };
   }
+  // The serializable form serves as a liveness probe.
+  if (member.fitness.needsRestart) return { healthy: false, reason: `RANGE ERROR:${NEEDS_RESTART}` };
   if (options.serializable) return { healthy: true, reason: '' };
   if (member.leaderId() === 0n) return { healthy: false, reason: 'RAFT NO LEADER' };
   const failure = await linearizableRead(member);
@@ -78,6 +81,9 @@ export function readyzChecks(member: MemberApi): readonly Check[] {
 function serializableRead(member: MemberApi): Check {
   return {
     name: 'serializable_read',
-    run: async () => (member.isStopping() ? 'server stopped' : undefined),
+    run: async () => {
+      if (member.isStopping()) return 'server stopped';
+      return member.fitness.needsRestart ? NEEDS_RESTART : undefined;
+    },
   };
 }

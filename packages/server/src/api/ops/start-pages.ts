@@ -2,6 +2,7 @@
 // takes it for a process that hangs.
 import type { HttpHandler, HttpRequest, HttpResponse } from '@quorate/wire';
 import { lifecycleLine } from '../../contracts/lifecycle.ts';
+import { NEEDS_RESTART } from '../../datadir/restart-verdict.ts';
 import type { Metrics } from './metrics.ts';
 import { respond } from './ops-http.ts';
 
@@ -10,6 +11,8 @@ const TEXT = 'text/plain; charset=utf-8';
 type Pages = (request: HttpRequest, response: HttpResponse) => boolean;
 
 export class StartPages {
+  /** Set while a restart within the process waits for files that a restart of the process may bring back. */
+  needsRestart = false;
   readonly #metrics: Metrics;
   readonly #phase: 'restore' | 'self-heal';
   #pages: Pages | undefined;
@@ -39,7 +42,9 @@ export class StartPages {
     const { lifecycle } = this.#metrics;
     switch (path) {
       case '/livez':
-        respond(response, 200, TEXT, 'ok\n');
+        if (this.needsRestart)
+          respond(response, 503, TEXT, `[-]serializable_read failed: ${NEEDS_RESTART}\n`);
+        else respond(response, 200, TEXT, 'ok\n');
         return true;
       case '/readyz':
         respond(

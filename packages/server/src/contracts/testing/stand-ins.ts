@@ -11,6 +11,8 @@ export function fitnessOf(changes: Partial<Fitness> = {}): Fitness {
     space: undefined,
     missingBytes: [],
     hasLostFiles: false,
+    filesLostSinceMs: undefined,
+    needsRestart: false,
     holdsProposals: false,
     compactionBound: Number.POSITIVE_INFINITY,
     onChange: () => () => {},

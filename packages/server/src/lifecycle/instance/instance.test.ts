@@ -329,6 +329,7 @@ test('a recovered member does not start beside a running majority of its former 
   parts.platform.createNetwork = () => ({
     ...network,
     inquirer: { members: async () => ({ clusterId: 9n, members }) } as never,
+    askStanding: async () => ({ kind: 'silent', reason: '' }),
   });
   writeWal(1n, foundingEntries(members.slice(0, 1)));
   recordFormerPeers(disk, paths, members);

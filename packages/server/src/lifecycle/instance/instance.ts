@@ -8,7 +8,7 @@ import { createOpsHandler } from '../../api/ops/ops-http.ts';
 import { StartPages } from '../../api/ops/start-pages.ts';
 import { AnchoredDisk, anchorable, hasFiles } from '../../datadir/anchored-disk.ts';
 import { type DataPaths, dataPaths, lockDataDir } from '../../datadir/data-dir.ts';
-import { FilesLostError } from '../../member/fitness/file-watch.ts';
+import { FilesLostError } from '../../datadir/restart-verdict.ts';
 import type { Member } from '../../member/member.ts';
 import { exportForDowngrade } from '../../peer/snapshot-files/downgrade-export.ts';
 import { explainWait } from '../explain-wait.ts';
@@ -177,8 +177,19 @@ export class RunningInstance implements Instance {
     const { disk, clock } = platform;
     if (replaced === undefined || !(disk instanceof AnchoredDisk)) return this.#lockAndOpen(received);
     const othersServe = RunningInstance.#quorumCheck(replaced, network);
+    const lostSinceMs = replaced.#member.fitness.filesLostSinceMs;
     await reopenWithFiles(
-      { disk, clock, logger, state, paths: this.#paths, signal: this.#events.signal, othersServe },
+      {
+        disk,
+        clock,
+        logger,
+        state,
+        paths: this.#paths,
+        signal: this.#events.signal,
+        probes: pages,
+        lostSinceMs,
+        othersServe,
+      },
       // A failed attempt may have left the received store anywhere on its way, so the next one verifies what it finds.
       (isFirst) => this.#lockAndOpen(isFirst ? received : undefined),
     );

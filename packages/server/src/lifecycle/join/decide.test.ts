@@ -91,6 +91,13 @@ test('takes a majority of responding Go members for a quorum', () => {
   assert.match(outcome(seeing(go, silent)), /^wait.*no quorum/);
 });
 
+test('changes no membership through a quorum that confirms reads, but cannot write', () => {
+  const sick = (cause: string) => member({ isSick: true, sickCauses: [cause] });
+  assert.match(outcome(seeing(member(), sick('files-lost'))), /^wait.*no quorum.*recover/);
+  for (const other of [sick('disk-full'), member({ isSick: true })])
+    assert.equal(outcome(seeing(member(), other)), REPLACES_A);
+});
+
 test('does not choose between two clusters', () => {
   assert.match(outcome(seeing(member(), member({ clusterId: 7n }))), /^wait.*different clusters/);
 });

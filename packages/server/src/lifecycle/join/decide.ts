@@ -16,6 +16,7 @@ import { areSiblings } from '../../datadir/evidence/history-rules.ts';
 import { acknowledgedBeyond } from '../../datadir/evidence/unrecovered-writes.ts';
 import { shellWord } from '../../state/membership/replacement.ts';
 import { setUrlBack } from '../../state/membership/wrong-history.ts';
+import { abilityIn, votersOf } from '../working-voters.ts';
 import {
   type Decision,
   type Observation,
@@ -115,14 +116,13 @@ function sortOut(seen: Observation, others: readonly Peer[]) {
 /** The peers through which the membership can be changed. Those that need no credentials come first. */
 export function withQuorum(peers: readonly Peer[]): RunningPeer[] {
   const running = peers.filter(isRunning);
-  const majorityResponds = ({ clusterId, members }: MemberStanding): boolean => {
-    const voters = members.filter(({ isLearner }) => !isLearner);
-    const responding = voters.filter(({ peerURLs }) =>
-      running.some(({ urls, standing }) => standing.clusterId === clusterId && sharesUrl(urls, peerURLs)),
-    );
-    return 2 * responding.length > voters.length;
-  };
-  const quorate = running.filter(({ standing }) => standing.hasQuorum ?? majorityResponds(standing));
+  // A member that cannot write still confirms reads, so a read then no longer proves that a change can commit.
+  const trustsReads = running.every(({ standing }) => abilityIn(standing) !== 'failed');
+  const quorate = running.filter(
+    ({ standing }) =>
+      standing.hasQuorum !== false &&
+      ((standing.hasQuorum === true && trustsReads) || votersOf(standing, running).canCommit),
+  );
   const accepting = quorate.filter(({ standing }) => standing.acceptsChanges);
   return [...accepting, ...quorate.filter((peer) => !accepting.includes(peer))];
 }

@@ -62,7 +62,7 @@ export async function checkFirstStart(
   const position = survivorPosition(disk, paths);
   const others = ownFormerPeers(parts, former).filter((url) => !own.includes(url));
   const [majority, peers] = await Promise.all([
-    runningQuorum(parts.inquirer, own, [...former, ...listed]),
+    runningQuorum(parts.inquirer, own, [...former, ...listed], (url) => parts.ask([url])),
     position === undefined ? [] : surveyFormerPeers(parts, position, others),
   ]);
   const ahead = peers.flatMap(({ url, standing }) =>

@@ -6,6 +6,9 @@ import { PeerHttpClient } from '../../peer/http/client.ts';
 import { memberOf, peerUrlsOf } from '../testing/fixtures.ts';
 import { expectNoQuorum, runningQuorum } from './running-quorum.ts';
 
+/** A member that lists the others counts even if it gives no standing. */
+const silent = async () => ({ kind: 'silent', reason: '' }) as const;
+
 /** Each letter is a member and its peer URL; a capital is a learner. */
 function cluster(letters: string, clusterId = 9n): RemoteCluster {
   const members = [...letters].map((name, at) => ({
@@ -21,7 +24,7 @@ function cluster(letters: string, clusterId = 9n): RemoteCluster {
 test('only a running majority of a cluster that lists this member counts', async () => {
   const found = async (running: Record<string, RemoteCluster>, own = 'a'): Promise<string> => {
     const inquirer = { members: async ([url]: readonly string[]) => running[url as string] };
-    return (await runningQuorum(inquirer, [...own], [...'abc'])).join('');
+    return (await runningQuorum(inquirer, [...own], [...'abc'], silent)).join('');
   };
   const [three, five, withLearner] = [cluster('abc'), cluster('abcde'), cluster('abcD')];
   assert.equal(await found({ b: three, c: three }), 'bc');
@@ -40,7 +43,7 @@ test('one lost request does not hide a running majority', async () => {
   const cluster = { clusterId: 1n, members: ['a', 'b', 'c'].map((url) => ({ peerURLs: [url] })) };
   const lost = new Set(['c']);
   const members = async ([url = '']: readonly string[]) => (lost.delete(url) ? undefined : cluster);
-  assert.deepEqual(await runningQuorum({ members } as never, ['a'], ['b', 'c']), ['b', 'c']);
+  assert.deepEqual(await runningQuorum({ members } as never, ['a'], ['b', 'c'], silent), ['b', 'c']);
 });
 
 test('an offline recovery is refused beside a majority, and names the peers that may be running', async (t) => {

@@ -1,9 +1,11 @@
 // The members of an old history give way to a recovered or restored one, even if they have a quorum, and the writes that only
 // they acknowledged would vanish. So the new history must not begin while that quorum runs. See ../../member/history/DESIGN.md.
 
+import { type Ability, countVoters } from '@quorate/admin/voters';
 import { type Disk, FatalError, utf8Text } from '@quorate/base';
 import { clientTls } from '@quorate/tls';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import type { Standing } from '../../contracts/healing.ts';
 import { silentLogger } from '../../contracts/logger.ts';
 import type { ClusterInquirer, RemoteCluster } from '../../contracts/remote-cluster.ts';
 import type { DataPaths } from '../../datadir/data-dir.ts';
@@ -12,24 +14,33 @@ import { PeerHttpClient } from '../../peer/http/client.ts';
 import { createInquirer } from '../../peer/requests/cluster-inquirer.ts';
 import { askStanding } from '../../peer/requests/healing.ts';
 import { parseMemberContext } from '../../state/membership/cluster-member.ts';
+import { abilityIn } from '../working-voters.ts';
 
 /** A frozen or unreachable member delays the check by this much. */
 const ASK_TIMEOUT_MS = 3000;
 
 export type Inquirer = Pick<ClusterInquirer, 'members'>;
 
+interface Voter {
+  readonly isLearner: boolean;
+  /** The URL at which it has responded, if it has. */
+  readonly urls: readonly string[];
+  readonly ability: Ability;
+}
+
 export const urlsOf = (members: readonly ClusterMember[]): string[] =>
   members.flatMap(({ peerURLs }) => peerURLs);
 
 /**
  * Looks for a cluster that lists one of `ownURLs`, and whose voters run as a majority without them. It asks for member lists,
- * which Go etcd also serves.
+ * which Go etcd also serves. A running voter counts unless its standing says that it cannot write.
  * @returns the peer URLs of that majority; empty if there is none
  */
 export async function runningQuorum(
   inquirer: Inquirer,
   ownURLs: readonly string[],
   candidates: readonly string[],
+  standingAt: (url: string) => Promise<Standing>,
 ): Promise<string[]> {
   const isOwn = (url: string): boolean => ownURLs.includes(url);
   const responses = new Map<string, Promise<RemoteCluster | undefined>>();
@@ -43,14 +54,21 @@ export async function runningQuorum(
   // The candidates may be outdated, so each response names the voters to count.
   const majorities = candidates.map(async (candidate) => {
     const cluster = await ask(candidate);
-    const voters = cluster?.members.filter(({ isLearner }) => !isLearner) ?? [];
-    const asked = voters.map(async ({ peerURLs }) => {
+    const judged = (cluster?.members ?? []).map(async ({ isLearner, peerURLs }): Promise<Voter> => {
+      if (isLearner) return { isLearner, urls: [], ability: 'failed' };
       // Part of that cluster is running, so one lost request must not pass for a lost member.
       const clusters = await Promise.all(peerURLs.map(async (url) => (await ask(url)) ?? ask(url, 2)));
-      return peerURLs.filter((_url, at) => clusters[at]?.clusterId === cluster?.clusterId).slice(0, 1);
+      const url = peerURLs.find((_url, at) => clusters[at]?.clusterId === cluster?.clusterId);
+      if (url === undefined) return { isLearner, urls: [], ability: 'failed' };
+      const standing = await standingAt(url);
+      return {
+        isLearner,
+        urls: [url],
+        ability: standing.kind === 'member' ? abilityIn(standing) : 'working',
+      };
     });
-    const running = (await Promise.all(asked)).flat();
-    return 2 * running.length > voters.length ? running : [];
+    const { canCommit, replicating } = countVoters(await Promise.all(judged), ({ ability }) => ability);
+    return canCommit ? replicating.flatMap(({ urls }) => urls) : [];
   });
   return (await Promise.all(majorities)).find((running) => running.length > 0) ?? [];
 }
@@ -76,7 +94,9 @@ export async function expectNoQuorum(
   const others = members.filter(({ id }) => id !== memberId);
   const client = new PeerHttpClient(clientTls({ insecureSkipVerify: true }));
   const [running, standings] = await Promise.all([
-    runningQuorum(createInquirer(client, silentLogger), own, urlsOf(others)),
+    runningQuorum(createInquirer(client, silentLogger), own, urlsOf(others), (url) =>
+      askStanding(client, [url]),
+    ),
     Promise.all(others.map(({ peerURLs }) => askStanding(client, peerURLs))),
   ]);
   client.close();

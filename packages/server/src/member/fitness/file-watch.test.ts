@@ -1,6 +1,6 @@
-// When a member exits whose files stay away. `embed/deleted-files.long.test.ts` has the rest, with whole members.
+// What a member does whose files stay away. `embed/deleted-files.long.test.ts` has the rest, with whole members.
 import assert from 'node:assert/strict';
-import { cpSync, mkdirSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { FakeClock, needsUnix, testDirectory, until } from '@quorate/base/testing';
@@ -8,12 +8,15 @@ import { Snapshotter, Wal } from '@quorate/storage';
 import { silentLogger } from '../../contracts/logger.ts';
 import { AnchoredDisk } from '../../datadir/anchored-disk.ts';
 import { type DataPaths, dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
+import { RESTART_AFTER_MS } from '../../datadir/restart-verdict.ts';
 import { Lifecycle } from '../lifecycle.ts';
-import { EXIT_AFTER_MS, FileWatch } from './file-watch.ts';
+import { FileWatch } from './file-watch.ts';
+
+type Outcome = 'exits' | 'fails its liveness probe' | 'goes on waiting';
 
 interface Loss {
   readonly lose: (paths: DataPaths) => void;
-  readonly exits: boolean;
+  readonly outcome: Outcome;
   readonly othersServe?: boolean;
   readonly hasWalDir?: boolean;
   readonly voters?: bigint[];
@@ -21,23 +24,48 @@ interface Loss {
 
 const detach = ({ dataDir }: DataPaths): void => renameSync(dataDir, `${dataDir}-away`);
 const remove = ({ dataDir }: DataPaths): void => rmSync(dataDir, { recursive: true });
+/** Unlike a mode, a link to an absent volume stops root too. */
+const unwritable =
+  (lose: Loss['lose']): Loss['lose'] =>
+  (paths) => {
+    lose(paths);
+    symlinkSync(`${paths.dataDir}-unmounted`, paths.dataDir);
+  };
 
 const LOSSES: Record<string, Loss> = {
-  'its volume is absent': { lose: detach, exits: false },
-  'its volume is absent, and the others serve': { lose: detach, othersServe: true, exits: true },
-  'only the volume of its store is absent': { lose: detach, hasWalDir: true, exits: false },
-  'its files were deleted': { lose: remove, exits: true },
-  'the files of the only voter were deleted': { lose: remove, voters: [1n], exits: false },
+  'its volume is absent': { lose: detach, outcome: 'goes on waiting' },
+  'its volume is absent, and the others serve': { lose: detach, othersServe: true, outcome: 'exits' },
+  'its volume is absent, and its path cannot be written': {
+    lose: unwritable(detach),
+    outcome: 'fails its liveness probe',
+  },
+  'the path of the only voter cannot be written': {
+    lose: unwritable(detach),
+    voters: [1n],
+    outcome: 'fails its liveness probe',
+  },
+  'only the volume of its store is absent': {
+    lose: detach,
+    hasWalDir: true,
+    outcome: 'fails its liveness probe',
+  },
+  'its files were deleted': { lose: remove, outcome: 'exits' },
+  'the files of the only voter were deleted': { lose: remove, voters: [1n], outcome: 'goes on waiting' },
+  'the files of the only voter were deleted, and its path cannot be written': {
+    lose: unwritable(remove),
+    voters: [1n],
+    outcome: 'goes on waiting',
+  },
   'a copy has taken the place of its files': {
     lose(paths) {
       detach(paths);
       cpSync(`${paths.dataDir}-away`, paths.dataDir, { recursive: true });
     },
-    exits: true,
+    outcome: 'exits',
   },
 };
 
-async function exitsAfter(t: TestContext, loss: Loss): Promise<boolean> {
+async function outcomeAfter(t: TestContext, loss: Loss): Promise<Outcome> {
   const root = testDirectory(t);
   const paths = dataPaths(join(root, 'data'), loss.hasWalDir ? join(root, 'wal') : undefined);
   const [disk, clock, lifecycle] = [new AnchoredDisk(paths), new FakeClock(), new Lifecycle()];
@@ -61,7 +89,7 @@ async function exitsAfter(t: TestContext, loss: Loss): Promise<boolean> {
   loss.lose(paths);
   disk.list(paths.snapDir);
   assert.ok(watch.isLost);
-  clock.advance(EXIT_AFTER_MS);
+  clock.advance(RESTART_AFTER_MS);
   // A check begins only when the previous one has ended.
   await until(() => {
     clock.advance(1000);
@@ -70,15 +98,12 @@ async function exitsAfter(t: TestContext, loss: Loss): Promise<boolean> {
   });
   lifecycle.beginStopping();
   wal.close();
-  return seen.hasExited;
+  if (seen.hasExited) return 'exits';
+  return watch.needsRestart ? 'fails its liveness probe' : 'goes on waiting';
 }
 
 for (const [name, loss] of Object.entries(LOSSES)) {
-  test(
-    `a member ${loss.exits ? 'exits' : 'goes on waiting'} if ${name}`,
-    needsUnix('renames of open files'),
-    async (t) => {
-      assert.equal(await exitsAfter(t, loss), loss.exits);
-    },
-  );
+  test(`a member ${loss.outcome} if ${name}`, needsUnix('renames of open files'), async (t) => {
+    assert.equal(await outcomeAfter(t, loss), loss.outcome);
+  });
 }

@@ -3,7 +3,15 @@
 import { FatalError, joinPath } from '@quorate/base';
 import { probeNames, probeSize } from '@quorate/host';
 import { isGone, LmdbBackend, snapFileIndex, storeFilePath, WalFileCheck } from '@quorate/storage';
-import { REPLACE_ADVICE } from '../../datadir/loss-advice.ts';
+import {
+  contentsAt,
+  FILES_LOST,
+  FilesLostError,
+  judgeRestart,
+  lostFilesText,
+  NEEDS_RESTART,
+  RESTART_AFTER_MS,
+} from '../../datadir/restart-verdict.ts';
 import type { MemberContext } from '../member-parts.ts';
 
 const CHECK_INTERVAL_MS = 1000;
@@ -11,15 +19,6 @@ const CHECK_INTERVAL_MS = 1000;
 const HAND_OVER_AFTER_MS = 1500;
 /** Writes wait for this long, and are then refused, before their clients time out. */
 const HOLD_WRITES_MS = 3000;
-export const EXIT_AFTER_MS = 30_000;
-
-const PROBLEM = 'the files of this member were deleted or replaced while it ran';
-
-export const lostFilesText = (detail: string): string =>
-  `${PROBLEM} (${detail}). If they were moved or unmounted, put them back before this member restarts, or it may start empty. ${REPLACE_ADVICE}`;
-
-/** The member has waited for its files, and a restart can do no harm. */
-export class FilesLostError extends FatalError {}
 
 type Parts = Pick<
   MemberContext,
@@ -48,7 +47,7 @@ export class FileWatch {
   readonly #parts: Parts;
   readonly #hooks: FileHooks;
   readonly #walCheck: WalFileCheck;
-  #loss: { readonly sinceMs: number; readonly detail: string } | undefined;
+  #loss: { readonly sinceMs: number; readonly detail: string; needsRestart?: boolean } | undefined;
   #nextCheckMs = Number.NEGATIVE_INFINITY;
   #checkedBytes = 0;
   /** A disk that hangs holds one check, and no further ones. */
@@ -68,6 +67,14 @@ export class FileWatch {
   /** The member then appends no writes, casts no votes and takes no snapshots. */
   get isLost(): boolean {
     return this.#loss !== undefined;
+  }
+
+  get lostSinceMs(): number | undefined {
+    return this.#loss?.sinceMs;
+  }
+
+  get needsRestart(): boolean {
+    return this.#loss?.needsRestart === true;
   }
 
   get holdsWrites(): boolean {
@@ -138,26 +145,30 @@ export class FileWatch {
 
   /** @param nowMs the start of the check, so that a pause of the process does not count */
   async #checkLoss(nowMs: number): Promise<void> {
-    const isOverdue = nowMs - (this.#loss?.sinceMs ?? nowMs) >= EXIT_AFTER_MS;
+    const isOverdue = nowMs - (this.#loss?.sinceMs ?? nowMs) >= RESTART_AFTER_MS;
     // First, or files that return between the two checks would count as replaced.
-    const mayExit = isOverdue && (await this.#isRestartHarmless());
+    const verdict = isOverdue ? await this.#judgeRestart() : 'wait';
     try {
       await this.#checkReturn();
     } finally {
-      if (mayExit && this.#loss !== undefined && this.#appliesNow && !this.#mayHoldLastCopy)
-        this.#hooks.fail(new FilesLostError(lostFilesText(this.#loss.detail)));
+      const loss = this.#loss;
+      if (loss !== undefined && this.#appliesNow) {
+        if (verdict === 'exit') this.#hooks.fail(new FilesLostError(lostFilesText(loss.detail)));
+        if (verdict === 'offer' && !this.needsRestart) this.#parts.logger.error(NEEDS_RESTART);
+        loss.needsRestart = verdict === 'offer';
+      }
     }
   }
 
-  /** A supervisor restarts a member that exits. On the bare mount points of their volumes, members would found an empty cluster. */
-  async #isRestartHarmless(): Promise<boolean> {
+  async #judgeRestart(): Promise<ReturnType<typeof judgeRestart>> {
     const { anchoredDisk, wal, snapshotter } = this.#parts;
-    if (this.#hooks.othersServe() || anchoredDisk?.isWalDeleted === true) return true;
-    const holds = async (directory: string, pattern: RegExp): Promise<boolean> =>
-      (await probeNames(directory).catch(() => [])).some((name) => pattern.test(name));
-    // With --wal-dir, only the store's volume may be absent.
-    const hasDataDir = anchoredDisk?.hasOwnSnapDir === true || (await holds(snapshotter.directory, /^db/));
-    return hasDataDir && holds(wal.directory, /\.wal$/);
+    const paths = { snapDir: snapshotter.directory, walDir: wal.directory };
+    return judgeRestart({
+      contents: await contentsAt(paths, { hasOwnSnapDir: anchoredDisk?.hasOwnSnapDir }),
+      isWalDeleted: anchoredDisk?.isWalDeleted === true,
+      mayHoldLastCopy: this.#mayHoldLastCopy,
+      othersServe: this.#hooks.othersServe(),
+    });
   }
 
   async #checkReturn(): Promise<void> {
@@ -194,7 +205,7 @@ export class FileWatch {
     this.#loss = { sinceMs: clock.nowMs(), detail };
     const outlook = this.#mayHoldLastCopy
       ? 'It may hold the last copy: run "etcdctl snapshot save" before you stop it, and then "etcdutl snapshot restore"'
-      : `After ${EXIT_AFTER_MS / 1000} s it exits, unless a restart might found an empty cluster`;
-    logger.error(`${PROBLEM}, so it accepts no writes until they return. ${outlook}`, { detail });
+      : `After ${RESTART_AFTER_MS / 1000} s it exits or fails /livez, unless a restart might found an empty cluster`;
+    logger.error(`${FILES_LOST}, so it accepts no writes until they return. ${outlook}`, { detail });
   }
 }

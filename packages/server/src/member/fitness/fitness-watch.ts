@@ -1,4 +1,5 @@
 // Decides at every tick whether this member is sick, and whether the others are better off. See DESIGN.md.
+import { countVoters } from '@quorate/admin/voters';
 import type { DiskSpace } from '@quorate/base';
 import {
   type Fitness,
@@ -74,6 +75,14 @@ export class FitnessWatch implements Fitness {
 
   get hasLostFiles(): boolean {
     return this.#context.files.isLost;
+  }
+
+  get filesLostSinceMs(): number | undefined {
+    return this.#context.files.lostSinceMs;
+  }
+
+  get needsRestart(): boolean {
+    return this.#context.files.needsRestart;
   }
 
   get compactionBound(): number {
@@ -301,8 +310,9 @@ export class FitnessWatch implements Fitness {
 
   #othersAreQuorum(counts: (id: bigint) => boolean): boolean {
     const { cluster } = this.#context;
-    const voters = cluster.votingMembers();
-    return 2 * voters.filter(({ id }) => id !== cluster.localId && counts(id)).length > voters.length;
+    return countVoters(cluster.votingMembers(), ({ id }) =>
+      id !== cluster.localId && counts(id) ? 'working' : 'failed',
+    ).hasQuorum;
   }
 
   #lasted(ticks: number, electionTimeouts: number): boolean {

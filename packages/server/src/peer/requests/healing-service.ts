@@ -23,7 +23,7 @@ export interface HealingService
     readonly agreement: Pick<MemberApi['agreement'], 'history' | 'recoveryPoints'> & {
       committed(): MemberStanding['committed'];
     };
-    readonly fitness: { readonly sickness: object | undefined };
+    readonly fitness: { readonly sickness: object | undefined; readonly causes?: readonly string[] };
     readonly defragmentations: number;
     isPristine(): boolean;
   };
@@ -42,6 +42,7 @@ export async function standingOf(
 ): Promise<MemberStanding> {
   const hasQuorum = member.leaderId() !== 0n && (await confirmsQuorum(member, clock));
   const { clusterId, membership } = member;
+  const { sickness, causes } = member.fitness;
   const recoveryPoints = member.agreement.recoveryPoints();
   return {
     kind: 'member',
@@ -61,7 +62,7 @@ export async function standingOf(
         hasQuorum && recovery.contents === contentsOf(member.kv.revision, member.v2, member.backend),
     },
     ...(recoveryPoints.length > 0 && { recoveryPoints }),
-    ...(member.fitness.sickness !== undefined && { isSick: true }),
+    ...(sickness !== undefined && { isSick: true, ...(causes && { sickCauses: causes }) }),
     ...(member.defragmentations > 0 && { isDefragmenting: true }),
     ...settings,
   };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { StoreDamageError } from '@quorate/storage';
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
-import { agreementOf } from '../../contracts/testing/stand-ins.ts';
+import { agreementOf, fitnessOf } from '../../contracts/testing/stand-ins.ts';
 import type { PeerPortParts } from '../port-parts.ts';
 import { serveHealing } from './healing.ts';
 
@@ -15,6 +15,7 @@ test('a request that finds the store damaged gets an error, and does not end the
     membership: { members: () => [] },
     backend: { range },
     agreement: agreementOf(),
+    fitness: fitnessOf(),
   };
   const response = { statusCode: 0, setHeader() {} };
   const body = await new Promise((end) =>

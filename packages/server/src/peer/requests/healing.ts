@@ -173,6 +173,7 @@ function parseStanding(value: Fields): Standing {
     ...(recoveryPoints !== undefined && { recoveryPoints: parseRecoveryPoints(recoveryPoints) }),
     ...(typeof maxLearners === 'number' && { maxLearners }),
     ...(value['isSick'] === true && { isSick: true }),
+    ...(value['sickCauses'] !== undefined && { sickCauses: stringsOf(value['sickCauses']) }),
     ...(value['isDefragmenting'] === true && { isDefragmenting: true }),
   };
 }

@@ -6,6 +6,11 @@ export function addFitnessMetrics(page: Exposition, fitness: Fitness): void {
   page.gauges('quorate_member_sick', 'Whether the member cannot serve, by reason.', () =>
     SICK_CAUSES.map((cause) => [{ reason: cause }, Number(fitness.causes.includes(cause))]),
   );
+  page.gauge(
+    'quorate_member_needs_restart',
+    'Whether its files are missing, and a restart is safe and may help.',
+    () => Number(fitness.needsRestart),
+  );
   page.gauges('quorate_disk_free_bytes', 'Free space on the file system of the data directory.', () =>
     fitness.space === undefined ? [] : [[{}, fitness.space.freeBytes]],
   );

@@ -1,0 +1,30 @@
+// Counts a cluster's working voters from the standings of its members.
+import { type Ability, abilityOfRunning, countVoters, type VoterCount } from '@quorate/admin/voters';
+import type { ClusterMember } from '../contracts/cluster-member.ts';
+import type { MemberStanding, Standing } from '../contracts/healing.ts';
+import { sharesUrl } from '../datadir/evidence/authority.ts';
+
+export interface Response {
+  readonly urls: readonly string[];
+  readonly standing: Standing;
+}
+
+/** A member that is sick without saying why is not known to work, and not proven to have failed. */
+export function abilityIn({ isSick, sickCauses }: MemberStanding): Ability {
+  if (sickCauses === undefined) return isSick === true ? 'degraded' : 'working';
+  return abilityOfRunning((cause) => sickCauses.includes(cause));
+}
+
+/** Counts the voters that a member lists. One counts if a member of the same cluster has responded at its peer URL. */
+export function votersOf(
+  { clusterId, members }: MemberStanding,
+  responses: readonly Response[],
+): VoterCount<ClusterMember> {
+  return countVoters(members, ({ peerURLs }) => {
+    for (const { urls, standing } of responses) {
+      if (standing.kind === 'member' && standing.clusterId === clusterId && sharesUrl(urls, peerURLs))
+        return abilityIn(standing);
+    }
+    return 'failed';
+  });
+}
