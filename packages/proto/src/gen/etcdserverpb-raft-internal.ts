@@ -1,6 +1,6 @@
 // Generated from proto/etcdserverpb/raft_internal.proto by scripts/build/generate.mjs. Do not edit.
 import { MessageType, fieldInfo } from '../runtime/message-type.ts';
-import { cursor, misplacedEnd, readLength, readString, readTag, readUint64BigInt, readUint64Number, skipField, wrongWireType } from '../runtime/reader.ts';
+import { cursor, misplacedEnd, readBool, readLength, readString, readTag, readUint64BigInt, readUint64Number, skipField, wrongWireType } from '../runtime/reader.ts';
 import { isMessage, wrongType } from '../runtime/type-checks.ts';
 import { bigintSize, lengths, reserveLength, stringSize, varintSize, writeBigint, writeString, writeVarint } from '../runtime/writer.ts';
 import { AuthDisableRequest, AuthEnableRequest, AuthRoleAddRequest, AuthRoleDeleteRequest, AuthRoleGetRequest, AuthRoleGrantPermissionRequest, AuthRoleListRequest, AuthRoleRevokePermissionRequest, AuthStatusRequest, AuthUserAddRequest, AuthUserChangePasswordRequest, AuthUserDeleteRequest, AuthUserGetRequest, AuthUserGrantRoleRequest, AuthUserListRequest, AuthUserRevokeRoleRequest, emptyAuthDisableRequest, emptyAuthEnableRequest, emptyAuthRoleAddRequest, emptyAuthRoleDeleteRequest, emptyAuthRoleGetRequest, emptyAuthRoleGrantPermissionRequest, emptyAuthRoleListRequest, emptyAuthRoleRevokePermissionRequest, emptyAuthStatusRequest, emptyAuthUserAddRequest, emptyAuthUserChangePasswordRequest, emptyAuthUserDeleteRequest, emptyAuthUserGetRequest, emptyAuthUserGrantRoleRequest, emptyAuthUserListRequest, emptyAuthUserRevokeRoleRequest, readAuthDisableRequest, readAuthEnableRequest, readAuthRoleAddRequest, readAuthRoleDeleteRequest, readAuthRoleGetRequest, readAuthRoleGrantPermissionRequest, readAuthRoleListRequest, readAuthRoleRevokePermissionRequest, readAuthStatusRequest, readAuthUserAddRequest, readAuthUserChangePasswordRequest, readAuthUserDeleteRequest, readAuthUserGetRequest, readAuthUserGrantRoleRequest, readAuthUserListRequest, readAuthUserRevokeRoleRequest, sizeAuthDisableRequest, sizeAuthEnableRequest, sizeAuthRoleAddRequest, sizeAuthRoleDeleteRequest, sizeAuthRoleGetRequest, sizeAuthRoleGrantPermissionRequest, sizeAuthRoleListRequest, sizeAuthRoleRevokePermissionRequest, sizeAuthStatusRequest, sizeAuthUserAddRequest, sizeAuthUserChangePasswordRequest, sizeAuthUserDeleteRequest, sizeAuthUserGetRequest, sizeAuthUserGrantRoleRequest, sizeAuthUserListRequest, sizeAuthUserRevokeRoleRequest, writeAuthDisableRequest, writeAuthEnableRequest, writeAuthRoleAddRequest, writeAuthRoleDeleteRequest, writeAuthRoleGetRequest, writeAuthRoleGrantPermissionRequest, writeAuthRoleListRequest, writeAuthRoleRevokePermissionRequest, writeAuthStatusRequest, writeAuthUserAddRequest, writeAuthUserChangePasswordRequest, writeAuthUserDeleteRequest, writeAuthUserGetRequest, writeAuthUserGrantRoleRequest, writeAuthUserListRequest, writeAuthUserRevokeRoleRequest } from './etcdserverpb-auth.ts';
@@ -14,6 +14,7 @@ export interface RequestHeader {
   ID: bigint;
   username: string;
   authRevision: number;
+  isExpiry?: boolean;
 }
 
 export function emptyRequestHeader(): RequestHeader {
@@ -21,6 +22,7 @@ export function emptyRequestHeader(): RequestHeader {
     ID: 0n,
     username: '',
     authRevision: 0,
+    isExpiry: false,
   };
 }
 
@@ -28,6 +30,7 @@ function assignRequestHeader(m: RequestHeader, init: Partial<RequestHeader>): vo
   if (init.ID !== undefined) m.ID = init.ID;
   if (init.username !== undefined) m.username = init.username;
   if (init.authRevision !== undefined) m.authRevision = init.authRevision;
+  if (init.isExpiry !== undefined) m.isExpiry = init.isExpiry;
 }
 
 export function sizeRequestHeader(m: RequestHeader): number {
@@ -45,6 +48,10 @@ export function sizeRequestHeader(m: RequestHeader): number {
   if (m.authRevision !== 0) {
     n += 1 + varintSize(m.authRevision);
   }
+  if ((m.isExpiry ?? false) !== undefined && typeof (m.isExpiry ?? false) !== 'boolean') throw wrongType('RequestHeader.isExpiry', 'a boolean', (m.isExpiry ?? false));
+  if ((m.isExpiry ?? false)) {
+    n += 2 + 1;
+  }
   return n;
 }
 
@@ -61,6 +68,11 @@ export function writeRequestHeader(m: RequestHeader, b: Buffer, start: number): 
   if (m.authRevision !== 0) {
     b[p++] = 24;
     p = writeVarint(b, p, m.authRevision);
+  }
+  if ((m.isExpiry ?? false)) {
+    b[p++] = 192;
+    b[p++] = 62;
+    b[p++] = (m.isExpiry ?? false) ? 1 : 0;
   }
   return p;
 }
@@ -108,8 +120,19 @@ export function readRequestHeader(m: RequestHeader, b: Uint8Array, start: number
         }
         break;
       }
+      case 8000: {
+        const v = b[p] as number;
+        if (v < 128) {
+          m.isExpiry = v !== 0;
+          p++;
+        } else {
+          m.isExpiry = readBool(b, p, end);
+          p = cursor.pos;
+        }
+        break;
+      }
       default: {
-        if (tag >>> 3 !== 0 && tag >>> 3 <= 3) throw wrongWireType(tag, 'etcdserverpb.RequestHeader');
+        if (tag >>> 3 === 1 || tag >>> 3 === 2 || tag >>> 3 === 3 || tag >>> 3 === 1000) throw wrongWireType(tag, 'etcdserverpb.RequestHeader');
         p = skipField(b, p, end, tag);
       }
     }
@@ -127,6 +150,7 @@ export const RequestHeader: MessageType<RequestHeader> = /*#__PURE__*/ new Messa
     fieldInfo('ID', 'ID', 1, 'uint64', 2),
     fieldInfo('username', 'username', 2, 'string'),
     fieldInfo('auth_revision', 'authRevision', 3, 'uint64'),
+    fieldInfo('is_expiry', 'isExpiry', 1000, 'bool'),
   ],
 });
 

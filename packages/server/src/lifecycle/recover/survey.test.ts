@@ -13,6 +13,7 @@ import {
   InternalAuthenticateRequest,
   InternalRaftRequest,
   PutRequest,
+  RequestHeader,
   TxnRequest,
   V2Request,
   WalMetadata,
@@ -70,6 +71,11 @@ test('lease checkpoints and compactions do not count as writes', (t) => {
     v3({ compaction: { revision: 2, physical: false } }),
   ];
   assert.deepEqual(lastWrites(t, payloads), [0, 0]);
+});
+
+test('an expiry does not count as a write', (t) => {
+  const header = RequestHeader.create({ isExpiry: true });
+  assert.deepEqual(lastWrites(t, [v3({ header, leaseRevoke: { ID: 1n } }), v2('SYNC', '')]), [0, 0]);
 });
 
 test('any other request counts as a write, even if it cannot be decoded', (t) => {

@@ -72,6 +72,16 @@ test('an entry is what the whole message would be encoded to', () => {
   }
 });
 
+test('only the entry of an expiry says that it is one', () => {
+  const made = ids();
+  const revoke = { kind: 'leaseRevoke', request: { ID: 7n }, raw: undefined, requester: undefined } as const;
+  for (const op of [revoke, { ...revoke, isExpiry: true }]) {
+    const header = RequestHeader.create({ ID: made.toBigint(), isExpiry: op !== revoke });
+    const expected = InternalRaftRequest.create({ leaseRevoke: op.request, header });
+    assert.deepEqual(Buffer.from(encodeEntry(op, made)), Buffer.from(InternalRaftRequest.encode(expected)));
+  }
+});
+
 test('fields above the header come after it, and the requester is in the header', () => {
   const request = AuthUserAddRequest.create({ name: 'u', password: 'p' });
   const made = ids();

@@ -76,6 +76,7 @@ const LENGTH_DELIMITED = 2;
 const TAG_ID = 0x08;
 const TAG_USERNAME = 0x12;
 const TAG_AUTH_REVISION = 0x18;
+const TAG_IS_EXPIRY = 1000 * 8;
 
 /** The request as it came, if that is how Go etcd would log it. Go members can read any other encoding differently. */
 function requestBytes({ kind, request, raw }: LogOp): Uint8Array {
@@ -97,6 +98,8 @@ export function encodeEntry(op: LogOp, ids: RequestIds): Uint8Array {
     headerSize += 1 + varintSize(username.length) + username.length;
   }
   if (authRevision !== 0) headerSize += 1 + varintSize(authRevision);
+  const isExpiry = op.kind === 'leaseRevoke' && 'isExpiry' in op;
+  if (isExpiry) headerSize += varintSize(TAG_IS_EXPIRY) + 1;
   const tag = field * 8 + LENGTH_DELIMITED;
   const size =
     varintSize(tag) + varintSize(request.length) + request.length + 2 + varintSize(headerSize) + headerSize;
@@ -117,6 +120,7 @@ export function encodeEntry(op: LogOp, ids: RequestIds): Uint8Array {
     bytes[at++] = TAG_AUTH_REVISION;
     at = writeVarint(bytes, at, authRevision);
   }
+  if (isExpiry) at = writeVarint(bytes, writeVarint(bytes, at, TAG_IS_EXPIRY), 1);
   if (field > HEADER_FIELD) writeRequest(bytes, at, tag, request);
   return bytes;
 }

@@ -12,6 +12,7 @@ import {
 } from '@quorate/proto';
 import { expireTimeFromMs, unixNanoOf, type V2Store } from '@quorate/v2store';
 import type { Requester } from '../../contracts/member-api.ts';
+import type { LeaseExpiry } from '../../state/apply/internal-op.ts';
 import type { LeaseCheckpointRecord, Lessor } from '../../state/lease/lessor.ts';
 import { attributesPath } from '../../state/membership/cluster.ts';
 import { encodeAttributes } from '../../state/membership/cluster-member.ts';
@@ -97,8 +98,15 @@ export class Housekeeping {
         this.#revokesInFlight += ids.length;
         for (const id of ids) {
           const request = LeaseRevokeRequest.create({ ID: id });
+          const expiry: LeaseExpiry = {
+            kind: 'leaseRevoke',
+            request,
+            raw: undefined,
+            requester: this.#options.asRoot(),
+            isExpiry: true,
+          };
           submit(
-            { kind: 'leaseRevoke', request, raw: undefined, requester: this.#options.asRoot() },
+            expiry,
             () => {
               counters.leasesExpired++;
               this.#revokeEnded();

@@ -6,6 +6,7 @@ import type {
   DowngradeInfoSetRequest,
   InternalRaftRequest,
   LeaseCheckpointRequest,
+  LeaseRevokeRequest,
 } from '@quorate/proto';
 import type { Op, RaftOp, Requester } from '../../contracts/member-api.ts';
 
@@ -15,6 +16,9 @@ export type InternalOp =
   | Op<'clusterVersionSet', ClusterVersionSetRequest>
   | Op<'clusterMemberAttrSet', ClusterMemberAttrSetRequest>
   | Op<'downgradeInfo', DowngradeInfoSetRequest>;
+
+/** The leader's revocation of an expired lease. Its entry says so, because it is no client's write. */
+export type LeaseExpiry = Op<'leaseRevoke', LeaseRevokeRequest> & { readonly isExpiry: true };
 
 /** Requests with a field of their own in InternalRaftRequest. */
 export type LogOp = Exclude<RaftOp, { kind: `member${string}` | 'downgradeInfoSet' | 'v2' }> | InternalOp;
