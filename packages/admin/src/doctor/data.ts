@@ -119,9 +119,14 @@ export function* checkClusters(facts: ClusterFacts): Generator<Finding> {
   };
 }
 
+/** The peer URLs that the members report in this metric. */
+function reportedUrls(facts: ClusterFacts, metric: string): string[] {
+  const samples = responding(facts).flatMap(({ metrics }) => metrics.samples(metric));
+  return [...new Set(samples.flatMap(({ labels }) => labels['peer_url'] ?? []))];
+}
+
 function* checkSurvivors(facts: ClusterFacts): Generator<Finding> {
-  const samples = responding(facts).flatMap(({ metrics }) => metrics.samples('quorate_history_survivor'));
-  const urls = [...new Set(samples.flatMap(({ labels }) => labels['peer_url'] ?? []))];
+  const urls = reportedUrls(facts, 'quorate_history_survivor');
   if (urls.length === 0) return;
   yield {
     check: 'restore-survivor',
@@ -134,15 +139,22 @@ function* checkSurvivors(facts: ClusterFacts): Generator<Finding> {
   };
 }
 
-/** A recovery removes the other members, so the cluster itself knows nothing of one that has returned with newer writes. */
+/** A recovery removes the other members, so one that returns with newer writes is in no member list. Quorate 0.9 does not report it. */
 function* checkNewerSurvivors(facts: ClusterFacts): Generator<Finding> {
-  for (const { url, reason } of facts.waitingEndpoints ?? []) {
-    if (!reason.includes('but the recovery knew of none after')) continue;
+  const asked = (facts.waitingEndpoints ?? []).filter(({ reason }) =>
+    reason.includes('but the recovery knew of none after'),
+  );
+  const reported = reportedUrls(facts, 'quorate_history_recovery_survivor').map((url) => ({
+    url,
+    reason: '',
+  }));
+  // The two lists may name one member by different URLs.
+  for (const { url, reason } of reported.length > asked.length ? reported : asked) {
     yield {
       check: 'recovery-survivor',
       severity: 'critical',
       members: [url],
-      problem: `The former member at ${url} ${reason.includes('may have applied') ? 'may have' : 'has'} applied writes that this cluster's recovery lacks, and may hold their only copy.`,
+      problem: `The former member at ${url} ${reason.includes('has applied') ? 'has' : 'may have'} applied writes that this cluster's recovery lacks, and may hold their only copy.`,
       advice: 'Do not wipe it. Its log has the commands with which you keep those writes, or give them up.',
       command: checkAgain(facts),
     };

@@ -79,3 +79,11 @@ test('doctor advises restarting a member without its files only if the member of
   assert.match(report(lost('a', { quorate_member_needs_restart: 1 }))[0]!.advice, /^Restart it/);
   assert.doesNotMatch(report(lost('a'))[0]!.advice, /restart/i);
 });
+
+test('doctor learns from the cluster of a former member that waits with newer writes', () => {
+  const [finding] = report(
+    member('a', { 'quorate_history_recovery_survivor{peer_url="https://b:2380"}': 1 }),
+  );
+  assert.deepEqual([finding?.check, finding?.members], ['recovery-survivor', ['https://b:2380']]);
+  assert.match(`${finding?.problem} ${finding?.advice}`, /only copy\. Do not wipe it/);
+});

@@ -39,6 +39,8 @@ export interface WaitingStanding {
   readonly founds: bigint | undefined;
   /** Set while a recovered member starts. */
   readonly recovery?: SurvivorPosition | undefined;
+  /** The ID of a recovered history that lacks writes which this process keeps. Quorate 0.9 does not send it. */
+  readonly keepsWritesBeyond?: string;
 }
 
 export interface MemberStanding {

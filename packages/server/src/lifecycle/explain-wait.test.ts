@@ -4,7 +4,7 @@ import type { ClusterMember } from '@quorate/storage';
 import { agreementOf } from '../contracts/testing/stand-ins.ts';
 import { describeWait, explainWait } from './explain-wait.ts';
 import { EXPLAIN_INTERVAL_MS, QUIET_WAIT_MS, REMINDER_INTERVAL_MS } from './limits.ts';
-import { memberOf, testProcess } from './testing/fixtures.ts';
+import { memberOf, peerUrlsOf, testProcess } from './testing/fixtures.ts';
 
 function reasonWith(foreign: bigint[]): string {
   const member = {
@@ -13,12 +13,26 @@ function reasonWith(foreign: bigint[]): string {
     membership: { members: () => [1n, 2n, 3n].map((id) => ({ id, name: `m${id}`, peerURLs: [] })) },
     agreement: { isForeign: (id: bigint) => foreign.includes(id), history: () => undefined },
   };
-  return describeWait(member as never, { remotes: [], isConnected: () => false });
+  return describeWait(member as never, { remotes: [], isConnected: () => false }, []);
 }
 
 test('a member that was restored alone names both ways out, once a majority has another history', () => {
   assert.match(reasonWith([2n, 3n]), /restore the other members.*move its data directory aside/);
   assert.doesNotMatch(reasonWith([2n]), /aside/);
+});
+
+test('a member that has moved, and reaches no quorum, says what works if all have moved', () => {
+  const members = [1, 2, 3].map((id) => memberOf(id));
+  const member = {
+    memberId: 1n,
+    leaderId: () => 0n,
+    membership: { members: () => members },
+    agreement: agreementOf(),
+  };
+  const reasonAt = (id: number, isConnected: boolean): string =>
+    describeWait(member as never, { remotes: [], isConnected: () => isConnected }, peerUrlsOf(id));
+  assert.match(reasonAt(11, false), /old addresses.*etcdutl recover/);
+  assert.doesNotMatch(reasonAt(1, false) + reasonAt(11, true), /moved/);
 });
 
 test('a waiting member names whom it waits for, and logs that only when it lasts', async (t) => {

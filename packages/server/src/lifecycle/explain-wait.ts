@@ -4,6 +4,8 @@ import { countVoters } from '@quorate/admin/voters';
 import { hex64, type Timer } from '@quorate/base';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
+import { sharesUrl } from '../datadir/evidence/authority.ts';
+import { ALL_MOVED_ADVICE } from '../state/membership/replacement.ts';
 import { EXPLAIN_INTERVAL_MS, QUIET_WAIT_MS, REMINDER_INTERVAL_MS } from './limits.ts';
 import type { HealParts } from './parts.ts';
 
@@ -20,7 +22,12 @@ const OUTVOTED_ADVICE =
 
 const nameOf = ({ id, name, peerURLs }: ClusterMember): string => `${name || hex64(id)} (${peerURLs})`;
 
-export function describeWait(member: Waiter, { remotes, isConnected }: PeerLinks): string {
+/** @param peerURLs --initial-advertise-peer-urls */
+export function describeWait(
+  member: Waiter,
+  { remotes, isConnected }: PeerLinks,
+  peerURLs: readonly string[],
+): string {
   const stored = member.membership.members();
   const members = stored.length > 0 ? stored : remotes;
   if (member.leaderId() !== 0n) {
@@ -44,19 +51,23 @@ export function describeWait(member: Waiter, { remotes, isConnected }: PeerLinks
   const foreign = voters.filter(({ id }) => member.agreement.isForeign(id)).length;
   // A history that has an ID has had a quorum, so this member is not the one that was just restored.
   const isOutvoted = foreign >= quorum && member.agreement.history()?.id === undefined;
-  return [`waiting for ${what}`, ...absent].join('; ') + (isOutvoted ? OUTVOTED_ADVICE : '');
+  const reason = [`waiting for ${what}`, ...absent].join('; ');
+  if (isOutvoted) return reason + OUTVOTED_ADVICE;
+  const listed = members.find(({ id }) => id === member.memberId)?.peerURLs ?? peerURLs;
+  if (hasQuorum || sharesUrl(listed, peerURLs)) return reason;
+  return `${reason}. The cluster lists this member at ${listed}, but it is at ${peerURLs}. ${ALL_MOVED_ADVICE}`;
 }
 
 /** @returns the function that ends it */
 export function explainWait(
-  { clock, logger, state }: Pick<HealParts, 'clock' | 'logger' | 'state'>,
+  { clock, logger, state, peerURLs }: Pick<HealParts, 'clock' | 'logger' | 'state' | 'peerURLs'>,
   member: Waiter,
   links: PeerLinks,
 ): () => void {
   const startedMs = clock.nowMs();
   let logged = { reason: '', atMs: startedMs };
   const explain = (): void => {
-    state.explain(describeWait(member, links));
+    state.explain(describeWait(member, links, peerURLs));
     const [{ reason }, atMs] = [state, clock.nowMs()];
     if (atMs - logged.atMs >= (reason === logged.reason ? REMINDER_INTERVAL_MS : QUIET_WAIT_MS)) {
       logger.warn('this member does not serve clients yet', { reason });

@@ -17,6 +17,7 @@ export interface Learner {
 export interface Instance extends Learner {
   /** Waits until the member is ready, and opens the client ports. @returns false if the signal or a replacement came first */
   serve(signal: AbortSignal): Promise<boolean>;
+  hasLeader?(): boolean;
   /** Proposes new peer URLs for this member. @throws EtcdError (rejects) */
   changePeerUrls?(peerURLs: readonly string[]): Promise<void>;
   /** Like `stop`, but it may leave its clients connected for the next instance. If none follows, `stop` disconnects them. */

@@ -16,6 +16,8 @@ export interface PeerPortParts {
   readonly snapshotServer: SnapshotServer | undefined;
   /** If undefined, the routes of --self-heal do not exist. */
   readonly healing?: HealingService;
+  /** Told the peer URLs of a sender that is rejected for its history. */
+  readonly onRejected?: (peerURLs: readonly string[]) => void;
   readonly clock: Clock;
   readonly logger: Logger;
 }

@@ -74,6 +74,7 @@ function simPeers(world: NodeWorld, node: SimNode, askStanding: AskStanding): In
     askStanding,
     handler: notSimulated('the peer HTTP protocol'),
     fetchSnapshot: notSimulated('a resync'),
+    rejectedUrls: new Set(),
     stagedIndex: undefined,
     peers: () => [],
     open() {},

@@ -55,7 +55,7 @@ export interface Metrics {
   /** Shows the calls of all methods registered by now. `extensive`: with their durations. */
   bindGrpc(router: GrpcRouter, extensive: boolean): void;
   /** Shows the peer URLs of the members that still run on the data from before this cluster's restore. */
-  survivorsFound(urls: readonly string[]): void;
+  survivorsFound(urls: Readonly<Record<'restored' | 'recovered', readonly string[]>>): void;
   render(): Promise<{ readonly contentType: string; readonly body: string }>;
 }
 
@@ -135,9 +135,14 @@ export function createMetrics(
   );
   let backups: BackupCounters | undefined;
   let archive: ArchiveCounters | undefined;
-  let survivors: readonly string[] = [];
+  let survivors: Parameters<Metrics['survivorsFound']>[0] = { restored: [], recovered: [] };
   page.gauges('quorate_history_survivor', 'A member that still runs on the data from before a restore.', () =>
-    survivors.map((url) => [{ peer_url: url }, 1]),
+    survivors.restored.map((url) => [{ peer_url: url }, 1]),
+  );
+  page.gauges(
+    'quorate_history_recovery_survivor',
+    'A former member that waits with writes that a recovery lacks.',
+    () => survivors.recovered.map((url) => [{ peer_url: url }, 1]),
   );
   let promotions = 0;
   page.counter(

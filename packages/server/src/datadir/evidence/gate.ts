@@ -54,6 +54,8 @@ export type Step =
       /** The data is intact, so only a newer history justifies it. */
       readonly needsNewerHistory: boolean;
       readonly hasQuorum: boolean;
+      /** The cluster has committed the removal of the data's member, and an operator has added a place for this process since. */
+      readonly isReplaced?: boolean;
     }
   /** `leadsHere`: the cluster lists the member at a peer URL of this process. */
   | { readonly step: 'run a copy'; readonly id: bigint; readonly leadsHere: boolean }
@@ -90,7 +92,7 @@ export function objectionTo(step: Step): string | undefined {
       if (step.silentMs < MOVE_SILENCE_MS) return 'a process at the listed peer URL may be restarting';
       return step.leadsHere ? undefined : 'this member does not respond at --initial-advertise-peer-urls';
     case 'set data aside': {
-      if (!step.hasQuorum) return 'the cluster has no quorum';
+      if (!step.hasQuorum && step.isReplaced !== true) return 'the cluster has no quorum';
       const isNewer = step.relation === 'successor' || step.relation === 'sibling';
       const isSame = step.relation === 'same' || step.relation === 'unknown';
       if (isNewer || (isSame && !step.needsNewerHistory)) return undefined;

@@ -114,6 +114,10 @@ export class RunningInstance implements Instance {
     return this.#parts.callers.size > 0;
   }
 
+  hasLeader(): boolean {
+    return this.#member.leaderId() !== 0n;
+  }
+
   changePeerUrls(peerURLs: readonly string[]): Promise<void> {
     const member = this.#member;
     const request = { id: member.memberId, peerURLs };
@@ -128,9 +132,14 @@ export class RunningInstance implements Instance {
   async serve(signal: AbortSignal): Promise<boolean> {
     const member = this.#member;
     const ready = new Promise<void>((resolve) => member.onReady(resolve)).then(() => this.#enableAuth());
-    const { logger, state, platform } = this.#parts;
+    const { config, logger, state, platform } = this.#parts;
     const endWait = explainWait(
-      { clock: platform.clock, logger: logger.named('server/lifecycle'), state },
+      {
+        clock: platform.clock,
+        logger: logger.named('server/lifecycle'),
+        state,
+        peerURLs: config.initialAdvertisePeerUrls,
+      },
       member,
       this.#network.links,
     );

@@ -25,7 +25,7 @@ export async function warnAboutMembership(
     !(await sameAddresses(own.peerURLs, config.initialAdvertisePeerUrls))
   ) {
     logger.warn(
-      'the stored peer URLs of this member differ from --initial-advertise-peer-urls, and peers dial the stored ones; run "etcdctl member update", or restore again with the same flags',
+      'the stored peer URLs of this member differ from --initial-advertise-peer-urls, and peers dial the stored ones; run "etcdctl member update" once the cluster has a quorum, or restore again with the same flags',
       { 'stored-peer-urls': own.peerURLs, 'initial-advertise-peer-urls': config.initialAdvertisePeerUrls },
     );
   }

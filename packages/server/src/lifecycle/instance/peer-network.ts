@@ -41,6 +41,7 @@ import { SnapshotSender } from '../../peer/snapshot-transfer/sender.ts';
 import { EtcdTransport } from '../../peer/transport.ts';
 import { compareVersions, parseVersion, SERVER_VERSION } from '../../state/membership/version.ts';
 import type { PeerLinks } from '../explain-wait.ts';
+import { MAX_LEARNED_PEERS } from '../limits.ts';
 import { survivorPosition } from '../recover/survivor-position.ts';
 
 /**
@@ -54,6 +55,8 @@ export function announcedVersion(limit: string): string {
 }
 
 export class PeerNetwork {
+  /** The peer URLs of the senders that were rejected for their history. */
+  readonly rejectedUrls = new Set<string>();
   readonly #config: ServerConfig;
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -171,6 +174,9 @@ export class PeerNetwork {
         },
       }),
       snapshotServer: this.#snapshotServer,
+      onRejected: (urls) => {
+        for (const url of urls) if (this.rejectedUrls.size < MAX_LEARNED_PEERS) this.rejectedUrls.add(url);
+      },
       clock: this.#clock,
       logger: this.#logger,
     });

@@ -11,7 +11,9 @@ import { GoComparison } from '../../maintenance/corruption/go-comparison.ts';
 import { GoDisputes } from '../../maintenance/corruption/go-disputes.ts';
 import type { Member } from '../../member/member.ts';
 import { requestTimeoutMs } from '../../member/settings.ts';
+import { ownFormerPeers } from '../recover/first-start.ts';
 import { watchSiblings } from '../recover/sibling-watch.ts';
+import { survivorPosition } from '../recover/survivor-position.ts';
 import { watchSurvivors } from '../recover/survivor-watch.ts';
 import { Quarantine } from '../resync/quarantine.ts';
 import { orderPath } from '../resync/resync-order.ts';
@@ -83,7 +85,9 @@ export function startServices(
     ask: (urls: readonly string[]) => network.askStanding(urls),
   };
   const stopSiblingWatch = watchSiblings(watching, member);
-  const stopSurvivorWatch = watchSurvivors(watching, member, metrics.survivorsFound);
+  const stored = ownFormerPeers(watching, survivorPosition(disk, paths)?.peers ?? []);
+  const formerUrls = (): string[] => [...stored, ...network.rejectedUrls];
+  const stopSurvivorWatch = watchSurvivors({ ...watching, formerUrls }, member, metrics.survivorsFound);
   const stopWarnings = warnAboutMemoryLimits(clock, logger.named('server/memory'));
   return () => {
     stopWarnings();

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { hex64 } from '@quorate/base';
 import { foundCluster, type History } from '@quorate/storage';
 import { type MemberStanding, RelocatedData, type Standing, UnusableData } from '../../contracts/healing.ts';
+import { historyOf } from '../testing/fixtures.ts';
 import { decide } from './decide.ts';
 import { judgeStart } from './judge-start.ts';
 import type { Observation, Peer } from './observation.ts';
@@ -268,6 +269,26 @@ test('a place that was added is taken, unless its member may have voted', () => 
   const learner = listing(true, { ...place, isLearner: true });
   assert.equal(outcome(seeing(learner, silent)), 'take place');
   assert.equal(outcome(seeing(learner, silent, { isJoining: true })), 'join, replacing [5]');
+});
+
+test('a place that the quorum needs is taken on old data, if the cluster has removed its member', () => {
+  const members = [...named('b'), { ...plan.local, id: 5n, name: '' }];
+  const removed = new UnusableData('removed', 'the member was removed');
+  const after = (fields: Partial<MemberStanding>, own: Partial<Observation>): string =>
+    outcome(seeing(member({ hasQuorum: false, members, ...fields }), silent, { formerId: 4n, ...own }));
+  for (const unusable of [removed, damaged])
+    assert.equal(after({ removed: [4n] }, { unusable }), 'take place');
+  assert.equal(after({ hasQuorum: undefined }, { unusable: removed, formerId: undefined }), 'take place');
+  const history = historyOf(1);
+  const superseded = { unusable: new UnusableData('superseded', 'it is superseded'), history };
+  assert.equal(after({ removed: [4n], history: historyOf(2, history) }, superseded), 'take place');
+  // The peer may have been reverted, or belong to another cluster.
+  for (const kept of [
+    after({ removed: [] }, { unusable: removed }),
+    after({ removed: [] }, { unusable: removed, formerId: 5n }),
+    after({ removed: [4n], history: historyOf(2) }, { unusable: removed, history }),
+  ])
+    assert.match(kept, /^wait: the member was removed\..*move its old data aside/);
 });
 
 test('a place that any peer lists is never removed, and is taken only once all of them list it', () => {

@@ -12,9 +12,8 @@ import {
   sharesUrl,
 } from '../../datadir/evidence/authority.ts';
 import { type Claim, objectionTo, type Step } from '../../datadir/evidence/gate.ts';
-import { areSiblings } from '../../datadir/evidence/history-rules.ts';
 import { acknowledgedBeyond } from '../../datadir/evidence/unrecovered-writes.ts';
-import { shellWord } from '../../state/membership/replacement.ts';
+import { ALL_MOVED_ADVICE, shellWord } from '../../state/membership/replacement.ts';
 import { setUrlBack } from '../../state/membership/wrong-history.ts';
 import { abilityIn, votersOf } from '../working-voters.ts';
 import {
@@ -25,6 +24,7 @@ import {
   type Removal,
   type RunningPeer,
   recoveryOf,
+  settingAside,
 } from './observation.ts';
 import { misplacement } from './trust.ts';
 import { vacancyIn, vacancyWithoutQuorum } from './vacancy.ts';
@@ -49,10 +49,10 @@ export function decide(seen: Observation): Decision {
   const { eligible, stray } = sortOut(seen, others);
   const recovery = recoveryOf(seen, eligible);
   const unrecovered = recovery && seen.writes && acknowledgedBeyond(recovery, seen.writes);
-  if (unrecovered !== undefined)
-    return wait(
-      `this member ${unrecovered}. It keeps its data, which may be their only copy. ${seen.choice}`,
-    );
+  if (recovery !== undefined && unrecovered !== undefined) {
+    const reason = `this member ${unrecovered}. It keeps its data, which may be their only copy. ${seen.choice}`;
+    return { action: 'wait', reason, keepsWritesBeyond: recovery.historyId };
+  }
   const quorate = withQuorum(running).filter((peer) => eligible.includes(peer));
   const relocation = seen.unusable instanceof RelocatedData && relocate(seen, seen.unusable.member, quorate);
   if (relocation) return relocation;
@@ -154,7 +154,7 @@ function relocate(
       ? `run "etcdctl member update ${hex64(id)} --peer-urls=${ownUrls}"`
       : `delete ${seen.homePath} and restart this member, because it has found no quorum to record the move`;
   return wait(
-    `${objection}. If it has moved here, make sure that it never starts at ${listed.peerURLs} again, and ${remedy}. ${SECOND_CLUSTER}`,
+    `${objection}. If it has moved here, make sure that it never starts at ${listed.peerURLs} again, and ${remedy}. ${quorate.length > 0 ? '' : `${ALL_MOVED_ADVICE}. `}${SECOND_CLUSTER}`,
   );
 }
 
@@ -172,18 +172,6 @@ function leaveDataAlone(
 
 function hasSuccessor(history: History | undefined, running: readonly RunningPeer[]): boolean {
   return running.some(({ standing }) => compareHistories(history, standing.history) === 'successor');
-}
-
-/** @param standing of a member that has a quorum */
-function settingAside({ unusable, history }: Observation, standing: MemberStanding): Step {
-  const trouble = unusable?.trouble;
-  const isSibling = trouble === 'sibling' && areSiblings(history, standing.history);
-  return {
-    step: 'set data aside',
-    relation: isSibling ? 'sibling' : compareHistories(history, standing.history),
-    needsNewerHistory: trouble === 'superseded' || trouble === 'sibling',
-    hasQuorum: standing.hasQuorum !== false,
-  };
 }
 
 function isSelf({ token }: Observation, { role, standing }: Peer): boolean {

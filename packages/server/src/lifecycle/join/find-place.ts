@@ -57,7 +57,7 @@ export async function findPlace(
     founding === undefined &&
     Wal.exists(disk, paths.walDir) &&
     surveyMember(disk, paths.dataDir, paths.walDir).memberId === memberId;
-  // Only now, because adding the learner has proved that the others have a quorum.
+  // Only now, because the cluster has committed this member's new place.
   if (!resumes && hasData(disk, paths))
     logger.warn('self-heal: set the old data aside', { path: setAside(disk, paths, clock.wallMs()) });
   assert(resumes || !hasData(disk, paths), 'a new identity starts without data');
@@ -85,6 +85,7 @@ class Search {
   /** The removals whose evidence has been logged. They may take many attempts. */
   readonly #permitted = new Set<bigint>();
   #attempts = 0;
+  #keepsWritesBeyond: string | undefined;
   /** Read once, and only after a recovery. */
   #log: Pick<Observation, 'writes'> | undefined;
 
@@ -110,6 +111,7 @@ class Search {
           kind: 'waiting',
           token: this.#token,
           founds: typeof plan === 'string' ? undefined : plan.clusterId,
+          ...(this.#keepsWritesBeyond !== undefined && { keepsWritesBeyond: this.#keepsWritesBeyond }),
         };
       },
       dialled: (clusterId, peerURLs) => this.#dialled(clusterId, peerURLs),
@@ -256,6 +258,7 @@ class Search {
         await this.#pacer.pause();
         return undefined;
       case 'wait':
+        this.#keepsWritesBeyond = decision.keepsWritesBeyond ?? this.#keepsWritesBeyond;
         // The archive may fill while this member waits.
         if (this.#parts.archiveHoldsData !== undefined) this.#archive = 'unknown';
         await this.#pacer.wait(decision.reason);
@@ -278,7 +281,7 @@ class Search {
   #takePlace({ via, place, setAside: keepsData }: Extract<Decision, { action: 'take place' }>): MemberOrigin {
     const { logger, disk, paths } = this.#parts;
     if (this.#unusable !== undefined) {
-      assert(keepsData !== undefined, 'data is set aside only for a quorum');
+      assert(keepsData !== undefined, 'data is set aside only on evidence');
       checkRoomBeside(disk, paths);
       permit(logger, keepsData);
     }

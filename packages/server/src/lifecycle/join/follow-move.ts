@@ -30,6 +30,8 @@ export async function followMove(
     if (instance?.member.memberId !== memberId || instance.changePeerUrls === undefined) return;
     const move = await evidence.gather(instance);
     if (move === undefined) return;
+    // No change can commit, whoever proposes it. The member's reason for waiting has the advice.
+    if (instance.hasLeader?.() === false) continue;
     const { listed, step } = move;
     const reason = objectionTo(step);
     if (reason !== undefined) {

@@ -486,6 +486,11 @@ test('it changes its URL only if nothing suggests a clone or an order of the ope
     ],
     ['another member runs there', there({ memberId: 5n }), 'moves'],
     ['its source runs there', there({ memberId: 1n, history: historyOf(2) }), 'moves'],
+    [
+      'no leader could record the move',
+      (world) => Object.assign(world.instance, { hasLeader: () => false }),
+      'stays',
+    ],
     ['it is alone', (world) => world.members.splice(1), 'moves'],
     ['the settings name no member', (world) => world.members.splice(1, 2, memberOf(5)), 'warns'],
     ['the operator has set the URL', (world) => world.file('home').write(`5\n${peerUrlsOf(1)}`), 'warns'],
@@ -567,6 +572,7 @@ test('a member that has applied more than a recovery knew of keeps its data, and
     await world.pass(2 * LISTEN_MS);
     // An election's entry is no loss.
     assert.deepEqual([outcome.isSettled, world.data()], index === 1 ? [false, KEPT] : [true, SET_ASIDE]);
+    assert.equal(world.reception?.standing().keepsWritesBeyond, index === 1 ? recovered.id : undefined);
     if (index === 1)
       assert.match(world.state.reason, /up to index 2 .* after index 1 .*etcdutl recover.*"mv /);
     world.ending.abort();

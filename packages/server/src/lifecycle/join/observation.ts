@@ -1,8 +1,9 @@
-import type { FoundedCluster, History } from '@quorate/storage';
+import { compareHistories, type FoundedCluster, type History } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { MemberStanding, Standing, UnusableData } from '../../contracts/healing.ts';
 import type { RecoveryPoint } from '../../contracts/peer-report.ts';
 import type { Step } from '../../datadir/evidence/gate.ts';
+import { areSiblings } from '../../datadir/evidence/history-rules.ts';
 import { type LastWrites, pointFor } from '../../datadir/evidence/unrecovered-writes.ts';
 
 export interface Peer {
@@ -80,7 +81,8 @@ export type Decision =
   | { readonly action: 'restart'; readonly proof?: Step }
   | { readonly action: 'inspect archive' }
   | { readonly action: 'survey again' }
-  | { readonly action: 'wait' | 'exit'; readonly reason: string };
+  | { readonly action: 'wait'; readonly reason: string; readonly keepsWritesBeyond?: string }
+  | { readonly action: 'exit'; readonly reason: string };
 
 /** The recovery that has replaced the history of this member's data, if one of the peers reports it. */
 export function recoveryOf(
@@ -94,6 +96,21 @@ export function recoveryOf(
     return isOld ? (standing.recoveryPoints ?? []) : [];
   });
   return pointFor(history?.id, points);
+}
+
+/** @param standing of a member of the cluster that this one would join */
+export function settingAside(
+  { unusable, history }: Observation,
+  standing: MemberStanding,
+): Extract<Step, { step: 'set data aside' }> {
+  const trouble = unusable?.trouble;
+  const isSibling = trouble === 'sibling' && areSiblings(history, standing.history);
+  return {
+    step: 'set data aside',
+    relation: isSibling ? 'sibling' : compareHistories(history, standing.history),
+    needsNewerHistory: trouble === 'superseded' || trouble === 'sibling',
+    hasQuorum: standing.hasQuorum !== false,
+  };
 }
 
 export function ownUrlsOf({ peers }: Observation): string[] {

@@ -2,8 +2,13 @@
 // quorum until that member runs, and the operator's next command may name its ID.
 import { compareHistories } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
+import { diagnosisOf } from '../../contracts/healing.ts';
 import { hasStarted, sharesUrl } from '../../datadir/evidence/authority.ts';
-import { type Decision, type Observation, ownUrlsOf, type RunningPeer } from './observation.ts';
+import { objectionTo } from '../../datadir/evidence/gate.ts';
+import { type Decision, type Observation, ownUrlsOf, type RunningPeer, settingAside } from './observation.ts';
+
+const OLD_DATA =
+  'The cluster has added a place for this member, and has no quorum until it is taken. To take it, stop this member, move its old data aside, and start it again';
 
 /** The member at this process's peer URL, if it has never started. @param via the peer whose list is read */
 export function vacancyIn(seen: Observation, via: RunningPeer): ClusterMember | undefined {
@@ -30,7 +35,7 @@ export function vacancyWithoutQuorum(
 ): Decision | undefined {
   const via = running.find((peer) => vacancyIn(seen, peer) !== undefined);
   const place = via && vacancyIn(seen, via);
-  if (via === undefined || place === undefined || seen.unusable !== undefined) return undefined;
+  if (via === undefined || place === undefined) return undefined;
   const { clusterId, history, members } = via.standing;
   const witnesses = running.filter(
     ({ standing }) =>
@@ -48,5 +53,19 @@ export function vacancyWithoutQuorum(
   );
   if (isDenied || !(isConfirmed || seen.wasAdded === true)) return undefined;
   // A peer that has just restarted may still be replaying its log.
-  return seen.hasListened ? { action: 'take place', via, place } : { action: 'survey again' };
+  if (!seen.hasListened) return { action: 'survey again' };
+  const { unusable, formerId } = seen;
+  if (unusable === undefined) return { action: 'take place', via, place };
+  // Go etcd does not list its removed members, and neither does data without a history name its own.
+  const { removed } = via.standing;
+  const isRemoved =
+    removed === undefined || formerId === undefined
+      ? unusable.trouble === 'removed' && formerId !== place.id
+      : removed.includes(formerId);
+  const setAside = { ...settingAside(seen, via.standing), hasQuorum: false, isReplaced: isRemoved };
+  if (objectionTo(setAside) === undefined) return { action: 'take place', via, place, setAside };
+  // Another member's data may be a voter's only disk, and has its own advice.
+  return unusable.trouble === 'copied'
+    ? undefined
+    : { action: 'wait', reason: `${diagnosisOf(unusable)}. ${OLD_DATA}` };
 }

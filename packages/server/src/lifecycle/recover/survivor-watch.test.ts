@@ -24,13 +24,18 @@ const restored = (founders: bigint[], ids: number[]): MemberStanding =>
 function watching(t: TestContext, view: MemberStanding, { leader = 0n, hasSeparateWal = false } = {}) {
   const own = testProcess(t, { hasSeparateWal });
   const reports: string[][] = [];
+  const recovered: string[][] = [];
   const member = {
     clusterId: view.clusterId,
     membership: { members: () => view.members },
     agreement: { history: () => view.history },
     leaderId: () => leader,
   };
-  return { ...own, reports, end: watchSurvivors(own, member as never, (urls) => reports.push(urls)) };
+  const end = watchSurvivors({ ...own, formerUrls: () => peerUrlsOf(4) }, member as never, (found) => {
+    reports.push([...found.restored]);
+    recovered.push([...found.recovered]);
+  });
+  return { ...own, reports, recovered, end };
 }
 
 test('a survivor without a leader warns only of a restored minority that has grown into its majority', async (t) => {
@@ -86,6 +91,19 @@ test('a restored member reports the peers that it left out and that still run it
       isSurvivor ? [peerUrlsOf(3), 1, 1] : [[], 0, 0],
     );
   }
+});
+
+test('a recovered member reports the former members that wait with writes which its recovery lacks', async (t) => {
+  const history = historyOf(2, OLD);
+  const own = watching(t, standingOf(membersOf(1), { history }), { leader: 1n });
+  const empty = { kind: 'waiting', token: '', founds: undefined } as const;
+  own.standings.set(2, empty).set(3, { ...empty, keepsWritesBeyond: historyOf(3).id });
+  own.standings.set(4, { ...empty, keepsWritesBeyond: history.id });
+  await own.pass(SIBLING_WATCH_INTERVAL_MS);
+  assert.deepEqual([own.recovered.at(-1), own.logged(/recovered without \S+0\.4:2380/)], [peerUrlsOf(4), 1]);
+  own.standings.set(4, empty).set(2, { ...empty, keepsWritesBeyond: history.id });
+  await own.pass(SIBLING_WATCH_INTERVAL_MS);
+  assert.deepEqual(own.recovered.at(-1), peerUrlsOf(2));
 });
 
 test('the warning is repeated at an interval, and the report is withdrawn once the survivor has gone', async (t) => {

@@ -1,5 +1,6 @@
 // A restored minority that empty members have joined serves apart from the old cluster's survivors. Raft connects neither side to
-// the other, so both look for the other side and report it. Only a person can choose between them.
+// the other, so both look for the other side and report it. Only a person can choose between them. A recovered cluster
+// likewise reports the former members that wait with newer writes, because it no longer lists them.
 import { Throttle, type Timer } from '@quorate/base';
 import { compareHistories } from '@quorate/storage';
 import type { MemberApi } from '../../contracts/member-api.ts';
@@ -9,7 +10,15 @@ import { shellWord } from '../../state/membership/replacement.ts';
 import { REMINDER_INTERVAL_MS, SIBLING_WATCH_INTERVAL_MS } from '../limits.ts';
 import type { FirstStartParts } from './first-start.ts';
 
-type Parts = Omit<FirstStartParts, 'inquirer' | 'signal' | 'disk'>;
+interface Parts extends Omit<FirstStartParts, 'inquirer' | 'signal' | 'disk'> {
+  /** Where members from before a recovery may run, beside the URLs of --initial-cluster. */
+  formerUrls(): readonly string[];
+}
+
+/** The peer URLs of the former members that may have newer writes, by what has replaced their history. */
+export type Survivors = Readonly<Record<'restored' | 'recovered', readonly string[]>>;
+const NONE: Survivors = { restored: [], recovered: [] };
+
 type Watched = Pick<MemberApi, 'clusterId' | 'membership' | 'leaderId' | 'agreement'>;
 
 /** @param urls of a member of the restored cluster */
@@ -41,11 +50,12 @@ export function survivorChoice(
   );
 }
 
-/**
- * @param report receives the peer URLs at which members still run on the data that this cluster's restore has replaced
- * @returns the function that ends it
- */
-export function watchSurvivors(parts: Parts, member: Watched, report: (urls: string[]) => void): () => void {
+/** @returns the function that ends it */
+export function watchSurvivors(
+  parts: Parts,
+  member: Watched,
+  report: (found: Survivors) => void,
+): () => void {
   const { clock, logger, paths, peerURLs } = parts;
   let timer: Timer | undefined;
   let isOver = false;
@@ -58,23 +68,33 @@ export function watchSurvivors(parts: Parts, member: Watched, report: (urls: str
     const history = member.agreement.history();
     const own = { clusterId: member.clusterId, history, members: member.membership.members() };
     if (history?.id === undefined) return;
-    const unlisted = history.kind === 'restored' ? parts.listed.filter((url) => !lists(own, [url])) : [];
+    const candidates = [
+      ...(history.kind === 'restored' || history.kind === 'recovered' ? parts.listed : []),
+      ...(history.kind === 'recovered' ? parts.formerUrls() : []),
+    ];
+    const unlisted = [...new Set(candidates)].filter((url) => !lists(own, [url]));
+    const lineage = [history.id, ...history.ancestors];
     const absent = member.leaderId() === 0n ? own.members.flatMap((one) => one.peerURLs) : [];
     const urls = [...unlisted, ...absent].filter((url) => !peerURLs.includes(url));
     const peers = await Promise.all(urls.map(async (url) => ({ url, other: await parts.ask([url]) })));
     if (isOver) return;
-    const survivors: string[] = [];
+    const found = { restored: [] as string[], recovered: [] as string[] };
     for (const { url, other } of peers) {
+      if (other.kind === 'waiting' && lineage.includes(other.keepsWritesBeyond ?? ''))
+        found.recovered.push(url);
       if (other.kind !== 'member') continue;
       if (isGrownMinority(other, own)) warn(survivorAdvice(paths, own, [url]));
-      const isOlder = compareHistories(history, other.history) === 'predecessor';
-      if (isOlder && unlisted.includes(url) && lists(other, peerURLs)) survivors.push(url);
+      const isOlder =
+        history.kind === 'restored' && compareHistories(history, other.history) === 'predecessor';
+      if (isOlder && unlisted.includes(url) && lists(other, peerURLs)) found.restored.push(url);
     }
-    report(survivors);
-    if (survivors.length > 0)
-      warn(
-        `this cluster was restored without ${survivors}, which may have newer writes; its log says how to choose`,
-      );
+    report(found);
+    for (const [kind, survivors] of Object.entries(found)) {
+      if (survivors.length > 0)
+        warn(
+          `this cluster was ${kind} without ${survivors}, which may have newer writes; its log says how to choose`,
+        );
+    }
   };
 
   const lookLater = (): void => {
@@ -84,6 +104,6 @@ export function watchSurvivors(parts: Parts, member: Watched, report: (urls: str
   return () => {
     isOver = true;
     timer?.cancel();
-    report([]);
+    report(NONE);
   };
 }

@@ -463,17 +463,16 @@ export class HistoryWatch {
   }
 }
 
+const READ_FIRST = 'It may hold the only copy of newer writes, so read its log first, and keep its data';
+
 const REASONS: Readonly<Record<Rejection | 'copy', string>> = {
   copy: 'the process at its peer URL runs on a copy of its data',
-  'own-data-lost':
-    'it has data from before this member was restored or wiped; stop it, and restore or replace it too',
-  predecessor:
-    'it has data from before the cluster was restored or recovered; restore or replace it, unless this cluster was copied from it',
+  'own-data-lost': `it has data from before this member was restored or wiped; stop it, and restore or replace it too. ${READ_FIRST}`,
+  predecessor: `it has data from before the cluster was restored or recovered; unless it rejoins by itself, or this cluster was copied from it, restore or replace it. ${READ_FIRST}`,
   successor: 'it was restored or recovered without this member',
-  unrelated:
-    'it has another history; replace it, or, if no majority shares one history, restore all members from one file',
+  unrelated: `it has another history; replace it, or, if no majority shares one history, restore all members from one file. ${READ_FIRST}`,
   forked: 'it has committed other entries; a majority of the disks was rolled back',
   'data-lost': 'it was wiped or restored after it had started; replace it',
-  stranger: 'it has data from before the cluster was restored or founded again; replace it',
+  stranger: `it has data from before the cluster was restored or founded again; replace it. ${READ_FIRST}`,
   duplicate: 'another process responds at its peer URL',
 };

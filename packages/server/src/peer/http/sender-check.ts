@@ -18,7 +18,8 @@ export function admit(parts: PeerPortParts, request: HttpRequest, response: Http
   const refusal = refusalOf(request.headers, transport.identity);
   if (refusal === undefined) return true;
   // The member logs its own rejections, with their reasons.
-  if (refusal !== HISTORY_MISMATCH) {
+  if (refusal === HISTORY_MISMATCH) parts.onRejected?.(senderOf(request.headers)?.peerURLs ?? []);
+  else {
     logger.warn(
       refusal === 'cluster ID mismatch'
         ? 'request cluster ID mismatch'

@@ -147,6 +147,7 @@ function jsonOf({ status, body }: PeerAnswer): unknown {
 
 function parseStanding(value: Fields): Standing {
   const { kind, token, founds, memberId, removed, processToken, recoveryPoints, maxLearners } = value;
+  const { keepsWritesBeyond } = value;
   const recovery = parseSurvivorPosition(value['recovery']);
   if (kind === 'waiting' && typeof token === 'string')
     return {
@@ -154,6 +155,7 @@ function parseStanding(value: Fields): Standing {
       token,
       founds: founds === undefined ? undefined : idOf(founds),
       ...(recovery && { recovery }),
+      ...(typeof keepsWritesBeyond === 'string' && { keepsWritesBeyond }),
     };
   if (kind !== 'member') throw new SyntaxError('unknown standing');
   return {

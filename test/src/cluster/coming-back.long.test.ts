@@ -1,0 +1,89 @@
+// Old members return to a cluster that has changed, and it regains its size unless they hold newer writes.
+
+import assert from 'node:assert/strict';
+import { cpSync, renameSync } from 'node:fs';
+import { test } from 'node:test';
+import { runCommand } from '../conformance/run-command.ts';
+import { eventually, TestMember } from '../harness/cluster.ts';
+import { command } from '../harness/process.ts';
+import { JOINED, logs, READY, setUp } from './healing-cluster.ts';
+
+type Three = [TestMember, TestMember, TestMember];
+
+const run = (program: 'etcdctl' | 'etcdutl', ...args: string[]) =>
+  runCommand(process.execPath, [command(program), ...args]);
+
+async function recover({ dataDir }: TestMember): Promise<void> {
+  const { stdout, stderr } = await run('etcdutl', 'recover', `--data-dir=${dataDir}`, '--yes');
+  assert.match(stdout, /Recovered /, stderr);
+}
+
+test('a member that has only expired a lease rejoins a recovery, and doctor reports one that a client has revoked a lease on', async (t) => {
+  const { cluster, start } = await setUp(t, ['ours', 'ours', 'ours'], { mutualTls: true });
+  const [a, b, c] = cluster.members as Three;
+  for (const member of cluster.members) start(member);
+  await cluster.healthy();
+  await a.call('lease/grant', { ID: 8, TTL: 3600 });
+  await a.call('lease/grant', { ID: 7, TTL: 5 });
+  await a.call('kv/put', { key: btoa('key'), lease: 7 });
+  await a.end('SIGTERM');
+  await eventually('the expiry', 60_000, async () => (await c.get('key')) === undefined || undefined);
+  await c.end('SIGTERM');
+  // A copy of c keeps the state before the revocation, which needs c for its quorum.
+  cpSync(c.dataDir, `${c.dataDir}-before`, { recursive: true });
+  start(c);
+  await cluster.healthy([b, c]);
+  await b.call('lease/revoke', { ID: 8 });
+  for (const member of [b, c]) await member.end('SIGTERM');
+  cluster.wipe(c);
+  renameSync(`${c.dataDir}-before`, c.dataDir);
+
+  await recover(a);
+  start(a);
+  await logs(a, READY);
+  for (const member of [b, c]) start(member);
+  await logs(c, JOINED);
+  await logs(b, 'It keeps its data');
+  await logs(a, `recovered without ${b.peerURL}`);
+  assert.match(a.log, /rejected a peer.*only copy of newer writes/);
+  const { stdout } = await run('etcdctl', `--endpoints=${a.clientURL}`, 'doctor');
+  assert.ok(stdout.includes(`CRITICAL: The former member at ${b.peerURL} may have applied writes`), stdout);
+});
+
+test('a member that is added again on its old data takes the place that the quorum needs', async (t) => {
+  const { cluster, start } = await setUp(t, ['ours', 'ours']);
+  const [a, b] = cluster.members as Three;
+  for (const member of [a, b]) start(member);
+  await cluster.healthy();
+  await cluster.remove(b);
+  await eventually('the addition', 30_000, () => a.call('cluster/member/add', { peerURLs: [b.peerURL] }));
+  start(b, '--initial-cluster-state=existing');
+  await logs(b, READY);
+  await b.put('key', 'value');
+  assert.match(b.log, /set the old data aside/);
+});
+
+test('members that have all moved come back by following their advice', async (t) => {
+  const { cluster, start } = await setUp(t, ['ours', 'ours']);
+  const [a, b] = cluster.members as Three;
+  for (const member of [a, b]) start(member);
+  await cluster.healthy();
+  await a.put('key', 'value');
+  for (const member of [b, a]) await member.end('SIGTERM');
+  const moved = await Promise.all(
+    [a, b].map(({ name, dataDir }) => TestMember.create(name, 'ours', dataDir)),
+  );
+  cluster.members.splice(0, 2, ...moved);
+  const [first, second] = moved as Three;
+  for (const member of moved) cluster.startMember(member, 'new');
+  await logs(first, 'If all members have moved');
+  for (const member of moved) await member.end('SIGTERM');
+
+  await recover(first);
+  cluster.startMember(first, 'new');
+  await cluster.healthy([first]);
+  await first.call('cluster/member/update', { ID: (await first.status()).id, peerURLs: [first.peerURL] });
+  cluster.startMember(second, 'new');
+  await logs(second, JOINED);
+  assert.equal(await second.get('key'), 'value');
+});
