@@ -32,8 +32,10 @@ import { Scope } from '../keyspace/scope.ts';
 type Range = { readonly key?: Uint8Array | undefined; readonly rangeEnd?: Uint8Array | undefined };
 
 const text = (bytes: Uint8Array = emptyBytes): string => Buffer.from(bytes).toString();
-const covers = ({ key, rangeEnd }: Range, kv: KeyValue): boolean =>
-  rangeEnd?.length ? text(key) <= text(kv.key) && text(kv.key) < text(rangeEnd) : text(key) === text(kv.key);
+function covering({ key, rangeEnd }: Range): (name: string) => boolean {
+  const [first, end] = [text(key), text(rangeEnd)];
+  return (name) => (end === '' ? name === first : first <= name && name < end);
+}
 
 export const START_MS = Date.UTC(2030, 0);
 
@@ -59,7 +61,7 @@ export class MemoryCluster {
   #revision = 1;
   #lastLease = 0n;
 
-  constructor(t: TestContext) {
+  constructor(t: { after(restore: () => void): void }) {
     const { clock } = this;
     const replace = (target: object, fakes: object): void => {
       const originals = Object.fromEntries(
@@ -160,8 +162,12 @@ export class MemoryCluster {
       (await Promise.all([apply(), pattern.test(request) && timers.setTimeout(ms)]))[0];
   }
 
+  entries(prefix: string): KeyValue[] {
+    return this.#range(prefixRange(prefix)).kvs;
+  }
+
   values(prefix: string): string[] {
-    return this.#range(prefixRange(prefix)).kvs.map(({ value }) => text(value));
+    return this.entries(prefix).map(({ value }) => text(value));
   }
 
   /** Without a value, deletes the key. */
@@ -193,7 +199,7 @@ export class MemoryCluster {
       sortOrder,
       limit,
     } = request;
-    const all = [...this.#keys.values()].filter((kv) => covers(request, kv));
+    const all = [...this.#keys.keys()].filter(covering(request)).map((name) => this.#keys.get(name)!);
     const kvs = all
       .filter(
         ({ createRevision }) =>
@@ -247,6 +253,7 @@ export class MemoryCluster {
 
   #watch(range: Range & { startRevision: number }, { onResponse, onCreated }: WatchOptions) {
     const { watchRefusal } = this;
+    const covers = covering(range);
     const watch = {
       range,
       nextRevision: range.startRevision,
@@ -254,7 +261,8 @@ export class MemoryCluster {
       deliver: (): void => {
         if (watchRefusal !== undefined || !this.watches.has(watch)) return;
         const next = watch.nextRevision;
-        const events = this.#events.filter(({ kv }) => kv!.modRevision >= next && covers(range, kv!));
+        const seen = this.#events.findLastIndex(({ kv }) => kv!.modRevision < next);
+        const events = this.#events.slice(seen + 1).filter(({ kv }) => covers(text(kv!.key)));
         watch.nextRevision = Math.max(next, this.#revision + 1);
         if (events.length > 0) onResponse(WatchResponse.create({ events }));
       },

@@ -9,9 +9,10 @@ import {
   MAX_CONCURRENCY,
   MAX_TIMER_MS,
   SLOW_HANDLER_MS,
+  STOPPED_OUTCOME_MS,
 } from '../../common/limits.ts';
 import { labelOf, Reporter } from '../../connection/reporter.ts';
-import { isOverload } from '../../connection/request-error.ts';
+import { hasKind, isTransient } from '../../connection/request-error.ts';
 import { atMost, duration, positiveInteger, type Scope } from '../../keyspace/scope.ts';
 import { persevere, ttlOf } from '../acquire.ts';
 import {
@@ -22,7 +23,7 @@ import {
   type TaskOptions,
   withTimeout,
 } from '../background-task.ts';
-import { ClaimLostError } from '../claim.ts';
+import { type Claim, ClaimLostError } from '../claim.ts';
 import { bury } from './dead-letters.ts';
 import { type Delivery, DeliveryWithheldError, expedite, moveJob } from './delivery.ts';
 import { takeJob } from './dispatcher.ts';
@@ -122,19 +123,26 @@ class Consumer<T> {
     const turn = await this.#isolation?.enter(draining);
     let timer: NodeJS.Timeout | undefined;
     let ignoreDraining: (() => void) | undefined;
+    let returned: (() => void) | undefined;
     try {
       const delivery = await this.#take(turn, stopping, draining);
       if (delivery === undefined) return;
-      if (delivery.deliveries !== this.#maxDeliveries) turn?.share();
+      if (!delivery.mustRunAlone) turn?.share();
       // A job may never end, or may wait for another job of this queue, which must then start before it times out.
       const { jobTimeoutMs } = this.#options;
       if (turn !== undefined) {
         timer = setTimeout(turn.end, jobTimeoutMs === undefined ? SLOW_HANDLER_MS : jobTimeoutMs / 2);
         // Until the consumer stops, the rounds that wait for this turn have nothing else that keeps the process alive.
         ignoreDraining = onAbort([draining], () => timer?.unref());
+        returned = this.#reporter.expect(
+          `no job starts because an interrupted one must run alone, and job ${delivery.id}`,
+          SLOW_HANDLER_MS,
+          () => turn.isAwaited() && !draining.aborted,
+        );
       }
       await this.#handle(delivery, stopping);
     } finally {
+      returned?.();
       ignoreDraining?.();
       clearTimeout(timer);
       turn?.end();
@@ -152,10 +160,12 @@ class Consumer<T> {
       return await takeJob(this.#scope, ttlOf(this.#options), stopping, {
         draining: controller.signal,
         onObstacle: (error) => this.#reporter.obstacle(error),
-        withheldDelivery: turn?.isAlone === false ? this.#maxDeliveries : undefined,
+        isolatedDelivery: turn === undefined ? undefined : this.#maxDeliveries,
+        isAlone: turn?.isAlone,
       });
     } catch (error) {
-      if (error instanceof DeliveryWithheldError) this.#isolation?.request();
+      if (error instanceof DeliveryWithheldError)
+        this.#isolation?.request((signal) => error.isWaiting(this.#scope, signal));
       else if (turn?.yielding?.aborted !== true || error !== turn.yielding.reason) throw error;
       return undefined;
     } finally {
@@ -184,19 +194,25 @@ class Consumer<T> {
   async #acknowledge(job: Job<T>, stopping: AbortSignal): Promise<void> {
     const { signal } = job.claim;
     try {
-      await persevere(
-        this.#scope.client,
-        signal,
-        () => job.ack({ signal }),
-        (error) => isOverload(error) && !stopping.aborted,
-        (error) => this.#reporter.obstacle(error),
-      );
+      await this.#storeOutcome(job.claim, stopping, () => job.ack({ signal }));
     } catch (error) {
       if (!signal.aborted || error instanceof ClaimLostError) throw error;
       if (signal.reason instanceof ClaimLostError) throw signal.reason;
     } finally {
       await job.release();
     }
+  }
+
+  /** Repeats the write through an outage while the claim lasts. A claim can outlast any number of refusals, so a stop limits that. */
+  #storeOutcome(claim: Claim, stopping: AbortSignal, write: () => Promise<void>): Promise<void> {
+    let deadlineMs = Number.POSITIVE_INFINITY;
+    const mayRetry = (error: unknown): boolean => {
+      if (stopping.aborted) deadlineMs = Math.min(deadlineMs, performance.now() + STOPPED_OUTCOME_MS);
+      return isTransient(error) && !hasKind(error, 'storeFull') && performance.now() < deadlineMs;
+    };
+    return persevere(this.#scope.client, claim.signal, write, mayRetry, (error) =>
+      this.#reporter.obstacle(error),
+    );
   }
 
   /** Without retry options, a stop leaves failed jobs ready, where consumers of 0.3 see them too. */
@@ -229,10 +245,13 @@ class Consumer<T> {
     const { claim } = delivery;
     this.#reporter.failure('a job failed', error);
     const delayMs = backoffMs(this.#retryDelayMs, this.#maxRetryDelayMs, deliveries - 1);
+    const key = delayedKey(this.#scope, delivery.id, delayMs);
     try {
-      if (deliveries >= this.#maxDeliveries)
-        await bury(this.#scope, delivery, deliveries, error, claim.signal);
-      else await this.#postpone(delivery, delayMs);
+      await this.#storeOutcome(claim, stopping, () =>
+        deliveries >= this.#maxDeliveries
+          ? bury(this.#scope, delivery, deliveries, error, claim.signal)
+          : this.#postpone(delivery, key),
+      );
     } catch (cause) {
       if (claim.held) {
         // The job may be too large to move, or the store full. Then its claim keeps it out of the way.
@@ -247,9 +266,8 @@ class Consumer<T> {
     await claim.release();
   }
 
-  async #postpone(delivery: Delivery, delayMs: number): Promise<void> {
+  async #postpone(delivery: Delivery, key: Uint8Array): Promise<void> {
     const { id, bytes, claim } = delivery;
-    const key = delayedKey(this.#scope, id, delayMs);
     await moveJob(this.#scope, delivery, [{ requestPut: { key, value: bytes } }], claim.signal);
     if (this.#options.retryDelayMs !== undefined || this.#options.maxRetryDelayMs !== undefined) return;
     this.#retries.delete(id);

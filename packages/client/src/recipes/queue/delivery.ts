@@ -1,6 +1,14 @@
 /** The transactions that claim a job, and that move a claimed job elsewhere. */
-import { type Compare, CompareResult, CompareTarget, type MessageInit, type RequestOp } from '@quorate/proto';
+import {
+  type Compare,
+  CompareResult,
+  CompareTarget,
+  type KeyValue,
+  type MessageInit,
+  type RequestOp,
+} from '@quorate/proto';
 import { sendRelease } from '../../connection/release.ts';
+import { isTransient } from '../../connection/request-error.ts';
 import { bytesCodec } from '../../keyspace/codec.ts';
 import { stillHeld } from '../../keyspace/transaction.ts';
 import type { OnObstacle } from '../acquire.ts';
@@ -17,26 +25,50 @@ export interface Delivery {
   readonly claim: Claim;
   readonly bytes: Uint8Array;
   readonly held: boolean;
+  /** True for an `isolatedDelivery` whose predecessor was interrupted. */
+  readonly mustRunAlone: boolean;
 }
 
 export interface ClaimSettings {
   readonly onObstacle?: OnObstacle | undefined;
-  /** The number of a delivery that is not made if the previous one was interrupted, as by a crash. */
-  readonly withheldDelivery?: number | undefined;
+  /** The number of a delivery that must run alone if the previous one was interrupted, as by a crash. */
+  readonly isolatedDelivery?: number | undefined;
+  /** Whether the taker may claim such a delivery. */
+  readonly isAlone?: boolean | undefined;
 }
 
-/** The job was not claimed, because of `withheldDelivery`. */
-export class DeliveryWithheldError extends Error {}
+/** The job was not claimed, because it must run alone. */
+export class DeliveryWithheldError extends Error {
+  /** These hold until the job is claimed or removed. */
+  readonly #compare: MessageInit<Compare>[];
+
+  constructor(job: KeyValue, counter: KeyValue) {
+    super('the job must run alone');
+    this.#compare = [job, counter].map(({ key, modRevision }) => ({
+      key,
+      target: CompareTarget.MOD,
+      modRevision,
+    }));
+  }
+
+  /** False after a permanent error too, which the next attempt to claim a job reports. */
+  isWaiting({ client }: QueueScope, signal: AbortSignal): Promise<boolean> {
+    return client.kv
+      .txn({ compare: this.#compare }, { signal })
+      .then(({ succeeded }) => succeeded, isTransient);
+  }
+}
 
 /** Undefined if another consumer was faster. Throws DeliveryWithheldError. */
 export async function claimJob(
   scope: QueueScope,
   session: Session,
-  { id, key, dueMs, createRevision }: Candidate,
+  candidate: Candidate,
   signal: AbortSignal,
-  { onObstacle, withheldDelivery }: ClaimSettings,
+  { onObstacle, isolatedDelivery, isAlone }: ClaimSettings,
 ): Promise<Delivery | undefined> {
   const { kv } = scope.client;
+  const { id, key, dueMs, createRevision } = candidate;
   const [jobKey, claimKey, counterKey] = [
     keyIn(scope, 'jobs', id),
     keyIn(scope, 'claims', id),
@@ -49,8 +81,8 @@ export async function claimJob(
     move.push({ requestDeleteRange: { key } }, { requestPut: { key: jobKey, value: delayed.value } });
   }
   const compare: MessageInit<Compare>[] = [createdAt(key, createRevision), createdAt(claimKey, 0)];
-  // A job that has failed waits in `delayed/`, so the previous delivery of one in `jobs/` was interrupted.
-  const version = dueMs > 0 || withheldDelivery === undefined ? undefined : withheldDelivery - 1;
+  // A job that has failed waits in `delayed/`, so only one in `jobs/` can have been interrupted.
+  const version = dueMs > 0 || isolatedDelivery === undefined ? undefined : isolatedDelivery - 1;
   if (version !== undefined)
     compare.push({
       key: counterKey,
@@ -77,11 +109,23 @@ export async function claimJob(
     .slice(-reads.length)
     .map(({ responseRange }) => responseRange?.kvs[0]);
   if (job === undefined) return undefined;
-  if (owner === undefined && version !== undefined && counter?.version === version)
-    throw new DeliveryWithheldError();
+  if (owner === undefined && version !== undefined && counter?.version === version) {
+    // A key that is newer than the previous delivery comes from `expedite`, so that delivery has failed.
+    const mustRunAlone = job.createRevision <= counter.modRevision;
+    if (mustRunAlone && isAlone !== true) throw new DeliveryWithheldError(job, counter);
+    const delivery = await claimJob(scope, session, candidate, signal, { onObstacle });
+    return delivery && { ...delivery, mustRunAlone };
+  }
   if (owner?.lease !== session.leaseId) return undefined;
   const claim = new Claim(session, bytesCodec, claimKey, owner.createRevision, onObstacle);
-  return { id, deliveries: counter?.version ?? 1, claim, bytes: job.value, held: claim.held };
+  return {
+    id,
+    deliveries: counter?.version ?? 1,
+    claim,
+    bytes: job.value,
+    held: claim.held,
+    mustRunAlone: false,
+  };
 }
 
 /** Takes the job out of `jobs/` together with `operations`. Does nothing if its claim has ended or it was acknowledged. */

@@ -191,7 +191,7 @@ class Dispatcher {
     } catch (error) {
       if (signal.aborted) return;
       if (isRecoverable(error)) throw error;
-      // The cause may be this taker's own TTL or `withheldDelivery`, so the others keep waiting.
+      // The cause may be this taker's own TTL or `isolatedDelivery`, so the others keep waiting.
       if (this.#remove(taker)) taker.reject(error);
     } finally {
       taker.isClaiming = false;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { keepAliveTimers, sleep } from '@quorate/base';
 import { abortable, aborted } from '../../common/abort.ts';
-import { SLOW_HANDLER_MS } from '../../common/limits.ts';
-import { setUp } from '../../testing/memory-cluster.ts';
+import { CLAIM_CHECK_MS, SLOW_HANDLER_MS } from '../../common/limits.ts';
+import { refusal, setUp } from '../../testing/memory-cluster.ts';
 import type { ConsumeOptions } from './consumer.ts';
 import { WorkQueue } from './work-queue.ts';
 
@@ -75,6 +75,48 @@ test('a consumer returns to its concurrency if another one has taken the last de
   assert.equal(await startedIn(900), 'a@0');
   for (const name of 'xy') await push(`${name}:100`);
   assert.equal(await startedIn(0), 'x@1000 y@1000');
+});
+
+test('a consumer stops waiting to run a job alone when that job is claimed, finished or deleted elsewhere', async (t) => {
+  const { cluster, queue, push, consume, startedIn, reports } = workers(t);
+  for (const removal of ['claimed', 'finished', 'deleted']) {
+    await push('long:600000');
+    await using _task = consume({ jobTimeoutMs: 3_600_000 });
+    await cluster.pass();
+    await push('last:100', 2);
+    await cluster.pass();
+    cluster.fail(/^a txn$/, refusal('noLeader'), 3);
+    assert.match(await startedIn(5000), /^long@\d+$/);
+    if (removal === 'deleted') cluster.write(String(cluster.entries('q/jobs/').at(-1)?.key));
+    const job = removal === 'deleted' ? undefined : await new WorkQueue(cluster.connect('b'), 'q').take();
+    if (removal === 'finished') await job?.ack();
+    for (const name of 'xyz') await push(`${name}:100`);
+    assert.match(await startedIn(CLAIM_CHECK_MS), /^x@(\d+) y@\1 z@\1$/, removal);
+    await cluster.pass(600_000);
+    await job?.ack();
+  }
+  assert.deepEqual([await queue.size(), cluster.warnings, reports()], [0, [], '']);
+  await cluster.expectIdle();
+});
+
+test('a consumer warns while it leaves its slots free for long, but not while it drains', async (t) => {
+  const { cluster, push, consume } = workers(t);
+  await push('long:600000');
+  await push('last:100', 2);
+  const task = consume({ jobTimeoutMs: 3_600_000 });
+  await cluster.pass(SLOW_HANDLER_MS + 1000);
+  await Promise.all([task.stop({ drain: true }), cluster.pass(600_000)]);
+  assert.match(cluster.warnings.join('\n'), /^.*must run alone, and job \S+ has not returned for 30 s$/);
+  await cluster.expectIdle();
+});
+
+test('failed jobs that a stop has made ready again run together', async (t) => {
+  const { push, consume, startedIn } = workers(t);
+  for (let count = 0; count < 2; count++) await push('bad:100');
+  for (const expected of ['bad@0 bad@0', 'bad@500 bad@500']) {
+    await using _task = consume({ maxDeliveries: 2 });
+    assert.equal(await startedIn(500), expected);
+  }
 });
 
 test('first deliveries and the retries of failed jobs run together, even if they are the last', async (t) => {

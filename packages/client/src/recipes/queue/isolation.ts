@@ -2,37 +2,45 @@
  * Lets one of a consumer's rounds run alone. A round claims a job and handles it. A crash counts a delivery for every claimed
  * job, so the others must not even claim one meanwhile.
  */
-import { abortable } from '../../common/abort.ts';
+import { setTimeout as delay } from 'node:timers/promises';
+import { abortable, linkedController } from '../../common/abort.ts';
+import { CLAIM_CHECK_MS } from '../../common/limits.ts';
 import { sharedController } from '../../common/shared-controller.ts';
 
 export interface Turn {
   readonly isAlone: boolean;
   /** Aborts when another round wants to run alone. This one should then finish the job that it has, and claim none. */
   readonly yielding: AbortSignal | undefined;
+  /** Whether the other rounds are waiting for this one. */
+  isAwaited(): boolean;
   /** Admits other rounds beside this one. */
   share(): void;
   /** From now on, no round waits for this one. */
   end(): void;
 }
 
+/** Whether the job that must run alone is still in the queue, and unclaimed. */
+type IsWaiting = (signal: AbortSignal) => Promise<boolean>;
+
 export class Isolation {
   /** Each resolves at the end of its turn. */
   readonly #turns = new Set<Promise<void>>();
   #yielding = sharedController();
-  #isRequested = false;
+  #request: IsWaiting | undefined;
   /** Set while a round runs alone or waits to. Resolves when others are admitted again. */
   #reopened: Promise<void> | undefined;
 
-  /** The next round that starts runs alone. */
-  request(): void {
-    this.#isRequested = this.#reopened === undefined;
+  /** The next round that starts runs alone, unless another consumer takes the job first. */
+  request(isWaiting: IsWaiting): void {
+    this.#request = this.#reopened === undefined ? isWaiting : undefined;
   }
 
   /** Waits until the round may claim a job. Rejects with the signal's reason, after which no round may start. */
   async enter(signal: AbortSignal): Promise<Turn> {
     while (this.#reopened !== undefined) await abortable(signal, this.#reopened);
-    if (!this.#isRequested) return this.#start(false, this.#yielding.signal, () => {});
-    this.#isRequested = false;
+    const isWaiting = this.#request;
+    if (isWaiting === undefined) return this.#start(false, this.#yielding.signal, () => {});
+    this.#request = undefined;
     let reopen = (): void => {};
     const reopened = new Promise<void>((resolve) => {
       reopen = resolve;
@@ -40,11 +48,30 @@ export class Isolation {
     this.#reopened = reopened;
     this.#yielding.abort();
     this.#yielding = sharedController();
-    await abortable(signal, Promise.all(this.#turns));
-    return this.#start(true, undefined, () => {
+    const share = (): void => {
       if (this.#reopened === reopened) this.#reopened = undefined;
       reopen();
-    });
+    };
+    if (await this.#outlastTurns(isWaiting, signal)) return this.#start(true, undefined, share);
+    share();
+    return this.enter(signal);
+  }
+
+  /** True when the other turns have ended, and false as soon as the job is no longer waiting. */
+  async #outlastTurns(isWaiting: IsWaiting, stopping: AbortSignal): Promise<boolean> {
+    const { controller, unlink } = linkedController([stopping]);
+    const { signal } = controller;
+    const poll = async (): Promise<false> => {
+      do await delay(CLAIM_CHECK_MS, undefined, { signal });
+      while (await isWaiting(signal));
+      return false;
+    };
+    try {
+      return await abortable(stopping, Promise.race([Promise.all(this.#turns).then(() => true), poll()]));
+    } finally {
+      unlink();
+      controller.abort();
+    }
   }
 
   #start(isAlone: boolean, yielding: AbortSignal | undefined, share: () => void): Turn {
@@ -58,6 +85,7 @@ export class Isolation {
       this.#turns.delete(ended);
       finish();
     };
-    return { isAlone, yielding, share, end };
+    const isAwaited = (): boolean => this.#reopened !== undefined && this.#turns.has(ended);
+    return { isAlone, yielding, isAwaited, share, end };
   }
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { combinations } from '@quorate/base/testing';
 import type { GrpcError } from '@quorate/wire';
 import { abortable, aborted } from '../../common/abort.ts';
 import {
@@ -7,6 +8,7 @@ import {
   PUSH_MARKER_TTL_SECONDS,
   QUEUE_STANDBY_MS,
   SLOW_HANDLER_MS,
+  STOPPED_OUTCOME_MS,
 } from '../../common/limits.ts';
 import { Background } from '../../connection/background.ts';
 import { OutcomeUnknownError } from '../../connection/request-error.ts';
@@ -131,6 +133,43 @@ test('a failed job that cannot be moved stays claimed for a while, and a lost on
   assert.equal(await handledIn(5000), 'a:x@0 a:x@1000 a:x@1000 a:x@1250 a:x@1250');
   assert.match(reports(), /^.*broken\n.*space exceeded\n.*broken\nClaimLostError.*$/);
   assert.deepEqual([await queue.size(), cluster.leases.size], [0, 2]);
+});
+
+test("a job's outcome is stored after an outage, also during a stop", async (t) => {
+  const { cluster, queue, consume, handledIn } = queues(t);
+  for (const { value, drain } of combinations({ value: ['good', 'bad'], drain: [undefined, true, false] })) {
+    await queue.push(value);
+    await using task = consume('a', { maxDeliveries: 1 }, () => {
+      cluster.fail(/txn/, refusal('noLeader'), 20);
+      if (value === 'bad') fail();
+    });
+    await cluster.pass();
+    if (drain !== undefined) void task.stop({ drain });
+    assert.match(await handledIn(6000), /^\S+$/);
+    assert.equal(await queue.size(), 0);
+  }
+  assert.deepEqual(
+    cluster.values('q/dead/').map((letter) => letter.includes('broken')),
+    [true, true, true],
+  );
+  await cluster.expectIdle();
+});
+
+test('refused acknowledgments are repeated until the claim is lost, or for a limited time after a stop', async (t) => {
+  const { cluster, queue, consume, handledIn, reports } = queues(t);
+  await queue.push('x');
+  const task = consume('a', {}, () => cluster.fail(/txn/, refusal('tooManyRequests')));
+  assert.equal(await handledIn(60_000), 'a:x@0');
+  cluster.intercept = (_request, apply) => apply();
+  for (const [id, { onLost }] of cluster.keepers) {
+    onLost();
+    cluster.revoke(id);
+  }
+  assert.match(await handledIn(1000), /^a:x@\d+$/);
+  assert.match(reports(), /ClaimLostError/);
+  await Promise.all([task.stop(), cluster.pass(STOPPED_OUTCOME_MS + 1000)]);
+  assert.deepEqual([cluster.values('q/jobs/'), cluster.values('q/claims/')], [['x'], []]);
+  await cluster.expectIdle();
 });
 
 test('a stop returns a running job, and a drain finishes even one that is just being claimed', async (t) => {
