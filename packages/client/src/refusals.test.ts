@@ -261,6 +261,7 @@ test('a first request and a release give up if the overload lasts', async (t) =>
   const { cluster, scope } = setUp(t);
   const keys = new Keyspace(scope);
   const claim = await keys.lock('held');
+  const keeper = cluster.keepers.get(claim.lease)!;
   cluster.fail(/./, refusal('tooManyRequests'));
   await Promise.all([
     assert.rejects(keys.lock('l'), { reason: 'tooManyRequests' }),
@@ -268,6 +269,8 @@ test('a first request and a release give up if the overload lasts', async (t) =>
     claim.release(),
     cluster.pass(Math.max(OVERLOADED_START_MS, RELEASE_TIMEOUT_MS)),
   ]);
+  // The release continues in the background for as long as its lease lasts.
+  keeper.isOverdue = true;
   await cluster.expectIdle();
 });
 

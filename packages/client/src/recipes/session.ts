@@ -1,10 +1,12 @@
 /** A lease kept alive for as long as its holder lives; locks and elections hang on it. */
 
-import { DEFAULT_SESSION_TTL_SECONDS } from '../common/limits.ts';
+import { sleep, systemClock } from '@quorate/base';
+import { DEFAULT_SESSION_TTL_SECONDS, REACQUIRE_PAUSE_MS } from '../common/limits.ts';
 import { sharedController } from '../common/shared-controller.ts';
 import type { CallSettings } from '../connection/caller.ts';
 import type { LeaseKeeper } from '../connection/lease-keeper.ts';
 import { sendRelease } from '../connection/release.ts';
+import { isTransient } from '../connection/request-error.ts';
 import type { Services } from '../connection/services.ts';
 
 export class Session<Client extends Services = Services> {
@@ -80,6 +82,17 @@ export class Session<Client extends Services = Services> {
   /** Like `close()`, but never rejects: a lease that cannot be revoked is gone already, or expires by itself. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.orphan();
-    await sendRelease((settings) => this.client.lease.revoke(this.leaseId, settings)).catch(() => {});
+    await this.#revoke();
+  }
+
+  /** Others wait for the lease's keys, so a failed attempt is repeated in the background. Its pause lets the process exit. */
+  async #revoke(): Promise<void> {
+    const isNeeded = (): boolean => !this.lost && !this.client.closeSignal.aborted;
+    try {
+      await sendRelease((settings) => this.client.lease.revoke(this.leaseId, settings));
+    } catch (error) {
+      if (isTransient(error) && isNeeded())
+        void sleep(systemClock, REACQUIRE_PAUSE_MS).then(() => (isNeeded() ? this.#revoke() : undefined));
+    }
   }
 }
