@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { isAbortError, linkedController } from '../common/abort.ts';
-import { startHandler, waitChecking } from '../common/awaiters.ts';
+import { type Frame, framesOf, startHandler, waitChecking } from '../common/awaiters.ts';
 import type { OptionNames } from '../common/ignored-options.ts';
 import type { Reporter } from '../connection/reporter.ts';
 import { hasKind } from '../connection/request-error.ts';
@@ -73,14 +73,34 @@ export function isSurvivable(error: unknown): boolean {
   return isRecoverable(error) || error instanceof ClaimLostError || hasKind(error, 'prefixFull');
 }
 
-/** Waits for `ended`, unless the task's own handler awaits this call. Handlers must run through `runHandler` or `withTimeout`. Never rejects. */
-export function waitForStop(reporter: Reporter, ended: Promise<unknown>): Promise<void> {
+/** The calls of `stop()` that each handler was last seen to await. */
+const awaitedStops = new WeakMap<Frame, Set<symbol>>();
+const awaitsStop = (frame: Frame): boolean => (awaitedStops.get(frame)?.size ?? 0) > 0;
+
+/**
+ * Waits for `ended`. If the task's own handler awaits this call, it waits only for the rounds whose handlers await no stop.
+ * Handlers must run through `runHandler` or `withTimeout`. Never rejects.
+ */
+export function waitForStop(
+  reporter: Reporter,
+  ended: Promise<unknown>,
+  openRounds = (): number => 1,
+): Promise<void> {
+  const call = Symbol();
+  let awaiter: Frame | undefined;
   return waitChecking(ended, (isAwaitedBy) => {
-    if (!isAwaitedBy(reporter)) return false;
+    const frames = framesOf(reporter);
+    if (awaiter === undefined || !frames.includes(awaiter) || !isAwaitedBy(awaiter)) {
+      if (awaiter !== undefined) awaitedStops.get(awaiter)?.delete(call);
+      // Thousands of handlers may each await a call, so those that are accounted for come last.
+      awaiter = frames.find((frame) => !awaitsStop(frame) && isAwaitedBy(frame)) ?? frames.find(isAwaitedBy);
+      if (awaiter === undefined) return false;
+      awaitedStops.set(awaiter, (awaitedStops.get(awaiter) ?? new Set<symbol>()).add(call));
+    }
     reporter.noticeOnce(
       'the handler awaits stop() of its own task, so stop() returns before the task has ended; call it without await',
     );
-    return true;
+    return frames.filter(awaitsStop).length >= openRounds();
   });
 }
 
@@ -123,7 +143,13 @@ export function startTask(client: Services, options: TaskOptions, loop: Loop): D
       }
     }
   };
-  const done = Promise.all(Array.from({ length: loop.concurrency ?? 1 }, run)).then(async () => {
+  let openRounds = loop.concurrency ?? 1;
+  // `Promise.all` would put each round's index into the stack traces of its handler.
+  const roundsEnded = new Promise<void>((resolve, reject) => {
+    for (let count = openRounds; count > 0; count--)
+      run().then(() => --openRounds === 0 && resolve(), reject);
+  });
+  const done = roundsEnded.then(async () => {
     unlink();
     stopping.abort();
     await loop.cleanUp?.(stopping.signal.reason);
@@ -132,7 +158,7 @@ export function startTask(client: Services, options: TaskOptions, loop: Loop): D
   });
   const stop = (how?: StopOptions): Promise<void> => {
     (how?.drain === true ? draining : stopping).abort();
-    return waitForStop(reporter, done);
+    return waitForStop(reporter, done, () => openRounds);
   };
   return { done, stop, [Symbol.asyncDispose]: () => stop() };
 }

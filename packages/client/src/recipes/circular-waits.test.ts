@@ -5,7 +5,7 @@ import { combinations } from '@quorate/base/testing';
 import { aborted } from '../common/abort.ts';
 import { AWAITER_CHECK_MS, SLOW_HANDLER_MS } from '../common/limits.ts';
 import { Keyspace } from '../keyspace.ts';
-import { setUp } from '../testing/memory-cluster.ts';
+import { refusal, setUp } from '../testing/memory-cluster.ts';
 import type { DrainableTask } from './background-task.ts';
 
 type Start = (etcd: Keyspace<string>, handler: () => unknown) => DrainableTask;
@@ -89,6 +89,77 @@ test('a handler that has timed out can await a drain, which waits for the other 
   await cluster.pass(10_000);
   assert.deepEqual([events, cluster.warnings], [['sound', 'stuck'], []]);
   await cluster.expectIdle();
+});
+
+test('a stop gives up on the handlers that await one, and waits until the other jobs are acknowledged', async (t) => {
+  const { cluster, scope } = setUp(t);
+  const queue = new Keyspace(scope).queue('q');
+  const stops = {
+    ...STOPS,
+    limited: (task: DrainableTask) =>
+      Promise.race([task.stop({ drain: true }), sleep(keepAliveTimers, 9000)]),
+  };
+  for (const [how, stop] of Object.entries(stops)) {
+    for (const value of ['stops', 'stops', 'works']) await queue.push(value);
+    const unfinished: string[][] = [];
+    const task: DrainableTask = queue.consume(
+      async ({ value }) => {
+        await sleep(keepAliveTimers, value === 'works' ? 5000 : 100);
+        if (value === 'works') return cluster.fail(/txn/, refusal('noLeader'), 6);
+        await stop(task);
+        unfinished.push(cluster.values('q/jobs/').filter((job) => job === 'works'));
+      },
+      { concurrency: 4, onError() {} },
+    );
+    await cluster.pass(9000);
+    assert.deepEqual([unfinished, await queue.size()], [[[], []], 0], how);
+  }
+  await cluster.expectIdle();
+});
+
+test('a stop waits for a handler that no longer awaits its own call', async (t) => {
+  const { cluster, scope } = setUp(t);
+  const queue = new Keyspace(scope).queue('q');
+  const events: string[] = [];
+  for (const value of ['impatient', 'patient']) await queue.push(value);
+  const task: DrainableTask = queue.consume(
+    async ({ value }) => {
+      if (value === 'impatient') {
+        await Promise.race([task.stop({ drain: true }), sleep(keepAliveTimers, 1500)]);
+        await sleep(keepAliveTimers, 8000);
+      } else {
+        await sleep(keepAliveTimers, 3000);
+        await task.stop({ drain: true });
+      }
+      events.push(value);
+    },
+    { concurrency: 2 },
+  );
+  await cluster.pass(12_000);
+  assert.deepEqual(events, ['impatient', 'patient']);
+  await cluster.expectIdle();
+});
+
+test('equal errors of a handler have equal stack traces, also after a check for a circular wait', async (t) => {
+  const { cluster, scope } = setUp(t);
+  const etcd = new Keyspace(scope);
+  const starts: ((...args: Parameters<Start>) => DrainableTask | undefined)[] = [
+    ...Object.values(TASKS),
+    (_etcd, handler) => void etcd.withLock('l', () => etcd.semaphore('s', 1).withPermit(handler)),
+  ];
+  for (const start of starts) {
+    const traces: unknown[] = [];
+    const handler = async (): Promise<void> => {
+      await sleep(keepAliveTimers, 3 * AWAITER_CHECK_MS);
+      traces.push(new Error('failed').stack);
+    };
+    for (const count of [1, 2]) {
+      const tasks = Array.from({ length: count }, () => start(etcd, handler));
+      await cluster.pass(1000);
+      await Promise.all([...tasks.map((task) => task?.stop()), cluster.pass(10_000)]);
+    }
+    assert.deepEqual([traces.length > 1, new Set(traces).size], [true, 1]);
+  }
 });
 
 test('a long drain does not warn', async (t) => {

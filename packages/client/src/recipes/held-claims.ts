@@ -1,6 +1,6 @@
 /** The locks, permits and leaderships that a client holds, for the warning about one that is requested inside itself. */
 import { StringMap } from '@quorate/base';
-import { hasHandler, waitChecking } from '../common/awaiters.ts';
+import { framesOf, waitChecking } from '../common/awaiters.ts';
 import { SLOW_HANDLER_MS } from '../common/limits.ts';
 import { quoted } from '../common/range.ts';
 import type { Services } from '../connection/services.ts';
@@ -46,11 +46,11 @@ export async function warnIfNested<Held>(
     const holders: Claim[] = [];
     for (const [claim, count] of claims)
       if (count < earlierCount && !claim.signal.aborted) holders.push(claim);
-    const isNested = holders.some(isAwaitedBy);
+    const isNested = holders.flatMap(framesOf).some(isAwaitedBy);
     const isStuck =
       permits !== undefined &&
       waitedMs >= SLOW_HANDLER_MS &&
-      holders.filter((claim) => !hasHandler(claim)).length >= permits;
+      holders.filter((claim) => framesOf(claim).length === 0).length >= permits;
     if (!isNested && !isStuck) return holders.length === 0;
     const name = quoted(prefix.subarray(0, -1));
     const problem = isNested
