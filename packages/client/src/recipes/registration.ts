@@ -13,6 +13,7 @@ import { pauseAfter } from './acquire.ts';
 import { TASK_OPTIONS, type TaskOptions } from './background-task.ts';
 import { type Claim, ClaimLostError } from './claim.ts';
 import { register, registerIfUnchanged } from './coordination.ts';
+import { readyOf } from './ready.ts';
 import { RegisteredValue } from './registered-value.ts';
 import { keepHolding, type StandingClaim } from './standing-claim.ts';
 
@@ -42,8 +43,6 @@ export function keepRegistered<Input>(
     onRegistered = resolve;
     onEnded = reject;
   });
-  // Awaiting `ready` is optional: `done` rejects after a failure too.
-  ready.catch(() => {});
   const standing = keepHolding(
     scope,
     options,
@@ -55,7 +54,10 @@ export function keepRegistered<Input>(
     },
     onEnded,
   );
-  return Object.assign(standing, { ready, update: (next: Input) => registrar.update(next) });
+  return Object.assign(standing, {
+    ready: readyOf(ready, standing.done),
+    update: (next: Input) => registrar.update(next),
+  });
 }
 
 class Registrar<Input> {
