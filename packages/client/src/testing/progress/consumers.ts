@@ -1,0 +1,102 @@
+// Consumers of a queue: a ready job starts if a consumer has a free slot, and a job that has succeeded does not run again.
+
+import { SLOW_HANDLER_MS, STOPPED_OUTCOME_MS } from '../../common/limits.ts';
+import type { Claim } from '../../recipes/claim.ts';
+import { WorkQueue } from '../../recipes/queue/work-queue.ts';
+import type { Instance } from './instance.ts';
+import type { Application, World } from './world.ts';
+
+interface Delivery {
+  readonly name: string;
+  readonly number: number;
+  readonly instance: Instance;
+  readonly claim: Claim;
+  readonly followsInterruption: boolean;
+  outcome?: 'succeeded' | 'failed';
+}
+
+export function consumers(world: World): Application {
+  const { cluster } = world;
+  const pick = world.picker('consumers');
+  const options = {
+    concurrency: pick([1, 2, 4, 8]),
+    maxDeliveries: pick([undefined, 2, 2, 3]),
+    jobTimeoutMs: pick([undefined, 5000, 120_000, 120_000]),
+    retryDelayMs: pick([undefined, 100, 4000]),
+  };
+  const { concurrency, maxDeliveries, jobTimeoutMs } = options;
+  world.note(JSON.stringify(options));
+  const producer = new WorkQueue(cluster.connect(), 'q');
+  const latest = new Map<string, Delivery>();
+  const succeeded = new Set<string>();
+  const entryIn = (folder: string, jobKey: Uint8Array) =>
+    cluster.entries(`q/${folder}/${String(jobKey).split('/').at(-1)}`)[0];
+
+  /** Whether the consumer had the time to store the outcome of the delivery. */
+  function isSettled({ outcome, claim, instance: { replica, abortedMs } }: Delivery): boolean {
+    const isLost = claim.signal.reason instanceof world.build.ClaimLostError;
+    const isAbandoned = replica.outage.endMs > abortedMs + STOPPED_OUTCOME_MS;
+    return outcome !== undefined && !isLost && !replica.hasCrashed && !isAbandoned;
+  }
+
+  function wasInterrupted(job: string, number: number): boolean {
+    const delivery = latest.get(job);
+    return number > 0 && !(delivery?.number === number && isSettled(delivery));
+  }
+
+  /** The manual's one exception: an interrupted job's last delivery runs alone, and each job holds that up for a limited time. */
+  function isIsolating({ running }: Instance, isLastDeliveryReady: boolean): boolean {
+    const limitMs = jobTimeoutMs === undefined ? SLOW_HANDLER_MS : jobTimeoutMs / 2;
+    return running.some(({ name, startMs }) => {
+      const delivery = latest.get(name.split('#')[0]!);
+      const isAlone =
+        name.endsWith(`#${maxDeliveries}`) && (delivery?.name !== name || delivery.followsInterruption);
+      return performance.now() - startMs < limitMs && (isLastDeliveryReady || isAlone);
+    });
+  }
+
+  return {
+    start: (instance) =>
+      instance.etcd.queue('q').consume(
+        async ({ value: job, deliveries: number, claim }, signal) => {
+          const previous = latest.get(job);
+          if (previous?.outcome === 'succeeded' && isSettled(previous))
+            world.fail(`${previous.name} succeeded with its claim, and runs again`);
+          const [name, followsInterruption] = [`${job}#${number}`, wasInterrupted(job, number - 1)];
+          const delivery: Delivery = { name, number, instance, claim, followsInterruption };
+          latest.set(job, delivery);
+          const timeoutAtMs = performance.now() + (jobTimeoutMs ?? Infinity);
+          try {
+            await instance.handle(name, signal, { timeoutMs: jobTimeoutMs });
+          } catch (error) {
+            if (!signal.aborted) delivery.outcome = 'failed';
+            throw error;
+          }
+          if (performance.now() >= timeoutAtMs || instance.replica.hasCrashed) return;
+          delivery.outcome = 'succeeded';
+          succeeded.add(job);
+        },
+        { ...options, ...world.options },
+      ),
+    arrive: (name) => void producer.push(name, { delayMs: world.picker(name)([0, 0, 0, 6000]) }),
+    stalls() {
+      const started = world.instances.flatMap(({ running }) => running.map(({ name }) => name.split('#')[0]));
+      const due = cluster
+        .entries('q/delayed/')
+        .filter(({ key }) => Number(String(key).split('/')[2]) <= Date.now());
+      const ready = [...cluster.entries('q/jobs/'), ...due].filter(
+        ({ key, value }) => !started.includes(String(value)) || entryIn('claims', key) === undefined,
+      );
+      if (ready.length === 0) return [];
+      const isLastDeliveryReady = ready.some(({ key, value }) => {
+        const number = entryIn('deliveries', key)?.version ?? 0;
+        return number + 1 === maxDeliveries && wasInterrupted(String(value), number);
+      });
+      return world.instances
+        .filter((one) => one.isActive && one.running.length < concurrency)
+        .filter((one) => !isIsolating(one, isLastDeliveryReady))
+        .map(({ name }) => `${name} has a free slot, but no job follows start ${world.starts}`);
+    },
+    finishedWork: () => succeeded.size,
+  };
+}

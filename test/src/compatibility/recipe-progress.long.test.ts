@@ -1,0 +1,46 @@
+// The programs of the client's progress model, run by earlier clients too. This build must finish no less work than they do.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { isSelected, roundsOr, seedOr } from '../harness/settings.ts';
+import { needs, projectRoot, released, releasesSince } from '../harness/tools.ts';
+
+const CLIENT = 'packages/client/dist/';
+const SEEDS = Array.from({ length: roundsOr(10) }, (_, at) => seedOr(1) + at);
+const RELEASES = releasesSince('0.8');
+
+// The model is not among the client's exports.
+const load = (name: string) =>
+  import(pathToFileURL(join(projectRoot, CLIENT, 'testing/progress', name)).href);
+const [{ APPLICATIONS }, { loadBuild }, { World }] = await Promise.all(
+  ['applications.js', 'build.js', 'world.js'].map(load),
+);
+
+async function run(root: string, name: string): Promise<{ work: number; violations: string[] }> {
+  const build = await loadBuild(pathToFileURL(join(root, CLIENT)));
+  const total = { work: 0, violations: [] as string[] };
+  for (const seed of SEEDS) {
+    const { finishedWork, violation } = await World.run(build, APPLICATIONS[name], seed);
+    total.work += finishedWork;
+    if (violation !== undefined) total.violations.push(violation);
+  }
+  return total;
+}
+
+for (const name of Object.keys(APPLICATIONS).filter(isSelected)) {
+  test(
+    `${name} finishes no less work than in earlier releases`,
+    needs(...RELEASES.map((version) => released(version, CLIENT))),
+    async (t) => {
+      const { work, violations } = await run(projectRoot, name);
+      assert.equal(violations[0], undefined);
+      for (const version of RELEASES) {
+        const earlier = await run(released(version), name);
+        const figures = `${work} now, and ${earlier.work} in ${version}, which violates the model in ${earlier.violations.length} of ${SEEDS.length} programs`;
+        t.diagnostic(figures);
+        assert.ok(work >= earlier.work, figures);
+      }
+    },
+  );
+}
