@@ -20,13 +20,13 @@ export interface Sickness {
   /** `releasedReason(cause)`, because a program's sinks receive this same object. */
   readonly reason: SickReason;
   /**
-   * Whether the other members can serve. `doubtful`: too many of them refuse connections, which may also be a firewall's doing.
-   * `no`: they are too few for a quorum, or no better off.
+   * Whether the other members can serve. `doubtful`: too many of them refuse connections, though a firewall may be the cause.
+   * `no`: they are too few for a quorum, or are no healthier than this member.
    */
   readonly othersServe: 'likely' | 'doubtful' | 'no';
   /** It has lasted much longer than an election, and nothing suggests that it is about to end. For `disk-full`: the reserve is used up. */
   readonly isLasting: boolean;
-  /** The stall is over and only still reported, or enough peers respond for an election. */
+  /** The stall is over but is still being reported, or enough peers respond to hold an election. */
   readonly isEnding?: boolean;
 }
 
@@ -39,7 +39,7 @@ export const INSTALLING_SNAPSHOT: Sickness = {
 };
 
 export interface Fitness {
-  /** Undefined while the member is well. */
+  /** Undefined while the member is healthy. */
   readonly sickness: Sickness | undefined;
   /** All causes that hold. */
   readonly causes: readonly SickCause[];
@@ -56,11 +56,11 @@ export interface Fitness {
   readonly filesLostSinceMs: number | undefined;
   /** Its files stay away, and a restart may bring them back and can do no harm. Liveness probes then fail. */
   readonly needsRestart: boolean;
-  /** The member is silent or behind, so it proposes nothing for now. */
+  /** The member is unresponsive or lagging, so it proposes nothing for now. */
   readonly holdsProposals: boolean;
   /** The revision up to which the other members may have compacted by now. Infinite if there is no telling. */
   readonly compactionBound: number;
-  /** Called after `sickness` or `isOutOfTouch` has changed. Returns the function that stops it. */
+  /** Called after `sickness` or `isOutOfTouch` has changed. Returns a function to unsubscribe. */
   onChange(listener: () => void): () => void;
 }
 

@@ -152,7 +152,7 @@ export function diagnosisOf({ message }: Error): string {
   return message.split(/\. (?=[A-Z])/, 1)[0] as string;
 }
 
-/** Undefined if the value is not one. */
+/** Undefined if the value is not a valid `SurvivorPosition`. */
 export function parseSurvivorPosition(value: unknown): SurvivorPosition | undefined {
   const fields = { ...(value as object) } as Record<keyof SurvivorPosition, unknown>;
   const { historyId, predecessor } = fields;

@@ -1,4 +1,4 @@
-// /health, /livez and /readyz: whether this member can do its work, by the rules and words of etcd 3.4 to 3.7.
+// /health, /livez and /readyz, with the rules and messages of etcd 3.4 to 3.7.
 import { sickText, unreadiness } from '../../contracts/fitness.ts';
 import type { MemberApi, ReadSink } from '../../contracts/member-api.ts';
 import { NEEDS_RESTART } from '../../datadir/restart-verdict.ts';
@@ -31,7 +31,7 @@ function linearizableRead(member: MemberApi): Promise<string | undefined> {
   });
 }
 
-/** The answer of /health: alarms first, then a leader, then a read. */
+/** The result of /health. It checks for alarms, then for a leader, and then performs a read. */
 export async function checkHealth(
   member: MemberApi,
   options: { readonly serializable: boolean; readonly exclude: ReadonlySet<string> },

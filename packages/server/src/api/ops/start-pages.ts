@@ -1,5 +1,5 @@
-// The pages of --listen-metrics-urls, which are there before the member is: a long restore can be watched, and nobody
-// takes it for a process that hangs.
+// The endpoints of --listen-metrics-urls before the member exists. They show the progress of a long restore, so that it is not
+// mistaken for a hung process.
 import type { HttpHandler, HttpRequest, HttpResponse } from '@quorate/wire';
 import { lifecycleLine } from '../../contracts/lifecycle.ts';
 import { NEEDS_RESTART } from '../../datadir/restart-verdict.ts';

@@ -36,7 +36,7 @@ type Parts = Pick<
 interface FileHooks {
   /** The index of the snapshot from which the next start continues. */
   snapshotIndex(): number;
-  /** @returns whether it has begun one */
+  /** @returns whether a snapshot was started */
   takeSnapshot(): boolean;
   /** Whether another member leads a quorum of healthy voters, which would tell an empty member that its cluster exists. */
   othersServe(): boolean;
@@ -50,7 +50,7 @@ export class FileWatch {
   #loss: { readonly sinceMs: number; readonly detail: string; needsRestart?: boolean } | undefined;
   #nextCheckMs = Number.NEGATIVE_INFINITY;
   #checkedBytes = 0;
-  /** A disk that hangs holds one check, and no further ones. */
+  /** Only one check runs at a time, so a hung disk blocks at most one. */
   #isChecking = false;
   #hasWarned = false;
 
@@ -100,7 +100,10 @@ export class FileWatch {
       });
   }
 
-  /** For a write that could not wait for its files. It must not take the last copy with it, nor fail a stop. */
+  /**
+   * Handles a write that could not wait for its files. Its failure must neither destroy the last copy of the data nor fail a
+   * stop.
+   */
   writeFailed(error: unknown): void {
     const { hasRealFiles, lifecycle } = this.#parts;
     if (!hasRealFiles || !isGone(error)) this.#hooks.fail(error);
@@ -138,7 +141,7 @@ export class FileWatch {
     const { backend } = this.#parts;
     const path = await this.#walCheck.findLost();
     if (path !== undefined || !this.#appliesNow || !(backend instanceof LmdbBackend)) return path;
-    // A writer that waits for space answers nothing.
+    // A writer that is waiting for space does not respond.
     if (backend.isOutOfSpace && !this.isLost) return undefined;
     return (await backend.isFileLost()) ? storeFilePath(backend.directory) : undefined;
   }
@@ -146,7 +149,7 @@ export class FileWatch {
   /** @param nowMs the start of the check, so that a pause of the process does not count */
   async #checkLoss(nowMs: number): Promise<void> {
     const isOverdue = nowMs - (this.#loss?.sinceMs ?? nowMs) >= RESTART_AFTER_MS;
-    // First, or files that return between the two checks would count as replaced.
+    // Checked first, or files that return between the two checks would count as replaced.
     const verdict = isOverdue ? await this.#judgeRestart() : 'wait';
     try {
       await this.#checkReturn();

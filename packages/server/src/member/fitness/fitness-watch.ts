@@ -51,7 +51,7 @@ export class FitnessWatch implements Fitness {
   #sickTicks = 0;
   /** Ticks until a stall that has ended is no longer reported. */
   readonly #recovery = { 'disk-stalled': 0, 'apply-stalled': 0 };
-  /** Whether a quorum of other members has finished what the stalled sync holds. */
+  /** Whether a quorum of other members has already finished with the entries of the stalled sync. */
   #isOutrun = false;
   #appliedIndex = 0;
   #catchUp: 'done' | 'due' | 'running' = 'done';
@@ -146,7 +146,7 @@ export class FitnessWatch implements Fitness {
     if (this.sickness === undefined) this.#forecast.observe(nowMs);
   }
 
-  /** A member that has a leader again is well at once. */
+  /** A member that has a leader again is immediately healthy. */
   leaderKnown(): void {
     if (this.isOutOfTouch || this.sickness !== undefined) this.#judge();
   }
@@ -227,7 +227,10 @@ export class FitnessWatch implements Fitness {
     this.#changed.notify();
   }
 
-  /** A member that was cut off may be sent a snapshot, and would then never learn the results of what it had forwarded. */
+  /**
+   * A member that was partitioned may be sent a snapshot, and would then never learn the results of forwarded proposals. So it
+   * holds proposals until a read index shows that it has caught up.
+   */
   #watchCatchUp(): void {
     const { lifecycle, clock } = this.#context;
     if (!lifecycle.isReady || this.#catchUp === 'running') return;

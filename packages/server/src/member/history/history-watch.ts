@@ -1,5 +1,5 @@
-// Exchanges reports with the peers: keeps out those of another history, spreads the history's ID, passes on their
-// digests, and stops this member if it is on the wrong side.
+// Exchanges reports with the peers. It rejects peers with another history, spreads the history's ID, passes on the peers'
+// digests, and stops this member if its own history is the wrong one.
 
 import { coverageMark, hex64, Throttle } from '@quorate/base';
 import { type Message, MessageType } from '@quorate/raft';
@@ -36,7 +36,7 @@ import { HeldMessages } from './held-messages.ts';
 import { SuspectedCopies } from './suspected-copies.ts';
 import { VoteGuard } from './vote-guard.ts';
 
-/** What responded to the last request at a member's peer URLs. */
+/** The response to the last request to a member's peer URLs. */
 interface Response {
   readonly report: PeerReport;
   readonly rejection: Rejection | undefined;
@@ -160,7 +160,7 @@ export class HistoryWatch {
     return this.#peers.get(id)?.isForeign === true;
   }
 
-  /** A member with another history may exit, again and again, before it has responded. Its own requests are then all that is known. */
+  /** A member with another history may keep exiting before it can respond. Its own requests are then the only evidence. */
   seemsForeign(id: bigint): boolean {
     const { isForeign = false, wasRejected, response } = this.#peers.get(id) ?? {};
     if (isForeign || wasRejected !== true || response !== undefined) return isForeign;
@@ -174,7 +174,9 @@ export class HistoryWatch {
     return message.type !== MessageType.MsgSnap || this.#mayOverwrite(message.from);
   }
 
-  /** Only the leader may be able to see a fork, and its silence does not say that there is none. It sends the snapshot again. */
+  /**
+   * Only the leader may be able to see a fork, so its snapshot is dropped until it has responded. It sends the snapshot again.
+   */
   #mayOverwrite(leaderId: bigint): boolean {
     const peer = this.#peers.get(leaderId);
     const isReporting = this.#context.transport?.softwareOf(leaderId)?.capabilities?.includes('history');
@@ -217,7 +219,10 @@ export class HistoryWatch {
     return rejection;
   }
 
-  /** A peer that has restarted may be on a reverted disk. If it is ahead, only it can tell whether it has this member's entries. */
+  /**
+   * A peer that has restarted may be on a reverted disk. If it is ahead, only that peer can tell whether it has this member's
+   * entries.
+   */
   #vet(peer: Peer, { memberId, instance }: PeerReport): void {
     if (instance === '' || instance === peer.instance) return;
     peer.instance = instance;
@@ -228,7 +233,7 @@ export class HistoryWatch {
     if (!peer.isAsking) this.#ask(memberId, peer, nowMs);
   }
 
-  /** A member without an ID can learn it now. */
+  /** A member without a history ID can learn it now, so the peers are asked immediately. */
   leaderKnown(): void {
     if (this.#context.history.current?.id !== undefined) return;
     for (const peer of this.#peers.values()) peer.dueMs = 0;
@@ -303,7 +308,7 @@ export class HistoryWatch {
     peer.isAsking = true;
     peer.askedMs = nowMs;
     peer.dueMs = nowMs + REPORT_POLL_MS;
-    // Taken first: a peer that was fresh when it responded may have started by the time that the response is read.
+    // Take this report before asking: a peer that was fresh when it responded may have started by the time the response is read.
     const own = this.report();
     const expected = peer.instance;
     const askedUrls = cluster.member(id)?.peerURLs ?? [];
@@ -328,7 +333,7 @@ export class HistoryWatch {
       else if (isOurs && historyId !== undefined && report.history?.id === historyId)
         this.#guard.responded(id, report);
       else if (peer.isForeign) this.#guard.forget(id);
-      // A process that has appeared meanwhile has yet to be asked.
+      // If another process has appeared under this ID meanwhile, it must be asked too.
       const isOutdated = peer.instance !== expected && peer.instance !== report?.instance;
       if (isOutdated && lifecycle.isRunning) return this.#ask(id, peer, this.#context.clock.nowMs());
       if (report !== undefined && !isCopy) peer.instance = peer.responder = report.instance;
@@ -408,7 +413,9 @@ export class HistoryWatch {
     if (lifecycle.isReady || !own.hasRunBefore) ownHistory.learn(history).catch(this.#fail);
   }
 
-  /** A member that has received a snapshot has not seen the earlier terms begin, but may one day be the only one to ask. */
+  /**
+   * A member that has received a snapshot lacks the earlier term starts, but may later be the only member that can provide them.
+   */
   #learnTerms(own: PeerReport, { wantsTermsBefore }: PeerReport, report: PeerReport): void {
     const { lifecycle, history } = this.#context;
     const { earlierTerms = [], leaderId, term } = report;
@@ -419,7 +426,10 @@ export class HistoryWatch {
     if (history.terms.learn(wantsTermsBefore, earlierTerms)) void history.saveTerms();
   }
 
-  /** Only the leader draws an ID, and only if every member has reported in its term that it has none. So there is never a second. */
+  /**
+   * Only the leader generates a history ID, and only if every member has reported in its term that it has none. So there are
+   * never two.
+   */
   #adoptIfUnnamed(): void {
     const { history, node, lifecycle } = this.#context;
     if (history.current?.id !== undefined || history.isDeriving || !node.isLeader || !lifecycle.isReady)

@@ -78,14 +78,16 @@ const TAG_USERNAME = 0x12;
 const TAG_AUTH_REVISION = 0x18;
 const TAG_IS_EXPIRY = 1000 * 8;
 
-/** The request as it came, if that is how Go etcd would log it. Go members can read any other encoding differently. */
+/**
+ * The request's original bytes if Go etcd would log the same, and otherwise re-encoded. Go members may misread other encodings.
+ */
 function requestBytes({ kind, request, raw }: LogOp): Uint8Array {
   // Codec and request come from the same kind, which the compiler cannot see.
   const codec = codecs[kind] as MessageType<unknown>;
   return raw !== undefined && isCanonical(codec, raw) ? raw : codec.encode(request);
 }
 
-/** Builds the payload of a request; the id is the one that `ids` made last. */
+/** Builds the payload of a request, with the last ID that `ids` generated. */
 export function encodeEntry(op: LogOp, ids: RequestIds): Uint8Array {
   const request = requestBytes(op);
   const field = logOpFields[op.kind];

@@ -63,7 +63,7 @@ export class Housekeeping {
     if (!this.#stopped) this.#publish();
   }
 
-  /** This member has become the leader and has applied everything before. */
+  /** This member has become the leader and has applied all entries of earlier terms. */
   becameLeader(): void {
     if (!this.#stopped) this.#versions.update();
   }

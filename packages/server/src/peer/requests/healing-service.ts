@@ -13,7 +13,7 @@ import { QUORUM_WAIT_MS } from '../limits.ts';
 
 export interface HealingService
   extends Pick<MemberStanding, 'foundedWith' | 'acceptsChanges' | 'processToken' | 'maxLearners'> {
-  /** With what `contentsOf` gave at the end of the recovery. */
+  /** `contents` is the result of `contentsOf` at the end of the recovery. */
   readonly recovery?: (SurvivorPosition & { readonly contents?: string | undefined }) | undefined;
   readonly member: Pick<
     MemberApi,

@@ -53,7 +53,7 @@ export function serveHealing(parts: PeerPortParts, request: HttpRequest, respons
   }
   if (!requireMethod(request, response, 'POST')) return;
   readBody(request, MAX_LEASE_REQUEST_BYTES, (body) => {
-    // Whether or not auth is enabled: client certificates or a firewall may be what guards the client port.
+    // This applies even if auth is disabled, because client certificates or a firewall may be protecting the client port.
     if (!healing.acceptsChanges)
       return fail(response, 403, 'membership changes need mutual TLS on the peer port');
     if (headerText(request.headers, 'x-etcd-cluster-id') !== hex64(member.clusterId))
@@ -103,7 +103,7 @@ async function inferStanding(client: PeerHttpClient, url: string): Promise<Membe
   const { clusterId, members } = await fetchMembers(client, url, STANDING_TIMEOUT_MS);
   let isPristine = members.every(({ clientURLs }) => clientURLs.length === 0);
   if (isPristine) {
-    // Nobody has published itself in a restored cluster either, but that one has data.
+    // A restored cluster has no published client URLs either, but it has data.
     const question = { urls: [url], clusterId, revision: 0, timeoutMs: STANDING_TIMEOUT_MS, probe: false };
     const hash = await createHashAsker(client)(question);
     isPristine = hash.kind === 'hash' && hash.found.revision <= 1;
