@@ -46,19 +46,19 @@ function isAllQuorate(facts: ClusterFacts): boolean {
   return responding(facts).length > 0 && responding(facts).every(isQuorate);
 }
 
-/** A member that is down cannot be asked, but the members of a cluster have the same flags as a rule. */
+/** A member that is down cannot be asked, so assume that it has the same flags as the others, as is usual. */
 function allHealThemselves(facts: ClusterFacts): boolean {
   return isAllQuorate(facts) && responding(facts).every((member) => settingsOf(member).healsItself);
 }
 
-/** Empty unless a learner may be in the way. The limit is not among the metrics. */
+/** Advice about --max-learners, or empty unless another learner may block a rejoin. The metrics do not report the limit. */
 function learnerPlaceAdvice(facts: ClusterFacts, { id }: MemberFacts): string {
   const learners = facts.members.filter((one) => one.isLearner && one.id !== id);
   if (learners.length === 0 || !isAllQuorate(facts) || toleranceOf(facts).tone === 'bad') return '';
   return ` A member without its data rejoins as a learner, and waits while --max-learners (1 by default) leaves no place beside ${namesOf(learners).join(', ')}. In that case, promote or remove a learner, or raise the limit on every member.`;
 }
 
-/** Silence does not prove that a member is gone, so its removal is never the command to paste. */
+/** Advice for a member that is down. Silence does not prove that it is gone, so its removal is never the suggested command. */
 function downAdvice(facts: ClusterFacts, member: MemberFacts): string {
   const { id } = member;
   const start = 'Start or restart it, and read its log.';

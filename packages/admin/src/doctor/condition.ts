@@ -95,7 +95,8 @@ function servesReads(facts: ClusterFacts): boolean {
 }
 
 function isOutOfConnections({ metrics, earlierMetrics = metrics }: RespondingMember): boolean {
-  // Peers take part of the limit, so clients alone may never reach it. A full member counts this very scrape here.
+  // Peers use part of the limit, so the client count alone may never reach it. A full member counts this scrape as a probe
+  // connection.
   if (metrics.sum('quorate_client_probe_connections') > 0) return true;
   const refused = increase([[earlierMetrics, metrics]], (one) =>
     one.sum('quorate_client_connections_refused_total'),
@@ -154,7 +155,7 @@ export function conditionOf(facts: ClusterFacts, member: MemberFacts): Condition
     : conditionOfResponding(facts, member as RespondingMember);
 }
 
-/** The member's condition, followed by those that hold too and that the first does not explain. */
+/** The member's main condition, followed by any others that apply and that the main one does not explain. */
 export function conditionsOf(facts: ClusterFacts, member: MemberFacts): Condition[] {
   const first = conditionOf(facts, member);
   if (member.metrics === undefined || first === 'waiting') return [first];
@@ -206,7 +207,7 @@ export function votersOf(facts: ClusterFacts): VoterCount<MemberFacts> {
   return countVoters(facts.members, (member) => abilityOf(facts, member));
 }
 
-/** The count of a verdict, without its advice. */
+/** The first sentence of a verdict's detail, which counts the members, without the advice that follows. */
 const countOf = ({ detail }: Verdict): string => detail.split(/(?<=\.) /)[0] ?? '';
 
 function assess(facts: ClusterFacts, up: readonly MemberFacts[]): Verdict {

@@ -24,7 +24,7 @@ function groups(members: readonly MemberFacts[], pick: (member: MemberFacts) => 
 const describeGroups = (parts: readonly MemberFacts[][]): string =>
   parts.map((part) => namesOf(part).join(', ')).join(' versus ');
 
-/** Go members share their faults, so a majority decides nothing between them and Quorate. */
+/** Go members share the same bugs, so a majority does not show whether they or the Quorate members are right. */
 const MIXED_ADVICE =
   'Neither side is proven right, even if it is the majority, and nothing was overwritten. Do not migrate any more members. Keep the data of every member, save a snapshot of each, and follow "If members differ" in docs/MIGRATION.md.';
 

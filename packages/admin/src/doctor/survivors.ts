@@ -1,8 +1,8 @@
-// Which survivor of a lost quorum to recover. Any other than the most up-to-date one lacks acknowledged writes.
+// Chooses the survivor to recover after a lost quorum. Any but the most up-to-date one lacks acknowledged writes.
 import { conditionOf } from './condition.ts';
 import { type ClusterFacts, type MemberFacts, type RespondingMember, responding } from './facts.ts';
 
-/** What a member of --self-heal says while it has no usable data. */
+/** Matches the wait reason of a member with --self-heal that has no usable data. */
 const IS_EMPTY = /^cluster \w+ at \S+ has no quorum/;
 
 const commitIndexOf = ({ metrics }: RespondingMember): number =>
