@@ -96,8 +96,8 @@ interface Bucket {
 interface PackerOptions {
   /** Gives memory of `pieceBytes` for a piece. */
   readonly makePiece?: (() => Buffer) | undefined;
-  /** Is told which pages of the file hold data. */
-  readonly onUsed?: (first: number, pages: number) => void;
+  /** Is told which pages of the file hold data, and for a branch page or a leaf, which transaction wrote it. */
+  readonly onUsed?: (first: number, pages: number, transaction?: number) => void;
   /** The pieces are only checked, and go nowhere, so their unused bytes need no clearing. */
   readonly isCheckOnly?: boolean;
 }
@@ -128,7 +128,7 @@ export class PagePacker {
   #filled: number;
   #ended = false;
   readonly #clears: boolean;
-  readonly #onUsed: ((first: number, pages: number) => void) | undefined;
+  readonly #onUsed: PackerOptions['onUsed'];
 
   /**
    * @param meta what to lay out; held by its reader until the end
@@ -315,7 +315,7 @@ export class PagePacker {
   #read(number: number, page: Buffer): void {
     this.#file.read(number, page);
     if (this.#clears) clearUnused(page);
-    this.#onUsed?.(number, 1);
+    this.#onUsed?.(number, 1, readCount(page, 8));
   }
 }
 

@@ -161,6 +161,7 @@ function readBucket(
     found: 0,
     mayBeOutdated: false,
   };
+  const wasFree = remains.commits.find((commit) => commit.transaction === transaction - 1)?.free;
   let last: Buffer | undefined;
   let open: Hole | undefined;
   const lose = (): void => {
@@ -197,7 +198,9 @@ function readBucket(
       return;
     }
     owners.set(number, read);
-    read.mayBeOutdated ||= free?.[number] === 1;
+    // A page that the previous commit had as free can only be this commit's own, unless its write was lost.
+    read.mayBeOutdated ||=
+      free?.[number] === 1 || (wasFree?.[number] === 1 && readCount(page, 8) < transaction);
     const [kind, nodes] = [page.readUInt16LE(18), nodesOf(page)];
     if (kind === leafPage) for (const record of remains.records(page)) visit(record, low, high);
     else if (kind !== branchPage || nodes.length === 0) lose();

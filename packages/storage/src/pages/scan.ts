@@ -9,6 +9,7 @@ import { PageError } from './errors.ts';
 import { type Meta, metaBytes, readMeta } from './format.ts';
 import { DATA_PAGE, FreeListChecker, FreePageInUseError } from './free-list.ts';
 import { pieceBytes } from './limits.ts';
+import { findLostWrite } from './lost-writes.ts';
 import { PagePacker, type PinnedState, readNewestMeta } from './packer.ts';
 
 export interface StoreScan {
@@ -94,14 +95,16 @@ function* scanSteps(
     const meta = readNewestMeta(file);
     if (meta.transaction === 0 && meta.main.root === -1) return emptyStore;
     const used = new Uint8Array(Math.floor(fstatSync(file).size / meta.pageBytes));
+    const inherited = new Uint8Array(used.length);
     const memory = Buffer.allocUnsafeSlow(pieceBytes);
     const packer = new PagePacker(file, meta, {
       makePiece: () => memory,
       isCheckOnly: true,
-      onUsed: (first, pages) => {
+      onUsed: (first, pages, transaction = meta.transaction) => {
         // A record's checksum does not say which bucket it belongs to.
         if (used[first] === DATA_PAGE) throw new PageError(`page ${first} is used twice`);
         used.fill(DATA_PAGE, first, first + pages);
+        if (transaction < meta.transaction) inherited[first] = 1;
       },
     });
     const checker = new PageChecker(visit, { ...options, name: path });
@@ -110,6 +113,7 @@ function* scanSteps(
       yield;
     }
     checker.finish();
+    expectNoLostWrite(file, meta, inherited, options);
     return {
       format: checker.format,
       bytesInUse: packer.sizeBytes,
@@ -120,6 +124,25 @@ function* scanSteps(
   } finally {
     closeSync(file);
   }
+}
+
+function expectNoLostWrite(
+  file: number,
+  meta: Meta,
+  inherited: Uint8Array,
+  { onMismatch }: ScanOptions,
+): void {
+  let page: number | undefined;
+  try {
+    page = findLostWrite(file, meta, inherited);
+  } catch (error) {
+    // The store does not need its previous commit.
+    if (!isDamage(error)) throw error;
+  }
+  if (page === undefined) return;
+  const text = `page ${page} is outdated, because the disk has lost a write of the last commit`;
+  if (onMismatch === undefined) throw new PageError(text);
+  onMismatch(text);
 }
 
 function freeListDamage(
