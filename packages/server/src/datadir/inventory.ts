@@ -17,6 +17,7 @@ import {
 import { UnusableData } from '../contracts/healing.ts';
 import { rolesOf } from '../state/membership/roles.ts';
 import { type DataPaths, describeMemberFiles, hasData } from './data-dir.ts';
+import { expectNoRestoredLog, expectOwnLog, unusedWalDir } from './foreign-log.ts';
 import { explainUnreadableLog, LOST_WAL_ADVICE, repairAdvice } from './loss-advice.ts';
 import { type HeldLog, peekLog } from './read-log.ts';
 import { sideFile, sidePath } from './side-files.ts';
@@ -48,7 +49,7 @@ export interface Inventory {
 /**
  * @param store what a scan has found. A missing or empty store is at index 0.
  * @param read for a caller that has the log already, or reads it more strictly than a start
- * @throws FatalError, DiskError if the disk fails, which proves no loss
+ * @throws FatalError if the WAL is another store's; FatalError, DiskError if the disk fails. Neither proves a loss.
  */
 export function takeInventory(
   disk: Disk,
@@ -61,8 +62,9 @@ export function takeInventory(
   const position = isDamaged ? 'damaged' : store.position;
   if (!Wal.exists(disk, paths.walDir)) {
     const verdict = judgeDirectory({ store: position, log: 'missing' });
-    return { lostStore: verdict.store && damage, lostLog: verdict.log && missingWal(paths) };
+    return { lostStore: verdict.store && damage, lostLog: verdict.log && missingWal(disk, paths) };
   }
+  expectOwnLog(disk, paths, isDamaged ? undefined : store);
   let log: HeldLog;
   try {
     log = read();
@@ -87,6 +89,7 @@ export function takeInventory(
     isStoreForeign: !isDamaged && isForeign(log, store),
   };
   const verdict = judgeDirectory({ store: position, log: facts });
+  if (verdict.log === 'behind store') expectNoRestoredLog(disk, paths, log.contents);
   assert(isDamaged === (verdict.store === 'damaged'), 'a damaged store is a loss');
   const applied = isDamaged ? 0 : store.position.index;
   return {
@@ -146,10 +149,14 @@ function logLoss(detail: string, advice: string): Loss {
 }
 
 /** A start would create a new WAL, and hide the real one if its disk is only unmounted. */
-function missingWal({ backendDir, walDir }: DataPaths): Loss {
+function missingWal(disk: Disk, paths: DataPaths): Loss {
+  const { backendDir, walDir } = paths;
+  const unusedDir = unusedWalDir(disk, paths);
+  const move =
+    unusedDir && `If a restore ran without --wal-dir, move the .wal files in ${unusedDir} to ${walDir}. `;
   return logLoss(
     `${storeFilePath(backendDir)} holds data, but there is no WAL in ${walDir}`,
-    `${LOST_WAL_ADVICE}, or with --skip-hash-check on the store file`,
+    `${move ?? ''}${LOST_WAL_ADVICE}, or with --skip-hash-check on the store file`,
   );
 }
 

@@ -15,6 +15,7 @@ import {
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { type MemberOrigin, type NewIdentity, UnusableData } from '../../contracts/healing.ts';
 import { type DataPaths, reportingDiskErrors } from '../../datadir/data-dir.ts';
+import { expectOwnLog } from '../../datadir/foreign-log.ts';
 import { expectNoEarlierMember } from '../../datadir/inventory.ts';
 import { LogDoubt } from '../../datadir/log-doubt.ts';
 import { explainUnreadableLog, LOST_WAL_ADVICE } from '../../datadir/loss-advice.ts';
@@ -67,6 +68,8 @@ export async function openLog(
         }),
   };
   if (!Wal.exists(disk, paths.walDir)) return createLog(options, paths, walOptions);
+  // The scan that stages an index has checked this already.
+  if (options.stagedIndex === undefined) reportingDiskErrors(() => expectOwnLog(disk, paths, undefined));
 
   const {
     wal,

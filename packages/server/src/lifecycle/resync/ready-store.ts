@@ -4,6 +4,7 @@
 import { assert } from '@quorate/base';
 import { StoreDamageError, snapFileIndex, storeFilePath, storePlacement, Wal } from '@quorate/storage';
 import { type DataPaths, dataPaths, hasData } from '../../datadir/data-dir.ts';
+import { expectOwnLog } from '../../datadir/foreign-log.ts';
 import { expectNoLoss, takeInventory } from '../../datadir/inventory.ts';
 import { expectNoRecovery } from '../../datadir/recovery-record.ts';
 import { rewriteIfNeeded, type VerifiedStore, verifyStore } from '../../datadir/verify-store.ts';
@@ -77,7 +78,11 @@ async function verifyOrResync(
     throw error;
   });
   const isDamaged = store instanceof StoreDamageError;
-  if (!isDamaged && Wal.exists(disk, paths.walDir) && !mayLag(store.position.index)) return store;
+  if (!isDamaged && Wal.exists(disk, paths.walDir) && !mayLag(store.position.index)) {
+    // Opening another store's WAL would set this store's `.snap` file aside.
+    expectOwnLog(disk, paths, store);
+    return store;
+  }
   const inventory = takeInventory(disk, paths, store);
   const { log, lostStore, continuesFromStore } = inventory;
   if (lostStore !== undefined) {

@@ -17,6 +17,7 @@ import {
 import { V2Store } from '@quorate/v2store';
 import type { Logger } from '../../contracts/logger.ts';
 import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
+import { expectOwnLog } from '../../datadir/foreign-log.ts';
 import { restoredSnapshot } from '../../datadir/restored-snapshot.ts';
 import { Cluster } from '../../state/membership/cluster.ts';
 import { EXPORT_MARKER_SUFFIX } from './downgrade-export.ts';
@@ -129,6 +130,7 @@ async function importDatabase(paths: DataPaths, options: PrepareOptions): Promis
     if (loaded.foreignBuckets.length > 0) {
       logger.warn('skipped unknown buckets', { buckets: loaded.foreignBuckets });
     }
+    expectOwnLog(disk, paths, { position: loaded.position, removed: [] });
     if (hasNoV2Api(boltPath, disk)) supplyMissingSnapFile(disk, paths);
     else supplyRestoredSnapFile(disk, paths);
     const snapshot = newestSnapshot(disk, paths);
