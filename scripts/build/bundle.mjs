@@ -9,11 +9,12 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import { dirname, join } from 'node:path';
 import { filesUnder } from '../setup.mjs';
 import { buildCommands, COMMANDS_FOLDER } from './bundle/commands.mjs';
-import { ES_ONLY_LIBRARIES, toCommonJs } from './bundle/commonjs.mjs';
+import { copiedJose, ES_ONLY_LIBRARIES, toCommonJs } from './bundle/commonjs.mjs';
 import { declarations } from './bundle/declarations.mjs';
 import { bundle, compiled, dist, workers } from './bundle/esbuild.mjs';
 import { asciiComments } from './bundle/footprint.mjs';
 import { externalLibraries, licenses } from './bundle/libraries.mjs';
+import { nodeGlobals, nodeRequire } from './bundle/node-globals.mjs';
 import { addTracedFiles } from './bundle/traced-files.mjs';
 import { unmockedImports } from './bundle/unmocked-imports.mjs';
 import { buildConsole } from './console.mjs';
@@ -34,10 +35,17 @@ await buildConsole();
 const [commands, ...results] = await Promise.all([
   buildCommands(bundle, workers),
   bundle(Object.fromEntries(LIBRARIES.map((name) => [name, compiled(name, 'index.js')])), {
-    plugins: [unmockedImports, externalLibraries],
+    ...nodeGlobals,
+    plugins: [unmockedImports, nodeRequire, copiedJose, externalLibraries],
   }),
   bundle(workers, { splitting: false }),
-  bundle(ES_ONLY_LIBRARIES, { splitting: false, format: 'cjs', outdir: commonJs, plugins: [] }),
+  bundle(ES_ONLY_LIBRARIES, {
+    ...nodeGlobals,
+    splitting: false,
+    format: 'cjs',
+    outdir: commonJs,
+    plugins: [],
+  }),
 ]);
 const outputs = new Map([
   ...results.flatMap(({ outputFiles }) => outputFiles.map(({ path, text }) => [path, asciiComments(text)])),

@@ -1,6 +1,6 @@
 // `npm run test:package`: packs the committed tree and installs it outside the checkout in every documented way, then
 // runs the commands, the examples and the docs' programs on this Node.js and the newest LTS, and a smoke test under
-// Jest, Bun and Deno. Needs the npm registry.
+// Jest, Vitest, Bun and Deno. Needs the npm registry.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -29,6 +29,8 @@ const TOOLS = [
   `${BUN_PACKAGE}@1.5.0`,
   `${DENO_PACKAGE}@2.9.6`,
 ];
+/** Later major versions of Vitest and jsdom need Node.js 22. */
+const DOM_TOOLS = ['vitest@4.1.12', 'jsdom@27.4.0', 'happy-dom@21.0.4', 'jest-environment-jsdom@30.5.2'];
 const PAGES = ['README.md', 'docs/CLIENT.md', 'docs/RECIPES.md', 'docs/EMBEDDING.md'];
 
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -111,7 +113,7 @@ function compile(project, args, tsc = join(binOf(root), 'tsc')) {
 before(() => {
   run(scratch, 'git', ['clone', '--quiet', root, clone]);
   run(clone, 'npm', ['pack']);
-  install(tools, '--ignore-scripts', ...TOOLS);
+  install(tools, '--ignore-scripts', ...TOOLS, ...DOM_TOOLS);
   install(app, tarball, '@types/node@20', 'zod@4');
   cpSync(join(clone, 'test', 'package', 'smoke'), join(app, 'smoke'), { recursive: true });
 });
@@ -196,8 +198,22 @@ test('the OpenTelemetry SDK is not installed', () => {
 });
 
 test('the library works under Jest without configuration', { skip }, () => {
-  run(join(app, 'smoke'), ...isolated(join(binOf(tools), 'jest'), []));
+  run(join(app, 'smoke'), ...isolated(join(binOf(tools), 'jest'), ['jest.spec.js']));
 });
+
+test('the library works under Jest with jsdom', { skip }, () => {
+  const args = ['--env', tool('jest-environment-jsdom'), '--testMatch', '**/dom.jest.js'];
+  run(join(app, 'smoke'), ...isolated(join(binOf(tools), 'jest'), args));
+});
+
+for (const environment of ['jsdom', 'happy-dom']) {
+  for (const pool of ['forks', 'threads', 'vmForks', 'vmThreads']) {
+    test(`the library works under Vitest with ${environment} in the pool ${pool}`, { skip }, () => {
+      const args = ['run', '--globals', '--environment', environment, '--pool', pool, 'dom.spec.mjs'];
+      run(join(app, 'smoke'), ...isolated(join(binOf(tools), 'vitest'), args));
+    });
+  }
+}
 
 for (const [name, file, ...args] of [
   ['Bun', tool(BUN_PACKAGE, 'bin', 'bun'), '--no-install'],

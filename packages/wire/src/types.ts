@@ -10,6 +10,7 @@ export type { ClientTlsOptions, ServerTlsOptions };
 /**
  * One gRPC message, as a buffer or as parts to concatenate. The bytes are copied, except for parts of at least
  * KEPT_PART_BYTES, which are queued by reference and must not be modified.
+ * The client's code tells the two apart with `ArrayBuffer.isView`, because `instanceof` fails for bytes of another realm.
  */
 export type MessageBytes = Uint8Array | readonly Uint8Array[];
 

@@ -10,6 +10,14 @@ import { transform } from 'esbuild';
 /** Dependencies that exist only as ES modules, by the name of their CommonJS copy. */
 export const ES_ONLY_LIBRARIES = { jose: 'jose', x509: '@peculiar/x509' };
 
+/** The ES modules use the copy of `jose` too. The original refuses a Buffer under jsdom, and the copy is built with `nodeGlobals`. */
+export const copiedJose = {
+  name: 'copied-jose',
+  setup({ onResolve }) {
+    onResolve({ filter: /^jose$/ }, () => ({ path: './cjs/jose.js', external: true }));
+  },
+};
+
 const MODULE_URL = 'const __moduleUrl = require("node:url").pathToFileURL(__filename).href;';
 
 /** @returns [path under `directory`, text] for each of the ES chunks */
@@ -25,7 +33,8 @@ export function toCommonJs(chunks, directory) {
         banner: `"use strict";\n${MODULE_URL}`,
       });
       for (const [file, name] of Object.entries(ES_ONLY_LIBRARIES))
-        code = code.replaceAll(`("${name}")`, `("./${file}.js")`);
+        for (const specifier of [name, `./cjs/${file}.js`])
+          code = code.replaceAll(`("${specifier}")`, `("./${file}.js")`);
       return [join(directory, basename(path)), code];
     }),
   );

@@ -191,7 +191,7 @@ export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
     options: LiveMapOptions<T>,
     reporter: Reporter,
   ): Promise<void> {
-    const { onChange, onInvalid = (error) => process.emitWarning(error) } = options;
+    const { onChange, onInvalid = warnOfInvalid } = options;
     const unsubscribe = onAbort([options.signal], (reason) => this.#end.abort(reason));
     const onStale = (isStale: boolean): void => {
       this.#isStale = isStale;
@@ -251,4 +251,13 @@ async function decode<T>(
     changes.set(scope.relative(kv.key), value);
   }
   return changes;
+}
+
+function warnOfInvalid(error: Error): void {
+  try {
+    process.emitWarning(error);
+  } catch {
+    // Node.js refuses the errors of a test runner's sandbox, such as Jest's.
+    process.emitWarning(error.message, error.name);
+  }
 }

@@ -24,6 +24,7 @@ import {
   type LmdbTransaction,
   type LmdbTreeStats,
   openLmdb,
+  putBytes,
   unloadFreeList,
 } from './lmdb-module.ts';
 import { checkAddressSpace, initialMapBytes } from './map-size.ts';
@@ -234,7 +235,7 @@ export class LmdbEnvironment {
     if (marker !== undefined) return decodeMarker(marker, this.file);
     if (this.root.getStats().entryCount > 0) return 1;
     const format = this.options.format ?? currentStoreFormat;
-    if (format > 1) this.root.transactionSync(() => this.root.putSync(markerKey, encodeMarker(format)));
+    if (format > 1) this.root.transactionSync(() => putBytes(this.root, markerKey, encodeMarker(format)));
     return format;
   }
 
@@ -277,7 +278,7 @@ export class LmdbEnvironment {
     const { meta } = this.databases;
     if (meta.getStats().free.entryCount > 0) return;
     this.root.transactionSync(() => {
-      meta.putSync(firstKey, firstKey);
+      putBytes(meta, firstKey, firstKey);
       meta.removeSync(firstKey);
     });
   }
@@ -330,12 +331,12 @@ export class LmdbEnvironment {
 
   /** Inside a transaction: adds the greatest key of a bucket. @returns false when it is not the greatest */
   append(name: BucketName, key: Uint8Array, value: Uint8Array): boolean {
-    return this.databases[name].putSync(key, this.toStored(key, value), { append: true });
+    return putBytes(this.databases[name], key, this.toStored(key, value), { append: true });
   }
 
   /** Inside a transaction: sets a key. */
   put(name: BucketName, key: Uint8Array, value: Uint8Array): void {
-    this.databases[name].putSync(key, this.toStored(key, value));
+    putBytes(this.databases[name], key, this.toStored(key, value));
   }
 
   /** Inside a transaction: sets a revision from a scan of a store of the same format, with the verified checksum that follows it. */
@@ -345,7 +346,8 @@ export class LmdbEnvironment {
       value.byteOffset,
       length + (this.format === 1 ? 0 : checksumBytes),
     );
-    if (!this.databases.key.putSync(key, stored, { append: true })) this.databases.key.putSync(key, stored);
+    if (!putBytes(this.databases.key, key, stored, { append: true }))
+      putBytes(this.databases.key, key, stored);
   }
 
   /** Inside a transaction: removes a revision. @returns its stored bytes, with their checksum unverified */
@@ -357,7 +359,7 @@ export class LmdbEnvironment {
 
   /** Inside the transaction of `takeRevision`. */
   putBackRevision(key: Uint8Array, stored: Uint8Array): void {
-    this.databases.key.putSync(key, stored);
+    putBytes(this.databases.key, key, stored);
   }
 
   /** Inside a transaction: the number of leaves that hold revisions. */

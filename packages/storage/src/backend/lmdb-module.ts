@@ -64,6 +64,8 @@ interface LmdbModule {
   readonly allDbs: Map<string, Pick<LmdbRoot, 'env'>>;
   /** A transaction whose action returns this is aborted. */
   readonly ABORT: unknown;
+  /** Wraps a value that is to be stored as it is. Only `putSync` can use the result. */
+  asBinary(value: Uint8Array): Uint8Array;
   open(options: Record<string, unknown>): LmdbRoot;
 }
 
@@ -79,6 +81,17 @@ export function loadLmdb(): LmdbModule {
 export function openLmdb(dataFile: string, options: Record<string, unknown>): LmdbRoot {
   const { open } = loadLmdb();
   return openCloseOnExec(dataFile, () => open(options));
+}
+
+/** `putSync` for any bytes. lmdb takes only instances of the global Uint8Array, which jsdom replaces in an application's tests. */
+export function putBytes(
+  database: LmdbDatabase,
+  key: Uint8Array,
+  value: Uint8Array,
+  options?: { readonly append: boolean },
+): boolean {
+  const accepted = value instanceof globalThis.Uint8Array ? value : loadLmdb().asBinary(value);
+  return database.putSync(key, accepted, options);
 }
 
 /**

@@ -103,7 +103,7 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
       return;
     }
     if (this.connection.gzip && size >= GZIP_MIN_BYTES) {
-      const whole = message instanceof Uint8Array ? message : concatBytes(message);
+      const whole = ArrayBuffer.isView(message) ? message : concatBytes(message);
       sender.send(this, Prefix.compressed, gzipSync(whole), last);
     } else {
       sender.send(this, Prefix.plain, message, last);

@@ -13,7 +13,7 @@ export function encodeMetadata(metadata: Metadata | undefined): readonly Metadat
   const pairs: MetadataPair[] = [];
   for (const [key, values] of Object.entries(metadata)) {
     const name = key.toLowerCase();
-    if (typeof values === 'string' || values instanceof Uint8Array) pairs.push(metadataPair(name, values));
+    if (typeof values === 'string' || ArrayBuffer.isView(values)) pairs.push(metadataPair(name, values));
     else for (const value of values) pairs.push(metadataPair(name, value));
   }
   return pairs;

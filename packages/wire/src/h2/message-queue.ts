@@ -9,7 +9,7 @@ import type { Http2Stream } from './stream.ts';
 export const Prefix = { none: -1, plain: 0, compressed: 1 } as const;
 
 export function messageLength(message: MessageBytes): number {
-  if (message instanceof Uint8Array) return message.length;
+  if (ArrayBuffer.isView(message)) return message.length;
   let total = 0;
   for (let i = 0; i < message.length; i++) total += (message[i] as Uint8Array).length;
   return total;
@@ -25,7 +25,7 @@ export function enqueue(
 ): void {
   stream.queuedBytes += total;
   stream.queue ??= [];
-  if (size >= KEPT_PART_BYTES && !(message instanceof Uint8Array)) {
+  if (size >= KEPT_PART_BYTES && !ArrayBuffer.isView(message)) {
     enqueueParts(stream.queue, prefix, message, size);
     stream.queueSpareBytes = 0;
     return;
@@ -37,7 +37,7 @@ export function enqueue(
     copy.writeUInt32BE(size, at + 1);
     at += PREFIX_BYTES;
   }
-  if (message instanceof Uint8Array) {
+  if (ArrayBuffer.isView(message)) {
     copy.set(message, at);
   } else {
     for (const part of message) {

@@ -151,7 +151,7 @@ export class Sender {
 
   /** Whether a message can be written directly. A large multi-part one is queued by reference if it does not fit. */
   #fits(message: MessageBytes, size: number, total: number): boolean {
-    if (message instanceof Uint8Array || size < KEPT_PART_BYTES) return total <= OUTPUT_BUFFER_BYTES;
+    if (ArrayBuffer.isView(message) || size < KEPT_PART_BYTES) return total <= OUTPUT_BUFFER_BYTES;
     return total <= this.#queueRoom;
   }
 
@@ -284,7 +284,7 @@ export class Sender {
       out.buffer[out.length++] = prefix;
       out.uint32(size);
     }
-    if (message instanceof Uint8Array) {
+    if (ArrayBuffer.isView(message)) {
       out.copy(message, 0, message.length);
     } else {
       for (let i = 0; i < message.length; i++) {
@@ -314,7 +314,7 @@ export class Sender {
       room = Math.min(left, max) - PREFIX_BYTES;
       left -= PREFIX_BYTES;
     }
-    const parts = message instanceof Uint8Array ? [message] : message;
+    const parts = ArrayBuffer.isView(message) ? [message] : message;
     for (const part of parts) {
       let from = 0;
       while (from < part.length) {

@@ -67,7 +67,7 @@ export async function exchange(request: ClientRequest, options: ExchangeOptions)
           if (!response.complete) truncated(new Error('the response was truncated'));
         });
       });
-      if (body instanceof Uint8Array) writeInPieces(request, body, progressed);
+      if (ArrayBuffer.isView(body)) writeInPieces(request, body, progressed);
       else request.end(body, progressed);
     });
   } catch (error) {

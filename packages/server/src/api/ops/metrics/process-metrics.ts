@@ -1,5 +1,6 @@
 // process_*, nodejs_* (from prom-client, which knows the event loop and the garbage collector) and etcd's os_fd_*.
 import { readdirSync } from 'node:fs';
+import { createRequire } from 'node:module';
 // Bun's global `performance` lacks `eventLoopUtilization`.
 import { performance } from 'node:perf_hooks';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -39,7 +40,7 @@ export function addProcessMetrics(page: Exposition): () => Promise<string> {
 
 /** Runs on the first scrape, because loading prom-client would delay every start. */
 async function startCollecting(): Promise<Registry> {
-  const library = await import('prom-client');
+  const library = createRequire(import.meta.url)('prom-client') as typeof import('prom-client');
   await nextTurn();
   const register = new library.Registry();
   const { user, system } = process.cpuUsage();

@@ -1,0 +1,46 @@
+// The libraries run inside applications, whose tests may use jsdom or happy-dom. These either replace some of Node.js's globals, or
+// run the test in a sandbox that has only those of a browser. So the build points the libraries at runtime/node-globals.mjs.
+//
+// `AbortController` stays the environment's, because applications pass the client's signals to its other functions.
+import { fileURLToPath } from 'node:url';
+
+const [GLOBALS, REQUIRE] = ['node-globals', 'node-require'].map((name) =>
+  fileURLToPath(new URL(`./runtime/${name}.mjs`, import.meta.url)),
+);
+
+/** Replaced even without a sandbox. A Buffer is not an instance of jsdom's Uint8Array. */
+const REPLACED = ['ArrayBuffer', 'Uint8Array', 'URL', 'URLSearchParams'];
+
+/** Missing or different in a sandbox, where a timer is a number, for example. They are looked up at each use. */
+const SANDBOXED = [
+  ...['Timeout', 'Interval', 'Immediate'].flatMap((name) => [`set${name}`, `clear${name}`]),
+  ...[
+    'queueMicrotask',
+    'performance',
+    'structuredClone',
+    'TextEncoder',
+    'TextDecoder',
+    'crypto',
+    'CryptoKey',
+  ],
+  ...['fetch', 'Headers', 'Request', 'Response', 'ReadableStream', 'TransformStream'],
+];
+
+/** Options for esbuild. */
+export const nodeGlobals = {
+  inject: [GLOBALS],
+  define: Object.fromEntries([
+    ...REPLACED.map((name) => [name, `Node${name}`]),
+    ...SANDBOXED.map((name) => [name, `nodeGlobal.${name}`]),
+  ]),
+};
+
+/** Replaces `node:module` with runtime/node-require.mjs. */
+export const nodeRequire = {
+  name: 'node-require',
+  setup({ onResolve }) {
+    onResolve({ filter: /^node:module$/ }, ({ importer }) =>
+      importer === REQUIRE ? undefined : { path: REQUIRE, sideEffects: false },
+    );
+  },
+};

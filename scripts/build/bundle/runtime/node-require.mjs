@@ -1,0 +1,15 @@
+// The libraries' `createRequire`. See ../node-globals.mjs.
+import { createRequire as createLocalRequire } from 'node:module';
+import { NodeArrayBuffer, nodeGlobal } from './node-globals.mjs';
+
+/** Loads dependencies outside a window's sandbox. Inside, they would resolve to their builds for browsers, and miss Node.js's globals. */
+export function createRequire(url) {
+  const inside = createLocalRequire(url);
+  if (typeof document === 'undefined' && globalThis.ArrayBuffer === NodeArrayBuffer) return inside;
+  const outside = nodeGlobal.process.getBuiltinModule('node:module').createRequire(url);
+  return (name) => {
+    // It accepts only the dates and bytes of its own realm. So it stays inside, as the copy that is built with these globals.
+    if (name === '@peculiar/x509') return inside('./cjs/x509.js');
+    return name === './x509.js' || name === 'reflect-metadata' ? inside(name) : outside(name);
+  };
+}
