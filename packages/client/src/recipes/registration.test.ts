@@ -352,6 +352,51 @@ test('a refused update leaves the one before it in force', async (t) => {
   assert.deepEqual([cluster.values('k'), reports()], [['2'], String(refusal('requestTooLarge'))]);
 });
 
+for (const writer of ['keepRegistered', 'task', 'claim'] as const)
+  test(`a registration keeps the value that was passed to ${writer}, whatever becomes of the object`, async (t) => {
+    const { cluster, etcd, onError } = registrations(t);
+    const cases = [
+      { keyspace: etcd.json(), value: [1], stored: '[1]' },
+      { keyspace: etcd.bytes(), value: Buffer.from('1'), stored: '1' },
+    ];
+    for (const { keyspace, value, stored } of cases) {
+      const first = writer === 'keepRegistered' ? value : '';
+      await using task = (keyspace as Keyspace<unknown>).keepRegistered('k', first, { onError });
+      let written: Promise<unknown> = task.ready!;
+      if (writer !== 'keepRegistered') {
+        await written;
+        written = (writer === 'task' ? task : task.claim!).update!(value);
+      }
+      value[0] = 2;
+      await written;
+      assert.deepEqual(cluster.values('k'), [stored]);
+      cluster.revoke(task.claim!.lease);
+      await cluster.pass(2000);
+      assert.deepEqual(cluster.values('k'), [stored]);
+    }
+  });
+
+test('an update that is rejected as invalid does not spoil an earlier one with the same object', async (t) => {
+  const { cluster, etcd, onError } = registrations(t);
+  const status: { load: number | bigint } = { load: 1 };
+  await using task = etcd.json().keepRegistered('k', status, { onError });
+  await task.ready;
+  status.load = 2n;
+  for (const writer of [task, task.claim!]) await assert.rejects(writer.update!(status), TypeError);
+  cluster.revoke(task.claim!.lease);
+  await cluster.pass(2000);
+  assert.deepEqual(cluster.values('k'), ['{"load":1}']);
+});
+
+test('the first value is validated again if its schema meets an outage', async (t) => {
+  const { cluster, etcd, onError } = registrations(t);
+  const validate = async (value: unknown) => ({ value, allowed: await etcd.get('allowed') });
+  cluster.fail(/get|range/, refusal('noLeader'), 3);
+  await using task = etcd.json({ '~standard': { validate } }).keepRegistered('k', 1, { onError });
+  await Promise.all([task.ready, cluster.pass(2000)]);
+  assert.deepEqual(cluster.values('k'), ['1']);
+});
+
 test('an update does not touch the key of a successor', async (t) => {
   const { cluster, start } = registrations(t);
   await using task = start();

@@ -11,6 +11,7 @@ import { stillHeld } from '../keyspace/transaction.ts';
 import { waitForEvent } from '../keyspace/watcher.ts';
 import { pauseAfter } from './acquire.ts';
 import { TASK_OPTIONS, type TaskOptions } from './background-task.ts';
+import { type CapturedValue, capture, capturedCodec } from './captured-value.ts';
 import { type Claim, ClaimLostError } from './claim.ts';
 import { register, registerIfUnchanged } from './coordination.ts';
 import { readyOf } from './ready.ts';
@@ -61,11 +62,12 @@ export function keepRegistered<Input>(
 }
 
 class Registrar<Input> {
-  readonly #scope: Scope<unknown, Input>;
+  readonly #scope: Scope<unknown, CapturedValue>;
+  readonly #capture: (value: Input) => CapturedValue;
   readonly #relative: Bytes;
   readonly #key: Uint8Array;
   readonly #ttlSeconds: number | undefined;
-  readonly #value: RegisteredValue<Input>;
+  readonly #value: RegisteredValue<CapturedValue>;
   readonly #onObstacle: (error: unknown) => void;
   /** The lease of the latest claim. */
   #lease: bigint | undefined;
@@ -81,21 +83,23 @@ class Registrar<Input> {
     ttlSeconds: number | undefined,
     reporter: Reporter,
   ) {
-    this.#scope = scope;
+    this.#scope = scope.derive(capturedCodec, '');
+    this.#capture = (input) => capture(scope.codec, input, this.#key);
     this.#relative = relative;
     this.#key = scope.key(relative);
     this.#ttlSeconds = ttlSeconds;
     this.#value = new RegisteredValue(
-      value,
+      this.#capture(value),
       (error) => reporter.failure(`${reporter.label} returns to its previous value`, error),
       () => this.#wake?.(),
     );
     this.#onObstacle = (error) => reporter.obstacle(error);
   }
 
-  async update(value: Input): Promise<boolean> {
+  async update(input: Input): Promise<boolean> {
+    const value = this.#capture(input);
     const earlier = this.#value.validation ?? Promise.resolve();
-    const validated = earlier.then(() => this.#scope.codec.encode(value, this.#key));
+    const validated = earlier.then(value);
     this.#value.validation = validated.catch(() => {});
     await validated;
     const outcome = this.#value.set(value);
@@ -118,8 +122,16 @@ class Registrar<Input> {
       if (claim === undefined) continue;
       this.#lease = claim.lease;
       this.#modRevision = claim.token;
-      return claim;
+      return this.#forApplication(claim);
     }
+  }
+
+  /** Makes the claim's `update` take the application's values. */
+  #forApplication(claim: Claim<CapturedValue>): Claim<Input> {
+    const update = claim.update.bind(claim);
+    const exposed = claim as unknown as Claim<Input>;
+    exposed.update = (value, options) => update(this.#capture(value), options);
+    return exposed;
   }
 
   /** Returns the key's `modRevision`. Taking the key back from a successor would make the two replace each other forever. */
@@ -170,13 +182,13 @@ class Registrar<Input> {
   /** The condition on the revision keeps a write whose outcome was unknown from replacing a later value. */
   async #write(
     claim: Claim<Input>,
-    input: Input,
+    captured: CapturedValue,
     isReplaced: () => boolean,
     signal: AbortSignal,
   ): Promise<boolean> {
-    const { client, codec } = this.#scope;
+    const { client } = this.#scope;
     const { key, lease } = claim;
-    const value = await codec.encode(input, key);
+    const value = await captured();
     for (;;) {
       const response = await client.kv
         .txn(
