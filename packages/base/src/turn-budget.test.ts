@@ -96,7 +96,7 @@ test('the rate of new connections does not depend on the length of a turn, and s
     const connections = 10_000;
     loop.turns(connections, () => {
       loop.now += STEP_MS;
-      schedulerOf(loop).accepted();
+      schedulerOf(loop).pacer.accepted();
     });
     const share = (connections * STEP_MS) / loop.now;
     assert.ok(share > 0.6 && share < 0.8, `${share} of the time with steps of ${stepMs} ms`);
@@ -111,7 +111,7 @@ test('endless new connections leave most of the time to sliced work, and a later
     const startMs = loop.now;
     loop.turns(connections, () => {
       loop.now += 0.25;
-      schedulerOf(loop).accepted();
+      schedulerOf(loop).pacer.accepted();
     });
     return (connections * 0.25) / (loop.now - startMs);
   };
@@ -127,11 +127,11 @@ test('single connections pause nothing, and an idle scheduler lets the event loo
   const loop = new EventLoop('committed');
   for (let turn = 0; turn < 10; turn++)
     assert.deepEqual(
-      loop.turns(1, () => turn % 2 === 0 && schedulerOf(loop).accepted()),
+      loop.turns(1, () => turn % 2 === 0 && schedulerOf(loop).pacer.accepted()),
       [TURN_BUDGET_MS],
     );
   const idle = new EventLoop();
-  schedulerOf(idle).accepted();
+  schedulerOf(idle).pacer.accepted();
   new TurnBudget(idle).admits();
   idle.turns(2);
   assert.deepEqual([idle.deferred.length, schedulerOf(idle).open.size], [0, 0]);
@@ -158,7 +158,7 @@ test('a stall of the event loop causes no longer pause than a long turn', () => 
     loop.start('committed', stepMs);
     const accept = () => {
       loop.now++;
-      schedulerOf(loop).accepted();
+      schedulerOf(loop).pacer.accepted();
     };
     loop.turns(2, accept);
     let turns = 0;
@@ -171,7 +171,7 @@ test('a stall of the event loop causes no longer pause than a long turn', () => 
 test('a pause expires if its deferred call is lost, as under fake timers', () => {
   for (const jumpMs of [1000, -1000]) {
     const loop = new EventLoop('committed');
-    loop.turns(2, () => schedulerOf(loop).accepted());
+    loop.turns(2, () => schedulerOf(loop).pacer.accepted());
     loop.deferred.length = 0;
     assert.equal(new TurnBudget(loop).admits(), false);
     loop.now += jumpMs;

@@ -2,6 +2,7 @@
 //
 // Example: apply (weight 1) and reads (weight 0.5) both have a backlog, so they get 6.7 and 3.3 ms. If reads need only 1 ms, apply
 // gets 9. A compaction beside both backlogs gets 2.5 ms, but only `SHORT_SLICE_MS` beside a few requests, whose latency it would dominate.
+import { AcceptPacer } from './accept-pacer.ts';
 import { assert } from './assert.ts';
 import type { Clock } from './clock.ts';
 import { coverageMark, tunable } from './probes.ts';
@@ -15,12 +16,6 @@ export let SHORT_SLICE_MS = 0.25;
 const BACKGROUND_SHARE = 1 / 3;
 /** Maintenance takes long slices once there has been no request for this long. */
 const IDLE_AFTER_MS = 100;
-/** A backlog of new connections gets this multiple of a turn's length, up to the limit, before the next slices. */
-const ACCEPT_FACTOR = 3;
-const MAX_ACCEPT_MS = 100;
-/** Those pauses spend a credit, which refills with this share of the time. It covers a crowd, but not clients that reconnect without end. */
-const MAX_PAUSE_CREDIT_MS = 3000;
-const PAUSE_SHARE = 0.1;
 assert(TURN_BUDGET_MS < 20, 'slices stay well below the longest allowed stall of the event loop');
 tunable({ TURN_BUDGET_MS }, (value) => (TURN_BUDGET_MS = value));
 tunable({ MAX_SLICE_STEPS }, (value) => (MAX_SLICE_STEPS = value));
@@ -54,24 +49,14 @@ interface Slice {
 /** It only decides lengths. Each loop defers its own work, so one that throws or stops cannot block the others. */
 class Scheduler {
   readonly #clock: TurnClock;
+  readonly pacer: AcceptPacer;
   /** The slices that began within the last turn. */
   readonly open = new Set<Slice>();
   #lastRequestMs = Number.NEGATIVE_INFINITY;
-  /** Undefined unless this turn or the last has accepted a connection. */
-  #hasAccepted: boolean | undefined;
-  /** While it is set, no slice begins. The pause ends with the turn that reaches this time. */
-  #pausedUntilMs: number | undefined;
-  /** When the credit for pauses will be full again. */
-  #refilledMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: TurnClock) {
     this.#clock = clock;
-  }
-
-  /** A pause also expires by itself, because a test's fake timers can drop the call that ends it, and move the clock either way. */
-  get isPaused(): boolean {
-    const untilMs = this.#pausedUntilMs;
-    return untilMs !== undefined && Math.abs(this.#clock.nowMs() - untilMs) < 2 * MAX_ACCEPT_MS;
+    this.pacer = new AcceptPacer(clock);
   }
 
   begin(slice: Slice): void {
@@ -99,37 +84,6 @@ class Scheduler {
     slice.endMs = nowMs;
     slice.untilMs = nowMs + lengthMs;
     this.open.add(slice);
-  }
-
-  /**
-   * Reports a new connection. libuv accepts only one for each turn, so a backlog of them needs many short turns. While
-   * every turn accepts one, sliced work alternates between one turn and a pause. A single connection causes no pause.
-   */
-  accepted(): void {
-    if (this.#hasAccepted === undefined) this.#clock.defer(() => this.#endTurn());
-    this.#hasAccepted = true;
-  }
-
-  #endTurn(startMs?: number): void {
-    const nowMs = this.#clock.nowMs();
-    if (this.#hasAccepted !== true) {
-      this.#hasAccepted = undefined;
-      this.#pausedUntilMs = undefined;
-      return;
-    }
-    this.#hasAccepted = false;
-    this.#clock.defer(() => this.#endTurn(nowMs));
-    if (startMs === undefined) return;
-    if (this.#pausedUntilMs !== undefined) {
-      // The limit keeps a frozen process from running up a debt.
-      const spentMs = Math.min(nowMs - startMs, MAX_PAUSE_CREDIT_MS);
-      this.#refilledMs = Math.max(this.#refilledMs, startMs) + spentMs / PAUSE_SHARE;
-      if (nowMs >= this.#pausedUntilMs) this.#pausedUntilMs = undefined;
-      return;
-    }
-    const creditMs = MAX_PAUSE_CREDIT_MS - (this.#refilledMs - nowMs) * PAUSE_SHARE;
-    const pauseMs = Math.min((nowMs - startMs) * ACCEPT_FACTOR, MAX_ACCEPT_MS, creditMs);
-    if (pauseMs > 0) this.#pausedUntilMs = nowMs + pauseMs;
   }
 }
 
@@ -166,7 +120,7 @@ export class TurnBudget {
   /** Whether a step may run now. Otherwise, pass it to `wait`. A slice has at least `minSteps`, however long they take. */
   admits(minSteps = 1): boolean {
     if (this.#steps > 0) return ++this.#steps <= minSteps || !this.isSpent;
-    if (this.#scheduler.isPaused) return false;
+    if (this.#scheduler.pacer.isPaused) return false;
     this.begin();
     return true;
   }

@@ -482,7 +482,7 @@ const CROWD_CONNECTIONS = 20;
 /** One in each turn, as libuv does. */
 function acceptConnections(clock: Clock, count: number): void {
   if (count > 1) clock.defer(() => acceptConnections(clock, count - 1));
-  schedulerOf(clock).accepted();
+  schedulerOf(clock).pacer.accepted();
 }
 
 /** Work takes no virtual time, so what a replaced instance leaves to later turns would otherwise end long before its successor serves. */

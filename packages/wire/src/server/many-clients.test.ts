@@ -88,7 +88,7 @@ test('other work does not pause for connections whose handshakes would only wait
   const server = createServer({ tls: { cert: TEST_CERTIFICATE, key: TEST_KEY } });
   t.after(() => server.destroy());
   const { port } = await server.listen({ host: '127.0.0.1', port: 0 });
-  const accepted = t.mock.method(schedulerOf(systemClock), 'accepted');
+  const accepted = t.mock.method(schedulerOf(systemClock).pacer, 'accepted');
   const queued = t.mock.method(PacedWork.prototype, 'add');
   t.mock.method(TurnBudget.prototype, 'admits', () => false);
   for (const total of [MAX_EARLY_HANDSHAKES, MAX_EARLY_HANDSHAKES + 5]) {

@@ -69,7 +69,7 @@ export class ProtocolDetector {
 
   #accept(socket: Socket): boolean {
     if (!this.#sockets.accept(socket)) return false;
-    if (this.#handshakes.length < MAX_EARLY_HANDSHAKES) schedulerOf(systemClock).accepted();
+    if (this.#handshakes.length < MAX_EARLY_HANDSHAKES) schedulerOf(systemClock).pacer.accepted();
     return true;
   }
 
