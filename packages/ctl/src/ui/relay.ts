@@ -13,7 +13,7 @@ import {
 } from '@quorate/proto';
 import { GrpcError, openRequest, readBody } from '@quorate/wire';
 import { HISTORY_POLL_MS } from '../edits/limits.ts';
-import type { UserAndPassword } from '../v3/client-factory.ts';
+import type { UserAndPassword } from '../v3/credentials.ts';
 import type { Upstream, Upstreams } from './upstreams.ts';
 
 export interface RelayOptions {

@@ -1,11 +1,9 @@
 /** Creates clients from the global flags: endpoints, TLS and credentials. */
 
-import { typedPassword } from '@quorate/base';
 import { type ClientOptions, EndpointError, EtcdClient } from '@quorate/client';
 import type { ClientTlsOptions } from '@quorate/wire';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import type { Flags } from '../cli/flag-set.ts';
-import { askSecret, warnIfOdd } from '../cli/stdin.ts';
 import { commandTls } from '../cli/tls.ts';
 import { dialWithLimits } from './message-limits.ts';
 
@@ -19,16 +17,11 @@ export interface TlsFiles {
   readonly insecureSkipVerify: boolean;
 }
 
-export interface UserAndPassword {
-  readonly username: string;
-  readonly password: string;
-}
-
 /** Opens a client; its endpoints and TLS settings are those given. Throws ExitError. */
 export function openClient(
   endpoints: readonly string[],
   tls: ClientTlsOptions | undefined,
-  credentials: UserAndPassword | undefined,
+  credentials: Pick<ClientOptions, 'username' | 'password'> | undefined,
   flags: Flags,
   dialTimeoutMs: number = flags.durationMs('dial-timeout'),
 ): EtcdClient {
@@ -79,63 +72,6 @@ export function tlsOf(flags: Flags): ClientTlsOptions | undefined {
     insecureTransport: flags.bool('insecure-transport'),
     insecureSkipVerify: flags.bool('insecure-skip-tls-verify'),
   });
-}
-
-/** User name and password of the global flags; asks for the password if there is none. */
-export async function credentialsOf(flags: Flags): Promise<UserAndPassword | undefined> {
-  return splitCredentials(flags.string('user'), flags.string('password'), () => askSecret('Password: '));
-}
-
-/**
- * Returns the form of the password that the server accepts: as it would be typed, or else as saved in its file. A client tries
- * both forms itself, so this is only for credentials that are passed on without one.
- */
-export async function asStored(
-  saved: UserAndPassword,
-  logIn: (typed: UserAndPassword) => Promise<unknown>,
-): Promise<UserAndPassword> {
-  const typed = { ...saved, password: typedPassword(saved.password) };
-  return typed.password === saved.password
-    ? saved
-    : logIn(typed).then(
-        () => typed,
-        () => saved,
-      );
-}
-
-export function asStoredInV2(saved: UserAndPassword, flags: Flags): Promise<UserAndPassword> {
-  return asStored(saved, async (typed) => {
-    const { openV2Client } = await import('./v2-client.ts');
-    return openV2Client(await endpointsOf(flags), { tls: tlsOf(flags), ...typed }).auth.users();
-  });
-}
-
-/** The request metadata for `--v2-user`. */
-export async function v2Credentials(flags: Flags): Promise<Record<string, string>> {
-  const given = flags.string('v2-user') || (process.env['QUORATE_V2_USER'] ?? '');
-  const user = await splitCredentials(given, '', () => askSecret('v2 password: '));
-  if (user === undefined) return {};
-  const { password } = await asStoredInV2(user, flags);
-  return {
-    'v2-authorization': `Basic ${Buffer.from(`${user.username}:${password}`).toString('base64')}`,
-  };
-}
-
-/** Splits `name:password`; `ask` is called if there is no password at all. */
-export async function splitCredentials(
-  user: string,
-  password: string,
-  ask: () => Promise<string>,
-): Promise<UserAndPassword | undefined> {
-  if (user === '') return undefined;
-  if (password !== '') return { username: user, password };
-  const colon = user.indexOf(':');
-  if (colon !== -1) return { username: user.slice(0, colon), password: user.slice(colon + 1) };
-  try {
-    return { username: user, password: warnIfOdd(await ask()) };
-  } catch (error) {
-    throw new ExitError(ExitCode.Error, (error as Error).message);
-  }
 }
 
 /** Endpoints of the global flags: those found by DNS if a domain is given, else the list. Throws ExitError if there are none. */

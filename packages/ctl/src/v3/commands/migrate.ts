@@ -8,8 +8,8 @@ import { askSecret } from '../../cli/stdin.ts';
 import { type Change, Destination, JOURNAL_PATH } from '../../migrate/destination.ts';
 import { type Plan, type PlanOptions, planMigration } from '../../migrate/plan.ts';
 import { readSource, type Source } from '../../migrate/source.ts';
-import { splitCredentials } from '../client-factory.ts';
 import { CommandContext } from '../context.ts';
+import { splitCredentials } from '../credentials.ts';
 import { openV2Client } from '../v2-client.ts';
 
 const MAX_COPY_PASSES = 5;

@@ -19,8 +19,9 @@ import type { Flags } from '../../cli/flag-set.ts';
 import { stdout } from '../../cli/output.ts';
 import { askSecret } from '../../cli/stdin.ts';
 import { MIRROR_BATCH, MIRROR_REPORT_MS, MIRROR_RETRY_MS, MIRROR_WAITING_BYTES } from '../../limits.ts';
-import { loadTls, openClient, splitCredentials } from '../client-factory.ts';
+import { loadTls, openClient } from '../client-factory.ts';
 import { CommandContext } from '../context.ts';
+import { splitCredentials } from '../credentials.ts';
 import { explainError } from '../explain-error.ts';
 import { mirrorBatches } from '../mirror-batches.ts';
 

@@ -9,8 +9,8 @@ import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { stderr, stdout } from '../../cli/output.ts';
 import { Progress } from '../../cli/progress.ts';
 import { humanBytes } from '../../go/bytes-size.ts';
-import { v2Credentials } from '../client-factory.ts';
 import { CommandContext } from '../context.ts';
+import { v2Credentials } from '../credentials.ts';
 import { explainError } from '../explain-error.ts';
 
 const HASH_BYTES = 32;

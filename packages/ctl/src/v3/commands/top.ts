@@ -11,8 +11,8 @@ import { MAX_TOP_INTERVAL_MS, MIN_TOP_INTERVAL_MS } from '../../limits.ts';
 import { failureOf, findTargets, MemberPoll, type Report } from '../../top/members.ts';
 import { Screen, SORT_NAMES } from '../../top/screen.ts';
 import { activityTables, linesOf, quotaTable, spaceTable, summaryOf } from '../../top/tables.ts';
-import { v2Credentials } from '../client-factory.ts';
 import { CommandContext } from '../context.ts';
+import { v2Credentials } from '../credentials.ts';
 
 interface TopOptions {
   readonly isJson: boolean;

@@ -9,8 +9,9 @@ import { fired, interruption } from '../../cli/interruption.ts';
 import { stderr, stdout } from '../../cli/output.ts';
 import { createUiServer } from '../../ui/server.ts';
 import { Upstreams } from '../../ui/upstreams.ts';
-import { asStored, asStoredInV2, openClient } from '../client-factory.ts';
+import { openClient } from '../client-factory.ts';
 import { CommandContext } from '../context.ts';
+import { asStored, asStoredInV2 } from '../credentials.ts';
 
 const TOKEN_BYTES = 24;
 
