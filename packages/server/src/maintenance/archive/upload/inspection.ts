@@ -3,28 +3,19 @@
 // `etcdutl archive verify` reads the rest.
 
 import { unlessUnavailable } from '../archive-error.ts';
-import {
-  type Catalog,
-  countParts,
-  firstMark,
-  isComplete,
-  lastMark,
-  restorableRanges,
-  type Span,
-} from '../catalog.ts';
+import { countParts, isComplete, restorableRanges, type Span } from '../catalog.ts';
 import { HeadFile } from '../format/heads.ts';
-import { NO_HISTORY, parseSpanName, type SpanName } from '../format/names.ts';
+import { parseSpanName, type SpanName } from '../format/names.ts';
 import {
-  CLOCK_TOLERANCE_MS,
   INSPECTION_MS_PER_OBJECT,
   LOOKBACK_ENTRIES,
   MAX_INSPECTION_INTERVAL_MS,
   MIN_INSPECTION_INTERVAL_MS,
-  OTHER_CLUSTER_MS,
   RETRY_MS,
   STANDBY_INSPECTION_FACTOR,
 } from '../limits.ts';
 import { type Outline, readOutline } from '../listing/outline.ts';
+import { isOtherCluster, reportOtherClusters } from './other-clusters.ts';
 import { baseIntervalMs } from './upkeep.ts';
 import type { UploadContext } from './upload-context.ts';
 
@@ -137,7 +128,7 @@ export class Inspection {
     this.#lastError = undefined;
     this.#listedCount = catalog.listedCount;
     this.#newestBase = span?.bases.findLast(isComplete)?.stem;
-    this.#reportOtherClusters(catalog, own);
+    reportOtherClusters(this.#context, catalog, own);
     if (lacks === undefined) {
       this.#intactFolder = own.folder;
       this.unrestorableSinceMs = undefined;
@@ -184,31 +175,6 @@ export class Inspection {
     if (head === undefined || head instanceof Error) return 'head';
     return (restorableRanges(span).at(-1)?.last.index ?? -1) >= archivedIndex ? undefined : 'base';
   }
-
-  /** A predecessor stopped before this cluster began. A cluster that has written since then was running beside it. */
-  #reportOtherClusters({ spans }: Catalog, own: SpanName): void {
-    const { clock, counters, logger } = this.#context;
-    const nowMs = clock.wallMs();
-    const starts = spans.filter((span) => !isOtherCluster(span, own)).flatMap((one) => firstMark(one) ?? []);
-    const sinceMs = Math.max(Math.min(...starts.map(({ wallMs }) => wallMs)), nowMs - OTHER_CLUSTER_MS);
-    const others = spans.filter((span) => {
-      const wallMs = lastMark(span)?.wallMs ?? 0;
-      return isOtherCluster(span, own) && wallMs > sinceMs && wallMs <= nowMs + CLOCK_TOLERANCE_MS;
-    });
-    const count = new Set(others.map(({ clusterId, history }) => `${clusterId}-${history}`)).size;
-    if (count > (counters.otherClusters ?? 0)) {
-      logger.error('another cluster writes to this archive; give each cluster its own --archive-url', {
-        spans: others.map(({ id }) => id).join(),
-      });
-    }
-    counters.otherClusters = count;
-  }
-}
-
-/** A span without a history ID may be this cluster's own, from before it adopted one. */
-function isOtherCluster(span: SpanName, own: SpanName): boolean {
-  if (span.clusterId !== own.clusterId) return true;
-  return span.history !== own.history && span.history !== NO_HISTORY && own.history !== NO_HISTORY;
 }
 
 function countObjects({ bases, outline }: Span): number {
