@@ -37,21 +37,21 @@ export type StoreFault = 'damaged' | 'empty' | 'behind';
 export type LogFault =
   'missing' | 'unreadable' | 'lacks restored v2 data' | 'behind snapshot' | 'behind store' | 'foreign';
 
-export interface Verdict {
+export interface DirectoryVerdict {
   readonly store: StoreFault | undefined;
   readonly log: LogFault | undefined;
   /** What a start does before it serves. Without a remedy, any fault refuses the start. */
   readonly remedy?: 'continue from store' | 'rebuild snapshot';
 }
 
-export function judgeDirectory({ store, log }: DirectoryFacts): Verdict {
+export function judgeDirectory({ store, log }: DirectoryFacts): DirectoryVerdict {
   const damage = store === 'damaged' ? store : undefined;
   const { index: applied, term } = store === 'damaged' ? { index: 0, term: 0 } : store;
   assert(applied >= 0, 'an applied index is not negative');
   if (log === 'missing') return { store: damage, log: damage !== undefined || applied > 0 ? log : undefined };
   if (log === 'unreadable') return { store: damage ?? (applied === 0 ? 'empty' : undefined), log };
 
-  const faults: Verdict = {
+  const faults: DirectoryVerdict = {
     store: damage ?? (applied < requiredIndex(log) ? 'behind' : undefined),
     log: snapshotFault(log, applied),
   };

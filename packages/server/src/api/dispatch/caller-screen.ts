@@ -5,14 +5,14 @@ import type { CallContext } from '@quorate/wire';
 import type { Sickness } from '../../contracts/fitness.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import type { Waiter } from '../../member/admission/waiting-room.ts';
-import type { Admission } from './availability.ts';
+import type { Admission } from './admission.ts';
 import { anonymousCaller } from './caller.ts';
 import type { Method } from './method.ts';
 import type { Policy } from './policy.ts';
 import { shedsWaiting, tryElsewhere } from './shedding.ts';
 
 /** Receives undefined if the request may be decoded. */
-export type Verdict = (refusal: EtcdError | undefined) => void;
+export type ScreenCallback = (refusal: EtcdError | undefined) => void;
 
 const anyUser: Pick<Method<unknown>, 'permission'> = { permission: (auth, who) => auth.checkUser(who) };
 
@@ -30,7 +30,7 @@ export class CallerScreen {
   }
 
   /** Decides at once for a caller who is already known. Any other waits in the waiting room. */
-  screen(call: CallContext, bytes: number, decide: Verdict): void {
+  screen(call: CallContext, bytes: number, decide: ScreenCallback): void {
     const policy = this.#policy;
     const caller = anonymousCaller(call.peer);
     const refusal = (): EtcdError | undefined => policy.authorize(anyUser, caller, undefined);
@@ -40,7 +40,7 @@ export class CallerScreen {
       return;
     }
     coverageMark('a large request waits until its caller is known');
-    const failed: Verdict = (verdict) => call.cancelled || decide(verdict);
+    const failed: ScreenCallback = (verdict) => call.cancelled || decide(verdict);
     const after = (pending: Promise<void> | undefined, ready: () => void): void =>
       pending === undefined
         ? ready()

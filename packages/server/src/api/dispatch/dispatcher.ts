@@ -7,8 +7,8 @@ import type { MemberApi } from '../../contracts/member-api.ts';
 import { createQueues, type FairQueues, type WritingMember } from '../../member/admission/queues.ts';
 import { type MeteredMethod, meterOf } from './activity/call-meter.ts';
 import { ActivityRecorder, type RecorderOptions } from './activity/recorder.ts';
-import { Admission, type AdmissionOptions, type AdmittingMember } from './availability.ts';
-import { CallerScreen, type Verdict } from './caller-screen.ts';
+import { Admission, type AdmissionOptions, type AdmittingMember } from './admission.ts';
+import { CallerScreen, type ScreenCallback } from './caller-screen.ts';
 import { maxUnscreenedBytes } from './limits.ts';
 import { decodeRequest, type Method, type ValidationContext } from './method.ts';
 import { observeStream, stopObserving } from './observed-stream.ts';
@@ -40,7 +40,7 @@ export class Dispatcher {
   readonly #policy: Policy;
   readonly #validation: ValidationContext;
   /** By path, for the unary methods that need credentials. */
-  readonly #screens = new Map<string, (call: CallContext, bytes: number, decide: Verdict) => void>();
+  readonly #screens = new Map<string, (call: CallContext, bytes: number, decide: ScreenCallback) => void>();
 
   constructor(router: GrpcRouter, member: DispatchingMember, options: DispatcherOptions) {
     this.admission = new Admission(member, options);
@@ -76,7 +76,7 @@ export class Dispatcher {
   }
 
   /** Decides whether a unary request of this size may be decoded. The gateway asks before it parses JSON. */
-  screen(call: CallContext, bytes: number, decide: Verdict): void {
+  screen(call: CallContext, bytes: number, decide: ScreenCallback): void {
     const screen = bytes > maxUnscreenedBytes ? this.#screens.get(call.path) : undefined;
     if (screen === undefined) decide(undefined);
     else screen(call, bytes, decide);

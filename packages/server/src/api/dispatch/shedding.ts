@@ -8,9 +8,9 @@ import {
   type CallKind,
   clientKindOf,
   followsRefusals,
+  type ShedAction,
   type ShedCall,
   shedPolicy,
-  type Verdict,
 } from '../../member/admission/shed-policy.ts';
 import { type Waiter, WaitingRoom } from '../../member/admission/waiting-room.ts';
 import { loginIndexOf } from '../../state/auth/simple-tokens.ts';
@@ -223,11 +223,11 @@ export class Shedding {
     this.#paused.releaseSoon(this.#options.clock);
   }
 
-  #judge(call: CallContext, kind: CallKind): Verdict {
+  #judge(call: CallContext, kind: CallKind): ShedAction {
     return this.#verdictOn(describe(call, kind));
   }
 
-  #verdictOn(call: ShedCall): Verdict {
+  #verdictOn(call: ShedCall): ShedAction {
     const { sickness, isOutOfTouch } = this.#fitness;
     return shedPolicy({ sickness, isOutOfTouch, lacksLeader: this.#options.lacksLeader() }, call);
   }

@@ -7,8 +7,8 @@ import { coverageMark, type EtcdError } from '@quorate/base';
 import type { CallContext, UnaryCall } from '@quorate/wire';
 import type { Waiter } from '../../member/admission/waiting-room.ts';
 import { meterOf, type V3Meter } from './activity/call-meter.ts';
-import type { Admission } from './availability.ts';
-import type { Verdict } from './caller-screen.ts';
+import type { Admission } from './admission.ts';
+import type { ScreenCallback } from './caller-screen.ts';
 import { maxUnscreenedBytes } from './limits.ts';
 import { decodeRequest, isOrdered, type ValidationContext } from './method.ts';
 import { ObservedCall } from './observed-call.ts';
@@ -22,7 +22,7 @@ type Turn = 'first' | 'paused';
 /** What a route needs of the dispatcher. */
 interface Gates {
   readonly admission: Admission;
-  screen(call: CallContext, bytes: number, decide: Verdict): void;
+  screen(call: CallContext, bytes: number, decide: ScreenCallback): void;
 }
 
 /** One instance serves all calls of a method. Only a call that is large, waits or is refused allocates closures. */

@@ -4,7 +4,7 @@ import type { MemberApi } from '../../contracts/member-api.ts';
 import type { FairQueues } from '../../member/admission/queues.ts';
 import type { AccessControl } from '../../state/auth/access-control.ts';
 import type { ActivityRecorder } from '../dispatch/activity/recorder.ts';
-import type { Admission } from '../dispatch/availability.ts';
+import type { Admission } from '../dispatch/admission.ts';
 import type { Departures } from './concurrency/departures.ts';
 import type { PredecessorFinder } from './concurrency/predecessors.ts';
 import type { ResponseHeaders } from './encoding/response-header.ts';

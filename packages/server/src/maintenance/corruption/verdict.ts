@@ -3,7 +3,7 @@
 import type { DigestStatus } from '../../contracts/agreement.ts';
 import type { PeerHash } from '../../peer/requests/hash.ts';
 
-export type Verdict =
+export type HashVerdict =
   /** This member has the same data as a majority of all members. */
   | { readonly kind: 'sound' }
   /** A majority of all members agree on data that differs from this member's. */
@@ -20,7 +20,7 @@ export function judge(
   others: ReadonlyMap<bigint, PeerHash>,
   members: number,
   runsGo: (id: bigint) => boolean = () => false,
-): Verdict {
+): HashVerdict {
   const groups = new Map<string, bigint[]>();
   for (const [id, hash] of others) {
     const text = textOf(hash);
@@ -36,7 +36,7 @@ export function judge(
 }
 
 /** HashKV does not cover the v2 store, so equal hashes clear a member only if the digests do not contradict them. */
-export function withDigests(verdict: Verdict, digests: DigestStatus | undefined): Verdict {
+export function withDigests(verdict: HashVerdict, digests: DigestStatus | undefined): HashVerdict {
   if (verdict.kind !== 'sound' || digests === undefined) return verdict;
   if (digests.outvotedBy.length > 0) return { kind: 'corrupt', agreeing: digests.outvotedBy };
   return digests.isV2Disputed ? { kind: 'unclear' } : verdict;

@@ -8,7 +8,7 @@ import type { ApplyResult, RaftOp, ReadSink, ResultSink } from '../../contracts/
 import { TestAuth } from '../../state/auth/testing/test-auth.ts';
 import { MAX_LEASES } from '../../state/lease/limits.ts';
 import { Backlog, type BacklogOptions } from './backlog.ts';
-import { type Conditions, type Verdict, WriteChecks } from './checks.ts';
+import { type Conditions, WriteChecks, type WriteDecision } from './checks.ts';
 import type { QueuedCaller } from './held-back.ts';
 import {
   bytesPerUnit,
@@ -41,7 +41,7 @@ function setUp() {
   const outcomes: Record<string, EtcdError | 'done' | 'alarm'> = {};
   const tickets = new Map<string, Ticket>();
   const nameOf = (sink: ResultSink | undefined): string => (sink as ResultSink & { name: string }).name;
-  const [yes, no, go] = [(): boolean => true, (): boolean => false, (): Verdict => undefined];
+  const [yes, no, go] = [(): boolean => true, (): boolean => false, (): WriteDecision => undefined];
   let isScheduled = false;
   const member = {
     clock,

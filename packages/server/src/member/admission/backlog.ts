@@ -138,14 +138,14 @@ export class Backlog {
     let hasRoom = true;
     for (const ticket of next) {
       if (!hasRoom) this.#next.push(ticket);
-      else if (this.#isBehindQueued(ticket) || this.#mustWait(ticket)) this.#wait(ticket);
+      else if (this.#isBehindQueued(ticket) || this.#check(ticket) === 'wait') this.#wait(ticket);
       else if (ticket.isProposed) hasRoom = add(ticket);
     }
     if (!hasRoom || this.#queue.length === 0) return !hasRoom;
     const nowMs = this.#member.clock.nowMs();
     const mustStay = ({ request }: { readonly request: Ticket }): boolean => {
       request.startedMs = Math.min(request.startedMs, nowMs);
-      return this.#mustWait(request);
+      return this.#check(request) === 'wait';
     };
     this.#queue.resume();
     while (this.#hasRoom()) {
@@ -233,30 +233,30 @@ export class Backlog {
     if (this.#rejections.length > 0) for (const deliver of this.#rejections.splice(0)) deliver();
   }
 
-  /** Runs the checks. A write that need not wait is either refused or marked as proposed. */
-  #mustWait(ticket: Ticket): boolean {
+  /** Runs the checks, and then refuses the write, marks it as proposed, or leaves it to wait. */
+  #check(ticket: Ticket): 'refused' | 'admitted' | 'wait' {
     assert(!ticket.isProposed, 'a write that may be in a log is not proposed again');
     assert(ticket.v2Bytes === 0, 'a write that waits holds no v2 quota');
     const { sink, lane, op } = ticket;
     if (sink === undefined || sink.cancelled) {
       this.#refuse(ticket, errors.requestCanceled);
-      return false;
+      return 'refused';
     }
     ticket.hasReadIndex = ticket.order <= this.#confirmedOrder;
-    if (ticket.needsReadIndex && !ticket.hasReadIndex) return true;
+    if (ticket.needsReadIndex && !ticket.hasReadIndex) return 'wait';
     const verdict = this.#member.checks.judge(ticket);
     if (verdict !== undefined) {
       this.#withdraw(ticket);
       if (verdict === 'read-index') this.#requestReadIndex(ticket);
-      if (verdict === 'read-index' || verdict === 'wait') return true;
+      if (verdict === 'read-index' || verdict === 'wait') return 'wait';
       this.#refuse(ticket, verdict);
-      return false;
+      return 'refused';
     }
     ticket.isProposed = true;
-    if (lane === undefined) return false;
+    if (lane === undefined) return 'admitted';
     lane.proposed++;
     if (op.requester !== undefined) lane.authRevision = op.requester.authRevision;
-    return false;
+    return 'admitted';
   }
 
   /** One read index serves all writes that have arrived. */
@@ -374,7 +374,7 @@ export class Backlog {
     this.#member.flusher.scheduleFlush();
   }
 
-  /** Undoes what `#mustWait` has recorded. */
+  /** Undoes what `#check` has recorded. */
   #withdraw(ticket: Ticket): void {
     const { lane, isProposed } = ticket;
     assert(!isProposed || lane === undefined || lane.proposed > 0, 'a lane counts its proposed writes');

@@ -13,7 +13,7 @@ import type { Ticket } from './ticket.ts';
 import { diskCostOf, storeCostOf } from './write-cost.ts';
 
 /** Undefined admits the write. `read-index` makes it wait for a read index. `alarm` raises NOSPACE, and then refuses. */
-export type Verdict = undefined | 'wait' | 'read-index' | 'alarm' | EtcdError;
+export type WriteDecision = undefined | 'wait' | 'read-index' | 'alarm' | EtcdError;
 
 /** What admission needs to know about the log and its apply loop. */
 export interface LogState {
@@ -40,8 +40,8 @@ export interface Conditions extends RefusalState {
   readonly v2Memory: { reserve(request: V2Request): number | EtcdError; release(bytes: number): void };
   readonly files: { readonly isLost: boolean };
   isPassive(): boolean;
-  checkPrefixQuota(ticket: Ticket): Verdict;
-  checkV2Support(request: V2Request): Verdict;
+  checkPrefixQuota(ticket: Ticket): WriteDecision;
+  checkV2Support(request: V2Request): WriteDecision;
   /** Whether the disk has room for an entry that adds this much data, or for one that adds none. */
   claimDisk(costBytes: number): boolean;
   /** True if compaction may still make room for a write. */
@@ -65,7 +65,7 @@ export function holdsAll(log: LogState): boolean {
 }
 
 interface Check {
-  readonly judge: (ticket: Ticket, member: Conditions) => Verdict;
+  readonly judge: (ticket: Ticket, member: Conditions) => WriteDecision;
   /** Whether a refusal counts in `etcd_server_proposals_failed_total`. */
   readonly isCounted: boolean;
 }
@@ -99,7 +99,7 @@ export class WriteChecks {
   }
 
   /** Whatever the verdict, the ticket may hold v2 quota until `release`. */
-  judge(ticket: Ticket): Verdict {
+  judge(ticket: Ticket): WriteDecision {
     for (const { judge, isCounted } of CHECKS) {
       const verdict = judge(ticket, this.#member);
       if (verdict === undefined) continue;
@@ -129,19 +129,19 @@ function isAllowedWhilePassive({ op, caller, isInternal }: Ticket): boolean {
   return op.kind === 'v2' || op.kind === 'authenticate' || op.kind.startsWith('member');
 }
 
-function passiveLearner(ticket: Ticket, member: Conditions): Verdict {
+function passiveLearner(ticket: Ticket, member: Conditions): WriteDecision {
   return isAllowedWhilePassive(ticket) || !member.isPassive() ? undefined : errors.notSupportedForLearner;
 }
 
 const filesLost = new EtcdError(GrpcCode.Unavailable, sickText('files-lost'));
 
 /** A quorum read of the v2 API goes through the log, but nothing is lost with its entry. */
-function filesInPlace({ op }: Ticket, { files }: Conditions): Verdict {
+function filesInPlace({ op }: Ticket, { files }: Conditions): WriteDecision {
   return !files.isLost || (op.kind === 'v2' && op.request.method === 'QGET') ? undefined : filesLost;
 }
 
 /** An earlier write is still in the dispatcher, or was proposed under older permissions and may come back from apply. */
-function connectionOrder({ lane, order, op }: Ticket): Verdict {
+function connectionOrder({ lane, order, op }: Ticket): WriteDecision {
   if (lane === undefined) return undefined;
   return lane.firstPlace() < order || lane.authRevision < (op.requester?.authRevision ?? 0)
     ? 'wait'
@@ -149,7 +149,7 @@ function connectionOrder({ lane, order, op }: Ticket): Verdict {
 }
 
 /** An update carries the member's learner flag, and a refusal must not be stale. */
-function currentState({ op, isInternal, hasReadIndex }: Ticket, member: Conditions): Verdict {
+function currentState({ op, isInternal, hasReadIndex }: Ticket, member: Conditions): WriteDecision {
   if (isInternal) return undefined;
   const refusal = earlyRefusal(member, op);
   if (hasReadIndex) return refusal;
@@ -157,12 +157,12 @@ function currentState({ op, isInternal, hasReadIndex }: Ticket, member: Conditio
 }
 
 /** Raft takes one change at a time. Once committed, it would also force a large delete to be applied in one go. */
-function membership({ op }: Ticket, member: Conditions): Verdict {
+function membership({ op }: Ticket, member: Conditions): WriteDecision {
   return op.kind.startsWith('member') && !member.log.mayChangeMembership() ? 'wait' : undefined;
 }
 
 /** Only the leader expires and checkpoints leases. A change of leadership resets them, and they may since have been renewed. */
-function leaseDecision({ op, isInternal }: Ticket, { node, lessor }: Conditions): Verdict {
+function leaseDecision({ op, isInternal }: Ticket, { node, lessor }: Conditions): WriteDecision {
   if (!isInternal || (op.kind !== 'leaseRevoke' && op.kind !== 'leaseCheckpoint')) return undefined;
   if (!node.isLeader) return errors.notLeader;
   const isDue =
@@ -185,7 +185,7 @@ const tooManyLeases = new EtcdError(
 );
 
 /** Grants in flight may exceed the limit, by at most the write window. */
-function leaseMemory({ op }: Ticket, { lessor }: Conditions): Verdict {
+function leaseMemory({ op }: Ticket, { lessor }: Conditions): WriteDecision {
   return op.kind === 'leaseGrant' && lessor.size >= MAX_LEASES
     ? refusedBy('leases', tooManyLeases)
     : undefined;
@@ -193,7 +193,7 @@ function leaseMemory({ op }: Ticket, { lessor }: Conditions): Verdict {
 
 const noRoomForAuth = new MemoryFullError('more users, roles or permissions');
 
-function authMemory({ op: { kind } }: Ticket, { auth }: Conditions): Verdict {
+function authMemory({ op: { kind } }: Ticket, { auth }: Conditions): WriteDecision {
   const grows =
     kind === 'authUserAdd' ||
     kind === 'authRoleAdd' ||
@@ -202,7 +202,7 @@ function authMemory({ op: { kind } }: Ticket, { auth }: Conditions): Verdict {
   return grows && !auth.hasRoom() ? refusedBy('auth', noRoomForAuth) : undefined;
 }
 
-function v2Quota(ticket: Ticket, { v2Memory }: Conditions): Verdict {
+function v2Quota(ticket: Ticket, { v2Memory }: Conditions): WriteDecision {
   if (ticket.op.kind !== 'v2' || ticket.isInternal) return undefined;
   const reserved = v2Memory.reserve(ticket.op.request);
   if (typeof reserved !== 'number') return reserved;
@@ -210,7 +210,7 @@ function v2Quota(ticket: Ticket, { v2Memory }: Conditions): Verdict {
   return undefined;
 }
 
-function diskSpace({ op, isInternal }: Ticket, member: Conditions): Verdict {
+function diskSpace({ op, isInternal }: Ticket, member: Conditions): WriteDecision {
   const isExempt = isInternal && op.kind !== 'leaseRevoke' && op.kind !== 'leaseCheckpoint';
   return isExempt || member.claimDisk(diskCostOf(op)) ? undefined : errors.noSpace;
 }
@@ -219,7 +219,7 @@ function diskSpace({ op, isInternal }: Ticket, member: Conditions): Verdict {
  * Under a NOSPACE alarm, apply rejects the entry, because only the log order tells when the alarm ends. But apply may accept a txn
  * whose puts are all nested, so that is rejected here.
  */
-function storeQuota({ op, isInternal }: Ticket, member: Conditions): Verdict {
+function storeQuota({ op, isInternal }: Ticket, member: Conditions): WriteDecision {
   const cost = isInternal ? 0 : storeCostOf(op);
   const escapesAlarm = member.alarms.noSpace && op.kind === 'txn' && cost > 0 && !isCapped(op.request);
   if (!escapesAlarm && member.quota.fits(cost)) return undefined;

@@ -37,7 +37,7 @@ export interface ShedCall {
   readonly requiresLeader: boolean;
 }
 
-export type Verdict =
+export type ShedAction =
   /** The call is served, or waits, as on a healthy member. */
   | 'wait'
   /** It waits, and later calls are sent to a new connection, for which a load balancer chooses again. */
@@ -73,7 +73,7 @@ export function followsRefusals(client: ClientKind): boolean {
   return client === 'go' || client === 'quorate';
 }
 
-export function shedPolicy(condition: Condition, call: ShedCall): Verdict {
+export function shedPolicy(condition: Condition, call: ShedCall): ShedAction {
   const { sickness, isOutOfTouch = false, lacksLeader = false } = condition;
   const { client, kind } = call;
   const failsHere = call.requiresLeader && lacksLeader;
@@ -95,7 +95,7 @@ function forRetryingClient(
   sickness: Sickness,
   { kind, requiresLeader }: ShedCall,
   failsHere: boolean,
-): Verdict {
+): ShedAction {
   const isLikely = sickness.othersServe === 'likely';
   const isBetterElsewhere = isLikely && !responds(sickness);
   switch (kind) {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { errors, TURN_BUDGET_MS } from '@quorate/base';
 import { FakeClock } from '@quorate/base/testing';
 import type { CallContext } from '@quorate/wire';
-import { Admission, type AdmittingMember } from '../../api/dispatch/availability.ts';
+import { Admission, type AdmittingMember } from '../../api/dispatch/admission.ts';
 import { fitnessOf } from '../../contracts/testing/stand-ins.ts';
 import { HeldBack, type QueuedCaller } from './held-back.ts';
 import {

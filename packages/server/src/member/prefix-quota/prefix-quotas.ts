@@ -8,7 +8,7 @@ import type { Logger } from '../../contracts/logger.ts';
 import { PrefixQuotaError, type PrefixQuotaState } from '../../contracts/prefix-quota.ts';
 import { comparesHold, compareWork } from '../../state/apply/compares.ts';
 import { unpredictable } from '../../state/apply/txn-forecast.ts';
-import type { Verdict } from '../admission/checks.ts';
+import type { WriteDecision } from '../admission/checks.ts';
 import type { Ticket } from '../admission/ticket.ts';
 import { MAX_PREDICTED_KEYS } from '../limits.ts';
 import type { Proposals } from '../requests/proposals.ts';
@@ -94,7 +94,7 @@ export class PrefixQuotas {
    * A write that may not fit waits for a read index, because this member's state may lack a delete that made room, or the write
    * that decides a compare.
    */
-  check({ op, hasReadIndex }: Ticket): Verdict {
+  check({ op, hasReadIndex }: Ticket): WriteDecision {
     if (!isKeyWrite(op) || this.#admitIfSafe(op)) return undefined;
     if (this.isEnforced && !hasReadIndex) return 'read-index';
     return this.isEnforced && this.#options.isMidEntry() ? 'wait' : this.#decide(op);

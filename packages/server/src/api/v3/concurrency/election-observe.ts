@@ -14,7 +14,7 @@ import type { ServerStream } from '@quorate/wire';
 import type { ReadSink } from '../../../contracts/member-api.ts';
 import { hasRoomToWait, noRoomForWatch } from '../../../contracts/memory.ts';
 import type { KeyRange } from '../../../state/auth/key-ranges.ts';
-import type { LeaderBound } from '../../dispatch/availability.ts';
+import type { LeaderBound } from '../../dispatch/admission.ts';
 import type { Caller } from '../../dispatch/caller.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';

@@ -6,7 +6,7 @@ import type { ServerStream } from '@quorate/wire';
 import { COUNT_STEP_KEYS } from '../../../state/apply/limits.ts';
 import { answerTooLarge } from '../../../state/apply/range.ts';
 import { isInKeyOrder } from '../../../state/apply/ranges/range-order.ts';
-import type { LeaderBound } from '../../dispatch/availability.ts';
+import type { LeaderBound } from '../../dispatch/admission.ts';
 import type { Caller } from '../../dispatch/caller.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';

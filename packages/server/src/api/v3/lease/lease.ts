@@ -7,7 +7,7 @@ import type { ServerStream, UnaryCall } from '@quorate/wire';
 import type { KeepAliveSink, LeaseGrantResult, LeaseRevokeResult } from '../../../contracts/member-api.ts';
 import { heapRoom, MemoryFullError } from '../../../contracts/memory.ts';
 import { clientKindOf } from '../../../member/admission/shed-policy.ts';
-import type { LeaderBound } from '../../dispatch/availability.ts';
+import type { LeaderBound } from '../../dispatch/admission.ts';
 import type { Caller } from '../../dispatch/caller.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';

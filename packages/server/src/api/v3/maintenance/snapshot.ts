@@ -7,7 +7,7 @@ import {
   type MaintenanceSnapshot,
   openMaintenanceSnapshot,
 } from '../../../peer/snapshot-files/maintenance.ts';
-import type { LeaderBound } from '../../dispatch/availability.ts';
+import type { LeaderBound } from '../../dispatch/admission.ts';
 import type { Caller } from '../../dispatch/caller.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import { methods } from '../../dispatch/methods.ts';

@@ -13,7 +13,7 @@ import type { ServerStream } from '@quorate/wire';
 import { hasRoomToWait, noRoomForWatch } from '../../../contracts/memory.ts';
 import type { WaitingRead } from '../../../member/admission/read-queue.ts';
 import type { OpenWatcher, WatcherSource } from '../../dispatch/activity/recorder.ts';
-import type { LeaderBound } from '../../dispatch/availability.ts';
+import type { LeaderBound } from '../../dispatch/admission.ts';
 import type { Caller } from '../../dispatch/caller.ts';
 import { undecodable } from '../../dispatch/status.ts';
 import type { StreamAccess } from '../../dispatch/stream-access.ts';
