@@ -38,7 +38,7 @@ export interface BacklogOptions {
   readonly flusher: Flusher;
   readonly leadership: { timeoutError(startedMs: number): EtcdError };
   readonly lifecycle: { readonly isRunning: boolean };
-  /** For the price of a write. */
+  /** Used to estimate the cost of a write. */
   readonly kv: MvccStore;
   /** Authorizes a write again if permissions change before it is applied. */
   readonly auth: AccessControl;
@@ -63,7 +63,7 @@ export class Backlog {
   #order = 0;
   /** A read index has been requested for the writes up to this number. */
   #requestedOrder = 0;
-  /** The read index of the writes up to this number is applied. */
+  /** Writes up to this number have had their read index applied. */
   #confirmedOrder = 0;
   #appliedMs = Number.NEGATIVE_INFINITY;
   #poll: Timer | undefined;
@@ -160,7 +160,7 @@ export class Backlog {
     return false;
   }
 
-  /** Returns a write that certainly had no effect to its place, unless a later one of its connection has had one. */
+  /** Requeues a write that certainly had no effect, or fails it if a later write of its connection has already taken effect. */
   giveBack(ticket: Ticket): void {
     this.#withdraw(ticket);
     if (ticket.isOvertaken) this.fail(ticket, errors.timeoutDueToLeaderFail);
@@ -281,8 +281,8 @@ export class Backlog {
   }
 
   /**
-   * Apply rejects a write if any user or role changed after it was authorized, which is no reason to fail its client. The outcome
-   * can take several turns, and until then the write holds back the later ones of its connection.
+   * Apply rejects a write if any user or role changed after it was authorized. That should not fail the client, so the write is
+   * authorized again and retried. This can take several turns, during which it holds back the later writes of its connection.
    */
   #retryIfOutdated(ticket: Ticket, lane: Lane): void {
     const { auth } = this.#member;

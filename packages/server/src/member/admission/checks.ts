@@ -56,9 +56,9 @@ export function holdsAll(log: LogState): boolean {
     !log.hasLeader() ||
     // A proposal would probably get no response, and could no longer be sent elsewhere.
     log.isUnresponsive() ||
-    // Proposals of an earlier term may turn out to be lost, and must then go first.
+    // Proposals of an earlier term may turn out to be lost, and must then be proposed again before newer writes.
     log.hasEarlierTerm() ||
-    // Without a stream to the leader, only one batch at a time keeps its order.
+    // Without a stream to the leader, order is preserved only if one batch is sent at a time.
     log.isPosting() ||
     log.isApplyBehind()
   );
@@ -135,12 +135,12 @@ function passiveLearner(ticket: Ticket, member: Conditions): WriteDecision {
 
 const filesLost = new EtcdError(GrpcCode.Unavailable, sickText('files-lost'));
 
-/** A quorum read of the v2 API goes through the log, but nothing is lost with its entry. */
+/** A v2 quorum read is allowed: it goes through the log, but losing its entry loses no data. */
 function filesInPlace({ op }: Ticket, { files }: Conditions): WriteDecision {
   return !files.isLost || (op.kind === 'v2' && op.request.method === 'QGET') ? undefined : filesLost;
 }
 
-/** An earlier write is still in the dispatcher, or was proposed under older permissions and may come back from apply. */
+/** Waits while an earlier write is still in the dispatcher, or was proposed under older permissions and may be retried. */
 function connectionOrder({ lane, order, op }: Ticket): WriteDecision {
   if (lane === undefined) return undefined;
   return lane.firstPlace() < order || lane.authRevision < (op.requester?.authRevision ?? 0)
@@ -148,7 +148,10 @@ function connectionOrder({ lane, order, op }: Ticket): WriteDecision {
     : undefined;
 }
 
-/** An update carries the member's learner flag, and a refusal must not be stale. */
+/**
+ * Requests a read index where local state must be current: a member update carries the learner flag, and a refusal must not be
+ * stale.
+ */
 function currentState({ op, isInternal, hasReadIndex }: Ticket, member: Conditions): WriteDecision {
   if (isInternal) return undefined;
   const refusal = earlyRefusal(member, op);
@@ -156,7 +159,7 @@ function currentState({ op, isInternal, hasReadIndex }: Ticket, member: Conditio
   return refusal !== undefined || op.kind === 'memberUpdate' || mayNarrow(op) ? 'read-index' : undefined;
 }
 
-/** Raft takes one change at a time. Once committed, it would also force a large delete to be applied in one go. */
+/** Raft allows one membership change at a time. A committed change would also force a large delete to finish in one step. */
 function membership({ op }: Ticket, member: Conditions): WriteDecision {
   return op.kind.startsWith('member') && !member.log.mayChangeMembership() ? 'wait' : undefined;
 }

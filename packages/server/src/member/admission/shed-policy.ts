@@ -12,7 +12,7 @@ import type { Sickness } from '../../contracts/fitness.ts';
  */
 export type ClientKind = 'go' | 'quorate' | 'grpc-js' | 'grpc-java' | 'other';
 
-/** A request needs the cluster, and has certainly not been proposed. */
+/** Here, a request is a call that needs the cluster and has certainly not been proposed. */
 export type CallKind =
   | 'new-request'
   | 'waiting-request'
@@ -27,7 +27,7 @@ export interface Condition {
   readonly sickness: Sickness | undefined;
   /** See `Fitness`. */
   readonly isOutOfTouch?: boolean;
-  /** A call that requires a leader is due the error `no leader`. */
+  /** Whether a call that requires a leader must fail with `no leader`. */
   readonly lacksLeader?: boolean;
 }
 

@@ -37,7 +37,7 @@ interface Quota {
   readonly used: CountedPrefix;
   readonly interval: KeyInterval;
   readonly reserve: QueueReserve;
-  /** All puts since the last projection and those in flight then, each taken for a new key. It errs high. */
+  /** An upper estimate: all puts since the last projection, plus those in flight at that time, each counted as a new key. */
   readonly estimate: { keys: number; bytes: number };
   exceededWrites: number;
   readonly warnings: Throttle;
@@ -58,7 +58,7 @@ export class PrefixQuotas {
   /** Made from the writes in flight when they are needed, and kept for at most one turn. */
   readonly #projections = new Map<Quota, Projection>();
   #writtenKeys: KeySet | undefined;
-  /** The store's revision when the first of those was made; 0 if there are none. */
+  /** The store's revision when the first of those caches was filled; 0 if they are empty. */
   #cachedRevision = 0;
 
   constructor(options: PrefixQuotasOptions) {
@@ -134,7 +134,7 @@ export class PrefixQuotas {
     return counted && this.#quotas.get(counted);
   }
 
-  /** @returns the quotas for which the estimate does not show that the write fits, or that have a projection to keep up */
+  /** @returns the quotas for which the estimate does not show that the write fits, or whose projection must be updated */
   #addToEstimates(op: KeyWrite): Set<Quota> | undefined {
     let tight: Set<Quota> | undefined;
     visitWrites(

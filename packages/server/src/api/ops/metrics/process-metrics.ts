@@ -8,10 +8,10 @@ import type { Counter, Gauge, Registry } from 'prom-client';
 import { limitOf } from '../process-limits.ts';
 import type { Exposition } from './exposition.ts';
 
-/** How often the delay of the event loop is looked at. */
+/** The sampling interval for event loop delay. */
 const LOOP_LOOK_MS = 200;
 
-/** Of the process, which may hold several members one after the other. */
+/** Shared by the whole process, which may run several members in succession. */
 let collected: Promise<Registry> | undefined;
 
 /** Renders prom-client's part of the page. */
