@@ -22,8 +22,8 @@ export const lostFilesText = (detail: string): string =>
 /** The verdict was `exit`. */
 export class FilesLostError extends FatalError {}
 
-/** What a start would find at a member's paths. `partial`: a WAL without a store, or the reverse. */
-export type PathContents = 'complete' | 'partial' | 'unwritable' | 'empty';
+/** What a start would find at a member's paths. `no store`: it would write a new one, even if it has a separate WAL. */
+export type PathContents = 'complete' | 'unwritable' | 'no WAL' | 'no store';
 
 export interface RestartFacts {
   readonly contents: PathContents;
@@ -46,7 +46,7 @@ export function judgeRestart(facts: RestartFacts): 'exit' | 'offer' | 'wait' {
   const { contents, isWalDeleted, mayHoldLastCopy, othersServe } = facts;
   if (mayHoldLastCopy) return contents === 'unwritable' && !isWalDeleted ? 'offer' : 'wait';
   if (othersServe || isWalDeleted || contents === 'complete') return 'exit';
-  return contents === 'empty' ? 'wait' : 'offer';
+  return contents === 'no store' ? 'wait' : 'offer';
 }
 
 /** Never rejects. @param hasOwnSnapDir the store's volume is there, even if the store was deleted */
@@ -59,7 +59,7 @@ export async function contentsAt(
   const [hasStore, hasWal] = [hasOwnSnapDir || (await holds(snapDir, /^db/)), await holds(walDir, /\.wal$/)];
   if (hasStore && hasWal) return 'complete';
   if (isUnwritable(snapDir) || isUnwritable(walDir)) return 'unwritable';
-  return hasStore || hasWal ? 'partial' : 'empty';
+  return hasStore ? 'no WAL' : 'no store';
 }
 
 /** Whether this process can neither create the directory nor write to it. An error that may pass proves nothing. */

@@ -44,8 +44,9 @@ const LOSSES: Record<string, Loss> = {
     voters: [1n],
     outcome: 'fails its liveness probe',
   },
-  'only the volume of its store is absent': {
-    lose: detach,
+  'only the volume of its store is absent': { lose: detach, hasWalDir: true, outcome: 'goes on waiting' },
+  'only the volume of its WAL is absent': {
+    lose: ({ walDir }) => renameSync(walDir, `${walDir}-away`),
     hasWalDir: true,
     outcome: 'fails its liveness probe',
   },
