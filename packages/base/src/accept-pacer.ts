@@ -2,10 +2,13 @@
 // short turns. While every turn accepts one, sliced work alternates between one turn and a pause. A single connection causes no pause.
 import type { Clock } from './clock.ts';
 
-/** A backlog of new connections gets this multiple of a turn's length, up to the limit, before the next slices. */
+/** A pause lasts this multiple of the previous turn's length, and at most MAX_ACCEPT_MS. */
 const ACCEPT_FACTOR = 3;
 const MAX_ACCEPT_MS = 100;
-/** Those pauses spend a credit, which refills with this share of the time. It covers a crowd, but not clients that reconnect without end. */
+/**
+ * Pauses draw on a credit, which refills at PAUSE_SHARE of the elapsed time. It covers a burst of connections, but not clients
+ * that reconnect endlessly.
+ */
 const MAX_PAUSE_CREDIT_MS = 3000;
 const PAUSE_SHARE = 0.1;
 
@@ -45,7 +48,7 @@ export class AcceptPacer {
     this.#clock.defer(() => this.#endTurn(nowMs));
     if (startMs === undefined) return;
     if (this.#pausedUntilMs !== undefined) {
-      // The limit keeps a frozen process from running up a debt.
+      // The cap keeps the time that a process was frozen from being charged to the credit in full.
       const spentMs = Math.min(nowMs - startMs, MAX_PAUSE_CREDIT_MS);
       this.#refilledMs = Math.max(this.#refilledMs, startMs) + spentMs / PAUSE_SHARE;
       if (nowMs >= this.#pausedUntilMs) this.#pausedUntilMs = undefined;

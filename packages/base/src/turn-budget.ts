@@ -1,7 +1,9 @@
-// The scheduler of sliced work. Each loop has a `TurnBudget`, and all loops on one clock share `TURN_BUDGET_MS` in a turn of the event loop.
+// The scheduler of sliced work. Each loop has a `TurnBudget`, and all loops on one clock share `TURN_BUDGET_MS` in a turn of the
+// event loop.
 //
-// Example: apply (weight 1) and reads (weight 0.5) both have a backlog, so they get 6.7 and 3.3 ms. If reads need only 1 ms, apply
-// gets 9. A compaction beside both backlogs gets 2.5 ms, but only `SHORT_SLICE_MS` beside a few requests, whose latency it would dominate.
+// Example: apply (weight 1) and reads (weight 0.5) both have a backlog, so they get 6.7 and 3.3 ms. If reads need only 1 ms,
+// apply gets 9. A compaction that runs alongside both backlogs gets 2.5 ms. Alongside only a few requests, it gets
+// `SHORT_SLICE_MS`, because it would otherwise dominate their latency.
 import { AcceptPacer } from './accept-pacer.ts';
 import { assert } from './assert.ts';
 import type { Clock } from './clock.ts';
@@ -9,7 +11,10 @@ import { coverageMark, tunable } from './probes.ts';
 import { BoundedQueue } from './queue.ts';
 
 export let TURN_BUDGET_MS = 10;
-/** Sockets are written after a slice, where the clock does not show their cost, so steps are counted too. */
+/**
+ * The step limit of a slice. Time alone is not enough, because sockets are written after the slice, so their cost is not
+ * measured.
+ */
 export let MAX_SLICE_STEPS = 1024;
 /** Background work gets this long, or this share of the time for which other work has kept the event loop busy. */
 export let SHORT_SLICE_MS = 0.25;
@@ -46,7 +51,7 @@ interface Slice {
   idleMs: number;
 }
 
-/** It only decides lengths. Each loop defers its own work, so one that throws or stops cannot block the others. */
+/** Decides only the length of each slice. Each loop defers its own work, so a loop that throws or stops cannot block the others. */
 class Scheduler {
   readonly #clock: TurnClock;
   readonly pacer: AcceptPacer;
@@ -89,7 +94,9 @@ class Scheduler {
 
 const schedulers = new WeakMap<TurnClock, Scheduler>();
 
-/** A clock stands for an event loop, which the members and servers of one thread share. */
+/**
+ * There is one scheduler per clock, because a clock represents an event loop, which the members and servers of one thread share.
+ */
 export function schedulerOf(clock: TurnClock): Scheduler {
   if (!schedulers.has(clock)) schedulers.set(clock, new Scheduler(clock));
   return schedulers.get(clock) as Scheduler;
@@ -125,7 +132,7 @@ export class TurnBudget {
     return true;
   }
 
-  /** Begins this turn's slice unless it has begun, for a step that runs in any case. */
+  /** Begins this turn's slice if it has not begun. Use it for a step that must run regardless of the budget. */
   begin(): void {
     if (this.#steps > 0) return;
     this.#scheduler.begin(this.#slice);
@@ -133,7 +140,7 @@ export class TurnBudget {
     this.#schedule();
   }
 
-  /** Whether a slice has begun and is over. This counts no step. */
+  /** Whether a slice has begun and is used up. Reading this does not count as a step. */
   get isSpent(): boolean {
     if (this.#steps === 0) return false;
     if (this.#slice.endMs < this.#slice.untilMs) this.#slice.endMs = this.#clock.nowMs();
