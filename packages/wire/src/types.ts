@@ -25,7 +25,7 @@ export interface PeerInfo {
   readonly tlsCommonName: string | undefined;
 }
 
-/** Learns what a call sends and how it ends, whoever ends it. Neither method may throw. */
+/** Observes the bytes that a call sends and its final status, whichever side ends it. Neither method may throw. */
 export interface CallMeter {
   /** Message bytes, before compression and framing. */
   sent(bytes: number): void;
@@ -103,7 +103,7 @@ export interface ServerStream extends CallContext {
   onDrain: (() => void) | undefined;
   /** Message bytes queued and not yet given to the socket. At zero, the stream refers to no part of any message. */
   readonly bufferedBytes: number;
-  /** Queues one message; false: past the high-water mark, wait for onDrain (the message is queued nevertheless). */
+  /** Queues one message. Returns false past the high-water mark: the message is still queued, but wait for `onDrain`. */
   send(message: MessageBytes): boolean;
   /**
    * Queues `count` concatenated messages, each with its gRPC prefix (`writeMessagePrefix`), uncompressed and within the
@@ -144,7 +144,7 @@ export interface HttpRequest {
   /** Lower-case names; list headers joined as node:http does. */
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly httpVersion: string;
-  /** Where a reader counts the part of the body that it holds. The server sets it before it calls the handler. */
+  /** The budget to which a reader charges the body bytes that it buffers. The server sets it before it calls the handler. */
   memory?: RequestMemory | undefined;
   readonly socket: {
     readonly remoteAddress?: string | undefined;
@@ -189,7 +189,7 @@ export interface HttpResponse {
   flushHeaders(): void;
   /** With chunked encoding, makes one chunk of the next writes, which must add up to `bytes`. The headers must be sent. */
   beginChunk?(bytes: number): void;
-  /** Hands what was written to the socket now instead of at the end of the turn, where the response can. */
+  /** Writes the pending output to the socket now instead of at the end of the turn. Not every transport supports this. */
   flush?(): void;
   /** True if the caller may reuse a chunk's memory as soon as `write` returns. */
   readonly copiesWrites?: boolean;
@@ -233,7 +233,7 @@ export interface Listener {
   readonly acceptsPlaintext?: boolean;
   readonly acceptsTls?: boolean;
   readonly serves?: 'all' | 'grpc' | 'http';
-  /** New certificates for the handshakes to come. Without effect on a plain listener. @throws Error they are unusable */
+  /** Replaces the certificates for future handshakes. Has no effect on a plain listener. @throws Error if they are unusable */
   updateTls(context: SecureContextOptions): void;
   close(): Promise<void>;
 }
@@ -279,7 +279,7 @@ export interface ConnectOptions {
   readonly gzip?: boolean | undefined;
   /** Time for TCP and TLS to come up. Pauses of this process do not count. */
   readonly connectTimeoutMs?: number | undefined;
-  /** The clock time by which they must be up, pauses or not. */
+  /** The clock time by which TCP and TLS must be up, including any pauses. */
   readonly connectDeadlineMs?: number | undefined;
   readonly limits?: Partial<WireLimits> | undefined;
   /** The IP address to dial. The target's host name still serves for `:authority` and TLS. */
@@ -339,14 +339,14 @@ export interface GrpcChannel {
   /** Resolves when the server's SETTINGS arrived; rejects with the GrpcError that ended the attempt. */
   ready(): Promise<void>;
   unary(path: string, request: MessageBytes, options?: CallOptions): Promise<Uint8Array>;
-  /** Callback form of `unary`; returns a function that cancels the call. */
+  /** Callback form of `unary`. The returned handle cancels the call. */
   call(path: string, request: MessageBytes, callback: UnaryCallback, options?: CallOptions): ClientCallHandle;
   stream(path: string, options?: CallOptions): ClientStream;
   /** Calls open on this channel. */
   readonly openCalls: number;
   /** Bytes read from the socket so far. */
   readonly bytesReceived?: number;
-  /** Graceful: open calls finish, then the connection ends. `force` cuts them (UNAVAILABLE). */
+  /** Closes the connection after the open calls finish. With `force`, they fail at once with UNAVAILABLE. */
   close(options?: { readonly force?: boolean }): void;
 }
 

@@ -52,7 +52,7 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
   #windowBytes: number;
   #unmeasuredBytes = 0;
   #growth: WindowGrowth | undefined = undefined;
-  /** The status, while messages before it are held back by a pause. */
+  /** The final status, kept until the paused reader has delivered the messages that precede it. */
   #statusDue: CallStatus | undefined = undefined;
   #signal: AbortSignal | undefined = undefined;
   readonly #onAbort = (): void => this.cancel();
@@ -65,7 +65,7 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
     callback: UnaryCallback | undefined,
   ) {
     super(connection, 0);
-    // Nothing leaves before the stream has an id: messages wait in the queue.
+    // Nothing is sent before the stream has an ID, so messages wait in the queue.
     this.sendWindow = 0;
     this.path = path;
     this.metadata = metadata;
@@ -90,7 +90,7 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
     return !this.drainWanted;
   }
 
-  /** Sends a message, and with `last` the end of the stream with it. */
+  /** Sends a message. With `last`, it also ends the stream. */
   sendLast(message: MessageBytes, last: boolean): void {
     const { sender, limits } = this.connection;
     const size = messageLength(message);
@@ -98,7 +98,7 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
       this.#halfClosed = true;
       this.#isRefused = this.isUnary;
       const text = `trying to send message larger than max (${size} vs. ${limits.maxSendMessageBytes})`;
-      // In a later turn, like every other end of a call.
+      // A call always ends asynchronously.
       process.nextTick(() => this.abort(GrpcCode.ResourceExhausted, text));
       return;
     }
@@ -150,7 +150,7 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
     this.#end({ code, message, metadata: isUnprocessed ? UNPROCESSED : NO_METADATA });
   }
 
-  /** Ends the call when the signal fires, which it has not yet. */
+  /** Cancels the call when the signal aborts. The signal must not have aborted yet. */
   watch(signal: AbortSignal): void {
     this.#signal = signal;
     addAbortListener(signal, this.#onAbort);
@@ -244,7 +244,7 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
     this.#end({ code, message, metadata: head.map() });
   }
 
-  /** The peer ended the stream: report, after the messages that came before. */
+  /** The peer ended the stream. Reports the status once all earlier messages are delivered. */
   #finish(status: CallStatus): void {
     if (this.#reader?.holding || this.#reader?.paused) {
       this.#statusDue = status;
@@ -355,7 +355,7 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
 
   onReset(code: number | undefined, reason: string): void {
     if (this.ended) return;
-    // A reset after the trailers takes nothing back.
+    // A reset after the trailers does not change the status.
     if (this.#statusDue !== undefined) return;
     if (code === undefined) {
       this.#endWithoutStatus(GrpcCode.Unavailable, reason);

@@ -48,8 +48,8 @@ export function enqueue(
 }
 
 /**
- * Adds `bytes` to the queue and returns its last part, which ends with them. Small messages share a part, because a buffer for
- * each would take several times their size of the heap.
+ * Extends the queue by `bytes` and returns its last part, which ends with the new space. Small messages share a part, because a
+ * separate Buffer for each would use several times their size on the heap.
  */
 function extend(stream: Http2Stream, queue: Uint8Array[], bytes: number): Buffer {
   const last = queue.at(-1);

@@ -35,9 +35,9 @@ export class Sender {
   #tailStreamId = 0;
   #tailAt = 0;
   #tailEnd = 0;
-  /** Set with every HEADERS and DATA frame (keepalive enforcement asks for it and clears it). */
+  /** Set whenever a HEADERS or DATA frame is written. Keepalive enforcement reads and clears it. */
   contentSent = false;
-  /** May add frames to the write that follows. */
+  /** Called before each flush. It may add frames to that write. */
   beforeFlush: (() => void) | undefined = undefined;
   /** Called after each flush that left bytes unsent, and when all of them went out. */
   onBacklog: ((bytes: number) => void) | undefined = undefined;
@@ -72,7 +72,7 @@ export class Sender {
     return this.#socket.writableNeedDrain ? 0 : OUTPUT_BUFFER_BYTES - FRAME_HEADER_BYTES - this.out.length;
   }
 
-  /** Everything written this turn leaves in one write at its end. */
+  /** Schedules one write, at the end of this turn, for all output of the turn. */
   scheduleFlush(): void {
     if (this.#flushScheduled) return;
     this.#flushScheduled = true;
@@ -194,7 +194,7 @@ export class Sender {
     this.scheduleFlush();
   }
 
-  /** A prepared HEADERS frame, addressed to a stream. */
+  /** Writes a cached HEADERS frame with the given stream ID. */
   frame(frame: Uint8Array, streamId: number): void {
     const out = this.out;
     const at = out.length;
@@ -214,7 +214,7 @@ export class Sender {
     if (stream.queuedBytes > 0 && stream.sendWindow > 0) this.#pump(stream, Number.POSITIVE_INFINITY);
   }
 
-  /** A stream that was filled before it had an id is open now. */
+  /** Called when a stream gets its ID. Sends the output that was queued before then. */
   opened(stream: Http2Stream): void {
     if (stream.queuedBytes > 0) {
       this.#pump(stream, Number.POSITIVE_INFINITY);

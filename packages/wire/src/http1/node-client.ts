@@ -81,7 +81,7 @@ export async function exchange(request: ClientRequest, options: ExchangeOptions)
   }
 }
 
-/** A single write would report nothing until the whole body is sent. */
+/** Writes the body in pieces, because a single write would report no progress until the whole body is sent. */
 function writeInPieces(request: ClientRequest, body: Uint8Array, progressed: () => void): void {
   if (body.length <= HTTP1_WRITE_BYTES) return void request.end(body, progressed);
   request.write(body.subarray(0, HTTP1_WRITE_BYTES), (error) => {
