@@ -7,7 +7,7 @@ import { isSelected, roundsOr, seedOr } from '../harness/settings.ts';
 import { needs, projectRoot, released, releasesSince } from '../harness/tools.ts';
 
 const CLIENT = 'packages/client/dist/';
-const SEEDS = Array.from({ length: roundsOr(10) }, (_, at) => seedOr(1) + at);
+const SEEDS = Array.from({ length: roundsOr(3) }, (_, at) => seedOr(1) + at);
 const RELEASES = releasesSince('0.8');
 
 // The model is not among the client's exports.

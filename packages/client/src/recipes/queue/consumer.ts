@@ -204,11 +204,16 @@ class Consumer<T> {
   }
 
   /** Repeats the write through an outage while the claim lasts. A claim can outlast any number of refusals, so a stop limits that. */
-  #storeOutcome(claim: Claim, stopping: AbortSignal, write: () => Promise<void>): Promise<void> {
+  #storeOutcome(
+    claim: Claim,
+    stopping: AbortSignal,
+    write: () => Promise<void>,
+    isPassing = isTransient,
+  ): Promise<void> {
     let deadlineMs = Number.POSITIVE_INFINITY;
     const mayRetry = (error: unknown): boolean => {
       if (stopping.aborted) deadlineMs = Math.min(deadlineMs, performance.now() + STOPPED_OUTCOME_MS);
-      return isTransient(error) && !hasKind(error, 'storeFull') && performance.now() < deadlineMs;
+      return isPassing(error) && performance.now() < deadlineMs;
     };
     return persevere(this.#scope.client, claim.signal, write, mayRetry, (error) =>
       this.#reporter.obstacle(error),
@@ -246,11 +251,16 @@ class Consumer<T> {
     this.#reporter.failure('a job failed', error);
     const delayMs = backoffMs(this.#retryDelayMs, this.#maxRetryDelayMs, deliveries - 1);
     const key = delayedKey(this.#scope, delivery.id, delayMs);
+    const setAside = (): Promise<void> =>
+      deliveries >= this.#maxDeliveries
+        ? bury(this.#scope, delivery, deliveries, error, claim.signal)
+        : this.#postpone(delivery, key);
     try {
-      await this.#storeOutcome(claim, stopping, () =>
-        deliveries >= this.#maxDeliveries
-          ? bury(this.#scope, delivery, deliveries, error, claim.signal)
-          : this.#postpone(delivery, key),
+      await this.#storeOutcome(
+        claim,
+        stopping,
+        setAside,
+        (cause) => isTransient(cause) && !hasKind(cause, 'storeFull'),
       );
     } catch (cause) {
       if (claim.held) {

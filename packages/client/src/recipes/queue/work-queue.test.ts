@@ -155,6 +155,13 @@ test("a job's outcome is stored after an outage, also during a stop", async (t) 
   await cluster.expectIdle();
 });
 
+test('an acknowledgment that a full store refuses is repeated', async (t) => {
+  const { cluster, queue, consume, handledIn } = queues(t);
+  await queue.push('x');
+  await using _task = consume('a', {}, () => cluster.fail(/txn/, refusal('noSpace'), 2));
+  assert.deepEqual([await handledIn(5000), await queue.size()], ['a:x@0', 0]);
+});
+
 test('refused acknowledgments are repeated until the claim is lost, or for a limited time after a stop', async (t) => {
   const { cluster, queue, consume, handledIn, reports } = queues(t);
   await queue.push('x');
