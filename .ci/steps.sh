@@ -33,6 +33,7 @@ go_tools() {
   go build -C test/peers/go -o "$tools/etcd-newest" .
   go build -C test/peers/go-suites -o "$tools/etcdctl" go.etcd.io/etcd/etcdctl/v3
   go build -C test/peers/go -o "$tools/raftnode" ./raftnode
+  go build -C test/peers/go -o "$tools/verifychains" ./verifychains
   go build -C bench/loadgen -o "$tools/slowdisk" ./slowdisk
 }
 

@@ -3,7 +3,7 @@
 /** CI's steps, by what they put into the tools folder. */
 const STEPS = [
   [/^quorate-/, 'previous_release'],
-  [/^(etcd-newest|etcdctl|raftnode|slowdisk|h2spec)$/, 'go_tools'],
+  [/^(etcd-newest|etcdctl|raftnode|verifychains|slowdisk|h2spec)$/, 'go_tools'],
   [/^(seaweedfs|minio)$/, 's3_server'],
   [/^go-releases$/, 'go_releases'],
   [/^conda$/, 'conda_tools'],

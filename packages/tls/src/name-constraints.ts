@@ -1,5 +1,6 @@
 // Name constraints (RFC 5280 §4.2.1.10) on DNS names and IP addresses. A constraint of another form is never satisfied
 // by a name that it could apply to.
+import { isIP } from 'node:net';
 import { type Element, elements, firstContent, SEQUENCE } from './der.ts';
 
 /** The tags of a GeneralName. */
@@ -13,6 +14,9 @@ const KNOWN_FORMS: readonly number[] = [EMAIL, DNS, URI, IP];
 const PERMITTED = 0xa0;
 const EXCLUDED = 0xa1;
 const HOST_NAME = /^(\*\.)?[\w-]+(\.[\w-]+)*$/;
+/** What Go can match against a constraint: labels of printable ASCII, none of them empty. */
+const DOMAIN = /^(\.?[!-\-/-~]+(\.[!-\-/-~]+)*)?$/;
+const IPV4_IN_IPV6 = Buffer.from('00000000000000000000ffff', 'hex');
 
 /** The names in the value of a subject alternative name extension. @throws Error if it is malformed */
 export function generalNames(extension: Buffer): Element[] {
@@ -42,8 +46,27 @@ export function permitsNames(extension: Buffer, names: readonly Element[]): bool
 function baseOf({ tag, content }: Element): Element {
   const [base, ...bounds] = elements(content);
   if (tag !== SEQUENCE || base === undefined || bounds.length > 0) throw new Error('unsupported subtree');
-  if (base.tag === IP && ![8, 32].includes(base.content.length)) throw new Error('malformed IP range');
+  if (base.tag === IP ? !isRange(base.content) : !DOMAIN.test(domainOf(base)))
+    throw new Error('malformed subtree');
   return base;
+}
+
+/** Whether the bytes are an address followed by the mask of a prefix. */
+function isRange(bytes: Buffer): boolean {
+  return [8, 32].includes(bytes.length) && /^f*[8ce]?0*$/.test(bytes.toString('hex', bytes.length / 2));
+}
+
+function domainOf({ tag, content }: Element): string {
+  return KNOWN_FORMS.includes(tag) ? content.toString('latin1') : '';
+}
+
+/** Go refuses a name that it cannot parse under any constraints, even if they are of another form. */
+export function isWellFormed({ tag, content }: Element): boolean {
+  const name = content.toString('latin1');
+  if (tag === EMAIL) return /^.+@/.test(name);
+  if (tag !== URI) return tag !== DNS || DOMAIN.test(name);
+  const host = URL.canParse(name) ? new URL(name).hostname : '';
+  return host !== '' && !host.startsWith('[') && isIP(host) === 0 && DOMAIN.test(host);
 }
 
 function isAllowed(
@@ -54,7 +77,9 @@ function isAllowed(
   if (permitted.length + excluded.length === 0) return true;
   if (tag === IP) {
     const contains = (range: Buffer): boolean => isInRange(content, range);
-    return !excluded.some(contains) && (permitted.length === 0 || permitted.some(contains));
+    // As in Go, a range of IPv6 addresses such as ::/0 does not permit an IPv4 address in IPv6 notation.
+    const permits = (range: Buffer): boolean => contains(range) && isMapped(range) === isMapped(content);
+    return !excluded.some(contains) && (permitted.length === 0 || permitted.some(permits));
   }
   const host = lowerCase(content);
   if (tag !== DNS || !HOST_NAME.test(host)) return false;
@@ -65,6 +90,10 @@ function isAllowed(
     !excluded.map(lowerCase).some(overlaps) &&
     (permitted.length === 0 || permitted.map(lowerCase).some(contains))
   );
+}
+
+function isMapped(address: Buffer): boolean {
+  return address.subarray(0, IPV4_IN_IPV6.length).equals(IPV4_IN_IPV6);
 }
 
 function lowerCase(name: Buffer): string {

@@ -34,3 +34,20 @@ test('name constraints bind the common name of a server that may be matched by i
   for (const subject of ['CN=bank.test', 'CN=bank.test,CN=a.example.com', 'CN=localhost'])
     assert.match(problem([await leaf(subject, '127.0.0.1')], issuer), /not authorized to sign for this name/);
 });
+
+test('an IPv4 address in IPv6 notation is permitted only by a range in that notation', async () => {
+  const mapped = `${'00'.repeat(10)}ffff7f000001`;
+  const under = async (range: string): Promise<string> => {
+    const issuer = await issue({
+      subject: 'CN=ca',
+      isCa: true,
+      critical: { '2.5.29.30': `3026a02430228720${range}` },
+    });
+    return problem(
+      [await issue({ issuer, hosts: [], critical: { '2.5.29.17': `30128710${mapped}` } })],
+      issuer,
+    );
+  };
+  assert.equal(await under(`${mapped}${'ff'.repeat(16)}`), '');
+  assert.match(await under('00'.repeat(32)), /not authorized to sign for this name/);
+});

@@ -83,7 +83,7 @@ export async function issue(profile: Profile = {}): Promise<Identity> {
   return { cert: `${certificate.toString('pem')}\n`, key };
 }
 
-function encode({ tag, content }: Element): Buffer {
+export function encode({ tag, content }: Element): Buffer {
   const { length } = content;
   const lengthBytes =
     length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length];
