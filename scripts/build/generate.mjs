@@ -28,5 +28,5 @@ writeFileSync(join(root, 'docs', 'reference', 'API.md'), apiReference());
 process.env.QUORATE_BUILT = root;
 run('scripts/check/api-report.mjs');
 run('scripts/build/generate-deploy.mjs', { needs: 'helm' });
-// It downloads Go modules, so it comes last.
+// It may download Go modules, so it comes last.
 run('packages/admin/scripts/kubernetes-table.mjs');
