@@ -44,6 +44,20 @@ if (unmatched.length > 0) {
   console.error(`no test file has a path that contains ${unmatched.join(' or ')}`);
   process.exit(1);
 }
+// Without the last release, nearly all of these tests would skip, and the run would look like a comparison that passed.
+const comparisons = join('test', 'dist', 'compatibility');
+if (
+  files.every((file) => file.startsWith(comparisons)) &&
+  files.some((file) => file.endsWith('.long.test.js'))
+) {
+  const { LAST_RELEASE, missing, released } = await import('../../test/dist/harness/tools.js');
+  if (missing(released(LAST_RELEASE, '.built'))) {
+    console.error(
+      `compared nothing, because Quorate ${LAST_RELEASE} is not built; run .ci/run previous_release`,
+    );
+    process.exit(1);
+  }
+}
 // The tests bring their own CAs, and Node.js would parse these in each of the many processes that they start.
 delete process.env.NODE_EXTRA_CA_CERTS;
 process.env.QUORATE_OVERWRITE_RELEASED ??= '1';
