@@ -22,6 +22,8 @@ const USUAL = {
   leader: 1n,
   causes: [] as string[],
   peer: {},
+  /** What the third member responds. It then defragments nothing itself. */
+  faultyPeer: undefined as object | undefined,
   isLearner: false,
   hasLostFiles: false,
   outcome: 'shrinks',
@@ -85,10 +87,17 @@ function cluster(given: Partial<typeof USUAL>) {
     await wait(100);
     const isDefragmenting = members[Number(url)]?.defragmentations !== 0;
     await wait(100);
-    return { kind: 'member', hasQuorum: true, isDefragmenting, ...states[Number(url)]?.peer } as Standing;
+    return {
+      kind: 'member',
+      hasQuorum: true,
+      isDefragmenting,
+      ...states[Number(url)]?.peer,
+      ...(url === '2' && given.faultyPeer),
+    } as Standing;
   };
   const options = { clock, random, logger: silentLogger, ask, isLastResortOnly: states[0]!.isLastResortOnly };
-  for (const member of members) new AutoDefrag({ ...options, member: member as unknown as DefragMember });
+  for (const member of members.slice(0, given.faultyPeer ? 2 : 3))
+    new AutoDefrag({ ...options, member: member as unknown as DefragMember });
   return {
     counts,
     waits,
@@ -182,12 +191,24 @@ for (const [name, state] of Object.entries(LAST_RESORTS)) {
       const { after, counts } = cluster({ ...state, isLastResortOnly });
       assert.deepEqual([await after(10), counts.mostAtOnce], [3, 1]);
     }
-    for (const guard of [{ peer: { kind: 'silent' } }, { disk: 12 }, { alarm: AlarmType.CORRUPT }]) {
+    for (const guard of [{ leader: 0n }, { disk: 12 }, { alarm: AlarmType.CORRUPT }]) {
       const { after } = cluster({ ...state, ...guard, isLastResortOnly: true });
-      assert.deepEqual([await after(2), await after(2, { peer: {}, disk: 1000, alarm: 0 })], [0, 3]);
+      assert.deepEqual([await after(2), await after(2, { leader: 1n, disk: 1000, alarm: 0 })], [0, 3]);
+    }
+  });
+
+  test(`the others take turns without a voter that is down or sick if ${name}`, async () => {
+    for (const faultyPeer of [{ kind: 'silent' }, { isSick: true }]) {
+      const { after, counts } = cluster({ ...state, faultyPeer, isLastResortOnly: true });
+      assert.deepEqual([await after(2), counts.mostAtOnce], [2, 1]);
     }
   });
 }
+
+test('with the flag, a mostly free file waits for a voter that is down only until its space is stranded', async () => {
+  const { after } = cluster({ faultyPeer: { kind: 'silent' } });
+  assert.deepEqual([await after(2), await after(2, { stranded: 20 })], [0, 2]);
+});
 
 test('without the flag, nothing else is a reason to defragment', async () => {
   for (const state of [

@@ -3,7 +3,8 @@
 //
 // Members take turns without a log entry, which NOSPACE or a Go member could refuse. Each announces that it is busy before it asks
 // the others, so of two that begin together, at least one sees the other and waits. Turns and the cluster's health protect only
-// availability, so a member that already refuses writes waits for neither.
+// availability, so a member that already refuses writes waits for neither. A last resort takes its turn, but does not wait for a voter
+// that is down: by the time that one returns, the copy may no longer fit.
 import { type Clock, hex64, type Random, type Timer } from '@quorate/base';
 import { AlarmType } from '@quorate/proto';
 import { type Backend, type MvccStore, roomForCopy } from '@quorate/storage';
@@ -67,6 +68,10 @@ function isUrgent({ purpose }: Plan): boolean {
   return purpose === 'alarm' || purpose === 'disk';
 }
 
+function isLastResort({ purpose }: Plan): boolean {
+  return purpose === 'growth' || purpose === 'slack';
+}
+
 export class AutoDefrag {
   readonly #options: AutoDefragOptions;
   #timer: Timer | undefined;
@@ -112,6 +117,12 @@ export class AutoDefrag {
 
   get #isDiskFull(): boolean {
     return this.#options.member.fitness.causes.includes('disk-full');
+  }
+
+  get #strandsSpace(): boolean {
+    const { backend } = this.#options.member;
+    const limitBytes = Math.max(DEFRAG_MIN_STRANDED_BYTES, DEFRAG_STRANDED_SHARE * backend.size().bytes);
+    return (backend.strandedBytes ?? 0) >= limitBytes;
   }
 
   get #retryMs(): number {
@@ -164,8 +175,7 @@ export class AutoDefrag {
       return { purpose: 'routine', copyBytes: bytesInUse, gainBytes: freeBytes };
     const { strandedBytes } = member.backend;
     if (strandedBytes === undefined) return undefined;
-    if (strandedBytes >= Math.max(DEFRAG_MIN_STRANDED_BYTES, DEFRAG_STRANDED_SHARE * bytes))
-      return { purpose: 'growth', copyBytes: bytesInUse, gainBytes: strandedBytes };
+    if (this.#strandsSpace) return { purpose: 'growth', copyBytes: bytesInUse, gainBytes: strandedBytes };
     return excessBytes >= 0 ? undefined : await this.#planAheadOfAlarm();
   }
 
@@ -207,11 +217,13 @@ export class AutoDefrag {
     if (hasLostFiles) return 'the files of this member were deleted or replaced';
     if (this.#hasAlarm(AlarmType.CORRUPT)) return 'the CORRUPT alarm is raised';
     // A last resort must not make the member refuse writes, which it does with less free space than its reserve.
-    const isLastResort = plan.purpose === 'growth' || plan.purpose === 'slack';
-    if (space && space.freeBytes < roomForCopy(plan.copyBytes) + (isLastResort ? reserveBytes(space) : 0))
+    if (
+      space &&
+      space.freeBytes < roomForCopy(plan.copyBytes) + (isLastResort(plan) ? reserveBytes(space) : 0)
+    )
       return 'the disk has no room for a copy of the store';
     // The copy would occupy the disk until the snapshot ends, while the old file cannot reuse its pages.
-    if (isLastResort && member.backend.openReaders > 0) return 'a snapshot of the store is being read';
+    if (isLastResort(plan) && member.backend.openReaders > 0) return 'a snapshot of the store is being read';
     if (isUrgent(plan)) return undefined;
     if (member.leaderId() === 0n) return 'there is no leader';
     return causes.length > 0 ? `this member is sick: ${causes.join(', ')}` : undefined;
@@ -221,18 +233,18 @@ export class AutoDefrag {
     if (isUrgent(plan)) return undefined;
     const { member, ask } = this.#options;
     const peers = member.membership.members().filter(({ id }) => id !== member.memberId);
+    // With the flag, a routine plan may stand in for the last resort.
+    const needsVoters = !isLastResort(plan) && !this.#strandsSpace;
     const states = await Promise.all(
       peers.map(async ({ id, peerURLs, isLearner }) => {
         const standing = await ask(peerURLs);
         const peer = `member ${hex64(id)}`;
         // No quorum needs a learner, and one that was never started may stay for ever.
-        const faulty = (text: string) => ({
-          fault: isLearner ? undefined : `${peer} ${text}`,
-          turn: undefined,
-        });
-        if (standing.kind !== 'member' || (standing.memberId ?? id) !== id) return faulty('does not respond');
-        if (standing.hasQuorum === false || standing.isSick) return faulty('is not healthy');
-        return { fault: undefined, turn: standing.isDefragmenting ? `${peer} is defragmenting` : undefined };
+        const fault = (text: string) => (needsVoters && !isLearner ? `${peer} ${text}` : undefined);
+        if (standing.kind !== 'member' || (standing.memberId ?? id) !== id)
+          return { fault: fault('does not respond') };
+        if (standing.hasQuorum === false || standing.isSick) return { fault: fault('is not healthy') };
+        return { turn: standing.isDefragmenting ? `${peer} is defragmenting` : undefined };
       }),
     );
     return states.find(({ fault }) => fault)?.fault ?? states.find(({ turn }) => turn)?.turn;
