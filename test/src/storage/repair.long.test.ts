@@ -1,9 +1,10 @@
 // `etcdutl recover` on damaged members, with real processes. The tests in packages/ctl/src/etcdutl cover the kinds of damage.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, lstatSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, lstatSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { pageBytes } from '../../../packages/storage/dist/testing/page-size.js';
 import { archived, identityOf, run, scratch } from '../archive/tools.ts';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { command, freePort } from '../harness/process.ts';
@@ -60,6 +61,34 @@ test('a member names the command that repairs it, and root leaves the files to t
   await start();
   await member.put('moon', 'phobos');
   assert.equal(await member.get('planet'), 'mars');
+});
+
+test('a copy of a running member is refused as a store file, and recovered as a directory', async (t) => {
+  const { member, start } = await single(t, ['--backend-batch-limit=1']);
+  const copy = join(scratch(t), 'data');
+  let written = 0;
+  const write = async (count: number): Promise<void> => {
+    for (const end = written + count; written < end; written++)
+      await member.put(`key-${written}`, `${written}`);
+    // A hash commits first.
+    await member.call('maintenance/hash', {});
+  };
+  await start();
+  await write(200);
+  // A backup tool reads the meta pages first, and later commits overwrite the pages that those name.
+  const metaPages = readFileSync(storeOf(member)).subarray(0, 2 * pageBytes);
+  await write(20);
+  cpSync(member.dataDir, copy, { recursive: true });
+  await member.end('SIGKILL');
+  rmSync(member.dataDir, { recursive: true });
+  cpSync(copy, member.dataDir, { recursive: true });
+  writeFileSync(storeOf(member), metaPages, { flag: 'r+' });
+
+  const restore = ['snapshot', 'restore', storeOf(member), '--skip-hash-check', `--data-dir=${copy}.new`];
+  assert.match(await run('etcdutl', restore, 1), /is damaged.*whole data directory.*etcdutl recover/);
+  assert.match(await recover(member), /is complete.*at revision 221\./s);
+  await start();
+  assert.deepEqual([await member.count('key-'), await member.get('key-219')], [220, '219']);
 });
 
 test(

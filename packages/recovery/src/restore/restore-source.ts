@@ -26,6 +26,8 @@ import { loadStore } from '../store/load.ts';
 import { missingV2Text } from './v2-backup.ts';
 
 const MISSING_HASH = 'snapshot missing hash but --skip-hash-check=false';
+const LIVE_COPY_ADVICE =
+  'A copy that was taken while the member was running is usually inconsistent. If you have the whole data directory with its WAL, run "etcdutl recover --data-dir DIR" on that instead';
 
 export interface SourceOptions {
   readonly observer: Observer;
@@ -131,7 +133,9 @@ function storeFileSource(path: string, options: SourceOptions): RestoreSource {
         await builder.abandon();
         if (!(error instanceof StoreDamageError)) throw error;
         const salvage = onMismatch === undefined ? ', or try --skip-damaged-revisions' : '';
-        throw new RecoveryError(`${path} is damaged: ${error.detail}. Restore another copy${salvage}`);
+        throw new RecoveryError(
+          `${path} is damaged: ${error.detail}. Restore another copy${salvage}. ${LIVE_COPY_ADVICE}`,
+        );
       }
     },
     close: () => {},
