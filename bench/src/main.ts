@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { find } from '../../test/dist/harness/tools.js';
+import { find, released } from '../../test/dist/harness/tools.js';
 import { conditions, measureSteal } from './conditions.ts';
 import { incidents } from './incidents.ts';
 import { pathOf } from './plots/picture.ts';
@@ -46,7 +46,8 @@ With these, or with a workload's name in place of a section, results are printed
   --only quorate|go-etcd    Measure one system
   TEST_ONLY                 Regular expression that selects phases of stalls, or rows of production or of growth,
                             such as '^keys: KV/Range.*JSON'
-  BENCH_HISTORIES           Seeds or names of the store histories (survivors,objects,growing,1,2,3)
+  BENCH_HISTORIES           Seeds or names of the store histories
+                            (survivors,objects,growing,burst,late-burst,rare-burst,reader,1,2,3)
   BENCH_MEGABYTES           Their live data (100,1000)
   BENCH_PERIODS             Their number of compactions (6)
   BENCH_INCIDENT_SECONDS    Length of a fault in incidents (20), whose workloads are
@@ -121,13 +122,15 @@ async function runOnce(workload: AnyWorkload, contender: Contender): Promise<Fig
   return workload.run(server, seconds).finally(server.dispose);
 }
 
-/** One of the two systems that are compared. */
+/** One of the systems that are compared. */
 interface Side {
   readonly label: string;
   readonly column: 'quorate' | 'go';
   readonly contender: Contender;
   /** The bin/etcd of every Quorate member that the workload starts. */
   readonly quorate: string;
+  /** An earlier release, whose figures get rows of their own. */
+  readonly release?: string;
 }
 
 const own: Side = {
@@ -149,6 +152,16 @@ function opponentOf({ id, baseline }: Section): (Side & { readonly goVersion?: s
   return undefined;
 }
 
+function releasesOf({ id, releases = [] }: Section): Side[] {
+  if (values.against !== undefined || values.only !== undefined) return [];
+  return releases.flatMap((release) => {
+    const quorate = find(released(release, 'bin', 'etcd'));
+    if (quorate !== undefined) return [{ ...own, label: `Quorate ${release}`, quorate, release }];
+    console.error(`${id}: Quorate ${release} is not installed; build it with .ci/run previous_release`);
+    return [];
+  });
+}
+
 /** The systems run each workload back to back, and take turns to go first. */
 async function measureRound(
   { workloads }: Section,
@@ -157,12 +170,21 @@ async function measureRound(
 ): Promise<Series[]> {
   const series: Series[] = [];
   for (const workload of workloads) {
-    for (const { label, column, contender, quorate } of round % 2 === 0 ? sides : sides.toReversed()) {
+    for (const { label, column, contender, quorate, release } of round % 2 === 0
+      ? sides
+      : sides.toReversed()) {
       console.error(`${workload.name}: round ${round + 1}, ${label}`);
       // Through the environment, because an incident starts its members from another process.
       process.env['BENCH_QUORATE'] = quorate;
       for (const { row = workload.name, name, unit, value } of await runOnce(workload, contender))
-        series.push({ row, name, unit, quorate: [], go: [], [column]: [Number(value.toPrecision(4))] });
+        series.push({
+          row: release === undefined ? row : `${row}, on ${release}`,
+          name,
+          unit,
+          quorate: [],
+          go: [],
+          [column]: [Number(value.toPrecision(4))],
+        });
     }
   }
   return series;
@@ -197,7 +219,7 @@ async function runSection(section: Section): Promise<void> {
     return;
   }
   const opponent = opponentOf(section);
-  const sides = (opponent ? [own, opponent] : [own]).filter(({ contender }) =>
+  const sides = [...(opponent ? [own, opponent] : [own]), ...releasesOf(section)].filter(({ contender }) =>
     contender.startsWith(values.only ?? ''),
   );
   const maySave =

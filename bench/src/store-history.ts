@@ -9,6 +9,16 @@ interface Band {
   readonly weight: number;
 }
 
+/** A job that rewrites its large values all at once. */
+interface Burst {
+  readonly valueBytes: number;
+  /** Their total size, as a share of the other live data. */
+  readonly share: number;
+  /** The share of the period's other writes that come before it. At 0, it follows the compaction directly. */
+  readonly at: number;
+  readonly everyPeriods: number;
+}
+
 export interface History {
   readonly name: string;
   readonly seed: number;
@@ -23,6 +33,9 @@ export interface History {
   readonly deletesPrefixes: boolean;
   /** What a period writes, as a share of the live data. */
   readonly churn: number;
+  readonly burst?: Burst;
+  /** Whether a snapshot download stalls in the third period, beside a low rate of writes. */
+  readonly hasReader?: boolean;
 }
 
 export interface Write {
@@ -33,7 +46,8 @@ export interface Write {
 }
 
 const [MIN_VALUE_BYTES, BUSY_KEYS, PREFIXES] = [100, 200, 16];
-export const MAX_VALUE_BYTES = 102_400;
+const MAX_VALUE_BYTES = 102_400;
+export const MAX_BURST_VALUE_BYTES = 300_000;
 
 const band = (fromBytes: number, toBytes: number, weight = 1): Band => ({ fromBytes, toBytes, weight });
 
@@ -50,6 +64,15 @@ function drawBands(random: Random): Band[] {
   });
 }
 
+function drawBurst(random: Random): Burst {
+  return {
+    valueBytes: logUniform(random, 10_000, MAX_BURST_VALUE_BYTES),
+    share: 0.05 + 0.25 * random.nextFloat(),
+    at: random.nextBelow(3) / 2,
+    everyPeriods: 1 + random.nextBelow(2),
+  };
+}
+
 function drawHistory(seed: number): History {
   const random = seededRandom(seed);
   const sometimes = (most: number): number => random.nextBelow(2) * most * random.nextFloat();
@@ -62,10 +85,14 @@ function drawHistory(seed: number): History {
     leasedShare: sometimes(0.3),
     deletesPrefixes: random.nextBelow(2) === 0,
     churn: 0.1 + 0.25 * random.nextFloat(),
+    ...(random.nextBelow(2) === 0 && { burst: drawBurst(random) }),
+    hasReader: random.nextBelow(3) === 0,
   };
 }
 
 const RANDOM_UPDATES = { seed: 1, busyShare: 0, leasedShare: 0, deletesPrefixes: false, churn: 0.3 };
+const SINGLE_PAGES = { ...RANDOM_UPDATES, bands: [band(2200, 3900)], churn: 0.5 };
+const BURST: Burst = { valueBytes: MAX_BURST_VALUE_BYTES, share: 0.3, at: 0, everyPeriods: 1 };
 const NAMED: readonly History[] = [
   // Each survivor of a compaction could keep a leaf to itself.
   { ...RANDOM_UPDATES, name: 'survivors', bands: [band(1100, 1100)], busyShare: 0.5 },
@@ -79,6 +106,12 @@ const NAMED: readonly History[] = [
   },
   // No freed page fits the later values.
   { ...RANDOM_UPDATES, name: 'growing', bands: [band(2100, 2500)], laterBands: [band(60_000, 60_000)] },
+  // The runs that a burst needs lie beneath the single pages that the same compaction has freed, or a later one.
+  { ...SINGLE_PAGES, name: 'burst', burst: BURST },
+  { ...SINGLE_PAGES, name: 'late-burst', burst: { ...BURST, at: 1 } },
+  { ...SINGLE_PAGES, name: 'rare-burst', burst: { ...BURST, everyPeriods: 2 } },
+  // No page that is freed during the download can be reused.
+  { ...RANDOM_UPDATES, name: 'reader', bands: [band(300, 1500)], churn: 0.05, hasReader: true },
 ];
 
 /** @param name that of a fixed history, or a seed */
@@ -92,6 +125,7 @@ export function describeHistory(history: History): string {
   const sizes = (bands: readonly Band[]): string =>
     bands.map(({ fromBytes, toBytes }) => [...new Set([fromBytes, toBytes])].join('–')).join(', ');
   const percent = (share: number): string => `${Math.round(100 * share)} %`;
+  const { burst } = history;
   return [
     `values of ${sizes(history.bands)} B`,
     history.laterBands && `later ${sizes(history.laterBands)} B`,
@@ -99,6 +133,9 @@ export function describeHistory(history: History): string {
     history.busyShare > 0 && `${percent(history.busyShare)} to busy keys`,
     history.leasedShare > 0 && `${percent(history.leasedShare)} leased`,
     history.deletesPrefixes && 'deleted prefixes',
+    burst &&
+      `a burst of ${percent(burst.share)} in values of ${burst.valueBytes} B, after ${percent(burst.at)} of ${burst.everyPeriods === 1 ? 'each' : 'every other'} period`,
+    history.hasReader && 'a stalled snapshot download',
   ]
     .filter(Boolean)
     .join('; ');
@@ -133,6 +170,15 @@ export class Objects {
     this.#live = this.#live.filter(({ key }) => !key.startsWith(prefix));
     this.#liveBytes = this.#live.reduce((sum, { bytes }) => sum + bytes, 0);
     return prefix;
+  }
+
+  /** The writes of the burst in this period, if it has one. */
+  burst(period: number): Write[] {
+    const { burst } = this.#history;
+    if (burst === undefined || period % burst.everyPeriods !== 0) return [];
+    const { share, valueBytes } = burst;
+    const length = Math.ceil((share * this.#targetBytes) / valueBytes);
+    return Array.from({ length }, (_, at) => ({ key: `/burst/${at}`, valueBytes }));
   }
 
   create(): Write {

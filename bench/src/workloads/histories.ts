@@ -1,17 +1,19 @@
 // What a store costs after a drawn history. Each run ends with a check of its hash and, for Quorate, of its pages.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { connect } from 'node:http2';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EtcdClient } from '@quorate/client';
-import { DeleteRangeRequest, PutRequest, RequestOp } from '@quorate/proto';
+import { DeleteRangeRequest, PutRequest, RequestOp, services } from '@quorate/proto';
 import { pageCensus } from '../../../packages/storage/dist/testing/page-census.js';
+import { programOf, root } from '../programs.ts';
 import type { RunningServer } from '../servers.ts';
 import {
   describeHistory,
   type History,
   historyNamed,
-  MAX_VALUE_BYTES,
+  MAX_BURST_VALUE_BYTES,
   Objects,
   type Write,
 } from '../store-history.ts';
@@ -19,14 +21,15 @@ import type { Figure, Workload } from '../workload.ts';
 import { post, withClient } from './large-store.ts';
 
 const {
-  BENCH_HISTORIES = 'survivors,objects,growing,1,2,3',
+  BENCH_HISTORIES = 'survivors,objects,growing,burst,late-burst,rare-burst,reader,1,2,3',
   BENCH_MEGABYTES = '100,1000',
   BENCH_PERIODS = '6',
 } = process.env;
 const PERIODS = Number(BENCH_PERIODS);
-const VALUES = Buffer.alloc(MAX_VALUE_BYTES, 'v');
+const VALUES = Buffer.alloc(MAX_BURST_VALUE_BYTES, 'v');
 const TXN = { operations: 2000, bytes: 2 ** 20 };
 const LIGHT = { perSecond: 50, seconds: 5 };
+const STALLED_SECONDS = 20;
 const TTL_SECONDS = { long: 86_400, short: 3 };
 const EXPIRING_KEYS = 100;
 const PATIENT = { timeoutMs: 3_600_000 };
@@ -67,7 +70,7 @@ class Player {
         this.bytes += (write.valueBytes ?? 0) - (writes.get(write.key)?.valueBytes ?? 0);
         writes.set(write.key, write);
       }
-      await this.send([...writes.values()]);
+      if (writes.size > 0) await this.send([...writes.values()]);
     }
   }
 
@@ -90,13 +93,26 @@ function writtenBytesOf(server: RunningServer): number {
   return Number(/^wchar: (\d+)/m.exec(readFileSync(`/proc/${server.pid()}/io`, 'utf8'))?.[1]);
 }
 
-/** The share of a core that the history's own writes take at a low rate. */
-async function lightCpuPercent(server: RunningServer, player: Player, objects: Objects): Promise<number> {
-  const [startMs, cpuSeconds] = [performance.now(), server.cpuSeconds()];
-  for (let at = 1; at <= LIGHT.perSecond * LIGHT.seconds; at++) {
+async function writeLightly(player: Player, objects: Objects, seconds: number): Promise<void> {
+  const startMs = performance.now();
+  for (let at = 1; at <= LIGHT.perSecond * seconds; at++) {
     await player.send([objects.next()]);
     await sleep(Math.max(0, startMs + (1000 * at) / LIGHT.perSecond - performance.now()));
   }
+}
+
+/** The response is never read. */
+async function duringStalledDownload({ url }: RunningServer, action: () => Promise<void>): Promise<void> {
+  const session = connect(url);
+  const headers = { ':method': 'POST', 'content-type': 'application/grpc', te: 'trailers' };
+  session.request({ ...headers, ':path': services.Maintenance.Snapshot.path }).end(Buffer.alloc(5));
+  await action().finally(() => session.destroy());
+}
+
+/** The share of a core that the history's own writes take at a low rate. */
+async function lightCpuPercent(server: RunningServer, player: Player, objects: Objects): Promise<number> {
+  const [startMs, cpuSeconds] = [performance.now(), server.cpuSeconds()];
+  await writeLightly(player, objects, LIGHT.seconds);
   return (100_000 * (server.cpuSeconds() - cpuSeconds)) / (performance.now() - startMs);
 }
 
@@ -113,6 +129,15 @@ async function measure(server: RunningServer, client: EtcdClient, history: Histo
   const objects = new Objects(history, bytes);
   const player = new Player(client);
   await player.play(() => (objects.isFull ? undefined : objects.create()));
+  const playBurst = (period: number): Promise<void> => {
+    const writes = objects.burst(period);
+    return player.play(() => writes.pop());
+  };
+  const playShare = (share: number): Promise<void> => {
+    const endBytes = player.bytes + share * history.churn * bytes;
+    return player.play(() => (player.bytes < endBytes ? objects.next() : undefined));
+  };
+  await playBurst(0);
   const start = { writes: player.writes, cpuSeconds: server.cpuSeconds(), bytes: writtenBytesOf(server) };
   const files: number[] = [];
   let countedBytes = 0;
@@ -125,8 +150,12 @@ async function measure(server: RunningServer, client: EtcdClient, history: Histo
       );
     if (period > 0) await client.lease.revoke(player.lease, PATIENT);
     player.lease = (await client.lease.grant(TTL_SECONDS.long, BigInt(period + 1))).ID;
-    const endBytes = player.bytes + history.churn * bytes;
-    await player.play(() => (player.bytes < endBytes ? objects.next() : undefined));
+    const shareBeforeBurst = history.burst?.at ?? 0;
+    await playShare(shareBeforeBurst);
+    await playBurst(period);
+    await playShare(1 - shareBeforeBurst);
+    if (history.hasReader && period === 2)
+      await duringStalledDownload(server, () => writeLightly(player, objects, STALLED_SECONDS));
     const before = await metricsOf(server);
     await client.kv.compact({ revision: player.revision, physical: true }, PATIENT);
     const fileBytes = (await metricsOf(server))('etcd_mvcc_db_total_size_in_bytes');
@@ -170,7 +199,8 @@ function workloadOf(history: History, megabytes: number): Workload {
       assert.equal(hash, hashes.get(name) ?? hash, `${name}: the hashes differ`);
       hashes.set(name, hash);
       await server.kill();
-      if (server.contender === 'quorate') {
+      // 0.8 loses pages.
+      if (programOf(server.contender) === join(root, 'bin', 'etcd')) {
         const census = pageCensus(join(server.dataDir, 'data', 'member', 'snap', 'db.lmdb', 'data.mdb'));
         assert.deepEqual(census, { lost: 0, listedAgain: 0 }, `${name}: ${JSON.stringify(census)}`);
       }
