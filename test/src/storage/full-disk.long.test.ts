@@ -2,7 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { connect, type IncomingHttpHeaders } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { type TestContext, test } from 'node:test';
 import { seededRandom } from '@quorate/base';
@@ -207,6 +209,39 @@ test('a defragmentation that does not fit waits for a running compaction', { ski
   await subject.check();
 });
 
+test('a stalled snapshot download is canceled before it fills the disk, but not one that takes no space', {
+  skip,
+}, async (t) => {
+  const subject = await startOnDisk(t, 128, ['--backend-batch-limit=1']);
+  const session = connect(subject.member.clientURL);
+  t.after(() => session.destroy());
+  /** @returns a function that reads the rest, and gives the trailers */
+  const beginDownload = async () => {
+    const headers = { ':method': 'POST', 'content-type': 'application/grpc', te: 'trailers' };
+    const stream = session.request({ ...headers, ':path': services.Maintenance.Snapshot.path });
+    await once(stream.end(Buffer.alloc(5)), 'readable');
+    return async () => (await once(stream.resume(), 'trailers'))[0] as IncomingHttpHeaders;
+  };
+  for (let txn = 0; txn < 80; txn++) assert.ok(await subject.put(128 * txn, 1500));
+  subject.leaveFree(30 * MIB);
+  const finishStalled = await beginDownload();
+  // Each small write has a commit of its own, which copies several pages. One that is refused fails the test.
+  while (!subject.member.log.includes('canceled a snapshot'))
+    await subject.member.call('kv/put', { key: btoa('9/') }, PATIENCE_MS);
+  assert.ok(await subject.delete(9));
+  const trailers = await finishStalled();
+  assert.equal(trailers['grpc-status'], '8');
+  assert.match(String(trailers['grpc-message']), /snapshot canceled because the disk is nearly full/);
+  assert.ok(await subject.put(0, 1500));
+  assert.doesNotMatch(subject.member.log, /to accept writes again/);
+
+  subject.leaveFree(10 * MIB);
+  const finish = await beginDownload();
+  assert.ok(await subject.delete(3));
+  assert.equal((await finish())['grpc-status'], '0');
+  await subject.check();
+});
+
 test('a commit that finds the disk full waits for space', { skip }, async (t) => {
   const subject = await startOnDisk(t, 64, ['--backend-batch-interval=1h']);
   for (let txn = 0; txn < 40; txn++) assert.ok(await subject.put(128 * txn, 1500));
@@ -231,7 +266,7 @@ test('a commit that finds the disk full waits for space', { skip }, async (t) =>
 test('a fragmented store that fills its disk loses nothing, and takes writes again', { skip }, async (t) => {
   // The store and the WAL take over 200 MiB before the filler is made, and removing the filler must free enough for writes.
   const subject = await startOnDisk(t, 320);
-  // Each value has a page of its own, so this leaves more single free pages than lmdb may load.
+  // Each value has a page of its own, so this leaves a long list of single free pages.
   for (let txn = 0; txn < 320; txn++) assert.ok(await subject.put(128 * txn, 2500));
   for (const group of [0, 2]) assert.ok(await subject.delete(group));
   await subject.compact();

@@ -104,6 +104,10 @@ export const EXHAUSTED_BELOW_RESERVES = 1 / 4;
 export const RECOVERED_ABOVE_RESERVES = 3;
 /** The store's free pages count as free space, but the WAL cannot use them. It needs this multiple of the reserve. */
 export const WAL_ROOM_RESERVES = 1 / 2;
+/** With fewer free pages than this multiple, a store that grows does so for its data, and not for an open snapshot. */
+export const PINNED_PAGES_RESERVES = 1 / 4;
+/** On a nearly full disk, a compaction waits for an open snapshot until that is this old. */
+export const MAX_BLOCKING_SNAPSHOT_MS = 30_000;
 /** A WAL segment, a snapshot file and a side file may be created at the same time. */
 export const MIN_FREE_INODES = 3;
 /** The reserve is created this long after the start, which spares short-lived members the work, unless space is scarce. */

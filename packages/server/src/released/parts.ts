@@ -18,6 +18,7 @@ export function ownBackend(backend: Backend): Backend {
 
 class BackendAdapter implements StrictBackend {
   readonly own: Backend;
+  readonly oldestTransfer = undefined;
 
   constructor(own: Backend) {
     this.own = own;

@@ -30,7 +30,17 @@ export const maxLmdbReaders = 254;
 /** Named databases in the environment: the buckets and some room. */
 export const maxLmdbDatabases = 32;
 /** lmdb loads no more of its list of free pages than this, plus one record. A commit's time is quadratic in what is loaded. */
-export let maxLoadedFreeEntries = 5000;
+export let maxLoadedFreeEntries = 30_000;
+/** This many take a few milliseconds. A commit that loads more delays the next scheduled one. */
+export let cheapFreeEntries = 5000;
+/** So does an open snapshot, by this share of its age. */
+export const snapshotAgeDelayShare = 0.1;
+/** No scheduled commit is delayed for longer, */
+export const maxCommitDelayMs = 5000;
+/** or once this many bytes wait, which grows with the cost of a search, */
+export let delayedCommitBytes = 2 ** 20;
+/** or this share of the memory, which is well below what makes a member hold writes back. */
+export const delayedCommitMemoryShare = 1 / 64;
 /** The commits that pass before a freed page can be reused. */
 export const commitsBeforeReuse = 3;
 /** A file that grows by this share, without needing to, shows that the free pages that it was opened with are out of reach. */
@@ -119,6 +129,8 @@ tunable({ maxReusedCommitBytes }, (value) => (maxReusedCommitBytes = value));
 tunable({ maxFreeCommitBuffers }, (value) => (maxFreeCommitBuffers = value));
 tunable({ defaultMapSizeBytes }, (value) => (defaultMapSizeBytes = value));
 tunable({ maxLoadedFreeEntries }, (value) => (maxLoadedFreeEntries = value));
+tunable({ cheapFreeEntries }, (value) => (cheapFreeEntries = value));
+tunable({ delayedCommitBytes }, (value) => (delayedCommitBytes = value));
 tunable({ hashSliceBytes }, (value) => (hashSliceBytes = value));
 tunable({ pacedHashSliceBytes }, (value) => (pacedHashSliceBytes = value));
 tunable({ maxPacedHashCommitBytes }, (value) => (maxPacedHashCommitBytes = value));

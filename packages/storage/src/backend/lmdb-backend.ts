@@ -9,6 +9,7 @@ import { majorPageFaults, makeMappingPrivate, memoryLimitBytes, nodeDisk } from 
 import { fitsPageCache } from '../pages/extent-loader.ts';
 import { checkStoreFile } from '../pages/scan.ts';
 import { ColdReads } from './cold-reads.ts';
+import { commitDelayMs } from './commit-delay.ts';
 import { CommitMemory } from './commit-memory.ts';
 import { CommitScheduler } from './commit-scheduler.ts';
 import { removalsPerCommit, removalsThatFit } from './disk-full.ts';
@@ -19,8 +20,10 @@ import {
   defaultCommitIntervalMs,
   defaultCommitRecords,
   defaultMapSizeBytes,
+  delayedCommitMemoryShare,
   indexPortionsAhead,
   maxKeyBytes,
+  minPinnedRemovalSpaceBytes,
 } from './limits.ts';
 import { LmdbEnvironment, type OpenStoreFile } from './lmdb-environment.ts';
 import { LmdbExchange } from './lmdb-exchange.ts';
@@ -45,6 +48,7 @@ import {
   type FetchRequest,
   type HashRevisionsQuery,
   type RevisionEntry,
+  type SnapshotTransfer,
 } from './types.ts';
 import { Batch } from './write-batch.ts';
 import { type UnnumberedRequest, type WriterDone, WriterThread } from './writer-thread.ts';
@@ -90,8 +94,11 @@ export class LmdbBackend implements Backend {
   private failure: Error | undefined;
   private lastSize: BackendSize;
   private growth: FileGrowth;
-  /** Each ends a thread that reads `openFile`. `close` waits for them. */
-  readonly readerThreads: Set<() => Promise<void>> = new Set();
+  /** Each ends a thread that reads `openFile`, oldest first. Its later reads fail with the reason. `close` waits for them. */
+  readonly readerThreads: Set<(reason?: Error) => Promise<void>> = new Set();
+  private lastCutMs = 0;
+  /** By the last commit. */
+  private loadedFreeEntries = 0;
   /** As of the last `prepareRemovals`. */
   private freeDiskBytes = 0;
   private runningHashes = 0;
@@ -127,7 +134,7 @@ export class LmdbBackend implements Backend {
       clock: options.clock,
       intervalMs: options.commitIntervalMs ?? defaultCommitIntervalMs,
       records: options.commitRecords ?? defaultCommitRecords,
-      commit: () => this.cut('due'),
+      commit: () => (this.delaysCommit() ? this.scheduler.retry() : this.cut('due')),
     });
     this.writer = new WriterThread(
       { ...this.settings, ownerInode: this.openFile.inode },
@@ -379,6 +386,17 @@ export class LmdbBackend implements Backend {
     return this.isClosing ? Promise.reject(new Error(closedText)) : this.exchange.snapshot();
   }
 
+  get oldestTransfer(): SnapshotTransfer | undefined {
+    const [end] = this.readerThreads;
+    if (end === undefined) return undefined;
+    return {
+      ageMs: this.exchange.snapshotAgeMs,
+      hasFileGrown: this.exchange.isGrowingWhilePinned,
+      blocksRemovals: this.freeDiskBytes - this.pendingBytes < minPinnedRemovalSpaceBytes,
+      cancel: (reason) => void end(reason),
+    };
+  }
+
   releaseMemory(): Promise<void> {
     return this.exchange.releaseMemory();
   }
@@ -463,6 +481,16 @@ export class LmdbBackend implements Backend {
     this.scheduler.noteWrite();
   }
 
+  private delaysCommit(): boolean {
+    const { pendingBytes, loadedFreeEntries } = this;
+    const { snapshotAgeMs } = this.exchange;
+    if (this.layers.current.records >= (this.options.commitRecords ?? defaultCommitRecords)) return false;
+    const delayMs = commitDelayMs({ pendingBytes, loadedFreeEntries, snapshotAgeMs });
+    if (this.clock.nowMs() - this.lastCutMs >= delayMs) return false;
+    this.memoryBytes ??= memoryLimitBytes();
+    return pendingBytes < delayedCommitMemoryShare * this.memoryBytes;
+  }
+
   /**
    * Takes everything written so far into a commit: `due` when it is time and the writer keeps up, `now` at once,
    * `flush` at once and onto stable storage.
@@ -480,6 +508,7 @@ export class LmdbBackend implements Backend {
     }
     this.beforeCommit();
     this.scheduler.noteCut();
+    this.lastCutMs = this.clock.nowMs();
     const batch = this.layers.current;
     this.layers.current = this.spare ?? new Batch();
     this.spare = undefined;
@@ -504,6 +533,7 @@ export class LmdbBackend implements Backend {
     this.counters.lastCommitDurationMs = reply.durationMs;
     this.observer?.committed(reply.durationMs);
     if (reply.size !== undefined) this.lastSize = reply.size;
+    this.loadedFreeEntries = reply.hash;
     this.growth.committed(this.lastSize, this.longReaders);
     // From here on these records are read from LMDB, by a read transaction that sees the commit.
     this.layers.environment.refresh();

@@ -29,6 +29,10 @@ export class LmdbExchange {
   openSnapshots = 0;
   defragmenting: Promise<void> | undefined;
   private readonly store: ExchangedStore;
+  /** The snapshots that have pinned their pages, oldest first. */
+  private readonly pins = new Set<{ readonly openedMs: number }>();
+  /** The size of the file when the oldest of them became the oldest. */
+  private pinnedFileBytes = 0;
   /** An exchange of the files under way; no snapshot is opened before it is over. */
   private exchange: Promise<void> | undefined;
   /** Aborts the running defragmentation, if that is an automatic one. */
@@ -38,6 +42,18 @@ export class LmdbExchange {
 
   constructor(store: ExchangedStore) {
     this.store = store;
+  }
+
+  /** Of the oldest open snapshot, or 0. */
+  get snapshotAgeMs(): number {
+    const [oldest] = this.pins;
+    return oldest === undefined ? 0 : this.store.clock.nowMs() - oldest.openedMs;
+  }
+
+  /** Whether the file has grown, or waits for space to grow, while the oldest snapshot keeps its pages from being reused. */
+  get isGrowingWhilePinned(): boolean {
+    if (this.pins.size === 0) return false;
+    return this.store.size().bytes > this.pinnedFileBytes || this.store.writer.postponedCommit !== undefined;
   }
 
   defragment(options: DefragmentOptions): Promise<void> {
@@ -71,20 +87,23 @@ export class LmdbExchange {
     const { environment } = this.store.layers;
     environment.refresh();
     const transaction = environment.root.useReadTransaction();
-    const openedMs = this.store.clock.nowMs();
-    let isOpen = true;
+    const { pins } = this;
+    const pin = { openedMs: this.store.clock.nowMs() };
+    if (pins.size === 0) this.pinnedFileBytes = this.store.size().bytes;
+    pins.add(pin);
     return {
       read(bucket, afterKey, maxBytes) {
-        assert(isOpen, 'the snapshot is open');
+        assert(pins.has(pin), 'the snapshot is open');
         const start = afterKey === undefined ? undefined : Buffer.concat([afterKey, Buffer.alloc(1)]);
         return environment.read(bucket, start, undefined, 0, maxBytes, transaction);
       },
       close: () => {
-        if (!isOpen) return;
-        isOpen = false;
+        const [oldest] = pins;
+        if (!pins.delete(pin)) return;
+        if (pin === oldest) this.pinnedFileBytes = this.store.size().bytes;
         transaction.done();
         this.openSnapshots--;
-        this.store.observer()?.snapshotClosed(this.store.clock.nowMs() - openedMs);
+        this.store.observer()?.snapshotClosed(this.store.clock.nowMs() - pin.openedMs);
       },
     };
   }

@@ -3,19 +3,23 @@ import assert from 'node:assert/strict';
 import { closeSync, existsSync, openSync, readFileSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type LimitValues, seededRandom, systemClock, withProbes } from '@quorate/base';
-import { testDirectory, until } from '@quorate/base/testing';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { type Clock, type LimitValues, seededRandom, systemClock, withProbes } from '@quorate/base';
+import { FakeClock, testDirectory, until } from '@quorate/base/testing';
 import { pageCensus } from '../testing/page-census.ts';
 import { pageBytes } from '../testing/page-size.ts';
+import { maxCommitDelayMs } from './limits.ts';
 import { LmdbBackend } from './lmdb-backend.ts';
 import { copyDirectory, storeFilePath } from './store-directory.ts';
 
 const ALL = Number.POSITIVE_INFINITY;
 const TINY_FREE_LIST = { maxLoadedFreeEntries: 20 };
 
-function openStore(t: TestContext, limits: LimitValues = {}) {
+/** Without a clock, only `forceCommit` commits. */
+function openStore(t: TestContext, limits: LimitValues = {}, clock?: Clock) {
   const directory = join(testDirectory(t), 'db.lmdb');
-  const options = { clock: systemClock, directory, onError: assert.ifError, commitIntervalMs: 3_600_000 };
+  const schedule = clock ? { clock } : { clock: systemClock, commitIntervalMs: 3_600_000 };
+  const options = { ...schedule, directory, onError: assert.ifError };
   const backend = withProbes({ limits, marks: new Set() }, () => new LmdbBackend(options));
   t.after(() => backend.close());
   /** The size of each stored revision's value. Every seventh is a tombstone, and five share a main revision. */
@@ -156,6 +160,86 @@ test('large values reuse their own pages beside many small free ones', async (t)
     sizes.push(backend.size().bytes);
   }
   assert.ok(sizes[5]! - sizes[0]! < 20 * 15 * pageBytes, `${sizes}`);
+  await store.check();
+});
+
+// The limits are the real ones, and a compaction frees 9000 single pages after the large values.
+for (const [name, { isFirst, everyRounds }] of Object.entries({
+  'follows each compaction': { isFirst: true, everyRounds: 1 },
+  'follows every other compaction': { isFirst: true, everyRounds: 2 },
+  'precedes each compaction': { isFirst: false, everyRounds: 1 },
+})) {
+  test(`the file stays the same size if a burst of large values ${name}`, async (t) => {
+    const store = openStore(t);
+    const { backend, append, remove, check } = store;
+    const [largeValues, largePages] = [20, 50];
+    const appendLarge = (): number[] => append(largeValues, () => largePages * pageBytes);
+    let large = appendLarge();
+    await scatter(store, 9000);
+    const sizes: number[] = [];
+    for (let round = 0; round < 4; round++) {
+      const hasBurst = round % everyRounds === 0;
+      const obsolete = hasBurst ? large : [];
+      if (hasBurst && isFirst) large = appendLarge();
+      await backend.forceCommit();
+      obsolete.push(...append(9000, () => 0.6 * pageBytes));
+      if (hasBurst && !isFirst) large = appendLarge();
+      await backend.forceCommit();
+      while (obsolete.length > 0) {
+        remove(obsolete.splice(0, 1000));
+        await backend.forceCommit();
+      }
+      sizes.push(backend.size().bytes / pageBytes);
+    }
+    assert.ok(sizes[3]! - sizes[1]! < (largeValues * largePages) / 2, `${sizes}`);
+    await check();
+  });
+}
+
+/** Writes every 100 ms of the fake clock, as often as commits are normally due. @returns the number of commits */
+async function writeFor(
+  { backend, append }: ReturnType<typeof openStore>,
+  clock: FakeClock,
+  ms: number,
+  bytes: number,
+) {
+  let commits = 0;
+  backend.setBeforeCommit(() => commits++);
+  const before = backend.counters.commits;
+  for (const endMs = clock.nowMs() + ms; clock.nowMs() < endMs; ) {
+    append(1, () => bytes);
+    await clock.advanceTo(clock.nowMs() + 100, () => nextTurn());
+    while (backend.counters.commits < before + commits) await nextTurn();
+  }
+  backend.setBeforeCommit(() => {});
+  return commits;
+}
+
+test('commits are rarer while each searches a long free list, and only then', async (t) => {
+  const clock = new FakeClock();
+  const store = openStore(t, {}, clock);
+  await scatter(store, 7000);
+  assert.equal(await writeFor(store, clock, 2000, 100), 20);
+  // No free run fits these values, so each commit loads the whole list.
+  const commits = await writeFor(store, clock, 6000, 20 * pageBytes);
+  assert.ok(commits >= 2 && commits <= 30, `${commits} commits`);
+  await writeFor(store, clock, 2 * maxCommitDelayMs, 100);
+  assert.equal(await writeFor(store, clock, 2000, 100), 20);
+  await store.check();
+});
+
+test('a snapshot that stays open costs few pages, and delays no large commit', async (t) => {
+  const clock = new FakeClock();
+  const store = openStore(t, {}, clock);
+  const snapshot = await store.backend.snapshot();
+  await writeFor(store, clock, 50_000, 10);
+  const before = store.backend.size().bytes;
+  assert.equal(await writeFor(store, clock, 60_000, 10), 60_000 / maxCommitDelayMs);
+  const pages = (store.backend.size().bytes - before) / pageBytes;
+  assert.ok(pages < 120, `600 writes took ${pages} pages`);
+  assert.equal(await writeFor(store, clock, 500, 2 ** 20), 5);
+  snapshot.close();
+  assert.equal(await writeFor(store, clock, 2000, 10), 20);
   await store.check();
 });
 

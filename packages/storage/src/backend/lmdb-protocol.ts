@@ -62,7 +62,7 @@ export type WriterReply =
   | {
       readonly kind: 'done';
       readonly id: number;
-      /** The hash, the slack in bytes, or 1 for a file that is lost. */
+      /** The hash, the slack in bytes, the entries of the free list that a commit loaded, or 1 for a file that is lost. */
       readonly hash: number;
       readonly durationMs: number;
       readonly size: BackendSize | undefined;

@@ -71,6 +71,7 @@ export class MemoryBackend implements Backend {
   readonly damage: Backend['damage'] = undefined;
   readonly isOutOfSpace: boolean = false;
   readonly strandedBytes = undefined;
+  readonly oldestTransfer = undefined;
   private readonly records = new Scratch();
   readonly counters = { commits: 0, recordsCommitted: 0, lastCommitDurationMs: 0 } satisfies BackendCounters;
   private readonly clock: Clock;

@@ -93,6 +93,17 @@ export interface DefragmentOptions {
   readonly isAutomatic?: boolean;
 }
 
+/** What an open snapshot costs, because it keeps freed pages from being reused. */
+export interface SnapshotTransfer {
+  readonly ageMs: number;
+  /** The file has grown since this snapshot became the oldest, or a commit is waiting for space. */
+  readonly hasFileGrown: boolean;
+  /** The disk has too little room to remove revisions until it is closed. Valid only during a compaction. */
+  readonly blocksRemovals: boolean;
+  /** Closes it. Its next read fails with this error. */
+  cancel(reason: Error): void;
+}
+
 /** The records to bring into the page cache. */
 export interface FetchRequest {
   /** Pairs (main, sub). */
@@ -120,7 +131,8 @@ export interface PageCache {
  * - Writes are visible to reads at once and committed later, all writes of one commit in one transaction. A commit is
  *   cut only between turns of the event loop (or when `forceCommit` is called), so what one synchronous stretch of
  *   code writes is never torn apart.
- * - A commit is due `commitIntervalMs` after the first write, or when `commitRecords` records wait.
+ * - A commit is due `commitIntervalMs` after the first write, or when `commitRecords` records wait. While commits are
+ *   costly, the interval may be up to 5 s.
  * - When a commit fails (disk full, I/O error) nothing of it is on disk, `onError` of the options is called once and
  *   every later commit is refused: the owner must stop, the log still holds the writes.
  */
@@ -222,6 +234,8 @@ export interface Backend {
   hashAll(): Promise<number>;
   /** Commits, then gives a view of everything written so far. */
   snapshot(): Promise<BackendSnapshot>;
+  /** The oldest snapshot that is being read for a download, a backup or a peer. */
+  readonly oldestTransfer: SnapshotTransfer | undefined;
   /**
    * Commits nothing any more, now and when it closes: for an owner that failed in the middle of an entry, which the log still
    * holds. Whoever waits for a commit is refused.

@@ -60,10 +60,15 @@ export const memberFlags = [
     "What happens to a write that exceeds a prefix quota: 'enforce' refuses it, and 'warn' only logs and counts it.",
     { memberField: 'prefixQuotaMode' },
   ),
-  flag.duration('backend-batch-interval', '100ms', 'Maximum time between database commits; 0 means 100ms.', {
-    memberField: 'backendBatchIntervalMs',
-    zeroIsDefault: true,
-  }),
+  flag.duration(
+    'backend-batch-interval',
+    '100ms',
+    'Time between database commits; 0 means 100ms. A member stretches it to at most 5s while commits are costly.',
+    {
+      memberField: 'backendBatchIntervalMs',
+      zeroIsDefault: true,
+    },
+  ),
   flag.int('backend-batch-limit', 10000, 'Maximum records per database commit; 0 or less means 10000.', {
     memberField: 'backendBatchLimit',
     zeroIsDefault: true,

@@ -6,7 +6,13 @@ import { FakeClock } from '@quorate/base/testing';
 import { MemoryBackend } from '@quorate/storage';
 import { silentLogger } from '../../contracts/logger.ts';
 import { SpaceReserve } from '../../datadir/space-reserve.ts';
-import { AMPLE_SPACE, DISK_BYTES_PER_BYTE, SPACE_STALE_MS, SPACE_WAIT_MS } from '../limits.ts';
+import {
+  AMPLE_SPACE,
+  DISK_BYTES_PER_BYTE,
+  MAX_BLOCKING_SNAPSHOT_MS,
+  SPACE_STALE_MS,
+  SPACE_WAIT_MS,
+} from '../limits.ts';
 import { DiskRoom } from './disk-room.ts';
 
 const FREE_BYTES = 48 * 2 ** 20;
@@ -22,16 +28,27 @@ function setUp() {
     openAsync() {},
   };
   const backend = new MemoryBackend({ clock, onError: assert.ifError });
+  const kv = { compacting: false };
   const room = new DiskRoom({
     reserves: [new SpaceReserve(disk as Disk, 'member')],
     backend,
+    kv,
     clock,
     logger: silentLogger,
   });
   const resumed: string[] = [];
   room.resumed.add(() => resumed.push(room.isFull ? 'full' : 'free'));
   const report = (freeBytes: number): void => pending.shift()!({ freeBytes, totalBytes: 2 ** 30 });
-  return { clock, room, pending, resumed, report, holds: () => room.holdsProposals(clock.nowMs()) };
+  return {
+    clock,
+    backend,
+    kv,
+    room,
+    pending,
+    resumed,
+    report,
+    holds: () => room.holdsProposals(clock.nowMs()),
+  };
 }
 
 test('after a pause, proposals wait for one measurement, and so learn of a disk that has filled', () => {
@@ -76,3 +93,31 @@ test('ample space is measured less often, except after a pause or once writes ha
   room.written(clock.nowMs());
   assert.equal(pending.length, 1);
 });
+
+const GROWING = { hasFileGrown: true, freePageBytes: 16 * 2 ** 20 };
+const BLOCKING = { compacting: true, blocksRemovals: true, ageMs: MAX_BLOCKING_SNAPSHOT_MS };
+
+for (const [name, isCanceled, state] of [
+  ['the file grows past the pages that it pins', true, GROWING],
+  ['the file grows on a disk with room', false, { ...GROWING, freeBytes: 2 * FREE_BYTES }],
+  ['the file grows for new data alone', false, { ...GROWING, freePageBytes: 0 }],
+  ['the disk is full and the file stays the same', false, { ...GROWING, hasFileGrown: false, freeBytes: 0 }],
+  ['it is old and blocks a compaction', true, BLOCKING],
+  ['it is young and blocks a compaction', false, { ...BLOCKING, ageMs: 1000 }],
+  ['a compaction has room beside it', false, { ...BLOCKING, blocksRemovals: false }],
+  ['it is only old', false, { ...BLOCKING, compacting: false }],
+] as const) {
+  test(`a snapshot transfer ${isCanceled ? 'is canceled' : 'goes on'} if ${name}`, () => {
+    const { clock, backend, kv, room, report } = setUp();
+    const given = { compacting: false, freePageBytes: 0, freeBytes: FREE_BYTES, ...state };
+    const reasons: Error[] = [];
+    Object.assign(backend, {
+      size: () => ({ bytes: given.freePageBytes, bytesInUse: 0 }),
+      oldestTransfer: { ...given, cancel: (reason: Error) => reasons.push(reason) },
+    });
+    kv.compacting = given.compacting;
+    room.check(clock.nowMs());
+    report(given.freeBytes);
+    assert.equal(reasons.length, Number(isCanceled));
+  });
+}

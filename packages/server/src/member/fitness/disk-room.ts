@@ -1,14 +1,16 @@
 // Watches the free space of the data directory, and of the WAL's if that is another. A WAL write that fails with ENOSPC is fatal, so
 // the member stops taking data before that, and then lives on its reserve.
-import { type Clock, coverageMark, type DiskSpace } from '@quorate/base';
-import type { Backend } from '@quorate/storage';
+import { type Clock, coverageMark, type DiskSpace, EtcdError, GrpcCode, Throttle } from '@quorate/base';
+import type { Backend, MvccStore } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
 import { ignoreDiskError, type SpaceReserve } from '../../datadir/space-reserve.ts';
 import {
   AMPLE_SPACE,
   DISK_BYTES_PER_BYTE,
   EXHAUSTED_BELOW_RESERVES,
+  MAX_BLOCKING_SNAPSHOT_MS,
   MIN_FREE_INODES,
+  PINNED_PAGES_RESERVES,
   RECOVERED_ABOVE_RESERVES,
   RESERVE_AT_ONCE_BELOW_BYTES,
   RESERVE_DELAY_MS,
@@ -22,10 +24,19 @@ import { Listeners } from '../listeners.ts';
 const MIB = 1024 * 1024;
 const SHORTAGE_REPORT_MS = 10_000;
 
+const snapshotCanceled = new EtcdError(
+  GrpcCode.ResourceExhausted,
+  'etcdserver: snapshot canceled because the disk is nearly full, and the store cannot reuse space while a snapshot is being read',
+);
+
 export interface DiskRoomOptions {
   /** The first is in the data directory. Without any, nothing is watched. */
   readonly reserves: readonly SpaceReserve[];
-  readonly backend: Pick<Backend, 'pendingBytes' | 'size' | 'isOutOfSpace' | 'setWaitsForSpace'>;
+  readonly backend: Pick<
+    Backend,
+    'pendingBytes' | 'size' | 'isOutOfSpace' | 'setWaitsForSpace' | 'oldestTransfer'
+  >;
+  readonly kv: Pick<MvccStore, 'compacting'>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -63,6 +74,7 @@ export class DiskRoom {
   #hasLoggedExhaustion = false;
   #wasStoreWaiting = false;
   readonly #shortages = new Map<SpaceReserve, { readonly bytes: number; readonly reportedMs: number }>();
+  readonly #cancelWarnings = new Throttle(SHORTAGE_REPORT_MS);
   #measuredMs = Number.NEGATIVE_INFINITY;
   #measurement: Measurement | undefined;
   #lastWriteMs = Number.NEGATIVE_INFINITY;
@@ -171,6 +183,7 @@ export class DiskRoom {
     this.#wasStoreWaiting = isStoreWaiting;
     let isFull = isStoreWaiting;
     let isExhausted = isStoreWaiting;
+    let mustReusePages = false;
     this.needsWalSpace = isStoreWaiting;
     this.#unclaimedBytes = Number.POSITIVE_INFINITY;
     for (const [at, reserve] of reserves.entries()) {
@@ -183,6 +196,9 @@ export class DiskRoom {
       const freeBytes = space.freeBytes - (holdsStore ? Math.max(pendingBytes, backend.pendingBytes) : 0);
       const freePageBytes = holdsStore ? bytes - bytesInUse : 0;
       const sizeBytes = reserve.sizeFor(space);
+      const isScarce = freeBytes < RECOVERED_ABOVE_RESERVES * sizeBytes;
+      // The file never gives space back, so a snapshot must end while the WAL and the reserve still have theirs.
+      mustReusePages ||= isScarce && freePageBytes >= PINNED_PAGES_RESERVES * sizeBytes;
       const reservesNeeded = this.isFull ? RECOVERED_ABOVE_RESERVES : 1;
       if (
         isStoreWaiting ||
@@ -208,10 +224,11 @@ export class DiskRoom {
       ) {
         reserve.create(sizeBytes);
       }
-      this.needsWalSpace ||= freeBytes < RECOVERED_ABOVE_RESERVES * sizeBytes && freePageBytes >= sizeBytes;
+      this.needsWalSpace ||= isScarce && freePageBytes >= sizeBytes;
       isExhausted ||= freeBytes < EXHAUSTED_BELOW_RESERVES * sizeBytes;
       this.#unclaimedBytes = Math.min(this.#unclaimedBytes, freeBytes - claimedBytes);
     }
+    this.#limitSnapshot(mustReusePages, nowMs);
     this.#hasLoggedExhaustion &&= isExhausted;
     if (
       isExhausted &&
@@ -226,6 +243,21 @@ export class DiskRoom {
     this.isFull = isFull;
     this.isExhausted = isExhausted;
     if (isFull && !wasFull) this.filled.notify();
+  }
+
+  /** A snapshot that costs nothing goes on even on a full disk, where a backup is the first thing that an operator takes. */
+  #limitSnapshot(mustReusePages: boolean, nowMs: number): void {
+    const { backend, kv, logger } = this.#options;
+    const transfer = backend.oldestTransfer;
+    if (transfer === undefined) return;
+    const blocksCompaction =
+      kv.compacting && transfer.blocksRemovals && transfer.ageMs >= MAX_BLOCKING_SNAPSHOT_MS;
+    if (!blocksCompaction && !(mustReusePages && transfer.hasFileGrown)) return;
+    transfer.cancel(snapshotCanceled);
+    if (this.#cancelWarnings.allows(nowMs))
+      logger.warn(
+        'canceled a snapshot transfer, because the disk is nearly full and the store must reuse its space',
+      );
   }
 
   /** Deleting keys frees only the pages that it empties, so an operator cannot work this figure out. */

@@ -4,6 +4,7 @@ import { existsSync, renameSync } from 'node:fs';
 import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { systemClock } from '@quorate/base';
+import { until } from '@quorate/base/testing';
 import { confStateKey, type EtcdSnapshot, MemoryBackend, readPosition } from '@quorate/storage';
 import { permanent, V2Store } from '@quorate/v2store';
 import { createMemoryMember } from '../../api/v3/testing/memory-member.ts';
@@ -49,6 +50,26 @@ test('the file is that of the moment of the pin, whatever is written meanwhile',
   assert.equal([...image.entries('key')].length, 2_998);
   assert.equal(image.get('lease', Buffer.from('12345678'))?.toString(), 'lease');
   assert.equal(image.get('meta', confStateKey)?.toString(), '{}');
+  image.close();
+  await backend.close();
+});
+
+test('growth counts against the oldest transfer, which can be canceled alone', async () => {
+  const backend = openBackend(directory.path('canceled'));
+  const reason = new Error('no room');
+  writeRevisions(backend, 2, 100, 'old');
+  const [older, newer] = [storeSource(backend), storeSource(backend)];
+  for (const source of [older, newer]) await source.pin();
+  assert.equal(backend.oldestTransfer?.hasFileGrown, false);
+  writeRevisions(backend, 100, 3_000, 'new');
+  await backend.forceCommit();
+  assert.equal(backend.oldestTransfer?.hasFileGrown, true);
+  backend.oldestTransfer?.cancel(reason);
+  await assert.rejects(older.plan([]), reason);
+  await until(() => backend.openReaders === 1, 60_000);
+  assert.equal(backend.oldestTransfer?.hasFileGrown, false);
+  const image = openImage(directory.path('canceled.db'), await readAll(await newer.plan([])));
+  assert.equal([...image.entries('key')].length, 98);
   image.close();
   await backend.close();
 });

@@ -62,6 +62,8 @@ class ThreadSource implements StoreSource {
   /** Keeps the store's file open, and its pages from being reused, while the worker reads them. */
   #hold: BackendSnapshot | undefined;
   #ended: Promise<void> | undefined;
+  /** Why the backend has ended it. */
+  #reason: Error | undefined;
 
   constructor(backend: LmdbBackend) {
     this.#backend = backend;
@@ -73,7 +75,7 @@ class ThreadSource implements StoreSource {
       const hold = await this.#backend.snapshot();
       if (this.#ended !== undefined) {
         hold.close();
-        throw new Error('the snapshot is closed');
+        throw this.#reason ?? new Error('the snapshot is closed');
       }
       this.#hold = hold;
     } else if (this.#ended === undefined) {
@@ -97,13 +99,14 @@ class ThreadSource implements StoreSource {
   }
 
   readonly #call: FileCall = (task, parameters, transfer) => {
-    if (this.#ended !== undefined) return Promise.reject(new Error('the snapshot is closed'));
+    if (this.#ended !== undefined) return Promise.reject(this.#reason ?? new Error('the snapshot is closed'));
     return this.#thread.call(task, parameters, transfer).catch((error: Partial<StoreDamageError>) => {
       throw error.detail === undefined ? error : this.#backend.reportDamage(error.detail);
     });
   };
 
-  readonly #end = (): Promise<void> => {
+  readonly #end = (reason?: Error): Promise<void> => {
+    this.#reason ??= reason;
     this.#ended ??= this.#thread
       .call('close', [])
       .catch(() => {}) // A failed thread has no open files.
