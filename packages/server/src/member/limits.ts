@@ -57,16 +57,16 @@ export const PRIORITY = {
   pinMs: 600_000,
 } as const;
 
-/** Transfers to a member that reaches a voter which the leader has lost. */
+/** Leadership transfers to a member that reaches a voter which the leader cannot reach. */
 export const RECONNECT = {
-  /** Three polls, after which no report lists a voter that has died. It doubles with each transfer, up to the maximum. */
+  /** The delay is three polls, after which no report lists a dead voter. It doubles with each transfer, up to the maximum. */
   delayMs: 6000,
   maxDelayMs: 3_600_000,
-  /** This long without a reason for such a transfer resets the delay. */
+  /** The delay is reset after this long without a reason for such a transfer. */
   stableMs: 1_800_000,
 } as const;
 
-/** When the wait of an automatic action becomes a warning, and how soon a new reason or the same one is logged. */
+/** When an automatic action's wait becomes a warning, and the delays before logging a new reason or repeating the same one. */
 export const WAIT = { lastingMs: 30_000, quietMs: 10_000, reminderMs: 600_000 } as const;
 
 /** A member that has been silent for this long is not expected to disarm its own NOSPACE alarm. */
@@ -78,7 +78,7 @@ export const SICK_AFTER = {
   holding: 0.4,
   outOfTouch: 1,
   noLeader: 2.2,
-  /** A sync of entries that a quorum has already committed, and any sync. */
+  /** The limit for a sync of entries that a quorum has already committed, and the limit for any sync. */
   outrun: 1.2,
   syncStalled: 5,
   /** No entry is applied, although some are committed. */
@@ -99,7 +99,10 @@ export const SPACE_STALE_MS = 20;
 export const SPACE_WAIT_MS = 50;
 /** A byte of a write takes about this much disk space, in the WAL and the store together. */
 export const DISK_BYTES_PER_BYTE = 3;
-/** A disk is full with less free space than the size of the reserve. It is exhausted, or has recovered, at these multiples. */
+/**
+ * A disk is full when its free space is below the reserve's size. It is exhausted, or has recovered, at these multiples of that
+ * size.
+ */
 export const EXHAUSTED_BELOW_RESERVES = 1 / 4;
 export const RECOVERED_ABOVE_RESERVES = 3;
 /** The store's free pages count as free space, but the WAL cannot use them. It needs this multiple of the reserve. */
@@ -135,13 +138,13 @@ export const RAFT_LIMITS = {
   backlogBytes: memoryShare(1 / 8, DEFAULT_LIMITS.backlogBytes),
 };
 
-/** A snapshot is also due when the entries since the last one hold so many bytes: a restart reads them all. */
+/** A snapshot is also due when the entries since the last one reach this size, because a restart reads them all. */
 export let SNAPSHOT_LOG_BYTES = 64 * 1024 * 1024;
-/** … and so many times what the last snapshot held, so that a large v2 tree is not written over and over. */
+/** They must also reach this multiple of the last snapshot's size, so that a large v2 tree is not written over and over. */
 export const SNAPSHOT_LOG_FACTOR = 4;
-/** … but no later than at this size: the entries stay in memory until then. */
+/** At this size a snapshot is due in any case, because the entries stay in memory until then. */
 export let MAX_SNAPSHOT_LOG_BYTES = memoryShare(1 / 16);
-/** Snapshots that are due by count are at least so far apart. */
+/** The minimum interval between snapshots that are triggered by the entry count. */
 export const SNAPSHOT_MIN_INTERVAL_MS = 1000;
 /** Catch-up entries are kept in memory up to this many bytes. */
 export let CATCH_UP_BYTES = memoryShare(1 / 32, 64 * 1024 * 1024);
@@ -176,7 +179,7 @@ export const V2_SYNC_MS = 500;
 export const VERSION_MONITOR_MS = 4000;
 /** A member checks at this interval whether it can disarm its NOSPACE alarm. */
 export const ALARM_CLEAR_MS = 5000;
-/** Peers must have been connected for so long to count as healthy for a membership change. */
+/** A peer must have been connected for this long to count as healthy for a membership change. */
 export const HEALTHY_SINCE_MS = 5000;
 /** A removed member exits after this time if no peer has reported its removal. */
 export const REMOVED_EXIT_TIMEOUT_MS = 10 * 60_000;
@@ -194,7 +197,7 @@ export const TRANSFER_SYNCS = 3;
 export const LATE_HEARTBEAT_INTERVALS = 2;
 /** Late heartbeats are logged at most this often. */
 export const LATE_HEARTBEAT_REPORT_MS = 5000;
-/** A graceful stop waits so long for requests in flight. */
+/** A graceful stop waits this long for requests in flight. */
 export const STOP_DRAIN_MS = 3000;
 /** Polling interval while it waits. */
 export const STOP_POLL_MS = 1;
@@ -232,7 +235,10 @@ export let DIGEST_ENTRIES = 32_768;
 export let PREFETCHED_ENTRIES = 256;
 /** A txn with more comparisons and operations than this is checked for cold pages even if the store seems cached. */
 export let NARROW_TXN_OPS = 16;
-/** Then apply reads on its own thread, so that a leader whose disk hangs falls silent and is replaced. */
+/**
+ * After waiting this long for a fetch, apply reads on its own thread, so that a leader with a hung disk falls silent and is
+ * replaced.
+ */
 export const MAX_FETCH_WAIT_MS = 3000;
 
 /** Messages that wait for the check of a history. The sender repeats those that are dropped. */

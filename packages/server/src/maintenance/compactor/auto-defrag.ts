@@ -34,7 +34,7 @@ export interface DefragMember
   readonly kv: Pick<MvccStore, 'compacting' | 'compactRevision'>;
   readonly fitness: Pick<Fitness, 'causes' | 'space' | 'hasLostFiles'>;
   readonly waits: Waits;
-  /** Running or about to begin. Peers see whether there are any. */
+  /** The number of defragmentations that are running or about to begin. Peers can see whether there are any. */
   defragmentations: number;
 }
 
@@ -76,7 +76,7 @@ export class AutoDefrag {
   readonly #options: AutoDefragOptions;
   #timer: Timer | undefined;
   #isStopped = false;
-  /** What the last run for each purpose should have gained, if it gained nothing. */
+  /** For each purpose, the expected gain of the last run if that run gained nothing, and otherwise 0. */
   readonly #futileBytes = { alarm: 0, disk: 0, routine: 0, growth: 0, slack: 0 };
   /** Measuring reads the whole store, and under NOSPACE only a compaction or a defragmentation changes the result. */
   #slack = { state: '', bytes: 0 };

@@ -1,5 +1,5 @@
-// Watches the free space of the data directory, and of the WAL's if that is another. A WAL write that fails with ENOSPC is fatal, so
-// the member stops taking data before that, and then lives on its reserve.
+// Watches the free space of the data directory, and of a separate WAL directory. A WAL write that fails with ENOSPC is fatal, so
+// the member stops accepting data before that, and then uses its reserve.
 import { type Clock, coverageMark, type DiskSpace, EtcdError, GrpcCode, Throttle } from '@quorate/base';
 import type { Backend, MvccStore } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
@@ -41,7 +41,7 @@ export interface DiskRoomOptions {
   readonly logger: Logger;
 }
 
-/** The disk may have been measured at any time since `startedMs`, so what was under way then still counts. */
+/** The disk may have been measured at any time since `startedMs`, so writes that were pending then still count. */
 interface Measurement {
   readonly startedMs: number;
   readonly pendingBytes: number;
@@ -61,8 +61,8 @@ export class DiskRoom {
   /** The reserve is used up too, so the log must not grow at all. Implies `isFull`. */
   isExhausted = false;
   /**
-   * Space is scarce, and old WAL segments would end that. They are kept while the store is still growing, or it would take their
-   * space too, and leave none for the way out.
+   * Space is scarce, and deleting old WAL segments would relieve that. They are kept while the store is still growing, or it
+   * would take their space too and leave none for recovery.
    */
   needsWalSpace = false;
   /** Notified when `isFull` has become true. */
@@ -89,7 +89,7 @@ export class DiskRoom {
     if (options.reserves.length > 0) options.backend.setWaitsForSpace(true);
   }
 
-  /** Whether there is room for a write that adds this much data. If so, the room is its own until the next check. */
+  /** Whether there is room for a write that adds this much data. If so, the room is reserved until the next check. */
   claim(costBytes: number): boolean {
     const neededBytes = DISK_BYTES_PER_BYTE * costBytes;
     if (this.isFull || neededBytes > this.#unclaimedBytes) return false;
@@ -125,8 +125,8 @@ export class DiskRoom {
   }
 
   /**
-   * Checks, and tells whether proposals must wait for the result. They do after a pause, in which another program may have filled
-   * the disk. A busy member goes by the measurement of an earlier batch.
+   * Starts a check, and returns whether proposals must wait for its result. They wait after a pause, during which another program
+   * may have filled the disk. A busy member relies on the measurement of an earlier batch.
    */
   holdsProposals(nowMs: number): boolean {
     const hasPaused = this.#mayHold && nowMs - this.#lastWriteMs >= SPACE_STALE_MS;

@@ -1,4 +1,4 @@
-// Before a member starts: takes over the data of a Go etcd that ran here, and settles what a crash left half done.
+// Before a member starts, imports the data of a Go etcd that ran in its directory, and finishes work that a crash interrupted.
 
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -34,28 +34,29 @@ import {
 export interface PrepareOptions extends InstallHooks {
   readonly dataDir: string;
   readonly walDir?: string;
-  /** Of this process: the store is LMDB, which no simulated disk holds. */
+  /** Must be the real disk, because the store is LMDB, which a simulated disk cannot hold. */
   readonly disk: Disk;
   readonly logger: Logger;
 }
 
-/** What a Go etcd's database is renamed to once its contents are ours. */
+/** The suffix of a Go etcd database after it has been imported. */
 export const BACKUP_SUFFIX = '.go-etcd-backup';
 
-/** What our store is renamed to when a Go etcd has been running here since. */
+/** The suffix of a Quorate store that is moved aside because Go etcd has run in the directory since. */
 export const ASIDE_SUFFIX = '.before-import';
 
 /**
- * Makes the data directory ready for a member of ours. Does nothing, and costs nothing, in the normal case.
- * A crash in the middle is made good by the next call.
- * @throws FatalError (rejects) when there is data that cannot be used
+ * Prepares the data directory for a Quorate member. In the normal case it returns immediately. If the process crashes partway,
+ * the next call completes the work.
+ *
+ * @throws FatalError (rejects) if the directory has data that cannot be used
  */
 export async function prepareStore(options: PrepareOptions): Promise<void> {
   const paths = dataPaths(options.dataDir, options.walDir);
   if (!needsPreparation(paths)) return;
   const release = lock(options.disk, paths);
   try {
-    // The store that is there first: it may be the newer one.
+    // Deal with a Go etcd database first, because it may be newer than the store.
     if (existsSync(paths.boltPath)) await importDatabase(paths, options);
     rmSync(paths.boltPath + EXPORT_MARKER_SUFFIX, { force: true });
     const { index = 0, term = 0 } = newestSnapshot(options.disk, paths)?.metadata ?? {};
@@ -73,7 +74,7 @@ export function needsPreparation(paths: DataPaths): boolean {
   return existsSync(paths.boltPath) || hasUnfinishedInstall(paths.backendDir);
 }
 
-/** Nobody else may be at work here: neither a member of ours nor a Go etcd, which locks its log. */
+/** Excludes other processes: both Quorate and Go etcd lock the WAL. */
 function lock(disk: Disk, paths: DataPaths): () => void {
   if (!existsSync(paths.walDir)) return () => {};
   try {
@@ -84,7 +85,7 @@ function lock(disk: Disk, paths: DataPaths): () => void {
   }
 }
 
-/** The newest snapshot that the log names and that is whole. */
+/** The newest intact snapshot that the WAL records. */
 function newestSnapshot(disk: Disk, paths: DataPaths): Snapshot | undefined {
   if (!Wal.exists(disk, paths.walDir)) return undefined;
   return new Snapshotter(disk, paths.snapDir).loadNewest(Wal.validSnapshotEntries(disk, paths.walDir));
@@ -94,7 +95,7 @@ async function importDatabase(paths: DataPaths, options: PrepareOptions): Promis
   const { disk, logger } = options;
   const { boltPath, backendDir } = paths;
   const store = await storedPosition(backendDir);
-  // A database that is further than the store means that a Go etcd has been running here since.
+  // If the database is ahead of the store, Go etcd has run here since the store was last written.
   const behind = store === undefined ? -1 : store.index - databaseIndex(boltPath, disk);
   if (behind >= 0 && existsSync(boltPath + EXPORT_MARKER_SUFFIX)) {
     // Go etcd never wrote to the copy, which must not replace the backup of an earlier import.
@@ -103,13 +104,13 @@ async function importDatabase(paths: DataPaths, options: PrepareOptions): Promis
     return;
   }
   if (behind > 0 && existsSync(boltPath + BACKUP_SUFFIX)) {
-    // Not the one that was imported, but what a Go etcd began with that was started on our store: the backup stays.
+    // This is not the imported database, but a new one from a Go etcd that was started on Quorate's data. Keep the backup.
     logger.warn('removing a Go etcd database that is behind the key-value store', { path: boltPath });
     rmSync(boltPath);
     return;
   }
   if (behind >= 0) {
-    // An import was cut short after it had done its work.
+    // An import was interrupted after it had installed the store.
     backUp(boltPath, options);
     return;
   }
@@ -152,8 +153,8 @@ async function importDatabase(paths: DataPaths, options: PrepareOptions): Promis
 }
 
 /**
- * A database that `etcdctl snapshot restore` of Go etcd 3.4 made still names the members of the cluster that the snapshot was
- * taken from; the new ones are in the v2 store beside it, where that etcd looks.
+ * A database restored by `etcdctl snapshot restore` of Go etcd 3.4 still lists the members of the snapshot's cluster. The new
+ * members are only in the v2 store, which is where etcd 3.4 reads them. This copies them into the backend.
  */
 async function takeMembersOf(snapshot: Snapshot, storeDirectory: string): Promise<void> {
   const v2 = new V2Store();
@@ -182,8 +183,8 @@ function hasNoV2Api(path: string, disk: Disk): boolean {
 }
 
 /**
- * etcd 3.8 records its snapshots only in the WAL. The file written here has no data, which the start then rebuilds.
- * For an etcd with a v2 API the same would hide the loss of its v2 keys.
+ * etcd 3.8 records its snapshots only in the WAL. The file written here has no v2 data, which startup then rebuilds. For an etcd
+ * with a v2 API, doing this would hide the loss of its v2 keys.
  */
 function supplyMissingSnapFile(disk: Disk, paths: DataPaths): void {
   const { index = 0, term = 0, confState } = Wal.validSnapshotEntries(disk, paths.walDir).at(-1) ?? {};
@@ -216,7 +217,7 @@ export function databaseIndex(path: string, disk: Disk): number {
   }
 }
 
-/** A Go etcd has been running on this store's log since: the store is kept, in case that was not meant. */
+/** Go etcd has run on this store's log since it was last written. Keep the store, in case that was a mistake. */
 function setAside(backendDir: string, logger: Logger): void {
   if (!existsSync(backendDir)) return;
   const aside = backendDir + ASIDE_SUFFIX;
@@ -227,7 +228,7 @@ function setAside(backendDir: string, logger: Logger): void {
   renameOrLinkDirectory(nodeDisk, backendDir, aside);
 }
 
-/** The database stays beside the store, out of a Go etcd's sight, for whoever wants to go back. */
+/** Keeps the database under a name that Go etcd ignores, so that an operator can roll back. */
 function backUp(boltPath: string, options: PrepareOptions): void {
   rmSync(boltPath + BACKUP_SUFFIX, { force: true });
   renameSync(boltPath, boltPath + BACKUP_SUFFIX);
