@@ -1,4 +1,4 @@
-// Records side by side in one piece of memory: how many of them go from one part to another without an object for each.
+// Records side by side in one buffer, so that many can be passed between components without an object for each.
 
 /** Records by ascending key. With values, `bytes` holds key, value, key, value …; without, the keys alone. */
 export interface EntryRun {

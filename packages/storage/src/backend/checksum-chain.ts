@@ -19,7 +19,7 @@ export function closeRecord(bytes: Uint8Array, at: number): void {
 }
 
 export class ChecksumChain {
-  /** Where the copies are made. Without it, callers may keep them. */
+  /** Allocates the copies. If it is undefined, callers may keep the copies. */
   readonly memory: Allocator | undefined;
   #bytes = emptyBytes;
   #end = 0;

@@ -1,4 +1,5 @@
-// Notices when reads of the memory map wait for the disk, and then interrupts those whose callers can wait for a fetch instead.
+// Detects when reads of the memory map wait for the disk, and then interrupts the reads whose callers can wait for a fetch
+// instead.
 import type { Clock } from '@quorate/base';
 import { coldAfterFaults, coldForMs, slowReadMs } from './limits.ts';
 import type { Fetch, FetchRequest, PageCache } from './types.ts';
@@ -57,13 +58,13 @@ export class ColdReads implements PageCache {
       });
   }
 
-  /** Before one or more reads of the file. It throws to interrupt an attempt. */
+  /** Call before one or more reads of the file. Throws to interrupt an attempt. */
   begin(): void {
     this.proceed();
     this.#startedMs = this.#options.clock.nowMs();
   }
 
-  /** Before each further read, likewise. */
+  /** Call before each further read. Throws to interrupt an attempt. */
   proceed(): void {
     if (this.#mayInterrupt && this.isCold) throw interruption;
   }
@@ -75,7 +76,7 @@ export class ColdReads implements PageCache {
     this.#startedMs = nowMs;
   }
 
-  /** Something may have waited for the disk since the last call. */
+  /** Call when a read may have waited for the disk since the last call. */
   checkFaults(): void {
     const faults = this.#options.faults();
     this.#faultsInARow = faults === this.#faults ? 0 : this.#faultsInARow + 1;

@@ -1,12 +1,12 @@
-// When the next commit is due: some time after the first write, or as soon as many records wait, but always in a turn
-// of its own, so that what one turn writes is committed together.
+// Decides when the next commit is due: some time after the first write, or as soon as many records are pending. A commit always
+// starts in its own turn of the event loop, so that the writes of one turn are committed together.
 import { type Clock, clearTimer, type Timer } from '@quorate/base';
 
 export interface CommitSchedulerOptions {
   readonly clock: Clock;
   readonly intervalMs: number;
   readonly records: number;
-  /** Cuts a commit. Called in a turn of its own. */
+  /** Starts a commit. Called in its own turn of the event loop. */
   readonly commit: () => void;
 }
 
@@ -41,7 +41,7 @@ export class CommitScheduler {
     }
   }
 
-  /** Tries again after the interval, for a commit that could not be cut yet. */
+  /** Tries again after the interval, for a commit that could not start yet. */
   retry(): void {
     if (this.stopped || this.timer !== undefined) return;
     this.timer = this.clock.setTimer(this.intervalMs, () => {

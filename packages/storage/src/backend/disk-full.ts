@@ -42,7 +42,7 @@ export function isDiskFull(error: unknown, directory: string): boolean {
 
 interface FreeSpace {
   readonly diskBytes: number;
-  /** Of the free pages within the store's file. */
+  /** The size of the free pages within the store's file. */
   readonly storeBytes: number;
 }
 

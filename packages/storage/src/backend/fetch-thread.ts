@@ -1,4 +1,4 @@
-// Runs fetch-worker.ts while there is something to fetch. A failure is not reported: the read that follows finds it itself.
+// Runs fetch-worker.ts while there is something to fetch. A failure is not reported: the read that follows detects the failure.
 import { sleep, systemClock, type Timer } from '@quorate/base';
 import { TaskThread, threadOwner, workerUrl } from '@quorate/host';
 import type { FetchedFile, FetchTasks } from './fetch-worker.ts';
@@ -6,7 +6,7 @@ import { fetchThreadIdleMs, fetchThreadLoadMs, maxPendingFetches } from './limit
 import type { FetchRequest } from './types.ts';
 
 export class FetchThread {
-  /** One that has failed stays until it is idle, so that it is not started again for each fetch. */
+  /** A failed thread is kept until it is idle, so that it is not restarted for each fetch. */
   #thread: TaskThread<FetchTasks> | undefined;
   /** Loading needs the thread pool, which an application may have filled, so fetches are skipped until then. */
   #isLoaded = false;

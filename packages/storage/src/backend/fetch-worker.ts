@@ -1,5 +1,5 @@
-// The thread that waits for the disk in place of the member's. A fetch runs until it needs a page that is not cached, and then
-// lets the others go on, so their reads are in flight together.
+// The thread that waits for the disk so that the member's thread does not. A fetch runs until it needs a page that is not cached,
+// and then yields to the other fetches, so that their reads are in flight together.
 import { closeSync, openSync } from 'node:fs';
 import { serveTasks } from '@quorate/host';
 import { RecordFetch, type RecordFetchOptions } from '../pages/record-fetch.ts';

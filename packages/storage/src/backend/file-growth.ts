@@ -4,7 +4,7 @@ import { commitsBeforeReuse, strandingGrowthShare } from './limits.ts';
 import type { BackendSize } from './types.ts';
 
 export class FileGrowth {
-  /** By how much the file exceeds the most that it has needed. */
+  /** By how much the file exceeds the largest size that it has needed. */
   strandedBytes = 0;
   #neededBytes = 0;
   readonly #openedBytes: number;
@@ -25,7 +25,8 @@ export class FileGrowth {
     const oldest = this.#recent[0] as BackendSize;
     const unavoidableBytes = oldest.bytesInUse + size.bytes - oldest.bytes;
     this.#neededBytes = Math.max(this.#neededBytes, size.bytesInUse, unavoidableBytes);
-    // What it needed before it was opened is unknown, so the free pages of that time count only once it has grown well past them.
+    // The space that the file needed before it was opened is unknown. The pages that were free then count only once the file has
+    // grown well past that size.
     const grownBytes = size.bytes - Math.max(this.#neededBytes, this.#openedBytes);
     this.strandedBytes =
       grownBytes < strandingGrowthShare * size.bytes ? grownBytes : size.bytes - this.#neededBytes;

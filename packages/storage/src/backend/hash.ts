@@ -15,7 +15,7 @@ export class RevisionHasher {
     this.crc = crc32c(Buffer.from('key'));
   }
 
-  /** @returns false when the record lies above the revision asked for, so that none can follow */
+  /** @returns false if the record is above the requested revision, so that no later record counts either */
   add(key: Uint8Array, value: Uint8Array, length: number): boolean {
     if (readUint64(key, 0) > this.query.revision) return false;
     if (!this.skips(key, 0, key.length)) this.crc = crc32c(value, crc32c(key, this.crc), 0, length);
@@ -103,10 +103,10 @@ function hashMeta({ count, sizes, bytes }: EntryRun, initial: number): number {
   return hash;
 }
 
-/** Subs below this and mains below 2^53 / this fit into one number, main × this + sub. */
+/** A sub revision below SUBS and a main revision below 2^53 / SUBS fit into one number: main × SUBS + sub. */
 const SUBS = 2 ** 20;
 
-/** Pairs (main, sub) in ascending order. Millions of them take a second and more; that is for the caller's thread to bear. */
+/** Sorts (main, sub) pairs in ascending order. Millions of pairs block the caller's thread for a second or more. */
 function sortPairs(pairs: Float64Array): Float64Array {
   const count = pairs.length / 2;
   const joint = new Float64Array(count);

@@ -1,12 +1,15 @@
-// What the index needs of stored revisions, in columns: made where the records are read (the writer thread, while the
-// main thread puts the portion before into the index) and handed over without an object per record.
+// The fields of stored revisions that the index needs, in columns. A portion is built where the records are read (the writer
+// thread, while the main thread indexes the previous portion), and is transferred without an object per record.
 import { KeyValueReader } from '../mvcc/key-value.ts';
 import { recordDigest } from '../mvcc/record-digest.ts';
 import { indexPortionKeyBytes } from './limits.ts';
 
-/** Numbers of a record in `numbers`: main, create revision, version. */
+/** Elements per record in `numbers`: main, create revision, version. */
 export const portionNumbers = 3;
-/** Numbers of a record in `marks`: subMark (sub times two, plus one for a tombstone), end of the key, lease halves, digest, value length. */
+/**
+ * Elements per record in `marks`: subMark (sub times two, plus one for a tombstone), end of the key, lease halves, digest, value
+ * length.
+ */
 export const portionMarks = 6;
 
 /** A run of revisions, ascending. */
@@ -14,7 +17,7 @@ export interface IndexPortion {
   readonly count: number;
   readonly numbers: Float64Array<ArrayBuffer>;
   readonly marks: Int32Array<ArrayBuffer>;
-  /** The keys, one behind the other. */
+  /** The keys, concatenated. */
   readonly keys: Uint8Array<ArrayBuffer>;
 }
 
@@ -28,7 +31,7 @@ export class IndexPortionWriter {
   private keys: Uint8Array<ArrayBuffer>;
   private keysEnd = 0;
 
-  /** @param used a portion of as many records, whose memory is used again */
+  /** @param used an earlier portion with the same capacity, whose memory is reused */
   constructor(records: number, used?: IndexPortion) {
     this.records = records;
     this.numbers = used?.numbers ?? new Float64Array(records * portionNumbers);
@@ -41,7 +44,7 @@ export class IndexPortionWriter {
     return this.count === this.records || this.keysEnd >= indexPortionKeyBytes;
   }
 
-  /** Takes the revision whose encoded KeyValue is `value[start, end)`. @throws AssertionError when that is none */
+  /** Adds the revision whose encoded KeyValue is `value[start, end)`. @throws AssertionError if the bytes are not a KeyValue */
   add(main: number, sub: number, tombstone: boolean, value: Uint8Array, start: number, end: number): void {
     const { reader, numbers, marks } = this;
     reader.parse(value, start, end);
@@ -76,7 +79,7 @@ export class IndexPortionWriter {
   }
 }
 
-/** What changes hands when a portion goes from thread to thread. */
+/** The buffers to transfer when a portion is sent to another thread. */
 export function memoryOfPortion({ numbers, marks, keys }: IndexPortion): ArrayBuffer[] {
   return [numbers.buffer, marks.buffer, keys.buffer];
 }

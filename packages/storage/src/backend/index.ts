@@ -1,4 +1,4 @@
-// The store behind everything but the log: named buckets, batched commits, in LMDB or in memory.
+// The store for everything except the WAL: named buckets and batched commits, in LMDB or in memory.
 
 export * from './auth-keys.ts';
 export { type IndexPortion, memoryOfPortion, portionMarks, portionNumbers } from './index-portion.ts';

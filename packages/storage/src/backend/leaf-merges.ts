@@ -73,7 +73,7 @@ export class Removals {
     const environment = this.#environment;
     const mergedLeaves = environment.revisionLeaves - leaves + 1;
     const taken: { readonly record: LeafRecord; readonly stored: Uint8Array }[] = [];
-    /** Of the group's records that are in the tree. */
+    /** The size of the group's records that are in the tree. */
     let bytes = records.reduce((sum, record) => sum + record.bytes, 0);
     const remove = (record: LeafRecord | undefined): void => {
       if (record?.removal === undefined) return;

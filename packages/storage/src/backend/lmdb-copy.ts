@@ -1,6 +1,6 @@
-// The second half of a defragmentation: a compact copy of the environment that is kept up to date while writes go on.
-// A snapshot is copied, by pages or by records; whatever commits touched since then is carried over afterwards, first
-// in slices, the rest once commits are held. Carrying over reads the state of today, so doing it twice does no harm.
+// The second half of a defragmentation: a compact copy of the environment that is kept up to date while writes go on. A snapshot
+// is copied, by pages or by records. The records that commits have touched since then are carried over afterwards: first in
+// slices, and the rest while commits are held. Carrying over reads the current state, so it is idempotent.
 import { accessSync, mkdirSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -21,7 +21,7 @@ import { encodeRevisionKey } from './revision-key.ts';
 import { roomForCopy } from './store-directory.ts';
 import { type BucketName, bucketNames } from './types.ts';
 
-/** What commits touched. Appended revisions are found by their order, so only the first one is kept. */
+/** The records that commits have touched. Appended revisions are found by their order, so only the first one is kept. */
 class Touched {
   firstAppended: Uint8Array | undefined;
   readonly removed: Uint8Array[] = [];
@@ -29,7 +29,7 @@ class Touched {
   private records = 0;
   private bytes = 0;
 
-  /** Whether it is too much to be carried over while commits wait. */
+  /** Whether there are too many changes to carry over while commits wait. */
   get isMuch(): boolean {
     return this.records > defragmentSliceRecords || this.bytes > defragmentSliceBytes;
   }
@@ -56,7 +56,7 @@ class Touched {
   }
 }
 
-/** Both are of the same commit: a compaction that runs meanwhile frees pages that were counted as slack. */
+/** Both figures must come from the same commit: a compaction that runs meanwhile frees pages that were counted as slack. */
 interface PageUsage {
   readonly bytesInUse: number;
   readonly slackPages: number;
@@ -83,7 +83,7 @@ export class LmdbCopy {
     this.touched.note(request);
   }
 
-  /** Copies and catches up until little is left. On failure nothing of the copy remains. */
+  /** Copies the store and catches up until few changes remain. On failure, the copy is removed. */
   async run(
     { bytesInUse, slackPages }: PageUsage,
     spareBytes?: number,
@@ -121,7 +121,7 @@ export class LmdbCopy {
     return this.to;
   }
 
-  /** With commits held: carries over the rest and puts the copy on stable storage. On failure nothing of it remains. */
+  /** Call while commits are held. Carries over the remaining changes and syncs the copy. On failure, the copy is removed. */
   async finish(approve: () => void): Promise<void> {
     try {
       this.controller.signal.throwIfAborted();
@@ -184,7 +184,7 @@ export class LmdbCopy {
     }
   }
 
-  /** Of one snapshot: what is appended meanwhile is for the next round, or this one might never end. */
+  /** Reads from one snapshot. Records that are appended meanwhile wait for the next round, or this round might never end. */
   private async carryRecords(name: BucketName, first: Uint8Array | undefined): Promise<void> {
     const transaction = this.from.root.useReadTransaction();
     try {

@@ -114,7 +114,7 @@ export type ScanVisitor = (
   length: number,
 ) => boolean;
 
-/** Scans the bucket `key`: a key is read into numbers, and the value is handed to the visitor where it lies. */
+/** Scans the bucket `key`: a key is read into numbers, and the value is handed to the visitor in place. */
 class RevisionScanner {
   private readonly database: LmdbDatabase;
   private main = 0;
@@ -165,7 +165,7 @@ export interface OpenStoreFile {
 export interface EnvironmentOptions {
   /** For a new store; an existing one keeps its format. */
   readonly format?: StoreFormat;
-  /** Is told of damage, and makes the error that the read throws. */
+  /** Called on damage. Returns the error that the read throws. */
   readonly damaged?: (detail: string) => StoreDamageError;
 }
 
@@ -180,7 +180,7 @@ export class LmdbEnvironment {
   private readonly scanner: RevisionScanner;
   readonly revisions: RevisionReader;
 
-  /** Opens (and creates) the environment in a directory. @throws what LMDB says: not a database, no space, in use */
+  /** Opens (and creates) the environment in a directory. @throws LMDB's errors: not a database, no space, in use */
   constructor(directory: string, mapSizeBytes: number, options: EnvironmentOptions = {}) {
     requireParking();
     this.options = options;
@@ -244,7 +244,7 @@ export class LmdbEnvironment {
     return this.options.damaged?.(detail) ?? new StoreDamageError(this.file, detail);
   }
 
-  /** Commits `action`, which adds about `bytes`. @throws FatalError when the map could not grow, and what LMDB says */
+  /** Commits `action`, which adds about `bytes`. @throws FatalError when the map could not grow, and LMDB's errors */
   write(bytes: number, action: () => void): void {
     const { lastPageNumber, pageSize, mapSize } = this.databases.meta.getStats();
     const reach = lastPageNumber * pageSize + 2 * bytes + mapHeadroomBytes / 2;
@@ -383,8 +383,8 @@ export class LmdbEnvironment {
   }
 
   /**
-   * Records of a bucket from `start` on, `end` excluded, until there are `limit` (0: no limit) or about `maxBytes`.
-   * With a transaction: of its snapshot.
+   * Records of a bucket from `start` on, `end` excluded, until there are `limit` (0: no limit) or about `maxBytes`. With a
+   * transaction, reads its snapshot.
    */
   read(
     name: BucketName,

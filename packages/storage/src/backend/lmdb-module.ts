@@ -35,7 +35,7 @@ export interface LmdbStats extends LmdbTreeStats {
 export interface LmdbDatabase {
   /** A copy of the value. */
   getBinary(key: Uint8Array): Uint8Array | undefined;
-  /** The value in a buffer that the next read writes over; its `length` says how much of the buffer is the value. */
+  /** The value, in a buffer that the next read overwrites. The buffer's `length` is the length of the value. */
   getBinaryFast(key: Uint8Array): Uint8Array | undefined;
   getRange(options: LmdbRangeOptions): Iterable<{ readonly key: Uint8Array; readonly value: Uint8Array }>;
   getKeys(options: LmdbRangeOptions): Iterable<Uint8Array>;

@@ -1,5 +1,5 @@
-// The writer thread: the only place that writes to the LMDB environment. It works off what the main thread sends, in
-// order, one transaction a message; hashes and the copy of a defragmentation are cut into slices between messages.
+// The writer thread: the only place that writes to the LMDB environment. It handles the main thread's messages in order, with one
+// transaction for each. Hashes and the copy of a defragmentation run in slices between messages.
 
 import { statSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -33,7 +33,10 @@ function handleFirst(): void {
   writer.handle(request);
 }
 
-/** The member may already serve when this thread starts, so it outlasts an absent volume here too, unless the store is closing. */
+/**
+ * The member may already serve when this thread starts, so the thread also waits for a missing volume to return, unless the store
+ * is closing.
+ */
 function start(waitedMs: number): void {
   parkIfAsked();
   try {
@@ -47,7 +50,7 @@ function start(waitedMs: number): void {
   handleFirst();
 }
 
-// First, because LMDB creates a store that goes away between the writer's check and its open.
+// Load LMDB first: if the store disappears between the writer's check and its open, LMDB creates a new one.
 loadLmdb();
 start(0);
 port.on('message', (request: WriterRequest) => {

@@ -1,5 +1,5 @@
-// Appended revisions that are not committed yet, in ascending order, found by binary search. Columns in plain arrays,
-// used again for batch after batch: a put adds no object.
+// Appended revisions that are not committed yet, in ascending order, found by binary search. The columns are plain arrays that
+// are reused for each batch, so a put allocates no object.
 
 export class PendingRevisions {
   count = 0;

@@ -1,5 +1,5 @@
-// Keys of the bucket `key`: 8 bytes main revision, '_', 8 bytes sub revision, both big-endian, and 't' for a tombstone.
-// In the order of their bytes they are in the order of (main, sub).
+// Keys of the bucket `key`: 8 bytes main revision, '_', 8 bytes sub revision, both big-endian, and 't' for a tombstone. Their
+// byte order is the order of (main, sub).
 import { assert } from '@quorate/base';
 
 export const revisionKeyBytes = 17;

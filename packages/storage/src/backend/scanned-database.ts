@@ -1,10 +1,10 @@
-// A bucket seen through codecs that copy nothing: whoever scans it takes keys and values where LMDB's binding put them.
+// Opens a bucket with zero-copy codecs: a scan gets keys and values in the buffers of LMDB's binding.
 import { crc32c } from '@quorate/base';
 import type { LmdbDatabase, LmdbRoot } from './lmdb-module.ts';
 import { checksumBytes, databaseName, hasValidChecksum, type StoreFormat } from './store-format.ts';
 import type { BucketName } from './types.ts';
 
-/** What is done with each record, key first; bytes are valid during the call only. */
+/** Receives each record, key first. The bytes are valid only during the call. */
 export interface RecordTaker {
   key(source: Uint8Array, start: number, end: number): void;
   /** The value is in the first `length` bytes. */

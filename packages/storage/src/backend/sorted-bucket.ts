@@ -1,5 +1,5 @@
-// A bucket in memory: a map for lookups and the keys in order for ranges. Appending in order is cheap, deletions are
-// forgotten lazily. Keys are latin-1 strings, whose order is that of the bytes.
+// A bucket in memory: a map for lookups and the keys in order for ranges. Appending in order is cheap, and deleted keys are
+// removed lazily. Keys are latin-1 strings, whose order is that of the bytes.
 
 export class SortedBucket {
   readonly values: Map<string, Uint8Array>;

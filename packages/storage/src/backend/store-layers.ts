@@ -1,4 +1,4 @@
-// What a read of the LMDB backend sees: the batch being gathered, over the batches being committed, over the file.
+// The layers that a read of the LMDB backend sees, from the top: the open batch, the batches being committed, and the file.
 
 import { type Allocator, compareBytes, copyBytes, keyFromLatin1, latin1Key } from '@quorate/base';
 import { ChecksumChain } from './checksum-chain.ts';
@@ -20,7 +20,7 @@ import { Batch } from './write-batch.ts';
 /** LmdbBackend changes the layers; the methods are the reads of Backend. */
 export class StoreLayers {
   current: Batch = new Batch();
-  /** Cut and not yet reported, oldest first. */
+  /** The batches that were sent to the writer and are not yet reported as committed, oldest first. */
   readonly inFlight: Batch[] = [];
   environment: LmdbEnvironment;
   private readonly reads: ColdReads;
@@ -51,7 +51,7 @@ export class StoreLayers {
       if (changes === undefined) continue;
       for (const [key, value] of changes) overlay.set(key, value);
     }
-    // Every record of the overlay may hide one, so that many more are read.
+    // Each record of the overlay may hide a stored record, so read that many more.
     const wanted = limit === 0 ? 0 : limit + overlay.size;
     const stored = this.environment.read(bucket, start, end, wanted, Number.POSITIVE_INFINITY);
     if (overlay.size === 0) return stored;
@@ -62,7 +62,7 @@ export class StoreLayers {
     const lastText = last === undefined ? undefined : latin1Key(last.key);
     for (const [key, value] of overlay) {
       if (value === undefined || key < startText || (endText !== undefined && key >= endText)) continue;
-      // Behind the last record read there may be others in front of this one.
+      // Unread stored records may lie between the last record read and this key.
       if (lastText !== undefined && limit > 0 && key > lastText) continue;
       entries.push({ key: keyFromLatin1(key), value });
     }
@@ -131,7 +131,7 @@ export class StoreLayers {
       if (last === undefined || (stored.length < limit && !Number.isFinite(maxBytes))) break;
       start = encodeRevisionKey(last.main, last.sub + 1, false);
     }
-    // What is pending comes after everything stored, unless it has been committed but not yet reported.
+    // Pending revisions come after all stored ones, unless they have been committed but not yet reported.
     const lastRead = entries[entries.length - 1];
     for (const batch of [...this.inFlight, this.current]) {
       const { revisions } = batch;

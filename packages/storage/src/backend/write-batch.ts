@@ -1,4 +1,4 @@
-// Writes of one commit: gathered, read from until the commit is reported, and packed for the writer thread.
+// The writes of one commit. They are collected, serve reads until the commit is reported, and are packed for the writer thread.
 import { keyFromLatin1, latin1Key } from '@quorate/base';
 import type { CommitMemory } from './commit-memory.ts';
 import { PendingRemovals } from './pending-removals.ts';
@@ -21,7 +21,7 @@ export class Batch {
   records = 0;
   /** Of keys and values. */
   bytes = 0;
-  /** Told when the commit is done; their presence asks for a flush. */
+  /** Notified when the commit is done. If there are any, the commit is flushed. */
   waiters: { resolve: () => void; reject: (error: Error) => void }[] = [];
 
   change(bucket: BucketName, key: Uint8Array, value: Uint8Array | undefined): void {

@@ -1,4 +1,4 @@
-// The main thread's end of the writer thread: requests with their answers, and its life.
+// The main thread's handle on the writer thread: requests, responses and the thread's lifecycle.
 
 import { existsSync } from 'node:fs';
 import type { Worker } from 'node:worker_threads';
@@ -44,7 +44,7 @@ export class WriterThread {
   private closing = false;
   private readonly damaged: (detail: string) => Error;
 
-  /** `onEnd` is told when the thread ends on its own, `damaged` when it reads a damaged record. */
+  /** `onEnd` is called when the thread fails or exits unexpectedly, and `damaged` when it reads a damaged record. */
   constructor(settings: WriterSettings, onEnd: (error: Error) => void, damaged: (detail: string) => Error) {
     this.damaged = damaged;
     this.worker = new ManagedWorker(workerUrl('lmdb-worker', import.meta.url), {
@@ -60,7 +60,7 @@ export class WriterThread {
     });
   }
 
-  /** Sends a request. Rejects with what the writer says went wrong. */
+  /** Sends a request. Rejects with the writer's error. */
   ask(request: UnnumberedRequest, transfer: ArrayBuffer[] = []): Promise<WriterDone> {
     if (this.refusal !== undefined) return Promise.reject(this.refusal);
     const id = this.nextRequest++;
@@ -72,7 +72,7 @@ export class WriterThread {
     });
   }
 
-  /** From here on every request is refused, those under way included. */
+  /** Rejects the pending requests and all later ones. */
   refuse(error: Error): void {
     this.refusal = error;
     this.worker.unref();
@@ -82,7 +82,7 @@ export class WriterThread {
     }
   }
 
-  /** Ends the thread, in order if it still answers. */
+  /** Stops the thread, gracefully if it still responds. */
   async close(): Promise<void> {
     this.closing = true;
     if (this.refusal === undefined) {

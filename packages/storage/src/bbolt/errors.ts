@@ -1,4 +1,4 @@
-// What can be wrong with a bbolt file, or with what is to become one.
+// Errors in a bbolt file, or in the input from which one is written.
 
 /**
  * - `NOT_BBOLT`: no valid meta page, wrong version, too short.
@@ -10,7 +10,7 @@ export type BboltErrorCode = 'NOT_BBOLT' | 'CORRUPT' | 'HASH_MISMATCH' | 'INVALI
 export class BboltError extends Error {
   override readonly name = 'BboltError';
   readonly code: BboltErrorCode;
-  /** The page to blame, if one is. */
+  /** The damaged page, if it is known. */
   readonly page: number | undefined;
   constructor(code: BboltErrorCode, reason: string, page?: number) {
     super(page === undefined ? `bbolt: ${reason}` : `bbolt: page ${page}: ${reason}`);

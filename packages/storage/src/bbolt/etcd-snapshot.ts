@@ -1,5 +1,5 @@
-// etcd's snapshot files: a bbolt file of named buckets, followed by its SHA-256. What `etcdctl snapshot save` stores,
-// and what `restore` and `status` read.
+// etcd's snapshot files: a bbolt file of named buckets, followed by its SHA-256. `etcdctl snapshot save` writes them, and
+// `restore` and `status` read them.
 import { createHash } from 'node:crypto';
 import { crc32c, type Disk } from '@quorate/base';
 import { type BucketName, bucketNames } from '../backend/types.ts';
@@ -10,7 +10,7 @@ import type { ByteSource } from './page-reader.ts';
 import { BboltBucket, BboltFile } from './reader.ts';
 import { type BboltBucketSource, type LayoutPass, planBbolt } from './writer.ts';
 
-/** The buckets etcd 3.4 to 3.7 make; all of them are there in a database, empty or not. */
+/** The buckets that etcd 3.4 to 3.7 create. A database has all of them, even if they are empty. */
 export const ETCD_BUCKETS = bucketNames;
 export type EtcdBucket = BucketName;
 
@@ -21,14 +21,14 @@ const HASH_DETECTION_UNIT = 512;
 /** Entries by ascending key, one by one or in runs. */
 export type EtcdEntries = Iterable<readonly [key: Uint8Array, value: Uint8Array] | EntryRun>;
 
-/** Where the contents of a snapshot come from: called for every bucket in both passes, with the same outcome. */
+/** Supplies the contents of a snapshot. It is called for every bucket in both passes, and must return the same entries. */
 export type EtcdBucketReader = (bucket: EtcdBucket, pass: LayoutPass) => EtcdEntries;
 
 /** A snapshot about to be written. */
 export interface EtcdSnapshotPlan {
-  /** Of the database, without the hash: what a member sends to another. */
+  /** The size of the database without the hash, as a member sends it to another. */
   readonly databaseBytes: number;
-  /** With the hash: what a client gets. */
+  /** The size with the hash, as a client receives it. */
   readonly totalBytes: number;
   /** The database only. */
   databaseChunks(): Generator<Uint8Array, void, void>;
@@ -70,7 +70,10 @@ export function writeEtcdSnapshot(read: EtcdBucketReader, extra?: ExtraBucket): 
 /** An open snapshot file. */
 export interface EtcdSnapshot {
   readonly file: BboltFile;
-  /** Whether it carries a hash (then it was checked, unless that was not wanted); a database copied from a member's directory does not. */
+  /**
+   * Whether the file has a hash, which was verified unless `skipHash` was set. A database copied from a member's directory has
+   * none.
+   */
   readonly hasHash: boolean;
   readonly databaseBytes: number;
   /** Entries of a bucket in order; nothing if there is no such bucket. @throws BboltError CORRUPT */
@@ -139,7 +142,7 @@ function checkHash(source: ByteSource, path: string, databaseBytes: number): voi
   }
 }
 
-/** What `etcdctl snapshot status` tells. */
+/** The fields that `etcdctl snapshot status` prints. */
 export interface EtcdSnapshotStatus {
   /** CRC-32C over all bucket names, keys and values. */
   readonly hash: number;

@@ -20,7 +20,7 @@ export const BUCKET_ELEMENT_FLAG = 0x01;
 
 export const MAGIC = 0xed0cdaed;
 export const VERSION = 2;
-/** Freelist page of a file that keeps none; read as the nearest double of 2^64 - 1. */
+/** The freelist page number of a file that has no freelist: 2^64 - 1, rounded to the nearest double. */
 export const NO_FREELIST = 2 ** 64;
 /** A freelist longer than 65534 pages has its length in its first element. */
 export const LONG_FREELIST_COUNT = 0xffff;
@@ -73,7 +73,7 @@ export function encodeMetaPage(id: number, meta: Meta): Buffer {
   return page;
 }
 
-/** The meta in the bytes that follow a page header, or why it is none. */
+/** Decodes the meta that follows a page header, or returns the reason why it is invalid. */
 export function decodeMeta(body: Buffer): Meta | string {
   if (body.length < META_BYTES) return 'it is too short';
   if (body.readUInt32LE(0) !== MAGIC) return 'it lacks the magic number';

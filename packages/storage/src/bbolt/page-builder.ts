@@ -31,7 +31,7 @@ export interface PageSink {
   readonly wantsBytes: boolean;
   /** Takes the next `count` page numbers; returns the first. */
   allocate(count: number): number;
-  /** Zeroed memory for so many pages, the ones allocated last: to be written before the next are. */
+  /** Zeroed memory for the `count` pages that were allocated last. Fill it before allocating more. */
   pages(count: number): Buffer;
 }
 
@@ -47,7 +47,7 @@ class LeafPage {
   #data: Buffer = Buffer.allocUnsafe(2 * PAGE_BYTES);
   #dataLength = 0;
 
-  /** Notes an element, whose key lies in `bytes` from `keyStart` on; its data is to be taken. */
+  /** Records an element whose key starts at `bytes[keyStart]`. Pass its data to `take`. */
   note(flags: number, bytes: Uint8Array, keyStart: number, keySize: number, valueSize: number): void {
     if (this.count === 0) {
       this.firstKey = Buffer.allocUnsafe(keySize);
@@ -61,7 +61,7 @@ class LeafPage {
     this.size += LEAF_ELEMENT_BYTES + keySize + valueSize;
   }
 
-  /** Takes data of elements noted: any part of key, value, key, value …, in their order. */
+  /** Appends data of the recorded elements: any part of the sequence key, value, key, value …, in order. */
   take(bytes: Uint8Array): void {
     const end = this.#dataLength + bytes.length;
     if (end > this.#data.length) {
@@ -220,7 +220,7 @@ export class PageBuilder {
     );
   }
 
-  /** Whether another element goes into the leaf; into one with much padding every element does. */
+  /** Whether another element fits into the leaf. A leaf with much padding accepts an element of any size. */
   #fits(keySize: number, valueSize: number): boolean {
     const { count, size } = this.#leaf;
     if (count === MAX_LEAF_ELEMENTS) return false;
@@ -262,7 +262,7 @@ export class PageBuilder {
     level.currentSize += size;
   }
 
-  /** Emits what a level still holds; returns the page if it is the only one of its level: the root. */
+  /** Emits the remaining children of a level. Returns the page number if the level has only one page, which is the root. */
   #finishLevel(depth: number): number | undefined {
     const level = this.#levels[depth] as BranchLevel;
     const { held, current } = level;

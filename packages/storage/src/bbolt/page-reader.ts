@@ -1,4 +1,4 @@
-// Reads pages of a bbolt file and checks each of them whole before anything in it is believed.
+// Reads the pages of a bbolt file, and validates each page completely before it is used.
 import { compareBytes } from '@quorate/base';
 import { BboltError } from './errors.ts';
 import {
@@ -143,7 +143,7 @@ export function checkPage(bytes: Buffer, start: number, end: number, id: number,
   return page;
 }
 
-/** A page must fit where its parent puts it; without this, pages that refer to each other could be walked for ever. */
+/** A page's keys must be within the bounds that its parent sets. Otherwise a cycle of pages could be walked forever. */
 function checkBounds(page: Page, bounds: KeyBounds): void {
   const { id, count } = page;
   if (count > 0) {

@@ -24,7 +24,7 @@ import { readUint64Number } from './uint64.ts';
 /** What a key leads to. */
 export type BboltItem = readonly [key: Buffer, value: Buffer | BboltBucket];
 
-/** Told of every page a walk through a tree meets, for `check`. */
+/** Called for every page that a tree walk visits, for `check`. */
 type PageVisitor = (page: Page) => void;
 
 /** A bucket of an open file. Keys and values are views that stay valid. @throws BboltError CORRUPT from every method */
@@ -59,7 +59,7 @@ export class BboltBucket {
     yield* this.#walk(this.#rootPage(), NO_BOUNDS, from, 0, undefined);
   }
 
-  /** `entries`, telling of every page of this bucket's tree. */
+  /** Like `entries`, but also calls `visitor` for every page of this bucket's tree. */
   *visit(visitor: PageVisitor): Generator<BboltItem, void, void> {
     yield* this.#walk(this.#rootPage(), NO_BOUNDS, undefined, 0, visitor);
   }
@@ -130,7 +130,7 @@ function tooDeep(page: Page): BboltError {
   return new BboltError('CORRUPT', 'the page tree contains a cycle', page.id);
 }
 
-/** What the child at a place may hold, by its parent's keys and its parent's own bounds. */
+/** The key bounds of the child at `at`, from its parent's keys and bounds. */
 function childBounds(page: Page, at: number, bounds: KeyBounds): KeyBounds {
   return { low: page.key(at), high: at + 1 < page.count ? page.key(at + 1) : bounds.high };
 }
@@ -179,7 +179,7 @@ export class BboltFile {
     const stack = [this.root];
     for (let bucket = stack.pop(); bucket !== undefined; bucket = stack.pop()) {
       const items = bucket.visit((page) => {
-        // Inline pages carry the number of the page they are in, which is claimed by itself.
+        // An inline page has the number of its containing page, which is claimed separately.
         if (page.isInline) return;
         for (let more = 0; more <= page.overflow; more++) claim(page.id + more, 'the page');
       });
@@ -188,7 +188,7 @@ export class BboltFile {
         yield ++entries;
       }
     }
-    if (this.meta.freelistPage >= NO_FREELIST) return; // what no tree has is free then
+    if (this.meta.freelistPage >= NO_FREELIST) return; // without a freelist, every page outside the trees is free
     const list = this.#freelist();
     for (let more = 0; more < list.pages; more++) claim(this.meta.freelistPage + more, 'the freelist');
     for (const id of list.ids) claim(id, 'a free page');
@@ -235,7 +235,7 @@ function readMeta(source: ByteSource): Meta {
   };
   const first = metaAt(0);
   const found: Meta[] = typeof first === 'string' ? [] : [first];
-  // The second one is a page further on; without the first, every page size is tried.
+  // The second meta is one page after the first. If the first is invalid, every page size is tried.
   const sizes = typeof first === 'string' ? [] : [first.pageSize];
   if (sizes.length === 0) for (let one = MIN_PAGE_BYTES; one <= MAX_PAGE_BYTES; one *= 2) sizes.push(one);
   for (const pageSize of sizes) {

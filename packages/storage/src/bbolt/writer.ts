@@ -27,7 +27,7 @@ export interface BboltBucketSource {
   readonly sequence?: number;
 }
 
-/** First the sizes are looked at, then the bytes. */
+/** The first pass computes the sizes, and the second writes the bytes. */
 export type LayoutPass = 'sizes' | 'bytes';
 
 /** A key with a value or with a bucket. */
@@ -37,7 +37,7 @@ export type BboltSourceEntry = readonly [key: Uint8Array, value: Uint8Array | Bb
 export interface BboltPlan {
   /** Exact length of what `chunks` gives. */
   readonly totalBytes: number;
-  /** The file's bytes in order. Can be taken once or again, reading the source anew. */
+  /** The file's bytes in order. Each call reads the source again. */
   chunks(): Generator<Uint8Array, void, void>;
 }
 
@@ -84,7 +84,7 @@ class ChunkSink implements PageSink {
     return this.#chunk.subarray(start, this.#length);
   }
 
-  /** Chunks that are finished; they are the taker's. */
+  /** Returns the finished chunks, which the caller then owns. */
   take(): Buffer[] {
     const full = this.#full;
     this.#full = [];

@@ -1,4 +1,4 @@
-// Stores and files of etcd's: each made out of the other. See DESIGN.md in this folder.
+// Conversion between stores and etcd's bbolt files. See DESIGN.md in this folder.
 export { bumpRevision } from './bump-revision.ts';
 export { FileView } from './file-view.ts';
 export { countLiveKeys } from './live-keys.ts';

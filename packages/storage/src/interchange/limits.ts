@@ -5,7 +5,7 @@ import { tunable } from '@quorate/base';
 export let BUILD_TRANSACTION_BYTES = 8 * 2 ** 20;
 /** or so many records. */
 export let BUILD_TRANSACTION_RECORDS = 50_000;
-/** Names of buckets that are not ours to keep are told up to this many. */
+/** At most this many names of unknown buckets are reported. */
 export const MAX_FOREIGN_BUCKETS_TOLD = 16;
 
 tunable({ BUILD_TRANSACTION_BYTES }, (value) => (BUILD_TRANSACTION_BYTES = value));

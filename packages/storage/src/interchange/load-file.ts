@@ -1,4 +1,4 @@
-// A file of etcd's as a store: everything in it is checked on the way, nothing is kept in memory.
+// Loads an etcd bbolt file into a store. It validates everything as it goes, and keeps nothing in memory.
 
 import { assert, compareBytes } from '@quorate/base';
 import { authRecordKey, isAuthRecordBucket } from '../backend/auth-keys.ts';
@@ -23,19 +23,22 @@ import { v2BucketName } from './v2-backup.ts';
 
 /** What a load did. */
 export interface LoadedFile {
-  /** Where the store made of the file stands. */
+  /** The applied index and term of the new store. */
   readonly position: StorePosition;
   readonly records: number;
   /** Main part of the newest revision; 0 if there is none. */
   readonly revision: number;
-  /** Buckets that etcd 3.4 to 3.7 do not have and that were left out, a few of them. */
+  /** Some of the buckets that were skipped because etcd 3.4 to 3.7 do not have them. */
   readonly foreignBuckets: readonly string[];
 }
 
 export interface LoadOptions {
-  /** The log goes on after this place: a store that claims less is taken to stand here, for it holds all up to it. */
+  /**
+   * The position after which the log continues. It replaces a lower position in the file, because the store holds every entry up
+   * to it.
+   */
   readonly atLeast?: StorePosition;
-  /** Where the store stands, whatever the file says; buckets to leave out. For a store that begins another log. */
+  /** For a store that starts a new log: the position that overrides the file's, and the buckets to skip. */
   readonly restart?: { readonly position: StorePosition; readonly without: readonly BucketName[] };
 }
 
@@ -60,7 +63,7 @@ export function* loadStoreFile(
       else if (key.length > maxKeyBytes && !isAuthRecordBucket(bucket)) {
         throw new BboltError('CORRUPT', `bucket ${bucket} has a key of ${key.length} bytes`);
       }
-      // Which members vote is kept in the log and in the .snap files; what a store says of it would only grow old.
+      // The voters are recorded in the log and in the .snap files. A copy in the store would only become outdated.
       if (bucket === 'meta' && compareBytes(key, confStateKey) === 0) continue;
       if (bucket === 'meta' && compareBytes(key, lineageKey) === 0) continue;
       if (isAuthRecordBucket(bucket)) builder.put(bucket, authRecordKey(key), value);
@@ -86,7 +89,7 @@ function findForeignBuckets(file: EtcdSnapshot): string[] {
     }
     if (!names.includes(name) && foreign.length < MAX_FOREIGN_BUCKETS_TOLD) foreign.push(name);
   }
-  // Without revisions it may still be etcd's: `etcdctl backup` of API 2 writes `meta` alone.
+  // A file without revisions may still be etcd's: the v2 `etcdctl backup` writes only `meta`.
   if (
     file.file.bucket('meta') === undefined &&
     (file.file.bucket('key') !== undefined || foreign.length > 0)
@@ -113,7 +116,7 @@ function settlePosition(file: EtcdSnapshot, builder: StoreBuilder, options: Load
   return position;
 }
 
-/** Records of the bucket `key`: later code takes their form for granted. */
+/** Validates the records of the bucket `key`, because later code relies on their format. */
 class RevisionChecker {
   readonly #order = new RevisionOrder();
   readonly #reader = new KeyValueReader();

@@ -7,10 +7,13 @@ import { bumpRevision } from './bump-revision.ts';
 import type { LoadedFile } from './load-file.ts';
 import type { StoreBuilder } from './store-builder.ts';
 
-/** What belongs to the members of the old cluster. Nobody would lower their alarms. */
+/** The buckets that describe the members of the old cluster. Nobody would clear those members' alarms. */
 export const foreignBuckets: readonly BucketName[] = ['members', 'members_removed', 'alarm'];
 
-/** From the contents, not the file's bytes: each host may replay an archive, or copy a store file, by itself. */
+/**
+ * The origin is computed from the contents, not from the file's bytes, because each host may replay an archive, or copy a store
+ * file, by itself.
+ */
 export function restoredOrigin(
   lineage: readonly string[],
   { records, revision }: Pick<LoadedFile, 'records' | 'revision'>,

@@ -1,4 +1,4 @@
-// The order of the bucket `key` in a store that came from elsewhere: later code takes the form of its keys for granted.
+// Validates the order of the bucket `key` in an imported store, because later code relies on the format of its keys.
 import { readUint64, revisionKeyBytes, tombstoneKeyBytes } from '../backend/revision-key.ts';
 
 const UNDERSCORE = 0x5f;
@@ -23,7 +23,7 @@ export class RevisionOrder {
     if (!hasForm || !Number.isSafeInteger(main) || sub > MAX_SUB) {
       return `invalid revision ${Buffer.from(bytes.subarray(start, end)).toString('hex')} in the key bucket`;
     }
-    // In the order of bytes a tombstone follows the same revision without the mark, and there cannot be both.
+    // In byte order, a tombstone follows the same revision without the mark, but a store cannot have both.
     if (main < this.main || (main === this.main && sub <= this.sub)) {
       return `duplicate revision ${main}.${sub}`;
     }

@@ -1,5 +1,5 @@
-// Makes a store from scratch, in one thread and without an owner: records come bucket by bucket in ascending order.
-// Nothing may rely on it before `finish`: the caller builds under another name and renames when that has returned.
+// Builds a new store, in one thread and without an owner: records come bucket by bucket in ascending order. The store must not be
+// used before `finish`: the caller builds under another name and renames when that has returned.
 
 import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -25,7 +25,7 @@ export class StoreBuilder {
   #waiting: Waiting[] = [];
   #waitingBytes = 0;
 
-  /** Makes the directory, which must not exist. @throws what the file system or LMDB says */
+  /** Makes the directory, which must not exist. @throws file system and LMDB errors */
   constructor(
     directory: string,
     mapSizeBytes = defaultMapSizeBytes,
@@ -51,7 +51,7 @@ export class StoreBuilder {
     this.#add({ bucket, key, value: undefined, append: false });
   }
 
-  /** Writes down what waits and closes; the store is on stable storage when this resolves. */
+  /** Writes the pending records and closes the store, which is durable when this resolves. */
   async finish(): Promise<void> {
     this.#flush();
     await this.#environment.close();
@@ -60,7 +60,7 @@ export class StoreBuilder {
     nodeDisk.syncDirectory(dirname(this.#directory));
   }
 
-  /** Closes what cannot be finished; the directory stays for the caller to remove. */
+  /** Closes an unfinished store. The caller must remove the directory. */
   async abandon(): Promise<void> {
     this.#waiting = [];
     await this.#environment.close();

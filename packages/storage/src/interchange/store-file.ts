@@ -1,4 +1,4 @@
-// A store as a file of etcd's.
+// Exports a store as an etcd snapshot file.
 
 import { compareBytes } from '@quorate/base';
 import { isAuthRecordBucket, keyedByName } from '../backend/auth-keys.ts';
@@ -41,7 +41,7 @@ export function planStoreFile(
   }
 }
 
-/** A bucket `meta` (a handful of records) with others in their places. */
+/** The bucket `meta` (a handful of records), with the extra records added or substituted. */
 export function withExtra(
   records: Iterable<readonly [Uint8Array, Uint8Array]>,
   extra: ExtraMeta,

@@ -12,7 +12,7 @@ const KINDS = ['founded', 'restored', 'recovered', 'adopted'] as const;
 export interface History {
   /** `adopted`: the log is older than its ID, because Go etcd or an earlier release began it. */
   readonly kind: (typeof KINDS)[number];
-  /** What the first members compute alike before they exchange a message. Two restores of one file share it. */
+  /** A hash that the first members each compute identically before they exchange a message. Two restores of one file share it. */
   readonly origin: string;
   /** Unique. Undefined until the first members have committed an entry. */
   readonly id: string | undefined;
@@ -29,7 +29,7 @@ export interface History {
 
 export type HistoryRelation = 'same' | 'predecessor' | 'successor' | 'unrelated' | 'unknown';
 
-/** What `other` is to `own`. */
+/** How `other` is related to `own`. */
 export function compareHistories(own: History | undefined, other: History | undefined): HistoryRelation {
   if (own === undefined || other === undefined) return 'unknown';
   if (own.id !== undefined && other.ancestors.includes(own.id)) return 'successor';

@@ -1,4 +1,4 @@
-// The history and the log of a restored member: one addition for each member, all committed, and the snapshot that stands for them.
+// The history and the log of a restored member: one addition for each member, all committed, and the snapshot that covers them.
 
 import { type Disk, hex64, parentPath, utf8Bytes, utf8Text } from '@quorate/base';
 import { ConfChange, ConfState, type Entry, WalMetadata } from '@quorate/proto';
@@ -41,7 +41,7 @@ export function v2MembersOf(members: readonly ClusterMember[]): [id: string, att
   return members.map((member) => [hex64(member.id), encodeRaftAttributes(member)]);
 }
 
-/** The last entry, at which the restored store must stand. */
+/** The position of the last entry, which must also be the restored store's position. */
 export function restoredPosition({ members }: FoundedCluster): { index: number; term: number } {
   return { index: members.length, term: 1 };
 }

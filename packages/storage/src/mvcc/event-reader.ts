@@ -7,7 +7,7 @@ import { KeyValueReader } from './key-value.ts';
 import { fetchedWatchSlices, watchSyncBytes, watchSyncRecords } from './limits.ts';
 import { EventType, type Prefetcher } from './types.ts';
 
-/** What watches read of the store. */
+/** The parts of the store that watches read. */
 export interface WatchSource extends Pick<Backend, 'readRevisions' | 'pageCache'> {
   readonly prefetcher?: Prefetcher | undefined;
   readonly revision: number;

@@ -1,4 +1,4 @@
-// One change as watchers see it. Made once per change, shared by all watchers; encodings are made when first asked for.
+// One change as watchers see it. It is created once and shared by all watchers, and is encoded on first use.
 // mvccpb.Event{EventType type=1; KeyValue kv=2; KeyValue prev_kv=3}
 import { type Allocator, assert, copyBytes, keyFromLatin1 } from '@quorate/base';
 import { varintSize, writeVarint } from '@quorate/proto';

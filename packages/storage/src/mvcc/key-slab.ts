@@ -39,7 +39,7 @@ export class SearchKey {
     let v2 = secret0 ^ 0x6c796765;
     let v3 = secret1 ^ 0x74656462;
     let from = start;
-    // The last word takes what is left of the key and its length; three empty rounds finish the hash.
+    // The last word holds the remaining bytes of the key and its length; three empty rounds finish the hash.
     for (let at = 0; at < wholeWords + 4; at++) {
       let word = 0;
       if (at < wholeWords) {
@@ -177,7 +177,7 @@ export class KeySlab {
 
   private reserve(units: number): number {
     if (units > MAX_POOLED_UNITS) {
-      // A long key has its slab for itself; its index takes the whole address range of one slab.
+      // A long key gets its own slab, whose index takes up the address range of one whole slab.
       const position = this.addSlab(units * UNIT) * SLAB_UNITS;
       return position | 0;
     }

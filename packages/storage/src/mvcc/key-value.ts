@@ -119,7 +119,7 @@ export class KeyValueReader {
   private low = 0;
   private high = 0;
 
-  /** Parses `bytes[start, end)`. @throws AssertionError when they are no KeyValue (the store wrote them, so it is a bug) */
+  /** Parses `bytes[start, end)`. @throws AssertionError if they are not a KeyValue (the store wrote them, so it is a bug) */
   parse(bytes: Uint8Array, start = 0, end = bytes.length): void {
     this.keyStart = this.keyEnd = this.valueStart = this.valueEnd = start;
     this.createRevision = this.modRevision = this.version = 0;

@@ -1,6 +1,6 @@
-// A range read: which keys, in which order, filtered and limited as RangeRequest asks.
-// The common case (key order, no filter) never looks at more than it returns; sorting and filtering at the current
-// revision work on the index and fetch only what is left.
+// A range read: which keys, in which order, filtered and limited as RangeRequest asks. The common case (key order, no filter)
+// reads only the records that it returns. Sorting and filtering at the current revision use the index, and fetch only the
+// remaining records.
 
 import type { Allocator } from '@quorate/base';
 import { IntList, type KeyIndex } from './key-index.ts';
@@ -334,7 +334,7 @@ function passes(candidate: Candidate, query: RangeQuery): boolean {
   );
 }
 
-/** Sorts in place; candidates come in key order and equal ones stay in it. */
+/** Sorts in place. Candidates arrive in key order, and the sort is stable. */
 function sort(candidates: Candidate[], order: number, target: number): void {
   const sign = order === SortOrder.descend ? -1 : 1;
   switch (target) {

@@ -17,9 +17,9 @@ class Segment {
   readonly buffer: Buffer;
   readonly words: Int32Array;
   end = 0;
-  /** Of the newest record that a txn wrote here. */
+  /** The revision of the newest record that a txn wrote here. */
   lastRevision = 0;
-  /** What readers may still copy out. Negative if they get views, so that the buffer must never be reused. */
+  /** The bytes that readers may still copy out. Negative if they get views, so that the buffer must never be reused. */
   copyAllowanceBytes: number;
 
   constructor(buffer: Buffer, copyAllowanceBytes: number) {

@@ -3,7 +3,7 @@
 // Members compare these: a release that computes them differently must not report them under the same name.
 import { crc32c, tunable } from '@quorate/base';
 
-/** From here on, the processor's CRC instruction pays for the call. */
+/** From this size on, the processor's CRC instruction is worth the cost of the call. */
 const CRC_FROM_BYTES = 2048;
 const MULTIPLIER = 0x9e3779b1 | 0;
 /** Records mostly come from one buffer, so its view is kept, unless that would retain much memory. */

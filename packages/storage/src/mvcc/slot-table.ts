@@ -176,7 +176,7 @@ export class SlotTable {
   setHistoryHead(slot: number, entry: number): void {
     (this.ints[slot >>> PAGE_BITS] as Int32Array)[((slot & PAGE_MASK) << 4) + HISTORY] = entry;
   }
-  /** Depth of the oldest entry of the key's history; without a meaning when there is none. */
+  /** Depth of the oldest entry of the key's history; meaningless if it has no history. */
   historyFloor(slot: number): number {
     return (this.ints[slot >>> PAGE_BITS] as Int32Array)[((slot & PAGE_MASK) << 4) + HISTORY_FLOOR] as number;
   }

@@ -153,7 +153,7 @@ class SlotSorter {
     }
   }
 
-  /** Stable passes from the lowest bits to the highest, over the bits in which the heads differ only. */
+  /** Stable passes from the lowest bits to the highest, only over the bits in which the heads differ. */
   private radix(from: number, to: number): void {
     const { list, heads, otherList, otherHeads } = this;
     const first = heads[from] as number;

@@ -94,7 +94,10 @@ export interface RangeResult {
   readonly revision: number;
 }
 
-/** Takes the fetch that long work needs next. Its runner should start it, and take the next step only when it has ended. */
+/**
+ * Receives the fetch that a long operation needs next. The caller should start it, and take the next step only when it has
+ * finished.
+ */
 export type OnCold = (fetch: Fetch) => void;
 
 /** Keys whose records a request is going to read. */
@@ -139,7 +142,7 @@ export interface RangeScan {
   hold(): void;
   /** From now on, `next` may return early, even with nothing, after it has passed a fetch to `onCold`. */
   pauseWhenCold(onCold: OnCold): void;
-  /** Before `lookUp`. @returns whether it has passed a fetch to `onCold` */
+  /** Call before `lookUp`. @returns whether it has passed a fetch to `onCold` */
   pausesFor(key: Uint8Array): boolean;
   /** The whole key-value of a key that the scan has returned. Works after the end too. @throws MvccError compacted */
   lookUp(key: Uint8Array): Uint8Array;
@@ -173,7 +176,7 @@ export interface WriteTxn {
    * @returns the encoded previous KeyValue if `wantPrev` and there was one
    */
   put(key: Uint8Array, value: Uint8Array, lease: bigint, wantPrev: boolean): Uint8Array | undefined;
-  /** Deletes a key (`rangeEnd` empty), all from `key` on (`\0`), or a range. `maxPrevBytes`: what `prevKvs` may hold. */
+  /** Deletes a key (`rangeEnd` empty), all from `key` on (`\0`), or a range. `maxPrevBytes`: the size limit of `prevKvs`. */
   deleteRange(key: Uint8Array, rangeEnd: Uint8Array, wantPrev: boolean, maxPrevBytes?: number): DeleteResult;
   /** As MvccStore.range, seeing this txn's own writes. */
   range(query: RangeQuery, maxBytes?: number): RangeResult;
@@ -371,7 +374,7 @@ export interface MvccOptions {
   readonly compactionBatchLimit?: number;
   /** Pause between slices of a compaction. Default 10. */
   readonly compactionSleepIntervalMs?: number;
-  /** Hash what the store holds up to the revision of each compaction before it takes effect. Default false. */
+  /** Whether to hash the store up to each compaction's revision before the compaction takes effect. Default false. */
   readonly hashCompactions?: boolean;
   /** Called when a compaction has removed its last revision, also one that was resumed after a restart. */
   readonly onCompacted?: (revision: number, durationMs: number) => void;

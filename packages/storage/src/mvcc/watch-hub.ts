@@ -50,7 +50,10 @@ export class StoreWatchHub implements WatchHub {
   private readonly unsynced = new Set<HubWatcher>();
   private paused = 0;
   private readonly liveDelivery: WatchDelivery;
-  /** It does not share the short slices of `historyBudget`: under constant writes, watchers become synced only if a delivery fits one turn. */
+  /**
+   * This delivery does not share the short slices of `historyBudget`: under constant writes, watchers become synced only if a
+   * delivery fits one turn.
+   */
   private readonly historyDelivery: WatchDelivery;
   private readonly historyBudget: TurnBudget;
   /** The delivery to synced watchers that is under way, and its first revision. */
@@ -80,7 +83,7 @@ export class StoreWatchHub implements WatchHub {
   /** The events of each txn that is not delivered yet. They borrow their records from the cache and from `previousRecords`. */
   private borrowing: StoredEvent[][] = [];
   private readonly previousRecords = new Scratch();
-  /** They missed events of the current step of the catch-up, so they stay out of it even if they resume. */
+  /** These watchers missed events of the current step of the catch-up, so they stay out of it even if they resume. */
   private readonly pausedInStep = new Set<HubWatcher>();
   private watchersPerStep = maxWatchersPerSync;
   // The event being matched. It is a field so that the visitor closure is allocated only once.
@@ -307,7 +310,7 @@ export class StoreWatchHub implements WatchHub {
 
   private pause(watchers: readonly HubWatcher[]): void {
     for (const watcher of watchers) {
-      // The sink may have ended it in the call.
+      // The sink may have cancelled the watcher during the call.
       if (!watcher.open) continue;
       if (!watcher.synced) this.pausedInStep.add(watcher);
       this.leave(watcher);

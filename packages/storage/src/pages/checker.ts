@@ -1,5 +1,5 @@
-// Reads a file of a store as the packer lays it out, page by page while it comes: checks that it is a whole one, so that
-// LMDB may be let loose on it, and hands its records over in their order.
+// Validates a store file in the packer's layout, page by page as it arrives, so that LMDB can safely open it. Passes the records
+// to a visitor in order.
 
 import { compareBytes, crc32c } from '@quorate/base';
 import { maxKeyBytes } from '../backend/limits.ts';
@@ -51,7 +51,7 @@ export type RecordVisitor = (
   valueEnd: number,
 ) => void;
 
-/** A complete part of a tree whose page above has not come yet. */
+/** A complete subtree whose parent page has not arrived yet. */
 interface Subtree {
   readonly root: number;
   readonly depth: number;
@@ -64,23 +64,23 @@ interface Bucket {
   readonly tree: Tree;
 }
 
-/** A leaf with long values that are still coming. */
+/** A leaf whose long values are still arriving. */
 interface WaitingLeaf {
   readonly page: Buffer;
   readonly nodes: number;
-  /** Node whose value is coming. */
+  /** The node whose value is arriving. */
   at: number;
   readonly valueBytes: number;
-  /** Bytes of the value that have come. */
+  /** The bytes of the value that have arrived. */
   filled: number;
-  /** Pages of it that have not come. */
+  /** The pages of the value that have not arrived yet. */
   pages: number;
 }
 
 const noKey: Buffer = Buffer.alloc(0);
 
 export interface CheckerOptions {
-  /** What messages call the file. */
+  /** The file's name in error messages. */
   readonly name?: string;
   /** If given, a revision with a wrong checksum is reported here and skipped, and is no error. */
   readonly onMismatch?: ((text: string) => void) | undefined;
@@ -97,7 +97,7 @@ export class PageChecker {
   #meta: Meta | undefined;
   #buckets: Bucket[] = [];
   #bucket = -1;
-  /** Of the present bucket. */
+  /** The subtrees of the current bucket. */
   #subtrees: Subtree[] = [];
   #endPage = 0;
   #records = 0;
@@ -107,7 +107,7 @@ export class PageChecker {
   /** Collects a long value that spans pieces. */
   #longValue: Buffer = noKey;
   #lastKey: Buffer = noKey;
-  /** Where the nodes of the leaf that came last begin; a page has no more of them than this. */
+  /** The offsets of the nodes of the latest leaf. The array is long enough for any page. */
   #starts = new Int32Array(0);
 
   constructor(visit: RecordVisitor, options: CheckerOptions = {}) {
@@ -120,7 +120,7 @@ export class PageChecker {
     return this.#meta === undefined ? undefined : (this.#meta.lastPage + 1) * this.#meta.pageBytes;
   }
 
-  /** Takes whole pages. @throws PageError, and what the visitor throws; nothing may be given afterwards */
+  /** Takes whole pages. @throws PageError, and the visitor's errors; after an error, pass no more pages */
   take(pages: Buffer): void {
     let at = 0;
     while (at < pages.length) {
@@ -134,7 +134,7 @@ export class PageChecker {
     }
   }
 
-  /** All pages have been given. @throws PageError when something is missing */
+  /** Call after the last page. @throws PageError if the file is incomplete */
   finish(): void {
     if (this.#meta === undefined || this.#next !== this.#meta.lastPage + 1) {
       throw new PageError(`the file ends before page ${this.#next}`);
@@ -143,7 +143,7 @@ export class PageChecker {
 
   #pageBytes(pages: Buffer, at: number): number {
     if (this.#meta !== undefined) return this.#meta.pageBytes;
-    // The page size is said by either meta page.
+    // Either meta page gives the page size.
     const meta = readMeta(pages.subarray(at));
     if (meta === undefined) throw new PageError('the file is not an LMDB version 2 file');
     return meta.pageBytes;
@@ -168,7 +168,7 @@ export class PageChecker {
     this.#nextBucket(number + 1);
   }
 
-  /** Both are needed for the size of the file. */
+  /** Both meta pages are needed to determine the size of the file. */
   #metaPage(page: Buffer): void {
     const meta = readMeta(page);
     if (meta === undefined || readCount(page, 0) !== this.#next) {
@@ -250,7 +250,7 @@ export class PageChecker {
     };
   }
 
-  /** Goes on to the next bucket that has pages if the present one ends in front of `number`. */
+  /** Moves to the next non-empty bucket if the current one ends before page `number`. */
   #nextBucket(number: number): void {
     while (number === this.#endPage && this.#waiting === undefined) {
       if (this.#bucket >= 0) this.#closeBucket();
@@ -295,8 +295,8 @@ export class PageChecker {
   }
 
   /**
-   * Nodes lie within the page (where they do is noted in `#starts`), and their keys ascend and go on from those of the leaf
-   * before. The order of revisions is looked at by whoever takes them.
+   * Checks that the nodes lie within the page, and that their keys ascend and follow those of the previous leaf. Records the
+   * nodes' offsets in `#starts`. The visitor checks the order of revisions.
    */
   #checkNodes(page: Buffer, nodes: number): void {
     const areRevisions = this.#buckets[this.#bucket]?.name === 'key';
@@ -328,7 +328,7 @@ export class PageChecker {
     this.#subtrees.push({ root: this.#next, depth: 1, firstKey, lastKey: this.#lastKey });
   }
 
-  /** Hands over the records of a checked leaf from node `from` on, as far as their values are there. */
+  /** Visits the records of a checked leaf from node `from` on, until one whose value has not arrived. */
   #visitNodes(page: Buffer, nodes: number, from: number): void {
     const { name } = this.#buckets[this.#bucket] as Bucket;
     const starts = this.#starts;
@@ -343,7 +343,7 @@ export class PageChecker {
         continue;
       }
       const pages = longValuePages(size, (this.#meta as Meta).pageBytes);
-      // The pages of long values come behind the leaf, in the order of the nodes.
+      // The pages of long values follow the leaf, in the order of the nodes.
       const begins = readCount(page, value);
       if (begins !== this.#next + 1 || begins + pages > this.#endPage) {
         throw new PageError(`a value of page ${readCount(page, 0)} is at an unexpected position`);
@@ -360,7 +360,7 @@ export class PageChecker {
     }
   }
 
-  /** Takes the pages of a long value that `pages` has from `at` on. @returns how many they are */
+  /** Consumes the pages of a long value from `pages`, starting at `at`. @returns their number */
   #longPages(waiting: WaitingLeaf, pages: Buffer, at: number, pageBytes: number): number {
     const { valueBytes } = waiting;
     const count = Math.min(waiting.pages, Math.floor((pages.length - at) / pageBytes));
@@ -397,7 +397,7 @@ export class PageChecker {
     this.#nextBucket(this.#next + 1);
   }
 
-  /** Its children are the subtrees that came last. */
+  /** Checks a branch page, whose children are the most recent subtrees. */
   #branch(page: Buffer): void {
     const nodes = this.#nodes(page);
     const number = this.#next;
@@ -415,7 +415,7 @@ export class PageChecker {
       if (keyEnd > page.length || child !== subtree.root || subtree.depth !== depth - 1) {
         throw new PageError(`child ${at} of page ${number} is not the expected page`);
       }
-      if (at === 0) continue; // whatever its key, the first child has all below the second
+      if (at === 0) continue; // the first child holds all keys below the second, whatever its own key is
       const separator = page.subarray(key, keyEnd);
       const before = this.#subtrees[first + at - 1] as Subtree;
       if (compareBytes(before.lastKey, separator) >= 0 || compareBytes(separator, subtree.firstKey) > 0) {
@@ -428,7 +428,7 @@ export class PageChecker {
     this.#subtrees.push({ root: number, depth, firstKey, lastKey });
   }
 
-  /** How many nodes a page has. Their offsets lie within it. */
+  /** The number of nodes in a page. Checks that their offsets lie within the page. */
   #nodes(page: Buffer): number {
     const lower = page.readUInt16LE(20);
     const upper = page.readUInt16LE(22);
@@ -438,7 +438,7 @@ export class PageChecker {
     return lower >> 1;
   }
 
-  /** Where a node is; its head lies within the page. */
+  /** The offset of a node. Checks that its header lies within the page. */
   #node(page: Buffer, at: number): number {
     const offset = readUint16(page, headBytes + 2 * at);
     const node = headBytes + offset;
@@ -448,7 +448,7 @@ export class PageChecker {
     return node;
   }
 
-  /** Where a node of a leaf is; all of it lies within the page. */
+  /** The offset of a leaf's node. Checks that the whole node lies within the page. */
   #leafNode(page: Buffer, at: number): number {
     const node = this.#node(page, at);
     const flags = readUint16(page, node + 4);

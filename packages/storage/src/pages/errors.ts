@@ -1,6 +1,6 @@
-// What is wrong with a file of pages.
+// The error for an invalid file of pages.
 
-/** The pages are not those of a store: damaged, cut off, or not in the order in which they are sent. */
+/** The pages are not a valid store: they are damaged, truncated or out of order. */
 export class PageError extends Error {
   override readonly name = 'PageError';
 }

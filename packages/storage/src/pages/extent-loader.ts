@@ -21,7 +21,7 @@ export class ExtentLoader {
     this.#file = file;
   }
 
-  /** For a pass over this many pages. Undefined if it is better off with reading only those. */
+  /** For a pass over this many pages. Undefined if reading only those pages is cheaper. */
   static forPass(file: number, meta: Meta, pages: number, memoryBytes?: number): ExtentLoader | undefined {
     const isLarge = pages * meta.pageBytes > extentBytes && pages >= minPassShare * meta.lastPage;
     return isLarge && fitsPageCache(meta.lastPage * meta.pageBytes, memoryBytes)

@@ -13,9 +13,9 @@
 
 export const headBytes = 24;
 export const nodeHeadBytes = 8;
-/** What a leaf holds of a long value. */
+/** The size of a leaf's reference to a long value. */
 export const longReferenceBytes = 24;
-/** What a leaf of the main tree holds of a named database. */
+/** The size of a named database's descriptor in a leaf of the main tree. */
 export const treeBytes = 48;
 
 export const branchPage = 0x01;
@@ -35,7 +35,7 @@ const META_FREE = headBytes + 24;
 const META_MAIN = META_FREE + treeBytes;
 const META_LAST_PAGE = META_MAIN + treeBytes;
 const META_TRANSACTION = META_LAST_PAGE + 8;
-/** Bytes of a meta page that say something. */
+/** The used bytes of a meta page. */
 export const metaBytes = META_TRANSACTION + 16;
 
 export const minPageBytes = 512;
@@ -50,7 +50,7 @@ export interface Tree {
   readonly leafPages: number;
   readonly longPages: number;
   readonly records: number;
-  /** Page number; −1 of an empty tree. */
+  /** The page number; −1 for an empty tree. */
   readonly root: number;
 }
 
@@ -83,7 +83,7 @@ export function longValuePages(bytes: number, pageBytes: number): number {
   return Math.ceil((headBytes + bytes) / pageBytes);
 }
 
-/** As Buffer's methods, which check their arguments each time: pages are read number by number. `at` must lie within. */
+/** Like Buffer's methods, but without their argument checks, because pages are read number by number. `at` must be in bounds. */
 export function readUint16(bytes: Uint8Array, at: number): number {
   return (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
 }
@@ -92,7 +92,7 @@ export function readUint32(bytes: Uint8Array, at: number): number {
   return (readUint16(bytes, at) | (readUint16(bytes, at + 2) << 16)) >>> 0;
 }
 
-/** A 64-bit number that is taken for a page number, a count or a size: all bits set is −1. NaN when it is too large to be exact. */
+/** Reads a 64-bit page number, count or size. Returns −1 if all bits are set, and NaN if it is too large to be exact. */
 export function readCount(bytes: Buffer, at: number): number {
   const low = readUint32(bytes, at);
   const high = readUint32(bytes, at + 4);
@@ -128,10 +128,10 @@ function writeTree(bytes: Buffer, at: number, pad: number, tree: Tree): void {
   writeCount(bytes, at + 40, tree.root);
 }
 
-/** Where a leaf of the main tree holds the root of a named database, from the beginning of its `Tree`. */
+/** The offset of the root page number within a named database's `Tree`, in a leaf of the main tree. */
 export const treeRootOffset = 40;
 
-/** Page number of the child that a node of a branch, which begins at `node`, leads to. */
+/** The page number of the child of the branch node at offset `node`. */
 export function readChild(page: Buffer, node: number): number {
   return page.readUInt32LE(node) + page.readUInt16LE(node + 4) * 2 ** 32;
 }
@@ -141,7 +141,7 @@ export function writeChild(page: Buffer, node: number, number: number): void {
   page.writeUInt16LE(Math.floor(number / 2 ** 32), node + 4);
 }
 
-/** Reads a meta page. @returns undefined when it is none of this format */
+/** Reads a meta page. @returns undefined if the page is not a meta page of this format */
 export function readMeta(page: Buffer): Meta | undefined {
   if (
     page.length < metaBytes ||

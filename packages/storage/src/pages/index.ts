@@ -1,4 +1,4 @@
-// Stores that go from member to member page by page. See DESIGN.md in this folder.
+// Transfers stores between members page by page. See DESIGN.md in this folder.
 export { PageChecker, type RecordVisitor } from './checker.ts';
 export { PageError } from './errors.ts';
 export { pieceBytes } from './limits.ts';

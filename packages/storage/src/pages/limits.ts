@@ -1,15 +1,15 @@
 // Bounds of stores that are read and written page by page.
 import { tunable } from '@quorate/base';
 
-/** Pages go from part to part in pieces of this many bytes, a multiple of any page size. */
+/** Pages are passed between components in pieces of this many bytes, a multiple of any page size. */
 export let pieceBytes = 512 * 1024;
-/** How often a moment of the store is looked for anew because a commit came in between. */
+/** The attempts to pin a state of the store. An attempt fails if a commit interrupts it. */
 export const maxPinTries = 100;
 /** Levels of a tree. LMDB's own bound. */
 export const maxDepth = 32;
-/** A store that comes in is written to stable storage each time so many bytes of it have come. */
+/** An incoming store is synced each time this many bytes have arrived. */
 export let syncEveryBytes = 32 * 2 ** 20;
-/** Pages read at once where they follow each other. */
+/** The number of consecutive pages that are read at once. */
 export let pagesAhead = 16;
 /** A run of records ends with the leaf that takes it to this size. */
 export let entryRunBytes = 64 * 1024;

@@ -36,7 +36,7 @@ import { readAt } from './read-at.ts';
 
 /** Meta pages and the leaf of the main tree. */
 const frontPages = 3;
-/** Of the two bytes in the head of a page that hold nothing. */
+/** The offset of the two unused bytes in a page header. */
 const unusedHeadOffset = 16;
 
 /** The newest state that a file's meta pages name. @throws PageError */
@@ -76,11 +76,11 @@ interface Level {
   readonly children: number;
 }
 
-/** A long value: its pages in the file that is read, and how many of them are out. */
+/** A long value: its pages in the source file, and how many of them have been emitted. */
 interface Long {
   readonly from: number;
   readonly pages: number;
-  /** What the value leaves free of its last page. */
+  /** The unused bytes of the value's last page. */
   readonly unusedBytes: number;
   at: number;
 }
@@ -89,25 +89,25 @@ interface Bucket {
   /** Of the LMDB database. */
   readonly name: string;
   readonly tree: Tree;
-  /** Where the leaf of the main tree holds its root. */
+  /** The offset of the bucket's root page number in the leaf of the main tree. */
   readonly rootAt: number;
 }
 
 interface PackerOptions {
-  /** Gives memory of `pieceBytes` for a piece. */
+  /** Allocates `pieceBytes` for a piece. */
   readonly makePiece?: (() => Buffer) | undefined;
-  /** Is told which pages of the file hold data, and for a branch page or a leaf, which transaction wrote it. */
+  /** Called with the pages of the file that hold data and, for a branch page or a leaf, the transaction that wrote it. */
   readonly onUsed?: (first: number, pages: number, transaction?: number) => void;
   /** The pieces are only checked, and go nowhere, so their unused bytes need no clearing. */
   readonly isCheckOnly?: boolean;
 }
 
 export class PagePacker {
-  /** Of the file that comes out. */
+  /** The size of the output file. */
   readonly sizeBytes: number;
-  /** The leaves that appending the records read so far to a new store would save. */
+  /** How many fewer leaves a new store would need if the records read so far were appended to it. */
   slackPages = 0;
-  /** What would be free in the last leaf of that store. */
+  /** The free space in the last leaf of that new store. */
   #mergedFreeBytes = 0;
   readonly #file: PageFile;
   readonly #pageBytes: number;
@@ -115,12 +115,12 @@ export class PagePacker {
   readonly #levels: Level[] = [];
   readonly #spare: Buffer[] = [];
   #bucket = 0;
-  /** Number of the next page that comes out. */
+  /** The number of the next output page. */
   #next = frontPages;
-  /** Number of the last branch page or leaf that came out. */
+  /** The number of the last branch page or leaf that was emitted. */
   #last = -1;
   readonly #makePiece: () => Buffer;
-  /** Long values of the leaf that came out last: page number there, pages. */
+  /** The long values of the leaf that was emitted last. */
   readonly #long: Long[] = [];
   /** Page to be visited, −1: none. */
   #visit = -1;
@@ -166,7 +166,7 @@ export class PagePacker {
     this.#beginBucket();
   }
 
-  /** The next bytes, in memory of their own; undefined at the end. @throws PageError, and what the file system says */
+  /** The next bytes, in memory of their own; undefined at the end. @throws PageError, and file system errors */
   next(): Buffer | undefined {
     while (this.#filled < pieceBytes && !this.#ended) this.#step();
     if (this.#ended && this.#next * this.#pageBytes !== this.sizeBytes) {
@@ -179,7 +179,7 @@ export class PagePacker {
     return piece;
   }
 
-  /** Puts out one page, or goes one page down. */
+  /** Emits one page, or descends one level. */
   #step(): void {
     const long = this.#long[0];
     if (long !== undefined) {
@@ -199,7 +199,7 @@ export class PagePacker {
     else this.#visit = tree.root;
   }
 
-  /** A branch page waits until its children are out; a leaf goes out. */
+  /** Emits a leaf at once. A branch page waits until its children have been emitted. */
   #descend(number: number): void {
     const page = this.#target();
     this.#read(number, page);
@@ -221,7 +221,7 @@ export class PagePacker {
     this.#visit = readChild(kept, nodeOf(kept, 0));
   }
 
-  /** What came out last is complete: it is entered in the page above it. */
+  /** Records the subtree that was just completed in its parent page. */
   #ascend(): void {
     const level = this.#levels[this.#levels.length - 1];
     if (level === undefined) {
@@ -242,7 +242,7 @@ export class PagePacker {
     this.#put(target);
   }
 
-  /** The page in `#target()` goes out. */
+  /** Emits the page in `#target()`. */
   #put(page: Buffer): void {
     this.#last = this.#next;
     writeCount(page, 0, this.#next);
@@ -250,7 +250,7 @@ export class PagePacker {
     this.#filled += this.#pageBytes;
   }
 
-  /** Where the page that goes out next is made. */
+  /** The buffer in which the next output page is built. */
   #target(): Buffer {
     return this.#piece.subarray(this.#filled, this.#filled + this.#pageBytes);
   }
@@ -283,7 +283,7 @@ export class PagePacker {
     }
   }
 
-  /** Puts out as many pages of long values as are adjacent in the file and fit the piece, with one read. */
+  /** Emits as many pages of long values as are adjacent in the file and fit the piece, with one read. */
   #putLong(first: Long): void {
     const pageBytes = this.#pageBytes;
     const from = first.from + first.at;
@@ -320,8 +320,8 @@ export class PagePacker {
 }
 
 /**
- * LMDB leaves removed records in the free space of a page, and Quorate 0.6 and earlier also left process memory there. Only what
- * both the head and the nodes call free is cleared, so that damage to either erases no record.
+ * LMDB leaves removed records in the free space of a page, and Quorate 0.6 and earlier also left process memory there. Only space
+ * that is free according to both the header and the nodes is cleared, so that damage to either erases no record.
  */
 function clearUnused(page: Buffer): void {
   const isLeaf = readUint16(page, 18) === leafPage;
@@ -367,7 +367,7 @@ export function nodeOf(page: Buffer, at: number): number {
   return headBytes + page.readUInt16LE(headBytes + 2 * at);
 }
 
-/** What a node takes of its leaf. */
+/** The space that a node takes in its leaf. */
 export function leafNodeBytes(leaf: Buffer, node: number): number {
   const valueBytes = readUint16(leaf, node + 4) & longValue ? longReferenceBytes : readUint32(leaf, node);
   const nodeBytes = nodeHeadBytes + readUint16(leaf, node + 6) + valueBytes;

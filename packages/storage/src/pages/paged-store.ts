@@ -1,5 +1,5 @@
-// Makes a store out of the pages of another one while they come: they go to a file as they are, and what the index needs
-// of their records is told.
+// Builds a store from another store's pages as they arrive. The pages are written to a file unchanged, and the index data of
+// their records is passed to a callback.
 import { closeSync, fdatasync, mkdirSync, openSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { nodeDisk } from '@quorate/host';
@@ -12,7 +12,7 @@ import { syncEveryBytes } from './limits.ts';
 import { StoreRecords } from './store-records.ts';
 
 export interface PagedStoreResult {
-  /** Where the store stands. */
+  /** The store's applied index and term. */
   readonly position: StorePosition;
   readonly revisions: number;
 }
@@ -27,7 +27,7 @@ export class PagedStore {
   #unsynced = 0;
   #syncing: Promise<void> = Promise.resolve();
 
-  /** Makes the directory, which must not exist. @throws what the file system says */
+  /** Makes the directory, which must not exist. @throws file system errors */
   constructor(directory: string, tell: (portion: IndexPortion) => void) {
     this.#directory = directory;
     mkdirSync(directory, { mode: 0o700 });
@@ -36,7 +36,7 @@ export class PagedStore {
     this.#checker = new PageChecker(this.#records.visit);
   }
 
-  /** Takes whole pages. @throws PageError when they are not a store's, and what the file system says */
+  /** Takes whole pages. @throws PageError when they are not a store's, and file system errors */
   take(pages: Buffer): void {
     const wasSized = this.#checker.sizeBytes !== undefined;
     this.#checker.take(pages);
@@ -47,13 +47,13 @@ export class PagedStore {
     for (let at = 0; at < pages.length; ) at += writeSync(this.#file, pages, at, pages.length - at);
     this.#unsynced += pages.length;
     if (this.#unsynced < syncEveryBytes) return;
-    // Begun early, so that little is left to write at the end.
+    // Sync early, so that little is left to write at the end.
     this.#unsynced = 0;
     this.#syncing = this.#syncing.then(() => sync(this.#file));
     this.#syncing.catch(() => {}); // told by `finish`
   }
 
-  /** Takes a portion that was told back, to use its memory again. */
+  /** Takes back a portion that was passed to `tell`, to reuse its memory. */
   reuse(portion: IndexPortion): void {
     this.#records.reuse(portion);
   }
@@ -75,7 +75,7 @@ export class PagedStore {
     return { position, revisions: this.#records.revisions };
   }
 
-  /** Closes what cannot be finished; the directory stays for the caller to remove. */
+  /** Closes an unfinished store. The caller must remove the directory. */
   async abandon(): Promise<void> {
     await this.#syncing.catch(() => {});
     this.#close();

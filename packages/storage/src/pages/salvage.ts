@@ -31,7 +31,7 @@ export interface Salvage {
   /** How many records the bucket `key` had, if that is known, and how many were read. */
   readonly expectedRevisions: number | undefined;
   readonly foundRevisions: number;
-  /** Their difference. Undefined unless all that were read certainly belong to this commit. */
+  /** The difference between the two counts. Undefined unless all records that were read certainly belong to this commit. */
   readonly lostRevisions: number | undefined;
   /** The last compaction. Its revision is 1 if there was none, and Infinity if it is unknown. */
   readonly compaction: { readonly revision: number; readonly isFinished: boolean };

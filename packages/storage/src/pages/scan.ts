@@ -14,7 +14,7 @@ import { PagePacker, type PinnedState, readNewestMeta } from './packer.ts';
 
 export interface StoreScan {
   readonly format: StoreFormat;
-  /** Of the pages that hold data; 0 for a store that was never written to. */
+  /** The size of the pages that hold data; 0 for a store that was never written to. */
   readonly bytesInUse: number;
   /** Why LMDB must not write to the file although every record is intact. Rewriting the store repairs it. */
   readonly freeListDamage: string | undefined;

@@ -24,7 +24,7 @@ export interface Revision {
 }
 
 export interface LeafRecord extends Revision {
-  /** What it takes of its leaf. */
+  /** The space that the record takes in its leaf. */
   readonly bytes: number;
   /** Its value is in overflow pages. */
   readonly isLong: boolean;

@@ -1,4 +1,4 @@
-// What is taken note of while the records of a store come: where it stands, and what the index needs of each revision.
+// Collects the store's position and the index data of each revision while the store's records arrive.
 import { type IndexPortion, IndexPortionWriter } from '../backend/index-portion.ts';
 import { indexPortionRecords } from '../backend/limits.ts';
 import { readPosition, type StorePosition } from '../interchange/position.ts';
@@ -10,18 +10,18 @@ export class StoreRecords {
   readonly #tell: (portion: IndexPortion) => void;
   readonly #order = new RevisionOrder();
   readonly #meta = new Map<string, Uint8Array>();
-  /** Portions that have been told and used. */
+  /** Portions that the receiver has returned for reuse. */
   readonly #spare: IndexPortion[] = [];
-  /** None before the first revision: it has room for thousands. */
+  /** Not allocated before the first revision, because it has room for thousands. */
   #portion: IndexPortionWriter | undefined;
   #revisions = 0;
 
-  /** @param tell is given what the index needs of the next revisions */
+  /** @param tell receives the index data of the next revisions */
   constructor(tell: (portion: IndexPortion) => void) {
     this.#tell = tell;
   }
 
-  /** Takes a portion that was told back: fresh memory for each is work for the collector. */
+  /** Takes back a portion that was passed to `tell`, because allocating each one would load the garbage collector. */
   reuse(portion: IndexPortion): void {
     this.#spare.push(portion);
   }
@@ -38,7 +38,7 @@ export class StoreRecords {
     }
   };
 
-  /** All records have come. @returns where the store stands */
+  /** Call after the last record. @returns the store's position */
   finish(): StorePosition {
     if (this.#portion !== undefined) this.#tell(this.#portion.finish());
     return readPosition((key) => this.#meta.get(Buffer.from(key).toString('latin1')));

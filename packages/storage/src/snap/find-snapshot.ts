@@ -13,8 +13,8 @@ export interface SnapPosition {
 }
 
 /**
- * The newest usable snapshot of a directory, of those at the given places in the log if any are given. Damaged files are
- * passed over, and told on the way. @throws DiskError
+ * The newest usable snapshot in a directory, limited to the given log positions if there are any. Damaged files are skipped and
+ * reported. @throws DiskError
  */
 export function findNewestSnapshot(
   disk: Disk,

@@ -6,7 +6,7 @@ import type { WalReadOptions } from '../wal/read.ts';
 import { findNewestSnapshot } from './find-snapshot.ts';
 
 export interface MemberLog {
-  /** Of the v2 store and the membership; undefined while the log has its beginning. */
+  /** The snapshot of the v2 store and the membership; undefined while the log still has its beginning. */
   readonly snapshot: RaftSnapshot | undefined;
   readonly contents: WalContents;
   /** Entries up to this one are committed. */

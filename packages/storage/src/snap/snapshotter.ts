@@ -35,7 +35,7 @@ export type SnapWarn = (message: string, fields: Readonly<Record<string, string 
 export interface SnapshotterOptions {
   readonly clock?: Clock;
   readonly warn?: SnapWarn;
-  /** Told, in milliseconds, how long snapshots took to encode and to sync. */
+  /** Receive the time that a snapshot took to encode and to sync, in milliseconds. */
   readonly onMarshalled?: (durationMs: number) => void;
   readonly onSynced?: (durationMs: number) => void;
 }
@@ -122,9 +122,9 @@ export class Snapshotter {
   }
 
   /**
-   * The newest usable snapshot, of those at the given places in the log if any are given. Files that are damaged get
-   * the suffix `.broken` on the way; leftovers of interrupted saves are removed. For the member that owns the directory;
-   * others use `findNewestSnapshot`. @throws FatalError
+   * The newest usable snapshot, limited to the given log positions if there are any. Files that are damaged get the suffix
+   * `.broken`, and leftovers of interrupted saves are removed. For the member that owns the directory; others use
+   * `findNewestSnapshot`. @throws FatalError
    */
   loadNewest(positions?: readonly SnapPosition[]): RaftSnapshot | undefined {
     return guard('cannot read the snapshots', () => {
@@ -137,8 +137,8 @@ export class Snapshotter {
   }
 
   /**
-   * Sets the snapshots after `index` aside (`.broken`): the log does not know them to be committed. A log that goes on
-   * past their place would make them count, and they are not what the store was made of. @throws FatalError
+   * Renames the snapshots after `index` to `.broken`, because the log does not show them as committed. They would become valid
+   * once the log passed their index, although the store was not built from them. @throws FatalError
    */
   setAsideAfter(index: number): void {
     guard('cannot rename a damaged snapshot file', () => {
@@ -150,8 +150,8 @@ export class Snapshotter {
   }
 
   /**
-   * Removes the oldest snapshot files while there are more than `maxSnapshots` (`--max-snapshots`; 0: keep all), off
-   * the event loop, and likewise of the databases that came with snapshots. @returns the names being removed
+   * Removes the oldest snapshot files while there are more than `maxSnapshots` (`--max-snapshots`; 0: keep all), off the event
+   * loop, and does the same for the databases that were received with snapshots. @returns the names being removed
    */
   purge(maxSnapshots: number): string[] {
     if (maxSnapshots <= 0) return [];

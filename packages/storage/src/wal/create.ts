@@ -12,7 +12,7 @@ import type { WalOptions, WalPosition } from './types.ts';
 /** Where a log starts: every new one records a snapshot there. */
 export const BEGINNING: WalPosition = { index: 0, term: 0 };
 
-/** A log just made: its only segment, and the writer that still holds what was written. */
+/** A newly created log: its only segment, and the writer that still holds the written records. */
 export interface CreatedLog {
   readonly file: DiskFile;
   readonly segment: SegmentName;

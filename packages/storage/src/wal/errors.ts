@@ -28,7 +28,7 @@ export interface WalErrorPlace {
   readonly cause?: unknown;
 }
 
-/** A failure of the log. `file` and `offset` say where, when a place is to blame. */
+/** A failure of the log. `file` and `offset` locate it, if it has a location. */
 export class WalError extends FatalError {
   readonly code: WalErrorCode;
   readonly file: string | undefined;

@@ -52,7 +52,7 @@ export class WalFileCheck {
     return undefined;
   }
 
-  /** Whether every segment is there that a start from the snapshot at `index` reads. */
+  /** Whether all segments exist that a start from the snapshot at `index` reads. */
   async reachesBackTo(index: number): Promise<boolean> {
     const segments = (await probeNames(this.#wal.directory))
       .sort()

@@ -1,7 +1,7 @@
 // Sizes and bounds of the log.
 import { assert, tunable } from '@quorate/base';
 
-/** Where etcd cuts a segment, and what it preallocates. */
+/** The size at which etcd starts a new segment, and which it preallocates. */
 export let SEGMENT_BYTES = 64_000_000;
 /** Smallest unit that a disk writes whole; a torn write shows as a sector of zeros. */
 export const SECTOR_BYTES = 512;
@@ -9,7 +9,7 @@ export const SECTOR_BYTES = 512;
 export const FRAME_HEADER_BYTES = 8;
 /** Records are padded to a multiple of this, so that a length field never straddles a sector. */
 export const FRAME_ALIGNMENT_BYTES = 8;
-/** The bytes that follow this many, up to the next frame. */
+/** The padding after `bytes` bytes, up to the next frame. */
 export const paddingAfter = (bytes: number): number => -bytes & (FRAME_ALIGNMENT_BYTES - 1);
 /** The longest record that is written or accepted. etcd's request size limit is far lower. */
 export const MAX_RECORD_BYTES = 512 * 1024 * 1024;
@@ -17,7 +17,7 @@ export const MAX_RECORD_BYTES = 512 * 1024 * 1024;
 export let WRITE_BUFFER_BYTES = 8 * 1024 * 1024;
 /** First size of the encode buffer. */
 export let INITIAL_WRITE_BUFFER_BYTES = 256 * 1024;
-/** What the reader takes from the disk at a time. */
+/** The size of each read from the disk. */
 export let READ_CHUNK_BYTES = 1024 * 1024;
 /** Zeros written synchronously at the start of a segment that could not be prepared ahead of time. */
 export let INITIAL_ZERO_BYTES = 4 * 1024 * 1024;
@@ -38,7 +38,7 @@ export const SAVE_AVERAGE_WEIGHT = 1 / 16;
 export const SPARE_ROOM_SEGMENTS = 2;
 /** A sync longer than this is worth a warning (etcd's figure). */
 export const SLOW_SYNC_MS = 1000;
-/** Segments kept at least by `purge`, whatever is asked: the one written to and the one before. */
+/** `purge` always keeps at least this many segments: the current one and the previous one. */
 export const MIN_SEGMENTS_KEPT = 2;
 
 assert(SECTOR_BYTES % FRAME_ALIGNMENT_BYTES === 0, 'a length field must not straddle sectors');

@@ -11,10 +11,10 @@ import type { WalContents, WalPosition, WalSnapshotRecord, WalWarn } from './typ
 
 export const NO_HARD_STATE: HardState = { term: 0, vote: 0n, commit: 0 };
 
-/** What a reader knows at the end of the log, for the writer to go on from. */
+/** The reader's state at the end of the log, from which the writer continues. */
 export interface WalEnd {
   readonly crc: number;
-  /** Offset behind the last record in the last segment. */
+  /** The offset after the last record in the last segment. */
   readonly offset: number;
   /** Index of the last entry or snapshot recorded. */
   readonly lastIndex: number;
@@ -208,8 +208,8 @@ function checkAgainstSnapshots(
 }
 
 /**
- * The snapshots recorded in the log that lie at or before the last committed index, oldest first: those that may be
- * loaded. A torn tail is no obstacle. @throws WalError, DiskError
+ * The snapshots recorded in the log that lie at or before the last committed index, oldest first: those that may be loaded. A
+ * torn tail is tolerated. @throws WalError, DiskError
  */
 export function readValidSnapshots(disk: Disk, directory: string): WalSnapshotRecord[] {
   const reader = new RecordReader(disk, directory, allSegments(disk, directory));

@@ -1,5 +1,5 @@
-// Decodes the payloads of records. Input is not trusted: malformed bytes give undefined, never an exception.
-// Records and entries in the one form etcd writes take a short way; any other valid form goes through the codec.
+// Decodes the payloads of records. Input is not trusted: malformed bytes give undefined, never an exception. Records and entries
+// in the one form etcd writes take a fast path; any other valid form goes through the codec.
 import {
   DecodeError,
   Entry,
@@ -13,7 +13,7 @@ import type { WalSnapshotRecord } from './types.ts';
 /** Where the last varint read by `quickVarint` ended. */
 let quickEnd = 0;
 
-/** A varint below 2^49; -1 if it is longer or cut off: then the general way decides. */
+/** A varint below 2^49; -1 if it is longer or truncated, in which case the general decoder takes over. */
 function quickVarint(bytes: Uint8Array, start: number, end: number): number {
   let value = 0;
   let scale = 1;
@@ -93,7 +93,7 @@ function isIndex(value: number): boolean {
   return Number.isSafeInteger(value) && value >= 0;
 }
 
-/** Any valid encoding of a message; undefined if the bytes are none. */
+/** Decodes any valid encoding of a message; undefined if the bytes are invalid. */
 export function decodeAny<T>(
   type: MessageType<T>,
   bytes: Uint8Array,

@@ -2,7 +2,7 @@
 
 /** walpb.Record.type. */
 export const RecordType = {
-  /** Who wrote this log; at the head of every segment. */
+  /** Identifies the log's writer. It is at the head of every segment. */
   metadata: 1,
   entry: 2,
   state: 3,

@@ -20,7 +20,7 @@ import type { WalSnapshotRecord } from './types.ts';
 /** type field (2 bytes), crc tag, crc of at most 5 bytes, data tag. */
 const RECORD_PREFIX_BYTES = 2 + 1 + 5 + 1;
 const MAX_VARINT_BYTES = 10;
-/** Of an encoded CRC from 2^28 on: 15 of 16 need all five bytes. */
+/** The encoded size of a CRC of 2^28 or more. 15 of 16 CRCs need all five bytes. */
 const FULL_CRC_BYTES = 5;
 /** Payloads up to this are copied faster by hand. */
 const SMALL_COPY_BYTES = 32;
@@ -36,7 +36,7 @@ export class RecordWriter {
     this.crc = crc;
   }
 
-  /** Forgets the encoded bytes (they have been written); the CRC goes on. */
+  /** Forgets the encoded bytes (they have been written); the running CRC is kept. */
   clear(): void {
     this.length = 0;
     if (this.buffer.length > WRITE_BUFFER_BYTES) this.buffer = Buffer.allocUnsafeSlow(WRITE_BUFFER_BYTES);
@@ -44,7 +44,7 @@ export class RecordWriter {
 
   entry(entry: Entry): void {
     const { type, term, index, data } = entry;
-    // No such type is known yet: whoever applies the entry will say so.
+    // An unknown entry type is written as it is, and is reported when the entry is applied.
     if (type < 0 || type >= 0x80) {
       this.#whole(RecordType.entry, Entry.encode(entry));
       return;
@@ -135,7 +135,7 @@ export class RecordWriter {
     return this.length + prefix;
   }
 
-  /** For data whose length was only bounded in `begin`: moves them to where their true length puts them. */
+  /** Moves data for which `begin` was given only an upper bound to the offset that their actual length requires. */
   #settle(start: number, end: number): number {
     const size = end - start;
     const target = this.length + FRAME_HEADER_BYTES + RECORD_PREFIX_BYTES + varintSize(size);

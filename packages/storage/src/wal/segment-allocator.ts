@@ -37,7 +37,7 @@ export function removePrepared(disk: Disk, directory: string): void {
   for (const name of TEMPORARY_NAMES) disk.removeTree(joinPath(directory, name));
 }
 
-/** Reserves the head of a new segment and gives it its length. */
+/** Reserves space for the head of a new segment, and sets the file's length. */
 export function reserveHead(file: DiskFile, segmentBytes: number): void {
   file.truncate(segmentBytes);
   const wanted = Math.min(INITIAL_ZERO_BYTES, segmentBytes);
@@ -47,7 +47,7 @@ export function reserveHead(file: DiskFile, segmentBytes: number): void {
 }
 
 export class SegmentAllocator {
-  /** Cuts that found no prepared segment, and made one on the spot. */
+  /** The number of cuts that found no prepared segment and had to create one. */
   missed = 0;
   readonly #disk: Disk;
   readonly #directory: string;
@@ -73,7 +73,9 @@ export class SegmentAllocator {
     this.#averageSaveBytes += (bytes - this.#averageSaveBytes) * SAVE_AVERAGE_WEIGHT;
   }
 
-  /** Starts preparing a segment, unless one is ready or on its way. Failing is not fatal: a cut makes its own. */
+  /**
+   * Starts preparing a segment, unless one is ready or being prepared. A failure is not fatal: the cut then creates the segment.
+   */
   prepare(): void {
     if (this.#averageSaveBytes >= LARGE_SAVE_BYTES) return;
     if (this.#closed || this.#gaveUp || this.#filling !== undefined || this.#ready !== undefined) return;
@@ -86,7 +88,7 @@ export class SegmentAllocator {
     });
   }
 
-  /** The prepared segment, or one made on the spot. It is the caller's from here on. @throws DiskError */
+  /** Returns the prepared segment, or creates one now. The caller then owns it. @throws DiskError */
   take(): DiskFile {
     const ready = this.#takeReady();
     if (ready !== undefined) return ready;

@@ -21,7 +21,7 @@ export interface WalContents {
   readonly hardState: HardState;
   /** Entries after the position, by index without a gap. Their data are views of the read buffers. */
   readonly entries: Entry[];
-  /** Of the record of the snapshot at the position, if it has one. */
+  /** The configuration in the snapshot record at the position, if that record has one. */
   readonly confState: ConfState | undefined;
   /** The committed snapshots that are recorded after the position, oldest first. */
   readonly laterSnapshots?: readonly WalSnapshotRecord[];
@@ -39,8 +39,8 @@ export interface WalOptions {
   /** Treats data after a zeroed length field like a torn record: opening the log keeps a copy, and warns. */
   readonly keepsErased?: boolean;
   readonly warn?: WalWarn;
-  /** Told the duration of every sync of the log's data, in milliseconds (for the metric). */
+  /** Called with the duration of every sync of the log's data, in milliseconds (for the metric). */
   readonly onSync?: (durationMs: number) => void;
-  /** Told of every write to the log, likewise. */
+  /** Called for every write to the log, also for metrics. */
   readonly onWrite?: (bytes: number, durationMs: number) => void;
 }

@@ -47,7 +47,7 @@ const noWarn: WalWarn = () => {};
 /** Called when a sync is over; the error is a WalError. */
 export type WalCallback = (error: WalError | undefined) => void;
 
-/** Where writing goes on: known after `create` or `readAll`. */
+/** The write position, which is known after `create` or `readAll`. */
 interface Tail {
   readonly file: DiskFile;
   readonly segment: SegmentName;
@@ -58,7 +58,7 @@ interface Tail {
   writtenAt?: number;
 }
 
-/** A member that starts, and the offline tools, block. A serving member does not. */
+/** A starting member and the offline tools use blocking I/O. A serving member does not. */
 type IoMode = 'blocking' | 'background';
 
 export class Wal {
@@ -137,8 +137,8 @@ export class Wal {
   }
 
   /**
-   * Opens a log for reading after `from` (a snapshot's place, or zeros); `readAll` must be called before anything is
-   * saved. Takes the directory for this process. @throws WalError NOT_FOUND, CORRUPT, DISK (also: it is in use)
+   * Opens a log for reading after `from` (a snapshot's position, or zeros); `readAll` must be called before anything is saved.
+   * Locks the directory for this process. @throws WalError NOT_FOUND, CORRUPT, DISK (also: it is in use)
    */
   static open(disk: Disk, directory: string, from: WalPosition, options: WalOptions): Wal {
     return guardDisk('cannot open the log', () => {
@@ -228,7 +228,7 @@ export class Wal {
     return this.#hasUnsyncedEntries;
   }
 
-  /** Cuts that had to make their segment on the spot. */
+  /** The number of cuts that found no prepared segment and had to create one. */
   get missedPreparations(): number {
     return this.#allocator.missed;
   }
@@ -332,7 +332,7 @@ export class Wal {
     this.#lastIndex = snapshot.index + entries.length;
   }
 
-  /** Makes everything saved durable, on the spot; cuts the segment if it is full. @throws WalError */
+  /** Makes everything saved durable synchronously, and cuts the segment if it is full. @throws WalError */
   sync(): void {
     const tail = this.#writable();
     try {
@@ -502,7 +502,7 @@ export class Wal {
     this.#synced(this.#clock.nowMs() - began);
   }
 
-  /** Has another thread write what is encoded. `done` runs in a later turn. */
+  /** Passes the encoded records to another thread to write. `done` runs in a later turn. */
   #handOver(tail: Tail, mode: 'sync' | 'flush', done: DiskCallback): void {
     const { file, offset } = tail;
     const { buffer, length } = this.#writer;

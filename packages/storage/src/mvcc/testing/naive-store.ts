@@ -1,5 +1,4 @@
-// The multi-version store as one would write it without a thought for speed: every revision keeps a copy of the whole
-// map. For tests, which compare the real one with it.
+// A naive multi-version store, in which every revision keeps a copy of the whole map. Tests compare the real store with it.
 
 export interface NaiveRecord {
   readonly key: string;
