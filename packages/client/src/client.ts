@@ -42,7 +42,7 @@ export class EtcdClient extends Keyspace<string, Bytes> {
   readonly #caller: Caller;
   readonly #background: Background;
   #closing: Promise<void> | undefined;
-  /** Whether a member without a leader will do is settled for a whole stream: there are two. */
+  /** Whether a watch requires a leader is a property of its whole stream, so there are two pools. */
   readonly #watches: WatchPool;
   readonly #leaderWatches: WatchPool;
   #configuredEndpoints: readonly string[];
@@ -90,7 +90,7 @@ export class EtcdClient extends Keyspace<string, Bytes> {
     this.auth = new Auth(caller);
     this.#watches = new WatchPool(caller, { requireLeader: false });
     this.#leaderWatches = new WatchPool(caller, { requireLeader: true });
-    // The others stay until their member fails a health check.
+    // The other watches stay until their member fails a health check.
     this.#connection.onExchange = () => this.#leaderWatches.follow();
     this.#connection.onReturn = () => this.#watches.follow();
     const intervalMs = numberOption('syncIntervalMs', options.syncIntervalMs) ?? 0;

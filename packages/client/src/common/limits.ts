@@ -3,7 +3,7 @@
 /** Time one endpoint gets to accept a connection. */
 export const DEFAULT_DIAL_TIMEOUT_MS = 5_000;
 
-/** How long an endpoint is dialled before the next is, too. */
+/** How long an endpoint is dialled before the next one is dialled too. */
 export const DIAL_HEAD_START_MS = 250;
 
 /** How long a search for a member waits for DNS before it uses the last known addresses. */
@@ -32,19 +32,19 @@ export const RECONNECT_MIN_MS = 25;
 export const RECONNECT_MAX_MS = 1_000;
 
 /**
- * Members that answer "unavailable", or not in time, are left for the next; each at most once in this time, so that a
+ * The client leaves a member that responds UNAVAILABLE or times out. It leaves each member at most once in this time, so that a
  * cluster without a leader is not flooded with connections.
  */
 export const LEAVING_ROUND_MS = 1_000;
 /**
- * How long calls wait for the next member before they use the one that is left: enough to dial a member that is well,
- * little to a call when none is.
+ * How long calls wait for the next member before they fall back to the one being left. It is enough to dial a healthy member, and
+ * costs a call little if there is none.
  */
 export const FAILOVER_WAIT_MS = 100;
 
 /**
- * A connection that says nothing while calls are open is probed after this time, and given up when the probe is not
- * answered: a member whose host lost power closes nothing.
+ * A connection that is silent while calls are open is probed after this time, and closed if the probe gets no response. A member
+ * whose host has lost power does not close its connections.
  */
 export const DEFAULT_KEEPALIVE_TIME_MS = 10_000;
 export const DEFAULT_KEEPALIVE_TIMEOUT_MS = 6_000;
@@ -87,12 +87,12 @@ export const KEEP_ALIVE_FRACTION = 1 / 3;
 /** Renewals are never closer together than this. */
 export const KEEP_ALIVE_MIN_MS = 500;
 
-/** How long the first renewal of a lease may take whose time-to-live nobody told: two endpoints can be dialled. */
+/** The time limit for the first renewal of a lease whose TTL is unknown. It is enough to dial two endpoints. */
 export const FIRST_RENEWAL_MS = 2 * DEFAULT_DIAL_TIMEOUT_MS;
 /** Longest time Node's timers can wait; a lease may live longer. */
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 
-/** How long one who gave up waiting for a lock is kept until the place in the queue is given up, too. */
+/** How long a caller waits for a cleanup, such as the removal of its key from a lock's queue after it has aborted the wait. */
 export const CLEANUP_WAIT_MS = 1_000;
 
 /** Time-to-live of a session's lease, as in etcd's client. */
@@ -101,13 +101,13 @@ export const DEFAULT_SESSION_TTL_SECONDS = 60;
 /** Largest response the client accepts, as in etcd's client. */
 export const MAX_RECEIVE_BYTES = 2 ** 31 - 1;
 
-/** v2: time one endpoint has to begin its answer. */
+/** v2: how long one endpoint has to start its response. */
 export const DEFAULT_V2_HEADER_TIMEOUT_MS = 5_000;
 /** v2: how often a request starts a new connection because this process was paused while it connected. */
 export const MAX_V2_REDIALS = 3;
 /** v2: a redirect chain longer than this is a loop. */
 export const MAX_REDIRECTS = 10;
-/** v2: largest answer that is read; a listing of everything may be big. */
+/** v2: the largest response that is read. A listing of all keys can be large. */
 export const MAX_V2_BODY_BYTES = 1024 * 1024 * 1024;
 
 /** The endpoint of a client that is given none. */
@@ -181,7 +181,7 @@ export const REPORT_INTERVAL_MS = 60_000;
 export const OBSTACLE_GONE_MS = 10_000;
 /** Different warnings of one task in `REPORT_INTERVAL_MS`, and tasks that a shared warning names. */
 export const MAX_WARNINGS = 10;
-/** Failed attempts that a retry loop keeps to itself, because a failover explains them. */
+/** Failed attempts that a retry loop does not report, because a failover explains them. */
 export const SILENT_ATTEMPTS = 2;
 /** Values that `keepRegistered` remembers while they are not stored, in case the cluster refuses the later ones. */
 export const MAX_UNSTORED_VALUES = 16;

@@ -1,4 +1,4 @@
-/** What a client does for its background tasks: it watches over them, and gives up their places in a queue when it closes. */
+/** The client's support for its background tasks: it monitors them, and releases their places in a queue when it closes. */
 import { services } from '@quorate/proto';
 import type { GrpcChannel } from '@quorate/wire';
 import { waitBriefly } from '../common/abort.ts';

@@ -73,7 +73,7 @@ export class Caller {
   readonly #noSpaceAdvice: string | undefined;
   /** Frozen and reused, so that the channel encodes it once and HPACK indexes the token. */
   #usualMetadata: Readonly<Record<string, string>> = Object.freeze({});
-  /** Of the channel that was last used. */
+  /** The idle check of the channel that was last used. */
   #idleCheck: IdleCheck | undefined;
   readonly #passwordForms = new PasswordForms();
   readonly #readPassword = inCallerContext(readPassword);
@@ -107,7 +107,7 @@ export class Caller {
     );
   }
 
-  /** Calls a method on one given endpoint, over a channel of its own. Throws RequestError, EndpointError. */
+  /** Calls a method on one given endpoint, over a dedicated channel. Throws RequestError, EndpointError. */
   async unaryAt<Request, Response>(
     endpoint: string,
     method: MethodInfo<Request, Response>,
@@ -197,7 +197,7 @@ export class Caller {
     return true;
   }
 
-  /** Whether a new stream would not go over this one's channel: another one is in use, or will be. */
+  /** Whether a new stream would use a different channel than this stream, because another channel is in use or soon will be. */
   isLeftBehind(stream: ClientStream): boolean {
     return this.#streams.get(stream)?.channel !== this.connection.current;
   }
@@ -214,13 +214,13 @@ export class Caller {
     return channel === undefined ? () => {} : this.connection.onAbandon(channel, listener);
   }
 
-  /** Looks for another member in the place of one that leaves a stream without an answer. */
+  /** Looks for another member, because the stream's member has not responded. */
   streamUnanswered(stream: ClientStream): void {
     const channel = this.#streams.get(stream)?.channel;
     if (channel !== undefined) this.connection.leave(channel);
   }
 
-  /** Whether another stream may fare better than one that ended so, or that could not be opened for this. */
+  /** Whether a new stream may succeed after a stream ended, or failed to open, with this error. */
   mayRecover(error: Error): boolean {
     if (!(error instanceof GrpcError)) return false;
     if (this.#tokens.isStale(error) || isAwaitingRotation(error)) return true;
@@ -245,7 +245,7 @@ export class Caller {
   }
 
   #answered({ channel, metadata }: Route, status: Pick<CallStatus, 'code' | 'message'>): void {
-    // A member without a quorum says "unavailable" only after seconds: most calls have timed out by then.
+    // A member without a quorum responds UNAVAILABLE only after seconds, by which time most calls have timed out.
     const isOutage = status.code === GrpcCode.Unavailable || status.code === GrpcCode.DeadlineExceeded;
     if (status.code === GrpcCode.Unavailable) this.lastOutage = new GrpcError(status.code, status.message);
     if (isOutage && metadata['token'] !== undefined) this.#tokens.renewSoon();

@@ -96,9 +96,9 @@ export class Connection {
   /** Called after such a return, or the replacement of a channel, so that all streams can follow. Without it, there is no return. */
   onReturn: (() => void) | undefined;
   readonly #health = new WeakMap<GrpcChannel, ChannelHealth>();
-  /** All that were opened and have not closed: also those that take no new calls, until their last one ends. */
+  /** All open channels, including those that take no new calls and stay open until their last call ends. */
   readonly #open = new Set<GrpcChannel>();
-  /** Called when calls go over another channel while the one before is still open: streams on that one may follow. */
+  /** Called when calls move to another channel while the previous one is still open, so that its streams can follow. */
   onExchange: (() => void) | undefined;
   readonly #end = sharedController();
   /** How many members were left since the round began (performance.now milliseconds). */
@@ -106,9 +106,9 @@ export class Connection {
   #roundBeganMs = Number.NEGATIVE_INFINITY;
   /** True while #connect runs. */
   #connecting = false;
-  /** True while another member is dialed in the place of one that cannot serve. */
+  /** True while another member is dialed to replace one that cannot serve. */
   #leaving = false;
-  /** Runs while calls wait for that member rather than use the one that is left. */
+  /** Runs while calls wait for that member instead of using the one being left. */
   #failoverWait: Timer | undefined;
   /** True while #replace runs. */
   #replacing = false;
@@ -187,7 +187,7 @@ export class Connection {
       const connectWaitMs =
         this.#options.dialTimeoutMs > 0 ? this.#options.dialTimeoutMs : NO_DEADLINE_CONNECT_MS;
       const leftMs = unbounded ? connectWaitMs : Math.max(0, deadlineMs - performance.now());
-      // While there is a channel half of the time is for what is to be done with it.
+      // If there is a channel to fall back to, wait only half of the time, and leave the rest for the call itself.
       const firstMs = channel === undefined ? leftMs : leftMs / 2;
       const setTimer = (delayMs: number, fn: () => void): Timer =>
         unbounded && delayMs > 0
@@ -229,9 +229,9 @@ export class Connection {
   }
 
   /**
-   * Looks for another member in the place of one that cannot serve, as one without a leader. Calls wait a moment for
-   * it; if that takes longer the channel stays in use meanwhile, for its member may recover. Calls under way go on. When
-   * all members were left within a short time, the last is kept until that time is over.
+   * Looks for another member to replace one that cannot serve, for example because it has no leader. New calls wait briefly for
+   * the replacement, and then use the current channel meanwhile, because its member may recover. Calls in flight continue. Once
+   * every member has been left within `LEAVING_ROUND_MS`, the last one is kept until that time is over.
    */
   leave(channel: GrpcChannel): void {
     if (this.current !== channel || this.#closed || this.#leaving) return;
@@ -247,7 +247,7 @@ export class Connection {
     void this.#exchange(channel, 'others');
   }
 
-  /** Waits for no other member any more: calls use the channel there is, or else the next one. */
+  /** Stops waiting for another member. Calls use the current channel, or the next one if there is none. */
   #goOn(): void {
     this.#failoverWait?.cancel();
     this.#failoverWait = undefined;
@@ -294,7 +294,7 @@ export class Connection {
     });
   }
 
-  /** Opens a channel of its own to one endpoint, for calls that concern that member. */
+  /** Opens a dedicated channel to one endpoint, for calls that concern that member. */
   async dedicated(endpoint: string, deadlineMs: number): Promise<GrpcChannel> {
     const parsed = parseEndpoint(endpoint);
     const { tls } = this.#options;

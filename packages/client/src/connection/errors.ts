@@ -1,8 +1,8 @@
-/** How failed calls read: etcd's own errors by their text, others with their gRPC code, as etcd's Go client shows them. */
+/** Formats failed calls as etcd's Go client does: etcd's own errors by their text, and others with their gRPC code. */
 import { errors, GRPC_CODE_NAMES, GrpcCode, isError } from '@quorate/base';
 import { GrpcError } from '@quorate/wire';
 
-/** etcd's errors are known by their text: it is API. */
+/** etcd's errors are identified by their text, which is part of its API. */
 const etcdTexts: ReadonlySet<string> = new Set(Object.values(errors).map((error) => error.message));
 const CONTEXT_TEXTS: Readonly<Record<number, string>> = {
   [GrpcCode.DeadlineExceeded]: 'context deadline exceeded',

@@ -36,18 +36,18 @@ export class LeaseKeeper {
   readonly #id: bigint;
   readonly #options: KeepAliveOptions;
   #line: Line | undefined;
-  /** The one before, until there is an answer: that to its last renewal may be the first, where members are slow. */
+  /** The previous line, kept until a response arrives. If members are slow, the response to its last renewal may arrive first. */
   #formerLine: Line | undefined;
-  /** Waits for the next renewal, for the answer to it, or to open the next stream. */
+  /** Waits for the next renewal, for its response, or to open the next stream. */
   #timer: NodeJS.Timeout | undefined;
-  /** Runs all the time: a member that fell silent neither answers nor breaks the stream. */
+  /** Always runs, because a member that has gone silent neither responds nor breaks the stream. */
   #expiryTimer: NodeJS.Timeout | undefined;
   /** Limits the wait for the first renewal if the TTL is unknown, in which case a pause does not prove that the lease is over. */
   readonly #firstRenewal: Timer | undefined;
   #stopped = false;
   /** When the lease is over unless renewed (performance.now milliseconds). */
   #expiresMs: number;
-  /** Time between renewals, and for each to be answered before another member is looked for. */
+  /** The time between renewals, and how long each may wait for its response before the client looks for another member. */
   #intervalMs: number;
   readonly #backoff = new Backoff(STREAM_RESUME_MIN_MS, STREAM_RESUME_MAX_MS);
   /** A refused renewal ends its whole stream, so a lease that may have caused one stays away from the others. */
@@ -106,7 +106,7 @@ export class LeaseKeeper {
       this.#line = line;
       this.#renew();
     } catch {
-      // No endpoint answers: the reason is in the connection; only the time that is left matters here.
+      // No endpoint responds. The connection records the reason; only the lease's remaining time matters here.
       this.#retry();
     }
   }
@@ -122,7 +122,7 @@ export class LeaseKeeper {
     this.#timer = timer;
   }
 
-  /** Looks for another member; if there is none the answer may come after all. */
+  /** Looks for another member. If there is none, the response may still arrive. */
   #unanswered(): void {
     if (this.#line === undefined || this.#follow()) return;
     this.#line.stream.reportSilence();
@@ -130,8 +130,8 @@ export class LeaseKeeper {
   }
 
   /**
-   * Goes on where calls go by now, if that is elsewhere. Not as soon as they do: a renewal has its time to be answered,
-   * however often calls that have less send the client from one slow member to the next.
+   * Moves to the channel that calls now use, if that has changed. It does not move as soon as the calls do: a renewal gets its
+   * full time to receive a response, even if calls with shorter deadlines keep moving the client between slow members.
    */
   #follow(): boolean {
     const line = this.#line;

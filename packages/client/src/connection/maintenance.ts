@@ -1,4 +1,4 @@
-/** The maintenance service. What concerns one member takes that member's endpoint. */
+/** The maintenance service. Calls that concern one member take that member's endpoint. */
 import {
   AlarmAction,
   AlarmRequest,

@@ -5,7 +5,7 @@ import type { Caller } from './caller.ts';
 import { isOverload } from './request-error.ts';
 
 export interface StreamEnd {
-  /** The member refused a renewal, and this one had no response yet. */
+  /** The member refused a renewal on this stream while this lease's renewal had no response yet. */
   readonly isSuspect: boolean;
   readonly isOverloaded?: boolean;
 }

@@ -1,4 +1,4 @@
-/** The rule of every background task: it works, or says why not to `onError` or else in a process warning, without flooding. */
+/** Every background task either works or reports why it cannot, to `onError` or else as a process warning, without flooding. */
 
 import { inspect } from 'node:util';
 import { CallerContext, isError } from '@quorate/base';
@@ -50,7 +50,7 @@ export class Reporter {
     this.#summarize();
   }
 
-  /** For what happens once, or is limited by its source. */
+  /** For errors that happen once, or whose source limits their rate. */
   report(what: string, error: unknown): void {
     this.#context.run(() => {
       if (this.#onError !== undefined) callBack(this.#onError, error);
@@ -58,7 +58,7 @@ export class Reporter {
     });
   }
 
-  /** For what a healthy application may see. It bypasses `onError`, which may exit or page someone. */
+  /** For events that a healthy application may see. It bypasses `onError`, which may exit or page someone. */
   notice(text: string): void {
     this.#context.run(() => warn(`${this.label}: ${text}`));
   }

@@ -53,7 +53,7 @@ export function hasKind(error: unknown, ...kinds: readonly ErrorKind[]): boolean
   return error instanceof GrpcError && kinds.includes(classify(error).kind);
 }
 
-/** Whether the cause is known to pass, so that the same request or watch can succeed later or at another member. */
+/** Whether the cause is known to be transient, so that the same request or watch can succeed later or at another member. */
 export function isPassing(error: unknown): boolean {
   return hasKind(error, 'outage', 'overload', 'sentElsewhere', 'learner', 'storeFull');
 }
@@ -102,7 +102,7 @@ export function isAwaitingRotation(error: unknown): boolean {
   return error instanceof GrpcError && error.metadata?.has(ROTATING) === true;
 }
 
-/** Whether a failed request is worth repeating: its cause passes, or the server did not reject it. */
+/** Whether a failed request is worth repeating: its cause is transient, or the server did not reject it. */
 export function isTransient(error: unknown): boolean {
   return (
     error instanceof RequestError && (isPassing(error) || !isRejection(error) || isAwaitingRotation(error))

@@ -69,7 +69,7 @@ function openReader(
   );
 }
 
-/** The watch of a recipe or live view. Unlike the application's own, it waits out a refusal that passes. */
+/** The watch of a recipe or live view. Unlike the application's own, it waits out a transient refusal. */
 export function follow(
   client: Services,
   range: KeyRange,

@@ -1,4 +1,4 @@
-/** Leader election: candidates queue, the oldest leads, everybody may observe. */
+/** Leader election: candidates form a queue, the oldest one leads, and any client may observe. */
 import { addAbortListener, removeAbortListener } from '@quorate/base';
 import {
   EventType,
@@ -166,14 +166,14 @@ export class Election {
               return;
             }
             if (!response.canceled) return;
-            // Where history is missing the present state tells enough.
+            // If the history is lost, reading the current state is enough.
             if (!isHistoryLost(watch.error)) reject(watch.error as Error);
             finish();
           },
         },
       );
       addAbortListener(signal, finish);
-      // The next question fails then, which tells the observer.
+      // The next request then fails, which notifies the observer.
       addAbortListener(closeSignal, finish);
     });
   }

@@ -1,6 +1,6 @@
 /**
- * What locks and elections share, as etcd's client libraries agree on it: each candidate creates a key
- * `<name>/<lease in hex>` under its lease; the key created first holds; a candidate waits until no older key is left.
+ * The queue that locks and elections share, compatible with etcd's client libraries. Each candidate creates a key `<name>/<lease
+ * in hex>` under its lease. The oldest key holds the lock, and a candidate waits until no older key is left.
  */
 import { addAbortListener, removeAbortListener } from '@quorate/base';
 import {
@@ -40,7 +40,7 @@ export interface Place {
   readonly key: Uint8Array;
   readonly createRevision: number;
   readonly header: ResponseHeader | undefined;
-  /** The key that holds at the moment, if any does. */
+  /** The key that currently holds the lock or leadership, if any. */
   readonly owner: KeyValue | undefined;
   /** The number of keys in the queue, including this one. */
   readonly length: number;
@@ -65,7 +65,7 @@ export function oldestOf(prefix: Uint8Array): RangeRequest {
   });
 }
 
-/** The key that stands for the session in the queue. */
+/** The key that represents the session in the queue. */
 export function placeKey(session: Session, prefix: Uint8Array): Uint8Array {
   return Buffer.concat([prefix, Buffer.from(BigInt.asUintN(64, session.leaseId).toString(16))]);
 }
@@ -100,8 +100,8 @@ export async function enter(
 }
 
 /**
- * Waits until no key is older than the place. Rejects when the signal fires, and with SessionExpiredError
- * when the session ends or the client is closed, or if the place itself is gone by then: it is no longer ahead of anybody.
+ * Waits until no key is older than the place. Rejects when the signal aborts. Rejects with SessionExpiredError when the session
+ * ends or the client is closed, or if the place's own key is gone by then, because it no longer blocks other candidates.
  */
 export async function waitForTurn(
   session: Session,
@@ -170,7 +170,7 @@ export function waitInSession(
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     const { client } = session;
-    // The key may be there for long yet, and whoever closes the client ends the watch without a word.
+    // The key may remain for a long time, and closing the client ends the watch without a notification.
     const ends = [session.endSignal, client.closeSignal];
     signal?.throwIfAborted();
     if (ends.some((end) => end.aborted)) throw new SessionExpiredError();
@@ -188,7 +188,7 @@ export function waitInSession(
         onObstacle,
         onStale: pollWhileStale(finished.signal, check),
         onResponse: (response: WatchResponse) => {
-          // Where history is missing the caller looks again.
+          // If the history is lost, the caller reads the queue again.
           if (response.events.some(matches) || isHistoryLost(watch.error)) finish(resolve);
           else if (response.canceled) finish(() => reject(watch.error as Error));
         },

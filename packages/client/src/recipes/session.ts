@@ -1,4 +1,4 @@
-/** A lease kept alive for as long as its holder lives; locks and elections hang on it. */
+/** A lease that is kept alive while its holder runs. Locks and elections attach their keys to it. */
 
 import { sleep, systemClock } from '@quorate/base';
 import { DEFAULT_SESSION_TTL_SECONDS, REACQUIRE_PAUSE_MS } from '../common/limits.ts';
@@ -45,7 +45,7 @@ export class Session<Client extends Services = Services> {
     // A grant whose response is lost leaves a lease without keys, which expires.
     let { ID, TTL } = await client.lease.grant(ttlSeconds, 0n, { ...settings, idempotent: true });
     if (performance.now() - askedMs >= TTL * 1000) {
-      // How much of this went by before there was a connection nobody knows: the lease may be new, or nearly over.
+      // It is unknown how much of this time was spent connecting, so the lease may be new or nearly expired.
       askedMs = performance.now();
       ({ TTL } = await client.lease.keepAliveOnce(ID, settings));
     }

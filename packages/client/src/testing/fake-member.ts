@@ -1,6 +1,6 @@
 /**
- * A member for tests: keys with revisions, watches, leases and tokens in memory, served over the real wire layer.
- * It does just what the client's tests look at, and fails on command.
+ * A member for tests: keys with revisions, watches, leases and tokens in memory, served over the real wire layer. It implements
+ * only what the client's tests need, and fails on command.
  */
 import { type EtcdError, errors } from '@quorate/base';
 import {
@@ -135,15 +135,15 @@ export class FakeMember {
   readonly store: FakeStore;
   /** Calls received, by method name. */
   readonly calls = new Map<string, number>();
-  /** Taken from by the next unary calls: an error instead of the answer. */
+  /** Each of the next unary calls takes one of these errors, and fails with it. */
   readonly failures: EtcdError[] = [];
-  /** Taken from by the next unary calls: carried out, and answered with an error all the same. */
+  /** Each of the next unary calls takes one of these errors. It is executed, but still fails with the error. */
   readonly lostAnswers: EtcdError[] = [];
-  /** Leaves unary calls without an answer, as a member without a quorum does for seconds. */
+  /** Leaves unary calls without a response, as a member without a quorum does for seconds. */
   withoutQuorum = false;
-  /** Takes unary calls instead of carrying them out: each entry does so, whatever became of the call meanwhile. */
+  /** If set, collects unary calls instead of executing them. Each entry executes its call, even if that has ended meanwhile. */
   held: (() => void)[] | undefined;
-  /** What streams of leases and watches end with at once. */
+  /** If set, lease and watch streams end at once with this error. */
   streamFailure: EtcdError | undefined;
   #leaderless = false;
   /** Turns token checking on; holds the valid tokens. */
@@ -152,7 +152,7 @@ export class FakeMember {
   awaitsUnknownTokens = false;
   issued = 0;
   readonly leases = new Map<bigint, number>();
-  /** Leaves renewals of leases without an answer. */
+  /** Leaves lease renewals without a response. */
   silent = false;
   /** A renewal of this lease ends its stream, as a missing permission does. */
   deniedLease: bigint | undefined;

@@ -130,7 +130,7 @@ function messageOf(response: V2Response): string {
     const { message } = JSON.parse(response.body) as { message?: string };
     if (message !== undefined) return message;
   } catch {
-    // Not etcd's JSON: the status is all there is to tell.
+    // The body is not etcd's JSON, so only the status can be reported.
   }
   return `unexpected status code ${response.status}`;
 }

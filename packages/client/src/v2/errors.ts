@@ -1,4 +1,4 @@
-/** Failures of the v2 API. Their texts are those of etcd's Go client, which scripts look at. */
+/** Failures of the v2 API. Their texts are those of etcd's Go client, which scripts depend on. */
 
 /** An error that the keys API answered. */
 export class V2Error extends Error {

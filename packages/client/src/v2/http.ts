@@ -41,19 +41,19 @@ export interface V2HttpOptions {
 
 export interface V2Request {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
-  /** Path and query, already escaped; as a function, asked anew for each endpoint. */
+  /** The path and query, already escaped. A function is called again for each endpoint. */
   readonly path: string | (() => string);
   readonly body?: string;
   readonly contentType?: string;
   /**
-   * Carried out again, however late, it changes nothing more: unlike a plain set, which would undo what others wrote
-   * meanwhile. Default: true for GET only.
+   * Whether executing the request again, however late, changes nothing. A plain set is not repeatable, because it would undo
+   * other clients' writes. Default: true for GET only.
    */
   readonly repeatable?: boolean;
   /** performance.now milliseconds. */
   readonly deadlineMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Told when a good answer begins, which may be long before it ends. */
+  /** Called when a successful response starts, which may be long before it ends. */
   readonly onHeaders?: (headers: V2Headers) => void;
 }
 
@@ -79,7 +79,7 @@ export class V2DeadlineError extends Error {
   }
 }
 
-/** There was no connection, so that nothing was asked. */
+/** There was no connection, so the request was not sent. */
 class NotSentError extends Error {
   override readonly cause: Error;
   constructor(cause: Error) {
@@ -90,7 +90,7 @@ class NotSentError extends Error {
 
 export class V2Http {
   #endpoints: readonly URL[];
-  /** The endpoint that answered last; tried first. */
+  /** The endpoint that responded last. It is tried first. */
   #preferred = 0;
   readonly #tlsAgent = createTlsAgent({ keepAlive: true, timeout: IDLE_CONNECTION_MS });
   readonly #passwordForms = new PasswordForms();
@@ -112,7 +112,7 @@ export class V2Http {
   }
 
   /**
-   * The first usable answer of any endpoint. A write that one may have carried out is sent to no other, unless it is
+   * The first usable response of any endpoint. A write that an endpoint may have executed is not sent to another, unless it is
    * repeatable. Throws V2ClusterError, V2UncertainError, V2DeadlineError.
    */
   async send(request: V2Request): Promise<V2Response> {
@@ -227,7 +227,7 @@ export class V2Http {
       let connected = false;
       sent.on('socket', (socket) => {
         lastUses.set(socket, new LastUse());
-        // One that served an earlier request is connected already.
+        // A socket that served an earlier request is already connected.
         if (!socket.connecting) {
           connected = true;
           return;

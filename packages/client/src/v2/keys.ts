@@ -129,14 +129,14 @@ export class V2Keys {
       });
       return keyPath(key, query);
     };
-    // "Now" is when the first wait begins: who waits on after it, perhaps at another endpoint, misses nothing in between.
+    // "Now" is when the first wait begins, so later waits, perhaps at another endpoint, miss no event in between.
     const onHeaders = (headers: V2Headers): void => {
       const index = Number(headers['x-etcd-index'] ?? 0);
       if (waitIndex === 0 && index > 0) waitIndex = index + 1;
     };
     for (;;) {
       const response = await this.#http.send({ method: 'GET', path, signal, onHeaders });
-      // A server that gives up waiting answers with nothing.
+      // A server whose wait times out responds with an empty body.
       if (response.body === '') continue;
       const event = readEvent(response);
       waitIndex = event.node.modifiedIndex + 1;
