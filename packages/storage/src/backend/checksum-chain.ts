@@ -40,7 +40,7 @@ export class ChecksumChain {
 
   /**
    * Adds a record. `stored` is its value and checksum.
-   * @returns a copy of the value, which must not be used unless `isIntact` then says so
+   * @returns a copy of the value, which must not be used unless `isIntact` then returns true
    */
   add(key: Uint8Array, stored: Uint8Array): Uint8Array {
     const { length } = stored;

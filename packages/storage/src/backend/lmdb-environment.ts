@@ -269,10 +269,10 @@ export class LmdbEnvironment {
   }
 
   /**
-   * For who writes, first of all. LMDB (of lmdb 3.5.6) cannot begin its list of free pages with more of them than fit into one
-   * record: it looks for room in the list while that is half made, and ends the process or damages the store. The list of a
-   * compact copy is empty, and a compaction frees many pages at once: so a transaction that frees a few comes first.
-   * @throws what LMDB says: no space
+   * Call before the first write. LMDB (of lmdb 3.5.6) cannot start its free list with more pages than fit into one record: it
+   * searches the half-built list for space, and crashes or damages the store. A compacted copy has an empty list, and a
+   * compaction frees many pages at once, so this commits a transaction that frees only a few.
+   * @throws LMDB's error if the disk is full
    */
   beginFreePages(): void {
     const { meta } = this.databases;

@@ -83,8 +83,8 @@ export interface EtcdSnapshot {
 }
 
 /**
- * Opens a snapshot and checks its hash, if it has one. `requireHash`: refuse one without, as `snapshot restore` does;
- * `skipHash`: leave the hash alone.
+ * Opens a snapshot and checks its hash, if it has one. `requireHash`: refuse one without, as `snapshot restore` does; `skipHash`:
+ * do not verify the hash.
  * @throws BboltError NOT_BBOLT, HASH_MISMATCH; DiskError
  */
 export function readEtcdSnapshot(
@@ -154,7 +154,7 @@ export interface EtcdSnapshotStatus {
 }
 
 /**
- * Checks all of a snapshot and sums it up as etcd does. Steps, so that the caller can pause.
+ * Verifies a whole snapshot and computes its status as etcd does. Yields so that the caller can pause.
  * @throws BboltError CORRUPT
  */
 export function* etcdSnapshotStatus(snapshot: EtcdSnapshot): Generator<void, EtcdSnapshotStatus, void> {

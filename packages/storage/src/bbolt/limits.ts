@@ -19,7 +19,7 @@ export const INLINE_FRACTION = 4;
 export const MAX_LEAF_PADDING = 1 / 8;
 /** The minimum number of children of a branch page, which bbolt's rebalancing relies on. */
 export const MIN_BRANCH_CHILDREN = 2;
-/** A tree this deep is a damaged one: with two children a page it would hold more pages than a file can. */
+/** A deeper tree is damaged: even with two children per page, it would have more pages than a file can hold. */
 export const MAX_DEPTH = 48;
 /** Buckets within buckets; etcd nests none. */
 export const MAX_BUCKET_NESTING = 16;

@@ -43,9 +43,9 @@ export interface LoadOptions {
 }
 
 /**
- * Copies a snapshot into a store; yields the number of records now and then, so that the caller can pause. The caller
- * finishes the builder.
- * @throws BboltError CORRUPT for what is not a store of etcd's, StoreFormatError for a newer one
+ * Copies a snapshot into a store; yields the number of records now and then, so that the caller can pause. The caller finishes
+ * the builder.
+ * @throws BboltError CORRUPT if the file is not an etcd store, StoreFormatError for a newer one
  */
 export function* loadStoreFile(
   file: EtcdSnapshot,

@@ -39,7 +39,7 @@ import { maxDepth } from './limits.ts';
 
 /**
  * A record: the key is `page[keyStart, keyEnd)`, the value `bytes[valueStart, valueEnd)`. Valid during the call.
- * @throws Error when it is none of this bucket
+ * @throws Error if the record is invalid for this bucket
  */
 export type RecordVisitor = (
   bucket: BucketName,

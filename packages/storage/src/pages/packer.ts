@@ -1,9 +1,9 @@
-// Reads a store out of LMDB's file as it was at one moment and lays its pages out anew, one behind the other: those in
-// use and no others, every tree from left to right with its root last. The result is a data file that LMDB opens, and its
-// records come in their order, so that whoever gets it can read them while it comes.
+// Reads one state of a store from LMDB's file and repacks its pages consecutively: only the pages in use, each tree from left to
+// right with its root last. The result is a data file that LMDB can open. Its records are in order, so a receiver can read them
+// as the file arrives.
 //
-// The order: both meta pages, the one leaf of the main tree, then the tree of each bucket. In a tree a page comes after
-// those below it; the long values of a leaf come right behind it.
+// The order is: both meta pages, the only leaf of the main tree, then the tree of each bucket. Within a tree, a page follows its
+// children, and the long values of a leaf directly follow the leaf.
 import { PageError } from './errors.ts';
 import {
   branchPage,
@@ -56,7 +56,7 @@ export function readNewestMeta(file: number): Meta {
 export type PinnedState = Meta;
 
 /**
- * The state that a reader holds who begins within `pin`: pages of that state are left alone as long as it is held.
+ * Calls `pin`, which must begin a reader, and returns that reader's state. Its pages stay unchanged while the reader is open.
  * @throws PageError
  */
 export function pinState(file: number, pin: () => void): PinnedState {
@@ -131,8 +131,8 @@ export class PagePacker {
   readonly #onUsed: PackerOptions['onUsed'];
 
   /**
-   * @param meta what to lay out; held by its reader until the end
-   * @throws PageError when it is not laid out like a store
+   * @param meta the state to pack, which must stay pinned until the end
+   * @throws PageError if it does not have the layout of a store
    */
   constructor(
     file: number,

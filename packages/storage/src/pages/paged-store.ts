@@ -59,8 +59,8 @@ export class PagedStore {
   }
 
   /**
-   * All pages have been given; the store is on stable storage when this resolves.
-   * @param onTold called when everything that the index needs has been told
+   * Call after the last page. The store is durable when this resolves.
+   * @param onTold called when all index data has been passed to `tell`
    * @throws PageError (rejects)
    */
   async finish(onTold: () => void = () => {}): Promise<PagedStoreResult> {

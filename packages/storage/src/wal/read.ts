@@ -230,7 +230,7 @@ export function readValidSnapshots(disk: Disk, directory: string): WalSnapshotRe
 }
 
 /**
- * Reads through the log from a snapshot on and checks it, without keeping anything. A torn tail is no obstacle.
+ * Reads through the log from a snapshot on and checks it, without keeping anything. A torn tail is tolerated.
  * @throws WalError, DiskError
  */
 export function verifyLog(disk: Disk, directory: string, from: WalPosition): void {

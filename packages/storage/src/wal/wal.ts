@@ -149,7 +149,7 @@ export class Wal {
   }
 
   /**
-   * `open` and `readAll`, once more after `repair` if the tail is torn: what a member does at its start.
+   * Calls `open` and `readAll`, and repeats them after `repair` if the tail is torn. A member does this at startup.
    * @throws WalError
    */
   static openAndRead(
