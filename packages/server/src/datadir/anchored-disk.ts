@@ -69,7 +69,7 @@ export class AnchoredDisk implements Disk {
   readonly #paths: DataPaths;
   readonly #snapDir: string;
   readonly #directories: readonly string[];
-  /** Until it is set, this is the plain disk. */
+  /** Until this is set, the object behaves as the plain disk. */
   #anchors: { segment: Anchor; snapDir: Anchor; readonly onAbsent: (path: string) => void } | undefined;
   /** Undefined once the member stops. */
   #waiting: (() => void)[] | undefined = [];
@@ -78,7 +78,7 @@ export class AnchoredDisk implements Disk {
 
   /** Set between `expectFiles` and `anchor`. */
   #restart: { hasMissedFiles: boolean } | undefined;
-  /** Of the anchored segment, until the member stops. Its link count tells a deletion from an absent volume. */
+  /** The descriptor of the anchored segment, open until the member stops. Its link count tells a deletion from an absent volume. */
   #descriptor: number | undefined;
   #wasDeleted = false;
 
@@ -116,8 +116,8 @@ export class AnchoredDisk implements Disk {
   }
 
   /**
-   * @param segment the WAL's last
-   * @param onAbsent told whenever an operation finds the files absent
+   * @param segment the WAL's last segment
+   * @param onAbsent called whenever an operation finds the files absent
    * @throws DiskError after `expectFiles`
    */
   anchor(segment: string, onAbsent: (path: string) => void): void {
@@ -153,7 +153,7 @@ export class AnchoredDisk implements Disk {
     for (const attempt of waiting) attempt();
   }
 
-  /** Nothing while the files are absent, so that a purge is left to the next one. */
+  /** Returns an empty list while the files are absent, so that a purge leaves its work to the next purge. */
   list(path: string): string[] {
     try {
       return real.list(this.#checked(path));

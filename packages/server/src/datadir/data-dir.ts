@@ -1,4 +1,4 @@
-// Where a member keeps its things, as etcd lays them out.
+// The paths of a member's files, in etcd's layout.
 
 import {
   type Disk,
@@ -55,7 +55,10 @@ export function describeMemberFiles(paths: DataPaths): string {
   return hasSeparateWal(paths) ? `${paths.memberDir} and the WAL files in ${paths.walDir}` : paths.memberDir;
 }
 
-/** Creates what is missing (0700), durably: a log in a directory that a power failure takes away would be lost with it. @throws FatalError */
+/**
+ * Creates the missing directories (0700) durably, because a WAL would be lost with a directory that a power failure removes.
+ * @throws FatalError
+ */
 export function makeDataDirs(disk: Disk, paths: DataPaths): void {
   try {
     if (disk.stat(joinPath(paths.dataDir, 'proxy')) !== undefined) {

@@ -38,11 +38,11 @@ export interface Inventory {
   readonly log?: HeldLog;
   /** The store lacks something that no replay of the log brings back. */
   readonly lostStore?: Loss | undefined;
-  /** Of the WAL, or of the `.snap` file from which it continues. */
+  /** The loss of the WAL, or of the `.snap` file from which it continues. */
   readonly lostLog?: Loss | undefined;
   /** `lostLog` is only the end of a sole member's WAL, which its store has applied. A start continues from the store. */
   readonly continuesFromStore?: boolean;
-  /** Their `.snap` files are gone, and a start can write them again from the log. */
+  /** The offline changes whose `.snap` files are gone, and which a start can rebuild from the log. */
   readonly rebuildable?: OfflineChanges | undefined;
 }
 
@@ -222,7 +222,10 @@ function describeLogFault(
   }
 }
 
-/** If the WAL does not say, a `.snap` file that is unusable counts against it: unlike a deletion, that was nobody's decision. */
+/**
+ * If the WAL does not record the answer, an unusable `.snap` file counts as lost v2 data: unlike a deletion, it was not
+ * deliberate.
+ */
 function hadRestoredV2(disk: Disk, { snapDir }: DataPaths, { contents }: HeldLog): boolean {
   const source = contents.entries[0] && v2SourceOf(contents.entries[0]);
   if (source !== undefined) return source === 'data';

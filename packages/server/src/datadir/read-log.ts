@@ -1,4 +1,4 @@
-// Finds the snapshot to begin with and reads the log behind it, in one pass where that can be.
+// Finds the snapshot to start from and reads the log after it, in one pass if possible.
 import type { Disk } from '@quorate/base';
 import type { Snapshot } from '@quorate/raft';
 import {
@@ -12,7 +12,7 @@ import {
 } from '@quorate/storage';
 import type { DataPaths } from './data-dir.ts';
 
-/** A log and the newest snapshot that it knows. */
+/** A log, and the newest snapshot that it records. */
 export interface HeldLog {
   readonly contents: WalContents;
   readonly snapshot: Snapshot | undefined;
@@ -23,9 +23,9 @@ export interface ReadLog extends HeldLog {
 }
 
 /**
- * The newest snapshot file is nearly always recorded in the log: it is tried first, and only the segments from it on are
- * read. Else the whole log is read for the snapshots it knows.
- * @param appliedIndex of the store, if known
+ * The newest snapshot file is nearly always recorded in the log, so it is tried first, and only the segments from it on are read.
+ * Otherwise the whole log is read to find the recorded snapshots.
+ * @param appliedIndex the store's applied index, if known
  * @throws WalError
  */
 export function readLog(
@@ -39,7 +39,7 @@ export function readLog(
   if (newest === undefined) return readFrom(disk, directory, undefined, options);
   try {
     const read = readFrom(disk, directory, newest, options);
-    // A snapshot beyond what the log knows to be committed is not to be trusted.
+    // A snapshot beyond the log's commit index cannot be trusted.
     if (read.contents.hardState.commit >= newest.metadata.index) return read;
     read.wal.close();
   } catch (error) {
@@ -79,7 +79,7 @@ function readFrom(
   return { ...Wal.openAndRead(disk, directory, from, options), snapshot };
 }
 
-/** Whether the log is well but does not hold the position asked for. */
+/** Whether the error means that the log is intact, but does not contain the requested position. */
 export function isAboutPosition({ code }: WalError): boolean {
   return (
     code === 'SNAPSHOT_NOT_FOUND' ||

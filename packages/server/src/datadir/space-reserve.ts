@@ -17,7 +17,7 @@ import { sidePath } from './side-files.ts';
 let MAX_RESERVE_BYTES = 32 * 1024 * 1024;
 tunable({ MAX_RESERVE_BYTES }, (value) => (MAX_RESERVE_BYTES = value));
 const MAX_SHARE_OF_DISK = 1 / 16;
-/** Written and synced at a time. A larger flush would delay the WAL's own sync. */
+/** The size of each write and sync. A larger flush would delay the WAL's own sync. */
 const CHUNK_BYTES = 1024 * 1024;
 
 export function reserveBytes({ totalBytes }: DiskSpace): number {

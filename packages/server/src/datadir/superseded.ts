@@ -6,7 +6,7 @@ import { withNamedPaths } from '@quorate/host';
 import { WrongHistoryError, type WrongHistoryReason } from '../state/membership/wrong-history.ts';
 import { sideFile } from './side-files.ts';
 
-/** The reasons that only a person can lift. */
+/** The reasons that only an operator can clear. */
 export const REMEMBERED: readonly WrongHistoryReason[] = [
   'superseded',
   'refounded',

@@ -70,7 +70,7 @@ export function judgeDirectory({ store, log }: DirectoryFacts): DirectoryVerdict
   return log.restoreIndex > 0 || log.recoveryIndex > 0 ? { ...faults, remedy: 'rebuild snapshot' } : faults;
 }
 
-/** The index that the store must have applied, because no replay leads up to it. */
+/** The index that the store must have applied, because a replay cannot reproduce the state up to it. */
 export function requiredIndex({ snapshotIndex, end, restoreIndex, recoveryIndex }: LogFacts): number {
   assert(snapshotIndex <= end.index, 'a log does not end before its snapshot');
   for (const index of [restoreIndex, recoveryIndex])

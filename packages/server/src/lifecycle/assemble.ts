@@ -75,7 +75,7 @@ function createHost(
   { isRestored }: { readonly isRestored: boolean },
 ): Host<RunningInstance> {
   const paths = dataPaths(config.dataDir, config.walDir);
-  // The flag is for the members from before the start. Those that are added later stay.
+  // The flag removes only the members that existed before the start. Members that are added later stay.
   let forceNewCluster = forcesNewCluster(nodeDisk, paths, shared.logger, config);
   return {
     open: async (settings, events, replaced) => {

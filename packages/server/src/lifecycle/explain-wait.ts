@@ -1,5 +1,5 @@
-// Says for whom and for what a member waits between its start and serving. Its client ports are closed then, so the lifecycle's reason
-// and the log are all that an operator has.
+// Reports which peers and conditions a member is waiting for between its start and serving. Its client ports are closed then, so
+// an operator can see only the lifecycle's reason and the log.
 import { countVoters } from '@quorate/admin/voters';
 import { hex64, type Timer } from '@quorate/base';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
@@ -58,7 +58,7 @@ export function describeWait(
   return `${reason}. The cluster lists this member at ${listed}, but it is at ${peerURLs}. ${ALL_MOVED_ADVICE}`;
 }
 
-/** @returns the function that ends it */
+/** @returns a function that stops the reports */
 export function explainWait(
   { clock, logger, state, peerURLs }: Pick<HealParts, 'clock' | 'logger' | 'state' | 'peerURLs'>,
   member: Waiter,

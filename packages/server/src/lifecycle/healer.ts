@@ -29,7 +29,7 @@ export interface Started extends Learner {
 export interface HealerOptions<S extends Started> {
   /** Resolves when the member is ready. `signal` ends the attempt, which then rejects with its reason. */
   start(origin: MemberOrigin, signal: AbortSignal, onFatal: (error: FatalError) => void): Promise<S>;
-  /** Told of a failure after `run` has resolved. */
+  /** Called for a failure after `run` has resolved. */
   onFatal(error: FatalError): void;
   readonly whenRemoved: 'wait' | 'fail';
 }
@@ -61,7 +61,7 @@ export class Healer<S extends Started> {
     });
   }
 
-  /** What was started last. It has stopped if `isHealing`. */
+  /** The server that was started last. It has stopped if `isHealing`. */
   get current(): S {
     return this.#current as S;
   }

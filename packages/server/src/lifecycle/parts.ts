@@ -1,4 +1,4 @@
-// Everything outside that --self-heal touches. The server and the simulator each provide it.
+// All external dependencies of --self-heal. The server and the simulator each provide them.
 import type { Clock, Disk, Random } from '@quorate/base';
 import type { FoundedCluster } from '@quorate/storage';
 import type { ClusterMember } from '../contracts/cluster-member.ts';

@@ -27,7 +27,7 @@ export class RetryPacer {
     this.#startedMs = clock.nowMs();
   }
 
-  /** What it last waited for. */
+  /** The reason for the latest wait. */
   get reason(): string {
     return this.#reason;
   }

@@ -9,7 +9,7 @@ export interface SupervisorOptions<I extends Instance> {
   readonly host: Host<I>;
   readonly route: Route<I>;
   readonly state: LifecycleState;
-  /** Told when a member that has served cannot go on. */
+  /** Called when a member that has served cannot continue. */
   onFatal(error: FatalError): void;
 }
 

@@ -104,8 +104,8 @@ function showOwnBackend(member: Member): Member {
 
 /**
  * Starts a server and resolves once it serves clients.
- * @param onFatal told when it cannot go on; nothing is acknowledged afterwards
- * @param signal gives up a start that waits for a quorum: rejects with its reason when everything is closed
+ * @param onFatal called when the server cannot continue; nothing is acknowledged afterwards
+ * @param signal aborts a start that waits for a quorum: rejects with its reason when everything is closed
  * @throws FatalError when it cannot start (data of another cluster, corrupt log, port taken, bad certificate)
  */
 export function startServer(

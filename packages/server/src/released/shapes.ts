@@ -44,13 +44,13 @@ export interface PeerTransport {
   activeSinceMs(id: bigint): number | undefined;
   /** Monotonic time at which a stream from the peer last ended, even if it was reopened at once. */
   streamEndedMs?(id: bigint): number | undefined;
-  /** The version that a peer last said it runs (`3.4.23`); undefined while unknown. */
+  /** The version that a peer last reported (`3.4.23`); undefined while unknown. */
   versionOf(id: bigint): string | undefined;
-  /** What a peer last said it runs, also if it cannot be reached now; undefined before it has said anything. */
+  /** The software that a peer last reported, even if it is unreachable now; undefined before its first report. */
   softwareOf(id: bigint): PeerSoftware | undefined;
   /**
-   * Asks the leader to renew a lease; the ttl, 0 when there is no such lease. Rejects when it cannot be reached.
-   * With `term`, this member's current one, the leader may count the request as a confirmation of its leadership.
+   * Asks the leader to renew a lease; resolves with the TTL, or 0 if there is no such lease. Rejects if the leader cannot be
+   * reached. With `term`, this member's current one, the leader may count the request as a confirmation of its leadership.
    */
   renewLease(leader: bigint, leaseId: bigint, term?: number): Promise<number>;
   /** Whether this leader is far away, and takes renewals in batches. */
@@ -90,7 +90,7 @@ export interface PeerReceiver {
   admit(sender: PeerReport): Rejection | undefined;
   reportUnreachable(id: bigint): void;
   reportSnapshot(id: bigint, succeeded: boolean): void;
-  /** An append was handed over, or could not be. */
+  /** An append was sent, or could not be sent. */
   appendSent(id: bigint, latencyMs: number, succeeded: boolean): void;
   /** An append came from a leader. */
   appendReceived(): void;
@@ -106,7 +106,7 @@ export interface PeerReceiver {
     readonly term: number;
     readonly confState: ConfState;
   };
-  /** The member cannot go on. */
+  /** Reports that the member cannot continue. */
   reportFailure(cause: unknown): void;
 }
 
@@ -235,9 +235,9 @@ export interface MemberApi {
   checkTxn(request: TxnRequest): void;
   /** Active alarms, ordered by member id and type. */
   alarms(): readonly AlarmMember[];
-  /** Called after an alarm was raised or lowered. Returns the function that stops it. */
+  /** Called after an alarm was raised or disarmed. Returns a function that unsubscribes. */
   onAlarm(listener: () => void): () => void;
-  /** This member's data has been found to differ from the others': reads of it are refused until that is settled. */
+  /** Whether this member's data was found to differ from the others'. Reads are refused until that is resolved. */
   isQuarantined(): boolean;
   status(): MemberStatus;
   selfStats(): SelfStats;
@@ -245,13 +245,13 @@ export interface MemberApi {
   leaderStats(): readonly FollowerStats[] | undefined;
   /** Gives unused space back to the file system without blocking. @throws EtcdError */
   defragment(): Promise<void>;
-  /** CRC-32C over the whole backend, bookkeeping excepted, as Maintenance.Hash has it; made off the loop. */
+  /** The CRC-32C of the whole backend except bookkeeping, as in Maintenance.Hash. It is computed off the event loop. */
   hash(): Promise<number>;
   /** Hands leadership over and waits until it has happened. @throws EtcdError notLeader, badLeaderTransferee, timeout */
   moveLeader(target: bigint): Promise<void>;
-  /** Called after every change of leader (0n: none) with the new id. Returns the function that stops it. */
+  /** Called after every change of leader (0n: none) with the new id. Returns a function that unsubscribes. */
   onLeaderChange(listener: (leaderId: bigint) => void): () => void;
-  /** Called once when the member begins to stop: open streams should end. Returns the function that stops it. */
+  /** Called once when the member begins to stop: open streams should end. Returns a function that unsubscribes. */
   onStopping(listener: () => void): () => void;
   /** Called once when this member has published itself and the cluster serves requests (at once if it already has). */
   onReady(listener: () => void): () => void;

@@ -93,7 +93,7 @@ export interface ReplayState {
   settle(): Promise<void>;
 }
 
-/** Of a member that has no history, and compares no digests. */
+/** The agreement of a member that has no history and compares no digests. */
 const NO_AGREEMENT: Agreement = {
   history: () => undefined,
   isForeign: () => false,

@@ -60,7 +60,7 @@ function isOnlySnapshot({ boltPath, backendDir, memberDir, walDir, snapDir }: Da
   );
 }
 
-/** The last rename completes it. The start then installs the staged store, as it does one that a leader has sent. */
+/** The last rename completes the restore. The start then installs the staged store, as it does one that a leader has sent. */
 async function restore(paths: DataPaths, cluster: FoundedCluster, logger: Logger): Promise<void> {
   const { boltPath, backendDir, walDir, snapDir } = paths;
   for (const directory of Wal.exists(disk, walDir) ? [walDir, snapDir] : [snapDir]) {

@@ -156,7 +156,7 @@ function start(member: Member): void {
   try {
     member.start();
   } catch (error) {
-    // This stops its timers.
+    // This stops the member's timers.
     member.reportFailure(new FatalError(`startup failed: ${String(error)}`, { cause: error }));
     throw error;
   }

@@ -74,7 +74,7 @@ export function forceNewCluster(
     }),
   );
   const hardState = { term, vote, commit: committed + appended.length };
-  // First, so that the removals never exist under the old history.
+  // Begin the new history first, so that the removals never exist under the old one.
   if (changes.length > 0)
     beginHistory({ index: committed, term: (kept.at(-1) ?? log.snapshot?.metadata)?.term ?? 0 });
   wal.save(hardState, appended);

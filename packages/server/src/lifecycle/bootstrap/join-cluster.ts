@@ -162,7 +162,7 @@ async function matchOnceResolved(
   return matchMembers(initial, members);
 }
 
-/** Every member of the list must be one of the cluster, and the other way round. @returns them by their names in the list */
+/** Every member of the list must be in the cluster, and vice versa. @returns the members by their names in the list */
 async function matchMembers(
   initial: InitialCluster,
   members: readonly ClusterMember[],

@@ -10,7 +10,7 @@ import type { MemberOptions } from '../../member/options.ts';
 import type { OpenedLog } from './open-log.ts';
 import type { Startup } from './startup.ts';
 
-/** Before the WAL is opened. @throws FatalError if the member must not start */
+/** Call before the WAL is opened. @throws FatalError if the member must not start */
 export function checkHistoryFiles({ options: { disk }, settings, paths }: Startup): void {
   const { memberDir, walDir } = paths;
   reportingDiskErrors(() => {

@@ -1,4 +1,4 @@
-// Compares lists of member URLs by the addresses that they stand for.
+// Compares lists of member URLs by the addresses that they resolve to.
 import { isIP } from 'node:net';
 import { addressesOf } from '@quorate/wire';
 import { type Retrying, retryWhileUnresolved } from '../../peer/discovery/unresolved.ts';
@@ -29,7 +29,7 @@ export function sameOnceResolved(
   retrying: Retrying,
 ): Promise<boolean> {
   return retryWhileUnresolved(retrying, async () => {
-    // First, so that a name that appears between the two steps is not taken for a mismatch.
+    // Check this first, so that a name that appears between the two steps is not taken for a mismatch.
     const unresolved = couldMatch(a, b) ? await unresolvedNames([...a, ...b]) : [];
     const result = await sameAddresses(a, b);
     return { result, unresolved: result ? [] : unresolved };

@@ -1,4 +1,4 @@
-// What a person sees on a terminal when a member has come up.
+// The banner that a terminal shows when a member has started.
 
 import { API_LEVEL } from '@quorate/base';
 import type { ServerConfig } from '../../config/index.ts';

@@ -28,7 +28,7 @@ import type { InstancePorts } from './platform.ts';
 import type { InstanceParts } from './shared.ts';
 
 const { Auth, Election, KV, Lease, Lock } = services;
-/** They wait for long, and the next member continues the wait. */
+/** These calls can wait for a long time, and the next member continues their wait. */
 const QUEUING = new Set([Lock.Lock.path, Election.Campaign.path]);
 const REPEATABLE = new Set([
   ...QUEUING,
@@ -98,7 +98,7 @@ export class ClientGate {
     return this.ports.openToClients(this.#http, this.router, this.#memberUrls);
   }
 
-  /** Gives open calls this long to end. */
+  /** Waits up to `timeoutMs` for open calls to end. */
   close(timeoutMs: number): Promise<void> {
     this.#timeout?.cancel();
     for (const place of [...this.#carried.places, ...this.#held.places]) place.failed(errors.stopped);

@@ -1,4 +1,4 @@
-// What HTTP clients find on the client port: the v2 API, health and metrics, the gateway.
+// The HTTP endpoints of the client port: the v2 API, health, metrics and the gateway.
 
 import type { GrpcRouter, HttpHandler } from '@quorate/wire';
 import { COMMON_NAME_IGNORED, reliesOnCommonName } from '../../api/gateway/common-name.ts';
@@ -43,7 +43,7 @@ export function clientPages(
   const profiles = parts.profilePages?.(parts, member, queues);
   const ui = consolePages(config, member);
   return (request, response) => {
-    // v2 is the hot path of plain HTTP: where nobody is kept out it writes the guard's headers with its own.
+    // v2 is the hot path of plain HTTP. If access is unrestricted, the v2 handler writes the guard's headers along with its own.
     const unguarded = openAccess !== undefined && request.method !== 'OPTIONS';
     if (unguarded && v2?.(request, response) === true) return;
     if (guard(request, response)) return;

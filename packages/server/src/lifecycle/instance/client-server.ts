@@ -26,7 +26,7 @@ import { connectionErrorLog } from './listeners.ts';
 /** Extra room over --max-request-bytes that a gRPC message may take, as in etcd. */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
 
-/** Requests of the largest size that may be coming in at a time, if that is more than by default. One client gets half. */
+/** The receive budget holds this many requests of the maximum size, unless its default is larger. One client gets half. */
 const LARGEST_REQUESTS_AT_ONCE = 16;
 
 export function createClientServer(
@@ -47,14 +47,14 @@ export function createClientServer(
     ...(grpc !== undefined && config.enableGrpcGateway ? { upgrade } : {}),
     clock: systemClock,
     limits: {
-      // Without gRPC it is for metrics and health, which are asked for when clients are too many, too.
+      // A server without gRPC serves metrics and health, which must stay reachable when there are too many clients.
       ...(grpc === undefined ? PEER_CONNECTIONS : CLIENT_CONNECTIONS),
       maxReceiveMessageBytes,
       maxBufferedBytes: Math.max(
         DEFAULT_LIMITS.maxBufferedBytes,
         LARGEST_REQUESTS_AT_ONCE * maxReceiveMessageBytes,
       ),
-      // Who takes nothing is cut before its answers, on however many connections, leave no room for those of others.
+      // Disconnect a client that does not read, before its responses on any number of connections leave no room for others.
       maxAllUntakenAnswerBytes: MAX_ANSWERS_BYTES / 2,
       streamWindowBytes,
       connectionWindowBytes,

@@ -30,12 +30,12 @@ import { type Archiving, prepareArchive } from './start-archive.ts';
 
 /** How long open calls may take to end at a graceful stop. */
 const CLOSE_TIMEOUT_MS = 5_000;
-/** The same before a restart with a new store. The cluster is without this member for as long as it waits. */
+/** The same limit before a restart with a new store. The cluster lacks this member during the wait. */
 const RESTART_CLOSE_TIMEOUT_MS = 100;
 
 export class RunningInstance implements Instance {
   readonly #parts: InstanceParts;
-  /** Without this instance's disk, through which a gate that outlives the instance would keep its member alive. */
+  /** These parts omit this instance's disk, through which a gate that outlives the instance would keep its member alive. */
   readonly #gateParts: InstanceParts;
   readonly #events: InstanceEvents;
   readonly #paths: DataPaths;
@@ -54,7 +54,7 @@ export class RunningInstance implements Instance {
   #stopServices!: () => void;
   #isReady = false;
   #isReplaced = false;
-  /** It has failed while its files were absent, and restarts when they are back. */
+  /** The member failed while its files were absent, and restarts when they are back. */
   #awaitsFiles = false;
   #stopped: Promise<void> | undefined;
 
@@ -168,7 +168,7 @@ export class RunningInstance implements Instance {
   async #openMember(pages: StartPages, replaced: RunningInstance | undefined): Promise<void> {
     const { config, logger, platform, callers, state } = this.#parts;
     const network = this.#network;
-    // A member without data that joins gets all of it from the leader, and there is nothing else to do while it starts.
+    // An empty member that joins gets all its data from the leader, and the start is idle anyway, so prepare to receive a store.
     if (config.initialClusterState === 'existing' && platform.disk.stat(this.#paths.walDir) === undefined)
       network.expectStore();
     if (config.archive !== undefined)
@@ -199,12 +199,12 @@ export class RunningInstance implements Instance {
         lostSinceMs,
         othersServe,
       },
-      // A failed attempt may have left the received store anywhere on its way, so the next one verifies what it finds.
+      // A failed attempt may have left the received store half installed, so the next attempt verifies the files that it finds.
       (isFirst) => this.#lockAndOpen(isFirst ? received : undefined),
     );
   }
 
-  /** In a scope of its own, because the port's handler outlives the start, and must not keep the replaced member alive. */
+  /** This is a separate function, because the port's handler outlives the start, and must not keep the replaced member alive. */
   static #quorumCheck(replaced: RunningInstance, network: InstanceNetwork): () => Promise<boolean> {
     return () => hasHealthyQuorum(replaced.#member, (urls) => network.askStanding(urls));
   }
@@ -305,7 +305,7 @@ export class RunningInstance implements Instance {
       member.isReplaced || this.#gate.close(timeoutMs),
     ]);
     try {
-      // Peers are served to the end, because a leader hands over on the way out.
+      // Peers are served until the end, because a leader transfers its leadership as it stops.
       await member.stop();
       if (!this.#isReplaced && member.failure === undefined && !member.fitness.hasLostFiles)
         await exportForDowngrade(member.membership, this.#paths, logger);

@@ -1,4 +1,4 @@
-// From URLs of the settings to listening sockets.
+// Opens listening sockets for the configured URLs.
 import { statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { FatalError } from '@quorate/base';
@@ -40,7 +40,7 @@ function bindAddress(url: ListenUrl): ListenAddress {
   return { host, port: url.port, reusePort: url.reusePort === true };
 }
 
-/** Removes the socket of a process that was killed: its path would be taken for ever. */
+/** Removes the socket file of a process that was killed. Otherwise its path would stay in use forever. */
 async function removeIfDead(path: string): Promise<void> {
   const isDead = await new Promise<boolean>((resolve) => {
     const socket = connect({ path });
@@ -51,9 +51,7 @@ async function removeIfDead(path: string): Promise<void> {
   if (isDead) rmSync(path, { force: true });
 }
 
-/**
- * Opens the listeners of some URLs. @throws FatalError saying which URL cannot be had
- */
+/** Opens the listeners of some URLs. @throws FatalError naming the URL that cannot be opened */
 export async function listenAll(
   server: WireServer,
   urls: readonly ListenUrl[],

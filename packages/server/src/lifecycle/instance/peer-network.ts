@@ -45,8 +45,8 @@ import { MAX_LEARNED_PEERS } from '../limits.ts';
 import { survivorPosition } from '../recover/survivor-position.ts';
 
 /**
- * The version that peers are told: what the cluster version is made of. A limit on that holds for what we say as well,
- * because another member may be the one who decides.
+ * The version that is announced to peers, from which the cluster version is derived. A limit on the cluster version also caps the
+ * announced version, because another member may be the one that decides.
  */
 export function announcedVersion(limit: string): string {
   const version = limit === '' ? undefined : parseVersion(limit);
@@ -68,7 +68,7 @@ export class PeerNetwork {
   #snapshotServer: SnapshotServer | undefined;
   #receiver: PeerReceiver | undefined;
   #stagedIndex: StagedIndex | undefined;
-  /** Waits for a store to come. */
+  /** The thread that is waiting to receive a store. */
   #thread: IntakeThread | undefined;
 
   constructor(config: ServerConfig, tls: ClientTlsOptions | undefined, clock: Clock, logger: Logger) {
@@ -107,7 +107,7 @@ export class PeerNetwork {
     return createInquirer(this.#client, this.#logger);
   }
 
-  /** For the member that is being made. */
+  /** Creates the transport of the member that is being created. */
   createTransport(receiver: PeerReceiver, cluster: TransportCluster): EtcdTransport {
     const identity: Identity = {
       id: cluster.memberId,
@@ -135,10 +135,10 @@ export class PeerNetwork {
     return transport;
   }
 
-  /** The member is there: peers are served. */
+  /** Starts serving peers, now that the member exists. */
   open(member: MemberApi & HealingService['member'], counters: SnapshotReceiveCounters): void {
     if (this.#transport === undefined) return;
-    // Not earlier, because a dial carries the member's report.
+    // The peers cannot be added earlier, because a dial carries the member's report.
     for (const { id, peerURLs } of this.#remotes) {
       if (!this.#transport.peers.has(id)) this.#transport.addPeer(id, peerURLs);
     }
@@ -182,17 +182,17 @@ export class PeerNetwork {
     });
   }
 
-  /** The index of the store that waits to be switched to, if it was made while that came. */
+  /** The index of the staged store, if it was built while that store was being received. */
   get stagedIndex(): StagedIndex | undefined {
     return this.#stagedIndex;
   }
 
-  /** A store will probably come: what it takes to take it in is made ready while there is time. */
+  /** Starts the thread that receives a store ahead of time, because a store will probably arrive. */
   expectStore(): void {
     this.#thread = new IntakeThread();
   }
 
-  /** None has come, or it has been taken in. */
+  /** Stops that thread, because no store has arrived or it has been received already. */
   expectNoStore(): void {
     this.#thread?.end();
     this.#thread = undefined;
@@ -253,7 +253,7 @@ export class PeerNetwork {
     return fetchSnapshot(this.#client, identity, url, path);
   }
 
-  /** After a start that failed. */
+  /** Call after a failed start. */
   close(): void {
     this.expectNoStore();
     this.#client.close();

@@ -70,7 +70,7 @@ export class Ports {
     return this.#listenToClients(this.#clientServer(http, grpc, memberUrls));
   }
 
-  /** Gives open calls this long to end. The peer port stays open. */
+  /** Waits up to `timeoutMs` for open calls to end. The peer port stays open. */
   async drainClients(timeoutMs: number): Promise<void> {
     await Promise.all(this.clientServers.map((server) => server.closeGracefully(timeoutMs)));
   }

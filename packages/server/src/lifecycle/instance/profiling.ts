@@ -5,7 +5,7 @@ import { openProfiler } from '../../api/ops/pprof/profiler.ts';
 import type { Logger } from '../../logging/logger.ts';
 import type { Shared } from './shared.ts';
 
-/** Never rejects: a member starts also where it cannot be profiled. */
+/** Never rejects: a member starts even if it cannot be profiled. */
 export async function startProfiling(
   logger: Logger,
 ): Promise<{ readonly pages: Shared['profilePages']; close(): void }> {

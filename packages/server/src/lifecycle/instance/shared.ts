@@ -1,4 +1,4 @@
-// What outlives an instance: the process creates it once, and gives it to one member after the other.
+// The parts that outlive an instance. The process creates them once, and passes them to each member in turn.
 
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
 import type { RequestObserver } from '../../api/dispatch/completion.ts';

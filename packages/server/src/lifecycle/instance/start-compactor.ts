@@ -7,7 +7,7 @@ import type { Logger } from '../../logging/logger.ts';
 import type { Compactor, CompactorHost } from '../../maintenance/compactor/compactor.ts';
 import { createCompactor } from '../../maintenance/compactor/create-compactor.ts';
 
-/** Starts automatic compaction where it is on; only a leader compacts. */
+/** Starts automatic compaction if it is enabled. Only a leader compacts. */
 export function startCompactor(
   config: ServerConfig,
   member: MemberApi,

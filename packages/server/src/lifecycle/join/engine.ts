@@ -9,7 +9,7 @@ import type { HealParts } from '../parts.ts';
 import type { RetryPacer } from '../retry-pacer.ts';
 import type { Learner } from '../route.ts';
 
-/** A failure that may pass if the step is repeated. */
+/** A transient failure, which may not recur if the step is repeated. */
 export class NotYet extends Error {}
 
 /** Changes the membership through the client API or a peer port. @returns the members afterwards */

@@ -57,7 +57,7 @@ export async function findPlace(
     founding === undefined &&
     Wal.exists(disk, paths.walDir) &&
     surveyMember(disk, paths.dataDir, paths.walDir).memberId === memberId;
-  // Only now, because the cluster has committed this member's new place.
+  // The data is set aside only now that the cluster has committed this member's new place.
   if (!resumes && hasData(disk, paths))
     logger.warn('self-heal: set the old data aside', { path: setAside(disk, paths, clock.wallMs()) });
   assert(resumes || !hasData(disk, paths), 'a new identity starts without data');
@@ -306,7 +306,7 @@ class Search {
     };
     if (this.#unusable !== undefined) checkRoomBeside(disk, paths);
     this.#recordJoin(peer.standing.members.find(({ id }) => id === replaces[0]?.id));
-    // First, so that the quorum never counts both identities.
+    // Remove the old identity first, so that the quorum never counts both identities.
     for (const removal of replaces) {
       const { id } = removal;
       if (!this.#permitted.has(id)) permit(logger, removal);

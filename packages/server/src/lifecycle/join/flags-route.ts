@@ -1,4 +1,4 @@
-// etcd's own way into a cluster: --initial-cluster or discovery at the first start, and the WAL ever after. One attempt is all.
+// etcd's own way into a cluster: --initial-cluster or discovery at the first start, and the WAL afterwards. There is one attempt.
 import type { Route, StartSettings } from '../route.ts';
 
 export function flagsRoute(settings: StartSettings = {}): Route {

@@ -81,8 +81,9 @@ export async function checkFirstStart(
 }
 
 /**
- * Only a person who gives up the writes that a refusal has named lifts it, so their holders need not ask again. A majority goes on
- * writing, so all of its writes are given up. @throws DiskError
+ * Only an operator who gives up the writes named in a refusal can lift it, so the members that hold them need not ask again. A
+ * running majority keeps writing, so all of its writes are given up.
+ * @throws DiskError
  */
 function extendPoint(
   { disk, paths }: FirstStartParts,
@@ -135,7 +136,7 @@ function hasAppliedMore(standing: Standing, { predecessor, last }: SurvivorPosit
   return standing.history?.id === predecessor && !mayHold(last, standing.committed);
 }
 
-/** @throws WrongHistoryError if another survivor of the same history was recovered too, and goes on */
+/** @throws WrongHistoryError if another survivor of the same history was recovered too, and continues */
 function checkSiblings(
   parts: FirstStartParts,
   position: SurvivorPosition,

@@ -15,7 +15,7 @@ export interface Survivor {
   readonly memberId: bigint;
   readonly clusterId: bigint;
   readonly history: History | undefined;
-  /** Of the last entry, committed or not. */
+  /** The index and term of the last entry, committed or not. */
   readonly lastIndex: number;
   readonly lastTerm: number;
   readonly committedIndex: number;

@@ -68,13 +68,13 @@ export class Quarantine {
     this.#timer = clock.setTimer(QUARANTINE_INTERVAL_MS, () => this.#look());
   }
 
-  /** Compares once and acts on it. Rejects when that was not possible. */
+  /** Compares the hashes once and acts on the result. Rejects if they could not be compared. */
   async look(): Promise<void> {
     const { member, logger } = this.#options;
     const { memberId, kv } = member;
     // Equal hashes do not make a damaged store sound; damage-response.ts deals with it.
     if (member.backend.damage !== undefined) return;
-    // The alarm stops writes: once it has been applied everywhere, everybody stands at the same revision.
+    // The alarm stops writes: once it has been applied everywhere, all members are at the same revision.
     await readBarrier(member);
     const { hash, compactRevision, currentRevision } = await kv.hashByRevision(0);
     const own: PeerHash = { hash, compactRevision, revision: currentRevision };

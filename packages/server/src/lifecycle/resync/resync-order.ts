@@ -11,14 +11,14 @@ export interface ResyncOrder {
   readonly clusterId: bigint;
   /** All other members. */
   readonly others: readonly OtherMember[];
-  /** The store failed its own checks, so it takes no majority to tell that another one is better. */
+  /** The store failed its own checks, so no majority is needed to prefer another store. */
   readonly isDamaged?: boolean;
 }
 
 export interface OtherMember {
   readonly id: bigint;
   readonly urls: readonly string[];
-  /** Whether it holds what the majority holds. */
+  /** Whether this peer holds the same data as the majority. */
   readonly isSource: boolean;
 }
 
