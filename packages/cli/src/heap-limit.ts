@@ -35,8 +35,8 @@ function usesInheritedFiles(): boolean {
 }
 
 /**
- * Restarts the process with a larger heap if needed, and then does not return. A limit that the user set is never changed. Call
- * it while no member is running.
+ * Restarts the process with a larger heap if needed, and then does not return. If it cannot restart, it logs a warning. A limit
+ * that the user set is never changed. Call it while no member is running.
  */
 export function raiseHeapLimitIfNeeded(config: ServerConfig, logger: Logger): void {
   if (/--max[-_]old[-_]space[-_]size/.test([process.env['NODE_OPTIONS'], ...process.execArgv].join(' ')))

@@ -75,7 +75,7 @@ export class Inventory {
     return true;
   }
 
-  /** The node that expires first, unless it expires after `cutoff`. The result does not depend on the sweep's progress. */
+  /** The node in the tree that expires first, unless that is after `cutoff`. The sweep's progress does not affect it. */
   nextToExpire(cutoff?: ExpireTime): TreeNode | undefined {
     for (let node = this.#expiry.peek(); node !== undefined; node = this.#expiry.peek()) {
       if (cutoff !== undefined && compareExpireTimes(node.expiration as ExpireTime, cutoff) > 0) break;

@@ -109,7 +109,10 @@ export class V2Store {
     return growthOf(this.#root, path, value);
   }
 
-  /** Releases more of a large deleted directory, which does not change the tree. @returns whether to call again */
+  /**
+   * Releases more of a large deleted directory. This changes `sizeBytes` and `digest`, but not the tree.
+   * @returns whether to call again
+   */
   sweep(): boolean {
     return this.#inventory.sweep();
   }

@@ -38,7 +38,7 @@ export function moveToConnected(facts: ClusterFacts, lost: MemberFacts): string 
   const leader = leaderOf(facts);
   if (leader === undefined || !cannotReach(leader, lost)) return undefined;
   // Do not move leadership if the lost member still reaches the leader. Raft recovers over that direction, and the other members
-  // may be about to lose their connections to it too.
+  // may be about to lose their connections to the lost member too.
   if (responding(facts).some((one) => one === lost && seesPeer(one, leader.id))) return undefined;
   const wanted = responding(facts).filter((one) => one === lost || !cannotReach(leader, one));
   const reachesAll = (one: RespondingMember): boolean =>

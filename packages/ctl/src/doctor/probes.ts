@@ -24,8 +24,8 @@ async function timeRead(client: EtcdClient, url: string, settings: GetSettings):
     const hasFailed = isUnavailable || hasCode(error, GrpcCode.DeadlineExceeded);
     const failure = hasFailed ? { error: describeError(error) } : undefined;
     if (hasFailed && client.connectionError === undefined) return failure;
-    // The read was rejected because there was no login or no connection, or because the member is a learner. /readyz works in all
-    // three cases.
+    // The read was rejected because there was no login or no connection, or because the member is a learner. /readyz needs no
+    // login, no gRPC connection and no voter.
     startedMs = performance.now();
     try {
       const { status, text } = await httpGet(url, '/readyz/linearizable_read', settings);

@@ -56,7 +56,7 @@ export interface Fitness {
   readonly filesLostSinceMs: number | undefined;
   /** Its files stay away, and a restart may bring them back and can do no harm. Liveness probes then fail. */
   readonly needsRestart: boolean;
-  /** The member is unresponsive or lagging, so it proposes nothing for now. */
+  /** The member proposes nothing for now, because its leader is silent, it lags, or it has just lost its files. */
   readonly holdsProposals: boolean;
   /** The revision up to which the other members may have compacted by now. Infinite if there is no telling. */
   readonly compactionBound: number;

@@ -45,7 +45,7 @@ export class Transfers {
   admitBody(response: V2Response, bytes: number): boolean {
     if (bytes <= transferPieceBytes) return true;
     if (!this.release(response)) response.on('close', () => this.release(response));
-    // The body is held four times: as text, as a log entry, and as the new and the old value in the response.
+    // Charge four times its size: for the text, the log entry, and the new and the old value in the response.
     const held = { length: 4 * bytes };
     if (!this.makeRoom(held.length)) return false;
     this.hold(response, held);

@@ -25,7 +25,7 @@ export class Connectivity {
   /** The number of leadership offers made. Each doubles the delay before the next. */
   #offers = 0;
   #lastGainMs = 0;
-  /** If this member becomes the leader, the last offer is not counted. */
+  /** The target of a preferred leader's last offer. That offer is not counted if its target becomes the leader. */
   #exempt: bigint | undefined;
 
   constructor(context: MemberContext, reports: PeerReports) {

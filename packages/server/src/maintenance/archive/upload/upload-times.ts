@@ -12,7 +12,7 @@ export class UploadTimes {
   readonly #rule: CutoffRule;
   /** The first and last time in each period of `maxGapMs`, counted back from now. No gap within a period exceeds `maxGapMs`. */
   #periods = new Map<number, { firstMs: number; lastMs: number }>();
-  /** Any two periods with uploads count for at least `maxGapMs`, so the cutoff lies within this many periods. */
+  /** Going back two periods with uploads adds at least `maxGapMs`, so the cutoff lies within this many such periods. */
   readonly #neededPeriods: number;
 
   constructor(rule: CutoffRule) {

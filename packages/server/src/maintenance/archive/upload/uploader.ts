@@ -182,7 +182,7 @@ export class Uploader {
   async #followHead(span: OwnSpan): Promise<void> {
     const { buffer, member } = this.#context;
     const head = await this.#readHead(span.head);
-    // An older head means that a slower member wrote it, or that entries are lost. The check below detects the latter.
+    // If the head is older than the buffer, a slower member wrote it, or entries are lost. The last check detects the latter.
     const isStale = head !== undefined && head.point.index < span.archived.index;
     if (head === undefined || (!isStale && !(await this.#isOwn(head)))) {
       this.#span = undefined;
