@@ -1,15 +1,15 @@
-// Contents of a simulated file: what a reader sees now, and what would be left after a loss of power.
+// The contents of a simulated file: what a reader sees now, and what would survive a power loss.
 //
-// Model: a write lands in the page cache at once. Until a sync, each 512-byte sector reaches the platter at some moment
-// or not at all, so what survives of a sector is its state after some prefix of the writes that touched it, chosen for
-// each sector by itself; the file's length likewise survives as of some moment. Sectors that never arrived read as
-// before, or as zeros past the old end. After a failed sync nothing more is known about what it was to make durable,
-// even if a later sync succeeds: the page cache takes it for written. Only writing it again helps.
+// A write reaches the page cache at once. Until a sync, each 512-byte sector may or may not reach the disk, so it survives in its
+// state after some prefix of the writes that touched it, chosen independently for each sector. The file's length likewise
+// survives as of some moment. Sectors that never reached the disk keep their old contents, or read as zeros past the old end.
+// After a failed sync, the data that it covered is not known to be durable even if a later sync succeeds, because the page cache
+// treats it as written. Only writing the data again helps.
 import type { Random } from '@quorate/base';
 
 export const SIM_SECTOR_BYTES = 512;
 
-/** What a loss of power does to data not synced. */
+/** What a power loss does to unsynced data. */
 export type SimLoss = 'lose-all' | 'keep-all' | 'random';
 
 interface PendingWrite {
@@ -17,7 +17,7 @@ interface PendingWrite {
   readonly sequence: number;
   readonly position: number;
   readonly bytes: Uint8Array;
-  /** A sync that included it has failed: no later sync makes it durable. */
+  /** A sync that included this change has failed, so no later sync makes it durable. */
   doubtful: boolean;
 }
 
@@ -47,7 +47,7 @@ class Extent {
     this.size = size;
   }
 
-  /** Writes without growing the length: bytes past it are not seen until it grows. */
+  /** Writes without growing the length. Bytes past the length stay hidden until it grows. */
   writeHidden(position: number, from: Uint8Array): void {
     this.#reserve(position + from.length);
     this.#bytes.set(from, position);
@@ -84,9 +84,9 @@ class Extent {
   }
 }
 
-/** What is left of a change that may still come to be when a later one is durable. */
+/** The parts of an earlier change that may still take effect once a later change is durable. */
 function uncovered(earlier: Pending, later: Pending): Pending[] {
-  if (earlier.kind === 'truncate') return []; // the later one settled the length
+  if (earlier.kind === 'truncate') return []; // the later change determines the length
   const start = later.kind === 'write' ? later.position : later.size;
   const end = later.kind === 'write' ? later.position + later.bytes.length : Number.POSITIVE_INFINITY;
   const part = (from: number, to: number): Pending[] => {
@@ -116,7 +116,7 @@ export class SimContent {
     return this.#pending.every(({ sequence }) => sequence < from || sequence >= to);
   }
 
-  /** Marks the changes so far: those a sync starting now covers. */
+  /** A mark for the changes so far, which a sync that starts now would cover. */
   get mark(): number {
     return this.#sequence;
   }
@@ -136,13 +136,13 @@ export class SimContent {
     this.#pending.push({ kind: 'truncate', sequence: this.#sequence++, size, doubtful: false });
   }
 
-  /** The medium rots: bits of a byte are other ones from now on, now and after a loss of power. */
+  /** Simulates bit rot: flips bits of a byte in both the live and the durable contents. */
   rot(position: number, mask: number): void {
     this.#live.flip(position, mask);
     this.#durable.flip(position, mask);
   }
 
-  /** Makes the changes before `mark` durable, but for those an earlier sync failed on. */
+  /** Makes the changes before `mark` durable, except those for which an earlier sync failed. */
   sync(mark: number): void {
     let rest: Pending[] = [];
     for (const change of this.#pending) {
@@ -162,7 +162,7 @@ export class SimContent {
     for (const change of this.#pending) if (change.sequence < mark) change.doubtful = true;
   }
 
-  /** Loss of power: from now on the file is what happened to reach the platter. */
+  /** Simulates a power loss: the file keeps only what happened to reach the disk. */
   crash(loss: SimLoss, random: Random): void {
     const changes = this.#pending;
     this.#pending = [];

@@ -1,9 +1,9 @@
-// A file system in memory that can lose power, fail and run full, deterministically under a seeded Random.
+// An in-memory file system that can lose power, fail and fill up, deterministically under a seeded Random.
 //
-// Mutating operations are numbered from 1 (`operations`). A test crashes at the N-th (`crashAt`), which throws SimCrash
-// out of that operation (a write in hand may still reach the platter in part); afterwards everything throws until
-// `reboot`, which decides what survived. Names survive by their own rules: a create, rename or remove is durable once a
-// directory it changed has been synced; until then each may survive or not, a rename whole or not at all.
+// Mutating operations are numbered from 1 (`operations`). A test crashes at the N-th (`crashAt`), which throws SimCrash from that
+// operation; a write in progress may still partly reach the disk. Everything then throws until `reboot`, which decides what
+// survived. Names have their own rules: a create, rename or remove is durable once a directory that it changed has been synced.
+// Until then each may or may not survive, and a rename is atomic.
 import {
   type Clock,
   type Disk,
@@ -19,7 +19,7 @@ import {
 } from '@quorate/base';
 import { SIM_SECTOR_BYTES, SimContent, type SimLoss } from './sim-disk-content.ts';
 
-/** Loss of power. Not a DiskError: nothing of the program under test may handle it. */
+/** A power loss. It is not a DiskError, because the program under test must not handle it. */
 export class SimCrash extends Error {
   override readonly name = 'SimCrash';
 }
@@ -31,13 +31,13 @@ export type SimOperationKind =
 export interface SimOperation {
   readonly kind: SimOperationKind;
   readonly path: string;
-  /** Of all mutating operations, from 1. */
+  /** The operation's position among all mutating operations, from 1. */
   readonly number: number;
-  /** Part of an asynchronous operation: nobody stands still for it. */
+  /** Whether it is part of an asynchronous operation, which blocks nobody. */
   readonly background: boolean;
 }
 
-/** How an operation fails. A failing write still writes its first `writtenBytes`, less what falls short of a sector. */
+/** How an operation fails. A failing write still writes its first `writtenBytes`, rounded down to a sector boundary. */
 export interface SimFault {
   readonly code: 'EIO' | 'ENOSPC' | 'EROFS';
   readonly writtenBytes?: number;
@@ -91,13 +91,13 @@ export class SimDisk implements Disk {
   crashAt = 0;
   /** Asked before every mutating operation. */
   fault: ((operation: SimOperation) => SimFault | undefined) | undefined;
-  /** Where the next write really goes, when that is elsewhere in the file; asked until it says so. */
+  /** Returns another position in the file at which a write really lands. It is called for each write until it returns one. */
   stray: ((path: string, position: number) => number | undefined) | undefined;
-  /** Told after every mutating operation that has succeeded. */
+  /** Called after every mutating operation that has succeeded. */
   onChange: ((kind: SimOperationKind) => void) | undefined;
-  /** Told when a write finds no room. */
+  /** Called when a write finds the disk full. */
   onFull: (() => void) | undefined;
-  /** Told when power is lost. */
+  /** Called when power is lost. */
   onCrash: (() => void) | undefined;
   readonly #options: SimDiskOptions;
   readonly #root = directoryNode();
@@ -105,10 +105,10 @@ export class SimDisk implements Disk {
   #locked = new Set<SimNode>();
   #waiting: (() => void)[] = [];
   #crashed = false;
-  /** Counts reboots: handles and completions of an earlier life are dead. */
+  /** Counts reboots. Handles and completions from before the last reboot are invalid. */
   #life = 0;
   #inBackground = false;
-  /** What this disk's files may take; undefined if they cannot fill it. */
+  /** The space that this disk's files may take; undefined if they cannot fill it. */
   #roomBytes: number | undefined;
 
   constructor(options: SimDiskOptions) {
@@ -134,7 +134,7 @@ export class SimDisk implements Disk {
     }
   }
 
-  /** Turns bits of a byte of a file over, behind everybody's back. */
+  /** Silently flips bits of one byte of a file. */
   rot(path: string, position: number, mask: number): void {
     this.contentOf(path).rot(position, mask);
   }
@@ -164,13 +164,16 @@ export class SimDisk implements Disk {
     this.onCrash?.();
   }
 
-  /** The process ends, the machine does not: what was written is there for the next one, and lost with the power still. */
+  /** The process exits, but the machine keeps running. The next process sees its writes, which a power loss can still lose. */
   endProcess(): void {
     this.#alive();
     this.#forgetProcess();
   }
 
-  /** After a crash (or instead of one): what survived is there again; locks, handles and pending operations are gone. */
+  /**
+   * Restarts the machine, with or without an earlier crash. The surviving data returns; locks, handles and pending operations are
+   * gone.
+   */
   reboot(loss: SimLoss): void {
     const { random } = this.#options;
     for (const change of this.#nameChanges) {
@@ -359,11 +362,11 @@ export class SimDisk implements Disk {
     this.#alive();
     const number = ++this.operations;
     if (number === this.crashAt) {
-      // A sync never happens; anything else is in the page cache and may or may not get to the platter.
+      // A sync never takes effect. Any other operation reaches the page cache, and may or may not reach the disk.
       try {
         if (kind !== 'dataSync' && kind !== 'syncDirectory') apply();
       } catch (error) {
-        if (!(error instanceof DiskError)) throw error; // full: it wrote what it could
+        if (!(error instanceof DiskError)) throw error; // the disk is full, and the write was partial
       }
       this.crash();
       throw new SimCrash(`power lost at operation ${number} (${kind} ${path})`);
@@ -394,7 +397,7 @@ export class SimDisk implements Disk {
         content.write(elsewhere ?? position, bytes.subarray(0, length));
         node.modifiedMs = this.#now();
       };
-      // A kernel takes or refuses whole pages; so a write that fails part of the way ends at a sector.
+      // A kernel accepts or refuses whole pages, so a partial write ends at a sector boundary.
       const putPart = (length: number): void => {
         const part = Math.min(Math.max(length, 0), bytes.length);
         put(Math.max(0, part - ((position + part) % SIM_SECTOR_BYTES)));
@@ -456,7 +459,7 @@ export class SimDisk implements Disk {
       },
       dataSyncAsync: (done) => {
         usable('fdatasync');
-        const mark = content.mark; // what is written from now on is not covered
+        const mark = content.mark; // later writes are not covered
         this.#later(done, () => dataSync(mark));
       },
       truncate: (size) => {
@@ -481,7 +484,7 @@ export class SimDisk implements Disk {
     };
   }
 
-  /** Runs an operation later and tells how it went. Power lost meanwhile: nobody is told. */
+  /** Runs an operation later and reports its result. If power is lost meanwhile, `done` is never called. */
   #later(done: DiskCallback, action: () => void, delayMs?: number): void {
     const life = this.#life;
     const run = (): void => {

@@ -1,4 +1,4 @@
-// The keys, users and values of drawn requests. There are few keys and users, so that requests meet.
+// The keys, users and values of drawn requests. There are few keys and users, so that requests often touch the same ones.
 import type { Draw } from '../simulation/draw.ts';
 
 /** They sort after the keys of the simulator's other clients, which a delete without an upper bound therefore spares. */
@@ -23,12 +23,15 @@ export const PASSWORD = 'secret';
 export interface Scope {
   /** Whether other clients use the cluster, whose keys must be left alone. */
   readonly isShared: boolean;
-  /** Of leases and v2 keys, in seconds. */
+  /** The TTLs of leases and v2 keys, in seconds. */
   readonly ttls: readonly number[];
   readonly maxValueBytes: number;
 }
 
-/** Random bytes, so that no part of one value can pass for a part of another. Each power of two is about as likely a size. */
+/**
+ * Random bytes, so that no part of one value can pass for a part of another. The sizes are spread about evenly over the powers of
+ * two.
+ */
 export function drawValue(draw: Draw, { maxValueBytes }: Scope): Buffer {
   const size = draw.chance(0.03) ? 0 : Math.floor(6 * (maxValueBytes / 6) ** draw.between(0, 1));
   const words = new Uint32Array(Math.ceil(size / 4)).map(() => draw.between(0, 2 ** 32));

@@ -198,7 +198,7 @@ export class V3Requests {
     }
   }
 
-  /** Often one that the user has a permission for, or that exists. */
+  /** Often a key that the user has a permission for, or that exists. */
   #key(): string {
     const { auth, keys } = this.#state;
     const grants = (auth.users.get(this.#user) ?? []).flatMap((role) => auth.roles.get(role) ?? []);

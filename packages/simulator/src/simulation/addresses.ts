@@ -7,7 +7,7 @@ export function addressOf(index: number, network = 0): string {
   return `http://10.0.${network}.${index + 1}:2380`;
 }
 
-/** The machine of an address; undefined for what is none. */
+/** The machine at an address; undefined if the URL is not a machine's address. */
 export function machineAt(url: string): number | undefined {
   const match = ADDRESS.exec(url);
   return match === null ? undefined : Number(match[1]) - 1;

@@ -6,7 +6,7 @@ export interface Age {
   readonly revision: number;
   readonly logIndex: number;
   readonly v2Index: number;
-  /** Of the monotonic clocks. */
+  /** The initial value of the monotonic clocks. */
   readonly uptimeMs: number;
   readonly wallMs: number;
 }

@@ -12,7 +12,7 @@ import { LOGIN_ERRORS, type SimClient } from './sim-client.ts';
 import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
 
-/** Errors that say for certain that nothing was or will be done. */
+/** Errors that prove that the request was not applied and never will be. */
 const REFUSALS: ReadonlySet<string> = new Set([
   errors.tooManyRequests.message,
   errors.requestTooLarge.message,
@@ -43,10 +43,10 @@ const JUDGED_ELSEWHERE: ReadonlySet<Operation['kind']> = new Set([
 export interface ClientCall {
   readonly operation: Operation;
   client: SimClient;
-  /** Of the latest attempt. */
+  /** The machine of the latest attempt. */
   node: SimNode;
   readonly deadlineMs: number;
-  /** Ends the operation, unless that has happened. */
+  /** Ends the operation, unless it has already ended. */
   readonly settle: (outcome: 'ok' | 'refused' | 'unknown', answer: string) => void;
   /** `cancel` ends the call on the member once the client no longer waits. */
   readonly call: { cancel: (() => void) | undefined };
@@ -128,7 +128,7 @@ export class ClientCalls {
     );
   }
 
-  /** An answer leaves the member; it says nothing if the power has gone meanwhile. */
+  /** Whether a response can still reach the client: the process has not crashed or restarted, and the operation is pending. */
   isAlive(asked: ClientCall, life: number): boolean {
     return !asked.node.disk.crashed && asked.node.life === life && asked.operation.outcome === 'pending';
   }
@@ -149,13 +149,13 @@ export class ClientCalls {
     asked.settle(isRefusal ? 'refused' : 'unknown', error.message);
   }
 
-  /** A write that goes over the quota is applied, and its owner told all the same that there is no space. */
+  /** A write that exceeds the quota is applied, although its client gets a no-space error. */
   #isApplied({ operation }: ClientCall): boolean {
     const { log } = this.#world;
     return writtenValues(operation).some((value) => log.putsOf(value).length > 0);
   }
 
-  /** Sends a v3 request through the member's dispatcher. Every other one requires a leader. */
+  /** Sends a v3 request through the member's dispatcher. Every second request requires a leader. */
   call<Request, Result>(
     asked: ClientCall,
     method: MethodInfo<Request, Result>,

@@ -27,7 +27,7 @@ import type { World } from './world.ts';
 
 const { KV, Lease } = services;
 
-/** Operations on a set of keys before others are used: keeps the histories of single keys short. */
+/** The operations on a set of keys before the next set is used, which keeps each key's history short. */
 const OPERATIONS_PER_KEY = 40;
 
 interface Response {
@@ -204,7 +204,7 @@ export class Clients {
     }
   }
 
-  /** The answer of a write that certainly made a revision of its own. */
+  /** The response to a write that certainly created its own revision. */
   #changed(asked: ClientCall, response: Response): void {
     const { operation } = asked;
     operation.revision = revisionOf(response);
@@ -359,7 +359,7 @@ export class Clients {
     }
   }
 
-  /** A write of the end of the run, to see whether a member serves. */
+  /** A write at the end of the run, which tests whether a member serves. */
   probe(node: SimNode, number: number, done: () => void): void {
     const { member } = node;
     if (member === undefined || this.#probed.has(member)) return;

@@ -1,5 +1,5 @@
-// Repeatable choices. Every fault and every operation draws from a generator of its own, made from the seed, a purpose and
-// a number, so that leaving one out changes none of the others.
+// Repeatable choices. Every fault and every operation draws from its own generator, derived from the seed, a purpose and a
+// number, so that leaving one out changes none of the others.
 import { type Random, seededRandom } from '@quorate/base';
 
 /** Mixes a seed with a purpose and a number (FNV-1a over their bytes, then a finalizer). */
@@ -42,7 +42,7 @@ export class Draw {
     return from[this.random.nextBelow(from.length)] as T;
   }
 
-  /** Time to the next event of a process without memory. */
+  /** The time to the next event of a memoryless (Poisson) process. */
   exponential(mean: number): number {
     return -Math.log(1 - this.random.nextFloat()) * mean;
   }

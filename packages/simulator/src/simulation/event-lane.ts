@@ -1,5 +1,5 @@
-// Events that come in order already, first in, first out: a ring that grows. Most of what happens next is known so late that
-// it belongs behind everything that waits, and needs no heap.
+// A FIFO queue, as a growing ring buffer, for events that are already in order. Most events are scheduled after all that are
+// waiting, and so need no heap.
 import type { SimEvent } from './scheduler.ts';
 
 const FIRST_CAPACITY = 64;
@@ -25,7 +25,7 @@ export class EventLane {
     return this.#orders[this.#first] as number;
   }
 
-  /** Time of the last event, so that only later ones belong behind it; minus infinity without one. */
+  /** The time of the last event, after which only later events may be added; minus infinity if the lane is empty. */
   get lastMs(): number {
     if (this.#count === 0) return Number.NEGATIVE_INFINITY;
     return this.#times[(this.#first + this.#count - 1) & (this.#times.length - 1)] as number;

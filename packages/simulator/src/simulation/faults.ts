@@ -1,4 +1,4 @@
-// Trouble, drawn one by one: each fault has a number, from which everything about it follows.
+// Draws faults one by one. Each fault has a number, which determines all of its parameters.
 
 import { DeleteRangeRequest } from '@quorate/proto';
 import { addressOf, machineAt } from './addresses.ts';
@@ -44,7 +44,7 @@ export class Faults {
     this.#waiting.delete(moment);
   }
 
-  /** No more trouble, and what there is ends. */
+  /** Stops injecting faults, and ends the active ones. */
   stop(): void {
     this.#over = true;
     this.#waiting.clear();
@@ -236,8 +236,8 @@ export class Faults {
   }
 
   /**
-   * Cuts the leader off and fills its log. Once a successor has committed in its own term, the two change places, so that
-   * the next election is between a long, old log and a short, new one (Raft paper, 5.4.1).
+   * Partitions the leader and fills its log. Once a successor has committed in its own term, the two change places, so that the
+   * next election is between a long, old log and a short, new one (Raft paper, 5.4.1).
    */
   #diverge(rounds: number, draw: Draw): void {
     const world = this.#world;
@@ -332,7 +332,7 @@ export class Faults {
     this.#later(durationMs, this.#disconnect(isCut));
   }
 
-  /** @returns what restores the links */
+  /** @returns a function that restores the links */
   #disconnect(isCut: (from: SimNode, to: SimNode) => boolean): () => void {
     const { nodes, network } = this.#world;
     const cut: [number, number][] = [];

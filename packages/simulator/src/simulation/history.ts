@@ -1,4 +1,4 @@
-// All operations of all clients, in the order in which they were asked for and answered.
+// All operations of all clients, in the order of their requests and responses.
 import type { RegisterOperation, RegisterResult } from './checkers/linearizability.ts';
 import type { OperationKind } from './settings.ts';
 
@@ -11,21 +11,21 @@ export interface Operation {
   readonly text: string;
   readonly node: string;
   readonly invokedMs: number;
-  /** Places in the order of all invocations and answers. */
+  /** Positions in the order of all invocations and responses. */
   readonly invoked: number;
   completed: number;
   completedMs: number;
   outcome: Outcome;
   answer: string;
-  /** Newest revision that any member had applied when it was asked for. */
+  /** The newest revision that any member had applied when the request was sent. */
   readonly floor: number;
-  /** Revision of the answer; 0: none. */
+  /** The revision of the response, or 0. */
   revision: number;
   /** Values it writes; each is written once or never. */
   values: readonly string[];
   /** For a drawn request, which has no `values`: the size of each value that it may put. */
   putBytes?: readonly number[];
-  /** What it means for single keys. */
+  /** The operation's effect on individual keys. */
   registers: {
     readonly key: string;
     readonly kind: RegisterOperation['kind'];
@@ -35,7 +35,7 @@ export interface Operation {
   }[];
 }
 
-/** The values that an operation writes, whichever way it tells of them. */
+/** The values that an operation writes, whether it lists them in `values` or in `registers`. */
 export function writtenValues({ values, registers }: Operation): readonly string[] {
   const written = new Set(values);
   for (const { value } of registers) if (value !== undefined) written.add(value);
@@ -44,7 +44,7 @@ export function writtenValues({ values, registers }: Operation): readonly string
 
 export class History {
   readonly operations: Operation[] = [];
-  /** Removals of all keys of v3, which nobody but the operator asks for. */
+  /** Deletions of all v3 keys, which only the operator requests. */
   readonly #clearances: { readonly invoked: number; completed: number }[] = [];
   #order = 0;
 
@@ -52,7 +52,10 @@ export class History {
     return ++this.#order;
   }
 
-  /** All keys of v3 are about to be removed. Returns what is to be called when that is done; else it may happen at any time. */
+  /**
+   * All v3 keys are about to be deleted. Returns a function to call on completion; without that call, the deletion may take
+   * effect at any time.
+   */
   clearing(): () => void {
     const clearance = { invoked: this.nextOrder(), completed: Number.POSITIVE_INFINITY };
     this.#clearances.push(clearance);
@@ -61,7 +64,7 @@ export class History {
     };
   }
 
-  /** Operations on single keys, by key; refused ones have not happened. */
+  /** Operations on single keys, by key; refused operations are left out. */
   registers(): Map<string, RegisterOperation[]> {
     const keys = new Map<string, RegisterOperation[]>();
     for (const operation of this.operations) {
@@ -84,7 +87,7 @@ export class History {
     }
     const removal = { kind: 'remove', value: undefined, expected: undefined, result: undefined } as const;
     for (const [key, list] of keys) {
-      // Those of v2 are paths.
+      // v2 keys are paths.
       if (key.startsWith('/')) continue;
       for (const clearance of this.#clearances)
         list.push({ ...removal, ...clearance, text: 'removal of all keys by the operator' });

@@ -132,7 +132,7 @@ export const SNAPSHOT_STORM: GivenSettings = {
   faults: { kill: 1 },
 };
 
-/** Disks go bad, one at a time. */
+/** Disks are corrupted, one at a time. */
 export const ROT: GivenSettings = {
   members: 3,
   durationMs: 40_000,

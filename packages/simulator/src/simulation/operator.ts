@@ -1,5 +1,5 @@
-// The person who looks after the cluster: adds machines, takes them away and replaces them, one errand at a time, and does
-// not give up before it is done. What was asked for and not answered is looked up, not assumed.
+// The simulated operator. It adds, removes and replaces machines, one task at a time, and retries each task until it is done. If
+// a request gets no response, it looks up the outcome instead of assuming one.
 import { coverageMark, type EtcdError, errors } from '@quorate/base';
 import { AlarmType } from '@quorate/proto';
 import type { ClusterMember, RaftOp } from '@quorate/server';
@@ -13,7 +13,7 @@ import type { World } from './world.ts';
 
 const RETRY_MS = 400;
 const ANSWER_TIMEOUT_MS = 12_000;
-/** Members that a cluster is let grow to. */
+/** The maximum number of members to which a cluster grows. */
 const MAX_MEMBERS = 6;
 /** A removed member that can reach one of the others stops by itself within this time. */
 const REMOVED_STOP_MS = 20_000;
@@ -59,12 +59,12 @@ export class Operator {
     again();
   }
 
-  /** No more trouble: what is promised for a network that is whole holds from now on. */
+  /** The faults have stopped, so the guarantees for a healthy network apply from now on. */
   calm(): void {
     this.#calm = true;
   }
 
-  /** A machine more, as a voter or as a learner that becomes one. */
+  /** Adds a machine, as a voter or as a learner that is then promoted. */
   grow(draw: Draw): void {
     if (this.#members().length >= MAX_MEMBERS) return;
     this.#run('growing', async () => {
@@ -83,7 +83,7 @@ export class Operator {
     });
   }
 
-  /** Takes a member away, and gives another its place: the emptied machine, or a new one. */
+  /** Removes a member, and adds another in its place, on the emptied machine or on a new one. */
   replace(node: SimNode, draw: Draw): void {
     if (this.#world.nodes.length < 2) return;
     this.#run(`replacing ${node.name}`, async () => {
@@ -95,7 +95,7 @@ export class Operator {
     });
   }
 
-  /** A disk goes bad. Sooner or later the member's process meets with that; the machine gets another disk. */
+  /** Corrupts a disk. The member's process eventually hits the damage, and the machine then gets another disk. */
   rot(node: SimNode, draw: Draw, kind: 'rot' | 'zeroedSector'): void {
     const world = this.#world;
     if (world.nodes.length < 3 || this.#calm || !node.isUp) return;
@@ -136,7 +136,7 @@ export class Operator {
 
   // -------------------------------------------------------------------------------------------------------- steps
 
-  /** @returns false when the cluster refuses, since too few members would be left that work */
+  /** @returns false if the cluster refuses because too few working members would remain */
   async #remove(node: SimNode, draw: Draw): Promise<boolean> {
     const id = node.memberId;
     if (id === 0n) return false;
@@ -156,7 +156,7 @@ export class Operator {
     }
   }
 
-  /** Waits for a removed member to stop by itself; after a while, it is made to. */
+  /** Waits for a removed member to stop by itself, and stops it after a timeout. */
   async #gone(node: SimNode, draw: Draw): Promise<void> {
     const { scheduler } = this.#world;
     let deadlineMs = scheduler.nowMs + draw.between(500, 30_000);
@@ -178,7 +178,7 @@ export class Operator {
     this.#world.trace('operator', `${node.name} is off`);
   }
 
-  /** Whether one of the members that it knows of is still one. */
+  /** Whether any member that this machine knows of is still in the cluster. */
   #knowsMembers(node: SimNode): boolean {
     const known = node.member?.membership.members() ?? [];
     const present = new Set(this.#members().map(({ id }) => id));
@@ -190,7 +190,7 @@ export class Operator {
     const url = addressOf(node.index, draw.whole(0, 1));
     const mine = (): ClusterMember | undefined =>
       this.#members().find(
-        // Members that are behind still name the one that was removed.
+        // Lagging members still list the removed member.
         ({ id, peerURLs }) => !this.removals.has(id) && peerURLs.some((one) => machineAt(one) === node.index),
       );
     while (mine() === undefined) {
@@ -207,20 +207,21 @@ export class Operator {
     node.joining = () => this.#initialCluster(node);
     begin();
     for (let wasUp = false; ; await this.#pause(RETRY_MS)) {
-      // Whom it asked who it is had not heard of it: it took the place of the one before, and was told that that is removed.
+      // The peer that it asked for its identity had not seen the addition, so it took its predecessor's ID and was told that it
+      // is removed.
       if (node.state === 'down' && !node.inService) begin();
       wasUp ||= node.isUp;
       if (!wasUp) continue;
       const self = mine();
       if (self?.isLearner === false) return;
-      // Whoever has applied most may be one that has not heard of it yet.
+      // Even the member that has applied the most may not have applied the addition yet.
       if (self === undefined) continue;
       const answer = await this.#ask(op('memberPromote', { id: self.id }), draw);
       this.#world.count(answer === undefined ? 'promoted' : `not promoted: ${answer.message}`);
     }
   }
 
-  /** A learner that never starts stands in the way. */
+  /** Removes a learner that has no machine, because a learner that never starts is in the way. */
   async #dismissStranger(draw: Draw): Promise<void> {
     const stranger = this.#members().find(
       (member) => member.isLearner && this.#machineOf(member) === undefined,
@@ -242,7 +243,7 @@ export class Operator {
 
   // ---------------------------------------------------------------------------------------------------- questions
 
-  /** The members, as the one that has applied most knows them; as they were known last while none is up. */
+  /** The member list of the member that has applied the most, or the last known list while no member is up. */
   #members(): readonly ClusterMember[] {
     this.#known = this.#freshest()?.member?.membership.members() ?? this.#known;
     return this.#known;
@@ -266,7 +267,7 @@ export class Operator {
     return index === undefined ? undefined : this.#world.machine(index);
   }
 
-  /** Undefined: done. What no answer comes to may be done all the same. */
+  /** Resolves with undefined on success. A request without a response may still have been applied. */
   #ask(request: RaftOp, draw: Draw): Promise<EtcdError | undefined> {
     const world = this.#world;
     return new Promise((resolve) => {

@@ -1,7 +1,7 @@
-// When clients and faults are at work: bursts, and long rests between them in which next to nothing happens. Rests cost
-// little to simulate, and are what leases, checkpoints, compactions and clocks that drift need to show themselves.
+// When clients and faults are active: in bursts, with long, nearly idle rests between them. Rests are cheap to simulate, and
+// leases, checkpoints, compactions and clock drift need them to have an effect.
 
-/** How much of a rest counts: clients and faults are so much slower in it. */
+/** The rate of clients and faults during a rest, relative to a burst. */
 const REST_PACE = 0.002;
 
 export interface PhaseSettings {

@@ -1,4 +1,4 @@
-// Requests of simulated clients, made shortly.
+// Short constructors for the requests of simulated clients.
 import { latin1Key } from '@quorate/base';
 import {
   Compare,
@@ -32,12 +32,12 @@ export function put(key: string, value: string, lease = 0n): PutRequest {
   return PutRequest.create({ key: bytes(key), value: bytes(value), lease });
 }
 
-/** `end` '': the one key. */
+/** An empty `end` selects the single key. */
 export function range(key: string, end = '', revision = 0): RangeRequest {
   return RangeRequest.create({ key: bytes(key), rangeEnd: bytes(end), revision });
 }
 
-/** A range with some of the options that there are. `newest`: a revision about which to filter. */
+/** A range with random options. `newest` is the revision around which it filters. */
 export function optionRange(key: string, end: string, newest: number, draw: Draw): RangeRequest {
   const some = (value: number): number => (draw.chance(0.2) ? Math.max(0, value) : 0);
   return RangeRequest.create({

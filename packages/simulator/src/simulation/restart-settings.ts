@@ -22,7 +22,7 @@ function loadDefaults(): ServerConfig {
   return { ...config, showBanner: false, clientTls: { ...config.clientTls, clientCertAuth: true } };
 }
 
-/** Those of the `starts`-th start of a machine. */
+/** The flags for the `starts`-th start of a machine. */
 export function processSettings(
   seed: number,
   settings: SimSettings,

@@ -1,6 +1,5 @@
-// What happened, revision by revision: the first member to apply a revision writes it down, all others (and the same one
-// after a restart) must apply the very same bytes. A model of the key space is kept beside it, against which reads and
-// watches are judged.
+// The log of all revisions. The first member to apply a revision records it, and all others (and the same one after a restart)
+// must apply identical bytes. A model of the key space is kept with it, against which reads and watches are checked.
 import { equalBytes, latin1Key } from '@quorate/base';
 import { decodeKeyValue, type MemoryBackend } from '@quorate/storage';
 import type { Report } from './violation.ts';
@@ -32,11 +31,11 @@ export class RevisionLog {
   readonly #nowMs: () => number;
   /** The revision of the empty store. */
   #first = 1;
-  /** From that revision on. */
+  /** The events of each revision, from `#first` on. */
   readonly #revisions: LoggedEvent[][] = [[]];
   readonly #keys = new Map<string, KeyHistory>();
   readonly #values = new Map<string, LoggedEvent[]>();
-  /** Told of every event when it is first seen. */
+  /** Called for every event when it is first seen. */
   readonly listeners: ((event: LoggedEvent, who: string) => void)[] = [];
 
   constructor(report: Report, nowMs: () => number) {
@@ -64,7 +63,7 @@ export class RevisionLog {
     return this.#values.get(value) ?? [];
   }
 
-  /** The event that made the key what it was at a revision; undefined when it did not exist then. */
+  /** The event that determines the key's state at a revision; undefined if the key did not exist then. */
   stateAt(key: string, revision: number): LoggedEvent | undefined {
     const events = this.#keys.get(key)?.events;
     if (events === undefined) return undefined;
@@ -79,7 +78,7 @@ export class RevisionLog {
     return event === undefined || event.deleted ? undefined : event;
   }
 
-  /** Keys in [start, end) that existed at a revision, in order. `end` '': the one key. */
+  /** Keys in [start, end) that existed at a revision, in order. An empty `end` selects the single key. */
   rangeAt(start: string, end: string, revision: number): LoggedEvent[] {
     const found: LoggedEvent[] = [];
     for (const key of this.#keys.keys()) {
@@ -99,7 +98,7 @@ export class RevisionLog {
     return found;
   }
 
-  /** Has a backend write down what is appended to it. */
+  /** Makes a backend record its appended revisions in this log. */
   attach(backend: MemoryBackend, who: string): void {
     const append = backend.appendRevision.bind(backend);
     backend.appendRevision = (main, sub, tombstone, bytes, start, end) => {
@@ -108,7 +107,7 @@ export class RevisionLog {
     };
   }
 
-  /** Somebody saw this record appended at a revision. */
+  /** A member has appended this record at a revision. */
   append(who: string, revision: number, sub: number, deleted: boolean, record: Uint8Array): void {
     const known = this.at(revision)[sub];
     if (known !== undefined) {

@@ -1,6 +1,6 @@
-// Media that rot: a bit of a record of the log or of a snapshot file is another one, or a write goes astray and lands on
-// records before it. Only such places as a checksum covers: what looks like the end of a log that was cut off by a loss
-// of power cannot be told from one.
+// Media corruption: a bit flips in a WAL record or a snapshot file, or a misdirected write lands on earlier records. Only places
+// that a checksum covers are damaged, because damage that looks like a WAL tail torn by a power loss cannot be told apart from
+// one.
 import type { DiskFile } from '@quorate/base';
 import type { SimDisk } from '../sim-disk.ts';
 import { SIM_SECTOR_BYTES } from '../sim-disk-content.ts';
@@ -10,7 +10,7 @@ const LOG = '/data/member/wal';
 const SNAPSHOTS = '/data/member/snap';
 const FRAME_HEADER_BYTES = 8;
 
-/** Turns a bit over. @returns where, or undefined when there is nothing that could rot */
+/** Flips a bit. @returns its location, or undefined if there is nothing to corrupt */
 export function rotSomewhere(disk: SimDisk, draw: Draw): string | undefined {
   const place = draw.chance(0.7) ? inLog(disk, draw) : inSnapshot(disk, draw);
   if (place === undefined) return undefined;
@@ -18,7 +18,7 @@ export function rotSomewhere(disk: SimDisk, draw: Draw): string | undefined {
   return `${place.path} at ${place.position}`;
 }
 
-/** Has the next write of the log land some sectors before its place. */
+/** Makes the next WAL write land some sectors before its correct position. */
 export function sendAstray(disk: SimDisk, draw: Draw): void {
   const sectors = draw.whole(1, 4);
   disk.stray = (path, position) => {

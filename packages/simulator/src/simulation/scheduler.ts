@@ -2,13 +2,13 @@
 import { assert, Heap } from '@quorate/base';
 import { EventLane } from './event-lane.ts';
 
-/** What a turn of the event loop takes. */
+/** The duration of one turn of the event loop. */
 export const TURN_MS = 0.01;
 
-/** Something that will happen. */
+/** A scheduled event. */
 export class SimEvent {
   readonly run: () => void;
-  /** Whoever stands still when the time comes has the event moved; undefined: the world itself. */
+  /** If the owner is paused when the event is due, the event is postponed. Undefined if the world itself owns the event. */
   readonly owner: EventOwner | undefined;
   readonly life: number;
   cancelled = false;
@@ -27,19 +27,19 @@ export class SimEvent {
 export interface EventOwner {
   /** Events of an earlier life never happen. */
   readonly life: number;
-  /** World time until which it does nothing. */
+  /** The world time until which the owner is paused. */
   readonly busyUntilMs: number;
 }
 
 export class Scheduler {
-  /** World time of the event in hand. */
+  /** The world time of the current event. */
   nowMs = 0;
   /** Events run so far. */
   executed = 0;
   readonly #heap = new Heap<SimEvent>((a, b) => a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order));
-  /** Events of this very moment: time goes on only when all of them have run. */
+  /** The events that are due now. Time advances only when all of them have run. */
   readonly #due = new EventLane();
-  /** Events of the next turn, as far as they come in order. */
+  /** The events of the next turn, as long as they are scheduled in order. */
   readonly #turns = new EventLane();
   #order = 0;
 
@@ -97,7 +97,7 @@ export class Scheduler {
     }
   }
 
-  /** What lies in the past happens now. */
+  /** An event in the past happens now. */
   #push(atMs: number, event: SimEvent): void {
     const { nowMs } = this;
     const order = this.#order++;

@@ -1,5 +1,5 @@
-// Makes a failure smaller: leaves out small limits, rests, kinds of faults and operations, clients, time and single faults, as long as the
-// same checker still complains.
+// Makes a failure smaller: leaves out small limits, rests, kinds of faults and operations, clients, time and single faults, as
+// long as the same checker still fails.
 import { drawSettings, type GivenSettings, type SimSettings } from './settings.ts';
 import { simulate } from './simulate.ts';
 import type { SimResult } from './world.ts';
@@ -85,7 +85,7 @@ export async function shrink(
   }
 }
 
-/** Tries without all items, then without halves and quarters, down to single items: most of many are of no importance. */
+/** Tries without all items, then without halves and quarters, down to single items: most items are irrelevant to the failure. */
 async function leaveOut<Item>(
   items: readonly Item[],
   stillFails: (kept: Item[], part: Item[]) => Promise<boolean>,

@@ -9,7 +9,7 @@ export class SimClock implements Clock, EventOwner {
   busyUntilMs = 0;
   /** Local milliseconds in a millisecond of the world. */
   readonly rate: number;
-  /** The local time that it has spent standing still. */
+  /** The local time that the process has spent paused. */
   pausedMs = 0;
   wallOffsetMs = 0;
   #latestOffsetMs = 0;
@@ -33,7 +33,7 @@ export class SimClock implements Clock, EventOwner {
     this.rate = rate;
   }
 
-  /** World time as far as this machine has got. */
+  /** The world time that this machine has reached. */
   get worldMs(): number {
     return Math.max(this.#scheduler.nowMs, this.busyUntilMs);
   }
@@ -81,19 +81,19 @@ export class SimClock implements Clock, EventOwner {
     this.#scheduler.at(this.worldMs + this.#turnMs, this, fn);
   }
 
-  /** The machine's process does nothing else for so long (world time). */
+  /** Keeps the machine's process busy for this long (world time). */
   consume(durationMs: number): void {
     this.busyUntilMs = this.worldMs + durationMs;
   }
 
-  /** From now on nothing happens on the machine for so long (world time), whatever else it is busy with. */
+  /** Pauses the machine for this long (world time) from now, regardless of any other work. */
   standStill(durationMs: number): void {
     if (this.busyUntilMs > this.#scheduler.nowMs) coverageMark('two pauses overlap');
     this.pausedMs += Math.max(0, this.#scheduler.nowMs + durationMs - this.worldMs) * this.rate;
     this.busyUntilMs = Math.max(this.busyUntilMs, this.#scheduler.nowMs + durationMs);
   }
 
-  /** Nothing scheduled so far will happen. */
+  /** Cancels everything that has been scheduled so far. */
   kill(): void {
     this.life++;
     this.busyUntilMs = 0;

@@ -5,7 +5,7 @@ import { machineAt } from './addresses.ts';
 import type { InquirerWorld } from './sim-inquirer.ts';
 import type { SimNode } from './sim-node.ts';
 
-/** Type number for what is not a raft message. */
+/** The message type for anything that is not a Raft message. */
 const QUESTION = -1;
 const ANSWER_TIMEOUT_MS = 3000;
 

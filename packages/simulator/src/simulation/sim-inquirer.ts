@@ -10,7 +10,7 @@ export interface InquirerWorld {
   onNode(node: SimNode, run: () => void): void;
 }
 
-/** Type number for what is not a raft message. */
+/** The message type for anything that is not a Raft message. */
 const QUESTION = -1;
 const VERSION_TIMEOUT_MS = 1000;
 
@@ -43,7 +43,7 @@ export class SimInquirer implements ClusterInquirer {
     return this.#ask(peerURLs, timeoutMs, ({ member }) => member?.receiver.report());
   }
 
-  /** The first answer of any of them. */
+  /** The first response from any of the members. */
   #ask<T>(
     urls: readonly string[],
     timeoutMs: number,

@@ -1,6 +1,6 @@
-// The network between simulated machines: raft messages as bytes, delayed, lost, duplicated, reordered or cut off, link by
-// link and direction by direction. Forwarded proposals are never duplicated: raft counts on streams for that.
-// A cut takes what it meets, or holds it back for as long as a connection lives: TCP sends it again.
+// The network between simulated machines. Raft messages travel as bytes, and are delayed, lost, duplicated, reordered or
+// partitioned, for each link and direction. Forwarded proposals are never duplicated, because Raft relies on streams for that. A
+// partition drops its messages, or holds them for as long as a connection survives, as TCP retransmits them.
 import { MessageType } from '@quorate/raft';
 import type { Draw } from './draw.ts';
 import type { Scheduler } from './scheduler.ts';
@@ -11,7 +11,7 @@ export interface NetworkSettings {
   readonly loss: number;
   readonly duplication: number;
   readonly reordering: boolean;
-  /** What a short cut held back arrives after it. */
+  /** Whether the messages that a short partition held back arrive after it. */
   readonly cutsHold: boolean;
 }
 
@@ -20,9 +20,9 @@ interface HeldLetter {
   readonly arrive: () => void;
 }
 
-/** A connection that gets nothing through for longer is given up, with all that was on its way. */
+/** A connection that delivers nothing for longer than this is closed, and its messages in flight are lost. */
 const CONNECTION_LIVES_MS = 5000;
-/** Mean time after which TCP notices that it gets through again. */
+/** The mean time until TCP retransmits after a link has recovered. */
 const RESEND_MEAN_MS = 300;
 
 export class SimNetwork {
@@ -42,10 +42,10 @@ export class SimNetwork {
   #settings: NetworkSettings;
   /** Links that are down, by from * size + to, with the number of faults that hold them down. */
   readonly #down: Int32Array;
-  /** When the last letter of a link arrives: without reordering none comes before it. */
+  /** When the last message on a link arrives. Without reordering, no later message arrives before it. */
   readonly #lastArrivalMs: Float64Array;
   readonly #upSinceMs: Float64Array;
-  /** Behind cuts, by link, in order. */
+  /** The messages that partitions are holding back, by link, in order. */
   readonly #held = new Map<number, HeldLetter[]>();
 
   constructor(size: number, scheduler: Scheduler, draw: Draw, settings: NetworkSettings) {
@@ -115,8 +115,8 @@ export class SimNetwork {
   }
 
   /**
-   * Carries something from one machine to another. `arrive` runs at the far end, as an event of the world, once, twice or
-   * never. @returns false when it is known at once that nothing gets through
+   * Carries something from one machine to another. `arrive` runs at the far end, as an event of the world, once, twice or never.
+   * @returns false if delivery is known at once to be impossible
    */
   carry(from: number, to: number, sentMs: number, type: number, arrive: () => void, bytes = 0): boolean {
     const delayMs = this.delayMs?.(from, to, type, bytes) ?? 0;

@@ -21,9 +21,9 @@ export interface TransportWorld {
   nodeOf(memberId: bigint, way?: 'request'): SimNode | undefined;
   /** Runs as an event of the machine, unless it is down. */
   onNode(node: SimNode, run: () => void): void;
-  /** A message goes out: checkers look at it. */
+  /** An outgoing message, for the checkers to inspect. */
   sending(from: SimNode, message: Message): void;
-  /** A message arrives: checkers look at it, and call `deliver`. */
+  /** An incoming message. The checkers inspect it, and call `deliver`. */
   receiving?(to: SimNode, message: Message, deliver: () => void): void;
   readChecker?(node: SimNode): ReadChecker | undefined;
   after(delayMs: number, run: () => void): void;
@@ -31,7 +31,7 @@ export interface TransportWorld {
 
 type Question<T> = (target: SimNode, resolve: (answer: T) => void, reject: (error: Error) => void) => void;
 
-/** Type number for what is not a raft message. */
+/** The message type for anything that is not a Raft message. */
 const QUESTION = -1;
 const QUESTION_TIMEOUT_MS = 1000;
 const DIAL_MS = 1000;
@@ -45,7 +45,7 @@ export class SimTransport implements PeerTransport {
   readonly #life: number;
   readonly #peers = new Set<bigint>();
   readonly #admittedBy = new WeakSet<PeerReceiver>();
-  /** Members that are dialled though there is nothing to say: before the log names any, and by one that was removed. */
+  /** The members that are dialled even without messages to send: before the log names any, and by a removed member. */
   #remotes: readonly bigint[];
 
   /** @param remotes members that can be reached before the log names them */
@@ -97,7 +97,10 @@ export class SimTransport implements PeerTransport {
     }
   }
 
-  /** The present state in place of the snapshot in the message, as the real sender does it: first the store, then raft. */
+  /**
+   * Sends the current state instead of the snapshot in the message, as the real sender does: first the store, then the Raft
+   * message.
+   */
   #sendSnapshot(target: SimNode, message: Message) {
     const receiver = this.#receiver;
     const { network } = this.#world;
@@ -158,7 +161,7 @@ export class SimTransport implements PeerTransport {
         return;
       }
       this.#world.onNode(target, () => {
-        // Another member may be where it was sent to by now.
+        // Another member may be at the target address by now.
         if (target.memberId !== message.to || !this.#isAdmitted(target, sender)) return;
         if (target.receiver?.isRemoved(this.#node.memberId) === true) return this.#refuseRemoved(target);
         target.heard.add(message.from);
@@ -248,7 +251,7 @@ export class SimTransport implements PeerTransport {
     });
   }
 
-  /** In a turn of its own: raft is not to be called from within a send. */
+  /** Runs in a later turn, because Raft must not be called from within a send. */
   #later(run: () => void): void {
     if (!this.#isDead) this.#node.clock.defer(run);
   }
@@ -347,7 +350,7 @@ export class SimTransport implements PeerTransport {
     });
   }
 
-  /** A question to the leader and its answer, both over the network. */
+  /** A request to the leader and its response, both over the network. */
   #ask<T>(leader: bigint, put: Question<T>): Promise<T> {
     const { network } = this.#world;
     const node = this.#node;
@@ -378,8 +381,8 @@ export class SimTransport implements PeerTransport {
 }
 
 /**
- * A message on its way, to be opened at every arrival: bytes, as in the real network. Of a heartbeat that carries nothing a
- * copy is as good; most of what an idle cluster says is that.
+ * Encodes a message, as the real network does, and returns a function that decodes it at each arrival. A heartbeat without a
+ * context is copied instead, which is equivalent, and such heartbeats are most of an idle cluster's traffic.
  */
 function sealed(message: Message): () => Message {
   const { type, context } = message;
@@ -390,12 +393,12 @@ function sealed(message: Message): () => Message {
   return () => RaftMessage.decode(bytes);
 }
 
-/** Everything that the member has applied, all of the same entry; the store as one of its own. */
+/** The member's whole applied state as of one entry, with a separate copy of the store. */
 async function wholeState(
   receiver: PeerReceiver,
   clock: Clock,
 ): Promise<{ readonly snapshot: Snapshot; readonly store: MemoryBackend }> {
-  // With nothing under way, the cut that the snapshot makes carries the applied index of its data.
+  // With no commit in flight, the commit that the snapshot triggers has the applied index of its data.
   await receiver.appliedState().backend.forceCommit();
   const { backend, v2, index, term, confState } = receiver.appliedState();
   const snapshot = { data: v2.save(), metadata: { index, term, confState } };

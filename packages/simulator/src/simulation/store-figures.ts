@@ -1,5 +1,5 @@
-// The hash and the size of a store in memory, which members and checkers ask for all the time: carried on from the last
-// answer as far as nothing that went into it has changed. They are what the backend finds itself; a test compares them.
+// The hash and the size of an in-memory store, which members and checkers request constantly. Each is updated incrementally from
+// its last value, unless the records behind that value have changed. They equal the backend's own results; a test compares them.
 import { type Clock, crc32c } from '@quorate/base';
 import {
   type BackendSize,
@@ -11,7 +11,7 @@ import {
 const REVISION_KEY_BYTES = encodeRevisionKey(0, 0, false).length;
 const TOMBSTONE_KEY_BYTES = encodeRevisionKey(0, 0, true).length;
 
-/** Has a backend keep its figures for the rest of its life. */
+/** Makes a backend maintain its figures incrementally from now on. */
 export function keepFigures(backend: MemoryBackend, clock: Clock): void {
   const figures = new StoreFigures(backend, clock);
   const { appendRevision, deleteRevision, put, delete: remove } = backend;
@@ -42,11 +42,11 @@ class StoreFigures {
   readonly #hashAfresh: (query: HashRevisionsQuery) => Promise<number>;
   /** Undefined until somebody asks for it. */
   #bytes: number | undefined;
-  /** The last hash, of what is still there. */
+  /** The last hash, while the records that it covers are unchanged. */
   #hashed: { readonly query: HashRevisionsQuery; readonly hash: number } | undefined;
-  /** No hash took in a revision above. */
+  /** The highest revision that any hash has covered. */
   #hashedUpTo = 0;
-  /** Changes of revisions that a hash may have taken in. */
+  /** Counts the changes to revisions that a hash may have covered. */
   #rewrites = 0;
 
   constructor(backend: MemoryBackend, clock: Clock) {
@@ -78,7 +78,7 @@ class StoreFigures {
     return answer;
   }
 
-  /** Takes in the revisions that have come since. */
+  /** Extends a hash with the revisions after `upTo`. */
   #hashOn(hash: number, upTo: number, revision: number): number {
     if (revision === upTo) return hash;
     const start = encodeRevisionKey(upTo + 1, 0, false);
@@ -89,7 +89,7 @@ class StoreFigures {
     return crc;
   }
 
-  /** A revision is about to be written, with so many bytes, or removed. */
+  /** A revision is about to be written, with `length` bytes, or removed. */
   revision(main: number, sub: number, tombstone: boolean, length: number | undefined): void {
     if (main <= this.#hashedUpTo) this.#rewritten();
     if (this.#bytes === undefined) return;
@@ -116,12 +116,12 @@ class StoreFigures {
   }
 }
 
-/** Whether a query takes in exactly what the one before did, and what has come above. */
+/** Whether a query covers exactly the records of the previous query, plus later revisions. */
 function carriesOn(before: HashRevisionsQuery, query: HashRevisionsQuery): boolean {
   const { revision, compactRevision, skip } = before;
   return (
     query.revision >= revision &&
-    // Only up to the compaction something may be left out.
+    // Only revisions up to the compaction may be skipped.
     revision >= compactRevision &&
     query.compactRevision === compactRevision &&
     query.skip.length === skip.length &&

@@ -1,5 +1,5 @@
-// Clients that watch the v2 tree: once or as a stream, one key or all below a directory, over members and crashes. One more
-// watch on every member, on everything, writes down what happened.
+// Clients that watch the v2 tree: once or as a stream, one key or all below a directory, over members and crashes. An additional
+// watch of the whole tree on every member records the events.
 import { unixNanoOf, V2Error, type V2Watcher } from '@quorate/v2store';
 import { ageOf } from './age.ts';
 import { V2Log, V2WatchJudge } from './checkers/v2-watches.ts';
@@ -20,7 +20,7 @@ class V2Follower {
   #node: SimNode | undefined;
   #life = -1;
   #watcher: V2Watcher | undefined;
-  /** Reads nothing until then: a stream that does not keep up is ended by the member. */
+  /** The client reads nothing until then. The member ends a stream that does not keep up. */
   #stalledUntilMs = 0;
 
   constructor(world: World, log: V2Log, number: number) {
@@ -41,7 +41,7 @@ class V2Follower {
     this.judge.nextIndex = log.last + 1;
   }
 
-  /** Looks after the watch; called from time to time. */
+  /** Maintains the watch. Called periodically. */
   tend(): void {
     const node = this.#node;
     if (node === undefined || !node.isUp || node.life !== this.#life) {
@@ -72,7 +72,7 @@ class V2Follower {
     const v2 = node.isUp ? node.member?.v2 : undefined;
     if (v2 === undefined) return;
     const { path, recursive } = this.judge;
-    // A wait that is answered from the history is over at once, and the next one is asked for.
+    // A wait that is served from the history ends at once, and the next one is requested.
     do {
       const watcher = v2.watch(path, recursive, this.#stream, this.judge.nextIndex);
       if (watcher instanceof V2Error) {
@@ -124,7 +124,7 @@ export class V2Watchers {
     }
   }
 
-  /** A member is up: what it has applied and will apply is written down. */
+  /** Records the events that a started member has applied and will apply. */
   follow(node: SimNode): void {
     const v2 = node.member?.v2;
     if (v2 === undefined || this.#world.settings.v2Watchers === 0) return;
@@ -145,7 +145,7 @@ export class V2Watchers {
     read();
   }
 
-  /** What is not yet as it should be in the end. */
+  /** Describes a condition for the end of the run that does not hold yet, if there is one. */
   disorder(leader: SimNode | undefined): string | undefined {
     const waiting = this.followers.find(({ judge }) => !judge.isComplete);
     if (waiting !== undefined)

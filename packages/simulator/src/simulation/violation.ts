@@ -8,5 +8,5 @@ export interface Violation {
   readonly atMs: number;
 }
 
-/** Takes what checkers find; the first one ends the run. */
+/** Receives the checkers' violations. The first one ends the run. */
 export type Report = (checker: string, message: string) => void;

@@ -1,5 +1,5 @@
-// A whole cluster, its clients and its troubles under one seed, in one synchronous call. Every event runs to its end,
-// promise continuations included, before the next one; nothing depends on real time.
+// A whole cluster, its clients and its faults under one seed, in one synchronous call. Every event runs to its end, promise
+// continuations included, before the next one; nothing depends on real time.
 import { AssertionError, coverageMark } from '@quorate/base';
 import { AlarmType } from '@quorate/proto';
 import type { Message } from '@quorate/raft';
@@ -40,19 +40,19 @@ import { V2Watchers } from './v2-watchers.ts';
 import type { Report, Violation } from './violation.ts';
 import { Watcher } from './watchers.ts';
 
-/** Virtual time within which a cluster without trouble must be in order again. */
+/** The virtual time within which a cluster must recover once the faults have stopped. */
 const RECOVERY_MS = 60_000;
 /** Out of step with the members' periodic proposals. */
 const RECOVERY_LOOK_MS = 470;
-/** A supervisor waits so many times longer at most. */
+/** The maximum factor by which a supervisor's restart delay grows. */
 const MAX_RESTART_BACKOFF = 64;
 /** A client notices a loss of power after this time. */
 const KEEPALIVE_TIMEOUT_MS = 2000;
 const TRACE_LINES = 4000;
 const MAX_EVENTS = 20_000_000;
-/** Type number for what is not a raft message. */
+/** The message type for anything that is not a Raft message. */
 const CONNECTION = -1;
-/** Machines in a run, those included that members were moved away from. */
+/** The maximum number of machines in a run, including those that members have left. */
 const MAX_MACHINES = 24;
 
 export interface SimResult {
@@ -80,7 +80,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   readonly machines: SimNode[] = [];
   readonly leases: LeaseChecker;
   readonly quota: QuotaChecker;
-  /** Highest revision that somebody wanted compacted. */
+  /** The highest revision for which a compaction was requested. */
   readonly compaction = { asked: 0 };
   readonly initialCluster: string;
   readonly archive: ArchiveChecker | undefined;
@@ -150,7 +150,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     this.#violation ??= { checker, message, atMs: this.scheduler.nowMs };
   };
 
-  /** A new machine, with nothing on it; undefined when there have been too many. */
+  /** Adds an empty machine; undefined if the run has had too many. */
   addMachine(): SimNode | undefined {
     if (this.machines.length === MAX_MACHINES) return undefined;
     const node = new SimNode(this.machines.length, this);
@@ -158,13 +158,13 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     return node;
   }
 
-  /** The machine is one of the cluster's from now on, and is kept running. */
+  /** Adds the machine to the cluster, and keeps it running from now on. */
   employ(node: SimNode): void {
     node.inService = true;
     if (!this.nodes.includes(node)) this.nodes.push(node);
   }
 
-  /** The machine is none of the cluster's any more. */
+  /** Takes the machine out of the cluster. */
   retire(node: SimNode): void {
     node.inService = false;
     const at = this.nodes.indexOf(node);
@@ -343,21 +343,21 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     else if (node.diskErrors === 0) this.report('unexpected-end', `${node.name}: ${text}`);
   }
 
-  /** It must say where: somebody has to look into it. */
+  /** The error must name the location of the damage, because an operator has to investigate it. */
   #rotFound(node: SimNode, text: string): void {
     node.inService = false;
     this.count('rot found');
-    // Without a snapshot that can be read, the log that begins behind it, or holds entries that it took the place of, is as good as lost.
+    // Without a readable snapshot, a log that starts after it, or that holds entries which it replaced, is effectively lost.
     const isWithoutSnapshot = /no segment reaches back|open the log from that snapshot/.test(text);
     const saysWhere = text.includes('/data/member') && (isWithoutSnapshot || /offset \d+/.test(text));
-    // What looked like the torn end of the log was cut off, with a warning; that more is missing shows only against the store.
+    // What looked like a torn tail was truncated with a warning. Only a comparison with the store shows that more is missing.
     const isBehindItsStore = text.includes('the log has lost entries') && node.hasNamedDamage;
     if (isBehindItsStore) coverageMark('a damaged WAL is truncated behind its store');
     if (!saysWhere && !isBehindItsStore)
       this.report('rot-honesty', `${node.name} does not say what is wrong: ${text}`);
   }
 
-  /** It has ended with success, so nothing starts it again. */
+  /** The process has exited successfully, so it is not restarted. */
   #removed(node: SimNode): void {
     node.inService = false;
     this.count('removed member has ended');
@@ -376,7 +376,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     }
   }
 
-  /** Peers look for it, and find that nobody listens. Loss of power is silent. */
+  /** The peers redial the process, and find its port closed. A power loss, by contrast, is silent. */
   connectionsBroke(node: SimNode): void {
     const { memberId } = node;
     if (memberId === 0n) return;
@@ -398,7 +398,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     this.trace(node.name, 'restarts on the snapshot');
   }
 
-  /** Every process that ends is started again after a while, later each time as long as its disk lets it down. */
+  /** Restarts a process that has exited, after a delay that grows while its disk keeps failing. */
   wentDown(node: SimNode): void {
     this.raft.stopped(node);
     for (const connection of this.connections) {
@@ -452,7 +452,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
 
   // ------------------------------------------------------------------------------------------------------- the end
 
-  /** No more trouble: everybody must be in order again, in bounded time. */
+  /** Stops the faults. Every member must then recover in bounded time. */
   #recover(): void {
     this.#calm = true;
     if (this.archive !== undefined) this.archive.isCalm = true;

@@ -1,5 +1,5 @@
-// What clients were told, judged against the log of revisions: a write is newer than everything that was there before it
-// was asked for, a read shows its revision and no older one than it must, a swap compared what was there.
+// Checks the responses to clients against the revision log. A write is newer than every revision that existed when it was
+// requested, a read shows the state at its revision and is no staler than allowed, and a swap compared against the stored value.
 import { equalBytes } from '@quorate/base';
 import { KeyValue, type RangeRequest } from '@quorate/proto';
 import type { Operation } from '../history.ts';
@@ -37,7 +37,7 @@ export class AnswerJudge {
     this.#report = report;
   }
 
-  /** A write that certainly made a revision of its own. */
+  /** A write that certainly created its own revision. */
   change(operation: Operation, revision: number): void {
     if (revision > operation.floor) return;
     this.#report(
@@ -135,7 +135,7 @@ export class AnswerJudge {
     this.#place(operation, question, answer);
   }
 
-  /** Neither of a revision that does not exist nor of one that is too old. */
+  /** Checks that the response's revision exists and is not too old. */
   #place(operation: Operation, question: RangeQuestion, answer: RangeAnswer): void {
     if (answer.revision < 1 || answer.revision > this.#log.last)
       this.#report('range', `${name(operation)}: revision ${answer.revision} does not exist`);

@@ -52,7 +52,7 @@ export class ArchiveChecker {
     });
   }
 
-  /** @param lastIndex must have been archived @returns what judges the restores, once they have had time */
+  /** @param lastIndex must have been archived @returns a function that checks the restores, once they have had time to finish */
   conclude(lastIndex: number, clock: Clock): () => void {
     let isDone = false;
     void this.#restore(lastIndex, clock)

@@ -1,5 +1,5 @@
-// At most one leader a term, judged by who sends what only leaders send; and one entry for every index and term, judged by
-// what leaders send. Terms a member speaks in never go back, also over restarts.
+// Checks that each term has at most one leader, judged by who sends leader-only messages, and that each index and term has one
+// entry, judged by what leaders send. The terms in a member's messages never decrease, even across restarts.
 import { crc32c } from '@quorate/base';
 import { type Message, MessageType } from '@quorate/raft';
 import type { Report } from '../violation.ts';

@@ -7,14 +7,14 @@ import type { Report } from '../violation.ts';
 interface Term {
   /** Lowest index at which an entry of the term was seen. */
   firstIndex: number;
-  /** Highest index that its leader called committed. */
+  /** The highest index that the term's leader announced as committed. */
   committed: number;
 }
 
 export class LeaderCompletenessChecker {
   readonly #report: Report;
   readonly #terms = new Map<number, Term>();
-  /** Term of the entry before, by index and term. */
+  /** The term of the preceding entry, by index and term. */
   readonly #before = new Map<number, Map<number, number>>();
 
   constructor(report: Report) {

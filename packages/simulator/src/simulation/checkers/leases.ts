@@ -1,13 +1,13 @@
-// Leases: one that is kept alive stays known, and its keys stay; one that nobody keeps alive ends, in bounded time.
+// Checks leases. A lease that is kept alive continues to exist with its keys, and one that is not expires in bounded time.
 import type { LoggedEvent, RevisionLog } from '../revision-log.ts';
 import type { Report } from '../violation.ts';
 
 export interface TrackedLease {
   readonly id: bigint;
   readonly ttlMs: number;
-  /** World time before which the lease was certainly not yet renewed for the last time. */
+  /** A lower bound on the world time of the lease's last renewal. */
   renewedMs: number;
-  /** Somebody has asked for its end. */
+  /** A client has requested its revocation. */
   revoking: boolean;
 }
 
@@ -26,14 +26,14 @@ export class LeaseChecker {
     log.listeners.push((event) => this.#seen(event));
   }
 
-  /** A grant was answered. `askedMs`: when it was asked for. */
+  /** A grant has succeeded. `askedMs` is when it was requested. */
   granted(id: bigint, ttlMs: number, askedMs: number): TrackedLease {
     const lease = { id, ttlMs, renewedMs: askedMs, revoking: false };
     this.leases.set(id, lease);
     return lease;
   }
 
-  /** Somebody was told that there is no such lease. */
+  /** A client was told that the lease does not exist. */
   missing(lease: TrackedLease, nowMs: number): void {
     if (lease.revoking || nowMs >= this.#earliestEndMs(lease)) return;
     this.#report(

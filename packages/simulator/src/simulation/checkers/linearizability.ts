@@ -1,6 +1,6 @@
-// Whether a history of operations on one register (a key that may exist or not) is linearizable: the algorithm of Wing and
-// Gong in Lowe's form, with a memory of configurations that were tried. It knows nothing of revisions: it judges only
-// what clients saw. Operations whose fate is unknown may have taken effect at any time after their invocation, or never.
+// Whether a history of operations on one register (a key that may exist or not) is linearizable: the algorithm of Wing and Gong
+// in Lowe's form, with a cache of the configurations already tried. It knows nothing of revisions: it judges only what clients
+// saw. Operations with an unknown outcome may have taken effect at any time after their invocation, or never.
 
 export interface RegisterOperation {
   readonly kind: 'read' | 'write' | 'remove' | 'swap' | 'create';
@@ -8,11 +8,11 @@ export interface RegisterOperation {
   readonly value: string | undefined;
   /** What a swap expects to find. */
   readonly expected: string | undefined;
-  /** Places in the order of all invocations and answers. */
+  /** Positions in the order of all invocations and responses. */
   readonly invoked: number;
-  /** Infinity: no answer came. */
+  /** Infinity if no response arrived. */
   readonly completed: number;
-  /** Undefined: no answer came. */
+  /** Undefined if no response arrived. */
   readonly result: RegisterResult | undefined;
   /** For people. */
   readonly text: string;
@@ -21,7 +21,7 @@ export interface RegisterOperation {
 export interface RegisterResult {
   /** Whether a removal found something, a swap found what it expected, a creation found nothing. */
   readonly ok: boolean;
-  /** What a read, or a swap that failed, found; absent: not told. */
+  /** The value that a read or a failed swap found; absent if the response does not include it. */
   readonly seen?: string | undefined;
 }
 
@@ -59,17 +59,17 @@ function step(state: string | undefined, operation: RegisterOperation): string |
 /** Stands for all values that nobody has seen or expected: nothing in the history tells them apart. */
 const UNSEEN = '\0unseen';
 
-/** A beginning of an order. */
+/** A prefix of a linearization. */
 interface Configuration {
   readonly state: string | undefined;
-  /** Of the operations that ended, all before `next` are placed, but for those `waiting`. */
+  /** All completed operations before `next` are placed, except those in `waiting`. */
   readonly next: number;
   readonly waiting: readonly number[];
   /** How many operations of each pool are placed. */
   readonly used: readonly number[];
 }
 
-/** Judges the history of one key that does not exist in the beginning. */
+/** Checks the history of one key that initially does not exist. */
 export function checkRegister(operations: readonly RegisterOperation[], maxSteps = MAX_STEPS): Verdict {
   const history = simplified(operations);
   const ended = history.filter(({ completed }) => Number.isFinite(completed));
@@ -82,7 +82,7 @@ export function checkRegister(operations: readonly RegisterOperation[], maxSteps
     if (next === ended.length && waiting.length === 0) return 'linearizable';
     const name = `${next} ${waiting.join()} ${state ?? '\0'}`;
     const others = tried.get(name) ?? [];
-    // Whoever got here with more operations to spare can do all that this one can.
+    // A configuration that got here with more operations to spare can do everything that this one can.
     if (others.some((other) => other.every((count, pool) => count <= used[pool]!))) continue;
     tried.set(name, [...others, used]);
     if (++steps > maxSteps) return 'undecided';
@@ -98,7 +98,7 @@ function successors(
   pools: readonly (readonly RegisterOperation[])[],
 ): Configuration[] {
   const { state, used } = configuration;
-  // Whatever was invoked before the first answer to an operation without a place may come next.
+  // Any operation that was invoked before the first response to an unplaced operation may come next.
   const candidates = [...configuration.waiting];
   let deadline = Math.min(...candidates.map((id) => ended[id]!.completed));
   let { next } = configuration;
@@ -112,7 +112,7 @@ function successors(
     const after = step(state, ended[id]!);
     if (after === WRONG) continue;
     const placed = { state: after, next, waiting: candidates.filter((other) => other !== id), used };
-    // What only looks, and finds what it found, gains nothing by coming later.
+    // An operation that changes nothing, and whose result matches the state, gains nothing by being placed later.
     if (ended[id]!.kind === 'read' || ended[id]!.result?.ok === false) return [placed];
     found.push(placed);
   }
@@ -126,7 +126,7 @@ function successors(
   return found;
 }
 
-/** In the order of invocation, with one name for unseen values, and without reads that got no answer: they say nothing. */
+/** Sorts by invocation, gives all unseen values one name, and drops the reads without a response, which prove nothing. */
 function simplified(operations: readonly RegisterOperation[]): RegisterOperation[] {
   const seen = new Set(operations.flatMap(({ expected, result }) => [expected, result?.seen]));
   return operations
@@ -135,7 +135,7 @@ function simplified(operations: readonly RegisterOperation[]): RegisterOperation
     .sort((a, b) => a.invoked - b.invoked);
 }
 
-/** Operations without an end, by what they do: among equals the earliest serves wherever another would. */
+/** Groups the operations without a response by their effect. Within a group, the earliest can stand in for any other. */
 function poolsOf(operations: readonly RegisterOperation[]): RegisterOperation[][] {
   const pools = new Map<string, RegisterOperation[]>();
   for (const operation of operations) {

@@ -1,5 +1,5 @@
-// Quota honesty: while the alarm NOSPACE is in force nothing is put; nobody is told that there is no space without an alarm,
-// or a store that is full; and the store does not outgrow its quota by more than what was under way.
+// Checks the quota. Nothing is put while the NOSPACE alarm is active. No client gets a no-space error without an alarm or a full
+// store. The store exceeds its quota by no more than the writes that were in flight.
 
 import { coverageMark, errors } from '@quorate/base';
 import { AlarmMember, AlarmType } from '@quorate/proto';
@@ -8,11 +8,11 @@ import type { LoggedEvent, RevisionLog } from '../revision-log.ts';
 import type { SimNode } from '../sim-node.ts';
 import type { Report } from '../violation.ts';
 
-/** The store's size is looked at once in so many revisions. */
+/** The store's size is checked once in this many revisions. */
 const SIZE_EVERY = 16;
-/** A member that has just started may hold more for so long. */
+/** A member that has just started may exceed the size limit for this long. */
 const CATCH_UP_MS = 1000;
-/** What a write costs beside its values. */
+/** The overhead of a write besides its values. */
 const COST_OF_WRITE_BYTES = 1024;
 const COST_OF_VALUE_BYTES = 320;
 
@@ -27,10 +27,10 @@ export class QuotaChecker {
   readonly #machine: (name: string) => SimNode | undefined;
   /** World time at which an alarm was last seen in force on some machine. */
   #alarmedMs = Number.NEGATIVE_INFINITY;
-  /** What each machine's store held, ascending in time and descending in size, by the machine's name. */
+  /** The sizes that each machine's store has had, ascending in time and descending in size, by the machine's name. */
   readonly #held = new Map<string, { readonly ms: number; readonly bytes: number }[]>();
 
-  /** @param limitBytes 0: no quota worth looking after */
+  /** @param limitBytes 0 if there is no quota to check */
   constructor(
     log: RevisionLog,
     report: Report,
@@ -52,7 +52,7 @@ export class QuotaChecker {
     this.measure(node);
   }
 
-  /** Notes what a machine holds. Between entries that it applies this only shrinks, by a compaction under way. */
+  /** Records the size of a machine's store. Between applied entries, it can only shrink, through a running compaction. */
   measure(node: SimNode): void {
     if (this.#limitBytes === 0) return;
     const bytes = node.backend?.size().quotaBytes ?? 0;
@@ -94,7 +94,7 @@ export class QuotaChecker {
       );
     }
     if (event.revision % SIZE_EVERY !== 0) return;
-    // It has all of the log to apply first, and removes what was compacted afterwards.
+    // A member that has just started must first apply the whole log, and only then removes the compacted revisions.
     if (node.state !== 'up' || this.#nowMs() < node.upSinceMs + CATCH_UP_MS) return;
     const bytes = node.backend?.size().quotaBytes ?? 0;
     if (bytes > 2 * this.#limitBytes)

@@ -1,4 +1,4 @@
-// What a range with options must give: filters, order, limit, and what is left out of the answer, by the plainest means.
+// A naive check of a range with options: its filters, order and limit, and the fields that the response omits.
 
 import { latin1Key } from '@quorate/base';
 import { type RangeRequest, SortOrder, SortTarget } from '@quorate/proto';
@@ -37,13 +37,13 @@ export function wrongWithOptions(
   const chosen = all.filter((event) => passes(options, event)).sort(comparison(options));
   const expected = options.limit > 0 ? chosen.slice(0, options.limit) : chosen;
   if (answer.kvs.length !== expected.length) return `${answer.kvs.length} keys, expected ${expected.length}`;
-  // Without order or filters there is more as soon as keys are left out; else as soon as ones that pass are.
+  // Without an order or filters, `more` is set if any keys are left out. Otherwise it is set if keys that pass the filters are.
   if (answer.more !== chosen.length > expected.length) return `more is ${answer.more}`;
   const compare = comparison(options);
   for (const [at, kv] of answer.kvs.entries()) {
     const { key, value, modRevision, createRevision, version, lease } = decodeKeyValue(kv);
     const event = chosen.find((one) => one.key === latin1Key(key));
-    // Which of equals comes first is not said.
+    // The order of equal items is unspecified.
     const isInPlace = event !== undefined && compare(event, expected[at] as LoggedEvent) === 0;
     if (!isInPlace || event.revision !== modRevision) return `${latin1Key(key)} in place ${at}`;
     // Since etcd 3.7, a key without its value may come without its lease.

@@ -1,5 +1,5 @@
-// State-machine equality: members that have applied the same index are in the same state, HashKV and the whole v2 tree
-// included. That is looked at after every entry; a member never goes back within a life.
+// State-machine equality: members that have applied the same index are in the same state, HashKV and the whole v2 tree included.
+// This is checked after every entry. A member's index never decreases while its process runs.
 import { assert, crc32c, utf8Bytes } from '@quorate/base';
 import type { ClusterMember } from '@quorate/server';
 import type { Member } from '@quorate/server/internal';
@@ -11,7 +11,7 @@ import { TreeHash } from './tree-hash.ts';
 /** Leases and members are counted at every index, and compared in detail at multiples of this. */
 const DETAILS_EVERY = 64;
 
-/** One life of a member, and how far it has been looked at. */
+/** One run of a member's process, and how far it has been checked. */
 interface Life {
   readonly member: Member;
   readonly stored: StoredHash;
@@ -28,19 +28,19 @@ export class StateChecker {
   /** Marks compared. */
   compared = 0;
 
-  /** Is called whenever a member is seen at a new index. */
+  /** Called whenever a member is seen at a new index. */
   onIndex: ((node: SimNode) => void) | undefined;
 
   constructor(report: Report) {
     this.#report = report;
   }
 
-  /** What the members were at an index, if one was seen there. */
+  /** The members' state mark at an index, if a member was observed there. */
   markAt(index: number): string | undefined {
     return this.#marks.get(index)?.mark;
   }
 
-  /** Begins to look at a member that has just started. */
+  /** Starts checking a member that has just started. */
   follow(node: SimNode): void {
     const { member, backend } = node;
     assert(member !== undefined && backend !== undefined, 'the member is up');
@@ -94,7 +94,10 @@ export class StateChecker {
       );
   }
 
-  /** Compares members that have come to rest in all detail, and asks each for its own HashKV. @returns what judges the answers, once they have had time */
+  /**
+   * Compares idle members in full detail, and asks each for its own HashKV.
+   * @returns a function that checks the responses, once they have had time to arrive
+   */
   conclude(nodes: readonly SimNode[]): () => void {
     const lives = nodes.flatMap((node) => this.#lives.get(node) ?? []);
     const marks = lives.map((life) => markOf(life, true));
@@ -140,7 +143,7 @@ function detailsOf(member: Member): string {
     (id) =>
       `${id}:${(member.lease.attachedKeys(id) ?? []).map((key) => Buffer.from(key).toString('latin1')).join()}`,
   );
-  // The name of a member that has not published itself is no state: it is in the log's first entries, not in snapshots.
+  // The name of an unpublished member is not part of the state: it is in the log's first entries, but not in snapshots.
   const nameOf = (one: ClusterMember): string => (one.clientURLs.length > 0 ? one.name : '');
   const members = member.membership
     .members()

@@ -1,5 +1,6 @@
-// HashKV at the newest revision, from the records in a member's backend. Asking the member at every index would make it commit
-// as often, and no crash would find the store behind the log. At the end of a run its own answer is compared with this one.
+// HashKV at the newest revision, from the records in a member's backend. Asking the member at every index would make it commit as
+// often, and no crash would find the store behind the log. At the end of a run the member's own response is compared with this
+// one.
 import { crc32c, latin1Key, utf8Bytes } from '@quorate/base';
 import { decodeKeyValue, encodeRevisionKey, type MemoryBackend } from '@quorate/storage';
 
@@ -12,7 +13,7 @@ interface StoredRecord {
 
 export class StoredHash {
   readonly #backend: MemoryBackend;
-  /** Undefined: records have gone, and all are read again. */
+  /** Undefined if records were removed, so that all must be read again. */
   #reading: Reading | undefined;
 
   constructor(backend: MemoryBackend) {
@@ -34,14 +35,14 @@ export class StoredHash {
 /** The records under one compaction, read once each. */
 class Reading {
   readonly compactRevision: number;
-  /** What the compaction leaves, by key, in the order of revisions. */
+  /** The records that survive the compaction, by key, in revision order. */
   readonly #survivors = new Map<string, StoredRecord>();
   /** Keys of survivors that were written or deleted since: etcd leaves them out, unless no key exists at all. */
   readonly #superseded = new Set<string>();
   readonly #later: StoredRecord[] = [];
   readonly #existing = new Set<string>();
   #revision = 0;
-  /** Undefined: other survivors count now. */
+  /** Undefined if the set of survivors that count has changed. */
   #hash: number | undefined;
 
   constructor(compactRevision: number) {

@@ -1,5 +1,5 @@
-// A checksum of a member's whole v2 tree, less what depends on the time of asking. Every node is looked at every time; only
-// those that differ from the last time are hashed anew.
+// A checksum of a member's whole v2 tree, without the fields that depend on the current time. Every node is visited each time,
+// but only changed nodes are hashed again.
 import { crc32c, utf8Bytes } from '@quorate/base';
 import type { NodeView, V2Store } from '@quorate/v2store';
 

@@ -1,6 +1,6 @@
-// v2 watches: the events of a path from an index on, each once, in order, none left out; past events for as long as the
-// history of 1000 reaches, error 401 beyond it and only then. Judged against a log of all v2 events, in which every index
-// has one unless it is a refresh.
+// Checks v2 watches. A watch gets every event of its path from an index on, once and in order. It gets past events as far back as
+// the history of 1000 reaches, and error 401 only beyond that. The reference is a log of all v2 events, which has one for every
+// index except those of refreshes.
 import { unixNanoOf, type V2Error, V2ErrorCode, type V2Event } from '@quorate/v2store';
 import type { Report } from '../violation.ts';
 

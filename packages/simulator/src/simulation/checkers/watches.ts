@@ -1,5 +1,5 @@
-// A watch gives every change of its keys, once, in order, and a revision in one piece; over crashes too, when its owner asks
-// again from where it was. Judged against the log of revisions.
+// Checks against the revision log that a watch delivers every change of its keys once and in order, and each revision whole. This
+// also holds across crashes, when the client resumes from its last revision.
 import { equalBytes, latin1Key } from '@quorate/base';
 import { Event, KeyValue } from '@quorate/proto';
 import { decodeKeyValue, EventType, type WatchEvent } from '@quorate/storage';
@@ -93,7 +93,7 @@ export class WatchJudge {
     }
   }
 
-  /** The first change up to a revision that has not been seen. What was looked at once is not looked at again. */
+  /** The first undelivered change up to a revision. Revisions that were already searched are skipped. */
   #missed(upTo: number): LoggedEvent | undefined {
     const revision = Math.min(upTo, this.#log.last);
     const from = Math.max(this.nextRevision, this.#clearRevision + 1);
@@ -102,7 +102,7 @@ export class WatchJudge {
     return first;
   }
 
-  /** The store says that everything up to `revision` has been given. */
+  /** The store says that everything up to `revision` has been delivered. */
   progress(revision: number): void {
     const first = this.#missed(revision);
     if (first !== undefined) {

@@ -18,7 +18,7 @@ import { machineAt } from '../addresses.ts';
 import type { HealWorld } from './heal-world.ts';
 import type { Machine } from './machine.ts';
 
-/** Type number for what is not a Raft message. */
+/** The message type for anything that is not a Raft message. */
 const REQUEST = -1;
 const STANDING_TIMEOUT_MS = 2000;
 const CHANGE_TIMEOUT_MS = 10_000;

@@ -25,7 +25,7 @@ import { HOSTS } from './runbooks/steps.ts';
 import { Troubles } from './troubles.ts';
 
 const MACHINES = 5;
-/** Virtual time within which a cluster without trouble must have healed. */
+/** Virtual time within which a cluster without faults must have healed. */
 const TIMEOUT_MS = 90_000;
 const POLL_MS = 250;
 const WRITE_MEAN_MS = 200;

@@ -111,7 +111,7 @@ export class Incidents {
     this.#world.after(1000, () => isHeldBack() && this.giveUpWrites(machine));
   }
 
-  /** Runs the command with which a member's log offers that. */
+  /** Runs the command that a member's log suggests for giving up the writes. */
   giveUpWrites(machine: Machine): void {
     const [, from, to] = /run "mv (\S+) (\S+)"/.exec(machine.lastWords)!;
     const { disk } = machine.node;
@@ -224,7 +224,7 @@ export class Incidents {
       troubles.last(TROUBLE_MS);
       for (const machine of spare) {
         this.lost.add(machine);
-        // One whose log was abandoned is a case for `revive`.
+        // A machine whose log was abandoned is handled by `revive`.
         if (machine.lineage !== undefined && !this.lineage.continues(machine.lineage)) machine.node.wipe();
         machine.enable();
       }

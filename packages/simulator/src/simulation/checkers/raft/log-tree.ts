@@ -22,7 +22,7 @@ export class LogTree {
   committed: Position;
   /** The highest commit index that a member has shown. */
   announced = 0;
-  /** Is called with each entry that is found in a WAL. */
+  /** Called with each entry that is found in a WAL. */
   onWritten: ((entry: Entry) => void) | undefined;
   /** The log that the leader of each term was elected with. */
   readonly #starts = new Map<number, Position>([[FOUNDING_TERM, EMPTY_LOG]]);

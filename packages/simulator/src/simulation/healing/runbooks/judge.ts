@@ -4,9 +4,9 @@ import type { View } from './site.ts';
 import { NEIGHBOURS, OWN_HOSTS } from './steps.ts';
 
 export interface Outcome {
-  /** Of the hosts that serve at the end. */
+  /** The views of the hosts that serve at the end. */
   readonly views: ReadonlyMap<number, View>;
-  /** Of the hosts that are switched on, but do not serve. */
+  /** The last message of each host that is switched on, but does not serve. */
   readonly lastWords: ReadonlyMap<number, string>;
   /** Each key, and the host that acknowledged it. */
   readonly acknowledged: ReadonlyMap<string, number>;
@@ -22,10 +22,12 @@ export interface Outcome {
   readonly displaced: readonly number[];
 }
 
-/** What a member says when going on would make two clusters of one. */
+/** The message of a member that refuses to continue because that would split the cluster. */
 const PREVENTS_SPLIT =
   /will not start until you decide|restored minority|belong to different clusters|another history|has already acted/;
-/** What a member says that has lost its votes with its disk. Without the flag it would vote again, or found a second cluster. */
+/**
+ * The message of a member that has lost its votes with its disk. Without the flag it would vote again, or found a second cluster.
+ */
 const LOST_ITS_VOTES =
   /has no quorum\. Start its other|cannot tell yet whether a cluster exists|only while the other members have a quorum|no peer has a cluster to join/;
 

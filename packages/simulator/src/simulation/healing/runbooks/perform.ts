@@ -331,7 +331,7 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
       this.#undone.push(`"${command}" for ${url}`);
   }
 
-  /** These hosts have lost their data. Once they are most of those that run, nothing but `kept` is owed. */
+  /** These hosts have lost their data. Once they are most of those that run, only the keys in `kept` must survive. */
   #lose(hosts: readonly number[], kept: readonly string[]): void {
     for (const host of hosts) this.#emptied.add(host);
     const voters = this.#ownRunning().filter((host) => !this.#learners.has(host));
