@@ -36,7 +36,7 @@ const cluster = await TestCluster.start({ kinds: ['ours'] });
 const [member] = cluster.members;
 const channel = connectGrpc({ host: '127.0.0.1', port: member.clientPort });
 
-/** Of the main thread, which also sends the heartbeats. */
+/** The CPU time of the main thread, which also sends the heartbeats. */
 function cpuMs() {
   const [thread] = readdirSync(`/proc/${member.pid}/task`).sort((a, b) => a - b);
   return Number(readFileSync(`/proc/${member.pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]) / 1e6;

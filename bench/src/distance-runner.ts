@@ -12,7 +12,7 @@ import type { Figure } from './workload.ts';
 const PORT = 27_100;
 /** The mirror returns what is sent to the far address, so both are this host. */
 const [NEAR_HOST, FAR_HOST] = ['10.9.0.1', '10.9.0.2'];
-/** The long one comes first, because compiling disturbs it less. */
+/** The long round trip comes first, because JIT compilation disturbs it less. */
 const ROUND_TRIPS_MS = [60, 2] as const;
 const DOWNLOAD = { megabytes: 100, roundTripMs: 100 };
 /** A median needs far fewer requests than a throughput does. */

@@ -1,6 +1,5 @@
-// The clients whose requests are heavy, in a thread of their own that gives way to everything else. They stand for
-// machines of their own: on this one, decoding what they asked for must not take the cores from the server under
-// measurement, whichever it is, nor from the probe.
+// Runs the clients with heavy requests in a separate thread at the lowest priority. They stand in for separate machines, so
+// decoding their responses must not take CPU time from the server under measurement, whichever it is, or from the probe.
 import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parentPort, Worker } from 'node:worker_threads';
@@ -10,7 +9,7 @@ import { openChannels } from './load.ts';
 
 /** What the clients do. */
 export type HeavyWork =
-  /** The same unary call, one after the other on each connection, for so long, but at least once. */
+  /** Repeats one unary call sequentially on each connection, for the given time but at least once. */
   | {
       readonly kind: 'calls';
       readonly path: string;
@@ -18,7 +17,7 @@ export type HeavyWork =
       readonly clients: number;
       readonly seconds: number;
     }
-  /** Watches all ranges from revision 2 on, until `bytes` of events have come and no more come. */
+  /** Watches all ranges from revision 2 on, until `bytes` of events have arrived and no more follow. */
   | { readonly kind: 'catchUp'; readonly ranges: readonly [Uint8Array, Uint8Array][]; readonly bytes: number }
   /** Reads a whole snapshot. */
   | { readonly kind: 'snapshot' };
@@ -85,7 +84,7 @@ async function catchUp({ port, ranges, bytes }: Order & { kind: 'catchUp' }): Pr
       stream.send(WatchRequest.encode(WatchRequest.create({ createRequest })));
     }
   }
-  // An event takes more than its value; all are there when nothing more comes.
+  // An event is larger than its value, so the watch is complete only when no more data arrives.
   while (received < bytes || received !== before) {
     before = received;
     await sleep(QUIET_MS);
@@ -118,7 +117,7 @@ function work(order: Order): Promise<void> {
 
 if (parentPort !== null) {
   const port = parentPort;
-  setPriority(LOWEST_PRIORITY); // of this thread: a thread has a priority of its own on Linux
+  setPriority(LOWEST_PRIORITY); // affects only this thread, because Linux has a priority for each thread
   port.on('message', (order: Order) => {
     work(order).then(
       () => port.postMessage({}),

@@ -19,7 +19,7 @@ execFileSync('ip', ['link', 'set', 'lo', 'up']);
 for (const port of [PORT, PORT + 2, PORT + 4])
   execFileSync('ip', ['addr', 'add', peerHostOf(port), 'dev', 'lo']);
 const cluster = await startCluster(contender, PORT, { ownPeerHosts: true, hangsSyncs, ownVolumes });
-// Before the load starts, because a scrape of the metrics is not part of the incident.
+// Find the leader before the load starts, because a scrape of the metrics is not part of the incident.
 const leader = await findLeader(cluster);
 const load = spawn(program, [String(busyWriters), ...cluster.members.map(({ url }) => url)], {
   stdio: ['pipe', 'pipe', 'inherit'],

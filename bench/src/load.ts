@@ -4,7 +4,7 @@ import { systemClock } from '@quorate/base';
 import { type CallOptions, connectGrpc, type GrpcChannel } from '@quorate/wire';
 import { percentile } from './statistics.ts';
 
-/** What a run saw. Latencies in ms. */
+/** The results of a run. Latencies are in ms. */
 export interface LoadResult {
   readonly requests: number;
   readonly seconds: number;
@@ -12,7 +12,7 @@ export interface LoadResult {
   readonly p50: number;
   readonly p99: number;
   readonly errors: number;
-  /** What the first failed request was answered; empty when none failed. */
+  /** The error of the first failed request; empty if none failed. */
   readonly firstError: string;
 }
 
@@ -36,7 +36,7 @@ class Recorder {
   #from = Number.POSITIVE_INFINITY;
   #until = Number.POSITIVE_INFINITY;
 
-  /** Counts only what ends within the window. */
+  /** Counts only the requests that end within the window. */
   open(warmUpMs: number, durationMs: number): void {
     this.#from = performance.now() + warmUpMs;
     this.#until = this.#from + durationMs;
@@ -46,7 +46,7 @@ class Recorder {
     return performance.now() >= this.#until;
   }
 
-  /** @returns whether the load goes on */
+  /** @returns whether the load continues */
   take(startedMs: number, error: string | undefined): boolean {
     const now = performance.now();
     if (now >= this.#until) return false;

@@ -1,4 +1,4 @@
-// The part of the benchmark page that lists the losses which no question shows.
+// The part of the benchmark page that lists the losses which none of its questions covers.
 import { questions } from './questions.ts';
 import { findSeries, type Results, type Series } from './results.ts';
 import { advantageOf, comparison, isPaired, markOfFewRounds } from './tables.ts';

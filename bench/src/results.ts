@@ -11,7 +11,7 @@ export interface Series {
   readonly name: string;
   readonly unit: string;
   readonly quorate: number[];
-  /** Of Go etcd, or with `--against` of the other Quorate. */
+  /** The values of Go etcd or, with `--against`, of the other Quorate. */
   readonly go: number[];
 }
 

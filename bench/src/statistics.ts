@@ -1,4 +1,4 @@
-// Small sums over measurements.
+// Simple statistics of measurements.
 
 /** The value below which the share `p` of the values lies; sorts in place. */
 export function percentile(values: Float64Array, p: number): number {

@@ -62,5 +62,5 @@ addTracedFiles(outputs, dist, Object.keys(workers));
 for (const [path, text] of outputs) write(path, text);
 const isCache = (path) => path.startsWith(join(COMMANDS_FOLDER, 'cache'));
 for (const path of filesUnder(dist)) if (!outputs.has(path) && !isCache(path)) rmSync(path, { force: true });
-// It reports a failure itself, and the commands work without the caches.
+// The script reports its own failure, and the commands work without the caches.
 spawnSync(process.execPath, [join(COMMANDS_FOLDER, 'compile.js')], { stdio: 'inherit' });

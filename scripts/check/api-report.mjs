@@ -61,7 +61,7 @@ function reportOf(entryPoint, known) {
       current.push(used);
     }
   }
-  // Of the deprecated namespaces, the members are listed, but not the internal types behind those.
+  // The members of deprecated namespaces are listed, but not the internal types behind them.
   for (const used of deprecated.flatMap(referencesOf)) if (isNew(used)) add('Deprecated exports', used);
   const order = (a, b) => (`${a.name} ${a.text}` < `${b.name} ${b.text}` ? -1 : 1);
   const parts = Object.entries(sections)

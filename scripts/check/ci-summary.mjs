@@ -24,7 +24,7 @@ const allowedSkips = read('.ci', 'allowed-skips.txt')
     return name.trim();
   });
 
-/** The lines that say something. Of a stack trace, only the first frame outside Node.js remains. */
+/** The informative lines of an error. Only the first stack frame outside Node.js is kept. */
 function errorLines(text) {
   const isFrame = (line = '') => /^\s+at .*(:\d+\)?|\))( \{)?$/.test(line);
   return stripVTControlCharacters(text)
@@ -73,7 +73,7 @@ function judge(step) {
   };
 }
 
-/** An error is explained by its first lines. In a whole log, it may as well be at the end. */
+/** An error is explained by its first lines. In a whole log, the explanation may equally be at the end. */
 function excerpt({ lines, isWholeLog }, count) {
   if (!isWholeLog || lines.length <= count) return lines.slice(0, count);
   return [...lines.slice(0, Math.floor(count / 2)), '…', ...lines.slice(-Math.ceil(count / 2))];

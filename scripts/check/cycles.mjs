@@ -1,6 +1,6 @@
 /**
  * @param graph maps each node to those that it depends on
- * @returns at least one cycle of each tangle, as a path that ends where it began
+ * @returns at least one cycle of each strongly connected component, as a path that ends where it began
  */
 export function cyclesOf(graph) {
   const cycles = [];

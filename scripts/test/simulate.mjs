@@ -115,7 +115,7 @@ async function runSeeds() {
       end();
     }),
   );
-  // Whichever came first: the smallest is told of first.
+  // Report the smallest seed first, whichever failed first.
   failures.sort((a, b) => a.seed - b.seed);
   if (process.stderr.isTTY) process.stderr.write('\n');
   console.log(`\n${figures()}`);
@@ -136,13 +136,13 @@ function replayOf(seed, settings) {
   return `replay: npm run simulate -- --seed ${seed} --seeds 1 --trace${given}`;
 }
 
-/** Runs seeds here, where their timelines can be told as they happen. */
+/** Runs seeds in this process, so that their timelines can be printed as they happen. */
 function inThisProcess() {
   const onTrace = options.trace ? (line) => console.log(line) : undefined;
   return { run: (seed, settings) => simulate(seed, { settings, onTrace }), end() {} };
 }
 
-/** Runs seeds in a process of its own. One that ends by itself has failed in the seed that it was at; another follows. */
+/** Runs seeds in a child process. If it exits by itself, its current seed has failed, and a new process takes over. */
 function inAProcess(bundle) {
   let simulator;
   return {

@@ -1,4 +1,4 @@
-// What the section `growth` is made of: dimensions that grow, and the requests that are measured along each.
+// The building blocks of the `growth` section: dimensions that grow, and the requests that are measured along each.
 import type { MethodInfo } from '@quorate/proto';
 import type { Client, FrontEnd } from './client.ts';
 

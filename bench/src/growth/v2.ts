@@ -6,7 +6,7 @@ import { idOf, learnerOf, withLearner } from './members.ts';
 
 type Text = string | ((size: number, client: Client) => string | Promise<string>);
 
-/** `route` is such as `GET /v2/keys/*`, and `rest` takes the place of its star. */
+/** `route` is a pattern such as `GET /v2/keys/*`, and `rest` replaces its star. */
 function send(route: string, rest: Text = '', body: Text = ''): Action {
   const [method = '', path = ''] = route.replace('*', '').split(' ');
   return async (client, size) => {
@@ -43,7 +43,7 @@ const watch =
 
 const deleteTree = (options?: CaseOptions): Case => call('DELETE /v2/keys/*', 'app?recursive=true', options);
 
-/** They end by deleting the tree. */
+/** These cases end by deleting the tree. */
 function treeCases(key: Text, body: Text = 'value=v'): Case[] {
   return [
     call('GET /v2/keys/*', 'app?recursive=true&sorted=true'),

@@ -1,5 +1,5 @@
-// Latency of small gets as a client sees it, measured in a process of its own so that whatever else the generator does
-// is not in it: one connection, one request in flight, a pause between them.
+// Measures the latency of small gets as a client sees it: one connection, one request in flight, and a pause between requests. It
+// runs in a separate process, so that the generator's other work does not affect the result.
 import { type ChildProcess, fork } from 'node:child_process';
 import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,7 +9,7 @@ import { openChannels } from '../load.ts';
 import { percentile } from '../statistics.ts';
 
 const PAUSE_MS = 2;
-/** Before everything else on the machine, so that the probe's own waiting for a core is not in its figures. */
+/** The highest priority, so that the probe's figures do not include its own wait for a core. */
 const PROBE_PRIORITY = -20;
 const self = fileURLToPath(import.meta.url);
 

@@ -6,7 +6,7 @@ import { isMainThread, type Worker } from 'node:worker_threads';
 
 /** In bytes. */
 export interface HeapReport {
-  /** Of the main thread, by V8's name of the space. */
+  /** The main thread's heap spaces, by V8's name for each. */
   readonly spaces: Readonly<Record<string, number>>;
   readonly workers: Readonly<Record<string, number>>;
 }

@@ -1,8 +1,8 @@
-// Loaded into the server under measurement (`node --import`): watches its event loop from inside. At SIGUSR2 it appends
-// what it saw since the last time, as a line of JSON, to the file that BENCH_PROBE_FILE names.
+// Loaded into the server under measurement (`node --import`) to observe its event loop from inside. At SIGUSR2 it appends its
+// observations since the last signal, as a line of JSON, to the file that BENCH_PROBE_FILE names.
 //
-// A gap is the time between two looks, which are 2 ms apart on an idle loop. Beside its length the kernel tells how long the
-// thread was on a core in it and how long it waited for one, so that a stall of the program can be told from a busy machine.
+// A gap is the time between two samples, which are 2 ms apart on an idle loop. The kernel also reports how long the thread ran
+// during a gap and how long it waited for a core, which distinguishes a stall of the program from a busy machine.
 import { appendFileSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 import { threadTimes } from './thread-times.ts';
@@ -11,7 +11,7 @@ import { threadTimes } from './thread-times.ts';
 export interface LoopReport {
   /** The longest gap. */
   gapMs: number;
-  /** In the longest gap: on a core, and waiting for one. */
+  /** The time that the thread ran, and that it waited for a core, during the longest gap. */
   gapRanMs: number;
   gapWaitedMs: number;
   /** The longest time on a core within one gap. */

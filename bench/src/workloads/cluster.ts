@@ -11,7 +11,7 @@ import { keyOf } from './key-value.ts';
 const VALUE = Buffer.alloc(128, 'v');
 const PUT = '/etcdserverpb.KV/Put';
 const IDLE_SECONDS = 30;
-/** The first seconds of a process go into compiling, whoever it is. */
+/** Either server spends its first seconds on compiling. */
 const SETTLE_SECONDS = 30;
 
 function randomPut(): Uint8Array {
@@ -47,7 +47,7 @@ export const crowd: ClusterWorkload = {
     const victim = cluster.members.find((member) => member !== leader) as RunningServer;
     const others = cluster.members.filter((member) => member !== victim);
     const clients = await startCrowd(cluster, { ...job, connections: CROWD_CLIENTS });
-    // In processes of their own, so that they do not queue behind the crowd's handshakes in the generator.
+    // These loads run in separate processes, so that they do not queue behind the crowd's handshakes in the generator.
     const gets = await backgroundLoad(cluster, { ...job, operation: 'get', keys: 100 }, others);
     const puts = await backgroundLoad(cluster, { ...job, operation: 'put' }, others);
     try {

@@ -10,7 +10,7 @@ export const distance: OwnClusterWorkload = {
   name: 'distance',
   what: 'three plaintext members 60 ms and then 2 ms apart, with a Go client beside one; a snapshot of a single member from 100 ms away',
   runWith: (contender, seconds) => {
-    // Built here, because the namespace has no network.
+    // It is built here, because the namespace has no network.
     const mirror = buildGo('bench/loadgen/mirror', 'mirror') as string;
     buildGo('bench/loadgen', 'loadgen');
     programOf(contender);

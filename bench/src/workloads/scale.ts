@@ -10,9 +10,9 @@ const MILLIONS = (process.env['BENCH_MILLIONS'] ?? '5').split(',').map(Number);
 const VALUE = Buffer.alloc(32, 'v');
 const MILLION = 1_000_000;
 const PUTS_PER_TXN = 100;
-/** After a restart, until what it left behind has been given back. */
+/** The wait after a restart, until the memory that it left behind has been released. */
 const SETTLE_MS = 3000;
-/** Keys are made in the order of n × this modulo a power of two: every one once, in no order that an index could like. */
+/** Keys are created in the order of n × STRIDE modulo a power of two. Each occurs once, in an order that favours no index. */
 const STRIDE = 2_654_435_761;
 const KEY_SPACE = 2 ** 28;
 

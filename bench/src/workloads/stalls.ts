@@ -1,4 +1,4 @@
-// Long work beside small gets: how long the event loop stands still, and what the gets notice of it.
+// Long operations alongside small gets: how long the event loop stalls, and how that affects the gets.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -37,7 +37,7 @@ const HASH_KV = '/etcdserverpb.Maintenance/HashKV';
 const HASH = '/etcdserverpb.Maintenance/Hash';
 const DEFRAGMENT = '/etcdserverpb.Maintenance/Defragment';
 
-/** Updates the keys in turn until there are so many revisions; every second txn is a put of its own. */
+/** Updates the keys in turn until there are `count` revisions; every second txn is a single put. */
 async function update(channel: GrpcChannel, count: number): Promise<void> {
   let next = 0;
   const worker = async (): Promise<void> => {

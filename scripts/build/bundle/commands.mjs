@@ -19,7 +19,7 @@ const PROGRAMS = {
 
 const CONSOLE_FILES = './packages/console/dist/assets';
 
-/** Large and rarely used, so each is a script of its own. So is each of the console's files. */
+/** These are large and rarely used, so each is a separate script, as is each of the console's files. */
 const OPTIONAL = ['@quorate/admin/kubernetes', 'age-encryption', 'jose', 'pprof-format', 'prom-client'];
 
 const scriptName = (path) => basename(path, '.mjs');

@@ -7,7 +7,10 @@ import { root } from '../../setup.mjs';
 
 const SPECIFIER = /(?<=(?:\bfrom |\bimport\(|^import )['"])(?:\.\.?\/|@quorate\/)[^'"]+/gm;
 
-/** A shipped path stays. This maps each that the entry points no longer reach to the module that now does its job. */
+/**
+ * A path that a release has shipped must stay. This maps each such path that the entry points no longer reach to the module that
+ * replaces it.
+ */
 const MOVED = JSON.parse(readFileSync(new URL('moved-declarations.json', import.meta.url), 'utf8'));
 
 /** @returns [path under `directory`, text] for each declaration file that the workspaces' indexes reach */

@@ -8,7 +8,8 @@ export function createRequire(url) {
   if (typeof document === 'undefined' && globalThis.ArrayBuffer === NodeArrayBuffer) return inside;
   const outside = nodeGlobal.process.getBuiltinModule('node:module').createRequire(url);
   return (name) => {
-    // It accepts only the dates and bytes of its own realm. So it stays inside, as the copy that is built with these globals.
+    // This library accepts only the dates and bytes of its own realm. So it stays inside, as the copy that is built with these
+    // globals.
     if (name === '@peculiar/x509') return inside('./cjs/x509.js');
     return name === './x509.js' || name === 'reflect-metadata' ? inside(name) : outside(name);
   };
