@@ -1,0 +1,87 @@
+// Which WALs a store that has just been restored accepts. test/src/snapshot/foreign-wal.long.test.ts has whole members.
+import assert from 'node:assert/strict';
+import { cpSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { ConfState, Entry } from '@quorate/proto';
+import { foundCluster, Snapshotter, Wal, writeRestoredLog } from '@quorate/storage';
+import { historyOf, peerUrlsOf, testProcess } from '../lifecycle/testing/fixtures.ts';
+import { dataPaths } from './data-dir.ts';
+import { expectOwnLog } from './foreign-log.ts';
+
+const RESTORED = { index: 1, term: 1 };
+const SNAPSHOT = { index: 9, term: 2, confState: ConfState.create({ voters: [1n] }) };
+
+/** A restore without --wal-dir, whose WAL is then moved or copied there. An earlier restore's WAL would have the same records. */
+function restored(t: TestContext, transfer: 'moved' | 'copied') {
+  const { disk, clock, paths } = testProcess(t, { hasSeparateWal: true });
+  const target = dataPaths(paths.dataDir, undefined);
+  const options = { clock, segmentBytes: 4096 };
+  const cluster = foundCluster(new Map([['m1', peerUrlsOf(1)]]), 'token', 'm1');
+  writeRestoredLog(
+    disk,
+    target,
+    { cluster, v2: Buffer.from('{}'), origin: historyOf(1).id, ancestors: [] },
+    options,
+  );
+  if (transfer === 'moved') renameSync(target.walDir, paths.walDir);
+  else cpSync(target.walDir, paths.walDir, { recursive: true });
+  return {
+    paths,
+    snapshotter: new Snapshotter(disk, paths.snapDir),
+    /** Appends requests up to index 9, each in its own segment. */
+    append(commit: number, snapshot?: typeof SNAPSHOT): void {
+      const { wal } = Wal.openAndRead(disk, paths.walDir, RESTORED, options);
+      for (let index = 2; index <= SNAPSHOT.index; index++) {
+        const entry = Entry.create({ index, term: 2, data: Buffer.alloc(5000, 1) });
+        wal.save({ term: 2, vote: 1n, commit: Math.min(index, commit) }, [entry]);
+        wal.sync();
+      }
+      if (snapshot !== undefined) wal.saveSnapshot(snapshot);
+      wal.close();
+    },
+    check: (position = RESTORED): void => expectOwnLog(disk, paths, { position, removed: [] }),
+  };
+}
+
+test('a member may crash with entries that it has not applied', (t) => {
+  for (const [transfer, commit] of [
+    ['moved', 1],
+    ['moved', 9],
+    ['copied', 1],
+  ] as const) {
+    const { append, check } = restored(t, transfer);
+    check();
+    append(commit);
+    check();
+  }
+});
+
+test("a member may crash while it installs a leader's snapshot", (t) => {
+  const { append, snapshotter, check } = restored(t, 'copied');
+  snapshotter.save({ data: Buffer.from('{}'), metadata: SNAPSHOT });
+  append(9, SNAPSHOT);
+  check();
+  check(SNAPSHOT);
+});
+
+test('committed requests beside an unused WAL have two meanings, and the refusal has a cure for each', (t) => {
+  const { append, check } = restored(t, 'copied');
+  append(9);
+  check({ index: 2, term: 2 });
+  assert.throws(check, ({ message }: Error) => {
+    const [, unused = ''] =
+      /Move the \.wal files .* delete (\S+) instead$/.exec(message) ?? assert.fail(message);
+    rmSync(unused, { recursive: true });
+    return true;
+  });
+  check();
+});
+
+test('a WAL with a snapshot that this member never had is foreign, also if it was purged', (t) => {
+  const { paths, append, check } = restored(t, 'moved');
+  append(9, SNAPSHOT);
+  assert.throws(check, /belongs to another store/);
+  for (const name of readdirSync(paths.walDir).sort().slice(0, 3)) rmSync(join(paths.walDir, name));
+  assert.throws(check, /belongs to another store/);
+});
