@@ -368,3 +368,24 @@ test('the peer port takes membership changes only with client certificates on al
     network.close();
   }
 });
+
+for (const { flags, strandedMiB } of combinations({
+  flags: ['', '--auto-defrag=false', '--auto-defrag'],
+  strandedMiB: [0, 80],
+})) {
+  const defragments = flags === '--auto-defrag' || strandedMiB > 0;
+  test(`with "${flags}", a mostly free file with ${strandedMiB} stranded MiB is ${defragments ? '' : 'not '}defragmented`, async (t) => {
+    const { serve, finish, pass, store } = setUp(t, ...flags.split(' ').filter(Boolean));
+    const size = () => ({ bytes: 100 * 2 ** 20, bytesInUse: 10 * 2 ** 20, quotaBytes: 10 * 2 ** 20 });
+    const defragment = t.mock.fn(async () => {});
+    const { open } = store;
+    store.open = (...args) =>
+      Object.assign(open(...args), { size, defragment, strandedBytes: strandedMiB * 2 ** 20 });
+    const instance = await serve();
+    await finish(request(instance.member, putOp('a', '1')));
+    await pass(10_000);
+    assert.equal(defragment.mock.callCount() > 0, defragments);
+    assert.ok(instance.member.kv.compactRevision < 1, 'no flag asks for a compaction');
+    await finish(instance.stop());
+  });
+}
