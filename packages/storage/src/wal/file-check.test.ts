@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
-import { combinations, FakeClock, needsUnix, testDirectory } from '@quorate/base/testing';
+import { combinations, FakeClock, needsUnix, testDirectory, until } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { Entry } from '@quorate/proto';
 import { WalFileCheck } from './file-check.ts';
@@ -60,3 +60,19 @@ test('entries full of zeros, of any length and across segments, are no loss', as
   }
   assert.notEqual(wal.end!.path, first);
 });
+
+for (const moment of ['before', 'between', 'during']) {
+  test(`a purge ${moment} checks is no loss`, async (t) => {
+    const { wal, write, check } = setUp(t);
+    const first = wal.end!.path;
+    if (moment !== 'before') assert.equal(await check.findLost(), undefined);
+    write();
+    const running = moment === 'during' ? check.findLost() : undefined;
+    for (const bytes of [300 * 1024, 300 * 1024, 1]) write(bytes);
+    wal.releaseTo(wal.lastIndex + 1);
+    wal.purge(1);
+    await until(() => !existsSync(first));
+    assert.deepEqual([await running, await check.findLost()], [undefined, undefined]);
+    assert.deepEqual([await check.reachesBackTo(wal.lastIndex), await check.reachesBackTo(0)], [true, false]);
+  });
+}

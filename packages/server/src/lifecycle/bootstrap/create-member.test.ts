@@ -5,6 +5,7 @@ import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { FatalError, MIN_CLUSTER_VERSION, systemClock } from '@quorate/base';
+import { combinations } from '@quorate/base/testing';
 import { ConfState, Entry, V2Request, WalMetadata } from '@quorate/proto';
 import {
   type ClusterMember,
@@ -21,6 +22,7 @@ import {
 import { V2Store } from '@quorate/v2store';
 import type { MemberOrigin } from '../../contracts/healing.ts';
 import { readLog } from '../../datadir/read-log.ts';
+import { RecoveryPoints } from '../../datadir/recovery-points.ts';
 import { writeRecoveryRecord } from '../../datadir/recovery-record.ts';
 import { silentLogger } from '../../logging/logger.ts';
 import type { Member } from '../../member/member.ts';
@@ -359,3 +361,30 @@ test('a WAL that appears while an empty member asks its peers keeps its side fil
     assert.match(String(outcome), /a WAL has appeared/);
   }
 });
+
+// An old member gives up its data if it has applied nothing after the point, so the point must not cover a dropped entry.
+for (const { commit, snapshotAt } of combinations({ commit: [3, 4, 5, 6], snapshotAt: [0, 3] })) {
+  test(`the point of a forced recovery is the last entry that it keeps: ${commit} of 6, snapshot at ${snapshotAt}`, async (t) => {
+    const { run, writeWal, setHistory, disk, paths } = setUp(t);
+    const entries = [
+      ...foundingEntries([memberOf(1), memberOf(2)]),
+      putAt(3),
+      putAt(4, 3),
+      putAt(5, 3),
+      putAt(6, 4),
+    ];
+    writeWal(1n, entries.slice(0, 3));
+    setHistory(historyOf(1));
+    await run(snapshotAt === 0 ? {} : { snapshotCount: 2 });
+    assert.equal(readMemberLog(disk, paths.walDir, paths.snapDir).snapshot?.metadata.index ?? 0, snapshotAt);
+    const { wal } = Wal.openAndRead(disk, paths.walDir, { index: 0, term: 0 }, { clock: systemClock });
+    wal.save({ term: 5, vote: 0n, commit }, entries.slice(3));
+    wal.close();
+    await run({ forceNewCluster: true });
+    const points = new RecoveryPoints(disk, paths).all;
+    assert.deepEqual(
+      points.map(({ predecessor, last }) => [predecessor, last]),
+      [[historyOf(1).id, { index: commit, term: entries[commit - 1]?.term }]],
+    );
+  });
+}
