@@ -11,7 +11,7 @@ import { keyOf } from './key-value.ts';
 const VALUE = Buffer.alloc(128, 'v');
 const PUT = '/etcdserverpb.KV/Put';
 const IDLE_SECONDS = 30;
-/** Either server spends its first seconds on compiling. */
+/** A process may spend its first seconds on JIT compilation. Both systems get the same time to settle. */
 const SETTLE_SECONDS = 30;
 
 function randomPut(): Uint8Array {

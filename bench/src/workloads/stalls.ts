@@ -37,7 +37,7 @@ const HASH_KV = '/etcdserverpb.Maintenance/HashKV';
 const HASH = '/etcdserverpb.Maintenance/Hash';
 const DEFRAGMENT = '/etcdserverpb.Maintenance/Defragment';
 
-/** Updates the keys in turn until there are `count` revisions; every second txn is a single put. */
+/** Updates the keys in turn, in txns of 100 puts, until `count` puts have been sent. */
 async function update(channel: GrpcChannel, count: number): Promise<void> {
   let next = 0;
   const worker = async (): Promise<void> => {
