@@ -13,7 +13,7 @@ function versionOf(program: string | undefined): string {
   return /etcd Version: (\d+\.\d+)/.exec(text)?.[1] ?? '';
 }
 
-/** Writes through all members are read at all of them, and all name the same members with the same URLs. */
+/** Checks that writes through each member are readable at all members, and that all list the same members with the same URLs. */
 export async function exercise(cluster: TestCluster, round: string): Promise<void> {
   const live = cluster.live();
   for (const member of live) await member.put(`${round}/${member.name}`, member.name);

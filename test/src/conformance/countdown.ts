@@ -1,4 +1,5 @@
-// A TTL counts down, so two servers that are asked a moment apart may tell different ones. Each is held to the clock instead.
+// A TTL counts down, so two servers that are asked a moment apart may report different values. Each is checked against the clock
+// instead.
 
 /** When a command ran, in milliseconds of the wall clock. */
 export interface Span {
@@ -6,12 +7,15 @@ export interface Span {
   readonly untilMs: number;
 }
 
-/** A TTL, and when it was given. */
+/** A TTL, and when it was set. */
 export interface Countdown extends Span {
   readonly seconds: number;
 }
 
-/** Names each `"ttl":N` in an output after the countdown, if that is what was left of it at some moment of `read`; others stay. */
+/**
+ * Replaces each `"ttl":N` in an output with a placeholder for the countdown, if N was its remaining time at some moment of
+ * `read`. Other values stay.
+ */
 export function nameRemainder(output: string, countdown: Countdown, read: Span): string {
   const leftAfter = (elapsedMs: number): number =>
     Math.ceil(countdown.seconds - Math.max(elapsedMs, 0) / 1000);

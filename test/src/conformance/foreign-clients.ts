@@ -1,4 +1,4 @@
-// Scripts that use a stranger's client library and print `ok NAME` or `FAILED NAME` for each check.
+// Scripts that use a third-party client library and print `ok NAME` or `FAILED NAME` for each check.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { projectRoot } from '../harness/process.ts';

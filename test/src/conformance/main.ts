@@ -53,7 +53,7 @@ function record(...suites: readonly SuiteResult[]): void {
   }
 }
 
-/** Runs something against a fresh member. */
+/** Runs a function against a fresh member. */
 async function withMember<T>(
   use: (member: TestMember) => Promise<T>,
   args: readonly string[] = [],

@@ -1,4 +1,4 @@
-// Counting: every check of every peer ends up as one line here.
+// Reports the results: each check of each suite becomes one line here.
 
 /** One check of one suite. */
 export interface CheckResult {
@@ -8,7 +8,7 @@ export interface CheckResult {
   readonly detail?: string;
 }
 
-/** What a suite amounted to. A suite that could not run at all is skipped, with the reason. */
+/** The result of a suite. A suite that could not run at all is skipped, with the reason. */
 export interface SuiteResult {
   readonly suite: string;
   readonly checks: readonly CheckResult[];

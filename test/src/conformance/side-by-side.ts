@@ -144,13 +144,13 @@ interface Server {
   countdown?: Countdown;
 }
 
-/** Replaces what must differ between two clusters or two releases. */
+/** Replaces the parts that necessarily differ between two clusters or two releases. */
 function normalise({ code, stdout, stderr }: CommandResult, server: Server): string {
   return (
     `${stdout}--\n${stderr}exit ${code}\n`
       // Go's client library logs its retries; that is not etcdctl's output.
       .replace(/^\{"level":"warn".*retry_interceptor.*\n/gm, '')
-      // It asks for passwords with stty, terminal or not.
+      // It runs stty to ask for passwords, even without a terminal.
       .replace(/^stty: .*\n/gm, '')
       // Not within a longer number: ids may hold any digits.
       .replace(new RegExp(`\\b${server.peerPort}\\b`, 'g'), 'PEERPORT')
@@ -171,7 +171,7 @@ function normalise({ code, stdout, stderr }: CommandResult, server: Server): str
   );
 }
 
-/** Runs one step. Binary answers hold ids, too: only their being there is compared. */
+/** Runs one step. Binary responses also contain IDs, so only their presence is compared. */
 async function runStep(server: Server, api: '2' | '3', { args, input }: Step): Promise<string> {
   const url = api === '2' ? `http://127.0.0.1:${server.port}` : `127.0.0.1:${server.port}`;
   const isOurs = server.etcdctl === command('etcdctl');
@@ -215,7 +215,7 @@ function serverAt({ clientPort, peerPort }: Ports, etcdctl: string): Server {
   return { etcdctl, port: clientPort, peerPort };
 }
 
-/** Debian's etcdctl, both APIs: our server beside Go's. Both must be fresh. */
+/** Runs Debian's etcdctl with both APIs against Quorate and Go etcd. Both servers must be fresh. */
 export async function etcdctlOnBoth(ours: Ports, goEtcd: Ports): Promise<SuiteResult[]> {
   const [mine, other] = [serverAt(ours, DEBIAN_ETCDCTL), serverAt(goEtcd, DEBIAN_ETCDCTL)];
   return [
@@ -224,7 +224,7 @@ export async function etcdctlOnBoth(ours: Ports, goEtcd: Ports): Promise<SuiteRe
   ];
 }
 
-/** Our etcdctl beside Debian's, each on a fresh server of ours: outputs must be equal byte for byte. */
+/** Runs Quorate's etcdctl and Debian's, each against a fresh Quorate server. Their outputs must be identical. */
 export async function bothEtcdctls(one: Ports, other: Ports): Promise<SuiteResult[]> {
   const [mine, theirs] = [serverAt(one, command('etcdctl')), serverAt(other, DEBIAN_ETCDCTL)];
   return [

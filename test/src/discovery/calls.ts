@@ -1,4 +1,4 @@
-// What the discovery tests ask of members, over their HTTP APIs.
+// The requests that the discovery tests send to members over HTTP.
 
 const base64 = (text: string): string => Buffer.from(text, 'utf8').toString('base64');
 

@@ -1,5 +1,5 @@
-// Kills a member at random moments, under load, amid compactions and defragmentations, and while it recovers, again and again on the same data, and verifies after
-// each start that nothing acknowledged was lost.
+// Repeatedly kills a member at random moments, on the same data: under load, during compactions and defragmentations, and during
+// recovery. After each start, it verifies that nothing acknowledged was lost.
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,7 +10,7 @@ import { Ledger } from './ledger.ts';
 import { startLoad } from './load.ts';
 import { verify } from './verify.ts';
 
-/** How long and how hard. */
+/** The length and intensity of a run. */
 export interface KillOptions {
   readonly cycles: number;
   /** Longest time under load before the kill, in ms. */
@@ -19,20 +19,20 @@ export interface KillOptions {
   onCycle?(cycle: number, report: string): void;
 }
 
-/** What the run amounted to. */
+/** The result of a run. */
 export interface KillReport {
   readonly cycles: number;
-  /** Those of the kills that hit a member before it served. */
+  /** The kills that hit a member before it served. */
   readonly duringStart: number;
-  /** Those that hit it while it defragmented. */
+  /** The kills that hit a member during a defragmentation. */
   readonly duringDefragmentation: number;
   readonly writes: number;
   readonly acknowledged: number;
 }
 
-/** New data is begun after so many cycles, so that verifying does not grow without bound. */
+/** The run starts on new data after this many cycles, so that verification does not grow without bound. */
 const CYCLES_PER_DATA = 25;
-/** How often a kill is followed by one while the member starts, within so long of its first moment. */
+/** The probability that a kill is followed by another during the restart, and the latest time of that kill after the launch. */
 const START_KILLS = 0.25;
 const START_KILL_MS = 400;
 

@@ -1,4 +1,4 @@
-// What the clients of a durability run know: what they asked for, what was acknowledged, and at which revision.
+// The clients' record of a durability run: which writes they sent, which were acknowledged, and at which revision.
 
 /** One write of one client, identified by its value, which no other write has. */
 export interface LedgerWrite {
@@ -12,11 +12,11 @@ export interface LedgerWrite {
 /** All v3 writes of a run. Each key is written by one client only, one write at a time. */
 export class Ledger {
   readonly writes: LedgerWrite[] = [];
-  /** Highest revision in any answer so far. */
+  /** The highest revision in any response so far. */
   highestRevision = 0;
-  /** Highest revision up to which a compaction was asked for, and up to which one was acknowledged; 0: none. */
+  /** The highest revisions at which a compaction was requested and acknowledged; 0 if none. */
   readonly compaction = { asked: 0, acknowledged: 0 };
-  /** What began and did not end was hit by a kill. */
+  /** A defragmentation that began and did not end was interrupted by a kill. */
   readonly defragmentations = { begun: 0, ended: 0 };
   /** Last acknowledged v2 index and value by key. */
   readonly v2Acknowledged = new Map<string, { readonly value: string; readonly index: number }>();

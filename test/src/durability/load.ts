@@ -17,7 +17,7 @@ import { random } from '../harness/random.ts';
 import type { Ledger } from './ledger.ts';
 
 const KEYS_PER_CLIENT = 5;
-/** Below it are all keys that the v2 clients write. */
+/** The parent of all keys that the v2 clients write. */
 export const V2_KEYS = '/v2/keys/durable';
 
 let serial = 0;
@@ -127,10 +127,10 @@ async function v2Client(port: number, client: number, ledger: Ledger, stopped: (
   }
 }
 
-/** How often there is maintenance under load, and how long it waits before each step, at most. */
+/** The probability of maintenance under load, and the longest pause before each of its steps. */
 const MAINTENANCE = 0.25;
 const MAINTENANCE_PAUSE_MS = 30;
-/** How often 4 MB are written before, most of them overwritten: a compaction then frees hundreds of pages at once. */
+/** The probability that 4 MB are written first, mostly as overwrites, so that a compaction frees hundreds of pages at once. */
 const BALLAST = 0.25;
 const BALLAST_WRITES = 3;
 const BALLAST_KEYS = [...'abcdefghijkl'].map((name) => `ballast/${name}`);
@@ -179,7 +179,7 @@ async function defragment(channel: GrpcChannel, ledger: Ledger): Promise<void> {
   ledger.defragmentations.ended++;
 }
 
-/** Compacts and defragments up to the kill, in any order and at the same time. */
+/** Compacts and defragments until the kill, in any order and concurrently. */
 async function maintain(channel: GrpcChannel, ledger: Ledger, stopped: () => boolean): Promise<void> {
   const pause = (): Promise<void> => sleep(random() * MAINTENANCE_PAUSE_MS);
   while (!stopped()) {
@@ -203,7 +203,7 @@ export interface RunningLoad {
   readonly finished: Promise<void>;
 }
 
-/** Starts clients of both APIs. Errors of the connection end a client; they are what the run is about. */
+/** Starts clients of both APIs. A connection error ends a client, and is expected in this run. */
 export async function startLoad(
   port: number,
   ledger: Ledger,

@@ -1,6 +1,6 @@
-// What must hold after a crash: every acknowledged write is there once and at its revision, nothing appears twice,
-// transactions are whole, revisions never went back, and the hash is the one of what is stored. Of what was compacted the
-// newest state of each key is left; that the rest was there once follows from the revisions, none of which is unaccounted for.
+// The invariants after a crash: every acknowledged write exists once and at its revision, nothing appears twice, transactions are
+// atomic, revisions never went back, and the hash matches the stored data. A compaction leaves only the newest state of each key.
+// The compacted writes are checked through their revisions, each of which must be accounted for.
 import assert from 'node:assert/strict';
 import { Agent } from 'node:http';
 import { systemClock } from '@quorate/base';
@@ -77,7 +77,7 @@ function hashOf(stored: readonly HistoryEvent[]): number {
   );
 }
 
-/** What a verification found out, for the report. */
+/** The findings of a verification, for the report. */
 export interface Verified {
   readonly revision: number;
   readonly events: number;
@@ -161,7 +161,10 @@ function inOrder(ledger: Ledger): LedgerWrite[] {
   return ledger.writes.filter((write) => write.revision > 0).sort((a, b) => a.revision - b.revision);
 }
 
-/** Each revision is that of one write, also where it was compacted: what was applied twice would be one too many. */
+/**
+ * Each revision, even a compacted one, belongs to exactly one write. A write that was applied twice would leave an extra
+ * revision.
+ */
 function verifyRevisions(ledger: Ledger, upTo: number): void {
   let before = 1;
   for (const write of inOrder(ledger)) {

@@ -99,7 +99,7 @@ export const HABITS: Readonly<Record<string, Habit>> = {
   'fakes the timers': {
     // The warning is about `mock.timers`.
     nodeOptions: '--disable-warning=ExperimentalWarning',
-    // As in the guide, they advance by themselves.
+    // As in the guide, the fake timers advance by themselves.
     beforeStart() {
       setInterval(() => mock.timers.tick(20), 20).unref();
       mock.timers.enable({ apis: ['Date', 'setTimeout', 'setInterval'], now: new Date('2040-01-01') });

@@ -10,7 +10,7 @@ export function storeOf(member: TestMember): string {
   return join(member.dataDir, 'member', 'snap', 'db.lmdb');
 }
 
-/** Writes to the store of a member that is down what no log entry says. */
+/** Writes a value that no log entry contains to the store of a stopped member. */
 export async function falsify(member: TestMember, key: string, value: string): Promise<void> {
   const failures: Error[] = [];
   const onError = (error: Error): void => void failures.push(error);

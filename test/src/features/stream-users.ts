@@ -106,7 +106,7 @@ export const observe: StreamUser = async ({ front, progressed, saw }) => {
   await call.ended;
 };
 
-/** It sends only changes, so it progresses for as long as its last word is SERVING. */
+/** The stream sends only changes, so it counts as progressing while its last status is SERVING. */
 export const health: StreamUser = async ({ front, progressed }) => {
   let last: ServingStatus | undefined;
   const call = await front.open(Health.Watch, {}, ({ status }) => {

@@ -32,7 +32,10 @@ export interface Reach {
   readonly blocks: ReadonlySet<number>;
 }
 
-/** The inputs worth keeping, by greedy set cover: each adds the most to those before it; of equals the shortest. */
+/**
+ * Selects the inputs worth keeping by greedy set cover: each adds the most coverage to the earlier ones, and the shortest wins a
+ * tie.
+ */
 export function covering(reaches: readonly Reach[], most = MOST_KEPT): Buffer[] {
   const kept: Buffer[] = [];
   let left = reaches.map(({ input, blocks }) => ({ input, adds: [...blocks] }));
@@ -52,7 +55,7 @@ export function writeCorpus(target: string, inputs: readonly Uint8Array[]): void
   writeFileSync(join(CORPUS, `${target}.base64`), [...lines].sort().join(''));
 }
 
-/** Writes down a failing input and what it did, outside of the corpus; returns where. */
+/** Writes a failing input and its report outside the corpus. Returns the path. */
 export function writeFailure(directory: string, target: string, input: Uint8Array, report: string): string {
   mkdirSync(directory, { recursive: true });
   const path = join(directory, `${target}-bug-${fileName(input)}`);

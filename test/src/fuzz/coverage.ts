@@ -1,20 +1,20 @@
 // Which parts of the product's code have run, as V8 counts them.
 import { type Profiler, Session } from 'node:inspector';
 
-/** Tells product code by its address. */
+/** Recognizes product code by its URL. */
 const PRODUCT = /\/packages\/[a-z0-9]+\/dist\/(?!testing\/)/;
-/** Offsets in a script are smaller: a script's number (up to 500) and two of them make an exact one. */
+/** An upper bound on offsets in a script. A script's number (up to 500) and two offsets then fit into one exact number. */
 const OFFSETS = 2 ** 22;
 
-/** Places in the code, and for each the end of the part that ran with it. */
+/** Maps each position in the code to the end of the range that ran from there. */
 export type Places = ReadonlyMap<number, number>;
 
 export class BlockCoverage {
   readonly #session = new Session();
-  /** Addresses of scripts, numbered; undefined for those that do not count. */
+  /** The number of each script, by its URL; undefined for scripts that are ignored. */
   readonly #scripts = new Map<string, number | undefined>();
   readonly #seen = new Set<number>();
-  /** What no known input has reached of functions that have run: ascending pairs of offsets. */
+  /** For each function that has run, the ranges that no known input has reached, as ascending pairs of offsets. */
   readonly #idle = new Map<number, readonly number[]>();
 
   constructor() {
@@ -29,12 +29,12 @@ export class BlockCoverage {
     return this.#seen.size;
   }
 
-  /** What has run since the last call counts for nothing. */
+  /** Discards the coverage since the last call. */
   skip(): void {
     this.#taken();
   }
 
-  /** One input has run since the last call: what it reached is known. @returns whether any of it is new */
+  /** Records the coverage of the one input that has run since the last call. @returns whether any of it is new */
   learn(): boolean {
     const before = this.#seen.size;
     let isNew = false;
@@ -49,8 +49,7 @@ export class BlockCoverage {
   }
 
   /**
-   * What has run since the last call and is not known: that it is does not depend on how many inputs ran, as the shapes of
-   * blocks do.
+   * The unknown places that have run since the last call. Unlike the shapes of blocks, they do not depend on how many inputs ran.
    */
   takeNew(): Places {
     const places = new Map<number, number>();
@@ -70,7 +69,7 @@ export class BlockCoverage {
     return places;
   }
 
-  /** Those of the places that have run since the last call. */
+  /** The given places that have run since the last call. */
   takeOf(places: Iterable<number>): Places {
     const byFunction = new Map<number, number[]>();
     for (const place of places) {
@@ -99,7 +98,7 @@ export class BlockCoverage {
     return blocks;
   }
 
-  /** From now on these are known. */
+  /** Marks these places as known. */
   know(places: Places): void {
     for (const [place, end] of places) this.#forget(Math.floor(place / OFFSETS), place % OFFSETS, end);
   }
@@ -109,7 +108,7 @@ export class BlockCoverage {
     this.#session.disconnect();
   }
 
-  /** A function's number, from which its first offset follows. */
+  /** A function's key, which combines its script's number with its first offset. */
   #function(number: number, ranges: readonly Profiler.CoverageRange[]): number {
     const { startOffset, endOffset } = ranges[0] as Profiler.CoverageRange;
     const key = number * OFFSETS + startOffset;
@@ -117,13 +116,13 @@ export class BlockCoverage {
     return key;
   }
 
-  /** V8 makes one block of neighbours that ran equally often: blocks with other ends may be in the same place. */
+  /** V8 merges adjacent blocks that ran equally often, so one position may appear in blocks with different ends. */
   #see(number: number, ranges: readonly Profiler.CoverageRange[], seen = this.#seen): void {
     for (const { startOffset, endOffset, count } of ranges)
       if (count > 0) seen.add((number * OFFSETS + startOffset) * OFFSETS + endOffset);
   }
 
-  /** Takes a part out of what is idle in a function. @returns whether any of it was */
+  /** Removes a range from a function's unreached ranges. @returns whether any of it was unreached */
   #forget(key: number, start: number, end: number): boolean {
     const idle = this.#idle.get(key) ?? [];
     const left: number[] = [];
@@ -151,7 +150,7 @@ export class BlockCoverage {
     });
   }
 
-  /** Functions of the product, with the numbers of their scripts. In this thread the inspector answers within the call. */
+  /** Functions of the product, with the numbers of their scripts. In this thread the inspector responds synchronously. */
   #taken(): [number, Profiler.FunctionCoverage][] {
     let taken: readonly Profiler.ScriptCoverage[] | undefined;
     this.#session.post('Profiler.takePreciseCoverage', (error, answer) => {
@@ -169,8 +168,8 @@ export class BlockCoverage {
 }
 
 /**
- * Calls `visit` with each part of a function that has run. A block comes before those in it, and these are in order; what
- * is in none of them ran as often as the block itself.
+ * Calls `visit` with each range of a function that has run. A block precedes its nested blocks, which are in order. Code outside
+ * the nested blocks ran as often as the block itself.
  */
 function forEachRun(
   ranges: readonly Profiler.CoverageRange[],

@@ -1,5 +1,5 @@
-// The loop: mutate, run, and keep what reaches blocks that nothing before has reached. Inputs run in batches; only
-// after a batch is V8 asked for coverage, and a batch with something new in it is run again in halves to find whose it is.
+// The fuzzing loop: mutate, run, and keep the inputs that reach new blocks. Inputs run in batches, and V8 is asked for coverage
+// only after a batch. A batch with new coverage is run again in halves, to find the inputs responsible.
 import { setImmediate as turn } from 'node:timers/promises';
 import { seededRandom } from '@quorate/base';
 import { covering, type Reach, readCorpus, writeCorpus } from './corpus.ts';
@@ -21,30 +21,30 @@ import { shrink } from './shrink.ts';
 import type { FuzzTarget } from './target.ts';
 
 /**
- * A batch is a share of the inputs since the last find: finds become rare, and what is spent on running batches again
- * stays a share of the whole. After a find it is small again, since more are to be expected. (Not measured in time: what is
- * run follows from the seed.)
+ * A batch's size is a fraction of the inputs since the last find. Finds become rare, so rerunning batches stays a fixed share of
+ * the work. After a find, batches are small again, because more finds are likely. Sizes do not depend on time, so that the seed
+ * determines what is run.
  */
 const SMALLEST_BATCH_INPUTS = 128;
 const LARGEST_BATCH_INPUTS = 65_536;
 const BATCH_SHARE = 1 / 8;
 const ARENA_BYTES = 16 << 20;
-/** So many inputs of a chain are given to one subject: to make one takes as long as a dozen of them. */
+/** One subject receives this many inputs of a chain, because creating a subject takes as long as a dozen inputs. */
 const CHAIN_INPUTS = 256;
-/** So often the event loop gets to what readers have put off. */
+/** After this many inputs, the event loop runs the work that parsers have deferred. */
 const TURN_INPUTS = 64;
-/** Slower and larger ones are run again before they are believed, */
+/** Inputs that are slower or larger than this are measured again before the result counts. */
 const NOTABLE_MS = 20;
 const NOTABLE_BYTES = 1 << 20;
 /**
- * and from then on only what is larger than that by this factor. Running again takes collections of garbage, and a busy
- * machine makes any input seem slow: without the factor thousands would be run again. What exceeds a limit always is.
+ * After that, an input is measured again only if it exceeds the record by this factor, or exceeds a limit. Measuring takes
+ * garbage collections, and a busy machine makes any input seem slow, so without the factor thousands would be run again.
  */
 const MORE_NOTABLE = 1.25;
-/** What a target with a generator is given if it does not say: new inputs each fourth time, and changed ones always. */
+/** The default for a target with a generator: a quarter of the inputs are generated, and all are mutated. */
 const DEFAULT_MIX = { generated: 0.25, intact: 0 };
 
-/** Thrown out of the loop with what was found. */
+/** Carries a finding out of the loop. */
 class Found extends Error {
   readonly finding: Finding;
   constructor(finding: Finding) {
@@ -53,7 +53,7 @@ class Found extends Error {
   }
 }
 
-/** Inputs that lie one after the other in the arena. */
+/** Inputs that are stored consecutively in the arena. */
 class Batch {
   readonly #arena: Buffer;
   readonly #ends = new Int32Array(LARGEST_BATCH_INPUTS);
@@ -70,7 +70,7 @@ class Batch {
     this.end = 0;
   }
 
-  /** The input of so many bytes that has been written at `end`. */
+  /** Adds the input of `length` bytes that has been written at `end`. */
   add(length: number): Buffer {
     const input = this.#arena.subarray(this.end, this.end + length);
     this.end += length;
@@ -92,16 +92,16 @@ export class Engine {
   readonly #slots: Int32Array;
   readonly #underWay: Uint8Array;
   readonly #arena = Buffer.alloc(ARENA_BYTES);
-  /** What the subject of a chain has been given before. */
+  /** The earlier inputs of the chain's current subject. */
   #history: Buffer[] = [];
-  /** Without those run again to find out what they reach. */
+  /** Excludes the inputs that were run again to find their coverage. */
   #inputs = 0;
   #worstMs = 0;
   #worstBytes = 0;
   #peakBytes = 0;
   #startedMs = 0;
   readonly #startedCpu = process.cpuUsage();
-  /** In use after the input before. */
+  /** The memory in use after the previous input. */
   #lastBytes = bytesInUse();
   #notableMs = NOTABLE_MS;
   #notableBytes = NOTABLE_BYTES;
@@ -175,7 +175,7 @@ export class Engine {
     let lastFind = this.#inputs;
     const pick = (): Buffer => {
       const size = this.#corpus.length;
-      // The newest ones are at the edge of what is known.
+      // The newest inputs are at the frontier of the known coverage.
       const recent = random.nextBelow(2) === 0 ? Math.max(0, size - 16) : 0;
       return this.#corpus[recent + random.nextBelow(size - recent)] as Buffer;
     };
@@ -205,7 +205,7 @@ export class Engine {
     }
   }
 
-  /** Puts into the corpus what reached something new; returns whether there was any. */
+  /** Adds the inputs that reached new coverage to the corpus. Returns whether there were any. */
   async #keepNew(batch: Batch): Promise<boolean> {
     const coverage = this.#coverage;
     const fresh = coverage?.takeNew();
@@ -216,8 +216,8 @@ export class Engine {
   }
 
   /**
-   * Finds the inputs that reach the places in `wanted`, by halves, and takes those places out of it. `reached`: by all
-   * inputs from `from` to `to`.
+   * Bisects the batch to find the inputs that reach the places in `wanted`, and removes those places from it. `reached` is the
+   * coverage of all inputs from `from` to `to`.
    */
   async #attribute(
     coverage: BlockCoverage,
@@ -237,12 +237,12 @@ export class Engine {
     const middle = from + (chains >>> 1) * this.#chainInputs;
     const inFirst = (await this.#trace(coverage, batch, from, middle, wanted, middle - from)).get(middle - 1);
     if (inFirst !== undefined) await this.#attribute(coverage, batch, from, middle, inFirst, wanted);
-    // What is left of those is reached by the other half, which need not be run for it.
+    // The other half reaches the remaining places, so it need not be run to find that out.
     const left = new Map([...reached].filter(([place]) => wanted.has(place)));
     await this.#attribute(coverage, batch, middle, to, left, wanted);
   }
 
-  /** In a chain, an input may reach what it reaches only after those before it. `missing`: reached by all of them. */
+  /** In a chain, an input's coverage may depend on the inputs before it. `missing` is reached by all of them together. */
   async #attributeInChain(
     coverage: BlockCoverage,
     batch: Batch,
@@ -250,7 +250,7 @@ export class Engine {
     to: number,
     missing: Places,
   ): Promise<void> {
-    // To look takes long: first for some inputs together, and then for each of those that were found so.
+    // Taking coverage is slow, so check groups of inputs first, and then each input of the groups that matched.
     const together = Math.ceil(Math.sqrt(to - from));
     let found = await this.#trace(coverage, batch, from, to, missing.keys(), together);
     if (together > 1 && found.size > 0) {
@@ -265,13 +265,13 @@ export class Engine {
       coverage.know(places);
       for (const place of places.keys()) left.delete(place);
     }
-    // Not reached again: what is made once for all inputs has been.
+    // These places were not reached again, because they belong to one-time initialization.
     coverage.know(left);
   }
 
   /**
-   * Runs inputs of a batch again, from the beginning of a chain on. After each `together` of them it looks for the places,
-   * if `looks`; returns those found for the first time, by the number of the last input that ran.
+   * Runs inputs of a batch again, from the start of a chain. After every `together` inputs it checks for the places, if `looks`
+   * allows. Returns the newly found places, by the number of the last input that ran.
    */
   async #trace(
     coverage: BlockCoverage,
@@ -317,7 +317,7 @@ export class Engine {
     return this.#target.chain === undefined ? 1 : CHAIN_INPUTS;
   }
 
-  /** The next input meets a new subject. */
+  /** The next input gets a new subject. */
   async #reset(): Promise<void> {
     this.#history = [];
     await this.#target.chain?.reset();
@@ -360,7 +360,7 @@ export class Engine {
     return undefined;
   }
 
-  /** Measures a notable input again: others want the processor too, and garbage is not collected in step. */
+  /** Measures a notable input again, because other processes compete for the CPU and garbage collection is irregular. */
   async #confirm(input: Buffer, firstMs: number, firstBytes: number): Promise<void> {
     const history = this.#history.slice(0, -1);
     const again = await this.#measure(input, history);
@@ -387,8 +387,8 @@ export class Engine {
   }
 
   /**
-   * The better of two runs, by time of the processor: on a busy machine the clock tells of the others. The subject has
-   * had `history`, and now the input, at the end as before.
+   * The better of two runs, in CPU time, because wall time on a busy machine reflects other processes. Afterwards the subject has
+   * received `history` and the input, as it had before.
    */
   async #measure(
     input: Buffer,
@@ -410,7 +410,7 @@ export class Engine {
     return { tookMs, tookBytes };
   }
 
-  /** What fails by itself: the input, or one made of it and those before it in its chain. */
+  /** An input that fails by itself: this input, or its concatenation with the earlier inputs of its chain. */
   async #failing(
     input: Buffer,
     history: readonly Buffer[],

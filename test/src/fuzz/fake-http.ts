@@ -20,7 +20,7 @@ export class FakeRequest extends EventEmitter implements HttpRequest {
 
   resume(): void {}
 
-  /** The body comes in pieces of this size, and ends. */
+  /** Delivers the body in pieces of `pieceBytes`, and then ends it. */
   deliver(body: Buffer, pieceBytes: number): void {
     for (let at = 0; at < body.length; at += pieceBytes)
       this.emit('data', body.subarray(at, at + pieceBytes));

@@ -1,4 +1,4 @@
-// A socket without a network: takes everything, or nothing for a while.
+// A socket without a network. It accepts all writes, or none while it is blocked.
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 
@@ -12,7 +12,7 @@ export class FakeSocket extends EventEmitter {
   paused = false;
   blocked = false;
 
-  /** As connections take it. */
+  /** This object, under the type that connections expect. */
   get socket(): Socket {
     return this as unknown as Socket;
   }

@@ -1,4 +1,4 @@
-// The process that fuzzes one target: by itself, so that its time of the processor is its own.
+// The process that fuzzes one target. It is separate so that its CPU time is the target's alone.
 import type { FuzzOrder } from './protocol.ts';
 import { fuzz } from './watch.ts';
 
@@ -6,5 +6,5 @@ process.once('message', async (order: Omit<FuzzOrder, 'shared'>) => {
   const outcome = await fuzz(order);
   process.send?.(outcome, undefined, undefined, () => process.disconnect());
 });
-// Nobody waits for it any longer.
+// The parent no longer waits for the result.
 process.once('disconnect', () => process.exit());

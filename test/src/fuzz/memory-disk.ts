@@ -1,4 +1,4 @@
-// A disk in memory that never fails. What a file ends with in zeros takes no memory, so that space reserved costs none.
+// An in-memory disk that never fails. A file's trailing zeros take no memory, so preallocated space is free.
 import { type Disk, type DiskCallback, DiskError, type DiskFile, type DiskOpenMode } from '@quorate/base';
 
 const SMALLEST_FILE_BYTES = 512;
@@ -59,7 +59,7 @@ export class MemoryDisk implements Disk {
   /** Asynchronous operations under way. */
   #waiting: (() => void)[] = [];
 
-  /** Puts a file there that holds these bytes, which are the disk's from now on. */
+  /** Creates a file with these bytes, which the disk then owns. */
   put(path: string, bytes: Buffer): void {
     this.#files.set(path, new Content(bytes));
   }
@@ -69,7 +69,7 @@ export class MemoryDisk implements Disk {
     return this.#content(path, 'open').bytes();
   }
 
-  /** Ends the asynchronous operations under way; those that they begin are left. */
+  /** Completes the pending asynchronous operations. Operations that they start stay pending. */
   complete(): void {
     if (this.#waiting.length === 0) return;
     const waiting = this.#waiting;

@@ -1,5 +1,5 @@
-// Makes new inputs out of old ones: bit flips, interesting numbers, cuts, copies, words of the format, splices, and
-// length fields that follow what was cut or put in.
+// Derives new inputs from old ones: bit flips, interesting numbers, deletions, copies, words of the format, splices, and length
+// fields that are adjusted for deletions and insertions.
 import type { Random } from '@quorate/base';
 
 const INTERESTING = [0, 1, 2, 4, 8, 15, 16, 31, 32, 63, 64, 100, 127, 128, 200, 254, 255];
@@ -18,7 +18,7 @@ const INTERESTING_32 = [
   2 ** 31,
   2 ** 32 - 1,
 ];
-/** Numbers at which readers of variable-length integers and 64-bit fields change their mind. */
+/** Boundary values for parsers of variable-length integers and 64-bit fields. */
 const INTERESTING_64 = [
   0n,
   1n,
@@ -94,7 +94,7 @@ export class Mutator {
   mutate(parent: Uint8Array, other: Uint8Array, into: Buffer, at: number): number {
     this.#length = Math.min(parent.length, this.#maxBytes);
     this.#bytes.set(this.#length === parent.length ? parent : parent.subarray(0, this.#length));
-    // One change mostly, now and then a pile of them.
+    // Usually one change, and occasionally many.
     let changes = 1;
     while (changes < 16 && this.#below(3) === 0) changes++;
     for (; changes > 0; changes--) this.#change(other);
@@ -136,7 +136,7 @@ export class Mutator {
         this.#remove(at, 1 + this.#below(Math.min(length - at, this.#below(8) === 0 ? length : 16)));
         break;
       case 8: {
-        // A part once more, somewhere.
+        // Insert a copy of a part somewhere.
         const size = 1 + this.#below(Math.min(length - at, 64));
         this.#insert(this.#below(length + 1), Buffer.from(bytes.subarray(at, at + size)));
         break;
@@ -158,7 +158,7 @@ export class Mutator {
         break;
       }
       case 13: {
-        // Head of the one, tail of the other.
+        // Join the head of this input to the tail of the other.
         if (other.length === 0) break;
         const from = this.#below(other.length);
         const tail = Math.min(other.length - from, this.#maxBytes - at);
@@ -178,7 +178,7 @@ export class Mutator {
     }
   }
 
-  /** Number fields of four bytes or two, either way round. */
+  /** Sets a field of two or four bytes, in either byte order. */
   #setNumber(at: number): void {
     const left = this.#length - at;
     const value = INTERESTING_32[this.#below(INTERESTING_32.length)] as number;
@@ -201,7 +201,7 @@ export class Mutator {
     return bytes;
   }
 
-  /** Fills up with copies of a short part: what takes more than linear time shows with these. */
+  /** Pads the input with copies of a short part, which exposes superlinear running time. */
   #repeat(at: number): void {
     const size = 1 + this.#below(Math.min(this.#length - at, 8));
     const room = this.#below(8) === 0 ? this.#maxBytes : Math.min(this.#maxBytes, this.#length + 512);
@@ -224,7 +224,7 @@ export class Mutator {
     this.#length -= size;
   }
 
-  /** Half of the time: lengths in front of `at` that reach exactly to the end of the input go on doing so. */
+  /** Half of the time, adjusts the length fields before `at` that reach exactly to the end of the input, so that they still do. */
   #follow(at: number, growth: number): void {
     if (this.#below(2) === 0) return;
     const bytes = this.#bytes;

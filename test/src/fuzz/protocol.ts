@@ -1,19 +1,19 @@
-// What the thread that fuzzes and the one that watches over it tell each other.
+// The messages between the fuzzing thread and its watchdog.
 
-/** Longest input of any target, and so the room for the one under way. */
+/** The longest input of any target, and thus the space for the current input. */
 export const INPUT_ROOM_BYTES = 1 << 20;
 /** Shared memory: how many inputs were begun, the length of the one under way, and its bytes. */
 export const BEGUN_SLOT = 0;
 export const LENGTH_SLOT = 1;
 export const INPUT_OFFSET_BYTES = 8;
 
-/** One input may take so long. */
+/** The time limit for one input. */
 export const INPUT_LIMIT_MS = 1000;
-/** One that takes so much of the processor's time is taken for endless, */
+/** An input that takes this much CPU time counts as a hang, */
 export const HANG_CPU_MS = 30_000;
-/** and so is one that waits so long, even on a busy machine. */
+/** and so does one that waits this long, even on a busy machine. */
 export const HANG_MS = 600_000;
-/** What may stay allocated when all inputs are done. */
+/** The memory that may stay allocated when all inputs are done. */
 export const RETAINED_BYTES = 32 * 2 ** 20;
 
 export interface FuzzOrder {
@@ -32,15 +32,15 @@ export interface FuzzFigures {
   readonly target: string;
   readonly inputs: number;
   readonly seconds: number;
-  /** Of the whole process: what the rate does not owe to others on the machine. */
+  /** The CPU time of the whole process, which gives a rate that is independent of other load. */
   readonly cpuSeconds: number;
   readonly corpus: number;
   readonly blocks: number;
-  /** No input took longer. By the clock: on a busy machine most of it is the others'. */
+  /** The wall time of the slowest input. On a busy machine, most of it is due to other processes. */
   readonly worstMs: number;
-  /** Most by which the memory in use grew over one input. */
+  /** The largest growth of the memory in use during one input. */
   readonly worstBytes: number;
-  /** Most that was in use at any time. */
+  /** The most memory that was in use at any time. */
   readonly peakBytes: number;
 }
 

@@ -1,34 +1,34 @@
-// What a fuzz target is: one reader of bytes from outside, and what holds for every input.
+// A fuzz target is one parser of untrusted bytes, with the properties that must hold for every input.
 import type { Random } from '@quorate/base';
 
-/** Inputs that one subject is given one after the other. */
+/** A sequence of inputs that one subject receives. */
 export interface Chain {
-  /** Lets the subject go: the next input meets a new one. */
+  /** Discards the subject, so that the next input gets a new one. */
   readonly reset: () => Promise<void>;
-  /** One input that does what these do. */
+  /** Combines these inputs into one with the same effect. */
   readonly join: (inputs: readonly Uint8Array[]) => Buffer;
 }
 
 export interface FuzzTarget {
   readonly name: string;
   /**
-   * Gives one input to the reader. Errors that the reader is documented to throw are caught here; whatever comes out is
-   * a finding. Must depend on nothing but the input (and, in a chain, the inputs before it).
+   * Gives one input to the parser. Its documented errors are caught here; any error that escapes is a finding. Must depend on
+   * nothing but the input (and, in a chain, the inputs before it).
    */
   readonly run: (input: Buffer) => void | Promise<void>;
-  /** For subjects that take long to make: one lives on from input to input. */
+  /** For subjects that are slow to create: one subject is reused across inputs. */
   readonly chain?: Chain;
   /** Inputs to begin with, besides the kept ones. */
   readonly seeds: () => readonly Uint8Array[];
-  /** Words of the format, to be put in anywhere. */
+  /** Words of the format, which the mutator inserts anywhere. */
   readonly words?: readonly (string | Uint8Array)[];
   /** Makes a whole input of the right structure. */
   readonly generate?: (random: Random) => Buffer;
-  /** Share of inputs that come of `generate`, and share of those that are run as they are, not mutated first. */
+  /** The share of inputs that come from `generate`, and the share of those that run without being mutated. */
   readonly mix?: { readonly generated: number; readonly intact: number };
   /** Longest input. */
   readonly maxBytes: number;
-  /** Most that one input may allocate, on the heap and outside of it, garbage included. */
+  /** The most that one input may allocate, on and off the heap, garbage included. */
   readonly memoryBytes: number;
 }
 

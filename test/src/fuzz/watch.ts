@@ -1,4 +1,4 @@
-// Runs a target in a thread and watches over it: an endless loop, or the thread's end, is a finding too.
+// Runs a target in a thread under a watchdog: an endless loop or the thread's exit is also a finding.
 import { Worker } from 'node:worker_threads';
 import {
   BEGUN_SLOT,
@@ -58,12 +58,12 @@ export function fuzz(order: Omit<FuzzOrder, 'shared'>): Promise<FuzzOutcome> {
     };
     worker.on('message', (outcome: FuzzOutcome) => {
       settle(() => resolve(outcome));
-      // Some subjects listen, or wait.
+      // Some subjects keep the thread alive by listening or waiting.
       void worker.terminate();
     });
     worker.on('error', (error) =>
       settle(() => {
-        // Before the first input it is the harness that is at fault.
+        // Before the first input, the harness is at fault.
         if (Atomics.load(slots, BEGUN_SLOT) === 0) reject(error);
         else resolve(underWay('end of the thread', error.stack ?? error.message));
       }),

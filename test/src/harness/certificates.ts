@@ -45,7 +45,7 @@ export class CertificateAuthority {
     );
   }
 
-  /** Makes, or makes anew, a certificate for both ends of a connection. */
+  /** Issues or reissues a certificate for both ends of a connection. */
   issue(file: string, { commonName, alternativeNames }: CertificateNames): CertificatePaths {
     const path = (suffix: string): string => join(this.#directory, `${file}${suffix}`);
     openssl(

@@ -13,7 +13,7 @@ export { eventually, type MemberKind, sleep, TestMember };
 export interface ClusterOptions {
   readonly kinds: readonly MemberKind[];
   readonly args?: readonly string[];
-  /** For members of ours alone. */
+  /** For Quorate members only. */
   readonly ourArgs?: readonly string[];
   /** Replaces the command of the Quorate members. */
   readonly ourProgram?: TestMember['program'];
@@ -69,7 +69,7 @@ export class TestCluster {
     const others = this.live();
     const asked = others[0] as TestMember;
     const member = await this.make(kind);
-    // With the strict check a cluster wants its members to be well for some seconds first.
+    // With the strict check, a cluster requires its members to have been healthy for some seconds first.
     await eventually(`adding ${member.name}`, 15_000, async () => {
       await asked.call('cluster/member/add', {
         peerURLs: [member.peerURL],
@@ -82,7 +82,7 @@ export class TestCluster {
     return member;
   }
 
-  /** Has another member take one out of the cluster, and ends it. */
+  /** Removes a member from the cluster through another member, and stops it. */
   async remove(member: TestMember): Promise<void> {
     const other = this.live().find((one) => one !== member) as TestMember;
     const { id } = await member.status();
@@ -112,7 +112,7 @@ export class TestCluster {
     );
   }
 
-  /** The member that all of the given ones take for the leader. */
+  /** The member that all of the given members consider the leader. */
   leader(among: readonly TestMember[] = this.live()): Promise<TestMember> {
     return eventually('a leader', 15_000, async () => {
       const states = await Promise.all(among.map((member) => member.status()));
@@ -166,13 +166,13 @@ export class TestCluster {
     this.#directory.dispose();
   }
 
-  /** Forgets everything a member had on disk. */
+  /** Deletes everything that a member had on disk. */
   wipe(member: TestMember): void {
     rmSync(member.dataDir, { recursive: true, force: true });
   }
 }
 
-/** Writes without pause through whoever answers; keeps what was acknowledged. */
+/** Writes continuously through any member that responds, and records the acknowledged writes. */
 export class Writer {
   readonly acknowledged = new Map<string, string>();
   readonly #prefix: string;

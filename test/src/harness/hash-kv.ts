@@ -1,4 +1,4 @@
-// HashKV as etcd defines it, of revisions that somebody else has kept.
+// Computes HashKV as etcd defines it, from revisions that the caller has recorded.
 import { crc32c } from '@quorate/base';
 
 /** A stored revision of one key. */

@@ -1,5 +1,5 @@
-// A watch as a client keeps it: over the JSON gateway that both sides have, on another member when the stream ends, from the
-// revision behind the last one that it has seen.
+// A client's watch over the JSON gateway, which both Quorate and Go etcd have. When the stream ends, it resumes on another member
+// after the last revision that it has seen.
 import { sleep, type TestMember } from './cluster.ts';
 
 interface WatchLine {
@@ -29,7 +29,7 @@ export class WatchClient {
     this.#prefix = prefix;
   }
 
-  /** Watches through these, one at a time. */
+  /** Watches through these members, one at a time. */
   start(members: readonly TestMember[]): void {
     this.#running = this.#run(members);
   }
@@ -47,7 +47,7 @@ export class WatchClient {
       try {
         if (member !== undefined) await this.#watch(member);
       } catch {
-        // The stream has ended: on the next member it goes on.
+        // The stream has ended, and the watch resumes on the next member.
       }
       this.isOpen = false;
       await sleep(20);

@@ -1,4 +1,4 @@
-// Goes through a journal, takes the power away at many moments and judges the store that is left.
+// Replays a journal, simulates a power loss at many points, and checks the store that remains.
 import { strict as assert } from 'node:assert';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -11,16 +11,16 @@ import { LmdbFile } from './lmdb-file.ts';
 
 const STORE = 'db.lmdb/data.mdb';
 
-/** The power goes after one in so many operations, */
+/** The power fails after one in this many operations, */
 const OPERATIONS_A_LOSS = 6;
-/** and after each of so many that follow a renaming. */
+/** and after each of this many operations that follow a rename. */
 const AFTER_RENAME = 4;
-/** One in so many stores that are left is opened and written to, and each that is left right after a renaming. */
+/** One in this many remaining stores is opened and written to, as is each one that remains right after a rename. */
 const LOSSES_AN_OPENING = 100;
 
 export interface CheckOptions {
   readonly random: Random;
-  /** Where stores are laid out to be opened; the one that failed stays there. */
+  /** The directory in which stores are written for opening. A store that fails stays there. */
   readonly directory: string;
 }
 
@@ -42,7 +42,7 @@ export async function checkPowerLosses(
     if (operation.path === 'forced' && operation.kind === 'write') forced = operation.bytes.readUInt32BE();
     else disk.do(operation);
     sinceRename = operation.kind === 'rename' ? 0 : sinceRename + 1;
-    // Before a commit has been forced there need not be a store: all is in the log.
+    // Before the first forced commit, the store need not exist, because the log holds everything.
     if (forced === 0 || (sinceRename > AFTER_RENAME && random.nextBelow(OPERATIONS_A_LOSS) > 0)) continue;
     const files = disk.afterPowerLoss(random);
     report.losses++;

@@ -1,7 +1,8 @@
-// What a disk holds after a loss of power, from a journal of what was done to its files. Between two syncs each sector of 512 bytes
-// reaches it by itself: in the end it has what one of the writes since the last sync left there, or what it had before. Files stay
-// as long as their last sector that arrived. Renames arrive in order, as on file systems with a journal, and for certain once a
-// directory has been synced. (The simulator's disk knows more faults, and is what is left: this one can be asked at every moment.)
+// Computes what a disk holds after a power loss, from a journal of the operations on its files. Between two syncs, each 512-byte
+// sector reaches the disk independently: it ends up with the contents of one of the writes since the last sync, or with its
+// earlier contents. A file extends to its last sector that arrived. Renames arrive in order, as on journaling file systems, and
+// are certain once a directory has been synced. (The simulator's disk models more faults, but a crash changes its state, whereas
+// this one can be queried at any moment.)
 import type { Random } from '@quorate/base';
 import type { Operation } from './journal.ts';
 
@@ -97,14 +98,14 @@ export class Disk {
     }
   }
 
-  /** The files that a loss of power would leave now, by path; another answer each time. */
+  /** The files that a loss of power would leave now, by path; the result differs with each call. */
   afterPowerLoss(random: Random): Map<string, Buffer> {
     const names = [...this.earlierNames, this.names][random.nextBelow(this.earlierNames.length + 1)] as Names;
     return new Map([...names].map(([path, file]) => [path, file.afterPowerLoss(random)]));
   }
 }
 
-/** A file or a directory with all that is in it, in the place of what was there. */
+/** Renames a file, or a directory with its contents, replacing whatever was at the target. */
 function renamed(names: Names, from: string, to: string): Map<string, DiskFile> {
   const isIn = (path: string, directory: string): boolean =>
     path === directory || path.startsWith(`${directory}/`);

@@ -1,4 +1,4 @@
-// How a store tells by itself whether it is whole: each commit writes the sum of all records beside its own number.
+// Makes a store self-checking: each commit writes the sum of all records beside its own number.
 import { crc32 } from 'node:zlib';
 
 export const metaKeys = { index: Buffer.from('consistent_index'), sum: Buffer.from('sum') };

@@ -104,7 +104,10 @@ export class LmdbFile {
     }
   }
 
-  /** A count and so many numbers: 0 means nothing, -n that n pages from the following one on are free, others one page. */
+  /**
+   * A count, followed by that many numbers: 0 is an empty slot, -n means n free pages that start at the next number, and any
+   * other number is one free page.
+   */
   private useFreePages(pages: Buffer): void {
     const count = pages.readUIntLE(0, 6);
     for (let index = 1; index <= count; index++) {

@@ -93,7 +93,7 @@ class Workload {
     this.backend.appendRevision(revision, 0, false, value, 0, length);
   }
 
-  /** All revisions up to one, or most of them, or every other: as the keys are, that they belong to. */
+  /** Removes all revisions up to some point, or most of them, or about half, as different key patterns would. */
   private compact(): void {
     const { random } = this;
     const share = this.isFragmented ? 0.5 : ([1, 0.95, 0.5][random.nextBelow(3)] as number);
@@ -122,7 +122,9 @@ class Workload {
     this.sum = (this.sum + sum) >>> 0;
   }
 
-  /** After this the log would be released up to the commit: it must survive. The journal learns it from a file. */
+  /**
+   * After this, the log would be released up to the commit, so the commit must survive. A file write records this in the journal.
+   */
   private async force(): Promise<void> {
     const done = this.backend.forceCommit();
     const { index } = this;

@@ -1,10 +1,10 @@
-// How long a cluster that has a quorum takes no writes. A majority of members that run, listen, are not paused and hear
-// each other is picked; as long as it stays whole, a write must be acknowledged soon. Nothing is measured while links or
-// disks are slow on purpose.
+// Measures how long a cluster that has a quorum accepts no writes. It picks a majority of members that are running, listening,
+// not paused and connected to each other. While that majority stays intact, a write must be acknowledged soon. Nothing is
+// measured while links or disks are deliberately slow.
 
 import { type Conditions, linkName } from './network.ts';
 
-/** What is to be known of a member. */
+/** The facts about a member that the measurement needs. */
 export interface Voter {
   readonly name: string;
   /** Changes with every start. */
@@ -15,13 +15,13 @@ export interface Gap {
   readonly ms: number;
   /** When it ended. */
   readonly atMs: number;
-  /** How late this very process came to its turn meanwhile, at worst: tells of a machine that is too busy to judge by. */
+  /** The worst delay of this process's own timers meanwhile. A large one shows that the machine is too busy for a verdict. */
   readonly lateMs: number;
 }
 
 export class Availability {
   readonly #nowMs: () => number;
-  /** Of the majority that is looked at: names and lives. */
+  /** The names and lives of the majority that is being observed. */
   #majority: ReadonlyMap<string, number> = new Map();
   #isMeasured = false;
   #sinceMs = 0;
@@ -55,13 +55,13 @@ export class Availability {
     this.#fairMs = 0;
   }
 
-  /** This process meant to have its turn after `afterMs` and had it later by `lateMs`. */
+  /** This process's timer for `afterMs` has fired `lateMs` late. */
   ticked(afterMs: number, lateMs: number): void {
     this.#lateMs = Math.max(this.#lateMs, lateMs);
     if (this.#isMeasured && lateMs < afterMs) this.#fairMs += afterMs;
   }
 
-  /** From now on somebody tries to write. */
+  /** From now on, clients are trying to write. */
   begin(): void {
     this.#restart();
   }
@@ -75,7 +75,7 @@ export class Availability {
     return gap;
   }
 
-  /** Time without a write so far, less the time in which the machine was too busy to judge by; 0 when none is owed. */
+  /** The time without a write so far, minus the time in which the machine was too busy for a verdict; 0 if no write is expected. */
   get waitingMs(): number {
     return this.#isMeasured ? this.#fairMs : 0;
   }

@@ -1,5 +1,5 @@
-// Steps of the wall clock of one process, by libfaketime. Linux has no wall clock per namespace, and the machine's own is
-// everybody's. Go's programs ask the kernel directly: their clocks stay as they are.
+// Steps the wall clock of one process with libfaketime. Linux has no wall clock per namespace, and all processes share the
+// machine's. Go programs ask the kernel directly, so their clocks do not change.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 

@@ -1,4 +1,4 @@
-// The members of a run as processes, the network between them, and what is wrong with both at the moment.
+// The members of a run as processes, the network between them, and the current faults of both.
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -19,10 +19,10 @@ import type { World } from './world.ts';
 
 const HANG_MS = 30_000;
 const CALL_TIMEOUT_MS = 2000;
-/** Go etcd 3.4 has a fixed number of entries that it keeps for slow followers; ours get few, so that they need snapshots. */
+/** Go etcd 3.4 keeps a fixed number of entries for slow followers. Quorate members keep few, so that followers need snapshots. */
 const CATCH_UP_ENTRIES = '50';
 
-/** Something that is wrong with links or members. */
+/** A fault of links or members. */
 export interface Trouble {
   readonly conditions: Conditions;
   /** Writes may be slow as long as it lasts. */
@@ -131,7 +131,7 @@ export class RobustCluster {
 
   #ourSettings(): string[] {
     const settings = ['--snapshot-catchup-entries', CATCH_UP_ENTRIES];
-    // While a lone member of Go's is replaced, the others agree on a version that it could not come back to.
+    // While the only Go member is being replaced, the others would agree on a version at which it could not rejoin.
     const isMixed = this.members.some(({ kind }) => kind === 'go');
     return isMixed ? [...settings, '--cluster-version-limit', '3.4'] : settings;
   }
@@ -180,7 +180,7 @@ export class RobustCluster {
     this.changed();
   }
 
-  /** Begins a trouble; the answer ends it. */
+  /** Starts a fault. The returned function ends it. */
   async trouble(trouble: Partial<Trouble>): Promise<() => Promise<void>> {
     const whole = { ...NO_TROUBLE, ...trouble };
     this.#troubles.add(whole);
@@ -206,7 +206,7 @@ export class RobustCluster {
     return { cuts, impaired };
   }
 
-  /** Has the availability looked at anew. */
+  /** Reevaluates the availability. */
   changed(): void {
     const troubles = [...this.#troubles];
     const isUp = (member: RobustMember): boolean =>
@@ -218,7 +218,7 @@ export class RobustCluster {
     this.availability.changed(this.members.filter(isUp), this.members.length, this.#conditions(), isSlow);
   }
 
-  /** Starts everybody who is down. */
+  /** Starts every member that is down. */
   async restartAll(): Promise<void> {
     for (const member of this.members) {
       if (member.isPaused) this.resume(member);
@@ -256,7 +256,7 @@ export class RobustCluster {
     );
   }
 
-  /** The member that leads in the newest term that anybody tells of. */
+  /** The leader of the newest term that any member reports. */
   async leader(): Promise<RobustMember | undefined> {
     const asked = this.members.filter((member) => member.running && !member.isPaused);
     const answers = await Promise.allSettled(
@@ -293,7 +293,7 @@ export class RobustCluster {
     await eventually(`${member.name} to be removed`, 120_000, async () => {
       const ids = await this.call(others, list);
       if (!ids.includes(id)) return true;
-      // It ends by itself when it hears of it.
+      // The member exits by itself when it learns of its removal.
       member.mayEnd = true;
       await this.call(others, (client, timeoutMs) => client.cluster.memberRemove(id, { timeoutMs }));
       return true;
@@ -313,7 +313,7 @@ export class RobustCluster {
     });
     this.#world.trace(member.name, 'added');
     this.startMember(member, 'existing');
-    // Killed before it has a log, it would have to be told at its next start, too, that it joins, and find the others there.
+    // If it were killed before it has a log, its next start would also need the join flags and running peers.
     await this.#serves(member, 120_000);
   }
 
@@ -326,7 +326,7 @@ export class RobustCluster {
     await this.#serves(member, 120_000);
   }
 
-  /** Ends everything. `keep`: where the data go. */
+  /** Stops everything. `keep` is where to save the data. */
   async dispose(keep?: string): Promise<void> {
     this.#isOver = true;
     for (const client of this.#idleClients.values()) client.close();

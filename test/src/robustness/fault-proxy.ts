@@ -1,13 +1,13 @@
-// A TCP proxy in front of one member. Each connection carries two directed links, of which each can be cut (bytes wait, as
-// TCP would retransmit them), delayed, lossy (a lost segment holds up what is behind it for a retransmission timeout) or
-// narrow. A connection asked for while a link is cut waits, as its SYN would.
+// A TCP proxy in front of one member. Each connection carries two directed links. Each link can be partitioned (bytes wait, as
+// TCP would retransmit them), delayed, lossy (a lost segment holds up later bytes for a retransmission timeout) or throttled. A
+// connection attempt during a partition waits, as its SYN would.
 import { createServer, type Server, Socket } from 'node:net';
 import type { Impairment } from './network.ts';
 
-/** What TCP waits before it sends a lost segment again: Linux's smallest timeout. */
+/** TCP's wait before it retransmits a lost segment: Linux's minimum timeout. */
 const RETRANSMISSION_MS = 200;
 const SEGMENT_BYTES = 1448;
-/** More than this on its way stops the sender. */
+/** The sender is paused while more than this is in flight. */
 const WINDOW_BYTES = 1 << 20;
 
 export interface Link {
@@ -15,7 +15,7 @@ export interface Link {
   readonly impairment: () => Impairment;
 }
 
-/** Links of a connection, told by who dialled it; undefined: nobody known. */
+/** Finds a connection's links from its dialler; undefined if the dialler is unknown. */
 export type Links = (dialler: {
   readonly port: number;
 }) => Promise<{ readonly to: Link; readonly from: Link } | undefined>;
@@ -61,7 +61,7 @@ class Pipe {
     this.flush();
   }
 
-  /** Passes on what is due. */
+  /** Forwards the bytes that are due. */
   flush(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -121,7 +121,7 @@ class Relay {
   /** Links have changed. */
   changed(): void {
     if (this.#to.isCut() || this.#from.isCut()) {
-      // One of them may have been mended.
+      // One of the links may have been restored.
       for (const pipe of this.#pipes) pipe.flush();
       return;
     }
@@ -146,7 +146,7 @@ class Relay {
     this.#near.resume();
   }
 
-  /** One end is gone. Nobody hears of it over a link that is cut. */
+  /** One end has closed. The other end does not learn of it over a partitioned link. */
   #gone(): void {
     this.#isOver = true;
     if (!this.#to.isCut() && !this.#from.isCut()) this.#end();
@@ -170,7 +170,7 @@ export class FaultProxy {
 
   constructor(targetPort: number, links: Links, random: () => number) {
     this.#server = createServer({ allowHalfOpen: true, pauseOnConnect: true, noDelay: true }, (near) => {
-      // Until it is known whose it is.
+      // Handles errors until the dialler is identified.
       near.on('error', () => near.destroy());
       links({ port: near.remotePort ?? 0 }).then(
         (found) => {

@@ -1,5 +1,5 @@
-// Trouble, drawn one by one: each fault has a number, from which its kind, its victims and its duration follow. A fault
-// strikes, lasts, and is healed; sometimes two strike together.
+// Draws faults one by one. Each fault has a number, which determines its kind, victims and duration. A fault is injected, lasts a
+// while and is healed; sometimes two overlap.
 import { Draw } from '@quorate/simulator';
 import { sleep } from '../harness/cluster.ts';
 import type { RobustCluster } from './cluster.ts';
@@ -31,7 +31,7 @@ const needs =
   ({ network }: RobustCluster): boolean =>
     network.can.has(trouble);
 const hasVolumes = ({ members }: RobustCluster): boolean => members.every(({ volume }) => volume.isOwn);
-/** Syncs of a member that was about to end. */
+/** The failed syncs that are tolerated from a member that is about to exit. */
 const FORGIVEN_SYNCS = 3;
 const NOTHING: Heal = async () => {};
 
@@ -74,7 +74,7 @@ async function killAll(cluster: RobustCluster, victims: readonly RobustMember[])
   };
 }
 
-/** A trouble of a member's disk, which may end it; afterwards the member is started again, by force if need be. */
+/** A fault of a member's disk, which may make it exit. Afterwards the member is restarted, by force if necessary. */
 async function diskTrouble(
   cluster: RobustCluster,
   victim: RobustMember,
@@ -380,7 +380,7 @@ const ALONGSIDE: readonly FaultKind[] = ['isolateLeader', 'oneWay', 'oneLink', '
 export interface FaultTimes {
   readonly meanDurationMs: number;
   readonly maxDurationMs: number;
-  /** Between the healing of one and the next, at most. */
+  /** The longest pause between healing one fault and injecting the next. */
   readonly pauseMs: number;
 }
 
@@ -388,7 +388,7 @@ export class Faults {
   readonly #world: World;
   readonly #cluster: RobustCluster;
   readonly #weights: Record<FaultKind, number>;
-  /** Of faults that can come on top of others: those of links. */
+  /** The weights of the faults that can overlap with others, which are the link faults. */
   readonly #alongside: Record<FaultKind, number>;
   readonly #times: FaultTimes;
   #stopped = false;
@@ -470,7 +470,7 @@ export class Faults {
     while (performance.now() < untilMs && !this.#stopped) await sleep(20);
   }
 
-  /** The next fault waits until the cluster has got over the last one: everybody listens and a write went through. */
+  /** The next fault waits until the cluster has recovered from the last one: all members listen and a write has succeeded. */
   async #settled(): Promise<void> {
     const { availability } = this.#cluster;
     const before = availability.gaps.length;

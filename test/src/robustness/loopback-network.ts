@@ -1,5 +1,5 @@
-// Members on 127.0.0.1, each behind a proxy of ours: needs no privileges. Who dials is told by the process that holds the
-// socket, so that one advertised URL serves all.
+// Members on 127.0.0.1, each behind a test proxy, which needs no privileges. A dialler is identified by the process that holds
+// its socket, so one advertised URL serves all peers.
 
 import { freePort } from '../harness/process.ts';
 import { FaultProxy, type Link } from './fault-proxy.ts';

@@ -79,7 +79,7 @@ const goKind: MemberKind = values['newer-go'] ? 'newer-go' : 'go';
 if (goCount > 0 && missing(...programOf(goKind))) fail('Go etcd is not installed');
 
 const kinds: MemberKind[] = Array.from({ length: count }, (_, at) => (at < goCount ? goKind : 'ours'));
-// What was mounted and made must be taken back: the run ends early, and in order.
+// Mounts and other resources must be cleaned up, so an interrupt ends the run early but gracefully.
 const interrupted = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interrupted.abort());
 

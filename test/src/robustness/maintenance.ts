@@ -1,5 +1,5 @@
-// Who looks after a cluster does so at any time, also while other things go wrong: defragments, compacts, compares hashes,
-// saves snapshots. Every hash and every snapshot is judged against the log of revisions.
+// Runs maintenance at any time, even during faults: defragments, compacts, compares hashes and saves snapshots. Every hash and
+// every snapshot is checked against the revision log.
 import { createHash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +21,7 @@ const LONG_TIMEOUT_MS = 10_000;
 /** The maintainers take turns with automatic compaction, which would otherwise find nothing to do. */
 const COMPACTION_TURN_MS = 30_000;
 const SHA256_BYTES = 32;
-/** What is overwritten is free after a compaction: 3 MiB of it are hundreds of pages at once. */
+/** A compaction frees overwritten values, and 3 MiB of them are hundreds of pages at once. */
 const BALLAST_WRITES = 12;
 const BALLAST_BYTES = 256 * 1024;
 const WEIGHTS = {
@@ -38,7 +38,7 @@ const WEIGHTS = {
 } as const;
 type Kind = keyof typeof WEIGHTS;
 
-/** Compacts up to a revision, which somebody has seen: else the log of revisions would have a hole. */
+/** Compacts up to a revision that a watcher has seen. Otherwise the revision log would have a gap. */
 export async function compact(
   world: World,
   cluster: RobustCluster,
@@ -64,7 +64,7 @@ export class Snapshots {
     mkdirSync(this.#directory);
   }
 
-  /** Takes what a member has sent to the end. */
+  /** Stores a snapshot that a member has sent completely. */
   add({ name }: RobustMember, bytes: Buffer): void {
     const content = bytes.subarray(0, -SHA256_BYTES);
     const sum = createHash('sha256').update(content).digest();
@@ -80,7 +80,7 @@ export class Snapshots {
     return file;
   }
 
-  /** Restores all that are there, and compares what they hold with the log of revisions. */
+  /** Restores all snapshots, and compares their contents with the revision log. */
   async judge(): Promise<void> {
     for (const [name, file] of this.#files) {
       const etcdutl = (...args: string[]): Promise<string> =>
@@ -101,7 +101,7 @@ export class Snapshots {
   }
 }
 
-/** What is stored at a revision if everything up to another one is compacted, in order. */
+/** The records that are stored at `revision` after a compaction at `compactRevision`, in order. */
 function storedAt({ log }: World, revision: number, compactRevision: number): StoredRevision[] {
   const kept = log.rangeAt('\0', '\0', revision).filter((event) => event.revision <= compactRevision);
   kept.sort((a, b) => a.revision - b.revision || a.sub - b.sub);
@@ -165,7 +165,7 @@ export class Maintainer {
         await this.#attempt(kind, member, () => this.#do(kind, member));
   }
 
-  /** Members that are down or cut off refuse; what they answer otherwise is judged. */
+  /** Members that are down or partitioned may refuse. Any other response is checked. */
   async #attempt(kind: Kind, member: RobustMember, act: () => Promise<void>): Promise<void> {
     const world = this.#world;
     const beganMs = world.nowMs();
@@ -233,7 +233,7 @@ export class Maintainer {
     return compact(this.#world, this.#cluster, { revision, physical: draw.chance(0.5) });
   }
 
-  /** One member or all, often with a compaction before, meanwhile or behind. */
+  /** Defragments one member or all, often with a compaction before, during or after. */
   async #defragment(member: RobustMember): Promise<void> {
     const draw = this.#draw;
     const members = draw.chance(0.3) ? this.#cluster.members : [member];

@@ -33,7 +33,7 @@ export class RobustMember extends TestMember {
   mayEnd = false;
   isPaused = false;
   tracer: SyncTracer | undefined;
-  /** Told when the process ends; `reason` is an exit code or a signal. */
+  /** Called when the process ends; `reason` is an exit code or a signal. */
   onExit: (reason: string) => void = () => {};
   readonly #parts: MemberParts;
   readonly #log: WriteStream;

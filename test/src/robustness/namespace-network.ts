@@ -1,5 +1,6 @@
-// Members in network namespaces of their own, joined by a bridge: links are cut and lossy in the kernel (nftables, on the
-// side that receives), narrow by a token bucket, slow by netem where the kernel has it. Needs root, iproute2, nftables.
+// Members in separate network namespaces, joined by a bridge. The kernel partitions links and drops packets (nftables, on the
+// receiving side), throttles them with a token bucket, and delays them with netem if it is available. Needs root, iproute2 and
+// nftables.
 import { hasCommands, isRoot, run } from './commands.ts';
 import { type Conditions, type LinkTrouble, linkName, type Network, type Place } from './network.ts';
 
@@ -9,7 +10,9 @@ const PEER_PORT = 2380;
 const BURST_BYTES = 16_384;
 const QUEUE_MS = 2000;
 
-/** The number of a network that nobody uses: a namespace is made once, also when several runs begin at the same time. */
+/**
+ * Reserves the number of an unused network. Creating a namespace succeeds only once, even if several runs start at the same time.
+ */
 async function reserve(): Promise<number | undefined> {
   const taken = await run('ip', ['-o', 'addr']);
   for (let number = 1; number < 255; number++) {
@@ -67,7 +70,7 @@ export class NamespaceNetwork implements Network {
       await run('ip', ['link', 'set', `${tag}br`, 'up']);
       await run('nsenter', [`--net=/run/netns/${tag}t`, 'nft', 'add', 'table', 'ip', 'quorate']);
     } catch {
-      // Not allowed, or not in this kernel: what was made of it is taken back.
+      // It is not permitted, or this kernel lacks support. Remove whatever was created.
       await new NamespaceNetwork(tag, subnet, false).dispose();
       return undefined;
     }
@@ -119,7 +122,7 @@ export class NamespaceNetwork implements Network {
     return this.#applying;
   }
 
-  /** What a host does not hear. */
+  /** Sets the filter for the packets that a host must not receive. */
   async #filter(host: Host, conditions: Conditions): Promise<void> {
     const rules = this.#hosts.flatMap((from) => {
       if (conditions.cuts.has(linkName(from.name, host.name))) return [`ip saddr ${from.address} drop`];
@@ -170,10 +173,10 @@ export class NamespaceNetwork implements Network {
     }
   }
 
-  /** Takes everything back; members must have ended. */
+  /** Removes the network. The members must have exited. */
   async dispose(): Promise<void> {
     await this.#applying.catch(() => {});
-    // First of all: those that go with a namespace go when the kernel finds time.
+    // Delete the links first, because the kernel removes a deleted namespace's links only later.
     for (const link of await linksOf(this.#tag)) await run('ip', ['link', 'del', link]);
     const listed = await run('ip', ['netns', 'list']);
     const namespaces = listed.split('\n').map((line) => line.split(' ')[0] ?? '');

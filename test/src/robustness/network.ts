@@ -1,12 +1,12 @@
-// The network between the members of a run: where each of them lives, and what is wrong with the links between them.
+// The network between the members of a run: their addresses, and the faults of the links between them.
 
 /** What a network can do to a link. */
 export type LinkTrouble = 'cut' | 'delay' | 'loss' | 'bandwidth';
 
-/** What befalls everything that a member sends to the others. */
+/** The impairment of everything that a member sends to the others. */
 export interface Impairment {
   readonly delayMs: number;
-  /** Part of the packets that is lost. */
+  /** The share of packets that are lost. */
   readonly loss: number;
   /** Infinity: no limit. */
   readonly bytesPerSecond: number;
@@ -14,9 +14,9 @@ export interface Impairment {
 
 export const UNIMPAIRED: Impairment = { delayMs: 0, loss: 0, bytesPerSecond: Number.POSITIVE_INFINITY };
 
-/** The state of all links. Everything that is not named is well. */
+/** The state of all links. Links that are not listed are healthy. */
 export interface Conditions {
-  /** Directed links that carry nothing, as `linkName` says them. */
+  /** Directed links that carry nothing, named by `linkName`. */
   readonly cuts: ReadonlySet<string>;
   /** By the name of the member that sends. */
   readonly impaired: ReadonlyMap<string, Impairment>;
@@ -45,7 +45,7 @@ export interface Network {
   readonly ownHost: string;
   readonly can: ReadonlySet<LinkTrouble>;
   addMember(name: string): Promise<Place>;
-  /** Tells which process the member is now. */
+  /** Records the member's current process ID. */
   started(name: string, pid: number): void;
   apply(conditions: Conditions): Promise<void>;
   dispose(): Promise<void>;

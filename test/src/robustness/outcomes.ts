@@ -1,9 +1,9 @@
-// What an error says about the fate of a request.
+// Classifies the outcome of a request by its error.
 import { errors } from '@quorate/base';
 import { V2ClusterError, V2DeadlineError, V2Error, V2UncertainError } from '@quorate/client';
 import { GrpcError } from '@quorate/wire';
 
-/** Errors that say for certain that nothing was or will be done, whoever answers, ours or Go's. */
+/** Errors that prove that the request was not applied and never will be, from Quorate or from Go etcd. */
 const REFUSALS: ReadonlySet<string> = new Set([
   errors.tooManyRequests.message,
   errors.requestTooLarge.message,
@@ -19,12 +19,12 @@ export function describe(error: unknown): string {
   return `${error.name} ${error.message.replace(/\s+/g, ' ')}${cause}`;
 }
 
-/** @throws the error itself when it is none of a request's */
+/** @throws the error itself if it is not a request's error */
 export function outcomeOf(error: unknown): 'refused' | 'unknown' {
   // A member survives a bug in the handling of a request, but the run must not.
   if (describe(error).includes('etcdserver: internal error')) throw error;
   if (error instanceof GrpcError) {
-    // The client's own words for a request that was never sent.
+    // The client's own error texts for a request that was never sent.
     const wasNotSent =
       error.message.startsWith('no connection') || error.message.startsWith('connection error');
     if (error.message.startsWith(errors.prefixQuotaExceeded.message)) return 'refused';

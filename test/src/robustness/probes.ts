@@ -1,4 +1,4 @@
-// A writer per member that asks again and again, to see when the cluster takes writes.
+// One writer per member that retries continuously, to detect when the cluster accepts writes.
 import { requests } from '@quorate/simulator';
 import { sleep } from '../harness/cluster.ts';
 import type { RobustCluster } from './cluster.ts';
@@ -9,7 +9,7 @@ import type { World } from './world.ts';
 
 const EVERY_MS = 40;
 const TIMEOUT_MS = 1500;
-/** Gaps over this are told in the timeline. */
+/** Longer gaps are reported in the timeline. */
 const TOLD_MS = 1000;
 
 export class Probe {

@@ -31,11 +31,11 @@ import { V3Client } from './v3-clients.ts';
 import { createFollowers, type Follower } from './watchers.ts';
 import { World } from './world.ts';
 
-/** A cluster with a quorum that takes no write for so long hangs. */
+/** A cluster that has a quorum but accepts no write for this long counts as hung. */
 const LIVENESS_LIMIT_MS = 30_000;
-/** Time for everything to come to order when all trouble is over. */
+/** The time for the cluster to recover once all faults have ended. */
 const RECOVERY_MS = 180_000;
-/** Who is so late himself cannot say that others are slow. */
+/** If this process's own timers are this late, it cannot judge whether the members are slow. */
 const BUSY_MS = 300;
 const TEND_MS = 300;
 const TICK_MS = 50;
@@ -74,12 +74,12 @@ export interface RunResult {
   readonly counts: ReadonlyMap<string, number>;
   /** Longest time without an acknowledged write while a quorum was there. */
   readonly worstGap: Gap;
-  /** Gaps over 3 s, less those of a machine that was too busy to judge by. */
+  /** Gaps over 3 s, excluding those in which the machine was too busy for a verdict. */
   readonly gapsOverThreeSeconds: number;
   readonly timeline: readonly string[];
   /** Where timeline, logs and data are. */
   readonly kept: string | undefined;
-  /** Those with small limits. */
+  /** The builds with small limits. */
   readonly builds: readonly SmallBuild[];
 }
 
@@ -244,7 +244,7 @@ class Run {
     }
   }
 
-  /** A part of the run: what goes wrong in it is the run's failure. */
+  /** Runs a part of the run. Its error becomes the run's failure. */
   #watched(part: Promise<void>): Promise<void> {
     return part.catch((error: unknown) =>
       this.#world.report(
@@ -261,7 +261,7 @@ class Run {
       this.#world.report('liveness', `no write for ${waitingMs.toFixed(0)} ms though there is a quorum`);
   }
 
-  /** Everybody serves, has the same, and every follower has seen all of it. */
+  /** Waits until all members serve and have the same data, and every follower has seen all of it. */
   async #recover(): Promise<void> {
     const { members } = this.#cluster;
     const world = this.#world;

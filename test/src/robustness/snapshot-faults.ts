@@ -5,7 +5,7 @@ import type { RobustMember } from './member.ts';
 import { outcomeOf } from './outcomes.ts';
 
 const ROUNDS = 2;
-/** A step that takes longer is given up. */
+/** A step that takes longer is aborted. */
 const STEP_MS = 8000;
 const BURST_ENTRIES = 100;
 /** After only one, the messages that are still in flight could bring the member up to date. */

@@ -1,11 +1,11 @@
-// Which process holds the other end of a loopback connection, by what Linux tells in /proc. Reading the table of sockets
-// takes tens of milliseconds: it is read off the event loop, once for all who ask meanwhile.
+// Finds the process at the other end of a loopback connection, from Linux's /proc. Reading the socket table takes tens of
+// milliseconds, so it is read off the event loop, once for all concurrent callers.
 import { readdirSync, readlinkSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 
 export class SocketOwners {
   readonly #pids: ReadonlyMap<string, number>;
-  /** The reading that those who ask from now on wait for. */
+  /** The next read of the table, which new callers wait for. */
   #next: Promise<ReadonlyMap<number, string>> | undefined;
   #current: Promise<unknown> = Promise.resolve();
 
@@ -14,7 +14,7 @@ export class SocketOwners {
     this.#pids = pids;
   }
 
-  /** The one of the processes that connected from this port of 127.0.0.1. */
+  /** The name of the process that connected from this port of 127.0.0.1. */
   async ownerOf(port: number): Promise<string | undefined> {
     if (this.#next === undefined) {
       this.#next = this.#current.then(() => {
@@ -34,7 +34,7 @@ export class SocketOwners {
     const owners = new Map<number, string>();
     for (const line of table.split('\n')) {
       const [, local = '', , state, , , , , , inode] = line.trim().split(/\s+/);
-      // Connected (01) sockets only: a listening one at this port is another.
+      // Only connected (01) sockets count. A listening socket at this port is a different one.
       if (!local.startsWith('0100007F:') || state !== '01') continue;
       const name = names.get(`socket:[${inode}]`);
       if (name !== undefined) owners.set(Number.parseInt(local.slice(9), 16), name);
@@ -50,13 +50,13 @@ function linksOf(pid: number): string[] {
   );
 }
 
-/** A process that has ended, and a file closed since the directory was read, have nothing. */
+/** Returns `nothing` for a process that has exited, or a file that was closed since the directory was read. */
 function unlessGone<T>(read: () => T, nothing: T): T {
   try {
     return read();
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    // A process that has ended and was not waited for shows its files to nobody.
+    // The files of a zombie process cannot be read.
     if (code === 'ENOENT' || code === 'ESRCH' || code === 'EACCES') return nothing;
     throw error;
   }

@@ -1,5 +1,5 @@
-// Slow and failing syncs of a running process, by strace's tampering with its fsync and fdatasync calls: it works on any
-// file system and on a member that knows nothing of it.
+// Slow and failing syncs of a running process, through strace's fault injection into fsync and fdatasync. This works on any file
+// system and needs no support from the member.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -43,7 +43,7 @@ export class SyncTracer {
     return new SyncTracer(pid, 'error=EIO');
   }
 
-  /** Lets the process go. @returns how many syncs were tampered with */
+  /** Detaches from the process. @returns how many syncs were tampered with */
   async stop(): Promise<number> {
     if (this.#child.exitCode === null && this.#child.signalCode === null) this.#child.kill('SIGTERM');
     await this.#ended;

@@ -16,7 +16,7 @@ type Kind = keyof typeof WEIGHTS;
 const KEY_NOT_FOUND = 100;
 const TEST_FAILED = 101;
 const NODE_EXISTS = 105;
-/** Codes from here on are the cluster's troubles, not answers. */
+/** Codes from this one on report cluster failures, not results. */
 const RAFT_INTERNAL = 300;
 
 export class V2Load {
@@ -123,7 +123,7 @@ export class V2Load {
     return event;
   }
 
-  /** `expected`: codes that are answers to this question. */
+  /** `expected` lists the error codes that are valid results of this request. */
   async #send(operation: Operation, expected: readonly number[], ask: () => Promise<V2Event>): Promise<void> {
     try {
       const event = await ask();

@@ -1,4 +1,4 @@
-// What happened in the v2 tree, index by index, as answers and watches tell it: all must tell the same.
+// The events of the v2 tree by index, as responses and watches report them. All reports must agree.
 import type { V2Event } from '@quorate/client';
 import type { Operation, Report } from '@quorate/simulator';
 

@@ -1,5 +1,5 @@
-// Waiters of the v2 API: each waits for one change after the other below the root of one member, from where it was; after
-// a break too. Within the window that it has covered it must have seen every change that anybody knows of.
+// v2 watchers. Each waits for successive changes below the root of one member, and resumes from its last index, even after an
+// interruption. Within the window that it has covered, it must have seen every known change.
 import { V2Error, type V2Event } from '@quorate/client';
 import type { Report } from '@quorate/simulator';
 import type { Deployment } from '../features/deployment.ts';
@@ -8,7 +8,7 @@ import type { RobustMember } from './member.ts';
 import type { V2Log } from './v2-log.ts';
 
 const RETRY_MS = 200;
-/** The history of events no longer reaches back to where one wants to go on. */
+/** The event history no longer reaches back to the index at which a watcher resumes. */
 const INDEX_CLEARED = 401;
 
 /** Changes seen without a gap. */
@@ -47,7 +47,7 @@ export class V2Waiter {
     const { keys } = deployment.v2Client(this.#member.clientURL, 60_000);
     while (!signal.aborted) {
       try {
-        // With 0 the waiting would begin at the present.
+        // With 0, the wait would start at the current index.
         const afterIndex = Math.max(1, this.#last);
         for await (const event of keys.watch('/', { recursive: true, afterIndex }, signal)) {
           const index = event.node.modifiedIndex;
@@ -88,8 +88,8 @@ export class V2Waiter {
 }
 
 /**
- * Go reads the history of an installed snapshot into the events that are there: a removal, which has no value, keeps that of the
- * event a thousand indices before.
+ * Go decodes an installed snapshot's history into its existing events, so a removal, which has no value, keeps the value of the
+ * event a thousand indexes earlier.
  */
 function withoutRemains(event: V2Event): V2Event {
   const isRemoval = ['delete', 'expire', 'compareAndDelete'].includes(event.action);

@@ -1,4 +1,4 @@
-// The v3 key-value service over gRPC (our client) and over the JSON gateway: the same questions, the same answers.
+// The v3 key-value service over gRPC (Quorate's client) and over the JSON gateway, with the same requests and responses.
 import type { EtcdClient } from '@quorate/client';
 import {
   type DeleteRangeRequest,

@@ -1,5 +1,5 @@
-// Clients of the v3 API: each asks for one thing after the other, of a member of its choice or of several, over gRPC or
-// the gateway, and never asks twice for the same write.
+// v3 clients. Each sends one request at a time, to one chosen member or to several, over gRPC or the gateway, and never repeats a
+// write.
 import { latin1Key } from '@quorate/base';
 import { KeyValue, type RangeRequest, type TxnResponse } from '@quorate/proto';
 import { Draw, type Operation, requests, type TrackedLease } from '@quorate/simulator';
@@ -12,7 +12,7 @@ import type { World } from './world.ts';
 
 const { bytes, deletion, put, putAll, range, swap } = requests;
 
-/** Operations on a set of keys before others are used: keeps the histories of single keys short. */
+/** The operations on a set of keys before the next set is used, which keeps each key's history short. */
 const OPERATIONS_PER_KEY = 30;
 const KEYS = 6;
 const THINK_MEAN_MS = 25;
@@ -61,7 +61,7 @@ export class V3Client {
     this.#access?.close();
   }
 
-  /** Turns to another member. */
+  /** Switches to another member. */
   #move(): void {
     this.#access?.close();
     const member = this.#draw.pick(this.#members);
@@ -90,7 +90,7 @@ export class V3Client {
     if (this.#draw.chance(0.5)) this.#move();
   }
 
-  /** Runs a request to its end; `answered` tells what came of it. */
+  /** Runs a request to completion. `answered` reports its result. */
   async #send<T>(
     operation: Operation,
     request: (timeoutMs: number) => Promise<T>,

@@ -1,5 +1,5 @@
-// Where a member keeps its data: a small file system of its own on a loop device where that is allowed, so that it can be
-// filled up or turned read-only under the running process; else a plain directory.
+// A member's data volume. Where permitted, it is a small file system on a loop device, which can be filled up or made read-only
+// under the running process. Otherwise it is a plain directory.
 import { mkdirSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasCommands, isRoot, run } from './commands.ts';
@@ -41,7 +41,7 @@ export class Volume {
       await volume.#mount();
       return volume;
     } catch {
-      // Root of a container that may not mount.
+      // This is root in a container that may not mount.
       rmSync(volume.#image, { force: true });
       return Volume.plain(directory, name);
     }
@@ -60,7 +60,7 @@ export class Volume {
 
   async fill(): Promise<void> {
     const { bavail, bsize } = statfsSync(this.#mountPoint);
-    // What the file's own map takes is not known beforehand.
+    // The space for the file's own block map is not known beforehand.
     for (const share of [1, 0.999, 0.99]) {
       try {
         await run('fallocate', ['-l', String(Math.floor(bavail * share) * bsize), this.#filler]);
@@ -97,7 +97,7 @@ export class Volume {
     rmSync(this.dataDir, { recursive: true, force: true });
   }
 
-  /** Takes it away; `keep`: copies the data to a plain directory first. */
+  /** Removes the volume. With `keep`, it first copies the data to a plain directory. */
   async dispose(keep?: string): Promise<void> {
     if (keep !== undefined) {
       mkdirSync(keep, { recursive: true });

@@ -1,5 +1,6 @@
-// Followers of the v3 key space: each watches a range on one member (or on any), goes on from where it was when it is
-// broken off, and moves now and then. Those that see all keys write the log of revisions; what others see waits for it.
+// Followers of the v3 key space. Each watches a range on one member (or on any), resumes from its last revision after an
+// interruption, and moves occasionally. Followers of all keys write the revision log, and the others' events are checked once
+// that log has them.
 import { latin1Key } from '@quorate/base';
 import type { EtcdClient, Watch } from '@quorate/client';
 import { Event, EventType, KeyValue, type WatchResponse } from '@quorate/proto';
@@ -14,13 +15,13 @@ export class Follower {
   readonly #world: World;
   readonly #members: readonly RobustMember[];
   readonly #draw: Draw;
-  /** Of one that stays with a member. */
+  /** The member that this follower stays on, if it has one. */
   readonly #home: RobustMember | undefined;
   #client: EtcdClient | undefined;
   #watch: Watch | undefined;
-  /** Whether what comes may come from Go etcd 3.4, whose watches are not faultless. */
+  /** Whether events may come from Go etcd 3.4, whose watches have known bugs. */
   #mayBeGo = false;
-  /** Not judged yet: the log is behind. */
+  /** Responses that are not checked yet, because the revision log lags. */
   #waiting: WatchResponse[] = [];
 
   constructor(
@@ -49,9 +50,9 @@ export class Follower {
     return this.judge.start === ALL_KEYS;
   }
 
-  /** Looks after the watch; called from time to time. */
+  /** Maintains the watch. Called periodically. */
   tend(): void {
-    // Go 3.4 tells of progress that it has not made (etcd-io/etcd#15220): it is not asked.
+    // Go 3.4 reports progress that it has not made (etcd-io/etcd#15220), so it gets no progress requests.
     if (this.#client === undefined) this.#begin();
     else if (this.#draw.chance(0.04)) this.#restart();
     else if (!this.#mayBeGo && this.#draw.chance(0.3)) this.#client.requestProgress();
@@ -63,12 +64,12 @@ export class Follower {
   }
 
   #restart(): void {
-    // What has been received has been seen: it must not come again.
+    // Events that were received count as seen, and must not arrive again.
     this.stop();
     this.#begin();
   }
 
-  /** Where to go on: behind what waits to be judged. */
+  /** The revision at which to resume: after the responses that are waiting to be checked. */
   get #nextRevision(): number {
     const last =
       this.#waiting.findLast(({ events }) => events.length > 0)?.events.at(-1)?.kv?.modRevision ?? 0;
@@ -104,8 +105,7 @@ export class Follower {
   }
 
   /**
-   * Go 3.4 goes back to where a watch began when it installs a snapshot (etcd-io/etcd#15271), also to before that
-   * (etcd-io/etcd#20221).
+   * When it installs a snapshot, Go 3.4 rewinds a watch to its start (etcd-io/etcd#15271), or even earlier (etcd-io/etcd#20221).
    */
   #withoutRepeated(response: WatchResponse): WatchResponse {
     const next = this.#nextRevision;
@@ -118,7 +118,7 @@ export class Follower {
     if (response.events.length === 0 && this.#mayBeGo && !response.canceled) return;
     if (response.canceled) {
       this.#judgeCancel(response);
-      // From within the client's delivery it must not be closed.
+      // The client must not be closed from within its own delivery.
       queueMicrotask(() => this.stop());
       return;
     }
@@ -132,7 +132,7 @@ export class Follower {
       this.#world.trace(this.judge.name, `ended: ${cancelReason}`);
       return;
     }
-    // Where Go 3.4 goes back to (see above) may have been compacted since.
+    // The revision to which Go 3.4 rewinds (see above) may have been compacted since.
     if (this.#mayBeGo && compactRevision <= this.#nextRevision) {
       this.#world.count('watch ended by Go etcd for what it had seen');
       return;
@@ -142,7 +142,7 @@ export class Follower {
     this.judge.compacted(compactRevision, this.#world.highestCompaction());
   }
 
-  /** Puts what was seen into the log of revisions, which says so when it does not fit. */
+  /** Adds the events to the revision log, which reports any contradiction. */
   #write({ events }: WatchResponse): void {
     let [revision, sub] = [0, 0];
     for (const { type, kv } of events) {
@@ -185,7 +185,10 @@ export class Follower {
   }
 }
 
-/** One follower of everything per member, one of everything anywhere, and some of parts that wander. */
+/**
+ * Creates one follower of all keys for each member, one of all keys on any member, and some of key ranges that move between
+ * members.
+ */
 export function createFollowers(world: World, members: readonly RobustMember[]): Follower[] {
   const homes = [...members, undefined];
   const everything = homes.map(

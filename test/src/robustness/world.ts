@@ -29,9 +29,9 @@ export class World {
   readonly timeline: string[] = [];
   hasGoMembers = false;
   violation: Violation | undefined;
-  /** Told of the first violation. */
+  /** Called for the first violation. */
   onViolation: () => void = () => {};
-  /** What can be judged only when the log of revisions is whole. */
+  /** Checks that can run only when the revision log is complete. */
   readonly #later: (() => void)[] = [];
   readonly #startedMs = performance.now();
   readonly #onTrace: ((line: string) => void) | undefined;
@@ -44,7 +44,7 @@ export class World {
     this.#onTrace = onTrace;
     const nowMs = (): number => this.nowMs();
     this.log = new RevisionLog(this.report, nowMs);
-    // Clocks of one machine do not drift apart; the log tells when a deletion was seen, which is never too early.
+    // The clocks of one machine do not drift apart. The log records when a deletion was seen, which is never too early.
     this.leases = new LeaseChecker(
       this.log,
       (checker, message) => this.#leaseEnded(checker, message),
@@ -66,7 +66,7 @@ export class World {
     this.onViolation();
   };
 
-  /** Go etcd 3.4's leader of the past still ends leases that others have renewed (etcd-io/etcd#15247). */
+  /** A deposed leader of Go etcd 3.4 still revokes leases that other members have renewed (etcd-io/etcd#15247). */
   #leaseEnded(checker: string, message: string): void {
     if (this.hasGoMembers) this.count('lease ended early beside Go etcd');
     else this.report(checker, message);
@@ -153,7 +153,7 @@ export class World {
     if (outcome !== 'ok') this.count(`${outcome}: ${answer.replace(/[0-9.]+:[0-9]+/g, '…').slice(0, 60)}`);
     const took = (operation.completedMs - operation.invokedMs).toFixed(0);
     const line = `#${operation.number} ${operation.text} on ${operation.node}: ${outcome} ${answer} (${took} ms)`;
-    // Thousands of them: only in the timeline of a failure.
+    // There are thousands of these lines, so they appear only in the timeline of a failure.
     this.timeline.push(`${(this.nowMs() / 1000).toFixed(3).padStart(9)} client    ${line}`);
   }
 }

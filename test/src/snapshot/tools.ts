@@ -1,5 +1,4 @@
-// Members and tools for the tests in this folder: a Go etcd or one of ours on a given data directory, and the commands
-// of both.
+// Members and tools for the tests in this folder: Go etcd or Quorate on a given data directory, and the commands of both.
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -25,7 +24,7 @@ export async function goCtl(...args: string[]): Promise<string> {
   return stdout;
 }
 
-/** Our etcdutl; rejects with its standard error when it fails. */
+/** Runs Quorate's etcdutl; rejects with its standard error when it fails. */
 export async function utl(...args: string[]): Promise<string> {
   const { stdout } = await run(process.execPath, [join(projectRoot, 'bin', 'etcdutl'), ...args]);
   return stdout;

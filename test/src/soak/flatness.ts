@@ -1,5 +1,5 @@
-// Whether a figure stayed where it was: the median of the run's last third against that of its second (the first third is
-// for caches to fill).
+// Checks that a figure stayed flat, by comparing the median of the run's last third with that of its second third. The first
+// third lets caches fill.
 import { percentile, type Sample } from './sampler.ts';
 
 /** One figure's verdict. */
@@ -11,7 +11,7 @@ export interface Verdict {
   readonly flat: boolean;
 }
 
-/** By how much a figure may be larger at the end: a share of it, and something for figures that are nearly nothing. */
+/** How much a figure may grow by the end: a share of its value, plus an absolute allowance for figures near zero. */
 const tolerances: readonly { readonly name: keyof Sample; readonly share: number; readonly plus: number }[] =
   [
     { name: 'rss', share: 0.1, plus: 8 },

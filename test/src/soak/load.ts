@@ -1,5 +1,5 @@
-// Load that churns: connections, watches, leases and keys come and go, in both APIs, at a steady pace that leaves the member
-// idle for most of the time, so that what grows is the member's doing and not a queue's.
+// Load that churns: connections, watches, leases and keys come and go, in both APIs, at a steady pace that leaves the member idle
+// for most of the time, so that any growth comes from the member and not from a queue.
 
 import { type EtcdClient, V2Error } from '@quorate/client';
 import { Compare, PutRequest, RequestOp } from '@quorate/proto';
@@ -51,7 +51,7 @@ export class Load {
     });
   }
 
-  /** Lets every worker end after the operation it is at. */
+  /** Stops every worker after its current operation. */
   async stop(): Promise<void> {
     this.#stopping = true;
     await this.finished;

@@ -1,5 +1,5 @@
-// What a run looks like from outside: the processes' memory and open files as the kernel tells them, and how long a put, a
-// linearizable get and a v2 write take that somebody asks for now and then.
+// Samples a run from outside: the processes' memory and open files as the kernel reports them, and the latency of an occasional
+// put, linearizable get and v2 write.
 import { readdirSync, readFileSync } from 'node:fs';
 import type { Deployment } from '../features/deployment.ts';
 import { sleep } from '../harness/cluster.ts';

@@ -8,7 +8,7 @@ export interface Call {
   readonly request: unknown;
   readonly bytes: Uint8Array;
   readonly decode: (bytes: Uint8Array) => unknown;
-  /** The method has a stream for each side; here each carries one message. */
+  /** Whether the method streams in both directions. Here each direction carries one message. */
   readonly isStream: boolean;
   /** The same call of the JSON gateway. */
   readonly json: JsonCall;
@@ -22,7 +22,7 @@ export interface JsonCall {
 
 export const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
 
-/** `leaveOut` takes out of an answer what may differ. */
+/** `leaveOut` removes the parts of a response that may differ. */
 export function call<Request, Response>(
   method: MethodInfo<Request, Response>,
   given: Partial<Request>,

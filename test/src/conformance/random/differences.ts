@@ -1,11 +1,11 @@
-// What two members answered to the same requests, and where it was not the same.
+// Compares the responses of two members to the same requests, and collects the differences.
 import type { CheckResult } from '../report.ts';
 
-/** How long one of them may take for an answer. */
+/** How long either member may take to respond. */
 export const TIMEOUT_MS = 10_000;
-/** What both have sent about the latest change may not have arrived from either. */
+/** A short wait, because neither member's messages about the latest change may have arrived yet. */
 export const ON_THEIR_WAY_MS = 10;
-/** Longer answers are shown around the first place where they differ. */
+/** Longer responses are shown only around their first difference. */
 const LONGEST_SHOWN = 1500;
 const SHOWN_BEFORE = 300;
 /** Once the states differ, so does nearly everything after. */
@@ -33,7 +33,7 @@ export class Differences {
     return this.#found.length >= MOST_DIFFERENCES;
   }
 
-  /** Takes what both answered to the request of this number. */
+  /** Compares both members' responses to the request with this number. */
   add(number: number, method: string, request: unknown, ours: unknown, theirs: unknown): void {
     this.#compared++;
     const answers = [JSON.stringify(ours), JSON.stringify(theirs)];
@@ -42,7 +42,7 @@ export class Differences {
     this.#found.push(`${what}\n${shown(answers)}`);
   }
 
-  /** All of them as one check. */
+  /** All differences, as one check. */
   result(api: string): CheckResult {
     const name = `${api}: ${this.#found.length} of ${this.#compared} answers differ`;
     return { name, ok: this.#found.length === 0, detail: this.#found.join('\n') };

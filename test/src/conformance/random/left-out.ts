@@ -1,4 +1,4 @@
-// What may differ between a member of ours and Go etcd 3.4, taken out of both answers. Each has its reason here.
+// Removes from both responses the fields that may differ between Quorate and Go etcd 3.4. Each function gives its reason.
 import type {
   HashKVResponse,
   LeaseLeasesResponse,
@@ -9,7 +9,7 @@ import type {
   TxnResponse,
 } from '@quorate/proto';
 
-/** Since etcd 3.7 a key without its value comes without its lease, too. */
+/** Since etcd 3.7, a key that is returned without its value also lacks its lease. */
 export function leasesOfKeysOnly({ keysOnly }: RangeRequest, { kvs }: RangeResponse): void {
   if (keysOnly) for (const kv of kvs) kv.lease = 0n;
 }
@@ -30,12 +30,12 @@ export function leasesOfKeysOnlyInTxn(request: TxnRequest, { succeeded, response
   }
 }
 
-/** A field since etcd 3.6. */
+/** The field exists only since etcd 3.6. */
 export function hashRevision(_: unknown, response: HashKVResponse): void {
   response.hashRevision = 0;
 }
 
-/** The time between the two answers; and Go names keys in no particular order. */
+/** Time passes between the two responses, and Go lists keys in no particular order. */
 export function timeLeftAndKeyOrder(_: unknown, response: LeaseTimeToLiveResponse): void {
   response.TTL = Math.sign(response.TTL);
   response.keys.sort(Buffer.compare);

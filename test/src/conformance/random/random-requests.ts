@@ -1,5 +1,5 @@
-// The same random requests to a member of ours and to Go etcd: all that both answer must be equal, but for ids, terms and
-// times. A seed makes the same requests again.
+// Sends the same random requests to Quorate and to Go etcd. Their responses must be equal, except for IDs, terms and times. A
+// seed reproduces the requests.
 
 import { Draw } from '@quorate/simulator';
 import { TestCluster, type TestMember } from '../../harness/cluster.ts';
@@ -12,7 +12,7 @@ import { V2Requests } from './v2-requests.ts';
 import { compareV3 } from './v3-comparison.ts';
 import { V3Requests } from './v3-requests.ts';
 
-/** What they answer is what counts here, and there is more of it without waiting for the disk. */
+/** Only the responses matter here, and more requests can run without syncs. */
 const ARGS = ['--unsafe-no-fsync'];
 
 /** With small limits, snapshots also fall between the requests. */

@@ -1,11 +1,11 @@
-// A lock or an election of its own for each lease, so that nobody has to wait: from its beginning to its end.
+// Runs a lock or an election from start to finish. Each lease has its own, so that no call has to wait.
 import { LeaderKey, services } from '@quorate/proto';
 import type { Draw } from '@quorate/simulator';
 import { bytes, type Call, call } from './call.ts';
 
 const { Election, Lock } = services;
 
-/** Calls, each of which gives back the revision in its answer, or 0 if it failed. */
+/** Yields calls. Each yield returns the revision of the response, or 0 if the call failed. */
 export type Session = Generator<Call, void, number>;
 
 export function session(draw: Draw, lease: bigint): Session {
@@ -25,7 +25,7 @@ function* election(draw: Draw, name: string, key: Uint8Array, lease: bigint): Se
   const rev = yield call(Election.Campaign, { name: bytes(name), lease, value: bytes('first') });
   yield call(Election.Leader, { name: bytes(name) });
   if (rev === 0) return;
-  // Now and then as somebody who has not been elected.
+  // Occasionally acts as a candidate that has not been elected.
   const isElected = draw.chance(0.8);
   const leader = LeaderKey.create({ name: bytes(name), key, rev: isElected ? rev : rev - 1, lease });
   if (draw.chance(0.7)) yield call(Election.Proclaim, { leader, value: bytes('next') });

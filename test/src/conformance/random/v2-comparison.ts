@@ -9,9 +9,9 @@ import { eventually, sleep } from '../../harness/cluster.ts';
 import { type Differences, ON_THEIR_WAY_MS, TIMEOUT_MS } from './differences.ts';
 import type { V2Requests } from './v2-requests.ts';
 
-/** Steps during which a wait may stay without an answer. */
+/** For how many steps a wait may remain without a response. */
 const WAIT_STEPS = 40;
-/** Time for an answer that the other member has given already. */
+/** How long to wait for a response that the other member has already given. */
 const SETTLE_MS = 5000;
 
 interface Node {
@@ -26,13 +26,13 @@ function sortNodes(node: Node | undefined): void {
 }
 
 function comparable({ target }: RawRequest, answer: Answer): unknown {
-  // The answers are made at slightly different times.
+  // The responses are created at slightly different times.
   let body = answer.body.replace(
     /"ttl":(\d+)/g,
     (_, ttl: string) => `"ttl":${Math.round(Number(ttl) / 1000)}000`,
   );
-  // Go counts its own look-ups as well, for authentication with each request and for /health. That a connection has ended
-  // is noticed sooner or later.
+  // Go also counts its own lookups, for each request's authentication and for /health. The time at which a closed connection is
+  // noticed varies.
   body = body.replace(/"gets(Success|Fail)":\d+,|,"watchers":\d+/g, '');
   if (!/[?&]sorted=(true|1)/.test(target) && body.startsWith('{')) {
     const parsed = JSON.parse(body) as { readonly node?: Node; readonly prevNode?: Node };
@@ -42,7 +42,7 @@ function comparable({ target }: RawRequest, answer: Answer): unknown {
   return { ...answer, body };
 }
 
-/** A member that is asked, and the names that its answers are rid of. */
+/** A member under comparison, and the member-specific names to remove from its responses. */
 class Asked {
   readonly #port: number;
   readonly #names: ReadonlyMap<string, string>;
@@ -53,7 +53,7 @@ class Asked {
   }
 
   static async at(port: number): Promise<Asked> {
-    // The version of the cluster is a key of the store, which counts the changes.
+    // The cluster version is a key in the store, so setting it counts as a change.
     await eventually('a cluster version', TIMEOUT_MS, async () => {
       const { body } = await exchange(port, { method: 'GET', target: '/version' });
       return !body.includes('not_decided') || undefined;
@@ -65,7 +65,7 @@ class Asked {
     return normalise(await exchange(this.#port, request, { timeoutMs: TIMEOUT_MS }), this.#names);
   }
 
-  /** Resolves once the server waits, or has answered. */
+  /** Resolves once the server is waiting or has responded. */
   async wait(request: RawRequest): Promise<Waiting> {
     const ending = new AbortController();
     let begun = (): void => undefined;
@@ -94,7 +94,7 @@ class Asked {
 
 interface Waiting {
   answered: boolean;
-  /** What was answered; without a body if nothing was. */
+  /** The response so far; without a body if there was none. */
   readonly end: () => Promise<Answer>;
 }
 
@@ -104,7 +104,7 @@ interface OpenWait {
   readonly pair: readonly [Waiting, Waiting];
 }
 
-/** Sends the requests from one number to another to both members, one after the other. */
+/** Sends a range of the numbered requests to both members, one at a time. */
 export async function compareV2(
   ours: number,
   theirs: number,

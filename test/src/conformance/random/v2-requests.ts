@@ -1,17 +1,17 @@
-// Random requests of the v2 API, in a tree so small that they meet.
+// Random v2 requests, in a tree so small that they often touch the same nodes.
 import type { Draw } from '@quorate/simulator';
 import type { RawRequest } from '../../../../packages/server/dist/api/v2/testing/raw-http.js';
 
 const FILES = ['/a', '/b', '/d/x', '/d/y', '/d/e/z', '/d/_h', '/_h/x', '/%D0%BA%20<'];
 const DIRECTORIES = ['/d', '/d', '/d/e', '/q', '/_h', '/'];
-/** Not clean, or below what is a file. */
+/** Paths that are not normalized, or that lead below a file. */
 const ODD_PATHS = ['/a/', '/d//x', '/./a', '/a/x', ''];
 const VALUES = ['', '1', '2', 'x y', '<&>', 'é€', '"\\\n'];
-/** So far apart and so far away that the time between two answers does not show. */
+/** These TTLs are so long and so far apart that the time between two responses does not matter. */
 const TTLS = ['1000', '2000', '50000', '1000000', ''];
 const BOOLEANS = ['true', 'true', 'true', 'false', '1', '0'];
 const BAD = ['', 'x', '-1', '1.5', 'yes', '%zz', '99999999999999999999'];
-/** Pages beside the keys, and some that there are not. */
+/** Endpoints other than the keys, including some that do not exist. */
 const PAGES = [
   ...['members', 'members/', 'members/leader', 'members/12', 'members/x', 'machines', 'machines/'],
   ...['stats/leader', 'stats/x', 'stats', '', 'keysx', 'keys/a/../b', 'nothing'],
@@ -21,13 +21,13 @@ const FORM = 'application/x-www-form-urlencoded';
 
 export interface V2Step {
   readonly request: RawRequest;
-  /** The answer may come only after later requests, or never. */
+  /** The response may arrive only after later requests, or never. */
   readonly waits: boolean;
 }
 
 export class V2Requests {
   readonly #draw: Draw;
-  /** The store's index, as the last answer told it. */
+  /** The store's index in the last response. */
   index = 0;
 
   constructor(draw: Draw) {
@@ -89,7 +89,7 @@ export class V2Requests {
     return some;
   }
 
-  /** As a rule one that is what it is taken for. */
+  /** Usually a path of the requested kind. */
   #path(isDirectory: boolean): string {
     const draw = this.#draw;
     if (draw.chance(0.04)) return draw.pick(ODD_PATHS);
@@ -121,7 +121,7 @@ export class V2Requests {
     const draw = this.#draw;
     const parameters = this.#some({ recursive: 0.6, sorted: 0.1 });
     parameters.append('wait', 'true');
-    // Of the present, from some index of the near past or future, or from one that may have been forgotten.
+    // The wait starts now, at a recent or near-future index, or at an index that may have left the history.
     const index = draw.pick([undefined, this.index + draw.whole(-30, 5), draw.whole(0, this.index)]);
     if (index !== undefined) parameters.append('waitIndex', String(Math.max(0, index)));
     const target = `/v2/keys${this.#path(parameters.has('recursive'))}?${parameters}`;

@@ -1,4 +1,4 @@
-// The same random v3 requests to two members: answers, errors and events must be equal.
+// The same random v3 requests to two members: responses, errors and events must be equal.
 import { services } from '@quorate/proto';
 import { connectGrpc, type GrpcChannel, GrpcError } from '@quorate/wire';
 import type { Call, JsonCall } from './call.ts';
@@ -11,7 +11,7 @@ import { WatchStream } from './watch-stream.ts';
 /** Steps during which watches stay open. */
 const WATCH_STEPS = 60;
 
-/** The one answer of a method that has a stream for each side. */
+/** The single response of a bidirectional streaming method. */
 function firstAnswer(channel: GrpcChannel, path: string, request: Uint8Array): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const stream = channel.stream(path, { timeoutMs: TIMEOUT_MS });
@@ -34,7 +34,7 @@ async function ask(channel: GrpcChannel, { path, bytes, decode, isStream }: Call
   }
 }
 
-/** Asks the JSON gateway, which answers failures with the gRPC code and text. */
+/** Calls the JSON gateway, which reports failures with the gRPC code and text. */
 async function askGateway(port: number, { path, body, decode }: JsonCall): Promise<unknown> {
   const response = await fetch(`http://127.0.0.1:${port}${path}`, {
     method: 'POST',
@@ -45,7 +45,7 @@ async function askGateway(port: number, { path, body, decode }: JsonCall): Promi
   return response.ok ? plain(decode(answer)) : answer;
 }
 
-/** Every so many calls one goes to the gateway, if it can: what is too large it refuses in its own words. */
+/** One call in this many goes to the gateway, if possible: the gateway has its own error text for oversized requests. */
 const GATEWAY_STEPS = 5;
 const LONGEST_JSON = 1_000_000;
 const gatewayServices = /\.(KV|Lease)\//;
@@ -66,7 +66,7 @@ interface OpenWatches {
   readonly theirs: WatchStream;
 }
 
-/** Sends the requests from one number to another to both members, one after the other. */
+/** Sends a range of the numbered requests to both members, one at a time. */
 export async function compareV3(
   ours: number,
   theirs: number,
@@ -92,7 +92,7 @@ export async function compareV3(
         await Promise.all(pair.map((stream) => stream.create(step.creates)));
         watches.push({ number, step, ours: pair[0], theirs: pair[1] });
       } else {
-        // What of the past has not been sent yet is gone with a compaction, and Go takes its time.
+        // A compaction removes past events that have not been sent yet, and Go is slow to send them.
         if (step.path === services.KV.Compact.path) {
           for (const { ours, theirs } of watches) await WatchStream.settle(ours, theirs);
         }

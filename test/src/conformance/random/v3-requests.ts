@@ -1,4 +1,4 @@
-// Random requests of the v3 API: every option, in a space of keys, leases and revisions so small that they meet.
+// Random v3 requests with every option. There are so few keys, leases and revisions that the requests often touch the same ones.
 import {
   type CompactionRequest,
   Compare,
@@ -37,7 +37,7 @@ export type Step = Call | WatchStep;
 const KEYS = ['a', 'a', 'b', 'b', 'c', 'd', 'a/1', 'a/2', 'a/3', 'a\0', 'b/', 'c\xff', '\xff', '\xff\xff'];
 const VALUES = ['', '1', '2', '10', 'x', 'a longer value', '\xff\0'];
 const LEASES = [1n, 2n, 3n, 0x7fffffffffffffffn, -5n];
-/** Lengths about what --max-txn-ops allows, alone or together with those of nested txns. */
+/** Lengths near the --max-txn-ops limit, alone or together with those of nested txns. */
 const LONG = [1, 30, 64, 97, 127, 128, 129];
 const MAX_TXN_DEPTH = 3;
 const NOTHING_IGNORED = { ignoreValue: false, ignoreLease: false };
@@ -46,27 +46,27 @@ const { KV, Lease, Maintenance } = services;
 
 export class V3Requests {
   readonly #draw: Draw;
-  /** The store's revision, as the last answer told it. */
+  /** The store's revision in the last response. */
   #newest = 1;
   #compacted = 0;
   readonly #compactions = new Set<number>();
   /**
-   * Go etcd does not survive a txn that deletes from a key on and then puts one of the deleted keys while it ignores value or
-   * lease: a txn has the one or the other.
+   * Go etcd crashes on a txn that deletes all keys from some key on, and then puts one of them with `ignoreValue` or
+   * `ignoreLease`. So a txn has either such deletes or such puts.
    */
   #ignores = true;
-  /** Whether the txn has many operations: ranges, most of them, since keys would soon meet. */
+  /** Whether the txn has many operations. Most are then ranges, because writes would soon repeat a key. */
   #isLong = false;
   /** Calls that build on each other. */
   #session: Session | undefined;
-  /** The revision in the last answer; 0: the call failed. */
+  /** The revision in the last response; 0 if the call failed. */
   #answered = 0;
 
   constructor(draw: Draw) {
     this.#draw = draw;
   }
 
-  /** Takes the answer to a call, in plain form. */
+  /** Takes the response to a call, in plain form. */
   learn({ path, request }: Call, answer: unknown): void {
     const { header } = answer as { readonly header?: { readonly revision: number } };
     this.#answered = header?.revision ?? 0;
@@ -173,7 +173,7 @@ export class V3Requests {
     }
   }
 
-  /** The present, some revision of the past, one that is compacted, or one to come. */
+  /** The current revision, or a past, compacted or future one. */
   #revision(): number {
     const draw = this.#draw;
     switch (draw.weighted({ present: 50, past: 35, compacted: 4, edge: 6, future: 4, negative: 1 })) {
@@ -224,7 +224,7 @@ export class V3Requests {
     const draw = this.#draw;
     const ignoreValue = draw.chance(0.1);
     const ignoreLease = draw.chance(0.1);
-    // Now and then together with what is to be ignored, which is refused.
+    // Occasionally sets a field that is also ignored, which the server rejects.
     const hasValue = !ignoreValue || draw.chance(0.1);
     const hasLease = draw.chance(ignoreLease ? 0.1 : 0.3);
     return {
@@ -261,7 +261,7 @@ export class V3Requests {
         CompareResult.LESS,
         CompareResult.NOT_EQUAL,
       ]),
-      // Now and then without what the target is to be compared with.
+      // Occasionally omits the operand of the comparison.
       ...(draw.chance(0.98) && this.#compared(target)),
     };
   }
@@ -344,7 +344,7 @@ export class V3Requests {
   #watch(): Partial<WatchCreateRequest> {
     const draw = this.#draw;
     const start = this.#revision();
-    // Newer etcd refuses to begin before the first revision, and keeps the deletions of the compacted one.
+    // Newer etcd refuses to start before the first revision, and keeps the deletions of the compact revision.
     const isDifferent = start < 0 || start === this.#compacted;
     return {
       ...this.#keys(),

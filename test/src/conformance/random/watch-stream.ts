@@ -1,4 +1,4 @@
-// A watch stream as it is on the wire, and all that came over it.
+// A raw watch stream, and everything that it has received.
 import { services, WatchCreateRequest, WatchRequest, WatchResponse } from '@quorate/proto';
 import type { ClientStream, GrpcChannel } from '@quorate/wire';
 import { sleep } from '../../harness/cluster.ts';
@@ -7,14 +7,14 @@ import { plain } from './plain.ts';
 
 const UNKNOWN_ID = 1234;
 
-/** What came for one watch; of events not in how many responses. */
+/** The messages for one watch, regardless of how its events were grouped into responses. */
 interface Told {
   readonly told: unknown[];
   lastRevision: number;
   isFragment: boolean;
 }
 
-/** Waits until something is so, or for as long as a server may take: what is missing then shows in the comparison. */
+/** Waits for a condition, up to the server's time limit. Anything still missing then shows in the comparison. */
 async function until(isSo: () => boolean): Promise<void> {
   const deadline = performance.now() + TIMEOUT_MS;
   while (!isSo() && performance.now() < deadline) await sleep(2);
@@ -23,9 +23,9 @@ async function until(isSo: () => boolean): Promise<void> {
 export class WatchStream {
   readonly #stream: ClientStream;
   readonly #created: unknown[] = [];
-  /** The store's, when the watches were made. */
+  /** The store's revision when the watches were created. */
   #revision = 0;
-  /** Ids of the watches that the server has made and not ended. */
+  /** The IDs of the watches that the server has created and not ended. */
   readonly #open = new Set<number>();
   readonly #watches = new Map<number, Told>();
   #hasProgress = false;
@@ -37,22 +37,22 @@ export class WatchStream {
     this.#stream.onEnd = (status) => this.#created.push({ code: status.code, message: status.message });
   }
 
-  /** Asks for all of the watches at once, and waits for the answer to each. */
+  /** Requests all the watches at once, and waits for each response. */
   async create(creates: readonly Partial<WatchCreateRequest>[]): Promise<void> {
     for (const create of creates) this.#send({ createRequest: WatchCreateRequest.create(create) });
     await until(() => this.#created.length >= creates.length);
     this.#beginsLater = creates.some(({ startRevision = 0 }) => startRevision > this.#revision);
   }
 
-  /** Waits until both have been told the same. */
+  /** Waits until both streams have received the same messages. */
   static async settle(one: WatchStream, other: WatchStream): Promise<void> {
     await sleep(ON_THEIR_WAY_MS);
     await until(() => JSON.stringify(one.told()) === JSON.stringify(other.told()));
   }
 
-  /** Asks for progress, ends every watch and one that there is not, and waits for the answers. */
+  /** Requests progress, cancels every watch and one that does not exist, and waits for the responses. */
   async end(): Promise<void> {
-    // While one of the watches has yet to begin there is no progress, in newer etcd.
+    // Newer etcd sends no progress response while a watch's start revision is still in the future.
     if (!this.#beginsLater) {
       this.#send({ progressRequest: {} });
       await until(() => this.#hasProgress);
@@ -91,7 +91,7 @@ export class WatchStream {
       watch.told.push(plain(response));
       return;
     }
-    // Clients go on behind the last revision they saw: it must not be spread over responses, unless they are fragments.
+    // Clients resume after the last revision that they saw, so a revision must not span responses, unless they are fragments.
     const isSplit = !watch.isFragment && events[0]?.kv?.modRevision === watch.lastRevision;
     if (isSplit) watch.told.push('the rest of a revision');
     watch.told.push(...events.map(plain));

@@ -18,7 +18,7 @@ async function addLearnerAddress(): Promise<void> {
     await run('ip', `route replace local ${route} dev lo table local`.split(' '));
 }
 
-/** Only kubeadm's directory and the revision differ from the page. It waits where a reader would. */
+/** Only kubeadm's directory and the revision differ from the page. This function waits where a reader would. */
 async function follow(directory: string, examples: readonly Example[]): Promise<Shell> {
   const shell = new Shell(resolve(directory));
   await shell.run(`PATH=${quote(join(projectRoot, 'bin'))}:$PATH`);

@@ -19,7 +19,7 @@ export interface Site {
 
 export interface Problem {
   stage(site: Site): Promise<unknown>;
-  /** What only a person can supply: how the report must ask for it, and the deed. */
+  /** A remedy that needs a person: how the report must ask for it, and the action. */
   readonly person?: { readonly asked: RegExp; supply(site: Site): Promise<unknown> };
   /** The member that cannot take writes until then. */
   readonly disables?: number;

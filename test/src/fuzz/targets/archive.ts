@@ -74,7 +74,7 @@ function without(input: Buffer): [Buffer, string, Buffer, Map<string, Uint8Array
   return [input.subarray(1), name, body, new Map(others.map(([one, bytes]) => [one, seal(one, [bytes])]))];
 }
 
-/** As it is, and with a valid checksum, so that the input reaches the parser of the body. */
+/** Tries the input as it is, and with a valid checksum, so that the input reaches the parser of the body. */
 async function readObject(input: Buffer): Promise<void> {
   const [bytes, name, body, objects] = without(input);
   for (const object of [bytes, seal(name, [bytes])]) {

@@ -25,7 +25,7 @@ import {
 import { parseVersion } from '../../../../packages/server/dist/state/membership/version.js';
 import { accepts, type FuzzTarget, text } from '../target.ts';
 
-/** Settings make a configuration whose numbers are numbers, or are refused with words. */
+/** Settings either yield a configuration with valid numbers, or are refused with a message. */
 function configure(settings: Settings): void {
   accepts(() => {
     const config = makeServerConfig(settings);

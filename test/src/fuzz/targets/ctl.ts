@@ -14,7 +14,7 @@ import { watchFlags } from '../../../../packages/ctl/dist/v3/watch-flags.js';
 import { accepts, type FuzzTarget, text } from '../target.ts';
 
 function encodes(encode: () => Buffer): void {
-  accepts(encode, RangeError); // a number beyond the exact ones
+  accepts(encode, RangeError); // a number beyond the safe integers
 }
 
 /** A line of a transaction script, as a comparison and as a request. */

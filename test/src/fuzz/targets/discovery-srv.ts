@@ -1,4 +1,4 @@
-// What DNS answers to a member that looks for its cluster there: any records, addresses and errors.
+// DNS responses to a member that discovers its cluster through SRV records: arbitrary records, addresses and errors.
 import assert from 'node:assert/strict';
 import { FatalError } from '@quorate/base';
 import { silentLogger } from '../../../../packages/server/dist/contracts/logger.js';
@@ -17,7 +17,10 @@ import { accepts, type FuzzTarget, text } from '../target.ts';
 const PEER_URLS = ['http://10.0.0.1:2380', 'https://[::1]:2381', 'unix://a:1'];
 const DNS_ERRORS = ['ENOTFOUND', 'ENODATA', 'ETIMEOUT', 'EBADRESP'];
 
-/** One record a line, `port name address`, those of the secure service before an empty line; without an address, an error. */
+/**
+ * One record per line, as `port name address`. The records of the secure service precede an empty line. A record without an
+ * address causes an error.
+ */
 async function lookUp(input: Buffer): Promise<void> {
   const addresses = new Map<string, string>();
   const services = input

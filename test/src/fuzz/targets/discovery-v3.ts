@@ -1,5 +1,5 @@
-// The whole way through a v3 discovery service that answers anything: sizes, lists, registrations, watches, errors in the
-// place of each. It ends with an initial cluster, or with words. (What a connection makes of bytes is for h2-client.)
+// A whole v3 discovery against a service with arbitrary responses: sizes, lists, registrations and watches, or an error in place
+// of each. It must end with an initial cluster or an error message. (h2-client fuzzes the connection's byte parsing.)
 import assert from 'node:assert/strict';
 import { type Clock, FatalError, GrpcCode, type Random, systemClock, utf8Bytes } from '@quorate/base';
 import {
@@ -22,7 +22,7 @@ const SELF = { id: '1f', value: 'a=http://a:1' };
 const MEMBERS = '/_etcd/registry/t/members/';
 const CALL_TIMEOUT_MS = 20_000;
 
-/** What comes next: a message, or an error. The last one ends discovery. */
+/** The sequence of messages and errors to deliver. The last item ends discovery. */
 class Script {
   readonly #input: Buffer;
   #at = 1;
@@ -42,7 +42,7 @@ class Script {
   }
 }
 
-/** A connection on which the script is all that ever comes. */
+/** A connection that delivers only the script. */
 class ScriptedChannel implements V3Channel {
   state: ChannelState = 'ready';
   readonly #script: Script;
@@ -81,7 +81,7 @@ class ScriptedStream implements ClientStream {
     this.#script = script;
   }
 
-  /** What is asked is answered: messages up to an error, or until nobody listens any longer. */
+  /** Responds to a request with messages, until an error or until the caller stops listening. */
   send(): boolean {
     queueMicrotask(() => this.#tell());
     return true;
@@ -104,7 +104,7 @@ class ScriptedStream implements ClientStream {
       return;
     }
     this.onMessage?.(bytes);
-    // Whoever has heard enough gets to say so first.
+    // Let the caller cancel the stream first.
     afterwards(() => this.#tell());
   }
 
@@ -116,8 +116,8 @@ class ScriptedStream implements ClientStream {
 }
 
 /**
- * When all promises that are settled have been acted upon: a tick of Node.js asked for in a microtask comes behind all of
- * these. A turn of the event loop comes there too, and takes many times as long.
+ * Runs `fn` after the reactions to all settled promises: a `process.nextTick` that is requested in a microtask runs after all of
+ * them. Waiting for a turn of the event loop would also work, but takes many times as long.
  */
 function afterwards(fn: () => void): void {
   queueMicrotask(() => process.nextTick(fn));

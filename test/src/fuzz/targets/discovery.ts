@@ -1,4 +1,4 @@
-// What a discovery service answers, and the URLs that lead to it.
+// The responses of a discovery service, and the URLs that lead to it.
 import assert from 'node:assert/strict';
 import {
   DiscoveryFailure,

@@ -1,4 +1,4 @@
-// gRPC's length-prefixed messages, plain and compressed, out of pieces of any size, with readers that pause.
+// gRPC's length-prefixed messages, plain and compressed, in pieces of any size, with readers that pause.
 import assert from 'node:assert/strict';
 import { gzipSync } from 'node:zlib';
 import { type MessageError, MessageReader } from '../../../../packages/wire/dist/grpc/message-reader.js';
@@ -55,7 +55,7 @@ export const targets: readonly FuzzTarget[] = [
     name: 'grpc',
     run: readMessages,
     maxBytes: 4096,
-    // A message of the largest size, and zlib's windows and growing buffers on the way to it.
+    // Enough for a message of the maximum size, and for zlib's windows and growing buffers.
     memoryBytes: 2 << 20,
     seeds: () => [
       Buffer.concat([head, message(Buffer.from('hello')), message(Buffer.alloc(0))]),

@@ -1,5 +1,5 @@
-// HTTP/2 connections of both roles: conversations of frames, cut anywhere, with sockets that stop taking bytes and time
-// that passes. Nothing may escape, nothing may grow, and a connection is alive at the end or ended as the protocol says.
+// HTTP/2 connections of both roles: sequences of frames, split anywhere, with blocked sockets and passing time. No exception may
+// escape, memory must stay bounded, and a connection must either stay alive or end as the protocol requires.
 import assert from 'node:assert/strict';
 import { type Random, seededRandom } from '@quorate/base';
 import { FakeClock } from '@quorate/base/testing';
@@ -28,9 +28,9 @@ import type { FuzzTarget } from '../target.ts';
 
 /** Neither held input nor output of one connection may exceed this. */
 const HELD_BYTES = 4 << 20;
-/** Under way at the same time. */
+/** The number of concurrent calls. */
 const CALLS = 4;
-/** What begins an input decides about cuts, time and the peer's reading. */
+/** The first bytes of an input control how it is split, how time passes and how the peer reads. */
 const COURSE_BYTES = 2;
 
 const serverLimits = resolveLimits(DEFAULT_LIMITS, {
@@ -84,7 +84,7 @@ function feed(
   connection.sender.flush();
 }
 
-/** What was sent is whole frames, and the last word of an ended connection is a GOAWAY with a known code. */
+/** Checks that the output consists of whole frames, and that a closed connection ends with a GOAWAY with a known code. */
 function checkOutput(connection: Http2Connection, socket: FakeSocket, skip: number): void {
   const bytes = Buffer.concat(socket.written).subarray(skip);
   let at = 0;

@@ -1,4 +1,4 @@
-// The lean HTTP/1.1 parser and its connection: requests one after the other, cut anywhere.
+// The lean HTTP/1.1 parser and its connection: consecutive requests, split anywhere.
 import assert from 'node:assert/strict';
 import { FakeClock } from '@quorate/base/testing';
 import { HeadParser } from '../../../../packages/wire/dist/http1/head-parser.js';
@@ -22,9 +22,9 @@ function parseHead(input: Buffer): void {
   }
 }
 
-/** From one place where the small pieces may begin to the next. */
+/** The distance between the positions at which the small pieces may start. */
 const CUT_STEP_BYTES = 16;
-/** So many small pieces, which reach to the next such place, and the rest before and after them at once. */
+/** This many small pieces reach the next such position. The bytes before and after them arrive in one piece each. */
 const MOST_PIECES = CUT_STEP_BYTES;
 
 function converse(input: Buffer): void {

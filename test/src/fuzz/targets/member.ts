@@ -1,6 +1,6 @@
-// A live follower on simulated disk and time, and a peer that takes the leader's part and sends it anything: entries that
-// are committed at once, membership changes, snapshots without a store. The member may end with words for a person who
-// reads them, since a log that it cannot apply must not be passed over; never through a mistake of its own.
+// A live follower on a simulated disk and clock, and a peer that acts as the leader and sends it anything: entries that are
+// committed at once, membership changes, snapshots without a store. The member may exit with a clear error, because it must not
+// skip a log that it cannot apply, but it must never crash on a bug of its own.
 import assert from 'node:assert/strict';
 import { AssertionError, type FatalError, type Random } from '@quorate/base';
 import {
@@ -37,16 +37,16 @@ const FOUNDED = members.length;
 const TURNS = 3;
 /** Small, so that a conversation fills several. */
 const SEGMENT_BYTES = 2048;
-/** The length that stands between two inputs made one. */
+/** The length value that separates two joined inputs. */
 const NEXT_INPUT = 0xffef;
-/** No log gets here by itself. */
+/** No log reaches this index by itself. */
 const FAR = 2 ** 31;
-/** A member that has ended, or is in no cluster any longer, is of no more use and takes long to replace: few entries do that. */
+/** A member that has exited or left its cluster is useless and slow to replace, so few entries cause that. */
 const UNAPPLIABLE_ONE_IN = 1024;
 const REMOVAL_ONE_IN = 64;
-/** A conversation goes on with the next input: a single one need not be long. */
+/** A conversation continues with the next input, so a single input need not be long. */
 const MOST_ITEMS = 4;
-/** So often time moves on for a member that stops, by so much at once that it waits for nothing. */
+/** While a member stops, time advances this many times, in steps so large that it never waits. */
 const STOP_STEPS = 10;
 const STOP_STEP_MS = 60_000;
 
@@ -77,7 +77,7 @@ function transport(onSent: (message: RaftMessage) => void): PeerTransport {
   };
 }
 
-/** What an input's numbers are counted from: where the log of the member ended when the input began. */
+/** The base of an input's numbers: the end of the member's log when the input began. */
 interface Origin {
   readonly index: number;
   /** Of the last entry. */
@@ -85,7 +85,7 @@ interface Origin {
   readonly term: number;
 }
 
-/** A member, with its disk, its time and its way to the others. */
+/** A member with its disk, clock and transport. */
 class Subject {
   readonly #clock = new TestClock();
   readonly #disk = new MemoryDisk();
@@ -94,10 +94,10 @@ class Subject {
   #receiver: PeerReceiver | undefined;
   #origin: Origin = { index: 0, lastTerm: 1, term: 1 };
   #appliedIndex = 0;
-  /** The member has been in it. */
+  /** A term that the member has been in. */
   #term = 1;
 
-  /** Until it has ended by itself. */
+  /** True until the member has exited by itself. */
   get lives(): boolean {
     return this.#place.fatals.length === 0;
   }
@@ -119,7 +119,7 @@ class Subject {
     await this.#settle();
   }
 
-  /** From here on numbers are counted from where the log ends now. */
+  /** Makes the current end of the log the base of later numbers. */
   mark(): void {
     const member = this.#member as Member;
     const { index, term } = member.receiver.appliedState();
@@ -127,7 +127,7 @@ class Subject {
   }
 
   #sent({ type, term }: RaftMessage): void {
-    // Before a vote nobody is in the term yet.
+    // A pre-vote does not move any member into its term.
     if (type !== MessageType.MsgPreVote && type !== MessageType.MsgPreVoteResp)
       this.#term = Math.max(this.#term, term);
   }
@@ -173,7 +173,7 @@ class Subject {
   }
 }
 
-/** Numbers that may be those of a log, put to the end of this one: index 3 is its last entry, term 1 that entry's. */
+/** Rebases plausible indexes and terms onto the end of this log: index 3 is its last entry, and term 1 is that entry's term. */
 function countedFrom(origin: Origin, message: RaftMessage): RaftMessage {
   const placed = (index: number): number => (index === 0 || index >= FAR ? index : index + origin.index);
   const dated = (term: number): number => {
@@ -212,7 +212,7 @@ async function reset(): Promise<void> {
   await last?.stop();
 }
 
-/** The member that there is, or a new one in the place of one that is of no more use. */
+/** The current member, or a new one if the current one is no longer usable. */
 async function living(): Promise<Subject> {
   if (subject?.listens !== true) {
     await reset();
@@ -224,8 +224,8 @@ async function living(): Promise<Subject> {
 }
 
 /**
- * Items: two bytes of length and a message; a length from 0xfff0 on, which lets time go by; or the one before it, which
- * begins as the next input does.
+ * Each item is a two-byte length and a message. A length of 0xfff0 or more lets time pass instead, and `NEXT_INPUT` acts like the
+ * start of a new input.
  */
 async function converse(input: Buffer): Promise<void> {
   let member = await living();
@@ -249,7 +249,7 @@ async function converse(input: Buffer): Promise<void> {
   member.check();
 }
 
-/** The same input, whose last item does not ask for more than there is. */
+/** The same input, with its last item truncated to the bytes that exist. */
 function closed(input: Uint8Array): Buffer {
   const bytes = Buffer.from(input);
   for (let at = 0; at + 2 <= bytes.length; ) {
@@ -295,7 +295,7 @@ function confChange(random: Random): Buffer {
 
 function v2Request(random: Random): V2Request {
   const path = ['/1/a', '/1/a/b', '/0/version', '/', ''][random.nextBelow(5)] as string;
-  // A version that is none ends the member.
+  // An invalid version makes the member exit.
   const isVersion = path === '/0/version' && random.nextBelow(UNAPPLIABLE_ONE_IN) > 0;
   return V2Request.create({
     ID: 1n,
@@ -314,15 +314,15 @@ function requestField(property: string): FieldInfo {
   return field;
 }
 
-/** Those of clients, whatever their values are, a member can apply; most are writes. */
+/** A member can apply client requests with any values. Most are writes. */
 const clientFields = [
   ...['put', 'put', 'put', 'put', 'deleteRange', 'txn', 'txn', 'txn'],
   ...['compaction', 'leaseGrant', 'leaseRevoke', 'leaseCheckpoint'],
 ].map(requestField);
-/** It stops most of the others. */
+/** An alarm blocks most of the other requests. */
 const alarmField = requestField('alarm');
 
-/** Requests about the same few keys, leases and revisions, so that they have to do with each other. */
+/** Requests about the same few keys, leases and revisions, so that they interact. */
 function related(random: Random, message: MessageValue): void {
   for (const [property, value] of Object.entries(message)) {
     if (property === 'key') message[property] = Buffer.from('abc'.charAt(random.nextBelow(3)));
@@ -365,7 +365,7 @@ function v3Request(random: Random): InternalRaftRequest {
   return request;
 }
 
-/** What a member cannot apply, which ends it. */
+/** An entry that a member cannot apply, which makes it exit. */
 function unappliable(random: Random): { type: number; data: Buffer } {
   const v2 = { ID: 1n, method: 'HEAD', path: '/0/members/1/attributes', val: '{}' };
   const change = { ID: 1n, type: 4, nodeID: 1n, context: Buffer.from('{') };
@@ -444,7 +444,7 @@ export const targets: readonly FuzzTarget[] = [
     memoryBytes: 32 << 20,
     seeds: () => [],
     generate,
-    // A changed conversation mostly ends in an entry that cannot be read, and so does the member.
+    // A changed conversation mostly ends in an entry that cannot be read, which makes the member exit.
     mix: { generated: 0.9, intact: 0.85 },
   },
 ];

@@ -1,4 +1,4 @@
-// What other members answer to questions over HTTP: who belongs to the cluster, versions, hashes, leases, promotions, times.
+// Other members' responses to HTTP requests: member lists, versions, hashes, leases, promotions and times.
 import assert from 'node:assert/strict';
 import { AssertionError, EtcdError, type Random } from '@quorate/base';
 import { FakeClock } from '@quorate/base/testing';
@@ -25,7 +25,7 @@ const STATUS = [200, 200, 200, 400, 404, 408, 412, 500];
 const LEASE = 5n;
 const URLS = ['http://a:1'];
 
-/** Every question gets the same answer. */
+/** Every request gets the same response. */
 class AnsweredClient extends PeerHttpClient {
   answer: PeerAnswer = { status: 200, headers: {}, body: Buffer.alloc(0) };
 
@@ -46,7 +46,7 @@ const client = new AnsweredClient();
 const inquirer = createInquirer(client, silentLogger);
 const askHash = createHashAsker(client);
 
-/** These questions may be refused with any error but those of mistakes. */
+/** These requests may fail with any error except those that indicate a bug. */
 async function mayFail(asking: Promise<unknown>): Promise<void> {
   try {
     await asking;
@@ -100,7 +100,7 @@ const QUESTIONS: readonly (() => Promise<void>)[] = [
   },
 ];
 
-/** The question, the status, the length of the cluster's id in the header, that id, and the body. */
+/** The request, the status, the length of the cluster's id in the header, that id, and the body. */
 async function ask(input: Buffer): Promise<void> {
   const [question = 0, status = 0, idLength = 0] = input;
   const start = 3 + Math.min(idLength, 32);

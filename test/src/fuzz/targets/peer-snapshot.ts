@@ -1,4 +1,4 @@
-// The body of a snapshot between members: a message and the store behind it, cut anywhere, at the pace of a slow sink.
+// The body of a snapshot between members: a message followed by the store, split anywhere, at the pace of a slow sink.
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import type { Random } from '@quorate/base';
@@ -12,7 +12,7 @@ import {
 import type { FuzzTarget } from '../target.ts';
 import { hostileMessage } from './raft.ts';
 
-/** How a body ends besides well. */
+/** The ways in which a body ends, including abnormal ones. */
 const ENDS = ['end', 'end', 'end', 'aborted', 'error', 'full', 'end', 'given up'] as const;
 
 /** A body that stops when it is told to. */
@@ -56,7 +56,7 @@ interface Outcome {
   readonly stored: Buffer;
 }
 
-/** @param slowEvery one of so many pieces fills the sink up */
+/** @param slowEvery one in this many pieces fills the sink */
 async function receive(
   content: Buffer,
   pieceBytes: number,
@@ -115,7 +115,7 @@ async function receive(
   }
 }
 
-/** Empty for a message with numbers that are not sent on. */
+/** Empty for a message whose numbers cannot be encoded again. */
 function encoded(message: RaftMessage): Buffer {
   try {
     return RaftMessage.encode(message);

@@ -1,4 +1,4 @@
-// What other members send: both streams, posted messages, lists of members, answers about hashes and times.
+// What other members send: both streams, posted messages, lists of members, responses about hashes and times.
 import assert from 'node:assert/strict';
 import type { Random } from '@quorate/base';
 import { DecodeError, RaftMessage, Writer } from '@quorate/proto';
@@ -14,10 +14,10 @@ import { hostileMessage } from './raft.ts';
 
 type Encoder = AppendEncoder | PlainEncoder;
 
-/** What is written does not outlast the input: its memory serves for all. */
+/** The output does not outlive its input, so all inputs share this writer. */
 const writer = new Writer();
 
-/** Messages read from a stream, however it is cut, are those read at once; what was read can be sent on. */
+/** A stream yields the same messages however it is split, and each message can be encoded again. */
 function readStream(
   input: Buffer,
   makeReader: (deliver: (message: Message) => void) => FrameReader,
@@ -62,7 +62,7 @@ function stream(random: Random, encoder: Encoder): Buffer {
       continue;
     }
     const message = hostileMessage(random);
-    // Some go on where the one before ended, which the append stream writes in short.
+    // Some continue where the previous one ended, which the append stream encodes in a short form.
     if (random.nextBelow(2) === 0)
       Object.assign(message, { type: MessageType.MsgApp, index, term: 3, logTerm: 3 });
     if (message.type < 0) continue;

@@ -16,7 +16,7 @@ for (const type of types) {
   else list.push(type as MessageType<unknown>);
 }
 
-/** What is decoded, encoded and decoded again is the same. */
+/** Decoding, encoding and decoding again gives the same message. */
 export function decodeAndBack(type: MessageType<unknown>, bytes: Buffer): unknown {
   let message: unknown;
   if (!accepts(() => (message = type.decode(bytes)), DecodeError)) return undefined;
@@ -24,7 +24,7 @@ export function decodeAndBack(type: MessageType<unknown>, bytes: Buffer): unknow
   try {
     encoded = type.encode(message);
   } catch (error) {
-    // A number that came rounded, since it is beyond the exact ones, is not sent on.
+    // A number beyond the safe integers was rounded when it was decoded, and cannot be encoded again.
     if (error instanceof RangeError) return message;
     throw error;
   }

@@ -1,4 +1,4 @@
-// Messages that no correct peer sends, handed to a node: it may refuse them, but it keeps its invariants and lives.
+// Messages that no correct peer sends, handed to a node: it may refuse them, but it must keep its invariants and not crash.
 import assert from 'node:assert/strict';
 import { FatalError, type Random, seededRandom } from '@quorate/base';
 import { ConfChange, DecodeError, RaftMessage } from '@quorate/proto';
@@ -23,7 +23,7 @@ const LOG: readonly Entry[] = Array.from({ length: 8 }, (_, at) => ({
   data: Buffer.from([at]),
 }));
 const COMMITTED = 5;
-/** The log before it is compacted away. */
+/** The log before this index is compacted. */
 const COMPACTED = 2;
 const SNAPSHOT: Snapshot = {
   data: new Uint8Array(0),

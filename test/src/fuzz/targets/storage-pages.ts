@@ -1,5 +1,5 @@
-// Pages of a store as another member sends them. LMDB trusts its file, and the index its records, so what is let through must be
-// right.
+// Pages of a store as another member sends them. LMDB trusts its file, and the index its records, so everything that passes the
+// check must be valid.
 import assert from 'node:assert/strict';
 import { PageChecker, PageError, type RecordVisitor, StoreRecords } from '@quorate/storage';
 import type { IndexPortion } from '../../../../packages/storage/dist/backend/index-portion.js';
@@ -8,12 +8,12 @@ import { accepts, type FuzzTarget } from '../target.ts';
 const MOST_PAGES = 24;
 const PAGE_HEAD_BYTES = 4;
 const LARGEST_PAGE_BYTES = 4096;
-/** Files are made here, one after the other: each input would leave a hundred kilobytes of garbage. */
+/** All files are built in this buffer, because each input would otherwise leave a hundred kilobytes of garbage. */
 const room = Buffer.alloc(MOST_PAGES * LARGEST_PAGE_BYTES);
 
 /**
- * Pages with zeros in their middle left out: byte 0 tells their size, and each has the lengths of its beginning and of its
- * end before them. The file is good until the next one is made.
+ * Expands pages whose middle run of zeros is omitted. Byte 0 selects the page size, and each page is preceded by the lengths of
+ * its start and its end. The file is valid until the next call.
  */
 export function expandPages(input: Buffer): Buffer {
   const pageBytes = 512 << ((input[0] ?? 0) & 3);
@@ -59,7 +59,7 @@ interface Entry {
   readonly value: string;
 }
 
-/** What a checker is told of, if it lets the pages through. */
+/** The records that a checker visits, if it accepts the pages. */
 function check(pieces: readonly Buffer[], visit: RecordVisitor | undefined): Entry[] | undefined {
   const records: Entry[] = [];
   const checker = new PageChecker((bucket, page, keyStart, keyEnd, bytes, valueStart, valueEnd) => {
@@ -82,10 +82,10 @@ function check(pieces: readonly Buffer[], visit: RecordVisitor | undefined): Ent
   return records;
 }
 
-/** A portion has room for thousands of records: one serves for all inputs, as it does for the parts of a long store. */
+/** A portion has room for thousands of records, so all inputs share one, as the parts of a large store do. */
 let used: IndexPortion | undefined;
 
-/** As `check`, and the records are those that the index is told of. */
+/** Like `check`, but returns the records that are passed to the index. */
 function checkRecords(file: Buffer): Entry[] | undefined {
   let indexed = 0;
   const taken = new StoreRecords((portion) => {
@@ -109,7 +109,7 @@ function readPages(input: Buffer): void {
   const pages = Array.from({ length: file.length / pageBytes }, (_, at) =>
     file.subarray(at * pageBytes, (at + 1) * pageBytes),
   );
-  // What is made of the same records is the same.
+  // The records are the same however the pages are split.
   const cut = check(pages, undefined);
   assert.equal(cut?.length, whole.length, 'the cuts make no difference');
   whole.forEach(({ bucket, key, value }, at) => {
@@ -128,7 +128,7 @@ export const targets: readonly FuzzTarget[] = [
     name: 'storage-pages',
     run: readPages,
     maxBytes: 16_384,
-    // A long value is as long as the pages that it is said to take.
+    // A long value takes as much memory as its claimed number of pages.
     memoryBytes: 8 << 20,
     seeds: () => [],
     words: [

@@ -1,4 +1,4 @@
-// Files of a member that may be damaged, or that somebody else has made: WAL segments, snapshots, bbolt databases.
+// Files of a member that may be damaged, or that another program wrote: WAL segments, snapshots, bbolt databases.
 import assert from 'node:assert/strict';
 import { crc32c, type Random } from '@quorate/base';
 import { Entry, HardState, RaftSnapshot, WalRecord, WalSnapshot } from '@quorate/proto';
@@ -57,7 +57,7 @@ function framed(recipe: Buffer, crcBefore: number): { bytes: Buffer; crc: number
   return { bytes: Buffer.concat(parts), crc };
 }
 
-/** The head: how the rest is to be read, how much of it makes the first segment, and what damages it. */
+/** The input's header selects how the rest is read, how much of it forms the first segment, and how it is damaged. */
 function readLog(input: Buffer): void {
   if (input.length < 8) return;
   const how = input[0] as number;
@@ -162,7 +162,10 @@ function generateLog(random: Random): Buffer {
 
 // --------------------------------------------------------------------------------------------------------------- snap
 
-/** Even: a file as it is. Odd: a snapshot, which a file with the right checksum is made of. */
+/**
+ * If the first byte is even, the rest is a file. If it is odd, the rest is a snapshot, which is wrapped in a file with a valid
+ * checksum.
+ */
 function readSnap(input: Buffer): void {
   const payload = input.subarray(1);
   const isPayload = ((input[0] ?? 0) & 1) === 1;
@@ -183,14 +186,14 @@ const META_OFFSET = 16;
 const META_CHECKSUM_OFFSET = 56;
 const MOST_PAGES = 16;
 const LARGEST_PAGE_BYTES = 8192;
-/** Files are made here, one after the other: each input would leave a hundred kilobytes of garbage. */
+/** All files are built in this buffer, because each input would otherwise leave a hundred kilobytes of garbage. */
 const room = Buffer.alloc(MOST_PAGES * LARGEST_PAGE_BYTES);
 /** A file this small has no more entries than this. */
 const MOST_ENTRIES = 100_000;
 
 /**
- * Pages without the zeros at their ends, each with its length before it: byte 0 tells their size, and what is mended. The
- * file is good until the next one is made.
+ * Expands pages whose trailing zeros are omitted, each preceded by its length. Byte 0 selects the page size, and whether the meta
+ * checksums are fixed. The file is valid until the next call.
  */
 function expandPages(input: Buffer): Buffer {
   const how = input[0] ?? 0;

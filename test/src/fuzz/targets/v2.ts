@@ -29,7 +29,7 @@ function readForm(input: Buffer): void {
   const canonical = canonicalPath(target.path);
   assert.equal(canonicalPath(canonical), canonical, 'a clean path stays as it is');
   assert.ok(parseTarget(escapePath(canonical)) !== undefined, 'an escaped path can be read');
-  // Other paths are sent to the clean one.
+  // Other paths are redirected to the normalized path.
   const request = parseKeyRequest(
     method(input),
     canonical,
@@ -56,7 +56,7 @@ const NEXT_REQUEST = 0x1e;
 
 let handler: ReturnType<typeof createHandler> | undefined;
 
-/** Whole requests, answered by a member that applies at once. It lives on, since to make one takes longer than to ask it. */
+/** Whole requests, served by a member that applies them at once. It is reused, because creating one takes longer than a request. */
 async function serve(input: Buffer): Promise<void> {
   handler ??= createHandler(new DirectMember());
   for (let at = 0; at <= input.length; ) {
@@ -107,7 +107,7 @@ const smallStore =
   '"prevNode":{"key":"/a","dir":true,"expiration":"2030-01-01T00:00:00Z","ttl":3}},null],"Size":1,"Front":0,"Back":1,"Capacity":2},' +
   '"StartIndex":2,"LastIndex":2}},"CurrentIndex":2,"Stats":{"getsSuccess":1,"watchers":0},"CurrentVersion":2}';
 
-/** The text of a long store is parsed in parts: with the same outcome. */
+/** Parsing the text of a large store in parts gives the same result. */
 function parseInParts(input: Buffer): void {
   let whole: unknown;
   const isJson = accepts(() => {
@@ -123,7 +123,7 @@ function parseInParts(input: Buffer): void {
   }
 }
 
-/** A store that is recovered and saved is recovered and saved again alike. */
+/** Recovering and saving a store a second time gives the same result. */
 function recoverAndSave(input: Buffer): void {
   parseInParts(input);
   const recovered = new V2Store();
