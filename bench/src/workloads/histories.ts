@@ -35,7 +35,7 @@ const EXPIRING_KEYS = 100;
 const PATIENT = { timeoutMs: 3_600_000 };
 const MIB = 2 ** 20;
 
-/** Of the first run of each workload. */
+/** The hash from the first run of each workload. */
 const hashes = new Map<string, number>();
 
 function operationOf({ key, valueBytes, isLeased }: Write, lease: bigint): RequestOp {

@@ -41,7 +41,7 @@ class BackendAdapter implements StrictBackend {
     throw this.own.reportDamage?.(detail) ?? new AssertionError(detail);
   }
 
-  /** A backend that does not say may refer to appended bytes forever, so they are never reused. */
+  /** A backend without this property may refer to appended bytes forever, so they are never reused. */
   get oldestBorrowedRevision(): number {
     return this.own.oldestBorrowedRevision ?? 0;
   }

@@ -8,11 +8,11 @@ import {
 } from './limits.ts';
 
 export interface CommitCosts {
-  /** Of the writes that wait. */
+  /** The size of the writes that are waiting to be committed. */
   readonly pendingBytes: number;
   /** How much of the free list the last commit loaded. lmdb checks that in quadratic time. */
   readonly loadedFreeEntries: number;
-  /** Of the oldest open snapshot, or 0. Until it is closed, every page that a commit copies enlarges the file. */
+  /** The age of the oldest open snapshot, or 0. Until it is closed, every page that a commit copies enlarges the file. */
   readonly snapshotAgeMs: number;
 }
 

@@ -9,11 +9,11 @@ export let defaultCommitRecords = 10_000;
 export const commitBufferGrowth = 1.5;
 /** and at least this size. */
 export let minCommitBufferBytes = 128 * 1024;
-/** It is dropped when it is more than this many times as large as a new one would be. */
+/** A buffer is dropped when it is more than this many times as large as a new one would be. */
 export const maxCommitBufferSlack = 8;
-/** A larger one is not reused: V8 would count each arrival as growth, and run a full collection of the writer's heap. */
+/** A larger buffer is not reused: V8 would count each arrival as growth, and run a full collection of the writer's heap. */
 export let maxReusedCommitBytes = 4 * 2 ** 20;
-/** As many commits as are usually under way. */
+/** The number of free buffers to keep: as many as there are usually commits in flight. */
 export let maxFreeCommitBuffers = 2;
 /** Longest key LMDB takes with 4 KiB pages. */
 export const maxKeyBytes = 1978;
@@ -31,9 +31,9 @@ export const maxLmdbReaders = 254;
 export const maxLmdbDatabases = 32;
 /** lmdb loads no more of its list of free pages than this, plus one record. A commit's time is quadratic in what is loaded. */
 export let maxLoadedFreeEntries = 30_000;
-/** This many take a few milliseconds. A commit that loads more delays the next scheduled one. */
+/** Loading this many entries takes a few milliseconds. A commit that loads more delays the next scheduled one. */
 export let cheapFreeEntries = 5000;
-/** So does an open snapshot, by this share of its age. */
+/** An open snapshot also delays commits, by this share of its age. */
 export const snapshotAgeDelayShare = 0.1;
 /** No scheduled commit is delayed for longer, */
 export const maxCommitDelayMs = 5000;
@@ -57,7 +57,7 @@ export let hashSliceBytes = 2 ** 20;
 export let pacedHashSliceBytes = 2 ** 18;
 /** with this pause after each. */
 export const hashPauseMs = 5;
-/** It keeps freed pages from being reused, so it stops pausing after this time, */
+/** The hash keeps freed pages from being reused, so it stops pausing after this time, */
 export const maxPacedHashMs = 2000;
 /** or when this many bytes have been committed meanwhile. */
 export let maxPacedHashCommitBytes = 2 * 2 ** 20;
@@ -75,7 +75,7 @@ export let defragmentSliceRecords = 20_000;
 export let defragmentSliceBytes = 8 * 2 ** 20;
 /** Records read through the range interface of LMDB at a time. */
 export let readChunkRecords = 1_000;
-/** How often a defragmentation looks whether open snapshots have been closed. */
+/** How often a defragmentation checks whether open snapshots have been closed. */
 export const defragmentPollMs = 20;
 /** Records that are verified together are copied into buffers of this size, */
 export let checksumChainBytes = 32 * 1024;

@@ -1,6 +1,6 @@
-// The backend on LMDB. The main thread gathers writes and reads through a memory map; a thread of its own commits.
-// Until a commit is reported its writes are answered from memory, so a read never waits and never sees less than was
-// written. Several commits may be under way; they are done in the order in which they were cut.
+// The backend on LMDB. The main thread collects writes and reads through a memory map, and a separate thread commits. Until a
+// commit is reported, its writes are served from memory, so a read never waits and never misses a write. Several commits may be
+// in flight, and they complete in the order in which they were started.
 
 import { accessSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -111,7 +111,7 @@ export class LmdbBackend implements Backend {
   private lastMain = -1;
   private lastSub = -1;
 
-  /** @throws StoreDamageError, StoreFormatError, and what LMDB says when the directory holds no usable environment */
+  /** @throws StoreDamageError, StoreFormatError, and LMDB's errors if the directory holds no usable environment */
   constructor(options: LmdbBackendOptions) {
     this.options = options;
     this.clock = options.clock;
@@ -123,7 +123,7 @@ export class LmdbBackend implements Backend {
     clearDefragmentation(options.directory);
     if (options.isVerified !== true) checkStoreFile(storeFilePath(options.directory));
     this.layers = new StoreLayers(this.openEnvironment(), this.pageCache);
-    // Names that were given just now, or by a process that was killed before it came to this.
+    // Sync the directory entries that were just created, or that a killed process created without syncing them.
     nodeDisk.syncDirectory(this.directory);
     nodeDisk.syncDirectory(dirname(this.directory));
     this.lastSize = this.layers.environment.size();
@@ -254,10 +254,10 @@ export class LmdbBackend implements Backend {
   }
 
   async readIndex(visit: (portion: IndexPortion) => void): Promise<void> {
-    if (this.lastMain < 0) return; // there is none, and no need to wait for the thread to start
+    if (this.lastMain < 0) return; // there are no revisions, so there is no need to wait for the thread to start
     const { writer } = this;
     const ask = (first: boolean): Promise<WriterDone> => writer.ask({ kind: 'indexPortion', first });
-    // Some are asked for ahead, so that both threads are always busy.
+    // Some portions are requested ahead, so that both threads are always busy.
     const asked: Promise<WriterDone>[] = [];
     for (let ahead = 0; ahead < indexPortionsAhead; ahead++) asked.push(ask(ahead === 0));
     for (let next = asked.shift(); next !== undefined; next = asked.shift()) {
@@ -299,7 +299,7 @@ export class LmdbBackend implements Backend {
     const open = this.layers.current;
     if (open.removed.size >= removalsPerCommit(this.lastSize, this.pageBytes, open.revisions.count)) {
       this.cut('due');
-      // No commit is cut while the writer is behind.
+      // No commit is started while the writer lags.
       if (this.layers.current === open) return 0;
     }
     const { current, inFlight } = this.layers;
@@ -423,7 +423,7 @@ export class LmdbBackend implements Backend {
     }
   }
 
-  /** They keep freed pages from being reused. */
+  /** The number of readers that keep freed pages from being reused. */
   private get longReaders(): number {
     return (
       this.exchange.openSnapshots + this.runningHashes + (this.exchange.defragmenting === undefined ? 0 : 1)
@@ -492,8 +492,8 @@ export class LmdbBackend implements Backend {
   }
 
   /**
-   * Takes everything written so far into a commit: `due` when it is time and the writer keeps up, `now` at once,
-   * `flush` at once and onto stable storage.
+   * Commits everything written so far. `due` commits if the writer keeps up, `now` commits at once, and `flush` commits at once
+   * and syncs.
    */
   private cut(mode: 'due' | 'now' | 'flush'): void {
     if (this.closed) return;
@@ -544,7 +544,7 @@ export class LmdbBackend implements Backend {
     this.spare = batch;
   }
 
-  /** The first failure is the last thing that happens here: nothing is committed after it. */
+  /** Fails the backend permanently: nothing is committed after the first failure. */
   private fail(error: Error): void {
     if (this.failure !== undefined) return;
     this.refuse(error);

@@ -37,14 +37,14 @@ export class LmdbExchange {
   private exchange: Promise<void> | undefined;
   /** Aborts the running defragmentation, if that is an automatic one. */
   private automatic: AbortController | undefined;
-  /** The request that takes its place. */
+  /** The requested defragmentation that replaces the automatic one. */
   private requested: DefragmentOptions | undefined;
 
   constructor(store: ExchangedStore) {
     this.store = store;
   }
 
-  /** Of the oldest open snapshot, or 0. */
+  /** The age of the oldest open snapshot, or 0. */
   get snapshotAgeMs(): number {
     const [oldest] = this.pins;
     return oldest === undefined ? 0 : this.store.clock.nowMs() - oldest.openedMs;
@@ -59,7 +59,7 @@ export class LmdbExchange {
   defragment(options: DefragmentOptions): Promise<void> {
     if (this.defragmenting === undefined) this.defragmenting = this.run(options);
     else if (this.automatic !== undefined && options.isAutomatic !== true) {
-      // Its copy still has the pages, and the values, that were removed since it began.
+      // The running defragmentation's copy still has the pages, and the values, that were removed since it began.
       this.requested ??= options;
       this.abortAutomatic();
     }
@@ -113,7 +113,7 @@ export class LmdbExchange {
     const over = this.beginExchange();
     try {
       await this.store.writer.ask({ kind: 'release' });
-      // In one go, so that reads notice nothing. Nothing is written through this side, so closing needs no waiting.
+      // Switch in one turn, so that reads notice nothing. This thread writes nothing, so there is no need to wait for the close.
       void this.store.layers.environment.close();
       assert(!this.store.layers.environment.isOpen, 'the environment is closed at once');
       this.store.layers.environment = this.store.openEnvironment();
@@ -159,7 +159,7 @@ export class LmdbExchange {
     }
     signal?.throwIfAborted();
     await writer.ask({ kind: 'defragment', directory: copy, spareBytes, mergesPages });
-    // Views of the old file must be gone before it is.
+    // Views of the old file must be closed before it is replaced.
     while (this.openSnapshots > 0) {
       await sleep(this.store.clock, defragmentPollMs);
     }
@@ -190,7 +190,7 @@ export class LmdbExchange {
       names = await open(directory);
       held.push(names);
       await writer.ask({ kind: 'finishDefragment' });
-      // The reader table holds no data, so the old store can do with the copy's, too.
+      // The reader table holds no data, so the old store can also use the copy's.
       await rename(join(copy, 'lock.mdb'), join(directory, 'lock.mdb'));
       next = this.store.openEnvironment(copy);
       // If its first open of the file fails, lmdb goes on with a new table, in which the writer would not see the readers.
@@ -244,7 +244,7 @@ export class LmdbExchange {
     }
   }
 
-  /** Until the function returned is called no snapshot is opened. */
+  /** No snapshot is opened until the returned function is called. */
   private beginExchange(): () => void {
     let over = (): void => {};
     this.exchange = new Promise((resolve) => {

@@ -1,5 +1,5 @@
-// What the main thread and the writer thread say to each other. Bytes go over as whole pieces of memory that change
-// hands, with tables of numbers that say what lies where; nothing is copied twice and no record becomes an object.
+// The messages between the main thread and the writer thread. Bytes are transferred as whole buffers, with tables of numbers that
+// locate the records, so nothing is copied twice and no record becomes an object.
 import type { IndexPortion } from './index-portion.ts';
 import type { BackendSize, HashRevisionsQuery } from './types.ts';
 
@@ -47,9 +47,9 @@ export type WriterRequest =
   | { readonly kind: 'finishDefragment'; readonly id: number }
   /** The copy has taken the place of the environment. */
   | { readonly kind: 'adopt'; readonly id: number }
-  /** Lets go of the environment. From here on requests wait in the writer until `reopen`. */
+  /** Closes the environment. From here on requests wait in the writer until `reopen`. */
   | { readonly kind: 'release'; readonly id: number }
-  /** Abandons any copy, opens the environment again if it was let go, and works off what waits. */
+  /** Abandons any copy, reopens the environment if it was released, and handles the waiting requests. */
   | { readonly kind: 'reopen'; readonly id: number }
   /** See Backend.setWaitsForSpace. It overtakes the requests that wait. */
   | { readonly kind: 'waitForSpace'; readonly id: number; readonly waits: boolean }

@@ -42,7 +42,7 @@ export class LmdbWriter {
   private readonly reply: (reply: WriterReply, memory: ArrayBuffer[]) => void;
   private environment: LmdbEnvironment;
   private file: WrittenFile;
-  /** What was read at the opening may be in the page cache alone, after a flush that failed: the first commit makes it durable. */
+  /** After a failed flush, the data that was read at open may exist only in the page cache. The first commit makes it durable. */
   private isDurable = false;
   private failure: string | undefined;
   private copy: LmdbCopy | undefined;
@@ -187,7 +187,7 @@ export class LmdbWriter {
     return new WrittenFile(storeFilePath(this.settings.directory), this.environment.openFile.descriptor);
   }
 
-  /** Closes what is open now, once no hash reads it any more. */
+  /** Closes the current environment once no hash is reading it. */
   private async close(): Promise<void> {
     const { environment } = this;
     await Promise.allSettled(this.hashes);
@@ -199,7 +199,7 @@ export class LmdbWriter {
     return hash.finally(() => this.hashes.delete(hash));
   }
 
-  /** Between the slices of a hash: gives the messages that wait a chance. @throws Error (rejects) when the end has come */
+  /** Lets waiting messages run between the slices of a hash. @throws Error (rejects) if the writer is closing */
   private async nextTurn(): Promise<void> {
     await new Promise((resolve) => setImmediate(resolve));
     if (this.closing) throw new Error(closedText);
@@ -207,7 +207,7 @@ export class LmdbWriter {
 
   /** @returns false if nothing was committed, and the request is to wait for disk space */
   private commit(request: CommitRequest): boolean {
-    // After a failure nothing may be committed: what failed came before.
+    // Nothing may be committed after a failure, because the failed commit precedes this one.
     if (this.failure !== undefined) throw new Error(this.failure);
     try {
       this.file.expectOwnContents();
@@ -221,7 +221,7 @@ export class LmdbWriter {
       if (isDiskFull(error, this.settings.directory) && this.dropUncommittedPages() && this.waitsForSpace)
         return false;
       this.failure = `commit failed: ${error instanceof Error ? error.message : String(error)}`;
-      // LMDB calls it an input/output error, too, when a full disk takes only a part of a write.
+      // LMDB also reports an I/O error when a full disk accepts only part of a write.
       if (!(error instanceof FatalError)) {
         this.failure += ` (${nodeDisk.space(this.settings.directory).freeBytes} bytes are free on the disk)`;
       }
@@ -379,7 +379,11 @@ export class LmdbWriter {
     return this.checkPages(signal).finally(() => transaction.done());
   }
 
-  /** Of the last commit, which the caller must have pinned in this turn. @returns its slack in pages @throws StoreDamageError (rejects) */
+  /**
+   * Checks the pages of the last commit, which the caller must have pinned in this turn.
+   * @returns its slack in pages
+   * @throws StoreDamageError (rejects)
+   */
   private async checkPages(signal?: AbortSignal): Promise<number> {
     const { path, descriptor } = this.file;
     let slackPages = 0;
@@ -407,12 +411,12 @@ export class LmdbWriter {
     }
   }
 
-  /** Goes on in the copy, which lies where the old environment lay. Unmapping the old one takes its time here. */
+  /** Continues with the copy, which has replaced the old environment. The slow unmapping of the old file happens in this thread. */
   private adopt(): void {
     const { copy } = this;
     assert(copy !== undefined, 'a defragmentation is under way');
     this.copy = undefined;
-    // Commits wait: not for hashes, too.
+    // Commits are waiting, so do not also wait for the hashes.
     void this.close();
     this.environment = copy.environment;
     this.file = this.openFile();

@@ -265,7 +265,7 @@ export class MemoryBackend implements Backend {
     return { bytes, bytesInUse: bytes, quotaBytes: bytes };
   }
 
-  /** Views are copies here: they hold nothing. */
+  /** Views are copies here, so they pin nothing. */
   get openReaders(): number {
     return 0;
   }
@@ -377,7 +377,7 @@ export class MemoryBackend implements Backend {
       this.options.onError(this.failure);
     }
     if (this.failure !== undefined) {
-      // What failed stays uncommitted for good: the order of commits must not change.
+      // The failed writes stay uncommitted permanently, because the order of commits must not change.
       this.written = operations.concat(this.written);
       this.writtenBytes += this.inFlightBytes;
     } else {

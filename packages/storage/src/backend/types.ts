@@ -1,5 +1,5 @@
-// What the rest of the server needs of the place where data lies: named buckets of byte keys and values, written in
-// batches that are committed as one transaction, readable at once.
+// The server's interface to its storage: named buckets of byte keys and values. Writes are readable at once, and are committed in
+// batches of one transaction each.
 
 import type { Allocator } from '@quorate/base';
 import type { IndexPortion } from './index-portion.ts';
@@ -52,11 +52,11 @@ export interface BackendCounters {
   readonly lastCommitDurationMs: number;
 }
 
-/** Told how long things took, in milliseconds; every method must be cheap and never throw. */
+/** Receives durations in milliseconds; every method must be cheap and never throw. */
 export interface BackendObserver {
   committed(durationMs: number): void;
   defragmentBegan(): void;
-  /** Whether it succeeded or not. */
+  /** Called whether or not it succeeded. */
   defragmentEnded(durationMs: number): void;
   /** A view was closed: how long it was open. */
   snapshotClosed(durationMs: number): void;
@@ -64,7 +64,7 @@ export interface BackendObserver {
   hashed(durationMs: number): void;
 }
 
-/** A question for a scan that runs beside the writer over a consistent cut of the data; see Backend.hashRevisions. */
+/** The parameters of a scan that runs alongside the writer on a consistent view of the data; see Backend.hashRevisions. */
 export interface HashRevisionsQuery {
   /** Revisions above are left out. */
   readonly revision: number;
@@ -77,8 +77,8 @@ export interface HashRevisionsQuery {
 }
 
 /**
- * A consistent, read-only view of everything committed when it was made; later writes do not show.
- * Read in portions; close it, for old pages are kept as long as it lives.
+ * A consistent, read-only view of everything committed when it was made; later writes do not show. Read it in portions, and close
+ * it, because old pages are kept while it is open.
  */
 export interface BackendSnapshot {
   /** Next records of `bucket` after `afterKey` (undefined: from its beginning): at least one if there is one, and about `maxBytes`. */
@@ -115,7 +115,7 @@ export interface FetchRequest {
 /** Starts a fetch, and calls `resume` in a later turn, even if it fails. It is only a hint: a read without it is slower, but correct. */
 export type Fetch = (resume: () => void) => void;
 
-/** Lets readers of revisions keep out of the way of a slow disk. */
+/** Lets readers of revisions avoid blocking on a slow disk. */
 export interface PageCache {
   /** Recent reads have waited for the disk. */
   readonly isCold: boolean;
@@ -189,7 +189,10 @@ export interface Backend {
   setBeforeCommit(hook: () => void): void;
   /** Commits everything written so far and waits until it is on stable storage. Rejects when the commit failed. */
   forceCommit(): Promise<void>;
-  /** Keys and values written and not yet known to be committed: they are held in memory. Who writes much waits while these are many. */
+  /**
+   * The size of the keys and values that are held in memory until they are known to be committed. Heavy writers wait while it is
+   * large.
+   */
   readonly pendingBytes: number;
 
   /** Undefined if reads never wait for a disk. */
@@ -226,35 +229,35 @@ export interface Backend {
   readonly strandedBytes: number | undefined;
   /** Gives back memory that reading a large part of the data took (the memory map's pages). */
   releaseMemory(): Promise<void>;
-  /** CRC-32C over "key" and every revision asked for, on the cut made by this call; made off the loop. */
+  /** The CRC-32C of "key" and every requested revision, as of this call. It is computed off the event loop. */
   hashRevisions(query: HashRevisionsQuery): Promise<number>;
   /** The hashes that are running in the background continue at full speed. */
   expediteHashes(): void;
-  /** CRC-32C over all buckets but meta's consistent_index, term and storageVersion, on the cut made by this call. */
+  /** CRC-32C over all buckets but meta's consistent_index, term and storageVersion, as of this call. */
   hashAll(): Promise<number>;
   /** Commits, then gives a view of everything written so far. */
   snapshot(): Promise<BackendSnapshot>;
   /** The oldest snapshot that is being read for a download, a backup or a peer. */
   readonly oldestTransfer: SnapshotTransfer | undefined;
   /**
-   * Commits nothing any more, now and when it closes: for an owner that failed in the middle of an entry, which the log still
-   * holds. Whoever waits for a commit is refused.
+   * Stops all commits, including the one at close. It is for an owner that failed in the middle of an entry, which the log still
+   * holds. Callers that wait for a commit are rejected.
    */
   abandon(): void;
   /** Commits (unless abandoned) and closes. Nothing may be called afterwards. Rejects when the last commit failed. */
   close(): Promise<void>;
 }
 
-/** What those are told who wait for a commit of an abandoned backend. */
+/** The error text for callers that wait for a commit of an abandoned backend. */
 export const abandonedText = 'the backend was abandoned: nothing more is committed';
 
-/** What those are told who ask something of a backend that has been closed, or is. */
+/** The error text for requests to a backend that is closed or closing. */
 export const closedText = 'the backend is closed';
 
 /** Options common to all backends. */
 export interface BackendOptions {
   readonly clock: import('@quorate/base').Clock;
-  /** Told once about the commit that failed; see Backend. */
+  /** Called once, for the commit that failed; see Backend. */
   readonly onError: (error: Error) => void;
   /** Default 100. */
   readonly commitIntervalMs?: number;

@@ -16,7 +16,7 @@ exports.createCodeCache = (filename, source, positions) => {
   const post = (method, parameters) => session.post(method, parameters, (error) => (failure ??= error));
   post('Debugger.enable', {});
   const script = new Script(source, { filename });
-  // This shows it to the debugger. A script is one function expression, and the function is not called.
+  // This shows the script to the debugger. A script is one function expression, and the function is not called.
   script.runInThisContext();
   for (const [lineNumber, columnNumber] of positions) {
     const start = { scriptId, lineNumber, columnNumber };
