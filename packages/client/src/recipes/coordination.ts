@@ -28,7 +28,7 @@ import { Claim, ClaimLostError } from './claim.ts';
 import { noteHeld, warnIfNested } from './held-claims.ts';
 import { enter, olderThan, type Place, reportLeaseless, waitForTurn } from './lock-queue.ts';
 import { askForPermit, waitForPermit } from './permit-queue.ts';
-import type { Given } from './registered-value.ts';
+import type { Boxed } from './registered-value.ts';
 import { Session } from './session.ts';
 
 /** The prefix of the candidates' keys, relative to the namespace. */
@@ -125,7 +125,7 @@ export async function tryLock(
 interface RegisterHooks<Input> {
   readonly onObstacle?: OnObstacle;
   /** Returns a value that has replaced the given one during the wait for a lease, which can last as long as an outage. */
-  readonly newer?: () => Given<Input> | undefined;
+  readonly newer?: () => Boxed<Input> | undefined;
 }
 
 export async function register<Input>(

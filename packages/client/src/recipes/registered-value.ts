@@ -1,168 +1,217 @@
 /**
- * The value of `keepRegistered`: the last one given to an `update()`, even during an outage, unless it is refused.
+ * The value of `keepRegistered`: the last one passed to an `update()`, even during an outage, unless the cluster refuses it.
  *
- * An update of the claim is a plain write, which is sent at once. The task writes only while none of those is running, and on
- * the condition that the key is unchanged. Its write therefore follows every earlier update, and cannot undo a later one.
+ * A value has two possible writers. An update of the claim is a plain write, which is sent at once and never retried. The task
+ * writes only while none of those is running, and on the condition that the key is unchanged. Its write therefore follows every
+ * earlier update, and cannot undo a later one. The task always writes the newest value.
  */
 import { MAX_UNSTORED_VALUES } from '../common/limits.ts';
 import { hasKind } from '../connection/request-error.ts';
 import { isRecoverable } from './acquire.ts';
 import { type Claim, ClaimLostError } from './claim.ts';
 
-export interface Given<Input> {
+type State =
+  | 'unconfirmed' // From an update of the claim that is running or has failed. The next registration uses it, but it causes no write.
+  | 'pending' // The task must write this value or a newer one.
+  | 'stored' // The newest value that the cluster has accepted, or else the first. It applies if all newer ones are refused.
+  | 'discarded';
+
+type Event =
+  | 'written' // The cluster has accepted it, and no newer value.
+  | 'superseded' // The cluster has accepted a newer value.
+  | 'refused'
+  | 'evicted' // It is the oldest of more than MAX_UNSTORED_VALUES.
+  | 'scheduled'; // The task takes over its write.
+
+/** A state ignores the events that it does not list. A value that was discarded during its write can still be stored. */
+// biome-ignore format: a table
+const TRANSITIONS: Readonly<Record<State, Partial<Record<Event, State>>>> = {
+  unconfirmed: { written: 'stored', superseded: 'discarded', refused: 'discarded', evicted: 'discarded', scheduled: 'pending' },
+  pending:     { written: 'stored', superseded: 'discarded', refused: 'discarded', evicted: 'discarded' },
+  stored:      {                    superseded: 'discarded' },
+  discarded:   { written: 'stored' },
+};
+
+/** Wraps a value, which may itself be undefined. */
+export interface Boxed<Input> {
   readonly value: Input;
 }
 
-interface Version<Input> extends Given<Input> {
-  /** The position in the order of the calls. */
-  readonly order: number;
+interface Version<Input> extends Boxed<Input> {
+  /** The position in the order of the updates. */
+  readonly sequence: number;
+  state: State;
+}
+
+/** The caller of `set`, which waits for the first attempt to write its value. */
+interface Waiter {
+  resolve(isStored: boolean): void;
+  reject(error: unknown): void;
+}
+
+export class RegisteredValue<Input> {
+  /** The stored version, and then the newer ones that have not been discarded, oldest first. */
+  #versions: Version<Input>[];
+  #lastSequence = 0;
+  #waiter: Waiter | undefined;
+  /** The validation of the task's last update. */
+  #validation: Promise<unknown> | undefined;
+  /** The updates of the current claim. Those of an earlier claim cannot change the key. */
+  #claimUpdates = { started: 0, running: 0 };
+  readonly #onRefused: (error: unknown) => void;
+  readonly #onWriteNeeded: () => void;
+
+  /**
+   * @param onRefused called for a refusal that no caller waits for
+   * @param onWriteNeeded called if `needsWrite` is true at the end of an update of the claim
+   */
+  constructor(value: Input, onRefused: (error: unknown) => void, onWriteNeeded: () => void) {
+    this.#versions = [{ value, sequence: 0, state: 'stored' }];
+    this.#onRefused = onRefused;
+    this.#onWriteNeeded = onWriteNeeded;
+  }
+
+  /** Whether the task should call `store` now. */
+  get needsWrite(): boolean {
+    return this.#claimUpdates.running === 0 && this.#versions.some(({ state }) => state === 'pending');
+  }
+
+  /** Validates an update of the task. A schema may be asynchronous, so all later updates wait for it to keep their order. */
+  validate(check: () => Promise<unknown>): Promise<unknown> {
+    const validation = (this.#validation ?? Promise.resolve()).then(check);
+    this.#validation = validation.catch(() => {});
+    return validation;
+  }
+
+  /** An update of the task. Resolves true if the next `store` writes the value, and false if that fails or does not happen. */
+  set(value: Input): Promise<boolean> {
+    this.#append(value, 'pending');
+    return new Promise((resolve, reject) => {
+      this.#waiter = { resolve, reject };
+    });
+  }
+
+  /** Tells the caller of `set` that its value is not stored yet. */
+  postpone(): void {
+    this.#waiter?.resolve(false);
+    this.#waiter = undefined;
+  }
+
+  /**
+   * Calls `write` with the newest value. That resolves false if it gives up because an update of the claim has begun meanwhile.
+   * Throws its error, unless the value was refused and has been discarded.
+   */
+  async store(write: (value: Input, isReplaced: () => boolean) => Promise<boolean>): Promise<void> {
+    const version = this.#newest;
+    const { started } = this.#claimUpdates;
+    const waiter = this.#waiter;
+    this.#waiter = undefined;
+    try {
+      const isWritten = await write(version.value, () => this.#claimUpdates.started !== started);
+      if (isWritten) this.#markWritten(version);
+      waiter?.resolve(isWritten);
+    } catch (error) {
+      if (!isFinalRefusal(error)) {
+        waiter?.resolve(false);
+        throw error;
+      }
+      this.#transition([version], 'refused');
+      if (waiter === undefined) this.#onRefused(error);
+      else waiter.reject(error);
+    }
+  }
+
+  /**
+   * Calls `register` with the newest value, and tracks the updates of its claim. `register` calls `newer` just before its write,
+   * and uses the result if there is one.
+   * @returns undefined if the caller should try again
+   */
+  async publish(
+    signal: AbortSignal,
+    register: (value: Input, newer: () => Boxed<Input> | undefined) => Promise<Claim<Input> | undefined>,
+  ): Promise<Claim<Input> | undefined> {
+    let version = this.#newest;
+    const newer = (): Boxed<Input> | undefined => {
+      if (version === this.#newest) return undefined;
+      version = this.#newest;
+      return version;
+    };
+    try {
+      const claim = await register(version.value, newer);
+      if (claim === undefined) return undefined;
+      this.#markWritten(version);
+      // Newer values have arrived during the write, and the lost claim cannot store them.
+      this.#transition(this.#versions, 'scheduled');
+      return this.#trackUpdates(claim);
+    } catch (error) {
+      // The stored value has nothing to fall back to.
+      if (signal.aborted || version.state === 'stored' || !isFinalRefusal(error)) throw error;
+      this.#transition([version], 'refused');
+      this.#onRefused(error);
+      return undefined;
+    }
+  }
+
+  #trackUpdates(claim: Claim<Input>): Claim<Input> {
+    const update = claim.update.bind(claim);
+    const updates = { started: 0, running: 0 };
+    this.#claimUpdates = updates;
+    claim.update = async (value, options) => {
+      if (this.#validation !== undefined) await this.#validation;
+      const version = this.#append(value, 'unconfirmed');
+      updates.started++;
+      updates.running++;
+      try {
+        await update(value, options);
+        this.#markWritten(version);
+      } catch (error) {
+        if (isRefusal(error)) this.#transition([version], 'refused');
+        throw error;
+      } finally {
+        updates.running--;
+        if (this.needsWrite) this.#onWriteNeeded();
+      }
+    };
+    return claim;
+  }
+
+  get #newest(): Version<Input> {
+    return this.#versions.at(-1) as Version<Input>;
+  }
+
+  #transition(versions: readonly Version<Input>[], event: Event): void {
+    for (const version of versions) version.state = TRANSITIONS[version.state][event] ?? version.state;
+    this.#versions = this.#versions.filter(({ state }) => state !== 'discarded');
+  }
+
+  #append(value: Input, state: 'unconfirmed' | 'pending'): Version<Input> {
+    this.postpone();
+    const version = { value, sequence: ++this.#lastSequence, state };
+    this.#versions.push(version);
+    const [, oldest, ...newer] = this.#versions;
+    if (oldest !== undefined && newer.length >= MAX_UNSTORED_VALUES) {
+      // Any of the newer values may yet be refused, so each takes over the pending write.
+      if (oldest.state === 'pending') this.#transition(newer, 'scheduled');
+      this.#transition([oldest], 'evicted');
+    }
+    return version;
+  }
+
+  /** Responses can arrive in any order, so a newer value may already be stored. */
+  #markWritten(version: Version<Input>): void {
+    const older = this.#versions.filter(({ sequence }) => sequence < version.sequence);
+    if (older.length === 0) return;
+    this.#transition(older, 'superseded');
+    if (version.state === 'discarded') this.#versions.unshift(version);
+    this.#transition([version], 'written');
+  }
 }
 
 function isRefusal(error: unknown): boolean {
   return !isRecoverable(error) && !(error instanceof ClaimLostError);
 }
 
-/** A full prefix is waited out. */
+/** The task waits until a full prefix has room again. */
 function isFinalRefusal(error: unknown): boolean {
   return isRefusal(error) && !hasKind(error, 'prefixFull');
-}
-
-export class RegisteredValue<Input> {
-  /** The validation of the task's last update. Later updates wait for it to keep their order, because a schema may be asynchronous. */
-  validation: Promise<unknown> | undefined;
-  /** The last one that the cluster has taken, or else the first. */
-  #accepted: Version<Input>;
-  /** The later ones that have not been refused, oldest first. `isOwed`: the task must store this one or a later one. */
-  #unstored: (Version<Input> & { isOwed: boolean })[] = [];
-  #lastOrder = 0;
-  /** The call of `set` that waits for the first attempt to write the latest value. */
-  #caller: { resolve(isStored: boolean): void; reject(error: unknown): void } | undefined;
-  /** The updates of the current claim. Those of an earlier claim cannot change the key. */
-  #claimUpdates = { started: 0, ended: 0 };
-  readonly #onRefused: (error: unknown) => void;
-  readonly #onDue: () => void;
-
-  /** @param onDue called if `isDue` is true at the end of an update of the claim */
-  constructor(value: Input, onRefused: (error: unknown) => void, onDue: () => void) {
-    this.#accepted = { value, order: 0 };
-    this.#onRefused = onRefused;
-    this.#onDue = onDue;
-  }
-
-  /** Whether the task should call `store` now. */
-  get isDue(): boolean {
-    const { started, ended } = this.#claimUpdates;
-    return started === ended && this.#unstored.some(({ isOwed }) => isOwed);
-  }
-
-  get #latest(): Version<Input> {
-    return this.#unstored.at(-1) ?? this.#accepted;
-  }
-
-  /** Replaces the value. Resolves true if the next `store` writes it, and false if that fails or does not happen. */
-  set(value: Input): Promise<boolean> {
-    this.#add(value, true);
-    return new Promise((resolve, reject) => {
-      this.#caller = { resolve, reject };
-    });
-  }
-
-  /** Tells the caller of `set` that its value is not stored yet. */
-  postpone(): void {
-    this.#caller?.resolve(false);
-    this.#caller = undefined;
-  }
-
-  /**
-   * Calls `write` with the value. It resolves false if it gives up because an update of the claim has begun meanwhile.
-   * Throws its error, unless the value was refused and has been dropped.
-   */
-  async store(write: (value: Input, isReplaced: () => boolean) => Promise<boolean>): Promise<void> {
-    const given = this.#latest;
-    const { started } = this.#claimUpdates;
-    const caller = this.#caller;
-    this.#caller = undefined;
-    try {
-      const isWritten = await write(given.value, () => this.#claimUpdates.started !== started);
-      if (isWritten) this.#accept(given);
-      caller?.resolve(isWritten);
-    } catch (error) {
-      if (!isFinalRefusal(error)) {
-        caller?.resolve(false);
-        throw error;
-      }
-      this.#drop(given);
-      if (caller === undefined) this.#onRefused(error);
-      else caller.reject(error);
-    }
-  }
-
-  /**
-   * Calls `register` with the value, and follows the updates of its claim. `register` calls `newer` just before its write, and
-   * uses what that returns, if anything. Undefined: try again.
-   */
-  async publish(
-    signal: AbortSignal,
-    register: (value: Input, newer: () => Given<Input> | undefined) => Promise<Claim<Input> | undefined>,
-  ): Promise<Claim<Input> | undefined> {
-    let given = this.#latest;
-    const newer = (): Given<Input> | undefined => {
-      if (given === this.#latest) return undefined;
-      given = this.#latest;
-      return given;
-    };
-    try {
-      const claim = await register(given.value, newer);
-      if (claim === undefined) return undefined;
-      this.#accept(given);
-      // These were given during the write, to the task or to the lost claim.
-      for (const version of this.#unstored) version.isOwed = true;
-      return this.#follow(claim);
-    } catch (error) {
-      if (signal.aborted || given === this.#accepted || !isFinalRefusal(error)) throw error;
-      this.#drop(given);
-      this.#onRefused(error);
-      return undefined;
-    }
-  }
-
-  #add(value: Input, isOwed: boolean): Version<Input> {
-    this.postpone();
-    const version = { value, order: ++this.#lastOrder, isOwed };
-    const forgotten = this.#unstored.push(version) > MAX_UNSTORED_VALUES ? this.#unstored.shift() : undefined;
-    // Any of the later ones may yet be refused, so each takes over the duty.
-    if (forgotten?.isOwed === true) for (const later of this.#unstored) later.isOwed = true;
-    return version;
-  }
-
-  #accept(stored: Version<Input>): void {
-    if (stored.order > this.#accepted.order) this.#accepted = stored;
-    this.#unstored = this.#unstored.filter(({ order }) => order > stored.order);
-  }
-
-  #drop(refused: Version<Input>): void {
-    this.#unstored = this.#unstored.filter((version) => version !== refused);
-  }
-
-  #follow(claim: Claim<Input>): Claim<Input> {
-    const update = claim.update.bind(claim);
-    const updates = { started: 0, ended: 0 };
-    this.#claimUpdates = updates;
-    claim.update = async (value, options) => {
-      if (this.validation !== undefined) await this.validation;
-      const given = this.#add(value, false);
-      updates.started++;
-      try {
-        await update(value, options);
-        this.#accept(given);
-      } catch (error) {
-        if (isRefusal(error)) this.#drop(given);
-        throw error;
-      } finally {
-        updates.ended++;
-        if (this.isDue) this.#onDue();
-      }
-    };
-    return claim;
-  }
 }

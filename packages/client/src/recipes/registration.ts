@@ -98,10 +98,7 @@ class Registrar<Input> {
 
   async update(input: Input): Promise<boolean> {
     const value = this.#capture(input);
-    const earlier = this.#value.validation ?? Promise.resolve();
-    const validated = earlier.then(value);
-    this.#value.validation = validated.catch(() => {});
-    await validated;
+    await this.#value.validate(value);
     const outcome = this.#value.set(value);
     if (this.#wake === undefined) this.#value.postpone();
     else this.#wake();
@@ -155,12 +152,12 @@ class Registrar<Input> {
     }
   }
 
-  /** Writes the latest value whenever that is due, until the signal aborts. */
+  /** Writes the latest value whenever that is needed, until the signal aborts. */
   async storeUpdates(signal: AbortSignal, claim: Claim<Input>): Promise<void> {
     this.#wake = () => {};
     const unsubscribe = onAbort([signal], () => this.#wake?.());
     for (let failures = 0; !signal.aborted; ) {
-      if (!this.#value.isDue) {
+      if (!this.#value.needsWrite) {
         failures = 0;
         await new Promise<void>((resolve) => {
           this.#wake = resolve;
