@@ -1,17 +1,9 @@
 /**
- * Watches. Many share one stream; when it breaks, it is opened again and every watch goes on after the last revision it
- * delivered, so that no event is lost or seen twice.
+ * Runs many watches on one stream. When the stream breaks, the hub opens another, and each watch resumes after the last
+ * revision that it delivered, so no event is lost or repeated.
  */
-import { Backoff, errors, GrpcCode, sleep, systemClock, type Timer } from '@quorate/base';
-import {
-  EventType,
-  services,
-  WatchCancelRequest,
-  WatchCreateRequest,
-  WatchProgressRequest,
-  WatchRequest,
-  WatchResponse,
-} from '@quorate/proto';
+import { Backoff, GrpcCode, sleep, systemClock } from '@quorate/base';
+import { services, WatchCreateRequest, WatchResponse } from '@quorate/proto';
 import { type CallStatus, type ClientStream, GrpcError } from '@quorate/wire';
 import {
   COMPACTED_WATCH_POLL_MS,
@@ -22,16 +14,42 @@ import {
   MAX_LOGINS,
   STREAM_RESUME_MAX_MS,
   STREAM_RESUME_MIN_MS,
-  WATCH_PROGRESS_INTERVAL_MS,
 } from '../common/limits.ts';
 import type { Caller } from './caller.ts';
 import { isTransient, ROLLED_BACK } from './request-error.ts';
 import { isEndedBy, notify, type Watch } from './watch.ts';
 import { WatchCreations } from './watch-creations.ts';
-import { advance, isAnyCompacted, isRolledBack } from './watch-position.ts';
-import { askForOrderedProgress } from './watch-progress.ts';
+import { isAnyCompacted, isRolledBack } from './watch-position.ts';
+import { reasonOf, recordCreation, recordProgress, setStale } from './watch-responses.ts';
+import { WatchStream } from './watch-stream.ts';
 
-const { Watch: Method } = services.Watch;
+type State =
+  | 'idle' // There is no stream, and no attempt to open one.
+  | 'opening' // An attempt is running. It cannot be canceled.
+  | 'open'
+  | 'leaving' // The stream still delivers events, but its member is unhealthy. See `#leave`.
+  | 'backoff' // The timer for the next attempt is running.
+  | 'closed';
+
+type Event =
+  | 'open' // A stream is needed.
+  | 'opened'
+  | 'openFailed'
+  | 'retryLater' // The error that ended a stream or an attempt is transient.
+  | 'retry' // The backoff has passed.
+  | 'leave' // The client has abandoned the member.
+  | 'drop' // The stream has failed or must be replaced, or the last watch has ended.
+  | 'close';
+
+/** A state ignores the events that it does not list. */
+const TRANSITIONS: Readonly<Record<State, Partial<Record<Event, State>>>> = {
+  idle: { open: 'opening', retryLater: 'backoff', close: 'closed' },
+  opening: { opened: 'open', openFailed: 'idle', close: 'closed' },
+  open: { leave: 'leaving', drop: 'idle', close: 'closed' },
+  leaving: { drop: 'idle', close: 'closed' },
+  backoff: { retry: 'idle', drop: 'idle', close: 'closed' },
+  closed: {},
+};
 
 interface HubOptions {
   readonly requireLeader: boolean;
@@ -42,36 +60,25 @@ interface HubOptions {
 /** Consecutive rejections of a watch's token, across streams. */
 const staleTokens = new WeakMap<Watch, number>();
 
-/** The watches of one stream. */
 export class WatchHub {
   readonly #caller: Caller;
   readonly #options: HubOptions;
-  #stream: ClientStream | undefined;
-  #opening = false;
-  #isLeaving = false;
-  /** Progress requests of `#leave` since the last response. */
-  #silentPolls = 0;
-  #closed = false;
+  #state: State = 'idle';
+  /** Defined in the states `open` and `leaving`. */
+  #stream: WatchStream | undefined;
+  /** Defined in the state `backoff`. */
+  #retryTimer: NodeJS.Timeout | undefined;
   readonly #backoff = new Backoff(STREAM_RESUME_MIN_MS, STREAM_RESUME_MAX_MS);
-  #followedMs = Number.NEGATIVE_INFINITY;
-  #timer: NodeJS.Timeout | undefined;
   readonly #watches = new Set<Watch>();
   /** Requests overlap from the start, so that a write which follows them is not sent first. */
   readonly #creations = new WatchCreations<Watch>((watch, watchId) => this.#create(watch, watchId), {
     expectsOrder: true,
   });
-  readonly #byId = new Map<number, Watch>();
-  /** Watches that wait for a rollback check before they resume on the current stream. */
-  #unchecked: Watch[] = [];
-  #runningChecks = 0;
-  /** The application has requested progress and has had no response yet. */
-  #progressWanted = false;
-  /** The last progress request was the hub's own, so the application does not see the response. */
-  #isProgressInternal = false;
-  /** Undefined until the current stream's member has told its version. */
-  #hasOrderedProgress: boolean | undefined;
-  #tickTimer: Timer | undefined;
-  #stopListening = (): void => {};
+  /** Who has requested progress: the application, until it has a response, or the hub, whose responses are not delivered. */
+  #progressRequester: 'application' | 'hub' | undefined;
+  /** The progress requests of `#leave` since the last response. */
+  #silentPolls = 0;
+  #lastFollowMs = Number.NEGATIVE_INFINITY;
   #isHoldingProcess = false;
 
   constructor(caller: Caller, options: HubOptions) {
@@ -91,62 +98,137 @@ export class WatchHub {
     else this.#open();
   }
 
-  /** Asks the server how far all watches of the stream have got; the answer reaches every watch. */
+  /** Requests the revision that all watches of the stream have reached. Every watch receives the response. */
   requestProgress(): void {
-    if (this.#watches.size === 0) return;
-    this.#progressWanted = true;
-    this.#isProgressInternal = false;
+    if (this.isEmpty) return;
+    this.#progressRequester = 'application';
     if (this.#stream === undefined) this.#open();
-    else if (this.#runningChecks === 0)
-      this.#send(this.#stream, { progressRequest: WatchProgressRequest.create() });
+    else if (this.#stream.rollbackChecks.running === 0) this.#stream.sendProgressRequest();
   }
 
   cancel(watch: Watch): void {
-    if (!this.#watches.delete(watch)) return;
+    if (!this.#watches.has(watch)) return;
+    this.#remove(watch);
     watch.done = true;
-    if (watch.watchId !== undefined && this.#stream !== undefined) {
-      this.#byId.delete(watch.watchId);
-      this.#send(this.#stream, { cancelRequest: WatchCancelRequest.create({ watchId: watch.watchId }) });
-    }
-    if (this.#watches.size === 0) this.#dropStream();
+    if (watch.watchId !== undefined) this.#stream?.sendCancel(watch.watchId);
+    if (this.isEmpty) this.#drop();
   }
 
   close(): void {
-    this.#closed = true;
+    this.#transition('close');
     for (const watch of this.#watches) watch.done = true;
     this.#watches.clear();
-    this.#dropStream();
+    this.#drop();
   }
 
   /**
-   * Goes on where calls go by now, if that is elsewhere. Not over and over: calls in a hurry may send the client from one
-   * slow member to the next.
+   * Moves the stream to the member that now serves the client's calls. The rate is limited, because calls with short timeouts
+   * may send the client from one slow member to the next.
    */
   follow(): void {
     const nowMs = performance.now();
-    if (this.#stream === undefined || nowMs - this.#followedMs < FOLLOWING_PAUSE_MS) return;
-    if (this.#isLeaving || !this.#caller.isLeftBehind(this.#stream)) return;
-    this.#followedMs = nowMs;
-    this.#dropStream();
+    const call = this.#state === 'open' ? this.#stream?.call : undefined;
+    if (call === undefined || nowMs - this.#lastFollowMs < FOLLOWING_PAUSE_MS) return;
+    if (!this.#caller.isLeftBehind(call)) return;
+    this.#lastFollowMs = nowMs;
+    this.#drop();
     this.#open();
   }
 
-  #dropStream(): void {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
+  // ---- the stream's lifecycle
+
+  /** @returns false if the current state ignores the event */
+  #transition(event: Event): boolean {
+    const next = TRANSITIONS[this.#state][event];
+    if (next !== undefined) this.#state = next;
+    return next !== undefined;
+  }
+
+  #open(): void {
+    if (!this.#transition('open')) return;
+    this.#caller.stream(services.Watch.Watch.path, { requireLeader: this.#options.requireLeader }).then(
+      (call) => {
+        if (!this.#transition('opened')) call.cancel();
+        else if (!this.isEmpty) this.#adopt(call);
+        else {
+          this.#transition('drop');
+          call.cancel();
+        }
+      },
+      (error: Error) => {
+        this.#transition('openFailed');
+        this.#retryOrEnd(error);
+      },
+    );
+  }
+
+  #adopt(call: ClientStream): void {
+    const stream: WatchStream = new WatchStream(this.#caller, call, {
+      onAbandon: (error) => void this.#leave(stream, error),
+      onTick: () => this.#tick(stream),
+    });
+    this.#stream = stream;
+    call.onMessage = (message) => {
+      // Events are kept by their receivers, and the message is a view of the receive buffer.
+      if (this.#stream === stream) this.#onResponse(stream, WatchResponse.decode(Buffer.from(message)));
+    };
+    call.onEnd = (status) => this.#onEnd(stream, status);
+    for (const watch of this.#watches) this.#resume(stream, watch);
+    this.#repeatProgressRequest();
+  }
+
+  /**
+   * Leaves an unhealthy member. One that still responds delivers every event when it recovers, so the stream waits there for a
+   * while if the other members have compacted past a watch. A new watch must not wait with it.
+   */
+  async #leave(stream: WatchStream, error: GrpcError): Promise<void> {
+    this.#transition('leave');
+    const mayWait = !this.#options.requireLeader && stream.hasOrderedProgress;
+    const untilMs = mayWait ? performance.now() + COMPACTED_WATCH_WAIT_MS : 0;
+    const waiting = new Set(this.#watches);
+    while (performance.now() < untilMs && [...this.#watches].every((watch) => waiting.has(watch))) {
+      if (!(await isAnyCompacted(this.#caller, this.#watches)) || this.#stream !== stream) break;
+      if (++this.#silentPolls > COMPACTED_WATCH_SILENT_POLLS) break;
+      this.#pollProgress(stream);
+      await sleep(systemClock, COMPACTED_WATCH_POLL_MS);
+    }
+    this.#onEnd(stream, error);
+  }
+
+  #onEnd(stream: WatchStream, status: CallStatus): void {
+    if (this.#stream !== stream) return;
+    this.#drop();
+    this.#caller.streamEnded(stream.call, status);
+    this.#retryOrEnd(new GrpcError(status.code, status.message, status.metadata));
+  }
+
+  /** Schedules another stream if the error is transient, and otherwise ends the watches. */
+  #retryOrEnd(error: Error): void {
+    const mayRecover = this.#caller.mayRecover(error);
+    if (mayRecover && !this.isEmpty && !this.#caller.connection.closed && this.#transition('retryLater')) {
+      this.#retryTimer = setTimeout(() => {
+        this.#retryTimer = undefined;
+        this.#transition('retry');
+        this.#open();
+      }, this.#backoff.nextMs());
+    }
+    for (const watch of [...this.#watches]) {
+      if (mayRecover && !isEndedBy(watch, error)) setStale(watch, true);
+      else this.#fail(watch, error);
+    }
+  }
+
+  /** Discards the stream, or cancels the backoff. */
+  #drop(): void {
+    this.#transition('drop');
+    clearTimeout(this.#retryTimer);
+    this.#retryTimer = undefined;
     const stream = this.#stream;
     this.#stream = undefined;
-    this.#isLeaving = false;
     this.#creations.reset();
-    this.#byId.clear();
-    this.#unchecked = [];
-    this.#runningChecks = 0;
-    this.#hasOrderedProgress = undefined;
-    this.#progressWanted &&= !this.isEmpty;
-    this.#tickTimer?.cancel();
-    this.#stopListening();
+    if (this.isEmpty && this.#progressRequester === 'application') this.#progressRequester = undefined;
     this.#holdProcess();
-    stream?.cancel();
+    stream?.close();
   }
 
   #holdProcess(): void {
@@ -156,261 +238,137 @@ export class WatchHub {
     else this.#caller.connection.hold.release();
   }
 
-  #open(): void {
-    if (this.#opening || this.#closed || this.#timer !== undefined) return;
-    this.#opening = true;
-    this.#caller.stream(Method.path, { requireLeader: this.#options.requireLeader }).then(
-      (stream) => {
-        this.#opening = false;
-        if (this.#closed || this.#watches.size === 0) stream.cancel();
-        else this.#adopt(stream);
-      },
-      (error: Error) => {
-        this.#opening = false;
-        this.#failed(error);
-      },
-    );
-  }
-
-  /** Waits for better times, or ends the watches if there will be none. */
-  #failed(error: Error): void {
-    const mayRecover = this.#caller.mayRecover(error);
-    if (mayRecover) this.#openLater();
-    for (const watch of [...this.#watches]) {
-      if (mayRecover && !isEndedBy(watch, error)) setStale(watch, true);
-      else this.#end(watch, error);
-    }
-  }
-
-  #end(watch: Watch, error: Error): void {
-    if (watch.done) return;
-    watch.error = error;
-    this.#deliver(watch, WatchResponse.create({ canceled: true, cancelReason: error.message }));
-  }
-
-  #openLater(): void {
-    if (this.#closed || this.#watches.size === 0 || this.#timer !== undefined) return;
-    if (this.#caller.connection.closed) return;
-    this.#timer = setTimeout(() => {
-      this.#timer = undefined;
-      this.#open();
-    }, this.#backoff.nextMs());
-  }
-
-  #adopt(stream: ClientStream): void {
-    this.#stream = stream;
-    stream.onMessage = (message) => {
-      // Events are kept by their receivers, and the message is a view of the receive buffer.
-      if (this.#stream === stream) this.#received(WatchResponse.decode(Buffer.from(message)));
-    };
-    stream.onEnd = (status) => this.#broken(stream, status);
-    this.#stopListening = this.#caller.onAbandon(stream, (error) => void this.#leave(stream, error));
-    for (const watch of this.#watches) this.#resume(stream, watch);
-    if (this.#progressWanted) this.requestProgress();
-    this.#scheduleTick(stream);
-  }
-
-  /**
-   * Leaves an unhealthy member. One that still responds delivers every event when it recovers, so the stream waits there for a
-   * while if the other members have compacted past a watch. A new watch must not wait with it.
-   */
-  async #leave(stream: ClientStream, error: GrpcError): Promise<void> {
-    const mayWait = !this.#options.requireLeader && this.#hasOrderedProgress === true;
-    const untilMs = mayWait ? performance.now() + COMPACTED_WATCH_WAIT_MS : 0;
-    const waiting = new Set(this.#watches);
-    this.#isLeaving = true;
-    while (performance.now() < untilMs && [...this.#watches].every((watch) => waiting.has(watch))) {
-      if (!(await isAnyCompacted(this.#caller, this.#watches)) || this.#stream !== stream) break;
-      if (++this.#silentPolls > COMPACTED_WATCH_SILENT_POLLS) break;
-      await this.#trackProgress(stream);
-      await sleep(systemClock, COMPACTED_WATCH_POLL_MS);
-    }
-    this.#broken(stream, error);
-  }
-
-  #scheduleTick(stream: ClientStream): void {
-    this.#tickTimer = systemClock.setTimer(WATCH_PROGRESS_INTERVAL_MS, () => {
-      this.#scheduleTick(stream);
-      const isStale = this.#caller.isUnhealthy(stream);
-      if (!isStale) void this.#trackProgress(stream);
-      for (const watch of [...this.#byId.values()]) setStale(watch, isStale);
-    });
-  }
+  // ---- progress
 
   /** Keeps the resume revision of idle watches recent, so that a compaction does not fail them after a reconnect. */
-  async #trackProgress(stream: ClientStream): Promise<void> {
-    if (this.#hasOrderedProgress === undefined && !this.#caller.isLeftBehind(stream)) {
-      this.#hasOrderedProgress = false;
-      const isOrdered = await askForOrderedProgress(this.#caller).catch((error: unknown) =>
-        isTransient(error) ? undefined : false,
-      );
-      if (this.#stream !== stream) return;
-      // After a failover, the response came from another member.
-      this.#hasOrderedProgress = this.#caller.isLeftBehind(stream) ? undefined : isOrdered;
-    }
-    if (this.#hasOrderedProgress !== true) return;
-    this.#isProgressInternal = !this.#progressWanted;
-    this.#send(stream, { progressRequest: WatchProgressRequest.create() });
+  #tick(stream: WatchStream): void {
+    const isStale = this.#caller.isUnhealthy(stream.call);
+    if (!isStale && stream.hasOrderedProgress) this.#pollProgress(stream);
+    else if (!isStale) void stream.checkVersion(() => this.#pollProgress(stream));
+    for (const watch of [...stream.byId.values()]) setStale(watch, isStale);
   }
 
-  #resume(stream: ClientStream, watch: Watch): void {
+  #pollProgress(stream: WatchStream): void {
+    if (this.#stream !== stream) return;
+    this.#progressRequester ??= 'hub';
+    stream.sendProgressRequest();
+  }
+
+  /** A progress request covers only the watches that the server already has. */
+  #repeatProgressRequest(): void {
+    if (this.#progressRequester === 'application') this.requestProgress();
+  }
+
+  #onProgress(stream: WatchStream, response: WatchResponse): void {
+    if (this.#progressRequester === 'application') this.#progressRequester = undefined;
+    for (const watch of [...stream.byId.values()]) {
+      if (this.#progressRequester === 'hub') recordProgress(watch, response);
+      else this.#deliver(watch, response);
+    }
+  }
+
+  // ---- the watches
+
+  #resume(stream: WatchStream, watch: Watch): void {
     watch.watchId = undefined;
     if (watch.position === undefined) this.#creations.add(watch);
     else {
-      this.#unchecked.push(watch);
-      if (this.#runningChecks < CONCURRENT_ROLLBACK_CHECKS) void this.#checkAndCreate(stream);
+      stream.rollbackChecks.queue.push(watch);
+      if (stream.rollbackChecks.running < CONCURRENT_ROLLBACK_CHECKS) void this.#checkAndCreate(stream);
     }
   }
 
   /** The check comes first, so that a watch never delivers events of another history. */
-  async #checkAndCreate(stream: ClientStream): Promise<void> {
-    this.#runningChecks++;
-    for (let watch = this.#unchecked.shift(); watch !== undefined; watch = this.#unchecked.shift()) {
+  async #checkAndCreate(stream: WatchStream): Promise<void> {
+    const checks = stream.rollbackChecks;
+    checks.running++;
+    for (let watch = checks.queue.shift(); watch !== undefined; watch = checks.queue.shift()) {
       if (watch.done || watch.position === undefined) continue;
       const result = await isRolledBack(this.#caller, watch.position, watch.request.key).catch(
         (error: Error) => error,
       );
       if (this.#stream !== stream) return;
-      if (result === true) this.#end(watch, new GrpcError(GrpcCode.OutOfRange, ROLLED_BACK));
-      else if (result !== false && isEndedBy(watch, result)) this.#end(watch, result);
+      if (result === true) this.#fail(watch, new GrpcError(GrpcCode.OutOfRange, ROLLED_BACK));
+      else if (result !== false && isEndedBy(watch, result)) this.#fail(watch, result);
       else if (result !== false && isTransient(result)) {
-        this.#dropStream();
-        this.#failed(result);
+        this.#drop();
+        this.#retryOrEnd(result);
       }
-      // If the read is denied, the server denies the watch too, in its own words.
+      // If the read is denied, the server denies the watch too, with its own error.
       else if (!watch.done) this.#creations.add(watch);
       if (this.#stream !== stream) return;
     }
-    if (--this.#runningChecks === 0 && this.#progressWanted) this.requestProgress();
+    if (--checks.running === 0) this.#repeatProgressRequest();
   }
 
   #create({ request, nextRevision }: Watch, watchId: number): void {
     const createRequest = WatchCreateRequest.create({ ...request, watchId, startRevision: nextRevision });
-    if (this.#stream !== undefined) this.#send(this.#stream, { createRequest });
+    this.#stream?.send({ createRequest });
   }
 
-  #send(stream: ClientStream, request: Partial<WatchRequest>): void {
-    stream.send(WatchRequest.encode(WatchRequest.create(request)));
-  }
-
-  #received(response: WatchResponse): void {
+  #onResponse(stream: WatchStream, response: WatchResponse): void {
     this.#backoff.reset();
     this.#silentPolls = 0;
-    if (response.created && this.#creations.isAmbiguous(response)) {
-      this.#dropStream();
+    if (!response.created) {
+      const watch = stream.byId.get(response.watchId);
+      if (watch !== undefined) this.#deliver(watch, response);
+      // The progress response for the whole stream has the ID -1.
+      else if (response.watchId === -1 && !response.canceled) this.#onProgress(stream, response);
+    } else if (this.#creations.isAmbiguous(response)) {
+      this.#drop();
       this.#open();
-      return;
+    } else {
+      this.#onCreated(stream, response);
+      if (this.#creations.sendQueued()) this.#repeatProgressRequest();
     }
-    if (response.created) {
-      this.#createdResponse(response);
-      // A progress request that was sent earlier does not cover these watches.
-      if (this.#creations.sendQueued() && this.#progressWanted) this.requestProgress();
-      return;
-    }
-    const watch = this.#byId.get(response.watchId);
-    if (watch === undefined) {
-      // A progress answer for the whole stream carries the id -1. It says nothing of watches that the server does not
-      // know yet.
-      if (response.watchId === -1 && !response.canceled) {
-        this.#progressWanted = false;
-        for (const each of [...this.#byId.values()]) {
-          if (this.#isProgressInternal) record(each, response);
-          else this.#deliver(each, response);
-        }
-      }
-      return;
-    }
-    this.#deliver(watch, response);
   }
 
-  #createdResponse(response: WatchResponse): void {
+  #onCreated(stream: WatchStream, response: WatchResponse): void {
     const watch = this.#creations.take(response);
     if (watch === undefined) return;
-    if (watch.done) {
-      if (!response.canceled && this.#stream !== undefined) {
-        const cancelRequest = WatchCancelRequest.create({ watchId: response.watchId });
-        this.#send(this.#stream, { cancelRequest });
-      }
-      return;
-    }
-    if (response.canceled) {
-      this.#deliver(watch, response);
-      return;
-    }
-    staleTokens.delete(watch);
-    watch.watchId = response.watchId;
-    this.#byId.set(response.watchId, watch);
-    if (watch.nextRevision === 0) watch.nextRevision = (response.header?.revision ?? 0) + 1;
-    if (response.header !== undefined) {
-      // A watch that starts in the past has not seen the member's revision yet.
-      const revision = Math.min(response.header.revision, watch.nextRevision - 1);
-      watch.position = advance(watch.position, { clusterId: response.header.clusterId, revision });
-    }
-    setStale(watch, false);
-    if (!watch.created) {
-      watch.created = true;
-      notify(watch, watch.options.onCreated, response);
+    if (response.canceled) this.#deliver(watch, response);
+    else if (watch.done) stream.sendCancel(response.watchId);
+    else {
+      staleTokens.delete(watch);
+      stream.byId.set(response.watchId, watch);
+      recordCreation(watch, response);
     }
   }
 
   #deliver(watch: Watch, response: WatchResponse): void {
     if (watch.done || (response.canceled && this.#reauthenticate(watch, response))) return;
-    record(watch, response);
+    recordProgress(watch, response);
     if (response.canceled) {
       watch.done = true;
       watch.error ??= reasonOf(response);
-      this.#watches.delete(watch);
-      if (watch.watchId !== undefined) this.#byId.delete(watch.watchId);
+      this.#remove(watch);
     }
     notify(watch, watch.options.onResponse, response);
-    if (response.canceled && this.#watches.size === 0) this.#dropStream();
+    if (response.canceled && this.isEmpty) this.#drop();
+  }
+
+  /** Ends a watch as if the server had canceled it. */
+  #fail(watch: Watch, error: Error): void {
+    if (watch.done) return;
+    watch.error = error;
+    this.#deliver(watch, WatchResponse.create({ canceled: true, cancelReason: error.message }));
   }
 
   /** Hands the watch over if the server canceled it only because of the stream's token. */
   #reauthenticate(watch: Watch, response: WatchResponse): boolean {
     const count = staleTokens.get(watch) ?? 0;
     if (this.#stream === undefined || count >= MAX_LOGINS) return false;
-    if (!this.#caller.discardStaleToken(this.#stream, reasonOf(response))) return false;
+    if (!this.#caller.discardStaleToken(this.#stream.call, reasonOf(response))) return false;
     staleTokens.set(watch, count + 1);
-    this.#watches.delete(watch);
-    if (watch.watchId !== undefined) this.#byId.delete(watch.watchId);
+    this.#remove(watch);
     watch.watchId = undefined;
-    if (this.isEmpty) this.#dropStream();
+    if (this.isEmpty) this.#drop();
     this.#options.onStaleToken(watch, this);
     return true;
   }
 
-  #broken(stream: ClientStream, status: CallStatus): void {
-    if (this.#stream !== stream) return;
-    this.#dropStream();
-    this.#caller.streamEnded(stream, status);
-    this.#failed(new GrpcError(status.code, status.message, status.metadata));
+  #remove(watch: Watch): void {
+    this.#watches.delete(watch);
+    if (watch.watchId !== undefined) this.#stream?.byId.delete(watch.watchId);
   }
-}
-
-/** Moves the watch's resume revision and position past a response. */
-function record(watch: Watch, { header, events, fragment, canceled }: WatchResponse): void {
-  if (canceled) return;
-  const last = events.at(-1)?.kv;
-  // More of the last revision may come with the next fragment: a break before that repeats the whole revision.
-  if (last !== undefined) watch.nextRevision = last.modRevision + (fragment ? 0 : 1);
-  else if (header !== undefined) watch.nextRevision = Math.max(watch.nextRevision, header.revision + 1);
-  if (header === undefined) return;
-  // One transaction can put a key and then delete it in a nested one, so only a final put is a witness.
-  const put = events.at(-1)?.type === EventType.PUT && !fragment ? last : undefined;
-  const revision = last?.modRevision ?? header.revision;
-  watch.position = advance(watch.position, { clusterId: header.clusterId, revision }, put);
-}
-
-function setStale(watch: Watch, isStale: boolean): void {
-  if (watch.stale === isStale || watch.done) return;
-  watch.stale = isStale;
-  notify(watch, watch.options.onStale, isStale);
-}
-
-/** Why the server cancelled a watch, as etcd's client tells it. */
-function reasonOf({ compactRevision, cancelReason }: WatchResponse): GrpcError {
-  if (compactRevision !== 0) return new GrpcError(errors.compacted.code, errors.compacted.message);
-  if (cancelReason !== '') return new GrpcError(GrpcCode.FailedPrecondition, cancelReason);
-  return new GrpcError(errors.futureRevision.code, errors.futureRevision.message);
 }
