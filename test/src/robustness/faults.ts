@@ -388,7 +388,7 @@ export class Faults {
   readonly #world: World;
   readonly #cluster: RobustCluster;
   readonly #weights: Record<FaultKind, number>;
-  /** The weights of the faults that can overlap with others, which are the link faults. */
+  /** The weights of the faults that can be injected on top of another: some link faults, and compaction. */
   readonly #alongside: Record<FaultKind, number>;
   readonly #times: FaultTimes;
   #stopped = false;

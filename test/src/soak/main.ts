@@ -1,6 +1,6 @@
 // `npm run soak [-- --minutes M] [--members N] [--seed S] [--features a,b] [--write]`: mixed load and a year's events, then a
-// verdict: memory, open files and latencies must be no higher at the end than in the middle. `--write` puts the plot into
-// .cache/soak.svg.
+// verdict: memory, open files and latencies must not grow by more than a tolerance between the middle and the end. `--write` puts
+// the plot into .cache/soak.svg.
 
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';

@@ -1,6 +1,7 @@
 /**
- * The queue that locks and elections share, compatible with etcd's client libraries. Each candidate creates a key `<name>/<lease
- * in hex>` under its lease. The oldest key holds the lock, and a candidate waits until no older key is left.
+ * The queue that locks and elections share, compatible with etcd's client libraries. Each candidate creates a key
+ * `<name>/<lease in hex>` under its lease. The oldest key holds the lock or the leadership, and a candidate waits until no older
+ * key is left.
  */
 import { addAbortListener, removeAbortListener } from '@quorate/base';
 import {

@@ -25,7 +25,7 @@ export class EventLane {
     return this.#orders[this.#first] as number;
   }
 
-  /** The time of the last event, after which only later events may be added; minus infinity if the lane is empty. */
+  /** The time of the last event; minus infinity if the lane is empty. No earlier event may be added. */
   get lastMs(): number {
     if (this.#count === 0) return Number.NEGATIVE_INFINITY;
     return this.#times[(this.#first + this.#count - 1) & (this.#times.length - 1)] as number;

@@ -107,7 +107,7 @@ export class RevisionLog {
     };
   }
 
-  /** A member has appended this record at a revision. */
+  /** Records that `who`, a member or a watcher, saw this record at a revision. */
   append(who: string, revision: number, sub: number, deleted: boolean, record: Uint8Array): void {
     const known = this.at(revision)[sub];
     if (known !== undefined) {

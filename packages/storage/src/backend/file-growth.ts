@@ -26,7 +26,7 @@ export class FileGrowth {
     const unavoidableBytes = oldest.bytesInUse + size.bytes - oldest.bytes;
     this.#neededBytes = Math.max(this.#neededBytes, size.bytesInUse, unavoidableBytes);
     // The space that the file needed before it was opened is unknown. The pages that were free then count only once the file has
-    // grown well past that size.
+    // grown well past its size at the opening.
     const grownBytes = size.bytes - Math.max(this.#neededBytes, this.#openedBytes);
     this.strandedBytes =
       grownBytes < strandingGrowthShare * size.bytes ? grownBytes : size.bytes - this.#neededBytes;

@@ -31,7 +31,7 @@ export const maxLmdbReaders = 254;
 export const maxLmdbDatabases = 32;
 /** lmdb loads no more of its list of free pages than this, plus one record. A commit's time is quadratic in what is loaded. */
 export let maxLoadedFreeEntries = 30_000;
-/** Loading this many entries takes a few milliseconds. A commit that loads more delays the next scheduled one. */
+/** This many loaded entries cost a commit a few milliseconds. A commit that loads more delays the next scheduled one. */
 export let cheapFreeEntries = 5000;
 /** An open snapshot also delays commits, by this share of its age. */
 export const snapshotAgeDelayShare = 0.1;

@@ -296,7 +296,7 @@ export class PageChecker {
 
   /**
    * Checks that the nodes lie within the page, and that their keys ascend and follow those of the previous leaf. Records the
-   * nodes' offsets in `#starts`. The visitor checks the order of revisions.
+   * nodes' offsets in `#starts`. Checking the order of revisions is left to the visitor.
    */
   #checkNodes(page: Buffer, nodes: number): void {
     const areRevisions = this.#buckets[this.#bucket]?.name === 'key';

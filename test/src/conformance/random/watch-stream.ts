@@ -14,7 +14,7 @@ interface Told {
   isFragment: boolean;
 }
 
-/** Waits for a condition, up to the server's time limit. Anything still missing then shows in the comparison. */
+/** Waits for a condition, for at most `TIMEOUT_MS`. Anything still missing then shows in the comparison. */
 async function until(isSo: () => boolean): Promise<void> {
   const deadline = performance.now() + TIMEOUT_MS;
   while (!isSo() && performance.now() < deadline) await sleep(2);

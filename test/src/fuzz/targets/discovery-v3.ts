@@ -22,7 +22,7 @@ const SELF = { id: '1f', value: 'a=http://a:1' };
 const MEMBERS = '/_etcd/registry/t/members/';
 const CALL_TIMEOUT_MS = 20_000;
 
-/** The sequence of messages and errors to deliver. The last item ends discovery. */
+/** The sequence of messages and errors to deliver. After the last item, a final error ends discovery. */
 class Script {
   readonly #input: Buffer;
   #at = 1;

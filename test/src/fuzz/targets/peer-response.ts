@@ -56,7 +56,7 @@ const response: FuzzTarget = {
     assert.ok(whole.body.length <= input.length, 'a body is made of what came');
     const step = 1 + ((input[0] ?? 0) % 11);
     const inPieces = read(input, step);
-    // With small pieces, the refusal may come before output that the whole input still produced.
+    // Small pieces must yield the same output as the whole input, even if it is refused.
     assert.equal(inPieces.isRefused, whole.isRefused, 'the cuts of a stream make no difference');
     assert.deepEqual(inPieces.told, whole.told);
     assert.ok(inPieces.body.equals(whole.body), 'the cuts of a stream make no difference');

@@ -85,7 +85,7 @@ function check(pieces: readonly Buffer[], visit: RecordVisitor | undefined): Ent
 /** A portion has room for thousands of records, so all inputs share one, as the parts of a large store do. */
 let used: IndexPortion | undefined;
 
-/** Like `check`, but returns the records that are passed to the index. */
+/** Like `check`, but also validates the records for the index, and asserts that the index receives every revision. */
 function checkRecords(file: Buffer): Entry[] | undefined {
   let indexed = 0;
   const taken = new StoreRecords((portion) => {
@@ -109,7 +109,7 @@ function readPages(input: Buffer): void {
   const pages = Array.from({ length: file.length / pageBytes }, (_, at) =>
     file.subarray(at * pageBytes, (at + 1) * pageBytes),
   );
-  // The records are the same however the pages are split.
+  // The same records yield the same index data, so this pass compares only the records.
   const cut = check(pages, undefined);
   assert.equal(cut?.length, whole.length, 'the cuts make no difference');
   whole.forEach(({ bucket, key, value }, at) => {
