@@ -20,9 +20,9 @@ export interface ClientOptions {
    * are probed more often.
    */
   readonly keepaliveTimeMs?: number | undefined;
-  /** Time a probed connection has to answer before another is opened. */
+  /** How long a probed connection has to respond before another is opened. */
   readonly keepaliveTimeoutMs?: number | undefined;
-  /** Deadline of calls that set none, except snapshots and streamed ranges: these take as long as there is to send. */
+  /** The deadline of calls that set none. Snapshots and streamed ranges have no default deadline. */
   readonly timeoutMs?: number | undefined;
   /** How often a member with open calls is checked, so that the client leaves it if it hangs; 0: never. Default: 1000. */
   readonly healthCheckIntervalMs?: number | undefined;

@@ -131,7 +131,7 @@ export class EtcdClient extends Keyspace<string, Bytes> {
     if (endpoints.length > 0) this.setEndpoints(endpoints);
   }
 
-  /** Asks for a token now, rather than with the first call; nothing happens without a user name. Throws GrpcError. */
+  /** Logs in now instead of at the first call. Does nothing without a user name. Throws GrpcError. */
   authenticate(settings?: CallSettings): Promise<void> {
     return this.#caller.authenticate(settings);
   }
@@ -150,13 +150,13 @@ export class EtcdClient extends Keyspace<string, Bytes> {
     return hub.watch(request, options);
   }
 
-  /** Asks how far the watches have got; the answer comes to every watch as a response without events. */
+  /** Requests a progress notification. Every watch receives it as a response without events. */
   requestProgress(): void {
     this.#watches.requestProgress();
     this.#leaderWatches.requestProgress();
   }
 
-  /** Fires when the client is closed, for who waits for a watch: these end without a word. */
+  /** Aborts when the client is closed. Watches then end without a final response. */
   get closeSignal(): AbortSignal {
     return this.#end.signal;
   }

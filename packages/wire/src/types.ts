@@ -315,7 +315,7 @@ export interface ClientStream {
   resume(): void;
 }
 
-/** What travels in a rejected or failed client call. */
+/** The error of a rejected or failed client call. */
 export class GrpcError extends Error {
   readonly code: number;
   readonly metadata: ReadonlyMap<string, string>;

@@ -23,7 +23,7 @@ export class Cluster {
     this.#caller = caller;
   }
 
-  /** Members; `linearizable` (the default) asks the quorum, not just this member's memory. */
+  /** Lists the members. `linearizable` (the default) confirms the list with a quorum. */
   memberList(request: Partial<MemberListRequest> = {}, settings?: CallSettings): Promise<MemberListResponse> {
     const full = MemberListRequest.create({ linearizable: true, ...request });
     return this.#caller.unary(Service.MemberList, full, settings);

@@ -37,7 +37,7 @@ export class Kv {
     return (await this.range(prefixRange(prefix), settings)).kvs;
   }
 
-  /** Stores a value; a lease makes it vanish with the lease. */
+  /** Stores a value. With a lease, the key is deleted when the lease ends. */
   async put(
     key: Bytes,
     value: Bytes,
@@ -62,7 +62,7 @@ export class Kv {
     return this.#caller.unary(KV.Range, RangeRequest.from(request), settings);
   }
 
-  /** A range whose answer comes in pieces (servers from 3.7 on). */
+  /** A range whose response arrives in chunks (servers from 3.7 on). */
   async *rangeStream(
     request: MessageInit<RangeRequest>,
     settings?: CallSettings,

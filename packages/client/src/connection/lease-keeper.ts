@@ -68,12 +68,12 @@ export class LeaseKeeper {
     void this.#open();
   }
 
-  /** The lease's time is over, whether `onLost` was called yet or not: the process may have stood still. */
+  /** Whether the TTL has passed. This can be true before `onLost` is called, as after a pause of the process. */
   get isOverdue(): boolean {
     return performance.now() >= this.#expiresMs;
   }
 
-  /** Stops renewing; the lease then lives out its time. */
+  /** Stops renewing. The lease expires when its TTL has passed. */
   stop(): void {
     this.#stopped = true;
     clearTimeout(this.#timer);

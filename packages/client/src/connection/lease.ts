@@ -41,7 +41,7 @@ export class Leases {
     return this.#caller.unary(Service.LeaseRevoke, LeaseRevokeRequest.create({ ID }), settings);
   }
 
-  /** What is left of a lease; TTL -1 if there is no such lease. */
+  /** Returns the remaining TTL of a lease. `TTL` is -1 if the lease does not exist. */
   timeToLive(ID: bigint, keys = false, settings?: CallSettings): Promise<LeaseTimeToLiveResponse> {
     const request = LeaseTimeToLiveRequest.create({ ID, keys });
     return this.#caller.unary(Service.LeaseTimeToLive, request, settings);

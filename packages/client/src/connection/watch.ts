@@ -6,11 +6,11 @@ import { isOverload } from './request-error.ts';
 import type { WatchPosition } from './watch-position.ts';
 
 export interface WatchOptions {
-  /** Events, progress notices, and at last a response with `canceled` set; then the watch has an `error`. */
+  /** Receives events, progress notifications, and finally a response with `canceled` set; the watch then has an `error`. */
   readonly onResponse: (response: WatchResponse) => void;
   /** Called once when the watch has begun. */
   readonly onCreated?: (response: WatchResponse) => void;
-  /** Go on at another member when this one loses the leader, rather than wait for it there. */
+  /** Move to another member when this one loses its leader, instead of waiting. */
   readonly requireLeader?: boolean;
   /** Called with true when the watch loses contact with a healthy member, and with false when it has resumed. */
   readonly onStale?: ((isStale: boolean) => void) | undefined;
@@ -48,16 +48,16 @@ export class Watch {
   readonly #hub: WatchOwner;
   readonly options: WatchOptions;
   readonly request: WatchCreateRequest;
-  /** The server's number on the present stream; undefined while being created. */
+  /** The server's watch ID on the current stream; undefined while the watch is being created. */
   watchId: number | undefined;
-  /** Where to go on after a break; 0 until a first revision is known. */
+  /** The revision at which the watch resumes after an interruption; 0 until a revision is known. */
   nextRevision: number;
   /** Undefined until the watch has seen a response. */
   position: WatchPosition | undefined;
   created = false;
   stale = false;
   done = false;
-  /** Why it ended, unless by `cancel()`: errors.compacted where history is missing, else what refused it. */
+  /** Why the watch ended, unless by `cancel()`: errors.compacted if history is missing, or else the error that stopped it. */
   error: Error | undefined;
 
   constructor(hub: WatchOwner, request: WatchCreateRequest, options: WatchOptions) {

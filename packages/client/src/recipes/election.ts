@@ -42,7 +42,7 @@ export class Election {
     this.#candidacy = new Candidacy(session, name);
   }
 
-  /** The key that stands for the leader or the candidate; undefined once it is certain that there is none. */
+  /** This session's key in the queue, whether it leads or waits; undefined once the key is known not to exist. */
   get key(): Uint8Array | undefined {
     return this.#candidacy.key;
   }
@@ -52,9 +52,9 @@ export class Election {
   }
 
   /**
-   * Waits to be elected with this proposal. When the signal fires the candidacy ends and its reason is thrown; throws
-   * SessionExpiredError if the lease ended meanwhile. After a failure that leaves it open whether there is a candidacy,
-   * `key` is set: `resign()` ends it, `campaign()` begins one again.
+   * Waits to be elected with this proposal. If the signal aborts, leaves the queue and throws the signal's reason. Throws
+   * SessionExpiredError if the lease ended meanwhile. If a failure leaves it unknown whether the key exists, `key` stays
+   * set: call `resign()` to leave the queue, or `campaign()` to try again.
    */
   async campaign(proposal: Bytes, signal?: AbortSignal): Promise<void> {
     const value = toBytes(proposal);
@@ -84,7 +84,7 @@ export class Election {
     this.#header = response.header;
   }
 
-  /** Gives up leading or waiting; when that fails it may still be so, and can be tried again. */
+  /** Stops leading or waiting. After a failure the session may still lead or wait, and the call can be retried. */
   async resign(): Promise<void> {
     this.#header = (await this.#candidacy.leave()) ?? this.#header;
   }

@@ -20,7 +20,7 @@ export class Mutex {
     this.#candidacy = new Candidacy(session, name);
   }
 
-  /** The key that stands for the holder or for who waits; undefined once it is certain that there is none. */
+  /** This session's key in the queue, whether it holds the lock or waits; undefined once the key is known not to exist. */
   get key(): Uint8Array | undefined {
     return this.#candidacy.key;
   }
@@ -31,9 +31,9 @@ export class Mutex {
   }
 
   /**
-   * Waits for the lock. When the signal fires the place in the queue is given up and its reason is thrown; throws
-   * SessionExpiredError if the lease ended meanwhile. After a failure that leaves it open whether there is a place, `key`
-   * is set: `unlock()` gives the place up, `lock()` takes one again.
+   * Waits for the lock. If the signal aborts, leaves the queue and throws the signal's reason. Throws
+   * SessionExpiredError if the lease ended meanwhile. If a failure leaves it unknown whether the key exists, `key` stays
+   * set: call `unlock()` to leave the queue, or `lock()` to try again.
    */
   async lock(signal?: AbortSignal): Promise<void> {
     const place = await this.#candidacy.enter(Buffer.alloc(0), signal);
@@ -42,7 +42,7 @@ export class Mutex {
     this.#header = await this.#candidacy.wait(place, signal);
   }
 
-  /** Gives up the lock or the place in the queue; when that fails it may still be held, and can be tried again. */
+  /** Releases the lock or leaves the queue. After a failure the lock or place may still be held, and the call can be retried. */
   async unlock(): Promise<void> {
     await this.#candidacy.leave();
   }

@@ -52,22 +52,22 @@ export class Session<Client extends Services = Services> {
     return new Session(client, ID, askedMs + TTL * 1000);
   }
 
-  /** True once the lease is gone, or has to be taken for gone: its time is over, and no renewal was answered. */
+  /** True once the lease is gone, or must be assumed gone because its TTL has passed without an acknowledged renewal. */
   get lost(): boolean {
     return this.#loss.signal.aborted || this.#keeper.isOverdue;
   }
 
-  /** Fires when the lease is gone: like `expired`, for those who may stop waiting for it. */
+  /** Aborts when the lease is gone. Like `expired`, but a listener can be removed. */
   get lostSignal(): AbortSignal {
     return this.#loss.signal;
   }
 
-  /** Fires when the lease is renewed no more: it is gone, or was given up by `close()` or `orphan()`. */
+  /** Aborts when the lease is no longer renewed: it is gone, or `close()` or `orphan()` was called. */
   get endSignal(): AbortSignal {
     return this.#end.signal;
   }
 
-  /** Stops renewing; the lease lives out its time. */
+  /** Stops renewing. The lease expires when its TTL has passed. */
   orphan(): void {
     this.#keeper.stop();
     this.#end.abort();

@@ -1,6 +1,6 @@
 /** Failures of the v2 API. Their texts are those of etcd's Go client, which scripts depend on. */
 
-/** An error that the keys API answered. */
+/** An error that the keys API returned. */
 export class V2Error extends Error {
   override readonly name = 'V2Error';
   readonly errorCode: number;
@@ -15,7 +15,7 @@ export class V2Error extends Error {
   }
 }
 
-/** An error that the members or the auth API answered. */
+/** An error that the members or the auth API returned. */
 export class V2ServiceError extends Error {
   override readonly name = 'V2ServiceError';
   readonly status: number;
@@ -26,7 +26,7 @@ export class V2ServiceError extends Error {
   }
 }
 
-/** No endpoint gave a usable answer. */
+/** No endpoint gave a usable response. */
 export class V2ClusterError extends Error {
   override readonly name = 'V2ClusterError';
   /** What each endpoint said, in the order they were tried. */
@@ -42,7 +42,7 @@ export class V2ClusterError extends Error {
   }
 }
 
-/** An endpoint took a write and gave no usable answer: it may have been carried out, and is not sent to another. */
+/** An endpoint received a write and gave no usable response. The write may have been applied, and is not sent to another. */
 export class V2UncertainError extends Error {
   override readonly name = 'V2UncertainError';
   readonly outcome = 'unknown';

@@ -33,9 +33,9 @@ export interface V2HttpOptions {
   readonly tls: TlsSource | undefined;
   readonly username: string | undefined;
   readonly password: Secret<string> | undefined;
-  /** Time one endpoint has to begin its answer. */
+  /** How long one endpoint has to start its response. */
   readonly headerTimeoutMs: number;
-  /** Told of every request as a cURL command. */
+  /** Called with every request as a cURL command. */
   readonly onRequest: ((command: string) => void) | undefined;
 }
 

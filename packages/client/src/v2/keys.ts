@@ -82,7 +82,7 @@ export class V2Keys {
     return readEvent(await this.#http.send({ ...settings, method: 'PUT', path: keyPath(key, query), body }));
   }
 
-  /** Creates a key below a directory whose name follows all earlier ones. */
+  /** Creates a key in a directory. Its name sorts after those of the keys created this way before it. */
   async createInOrder(
     directory: string,
     value: string,
