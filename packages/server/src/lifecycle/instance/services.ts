@@ -87,7 +87,11 @@ export function startServices(
   const stopSiblingWatch = watchSiblings(watching, member);
   const stored = ownFormerPeers(watching, survivorPosition(disk, paths)?.peers ?? []);
   const formerUrls = (): string[] => [...stored, ...network.rejectedUrls];
-  const stopSurvivorWatch = watchSurvivors({ ...watching, formerUrls }, member, metrics.survivorsFound);
+  const stopSurvivorWatch = watchSurvivors(
+    { ...watching, formerUrls, selfHeals: config.selfHeal !== undefined },
+    member,
+    metrics.survivorsFound,
+  );
   const stopWarnings = warnAboutMemoryLimits(clock, logger.named('server/memory'));
   return () => {
     stopWarnings();

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { inspect } from 'node:util';
 import { combinations } from '@quorate/base/testing';
 import { type ClusterMember, computeClusterId, type History } from '@quorate/storage';
 import type { MemberStanding, Standing } from '../../contracts/healing.ts';
@@ -21,21 +22,32 @@ const restored = (founders: bigint[], ids: number[]): MemberStanding =>
   standingOf(membersOf(...ids), { history: RESTORED, clusterId: computeClusterId(founders) });
 
 /** Member 1 of the cluster `view`. */
-function watching(t: TestContext, view: MemberStanding, { leader = 0n, hasSeparateWal = false } = {}) {
+function watching(
+  t: TestContext,
+  view: MemberStanding,
+  { leader = 0n, hasSeparateWal = false, selfHeals = false } = {},
+) {
   const own = testProcess(t, { hasSeparateWal });
   const reports: string[][] = [];
   const recovered: string[][] = [];
+  const failures: Error[] = [];
   const member = {
+    memberId: 1n,
+    reportFailure: (error: Error) => failures.push(error),
     clusterId: view.clusterId,
     membership: { members: () => view.members },
     agreement: { history: () => view.history },
     leaderId: () => leader,
   };
-  const end = watchSurvivors({ ...own, formerUrls: () => peerUrlsOf(4) }, member as never, (found) => {
-    reports.push([...found.restored]);
-    recovered.push([...found.recovered]);
-  });
-  return { ...own, reports, recovered, end };
+  const end = watchSurvivors(
+    { ...own, selfHeals, formerUrls: () => peerUrlsOf(4) },
+    member as never,
+    (found) => {
+      reports.push([...found.restored]);
+      recovered.push([...found.recovered]);
+    },
+  );
+  return { ...own, reports, recovered, failures, end };
 }
 
 test('a survivor without a leader warns only of a restored minority that has grown into its majority', async (t) => {
@@ -104,6 +116,30 @@ test('a recovered member reports the former members that wait with writes which 
   own.standings.set(4, empty).set(2, { ...empty, keepsWritesBeyond: history.id });
   await own.pass(SIBLING_WATCH_INTERVAL_MS);
   assert.deepEqual(own.recovered.at(-1), peerUrlsOf(2));
+});
+
+test('a self-healing member without a leader gives way to a recovered cluster whose members are all new to it', async (t) => {
+  const twice = historyOf(3, historyOf(2, OLD));
+  for (const row of combinations({
+    selfHeals: [true, false],
+    leader: [0n, 4n],
+    at: [2, 4],
+    hasQuorum: [true, false],
+  })) {
+    const { selfHeals, leader, at, hasQuorum } = row;
+    const own = watching(t, { ...SURVIVOR, members: membersOf(1, 2, 4) }, { selfHeals, leader });
+    own.standings.set(
+      at,
+      standingOf([memberOf(7, { peerURLs: peerUrlsOf(at) })], { history: twice, hasQuorum }),
+    );
+    await own.pass(SIBLING_WATCH_INTERVAL_MS);
+    // Only stored data names the address of member 4.
+    assert.equal(
+      own.failures.length,
+      Number(selfHeals && leader === 0n && at === 2 && hasQuorum),
+      inspect(row),
+    );
+  }
 });
 
 test('the warning is repeated at an interval, and the report is withdrawn once the survivor has gone', async (t) => {

@@ -3,23 +3,28 @@
 // likewise reports the former members that wait with newer writes, because it no longer lists them.
 import { Throttle, type Timer } from '@quorate/base';
 import { compareHistories } from '@quorate/storage';
+import { UnusableData } from '../../contracts/healing.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import { type DataPaths, hasSeparateWal } from '../../datadir/data-dir.ts';
 import { type ClusterView, isGrownMinority, lists } from '../../datadir/evidence/authority.ts';
 import { shellWord } from '../../state/membership/replacement.ts';
+import { judgeStart } from '../join/judge-start.ts';
 import { REMINDER_INTERVAL_MS, SIBLING_WATCH_INTERVAL_MS } from '../limits.ts';
 import type { FirstStartParts } from './first-start.ts';
 
 interface Parts extends Omit<FirstStartParts, 'inquirer' | 'signal' | 'disk'> {
   /** Where members from before a recovery may run, beside the URLs of --initial-cluster. */
   formerUrls(): readonly string[];
+  readonly selfHeals: boolean;
 }
 
 /** The peer URLs of the former members that may have newer writes, by what has replaced their history. */
 export type Survivors = Readonly<Record<'restored' | 'recovered', readonly string[]>>;
 const NONE: Survivors = { restored: [], recovered: [] };
 
-type Watched = Pick<MemberApi, 'clusterId' | 'membership' | 'leaderId' | 'agreement'>;
+type Watched = Pick<MemberApi, 'memberId' | 'clusterId' | 'membership' | 'leaderId' | 'agreement'> & {
+  reportFailure(cause: unknown): void;
+};
 
 /** @param urls of a member of the restored cluster */
 export function survivorAdvice(paths: DataPaths, { history }: ClusterView, urls: readonly string[]): string {
@@ -78,6 +83,13 @@ export function watchSurvivors(
     const urls = [...unlisted, ...absent].filter((url) => !peerURLs.includes(url));
     const peers = await Promise.all(urls.map(async (url) => ({ url, other: await parts.ask([url]) })));
     if (isOver) return;
+    // The members that this one knows may all have been replaced, as after two recoveries, and then none of them would tell it.
+    if (parts.selfHeals && member.leaderId() === 0n) {
+      const configured = peers.flatMap(({ url, other }) => (parts.listed.includes(url) ? [other] : []));
+      const verdict = judgeStart({ ...own, memberId: member.memberId }, configured);
+      if (verdict instanceof UnusableData && verdict.trouble === 'superseded')
+        return member.reportFailure(verdict);
+    }
     const found = { restored: [] as string[], recovered: [] as string[] };
     for (const { url, other } of peers) {
       if (other.kind === 'waiting' && lineage.includes(other.keepsWritesBeyond ?? ''))
