@@ -34,6 +34,8 @@ const TRIAL_ADVICE =
 const LONE_VOTER_ADVICE =
   'The learner has no vote, so it does not affect the cluster. No second voter responds that could confirm the first, so either side may be wrong. Do not promote the learner, or undo from its archive. Keep the data of both, and compare them as "Read the verdict" in docs/TRIAL.md says.';
 
+const KEEPS_NEWER_WRITES = 'but the recovery knew of none after';
+
 const GO_DIFFERS = 'quorate_go_member_differs';
 
 /** A Go member that does not respond is still known from its peers' comparisons. */
@@ -141,9 +143,7 @@ function* checkSurvivors(facts: ClusterFacts): Generator<Finding> {
 
 /** A recovery removes the other members, so one that returns with newer writes is in no member list. Quorate 0.9 does not report it. */
 function* checkNewerSurvivors(facts: ClusterFacts): Generator<Finding> {
-  const asked = (facts.waitingEndpoints ?? []).filter(({ reason }) =>
-    reason.includes('but the recovery knew of none after'),
-  );
+  const asked = (facts.waitingEndpoints ?? []).filter(({ reason }) => reason.includes(KEEPS_NEWER_WRITES));
   const reported = reportedUrls(facts, 'quorate_history_recovery_survivor').map((url) => ({
     url,
     reason: '',
@@ -156,6 +156,21 @@ function* checkNewerSurvivors(facts: ClusterFacts): Generator<Finding> {
       members: [url],
       problem: `The former member at ${url} ${reason.includes('has applied') ? 'has' : 'may have'} applied writes that this cluster's recovery lacks, and may hold their only copy.`,
       advice: 'Do not wipe it. Its log has the commands with which you keep those writes, or give them up.',
+      command: checkAgain(facts),
+    };
+  }
+}
+
+/** Any other process that waits outside the member list, such as a member that was removed while it ran. */
+function* checkWaitingEndpoints(facts: ClusterFacts): Generator<Finding> {
+  for (const { url, reason } of facts.waitingEndpoints ?? []) {
+    if (reason.includes(KEEPS_NEWER_WRITES)) continue;
+    yield {
+      check: 'endpoint-waiting',
+      severity: 'warning',
+      members: [url],
+      problem: `The process at ${url} is running, but is not a member: ${reason.replace(/\.$/, '')}.`,
+      advice: 'If it should be a member, do what that reason says. Its log has the details.',
       command: checkAgain(facts),
     };
   }
@@ -227,6 +242,7 @@ export function* checkData(facts: ClusterFacts): Generator<Finding> {
   yield* checkHistories(facts);
   yield* checkSurvivors(facts);
   yield* checkNewerSurvivors(facts);
+  yield* checkWaitingEndpoints(facts);
   yield* checkGoMembers(facts);
   const members = alarmed(facts, 'CORRUPT');
   // The alarm is the cluster's own report of a difference.

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { diagnose } from './diagnose.ts';
 import type { MemberFacts } from './facts.ts';
-import { lacks, member, QUORATE, report } from './testing/members.ts';
+import { connection, lacks, member, QUORATE, report } from './testing/members.ts';
 
 const down = (name: string, facts: Partial<MemberFacts> = {}): MemberFacts =>
   member(name, {}, { metrics: undefined, ...facts });
@@ -86,4 +87,11 @@ test('doctor learns from the cluster of a former member that waits with newer wr
   );
   assert.deepEqual([finding?.check, finding?.members], ['recovery-survivor', ['https://b:2380']]);
   assert.match(`${finding?.problem} ${finding?.advice}`, /only copy\. Do not wipe it/);
+});
+
+test('doctor repeats why a process waits at an endpoint that is not a member', () => {
+  const waitingEndpoints = [{ url: 'http://b', reason: 'this member was removed; restart it to join again' }];
+  const [finding] = diagnose({ members: [member('a')], nowMs: 0, connection, waitingEndpoints });
+  assert.deepEqual([finding?.check, finding?.members], ['endpoint-waiting', ['http://b']]);
+  assert.match(finding!.problem, /restart it to join again/);
 });

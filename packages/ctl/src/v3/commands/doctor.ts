@@ -43,8 +43,8 @@ function report(
 ): { text: string; isHealthy: boolean } {
   const findings = diagnose(facts);
   // Postponed work is not a problem in itself. The operator may have caused it, as with move-leader, and a fault that causes it
-  // is reported separately.
-  const problems = findings.filter(({ check }) => check !== 'postponed');
+  // is reported separately. Neither is a process outside the cluster, such as a member that was removed.
+  const problems = findings.filter(({ check }) => check !== 'postponed' && check !== 'endpoint-waiting');
   const isHealthy = problems.length === 0;
   const trials = trialsOf(facts);
   const { title, detail } = toleranceOf(facts);
