@@ -15,6 +15,16 @@ export { checkRegisters } from './simulation/checkers/registers.ts';
 export { WatchJudge } from './simulation/checkers/watches.ts';
 export { checkWrites } from './simulation/checkers/writes.ts';
 export { Draw } from './simulation/draw.ts';
+export {
+  compareEndings,
+  describeEnding,
+  type Ending,
+  isWhole,
+  judgeOutage,
+} from './simulation/healing/outages/judge.ts';
+export { performOutage } from './simulation/healing/outages/perform.ts';
+export { drawOutage, parseOutage } from './simulation/healing/outages/script.ts';
+export type { OutageSite, Restore, Setup } from './simulation/healing/outages/site.ts';
 export { judgeRunbook } from './simulation/healing/runbooks/judge.ts';
 export { performRunbook } from './simulation/healing/runbooks/perform.ts';
 export type {

@@ -15,6 +15,7 @@ import { runCommand } from '../conformance/run-command.ts';
 import { sleep, TestMember } from '../harness/cluster.ts';
 import { command, freePort, temporaryDirectory } from '../harness/process.ts';
 import { GO_ETCDCTL } from '../harness/tools.ts';
+import { readView, sendCommand, succeeds } from './site-requests.ts';
 
 const RESTART_MS = 5000;
 const POLL_MS = 500;
@@ -141,33 +142,16 @@ export class ProcessSite implements Site {
     return this.#tool('etcdutl', ['recover', `--data-dir=${this.#member(host).dataDir}`, '--yes']);
   }
 
-  command(host: number, { kind, ...request }: MemberCommand): Promise<boolean> {
-    const body = 'id' in request ? { ...request, id: undefined, ID: String(request.id) } : request;
-    return succeeds(
-      this.#member(host).call(`cluster/member/${kind.slice('member'.length).toLowerCase()}`, body),
-    );
+  command(host: number, command: MemberCommand): Promise<boolean> {
+    return sendCommand(this.#member(host), command);
   }
 
   put(host: number, key: string): Promise<boolean> {
     return succeeds(this.#member(host).put(key, ''));
   }
 
-  async read(host: number): Promise<View | undefined> {
-    const member = this.#member(host);
-    try {
-      const { kvs = [] } = await member.call('kv/range', { key: btoa('key'), range_end: btoa('kez') });
-      const members = await member.members();
-      return {
-        keys: (kvs as { key: string }[]).map(({ key }) => atob(key)),
-        members: members.map(({ ID, peerURLs, isLearner }) => ({
-          id: BigInt(ID),
-          url: String(peerURLs),
-          isLearner,
-        })),
-      };
-    } catch {
-      return undefined;
-    }
+  read(host: number): Promise<View | undefined> {
+    return readView(this.#member(host));
   }
 
   lastWords(host: number): string {
@@ -199,9 +183,3 @@ export class ProcessSite implements Site {
     assert.equal(code, 0, stderr);
   }
 }
-
-const succeeds = (request: Promise<unknown>): Promise<boolean> =>
-  request.then(
-    () => true,
-    () => false,
-  );

@@ -193,7 +193,10 @@ export interface RunSettings {
   readonly selfHeal: boolean;
   /** The incidents in order, on `members` founders. If there are none, the seed draws both. */
   readonly incidents: readonly Incident[];
-  /** An operator's steps, or `drawn`, to be compared with and without --self-heal; see `healing/runbooks`. Empty for any other run. */
+  /**
+   * An operator's steps, or `drawn`, to be compared with and without --self-heal; see `healing/runbooks`.
+   * Or the events of an outage, or `outage` to draw them; see `healing/outages`. Empty for any other run.
+   */
   readonly runbook: string;
   /** `--quota-backend-bytes`; 0: etcd's default, which is never reached. */
   readonly quotaBytes: number;

@@ -1,11 +1,20 @@
 // One simulated machine: disk, clock, backend, and the process on it, which may be down. Crashes come in two kinds: the
 // power goes (what was not synced is lost or torn) or the process ends (what it wrote is in the page cache).
 
-import { assert, type Clock, coverageMark, type FatalError, schedulerOf } from '@quorate/base';
+import {
+  assert,
+  type Clock,
+  coverageMark,
+  type FatalError,
+  makeDirectoryDurable,
+  schedulerOf,
+} from '@quorate/base';
 import type { ClusterInquirer, MemberLogger, ServerConfig, TransportCluster } from '@quorate/server';
 import {
   createMetrics,
   createShared,
+  type DataPaths,
+  dataPaths,
   type InstanceEvents,
   LifecycleState,
   type Member,
@@ -80,6 +89,7 @@ export interface DiskImage {
 export interface Supervision {
   readonly signal: AbortSignal;
   readonly askStanding: AskStanding;
+  readonly state: LifecycleState;
 }
 
 export type NodeState = 'down' | 'starting' | 'up' | 'stopping';
@@ -115,6 +125,8 @@ export class SimNode {
   timing = { heartbeatIntervalMs: 0, electionTimeoutMs: 0 };
   /** What its metrics say about the fair queues. */
   heldBack: Parameters<ReturnType<typeof createMetrics>['bindQueues']>[0] | undefined;
+  /** The peer URLs that its metrics name as survivors of an earlier history. */
+  survivors: Parameters<ReturnType<typeof createMetrics>['survivorsFound']>[0] | undefined;
   /** Changes when its member ends: with the process, or to install a snapshot. */
   life = 0;
   /** Starts of the process so far. */
@@ -208,6 +220,10 @@ export class SimNode {
     this.#staged = staged;
   }
 
+  get paths(): DataPaths {
+    return dataPaths('/data', this.flags.walDir);
+  }
+
   get isUp(): boolean {
     return this.state === 'up' && this.member !== undefined && !this.disk.crashed;
   }
@@ -221,7 +237,7 @@ export class SimNode {
     assert(this.state === 'down', 'a process starts once');
     const { settings, seed, initialCluster } = this.#world;
     const { joining } = this;
-    if (this.disk.stat('/data') !== undefined && this.disk.stat('/data/member/wal') === undefined)
+    if (this.disk.stat('/data') !== undefined && this.disk.stat(this.paths.walDir) === undefined)
       coverageMark('a start finds a data directory without a WAL');
     this.state = 'starting';
     this.starts++;
@@ -249,10 +265,14 @@ export class SimNode {
     metrics.bindQueues = (heldBack) => {
       this.heldBack = heldBack;
     };
+    metrics.survivorsFound = (urls) => {
+      if (current()) this.survivors = urls;
+    };
+    this.survivors = undefined;
     this.timing = config;
     const logger = { ...this.logger, named: () => logger };
     const platform = simPlatform(this.#world, this, sizes, supervision?.askStanding);
-    const state = new LifecycleState(logger);
+    const state = supervision?.state ?? new LifecycleState(logger);
     const shared = createShared({ logger, platform, metrics, state, requestObserver: undefined });
     const events: InstanceEvents = {
       signal: (supervision ?? new AbortController()).signal,
@@ -300,10 +320,16 @@ export class SimNode {
     open(undefined);
   }
 
+  /** With --wal-dir, a start looks for the store's directory, to tell whether the data directory is mounted. */
+  markStore(): void {
+    if (this.flags.walDir) makeDirectoryDurable(this.disk, this.paths.backendDir);
+  }
+
   /** The store as the last process left it. */
   openBackend(_path: string, options: BackendOptions): MemoryBackend {
     const { settings, log } = this.#world;
     const given: MemoryBackendOptions = { ...options, commitDurationMs: settings.backendCommitDurationMs };
+    this.markStore();
     this.#backend = this.#backend === undefined ? new MemoryBackend(given) : this.#backend.crash(given);
     if (this.#staged !== undefined) this.#backend = this.#settleStaged(this.#backend, given);
     const draw = new Draw(this.#world.seed, `page cache of ${this.name}`);
@@ -348,9 +374,9 @@ export class SimNode {
   /** As the real start does: the staged store counts once the log names a snapshot that the present one is behind. */
   #settleStaged(present: MemoryBackend, options: MemoryBackendOptions): MemoryBackend {
     const staged = this.#staged;
-    const walDir = '/data/member/wal';
+    const { walDir, snapDir } = this.paths;
     const marks = Wal.exists(this.disk, walDir) ? Wal.validSnapshotEntries(this.disk, walDir) : [];
-    const named = new Snapshotter(this.disk, '/data/member/snap', { clock: this.clock }).loadNewest(marks);
+    const named = new Snapshotter(this.disk, snapDir, { clock: this.clock }).loadNewest(marks);
     const index = named?.metadata.index ?? 0;
     // Not before: power may be lost while the snapshots are looked through, and what came is on the disk.
     this.#staged = undefined;

@@ -5,7 +5,6 @@ import { AssertionError, type FatalError } from '@quorate/base';
 import type { MemberLogger, ServerConfig } from '@quorate/server';
 import {
   type DataPaths,
-  dataPaths,
   flagsRoute,
   forcesNewCluster,
   HealRoute,
@@ -44,7 +43,6 @@ export class Machine {
   readonly node: SimNode;
   /** The clock of the process. */
   readonly clock: SimClock;
-  readonly paths: DataPaths = dataPaths('/data', undefined);
   /** The log that its data belongs to. */
   lineage: Lineage | undefined;
   /** Set while the process waits without a member. */
@@ -68,6 +66,8 @@ export class Machine {
   hasClients = true;
   /** What the process last waited for or exited with. */
   lastWords = '';
+  /** When a process last exited by itself. */
+  exitedAtMs = Number.NEGATIVE_INFINITY;
   /** Its warnings, each with its reason. */
   readonly warnings: string[] = [];
   /** Its --initial-cluster-state is `existing`. */
@@ -83,6 +83,10 @@ export class Machine {
     this.name = this.node.name;
     this.url = this.node.url;
     this.clock = new SimClock(world.scheduler, 1);
+  }
+
+  get paths(): DataPaths {
+    return this.node.paths;
   }
 
   get foundedWith(): readonly string[] {
@@ -126,7 +130,7 @@ export class Machine {
     const { disk, clock, logger } = node;
     const openBackend = node.openBackend.bind(node);
     const options = { disk, clock, logger, random: this.#world.draw.random, dataDir: '/data', openBackend };
-    await recoverMember({ ...options, walSegmentBytes: 4096, bumpRevision: 1000 });
+    await recoverMember({ ...options, walDir: this.paths.walDir, walSegmentBytes: 4096, bumpRevision: 1000 });
   }
 
   memberStarted(): void {
@@ -162,6 +166,7 @@ export class Machine {
     const exit = (error: unknown): void => {
       if (clock.life !== life || node.disk.crashed) return;
       this.lastWords = (error as Error).message;
+      this.exitedAtMs = world.scheduler.nowMs;
       world.trace(node.name, `exited: ${this.lastWords}`);
       if (error instanceof AssertionError) world.report('assertion', String(error.stack));
       world.incidents?.exited(this);
@@ -255,7 +260,7 @@ export class Machine {
           forceNewCluster: this.#forces,
           ...this.flags,
         },
-        { signal: events.signal, askStanding: (urls) => this.#askStanding(urls) },
+        { signal: events.signal, state: this.state!, askStanding: (urls) => this.#askStanding(urls) },
       );
     });
   }

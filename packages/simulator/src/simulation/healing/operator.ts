@@ -216,8 +216,10 @@ export class Operator {
     return machines.toSorted((a, b) => this.#held.get(a)!.length - this.#held.get(b)!.length);
   }
 
+  /** Empty if no member serves, so that there is no member list. */
   #doctor(): string {
-    return runDoctor(this.#world.machines, this.#readsPeerPorts);
+    const { machines } = this.#world;
+    return machines.some(({ isServing }) => isServing) ? runDoctor(machines, this.#readsPeerPorts) : '';
   }
 
   async #repeat({ node }: Machine, change: ReturnType<typeof op>, isDone: () => boolean): Promise<void> {

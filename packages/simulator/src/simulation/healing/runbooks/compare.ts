@@ -9,7 +9,7 @@ import { SimSite } from './sim-site.ts';
 import { drawRunbook } from './steps.ts';
 
 /** The two runs are to differ in the flag alone, so no message is lost or late. */
-const CALM = {
+export const CALM = {
   loss: 0,
   duplication: 0,
   reordering: false,

@@ -19,7 +19,7 @@ import type { Machine } from '../machine.ts';
 export function saveBackup({
   backend,
   agreement,
-}: Member): (machine: Machine, initialCluster: string | undefined) => Promise<void> {
+}: Member): (machine: Pick<Machine, 'node' | 'paths'>, initialCluster: string | undefined) => Promise<void> {
   const records = backend.range('key', emptyBytes, undefined, 0);
   const ancestors = lineageOf(agreement.history());
   return async ({ node, paths }, initialCluster) => {

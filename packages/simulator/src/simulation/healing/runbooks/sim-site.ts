@@ -73,11 +73,11 @@ export class SimSite implements Site {
   }
 
   command(host: number, { kind, ...request }: MemberCommand): Promise<boolean> {
-    return this.#propose(host, op(kind, request));
+    return this.propose(host, op(kind, request));
   }
 
   put(host: number, key: string): Promise<boolean> {
-    return this.#propose(host, op('put', put(key, '')));
+    return this.propose(host, op('put', put(key, '')));
   }
 
   read(host: number): Promise<View | undefined> {
@@ -95,7 +95,7 @@ export class SimSite implements Site {
 
   lastWords(host: number): string {
     const { state, lastWords } = this.#machine(host);
-    return `${state?.reason}; ${lastWords}`;
+    return state?.reason === lastWords ? lastWords : `${state?.reason}; ${lastWords}`;
   }
 
   pause(delayMs: number): Promise<void> {
@@ -113,7 +113,7 @@ export class SimSite implements Site {
     return this.#world.machines[host]!;
   }
 
-  async #propose(host: number, request: RaftOp): Promise<boolean> {
+  async propose(host: number, request: RaftOp): Promise<boolean> {
     const result = await this.#request<boolean>(host, (member, done) =>
       member.propose(request, { cancelled: false, done: () => done(true), failed: () => done(false) }),
     );

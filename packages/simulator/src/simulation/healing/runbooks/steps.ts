@@ -49,24 +49,34 @@ const VARIANTS = {
 
 export type Verb = keyof typeof VARIANTS;
 
-export interface Step {
-  readonly verb: Verb;
+export interface Step<V extends string = Verb> {
+  readonly verb: V;
   readonly hosts: readonly [number, ...number[]];
   readonly variant: string;
 }
 
-/** @throws SyntaxError */
-export function parseRunbook(text: string): Step[] {
+/** @param example its first verb must begin the text, and may not occur again @throws SyntaxError */
+export function parseSteps<V extends string>(
+  text: string,
+  variantsOf: Readonly<Record<V, readonly string[]>>,
+  example: string,
+): Step<V>[] {
   return text.split(';').map((part, at) => {
     const [, verb = '', hosts = '', variant = ''] =
-      /^(\S+) ([0-3](?:,[0-3])*) ?(\S*)$/.exec(part.trim()) ?? [];
-    const variants: readonly string[] = Object.hasOwn(VARIANTS, verb) ? VARIANTS[verb as Verb] : [];
-    if (!variants.includes(variant) || (verb === 'found') !== (at === 0))
-      throw new SyntaxError(
-        `invalid step "${part.trim()}"; a runbook looks like "found 0,1,2; restore 2 bare; reboot 0,1"`,
-      );
-    return { verb: verb as Verb, hosts: hosts.split(',').map(Number) as [number], variant };
+      /^(\S+) ([0-4](?:,[0-4])*) ?(\S*)$/.exec(part.trim()) ?? [];
+    const variants = Object.hasOwn(variantsOf, verb) ? variantsOf[verb as V] : [];
+    if (!variants.includes(variant) || example.startsWith(`${verb} `) !== (at === 0))
+      throw new SyntaxError(`invalid step "${part.trim()}"; steps look like "${example}"`);
+    return { verb: verb as V, hosts: hosts.split(',').map(Number) as [number], variant };
   });
+}
+
+/** @throws SyntaxError */
+export function parseRunbook(text: string): Step[] {
+  const steps = parseSteps(text, VARIANTS, 'found 0,1,2; restore 2 bare; reboot 0,1');
+  if (steps.some(({ hosts }) => hosts.some((host) => !OWN_HOSTS.includes(host))))
+    throw new SyntaxError(`the hosts of a runbook are ${OWN_HOSTS}: ${text}`);
+  return steps;
 }
 
 const WEIGHTS: Readonly<Record<Verb, number>> = {

@@ -1,0 +1,105 @@
+// What each event of an outage does.
+import type { Step } from '../runbooks/steps.ts';
+import { type Cluster, RECONNECT_MS, type Snapshot } from './cluster.ts';
+import type { Event } from './script.ts';
+
+/** Enough for a member to notice that its files are gone. */
+const BRIEFLY_MS = 5000;
+/** A member waits 30 s for its files, and its liveness probe needs a few more. */
+const LONG_MS = 40_000;
+const LEASE_SECONDS = 5;
+
+export class Events implements Record<Event, (step: Step<Event>) => Promise<void>> {
+  /** The keys whose last volume was lost. */
+  readonly destroyed = new Set<string>();
+  /** The hosts whose volumes a restart would bring back. */
+  readonly unmounted = new Set<number>();
+  readonly #cluster: Cluster;
+  readonly #backup: Snapshot;
+  readonly #oldVolumes = new Map<number, () => void>();
+  #cut: readonly number[] = [];
+
+  constructor(cluster: Cluster, backup: Snapshot) {
+    this.#cluster = cluster;
+    this.#backup = backup;
+  }
+
+  get reachable(): number[] {
+    return this.#cluster.hosts.filter((host) => !this.#cut.includes(host));
+  }
+
+  async absent({ hosts, variant }: Step<Event>): Promise<void> {
+    const { site } = this.#cluster;
+    for (const host of hosts) {
+      if (variant === 'for-good') this.#loseVolume(host);
+      else site.detach(host, { isRenewedAtStart: variant === 'until-restart' });
+      if (variant === 'until-restart') this.unmounted.add(host);
+    }
+    await site.pause(BRIEFLY_MS);
+    if (variant === 'long') await site.pause(LONG_MS - BRIEFLY_MS);
+    if (variant === 'briefly' || variant === 'long') for (const host of hosts) site.attach(host);
+  }
+
+  wipe({ hosts }: Step<Event>): Promise<void> {
+    return this.#cluster.restart(hosts, (host) => this.#loseVolume(host));
+  }
+
+  return({ hosts }: Step<Event>): Promise<void> {
+    return this.#cluster.restart(hosts, (host) => this.#oldVolumes.get(host)?.());
+  }
+
+  readd({ hosts: [host] }: Step<Event>): Promise<void> {
+    return this.#cluster.replace(host);
+  }
+
+  async cut({ hosts, variant }: Step<Event>): Promise<void> {
+    const cluster = this.#cluster;
+    await cluster.site.lease(cluster.endpoint ?? 0, LEASE_SECONDS);
+    cluster.site.partition(hosts);
+    this.#cut = hosts;
+    if (variant === 'idle') cluster.withoutClients = hosts;
+    // An election extends the lease.
+    await cluster.site.pause(3 * LEASE_SECONDS * 1000);
+    await cluster.write();
+  }
+
+  recover({ hosts: [host] }: Step<Event>): Promise<void> {
+    const survivors = this.reachable.filter((one) => this.#cluster.held[one]!.length > 0);
+    return this.#cluster.recover(host, survivors);
+  }
+
+  async restore({ hosts, variant }: Step<Event>): Promise<void> {
+    const [cluster, { keys }] = [this.#cluster, this.#backup];
+    await cluster.site.delete(cluster.endpoint ?? 0, keys[0]!);
+    await cluster.restore(hosts, this.#backup, { omitsWalDir: variant === 'without-wal-dir' });
+    cluster.owed.clear();
+    this.destroyed.clear();
+    for (const key of keys) cluster.owed.add(key);
+  }
+
+  async stopFaults(): Promise<void> {
+    const { site, withoutClients } = this.#cluster;
+    site.partition([]);
+    if (withoutClients.length > 0) await site.pause(RECONNECT_MS);
+    this.#cluster.withoutClients = this.#cut = [];
+  }
+
+  #loseVolume(host: number): void {
+    const { site, held } = this.#cluster;
+    const [putBack, keys] = [site.replaceVolume(host), held[host]!];
+    this.#hold(host, []);
+    this.unmounted.delete(host);
+    this.#oldVolumes.set(host, () => {
+      putBack();
+      this.#hold(host, keys);
+    });
+  }
+
+  #hold(host: number, keys: readonly string[]): void {
+    const { held } = this.#cluster;
+    const before = held[host]!;
+    held[host] = keys;
+    const left = new Set(held.flat());
+    for (const key of before) if (!left.has(key)) this.destroyed.add(key);
+  }
+}

@@ -1,0 +1,45 @@
+// Judges how an outage has ended: by itself, and beside another build.
+import type { Report } from '../../violation.ts';
+import type { RemedyName } from './remedies.ts';
+
+export interface Ending {
+  /** The hosts that do not serve as voters of one cluster. */
+  readonly idle: readonly number[];
+  /** What the operator had to do after the faults had stopped. */
+  readonly help: readonly RemedyName[];
+  /** The hosts that waited at some time when no finding of doctor named them. */
+  readonly unreported: readonly number[];
+  /** The acknowledged keys that a serving host lacks, except those that a restore of the backup gave up. */
+  readonly lost: readonly string[];
+  /** Of those, the keys that were still on a volume. */
+  readonly discarded: readonly string[];
+  /** What doctor and the logs said last. */
+  readonly words: string;
+}
+
+export function describeEnding({ idle, help, lost }: Ending): string {
+  const service = idle.length === 0 ? 'all serve' : `${idle.map((host) => `m${host}`)} idle`;
+  return `${service}, ${lost.length} keys lost, help: ${help.join(', ') || 'none'}`;
+}
+
+export function judgeOutage(ending: Ending, report: Report): void {
+  const { idle, help, unreported, discarded, words } = ending;
+  const fail = (checker: string, problem: string): void =>
+    report(checker, `${problem} (${describeEnding(ending)})\n${words}`);
+  const hasGivenUp = help.includes('give up newer writes');
+  // The advice for both remedies warns that the data may be the only copy of its writes.
+  const isWarned = hasGivenUp || help.includes('move data aside');
+  if (idle.length > 0) fail('outage-stays', 'the advice does not restore the cluster');
+  else if (discarded.length > 0 && !isWarned) fail('outage-loses-write', `${discarded[0]} is gone`);
+  else if (discarded.length === 0 && hasGivenUp)
+    fail('outage-needless-wait', 'a member has waited to keep writes, but had none to lose');
+  if (unreported.length > 0) fail('outage-unreported', `doctor does not name m${unreported[0]}`);
+}
+
+export const isWhole = ({ idle, lost }: Ending): boolean => idle.length + lost.length === 0;
+
+/** Wherever the other build ends with all members serving and nothing lost, so must this one, with no more help. */
+export function compareEndings(own: Ending, other: Ending, name: string, report: Report): void {
+  if (isWhole(other) && (!isWhole(own) || own.help.length > other.help.length))
+    report('outage-regresses', `${describeEnding(own)}; but on ${name}: ${describeEnding(other)}`);
+}

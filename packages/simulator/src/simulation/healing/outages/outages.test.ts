@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { compareEndings, type Ending, judgeOutage } from './judge.ts';
+import { drawOutage, parseOutage } from './script.ts';
+
+const WHOLE: Ending = { idle: [], help: [], unreported: [], lost: [], discarded: [], words: '' };
+
+test('the seeds draw one to five members, one to three events, and every variant', () => {
+  const drawn = Array.from({ length: 300 }, (_, seed) => parseOutage(drawOutage(seed)));
+  const distinct = (values: readonly unknown[]) => [...new Set(values)].sort();
+  assert.deepEqual(distinct(drawn.map(({ setup }) => setup.size)), [1, 2, 3, 4, 5]);
+  assert.deepEqual(distinct(drawn.map(({ events }) => events.length)), [1, 2, 3]);
+  const kinds = drawn.flatMap(({ events }) => events.map(({ verb, variant }) => `${verb} ${variant}`.trim()));
+  assert.deepEqual(distinct(kinds), [
+    ...['absent briefly', 'absent for-good', 'absent long', 'absent until-restart', 'cut busy', 'cut idle'],
+    ...['readd', 'recover', 'restore', 'restore without-wal-dir', 'return', 'wipe'],
+  ]);
+});
+
+test('a script that names a host outside its cluster is refused', () => {
+  assert.throws(() => parseOutage('cluster 0,1; wipe 2'), SyntaxError);
+});
+
+test('each bad ending fails its checker', () => {
+  const cases: [Partial<Ending>, string[]][] = [
+    [{ help: ['recover'], lost: ['key'] }, []],
+    [{ idle: [1] }, ['outage-stays']],
+    [{ unreported: [1] }, ['outage-unreported']],
+    [{ discarded: ['key'] }, ['outage-loses-write']],
+    [{ discarded: ['key'], help: ['give up newer writes'] }, []],
+    [{ help: ['give up newer writes'] }, ['outage-needless-wait']],
+  ];
+  for (const [ending, expected] of cases) {
+    const failed: string[] = [];
+    judgeOutage({ ...WHOLE, ...ending }, (checker) => void failed.push(checker));
+    assert.deepEqual(failed, expected, JSON.stringify(ending));
+  }
+});
+
+test('only a build that ends whole sets a standard, in service, keys and help', () => {
+  const cases: [own: Partial<Ending>, other: Partial<Ending>, regresses: boolean][] = [
+    [{ idle: [0] }, { help: ['recover'] }, true],
+    [{ lost: ['key'] }, {}, true],
+    [{ help: ['recover'] }, {}, true],
+    [{ help: ['recover'] }, { help: ['replace a member'] }, false],
+    [{ help: ['recover'] }, { lost: ['key'] }, false],
+    [{ idle: [0] }, { idle: [1] }, false],
+  ];
+  for (const [own, other, regresses] of cases) {
+    let hasFailed = false;
+    compareEndings({ ...WHOLE, ...own }, { ...WHOLE, ...other }, 'another build', () => {
+      hasFailed = true;
+    });
+    assert.equal(hasFailed, regresses, JSON.stringify([own, other]));
+  }
+});

@@ -1,0 +1,81 @@
+// Performs an outage: the events, the end of the faults, and then the advice, until the cluster is whole or no advice is left.
+import { Cluster } from './cluster.ts';
+import { Events } from './events.ts';
+import type { Ending } from './judge.ts';
+import { REMEDIES, type RemedyName, type Situation } from './remedies.ts';
+import { parseOutage } from './script.ts';
+import type { OutageSite } from './site.ts';
+
+/** How long the operator waits for the cluster after an event. It is longer than a member waits for its files. */
+const BETWEEN_EVENTS_MS = 40_000;
+/** The same before each remedy. It also covers a liveness probe, a restart, and five members that join in turn. */
+const PATIENCE_MS = 60_000;
+/** A member that has exited this recently does not wait, and its supervisor reports it. */
+const CRASH_LOOP_MS = 20_000;
+const MAX_HELP = 6;
+
+/** @throws Error (rejects) if the cluster cannot be founded */
+export async function performOutage(
+  site: OutageSite,
+  script: string,
+  trace: (line: string) => void,
+  maxHelp: number = MAX_HELP,
+): Promise<Ending> {
+  const { setup, events: steps } = parseOutage(script);
+  const cluster = new Cluster(site, setup.size);
+  cluster.start(cluster.hosts);
+  const backup = (await cluster.serves(cluster.hosts, PATIENCE_MS)) && (await cluster.saveSnapshot(0));
+  if (!backup) throw new Error(`the cluster does not start: ${cluster.idle.map((host) => site.log(host))}`);
+  await cluster.write();
+
+  const events = new Events(cluster, backup);
+  for (const [at, step] of steps.entries()) {
+    // A partition changes nothing by lasting longer.
+    if (at > 0 && steps[at - 1]!.verb !== 'cut') await cluster.serves(events.reachable, BETWEEN_EVENTS_MS);
+    trace(`${step.verb} ${step.hosts} ${step.variant}`);
+    await events[step.verb](step);
+  }
+  await events.stopFaults();
+  trace('the faults have stopped');
+
+  const help: RemedyName[] = [];
+  const unreported = new Set<number>();
+  let words = '';
+  while (!(await cluster.serves(cluster.hosts, PATIENCE_MS))) {
+    const [{ idle }, findings] = [cluster, await site.doctor()];
+    const logs = cluster.hosts.map((host) => site.log(host));
+    words = [`doctor: ${findings}`, ...idle.map((host) => `m${host}: ${logs[host]}`)].join('\n');
+    trace(words);
+    const unnamed = idle.filter((host) => !names(findings, host, site.peerUrl(host)));
+    // Without a quorum every host is idle, and doctor names only the causes.
+    if (cluster.endpoint !== undefined || unnamed.length === idle.length)
+      for (const host of unnamed)
+        if (site.nowMs() - site.exitedAtMs(host) > CRASH_LOOP_MS) unreported.add(host);
+    const told = (advice: RegExp): number[] => {
+      const hosts = idle.filter((host) => advice.test(logs[host]!));
+      return hosts.length === 0 && advice.test(findings) ? idle : hosts;
+    };
+    const remedy = help.length < maxHelp && (await applyRemedy({ cluster, events, backup, told, words }));
+    if (!remedy) break;
+    trace(`remedy: ${remedy}`);
+    help.push(remedy);
+  }
+
+  const views = [...cluster.views.values()].map(({ keys }) => new Set(keys));
+  const lost = [...cluster.owed].filter((key) => views.some((keys) => !keys.has(key)));
+  const discarded = lost.filter((key) => !events.destroyed.has(key));
+  return { idle: cluster.idle, help, unreported: [...unreported], lost, discarded, words };
+}
+
+const names = (findings: string, host: number, peerUrl: string): boolean =>
+  findings.includes(`m${host}`) || findings.includes(`//${new URL(peerUrl).hostname}:`);
+
+async function applyRemedy(situation: Situation): Promise<RemedyName | undefined> {
+  for (const [name, remedy] of Object.entries(REMEDIES)) {
+    const work = remedy(situation);
+    if (work === undefined) continue;
+    await work;
+    return name as RemedyName;
+  }
+  return undefined;
+}

@@ -1,0 +1,83 @@
+// An outage: a cluster, and up to three events that befall it. It is written like a runbook, as in
+// `cluster 0,1,2 tls; cut 1,2 idle; recover 0`.
+import { Draw } from '../../draw.ts';
+import { parseSteps, type Step } from '../runbooks/steps.ts';
+import type { Setup } from './site.ts';
+
+const VARIANTS = {
+  /** The first step, which also takes the backup. Its hosts are numbered from 0. */
+  cluster: ['', 'tls', 'wal-dir', 'tls+wal-dir'],
+  /** The volumes go away under the running members: for less or more time than a member waits, until it restarts, or for good. */
+  absent: ['briefly', 'long', 'until-restart', 'for-good'],
+  wipe: [''],
+  /** The volume that the host has lost last is mounted again. */
+  return: [''],
+  /** `member remove` and `member add`, after which the member starts on the volume that it had. */
+  readd: [''],
+  /** The site is cut off from the other hosts and the operator until the faults stop, while a lease expires. A `busy` site has clients. */
+  cut: ['idle', 'busy'],
+  /** The operator stops the survivors within reach, recovers this one, and starts them. */
+  recover: [''],
+  /** A key is deleted by mistake, and the operator restores the backup. */
+  restore: ['', 'without-wal-dir'],
+} as const;
+
+export type Event = Exclude<keyof typeof VARIANTS, 'cluster'>;
+
+export const isOutage = (text: string): boolean => text.startsWith('cluster ');
+
+/** @throws SyntaxError */
+export function parseOutage(text: string): { setup: Setup; events: Step<Event>[] } {
+  const [first, ...events] = parseSteps(text, VARIANTS, 'cluster 0,1,2 tls; cut 1,2 idle; recover 0');
+  const { hosts, variant } = first!;
+  const size = hosts.length;
+  if ([first!, ...events].some((step) => step.hosts.some((host) => host >= size)))
+    throw new SyntaxError(`the hosts of this cluster are 0 to ${size - 1}: ${text}`);
+  return {
+    setup: { size, hasWalDir: variant.includes('wal-dir'), hasPeerTls: variant.includes('tls') },
+    events: events as Step<Event>[],
+  };
+}
+
+export function drawOutage(seed: number): string {
+  const draw = new Draw(seed, 'outage');
+  const hosts = Array.from({ length: draw.pick([1, 2, 2, 3, 3, 3, 3, 4, 5]) }, (_, host) => host);
+  const setup = draw.pick<string>(VARIANTS.cluster);
+  const steps = [`cluster ${hosts} ${setup}`];
+  const some = (from: readonly number[], most = from.length): number[] => {
+    const left = [...from];
+    const take = (): number => left.splice(draw.whole(0, left.length - 1), 1)[0]!;
+    return Array.from({ length: draw.whole(1, most) }, take).sort();
+  };
+  let [cut, emptied]: [number[], number[]] = [[], []];
+  for (let left = draw.pick([1, 2, 2, 3, 3]); left > 0; left--) {
+    const reachable = hosts.filter((host) => !cut.includes(host));
+    const survivors = reachable.filter((host) => !emptied.includes(host));
+    const isWhole = hosts.length > 1 && cut.length === 0;
+    const seemsLost = 2 * survivors.length <= hosts.length;
+    const event = draw.weighted<Event>({
+      absent: 6,
+      wipe: 2,
+      return: emptied.length > 0 ? 4 : 0,
+      readd: isWhole ? 1 : 0,
+      cut: isWhole ? 4 : 0,
+      recover: survivors.length === 0 ? 0 : seemsLost ? 20 : 1,
+      restore: 2,
+    })!;
+    const variant = event === 'restore' && !setup.includes('wal-dir') ? '' : draw.pick(VARIANTS[event]);
+    const chosen = {
+      absent: () => some(hosts),
+      wipe: () => some(hosts),
+      return: () => some(emptied),
+      readd: () => some(hosts, 1),
+      cut: () => some(hosts, hosts.length - 1),
+      recover: () => some(survivors, 1),
+      restore: () => reachable,
+    }[event]();
+    if (event === 'cut') cut = chosen;
+    if (event === 'wipe' || variant === 'for-good') emptied = [...new Set([...emptied, ...chosen])];
+    if (event === 'return') emptied = emptied.filter((host) => !chosen.includes(host));
+    steps.push(`${event} ${chosen} ${variant}`);
+  }
+  return steps.map((step) => step.trim()).join('; ');
+}

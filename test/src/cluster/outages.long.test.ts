@@ -1,0 +1,64 @@
+// Drawn outages on real processes. If this build fails or needs help, the same script runs on the last releases and on Go etcd.
+// TEST_ROUNDS and TEST_SEED choose the seeds. TEST_OUTAGE replaces them, and TEST_RELEASE puts a release in this build's place.
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import {
+  compareEndings,
+  describeEnding,
+  drawOutage,
+  type Ending,
+  isWhole,
+  judgeOutage,
+} from '@quorate/simulator';
+import { isolated, noIsolation } from '../harness/isolation.ts';
+import { launch } from '../harness/launch.ts';
+import { roundsOr, seedOr } from '../harness/settings.ts';
+import { GO_ETCD, missing, released } from '../harness/tools.ts';
+import type { Build } from './outages/site.ts';
+
+const MAIN = fileURLToPath(new URL('outages/main.js', import.meta.url));
+const RELEASES = ['0.8', '0.9'] as const;
+/** Release 0.9 fails each of these: an expired lease, two lost disks, and mounts that only a restart renews. */
+const USUAL_SEEDS = [64, 121, 208];
+
+const subject = (process.env['TEST_RELEASE'] || 'this build') as Build;
+const others = [...RELEASES, 'Go etcd' as const].filter((build) => build !== subject);
+const skip =
+  noIsolation || missing('nsenter', 'openssl', GO_ETCD, ...RELEASES.map((one) => released(one, 'bin/etcd')));
+
+function chooseScripts(): [name: string, script: string][] {
+  const given = process.env['TEST_OUTAGE'];
+  if (given) return [[given, given]];
+  const drawn = Array.from({ length: roundsOr(seedOr(0) > 0 ? 1 : 0) }, (_, at) => seedOr(1) + at);
+  return (drawn.length > 0 ? drawn : USUAL_SEEDS).map((seed) => [
+    `seed ${seed}: ${drawOutage(seed)}`,
+    drawOutage(seed),
+  ]);
+}
+
+describe('a cluster that can come back does', { concurrency: 3, skip }, () => {
+  for (const [name, script] of chooseScripts()) {
+    test(name, async (t) => {
+      const timelines: string[] = [];
+      const perform = async (build: Build, maxHelp?: number): Promise<Ending> => {
+        const child = launch(t, ...isolated(process.execPath, [MAIN, build, script, `${maxHelp ?? ''}`]));
+        await child.exited;
+        assert.equal(await child.ended, 0, `${build}: ${child.stderr}`);
+        const ending = JSON.parse(child.stdout) as Ending;
+        t.diagnostic(`${build}: ${describeEnding(ending)}`);
+        timelines.push(child.stderr);
+        return ending;
+      };
+      const failures: string[] = [];
+      const report = (checker: string, message: string): void => void failures.push(`${checker}: ${message}`);
+      const own = await perform(subject);
+      judgeOutage(own, report);
+      // Another build can beat a whole cluster only with less help.
+      const maxHelp = isWhole(own) ? own.help.length - 1 : undefined;
+      for (const build of maxHelp === -1 ? [] : others)
+        compareEndings(own, await perform(build, maxHelp), build, report);
+      assert.ok(failures.length === 0, [...failures, timelines[0]].join('\n'));
+    });
+  }
+});
