@@ -221,8 +221,8 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
     ...mutation(
       'doctor names the stale survivor of five',
       '',
-      'commitIndexOf(b) - commitIndexOf(a)',
-      'commitIndexOf(a) - commitIndexOf(b)',
+      'candidates].sort((a, b) => commitIndexOf(b) - commitIndexOf(a)',
+      'candidates].sort((a, b) => commitIndexOf(a) - commitIndexOf(b)',
       'advice',
     ),
     file: 'admin/dist/doctor/survivors.js',
