@@ -8,14 +8,14 @@ export interface DigestStatus {
   readonly different: readonly bigint[];
   /** Peers that differ from this member, agree with each other, and are a majority of all members. Empty without one. */
   readonly outvotedBy: readonly bigint[];
-  /** A difference has persisted, and no majority of all members agrees with this member. */
+  /** This member's digest has kept differing from a peer's, and no majority of all members agrees with this member. */
   readonly isInDoubt: boolean;
   /** No majority backs this member, and a difference is in the v2 store, which HashKV cannot settle. */
   readonly isV2Disputed: boolean;
 }
 
 export interface Agreement {
-  /** Undefined until a cluster that Go etcd or an earlier release founded has adopted one. */
+  /** Undefined in a cluster founded by Go etcd or an earlier release, until that cluster has adopted a history ID. */
   history(): History | undefined;
   /** Whether the process at that member's peer URLs has another history. */
   isForeign(id: bigint): boolean;
@@ -32,7 +32,7 @@ export interface Agreement {
 export interface GoComparisons {
   agreed: number;
   differed: number;
-  /** The peer did not respond or stood still, a compaction intervened, or a difference had yet to be confirmed. */
+  /** The peer did not respond or made no progress, a compaction intervened, or a difference had yet to be confirmed. */
   inconclusive: number;
   /** The highest revision at which a comparison agreed. */
   revision: number;

@@ -16,7 +16,8 @@ export interface ApplyRules extends PermissionRules {
   /** Under NOSPACE, a txn is refused even if all its puts are in nested txns. */
   readonly capsNestedPuts: boolean;
   /**
-   * Every active alarm is enforced. Otherwise only the most recent one is, until the member restarts, which apply cannot imitate.
+   * Every active alarm is enforced. If false, the Go member enforces only the most recent
+   * alarm until it restarts. Quorate's apply cannot imitate that.
    */
   readonly enforcesEveryAlarm: boolean;
 }

@@ -6,8 +6,8 @@ export const SICK_CAUSES = ['files-lost', 'disk-stalled', 'no-leader', 'apply-st
 export type SickCause = (typeof SICK_CAUSES)[number];
 
 /**
- * The closed set of names that programs know. It is only for output: the server decides by the cause.
- * A program's emitted declarations spell out an indexed tuple, but would need to import a plain union.
+ * The released names of the causes, as embedding programs see them. Only for output: the server decides by `SickCause`. This is
+ * an indexed tuple because TypeScript inlines that in a program's declarations, whereas a plain union would need an import.
  */
 export type SickReason = ['disk-stalled', 'no-leader', 'apply-stalled', 'disk-full'][number];
 
@@ -17,7 +17,7 @@ export function releasedReason(cause: SickCause): SickReason {
 
 export interface Sickness {
   readonly cause: SickCause;
-  /** `releasedReason(cause)`, because a program's sinks receive this same object. */
+  /** `releasedReason(cause)`. It is a field because the sinks of embedding programs receive this same object. */
   readonly reason: SickReason;
   /**
    * Whether the other members can serve. `doubtful`: too many of them refuse connections, though a firewall may be the cause.
@@ -30,7 +30,10 @@ export interface Sickness {
   readonly isEnding?: boolean;
 }
 
-/** Offered to every unproposed call when the member halts to install a snapshot. Its successor serves those that are refused. */
+/**
+ * Passed to `shed` of every unproposed call when the member halts to install a
+ * snapshot. The restarted member serves the calls that are refused.
+ */
 export const INSTALLING_SNAPSHOT: Sickness = {
   cause: 'apply-stalled',
   reason: 'apply-stalled',
@@ -43,7 +46,7 @@ export interface Fitness {
   readonly sickness: Sickness | undefined;
   /** All causes that hold. */
   readonly causes: readonly SickCause[];
-  /** The same under their released names. */
+  /** `causes`, mapped by `releasedReason`. */
   readonly reasons: readonly SickReason[];
   /** For an election timeout neither a leader nor a quorum has been heard from, and the others could elect one. This precedes `no-leader`. */
   readonly isOutOfTouch: boolean;
@@ -54,7 +57,7 @@ export interface Fitness {
   /** Its files were deleted or replaced. `causes` follows at the next tick. */
   readonly hasLostFiles: boolean;
   readonly filesLostSinceMs: number | undefined;
-  /** Its files stay away, and a restart may bring them back and can do no harm. Liveness probes then fail. */
+  /** Its files are still missing, and a restart is safe and may bring them back. Liveness probes then fail. */
   readonly needsRestart: boolean;
   /** The member proposes nothing for now, because its leader is silent, it lags, or it has just lost its files. */
   readonly holdsProposals: boolean;

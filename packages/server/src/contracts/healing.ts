@@ -1,4 +1,4 @@
-// What --self-heal asks of the other members, and what it tells the member that it starts.
+// What --self-heal asks of the other members, and what it passes to the local member when it starts it.
 
 import { FatalError } from '@quorate/base';
 import type { FoundedCluster, History } from '@quorate/storage';
@@ -16,13 +16,13 @@ export interface SilentStanding {
   readonly sign?: 'refused' | 'responded' | undefined;
 }
 
-/** Where the log of a survivor stood when `etcdutl recover` began its history. */
+/** The log position of a surviving member when `etcdutl recover` started a new history from its data. */
 export interface SurvivorPosition {
   readonly historyId: string;
   /** The ID of the history that it replaces; empty if that had none. */
   readonly predecessor: string;
   readonly last: LogPosition;
-  /** The last entry that is not just an election's. */
+  /** The last entry other than the empty ones that new leaders append. */
   readonly lastWrite: LogPosition;
   /** It has passed the checks of its first start. */
   readonly hasStarted: boolean;
@@ -39,7 +39,10 @@ export interface WaitingStanding {
   readonly founds: bigint | undefined;
   /** Set while a recovered member starts. */
   readonly recovery?: SurvivorPosition | undefined;
-  /** The ID of a recovered history that lacks writes which this process keeps. Quorate 0.9 does not send it. */
+  /**
+   * This process holds writes that a recovery lost, so it keeps its data and waits. The value
+   * is the ID of the recovered history. Quorate 0.9 does not send it.
+   */
   readonly keepsWritesBeyond?: string;
 }
 
@@ -52,7 +55,7 @@ export interface MemberStanding {
   readonly hasQuorum: boolean | undefined;
   /** It has founded the cluster, and has not seen an election yet. */
   readonly isPristine: boolean;
-  /** The tokens of the processes that were empty when it founded the cluster. */
+  /** The `WaitingStanding.token` of each process that had no data when this member founded the cluster. */
   readonly foundedWith: readonly string[];
   /** Its peer port requires a client certificate, and therefore accepts a `RosterChange`. */
   readonly acceptsChanges: boolean;
@@ -124,7 +127,7 @@ export type DataTrouble =
   | 'copied'
   /** The data is a copy, and this process has its member's name but another peer URL. */
   | 'relocated'
-  /** Another survivor was recovered too, and has every write of this one. */
+  /** Another surviving member was recovered separately, and it has all of this member's writes. */
   | 'sibling';
 
 /** The member cannot go on with its data, but a new member could take its place. */
@@ -137,7 +140,7 @@ export class UnusableData extends FatalError {
   }
 }
 
-/** Either the member has moved and its files were copied along, or it is about to return on the original. */
+/** The data is a copy, at another peer URL. Either the member has moved, or it is about to restart on the original data. */
 export class RelocatedData extends UnusableData {
   readonly member: ClusterMember;
 
@@ -147,7 +150,7 @@ export class RelocatedData extends UnusableData {
   }
 }
 
-/** The first sentence of an error says what failed. The rest tells an operator what to do, which is wrong while the member heals. */
+/** Returns an error's first sentence, which says what failed. The rest is advice that does not apply during self-healing. */
 export function diagnosisOf({ message }: Error): string {
   return message.split(/\. (?=[A-Z])/, 1)[0] as string;
 }

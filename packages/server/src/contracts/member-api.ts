@@ -276,7 +276,7 @@ export interface OwnedLease {
   readonly keyCount: number;
 }
 
-/** The member that forwarded a lease request, and its term after the request had reached it. */
+/** The member that forwarded a lease request, and that member's term, read after it received the request. */
 export interface Forwarder {
   readonly memberId: bigint;
   readonly term: number;
@@ -418,7 +418,7 @@ export interface MemberApi {
   leaderId(): bigint;
   isLeader(): boolean;
   isLearner(): boolean;
-  /** Whether this is a learner of a Go cluster, which changes nothing by itself. */
+  /** Whether this is a learner in a Go etcd cluster. Such a learner never changes the cluster on its own initiative. */
   isPassive(): boolean;
   isStopping(): boolean;
 

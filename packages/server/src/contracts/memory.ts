@@ -1,10 +1,10 @@
-// The memory that a member plans with. Budgets are shares of it, so that they follow the container.
+// The total memory that a member assumes. Budgets are fractions of it, so that they scale with the container's limit.
 
 import { getHeapStatistics } from 'node:v8';
 import { EtcdError, GrpcCode, tunable } from '@quorate/base';
 import { HeapRoom, memoryLimitBytes, spaceFlagBytes } from '@quorate/host';
 
-/** V8's heap limit includes the young generation, where nothing can stay; the flag, if given, is more exact. */
+/** Prefers --max-old-space-size if given, because V8's heap limit includes the young generation, which holds no long-lived data. */
 function heapBytes(): number {
   return Math.min(getHeapStatistics().heap_size_limit, spaceFlagBytes('old') || Number.POSITIVE_INFINITY);
 }

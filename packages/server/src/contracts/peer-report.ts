@@ -41,7 +41,7 @@ export interface EntryIdentity extends LogPosition {
 
 /** The first entry of a term. */
 export interface TermStart extends LogPosition {
-  /** Of the entry after it, which is the term's first request. Undefined until that is committed. */
+  /** The fingerprint of the next entry, which is the term's first request. Undefined until that entry is committed. */
   readonly fingerprint?: number | undefined;
 }
 
@@ -51,7 +51,7 @@ export interface RecoveryPoint {
   readonly historyId: string;
   /** The ID of the history that it replaced; empty if that had none. */
   readonly predecessor: string;
-  /** The last entry that the recovery kept, or that the operator chose to discard after a refused start. */
+  /** The last entry that the recovery kept. If an operator overrode a refused start, the last entry that they chose to discard. */
   readonly last: LogPosition;
 }
 
@@ -64,7 +64,7 @@ export interface Candidacy {
   readonly syncMs: number;
   /** The target of its last `move-leader`, and for how much longer that overrides the priorities. */
   readonly pin?: { readonly id: bigint; readonly remainingMs: number } | undefined;
-  /** The peers that respond to its requests, and report this field too. Quorate 0.6 does not send it. */
+  /** The peers that respond to this member's requests and also send `reaches`. Quorate 0.6 does not send it. */
   readonly reaches?: readonly bigint[];
 }
 
@@ -75,7 +75,7 @@ export interface PeerReport {
   readonly instance: string;
   readonly uptimeMs: number;
   readonly history: History | undefined;
-  /** It founded or was restored, and has no entry beyond those that it wrote by itself. */
+  /** It has just founded a cluster or been restored, and its log has only the initial entries that it wrote itself. */
   readonly isFresh: boolean;
   /** It will derive the history's ID from an entry that it has yet to apply. */
   readonly isDeriving: boolean;
@@ -93,7 +93,7 @@ export interface PeerReport {
   readonly last?: LogPosition | undefined;
   /** Its newest committed request. */
   readonly lastRequest?: EntryIdentity | undefined;
-  /** The starts of its latest terms, and the index before which it does not know them. Quorate 0.3 sends neither. */
+  /** The first entries of its latest terms, and the index before which it lacks such `TermStart`s. Quorate 0.3 sends neither. */
   readonly terms?: readonly TermStart[] | undefined;
   readonly wantsTermsBefore?: number | undefined;
   /** In a response: the term starts that the requesting member wants. */
