@@ -20,7 +20,7 @@ export const REQUEST_TIMEOUT_BASE_MS = 5000;
 export const READ_INDEX_RETRY_MS = 500;
 /** Batches of reads that may wait for their read indexes at once. */
 export let MAX_ROUNDS_IN_FLIGHT = 16;
-/** Rounds overlap only if they take this long, and then start at least the spacing apart. */
+/** Read index rounds overlap only if they take `LONG_ROUND_MS`, and then start at least `MIN_ROUND_SPACING_MS` apart. */
 export const LONG_ROUND_MS = 5;
 export const MIN_ROUND_SPACING_MS = 2;
 /** After a shorter round, none overlap for this long. */
@@ -59,7 +59,9 @@ export const PRIORITY = {
 
 /** Leadership transfers to a member that reaches a voter which the leader cannot reach. */
 export const RECONNECT = {
-  /** The delay is three polls, after which no report lists a dead voter. It doubles with each transfer, up to the maximum. */
+  /**
+   * The delay is three report polls, after which no report lists a dead voter. It doubles with each transfer, up to the maximum.
+   */
   delayMs: 6000,
   maxDelayMs: 3_600_000,
   /** The delay is reset after this long without a reason for such a transfer. */
@@ -74,7 +76,10 @@ export const ALARM_OWNER_ABSENT_MS = 10_000;
 
 /** When a member counts as sick, in election timeouts. See fitness/DESIGN.md. */
 export const SICK_AFTER = {
-  /** Without contact with a leader, proposals are held, then keep-alive streams move, and then the member is sick. */
+  /**
+   * Time without leader contact until proposals are held, until keep-alive
+   * clients are sent elsewhere, and until the member is sick.
+   */
   holding: 0.4,
   outOfTouch: 1,
   noLeader: 2.2,
@@ -100,16 +105,19 @@ export const SPACE_WAIT_MS = 50;
 /** A byte of a write takes about this much disk space, in the WAL and the store together. */
 export const DISK_BYTES_PER_BYTE = 3;
 /**
- * A disk is full when its free space is below the reserve's size. It is exhausted, or has recovered, at these multiples of that
- * size.
+ * A disk is full when its free space is below the size of the reserve file. It is
+ * exhausted, or has recovered, at these multiples of that size.
  */
 export const EXHAUSTED_BELOW_RESERVES = 1 / 4;
 export const RECOVERED_ABOVE_RESERVES = 3;
 /** The store's free pages count as free space, but the WAL cannot use them. It needs this multiple of the reserve. */
 export const WAL_ROOM_RESERVES = 1 / 2;
-/** With fewer free pages than this multiple, a store that grows does so for its data, and not for an open snapshot. */
+/**
+ * If the store's free pages are less than this multiple of the reserve, its
+ * growth is attributed to data, not to an open snapshot.
+ */
 export const PINNED_PAGES_RESERVES = 1 / 4;
-/** On a nearly full disk, a compaction waits for an open snapshot until that is this old. */
+/** On a nearly full disk, a snapshot transfer that blocks a compaction is canceled at this age. */
 export const MAX_BLOCKING_SNAPSHOT_MS = 30_000;
 /** A WAL segment, a snapshot file and a side file may be created at the same time. */
 export const MIN_FREE_INODES = 3;
@@ -120,7 +128,7 @@ export const RESERVE_AT_ONCE_BELOW_BYTES = 4 * 1024 * 1024 * 1024;
 /** Apply pauses while the backend holds this much uncommitted data, and polls at this interval. */
 export let MAX_UNCOMMITTED_BYTES = memoryShare(1 / 8, 256 * 1024 * 1024);
 export const STORE_POLL_MS = 10;
-/** Clients with a backlog are held back well before that, so that the pause does not hit the others. */
+/** At this much uncommitted data the write window closes, so that heavy writers wait before apply has to pause for everyone. */
 export let BUSY_STORE_BYTES = MAX_UNCOMMITTED_BYTES / 2;
 /** Forwarded proposals that cannot be appended yet are retried at this interval, and dropped beyond these limits. */
 export const FOLLOWERS_RETRY_MS = 10;
@@ -224,7 +232,7 @@ export const LEADER_RETRY_MS = 50;
 
 /** How often each peer is asked for its report, and how long it may take to respond. */
 export const REPORT_POLL_MS = 2000;
-/** A request that contradicts a peer's last report brings the next one forward, to this long after the last. */
+/** If a peer's request contradicts its last report, the peer is polled again this long after the previous poll. */
 export const REPORT_RETRY_MS = 200;
 /** How long peers must call a member a duplicate before it exits. They notice a restart within two polls. */
 export const DUPLICATE_EXIT_MS = 4 * REPORT_POLL_MS;
@@ -236,12 +244,14 @@ export let PREFETCHED_ENTRIES = 256;
 /** A txn with more comparisons and operations than this is checked for cold pages even if the store seems cached. */
 export let NARROW_TXN_OPS = 16;
 /**
- * After waiting this long for a fetch, apply reads on its own thread, so that a leader with a hung disk falls silent and is
- * replaced.
+ * After waiting this long for a prefetch, apply reads on the main thread. A hung disk
+ * then blocks a leader's heartbeats, so that it is replaced.
  */
 export const MAX_FETCH_WAIT_MS = 3000;
 
-/** Messages that wait for the check of a history. The sender repeats those that are dropped. */
+/**
+ * The most Raft messages that are held until a peer's history is checked. Further ones are dropped, and the sender repeats them.
+ */
 export let MAX_HELD_MESSAGES = 64;
 /** The terms whose first index a member remembers. */
 export let MAX_TERM_STARTS = 10_000;

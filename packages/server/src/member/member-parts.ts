@@ -1,4 +1,4 @@
-// What bootstrap hands to a member, and what the member shares among its folders.
+// What bootstrap hands to a member, and what the member's components share.
 
 import type { Clock, FatalError, Random } from '@quorate/base';
 import type { Consensus } from '@quorate/raft';
@@ -66,7 +66,7 @@ export interface MemberParts {
   readonly snapshotTerm: number;
 }
 
-/** The parts, and what the replica adds before it assembles its folders. */
+/** The parts, and what the replica adds before it assembles its components. */
 export interface MemberContext extends MemberParts {
   readonly lifecycle: Lifecycle;
   readonly counters: Counters;
@@ -74,7 +74,7 @@ export interface MemberContext extends MemberParts {
   readonly statistics: Statistics;
   readonly transport: PeerTransport | undefined;
   readonly features: FeatureGate;
-  /** Whether this is a learner of a Go cluster, which changes nothing by itself. */
+  /** Whether this is a learner in a Go etcd cluster. Such a learner never changes the cluster on its own initiative. */
   readonly isPassive: () => boolean;
   readonly digests: Digests;
   readonly contact: LeaderContact;

@@ -71,7 +71,7 @@ export class Member implements MemberApi {
   readonly writes: Writes;
   readonly writeProgress: WriteProgress;
   readonly prefixQuotas: PrefixQuotaReport | undefined;
-  /** Running or about to begin. The automatic ones of peers wait for them. */
+  /** The number of defragmentations that are running or about to begin. Peers postpone their automatic ones meanwhile. */
   defragmentations = 0;
 
   readonly #parts: MemberParts;

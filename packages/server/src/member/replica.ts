@@ -1,5 +1,5 @@
-// Connects the member's folders, each of which assembles itself, and orders the events that concern several of them: start,
-// tick, apply, leader change and halt. See DESIGN.md.
+// Connects the member's components, one per folder, and orders the events that concern several
+// of them: start, tick, apply, leader change and halt. See DESIGN.md.
 
 import type { Timer } from '@quorate/base';
 import { INSTALLING_SNAPSHOT } from '../contracts/fitness.ts';
@@ -43,7 +43,7 @@ export class Replica {
   readonly #files: FileWatch;
   #ticker: Timer | undefined;
 
-  // In dependency order. A folder reaches one that is assembled later only through a hook.
+  // Assembles the components in dependency order. A component reaches a later one only through a hook.
   constructor(parts: MemberParts) {
     const { settings, cluster, clock, lessor } = parts;
     const counters = new Counters(lessor.counters);
@@ -90,7 +90,7 @@ export class Replica {
       reportOf: (id) => this.historyWatch.reportOf(id),
       readBarrier: (sink) => this.queues.requests.readBarrier(sink),
     });
-    // Between two polls, writes that the others admit could use up the reserve.
+    // Tell the peers at once that the disk is full. Before their next poll, the writes that they admit could use up the reserve.
     context.room.filled.add(() => this.historyWatch.announce());
     this.historyWatch.peerDiskFilled.add(() => this.fitness.findFullVoters());
     this.leading = assembleLeadership(context, this.log, this.fitness, this.historyWatch);

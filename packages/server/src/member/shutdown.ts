@@ -90,10 +90,10 @@ export class Shutdown {
 
   async #stop(): Promise<void> {
     const { lifecycle, succession, elections, requests, snapshots, clock } = this.#options;
-    // The WAL holds whatever cannot be committed.
+    // Do not wait for disk space during a stop: whatever the backend cannot commit is still in the WAL.
     this.#options.backend.setWaitsForSpace(false);
     if (lifecycle.isRunning) {
-      // Without a transferee, requests are rejected from this turn on.
+      // Without a transferee there is no `await` here, so requests are rejected from this turn on.
       const transferee = succession.successor();
       if (transferee !== undefined) {
         await elections.transferLeadership(transferee);
@@ -121,7 +121,10 @@ export class Shutdown {
     await sleep(clock, settings.heartbeatIntervalMs);
   }
 
-  /** An older etcd replays the WAL from the last snapshot, and crashes on the entry that set the newer cluster version. */
+  /**
+   * Takes a final snapshot, because an older etcd replays the WAL from the last one and
+   * would crash on the entry that set the newer cluster version.
+   */
   async #snapshotForDowngrade(): Promise<void> {
     const { lifecycle, loop, snapshots } = this.#options;
     if (lifecycle.hasFailed || lifecycle.isReplaced || loop.isMidEntry) return;
@@ -149,7 +152,7 @@ export class Shutdown {
         problems.push(error);
       }
     };
-    // After a failure the backend may hang, and the next start needs the WAL's lock.
+    // After a failure, close the WAL first: the backend may hang, and the next start needs the WAL's lock.
     if (failed) closeLog();
     await transport?.stop();
     await snapshots.stop();

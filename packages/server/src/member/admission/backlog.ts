@@ -25,7 +25,7 @@ import { Lane, Ticket } from './ticket.ts';
 import { memoryOf, unitsOf, untakenKeysOf } from './write-cost.ts';
 import { Pool, WriteWindow } from './write-window.ts';
 
-/** The owner of the member's flush, which drains the backlog and starts rounds of reads. */
+/** Runs the member's end-of-turn flush, which drains the backlog and requests read indexes. */
 interface Flusher {
   /** Schedules `deliverRejections` and `drain` for the end of this turn. @returns the turn's time */
   scheduleFlush(): number;
@@ -90,7 +90,10 @@ export class Backlog {
     return this.#next.length;
   }
 
-  /** Holds the place of a write that waits in the dispatcher, until `leavePlace` or its cancellation. */
+  /**
+   * Reserves a position in the connection's write order for a call that is still
+   * in the dispatcher, until `leavePlace` or cancellation.
+   */
   keepPlace(caller: QueuedCaller, call: { readonly cancelled: boolean }): void {
     const lane = this.#laneOf(caller);
     if (lane.firstPlace() > this.#order) lane.places = new Map();
@@ -154,7 +157,7 @@ export class Backlog {
       if (ticket.op.kind === 'txn') this.#price(ticket);
       this.#queue.charge(ticket.units);
       if (ticket.isProposed) this.window.admit(ticket, Pool.window);
-      // Refusals take no room in the window, but they take time.
+      // Refusals take no room in the window, but they take time, so a long run of them ends the batch too.
       if (ticket.isProposed ? !add(ticket) : this.#rejections.length >= minWindowUnits) return true;
     }
     return false;
@@ -190,7 +193,8 @@ export class Backlog {
   tick(nowMs: number): void {
     if (this.length === 0) return;
     const timeoutMs = this.#member.requestTimeoutMs;
-    // While the log advances, every write gets its turn. A member that applies nothing lacks a quorum or a disk.
+    // Writes that are still waiting for their turn time out only if nothing is being applied, which means that the
+    // member lacks a quorum or a disk. While the log advances, every write gets its turn.
     const isStuck = nowMs - this.#appliedMs > timeoutMs / 2;
     const expired = this.#queue.expire(
       (ticket, waitedMs) => this.expire(ticket, nowMs) || (isStuck && waitedMs >= timeoutMs),
@@ -259,7 +263,7 @@ export class Backlog {
     return 'admitted';
   }
 
-  /** One read index serves all writes that have arrived. */
+  /** All writes that have arrived so far share one read index. */
   #requestReadIndex(ticket: Ticket): void {
     ticket.needsReadIndex = true;
     assert(!ticket.hasReadIndex, 'a write waits for one read index');
@@ -309,7 +313,7 @@ export class Backlog {
     };
   }
 
-  /** The price of a txn depends on the store and the window, so it is valid only until either changes. */
+  /** Sets the write's cost in units. A txn's cost depends on the store and the window, so it is valid only until either changes. */
   #price(ticket: Ticket): void {
     assert(ticket.pool === undefined, 'the price of a write in the window is fixed');
     const { kv } = this.#member;

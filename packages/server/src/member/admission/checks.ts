@@ -121,7 +121,7 @@ export class WriteChecks {
   }
 }
 
-/** A passive learner announces itself, and passes on what others request. Anything that is not listed here is refused. */
+/** A passive learner (of a Go cluster) may propose only its own attributes and the requests of clients and of --self-heal. */
 function isAllowedWhilePassive({ op, caller, isInternal }: Ticket): boolean {
   if (caller !== undefined || op.kind === 'clusterMemberAttrSet') return true;
   if (isInternal) return op.kind === 'v2' && memberOfAttributesPath(op.request.path) !== undefined;
@@ -140,7 +140,10 @@ function filesInPlace({ op }: Ticket, { files }: Conditions): WriteDecision {
   return !files.isLost || (op.kind === 'v2' && op.request.method === 'QGET') ? undefined : filesLost;
 }
 
-/** Waits while an earlier write is still in the dispatcher, or was proposed under older permissions and may be retried. */
+/**
+ * Waits while an earlier write of the connection is still in the dispatcher, or may be
+ * retried because permissions changed after it was proposed.
+ */
 function connectionOrder({ lane, order, op }: Ticket): WriteDecision {
   if (lane === undefined) return undefined;
   return lane.firstPlace() < order || lane.authRevision < (op.requester?.authRevision ?? 0)
@@ -149,8 +152,8 @@ function connectionOrder({ lane, order, op }: Ticket): WriteDecision {
 }
 
 /**
- * Requests a read index where local state must be current: a member update carries the learner flag, and a refusal must not be
- * stale.
+ * Requests a read index if the write depends on current local state. A member update copies the learner
+ * flag from that state, and an early refusal must not be based on stale state.
  */
 function currentState({ op, isInternal, hasReadIndex }: Ticket, member: Conditions): WriteDecision {
   if (isInternal) return undefined;
@@ -159,12 +162,18 @@ function currentState({ op, isInternal, hasReadIndex }: Ticket, member: Conditio
   return refusal !== undefined || op.kind === 'memberUpdate' || mayNarrow(op) ? 'read-index' : undefined;
 }
 
-/** Raft allows one membership change at a time. A committed change would also force a large delete to finish in one step. */
+/**
+ * A membership change waits for the previous one, as Raft requires. It also waits for a large delete that is
+ * being applied, because committing the change would force the delete to finish in one step.
+ */
 function membership({ op }: Ticket, member: Conditions): WriteDecision {
   return op.kind.startsWith('member') && !member.log.mayChangeMembership() ? 'wait' : undefined;
 }
 
-/** Only the leader expires and checkpoints leases. A change of leadership resets them, and they may since have been renewed. */
+/**
+ * Drops a queued lease expiry or checkpoint that is no longer due. Only the leader proposes them, and while one
+ * was queued, a leader change may have reset the lease, or its client may have renewed it.
+ */
 function leaseDecision({ op, isInternal }: Ticket, { node, lessor }: Conditions): WriteDecision {
   if (!isInternal || (op.kind !== 'leaseRevoke' && op.kind !== 'leaseCheckpoint')) return undefined;
   if (!node.isLeader) return errors.notLeader;

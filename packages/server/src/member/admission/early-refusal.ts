@@ -33,7 +33,7 @@ export function earlyRefusal(state: RefusalState, op: RaftOp | InternalOp): Etcd
   if (op.kind === 'authRoleGrantPermission' && mayNarrow(op)) return grantRefusal(state, op.request);
   const { alarms, goRelease } = state;
   if (!(alarms.corrupt || alarms.noSpace) || goRelease.rules.enforcesEveryAlarm) return undefined;
-  // If both alarms have been raised, such a Go member may be enforcing either, or neither.
+  // A Go member may enforce only the latest alarm. If both alarms have been raised, it may be enforcing either, or neither.
   switch (op.kind) {
     case 'put':
     case 'leaseGrant':
@@ -50,7 +50,10 @@ export function earlyRefusal(state: RefusalState, op: RaftOp | InternalOp): Etcd
   }
 }
 
-/** At apply, a grant replaces only the first permission that starts at its key. Any other for the same range keeps its access. */
+/**
+ * Refuses a grant that would leave the old access in place. Apply replaces only the role's first permission that
+ * starts at the grant's key, so a later permission for the same range would stay in effect.
+ */
 function grantRefusal(
   { auth, goRelease }: RefusalState,
   { name, perm }: AuthRoleGrantPermissionRequest,

@@ -61,7 +61,7 @@ interface Share {
   debt: number;
 }
 
-/** Gives turns to shares. An empty share stays until its debt is paid, so that pausing gains a caller nothing. */
+/** Round robin over users or connections. An empty one stays until its `debt` is paid, so that pausing gains a caller nothing. */
 class Rotation<Member extends Share> {
   readonly #fresh = new Deque<Member>();
   readonly #backlogged = new Deque<Member>();

@@ -45,7 +45,7 @@ export class HeldBack {
   readonly #clock: Clock;
   readonly #connections = new Set<HeldBackConnection>();
   readonly #series = new Map<string, HeldBackCounts>();
-  /** The latest row of each connection, with the name that it was made for. */
+  /** The latest row of each connection, with the user name that the row was created for. */
   readonly #latest: Record<QueueName, WeakMap<PeerInfo, readonly [string, HeldBackConnection]>> = {
     writes: new WeakMap(),
     reads: new WeakMap(),
@@ -86,7 +86,7 @@ export class HeldBack {
     return [...this.#connections];
   }
 
-  /** The counts since the start. */
+  /** The counts for each queue and host since the member started. */
   series(): Iterable<HeldBackCounts> {
     return this.#series.values();
   }

@@ -27,7 +27,10 @@ export const pollIntervalMs = 5;
 export const bytesPerUnit = 4 * 1024;
 export const operationsPerUnit = 4;
 export const keysPerUnit = 32;
-/** The total keys in unexpected branches for which txns in flight are not charged. A single txn may exceed it. */
+/**
+ * A txn is not charged for the keys of a branch that it is not expected to take. This limits the
+ * total of such keys over all txns in flight. A single txn may exceed it.
+ */
 export let maxWaivedKeys = 500_000;
 /** No write costs more. */
 export const maxWriteUnits = 4096;
@@ -54,7 +57,9 @@ export const probeSamples = 4;
 export const probeMs = 40;
 /** The window also probes when writes take twice the target latency, at most once in this interval. */
 export const probeIntervalMs = 2000;
-/** A probe replaces the lowest latency if at most this many entries, of all members, were applied during each of its writes. */
+/**
+ * A probe may raise the lowest latency only if at most this many entries, from any member, were applied during each timed write.
+ */
 export const probeEntries = 256;
 /** Units beyond the window for connections that have nothing waiting, and for lease revocations. */
 export let spareUnits = 64;
@@ -62,7 +67,7 @@ export let revocationUnits = 256;
 
 /** This many reads at the start of a slice run regardless of the time budget. */
 export let freeReadsPerTurn = 8;
-/** A stream with many waiting requests is served for this long, and that ends the turn. */
+/** A stream with many waiting requests is served for at most this long. The read queue then yields to the event loop. */
 export let streamTurnMs = 0.5;
 /** Read costs are in units of this time. The limit keeps a pause of the process from being charged to one caller. */
 export const readUnitMs = 0.02;

@@ -26,7 +26,7 @@ export class LoginQueue {
     });
   }
 
-  /** `name` is unverified, so it only separates the logins of one host, and is never shown. */
+  /** `name` is the unverified user name. It only divides one host's share of the queue, and is never shown. */
   turnOf(caller: QueuedCaller, name: string): InTurn {
     return async (check) => {
       if (this.#freeThreads > 0) this.#freeThreads--;

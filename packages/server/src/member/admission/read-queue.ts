@@ -45,7 +45,10 @@ export class ReadQueue {
     this.#schedule();
   }
 
-  /** The responses of one stream share a write to its socket, so short turns cost little. Other requests need several turns each. */
+  /**
+   * Whether a stream's next request may run in the same turn. A stream's responses share one socket write,
+   * so its turns can be short at little cost. Other requests need several turns each.
+   */
   #continuesStream(untilMs: number): boolean {
     this.#isStreamOver = this.#clock.nowMs() >= untilMs || this.#budget.isSpent;
     return !this.#isStreamOver;

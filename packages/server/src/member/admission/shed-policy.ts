@@ -40,15 +40,15 @@ export interface ShedCall {
 export type ShedAction =
   /** The call is served, or waits, as on a healthy member. */
   | 'wait'
-  /** It waits, and later calls are sent to a new connection, for which a load balancer chooses again. */
+  /** The call waits, and the client must send later calls on a new connection, which a load balancer may route elsewhere. */
   | 'drain'
-  /** The same, and the client's new connections to this member are delayed. */
+  /** Like `drain`, and the client's new connections to this member are delayed. */
   | 'drain-and-delay'
-  /** It is refused a few times, and admitted if it keeps coming back. */
+  /** The call is refused a few times, so that the client tries other members. It is admitted if the client keeps retrying here. */
   | 'offer'
   /** It is refused. An open watch is ended only if it can be resumed. */
   | 'refuse'
-  /** It is refused only after it has waited for long. */
+  /** The call is refused only after a long wait. */
   | 'refuse-late';
 
 /** No client can be relied on to repeat a call with one request and a stream of responses, such as `RangeStream`. */
@@ -77,7 +77,8 @@ export function shedPolicy(condition: Condition, call: ShedCall): ShedAction {
   const { sickness, isOutOfTouch = false, lacksLeader = false } = condition;
   const { client, kind } = call;
   const failsHere = call.requiresLeader && lacksLeader;
-  // A short lease would not survive until the member counts as sick. The Go client logs in before it opens a stream.
+  // Refuse keep-alives before the member counts as sick, because a short lease would have expired by then.
+  // Refuse waiting logins too, because the Go client logs in before it opens a stream.
   if (isOutOfTouch && followsRefusals(client)) {
     if (kind === 'new-keep-alive') return failsHere ? 'offer' : 'refuse';
     if (kind === 'open-keep-alive' || kind === 'waiting-login') return 'refuse';
@@ -110,7 +111,7 @@ function forRetryingClient(
     case 'open-keep-alive':
     case 'new-keep-alive':
       if (sickness.cause === 'no-leader') return requiresLeader ? 'wait' : 'refuse';
-      // Renewals need no disk, so a client that comes back keeps its leases here.
+      // Accept a new stream: renewals need no disk, so a client that reconnects to this member can keep its leases alive.
       return isBetterElsewhere && kind === 'open-keep-alive' ? 'refuse' : 'wait';
     case 'new-watch':
       return isBetterElsewhere ? 'offer' : 'wait';

@@ -24,7 +24,7 @@ export class Ticket {
   v2Bytes = 0;
   /** The keys that `units` leaves out, because they are in a branch that the txn is not expected to take. */
   waivedKeys = 0;
-  /** Its timeout runs from its first turn. */
+  /** When it first reached the front of the queue or was admitted. Its timeout runs from then. */
   startedMs = Number.POSITIVE_INFINITY;
   /** Whether a check has asked for a read index, and whether a read index from after the write's arrival has been applied. */
   needsReadIndex = false;

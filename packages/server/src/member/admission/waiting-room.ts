@@ -11,11 +11,11 @@ export type WaitingCall = Pick<CallContext, 'cancelled' | 'onCancel'>;
 /** Either `ready` or `failed` is called, once. A cancellation is the failure `requestCanceled`. */
 export interface Waiter extends Omit<ReadSink, 'cancelled'> {
   readonly call: WaitingCall;
-  /** Its position in `release`, for a call that has waited elsewhere before. */
+  /** Its position in the order in which `release` resumes waiters. Set for a call that has already waited elsewhere. */
   readonly arrival?: number;
 }
 
-/** A waiter's place. It can be given to a queue or a promise that outlasts the wait, because it then refers to no request. */
+/** A handle for a waiter. A queue or a promise may keep it after the wait, because it then no longer references the request. */
 export class Place<Held extends Waiter = Waiter> implements ReadSink {
   /** Undefined once the wait is over. */
   waiter: Held | undefined;
@@ -102,7 +102,7 @@ export class WaitingRoom<Held extends Waiter = Waiter> {
     for (const { ready } of places) ready();
   }
 
-  /** Ends every wait, but not from within the Raft loop, which reports most of the events. */
+  /** Ends every wait in a deferred callback, because most callers run inside the Raft loop. */
   releaseSoon(clock: Clock): void {
     for (const { ready } of this.places) clock.defer(ready);
   }

@@ -31,7 +31,7 @@ export function unitsOf(op: RaftOp, keys: StoredKeys, waivedKeys = 0): number {
 
 /** The memory that a write holds while it waits. */
 export function memoryOf(op: RaftOp): number {
-  // A v2 value is on the heap, in two forms, and the heap is at most half of the memory.
+  // Count a v2 value four times: it is on the heap in two forms, and the heap is at most half of the memory.
   if (op.kind === 'v2') return 4 * contentBytes(op);
   return contentBytes(op) + (op.kind === 'txn' ? operationsOf(op.request) * OPERATION_BYTES : 0);
 }

@@ -73,7 +73,10 @@ export class WriteWindow {
     return this.#used[pool]! + units <= (pool === Pool.spare ? spareUnits : revocationUnits);
   }
 
-  /** Bounds the unexpected work if every txn in flight takes its other branch, as in a race for one key. */
+  /**
+   * Whether a txn may go uncharged for the keys of the branch that it is not expected to take. The limit bounds the
+   * extra work if every txn in flight takes that branch after all, as in a race for one key.
+   */
   mayWaive(keys: number): boolean {
     return this.#waivedKeys === 0 || this.#waivedKeys + keys <= maxWaivedKeys;
   }
@@ -91,7 +94,7 @@ export class WriteWindow {
     this.#waivedKeys += write.waivedKeys ?? 0;
   }
 
-  /** Frees a write's room, if it holds any. Only the duration of an applied write says something about the log. */
+  /** Frees a write's room, if it holds any. A write that was not applied is discarded as a latency sample. */
   release(write: WindowUser, outcome?: 'applied'): void {
     if (write.pool === undefined) return;
     this.#used[write.pool]! -= write.units;
@@ -127,7 +130,7 @@ export class WriteWindow {
       this.#probe = undefined;
       coverageMark('the write window ends a probe');
       this.#probedMs = this.#clock.nowMs();
-      // No backlog explains this latency, so a disk or the network has become slower.
+      // If no backlog explains a high latency, a disk or the network has become slower, so use it as the new baseline.
       const meanMs = probe.totalMs / probe.samples;
       if (probe.isAlone && meanMs > this.#targetMs) {
         this.#lowestMs = meanMs;

@@ -3,8 +3,8 @@
 import type { MemberContext } from '../member-parts.ts';
 
 /**
- * Raft's voters decide, because the member list lacks a new member until it has replayed its own addition, and etcd 3.4 may list a
- * learner as a voter. Until it has heard from a voter, a learner assumes that they run Go etcd.
+ * Uses Raft's list of voters, because the member list lacks a new member until it has replayed its own addition, and etcd 3.4 may
+ * list a learner as a voter. Until it has heard from a voter, a learner assumes that the voters run Go etcd.
  */
 export function isPassive(
   { cluster, transport, goRelease }: Pick<MemberContext, 'cluster' | 'transport' | 'goRelease'>,

@@ -84,7 +84,7 @@ export function isAboutKeys(request: V2Request): boolean {
   return !request.path.startsWith('/0/');
 }
 
-/** The same for an entry that a member can apply. */
+/** `isAboutKeys` for a log entry, which must be decodable. */
 export function holdsKeyRequest({ type, data, index }: Entry): boolean {
   if (type !== EntryType.EntryNormal || concernsBackendOnly(data)) return false;
   const { v2 } = decodeEntry(data, index);

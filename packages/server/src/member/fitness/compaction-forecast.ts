@@ -1,5 +1,5 @@
-// Estimates how far the other members may have compacted while this one is sick. A watch that is moved fails if its revision has
-// been compacted there, whereas one that stays gets every event when this member catches up.
+// Estimates how far the other members may have compacted while this one is sick. A watch that moves to another member fails if
+// its revision has been compacted there. A watch that stays on this member gets every event once the member catches up.
 import type { MvccStore } from '@quorate/storage';
 
 /** A cluster whose compactions keep this much history is expected to keep doing so. */

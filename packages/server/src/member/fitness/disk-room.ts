@@ -61,8 +61,8 @@ export class DiskRoom {
   /** The reserve is used up too, so the log must not grow at all. Implies `isFull`. */
   isExhausted = false;
   /**
-   * Space is scarce, and deleting old WAL segments would relieve that. They are kept while the store is still growing, or it
-   * would take their space too and leave none for recovery.
+   * Space is scarce, and deleting old WAL segments would help. False while the store file is still growing,
+   * because the store would take the freed space too and leave none for recovery.
    */
   needsWalSpace = false;
   /** Notified when `isFull` has become true. */
@@ -169,7 +169,7 @@ export class DiskRoom {
   #resume(): void {
     if (!this.#isHolding) return;
     this.#isHolding = false;
-    // A slow turn must not find this measurement stale, and hold the proposals again.
+    // Skip the next hold. After a slow turn this measurement would already look stale, and the proposals would wait again.
     this.#mayHold = false;
     this.resumed.notify();
   }
@@ -191,13 +191,14 @@ export class DiskRoom {
       this.missingBytes[at] = 0;
       if (space === undefined || space.totalBytes === 0) continue;
       if (reserve === reserves[0]) this.space = space;
-      // A separate WAL directory may be on the same file system.
+      // A separate WAL directory may be on the store's file system. Equal total sizes are taken to mean that it is.
       const holdsStore = space.totalBytes === this.space?.totalBytes;
       const freeBytes = space.freeBytes - (holdsStore ? Math.max(pendingBytes, backend.pendingBytes) : 0);
       const freePageBytes = holdsStore ? bytes - bytesInUse : 0;
       const sizeBytes = reserve.sizeFor(space);
       const isScarce = freeBytes < RECOVERED_ABOVE_RESERVES * sizeBytes;
-      // The file never gives space back, so a snapshot must end while the WAL and the reserve still have theirs.
+      // An open snapshot makes the store file grow, and the file never shrinks. So cancel the
+      // snapshot while there is still space for the WAL and the reserve.
       mustReusePages ||= isScarce && freePageBytes >= PINNED_PAGES_RESERVES * sizeBytes;
       const reservesNeeded = this.isFull ? RECOVERED_ABOVE_RESERVES : 1;
       if (
@@ -245,7 +246,10 @@ export class DiskRoom {
     if (isFull && !wasFull) this.filled.notify();
   }
 
-  /** A snapshot that costs nothing goes on even on a full disk, where a backup is the first thing that an operator takes. */
+  /**
+   * Cancels a snapshot transfer only if it blocks a compaction or makes the store grow. Any other
+   * continues even on a full disk, because an operator's first step there is a backup.
+   */
   #limitSnapshot(mustReusePages: boolean, nowMs: number): void {
     const { backend, kv, logger } = this.#options;
     const transfer = backend.oldestTransfer;
@@ -260,7 +264,7 @@ export class DiskRoom {
       );
   }
 
-  /** Deleting keys frees only the pages that it empties, so an operator cannot work this figure out. */
+  /** Logs how much space to free. An operator cannot compute that, because deleting keys frees only the pages that become empty. */
   #reportShortage(reserve: SpaceReserve, bytes: number, nowMs: number): void {
     const last = this.#shortages.get(reserve);
     if (bytes <= 0 || (last && (last.bytes === bytes || nowMs - last.reportedMs < SHORTAGE_REPORT_MS)))

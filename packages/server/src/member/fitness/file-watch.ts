@@ -15,7 +15,7 @@ import {
 import type { MemberContext } from '../member-parts.ts';
 
 const CHECK_INTERVAL_MS = 1000;
-/** By then, a peer that has lost the same volume has noticed it too. */
+/** The delay before a leader without files transfers leadership. By then, a peer that has lost the same volume has noticed too. */
 const HAND_OVER_AFTER_MS = 1500;
 /** Writes wait for this long, and are then refused, before their clients time out. */
 const HOLD_WRITES_MS = 3000;
@@ -38,7 +38,10 @@ interface FileHooks {
   snapshotIndex(): number;
   /** @returns whether a snapshot was started */
   takeSnapshot(): boolean;
-  /** Whether another member leads a quorum of healthy voters, which would tell an empty member that its cluster exists. */
+  /**
+   * Whether another member leads a quorum of healthy voters. If this member
+   * restarted empty, they would tell it that its cluster exists.
+   */
   othersServe(): boolean;
   fail(cause: unknown): void;
 }
@@ -101,8 +104,8 @@ export class FileWatch {
   }
 
   /**
-   * Handles a write that could not wait for its files. Its failure must neither destroy the last copy of the data nor fail a
-   * stop.
+   * Handles a failed write. If files are missing, the member marks them as lost instead of
+   * exiting when it may hold the last copy of the data, or is already stopping.
    */
   writeFailed(error: unknown): void {
     const { hasRealFiles, lifecycle } = this.#parts;
@@ -111,7 +114,10 @@ export class FileWatch {
     else this.#hooks.fail(new FatalError(lostFilesText((error as Error).message)));
   }
 
-  /** A failed check proves nothing. A system call may fail at any time, but another error deserves one warning. */
+  /**
+   * A failed check does not mean that files are lost. System call errors can
+   * occur at any time; any other error is worth one warning.
+   */
   #checkFailed(error: NodeJS.ErrnoException | undefined): void {
     const level = error?.syscall !== undefined || this.#hasWarned ? 'debug' : 'warn';
     this.#hasWarned ||= level === 'warn';
@@ -141,7 +147,7 @@ export class FileWatch {
     const { backend } = this.#parts;
     const path = await this.#walCheck.findLost();
     if (path !== undefined || !this.#appliesNow || !(backend instanceof LmdbBackend)) return path;
-    // A writer that is waiting for space does not respond.
+    // Skip the store check while the store's writer is waiting for disk space, because it would not respond.
     if (backend.isOutOfSpace && !this.isLost) return undefined;
     return (await backend.isFileLost()) ? storeFilePath(backend.directory) : undefined;
   }

@@ -151,7 +151,10 @@ export class FitnessWatch implements Fitness {
     if (this.isOutOfTouch || this.sickness !== undefined) this.#judge();
   }
 
-  /** Followers exchange no messages, so only a probe tells a silent leader from this member's own isolation. */
+  /**
+   * Asks the other voters for reports while the leader is silent. Followers exchange no Raft messages, so
+   * this is the only way to tell a silent leader from this member's own isolation.
+   */
   #probePeers(): void {
     const { node, cluster, contact, transport, settings } = this.#context;
     const { silentTicks } = contact;
@@ -178,7 +181,7 @@ export class FitnessWatch implements Fitness {
         this.#othersAreQuorum((id) => coversSync(this.#reportOf(id)?.appliedIndex ?? 0)));
     this.#syncTicks = isSlow ? this.#syncTicks + 1 : 0;
     this.#outrunTicks = isOutrun ? this.#outrunTicks + 1 : 0;
-    // Among equally slow disks, one finishes last by chance.
+    // If syncs are usually slow here, also require much faster peers: among equally slow disks, one finishes last by chance.
     const isSudden = driver.usualSyncMs < settings.heartbeatIntervalMs;
     const isFaster = (id: bigint): boolean =>
       outpaces(this.#reportOf(id)?.candidacy?.syncMs ?? 0, driver.stalledMs(nowMs));
@@ -191,7 +194,7 @@ export class FitnessWatch implements Fitness {
 
   #watchApply(): void {
     const { loop } = this.#log;
-    // A large delete takes as long on every member.
+    // An entry that is applied in steps is no stall: a large delete takes just as long on every member.
     const isStuck = !loop.isIdle && !loop.isMidEntry && loop.appliedIndex === this.#appliedIndex;
     this.#appliedIndex = loop.appliedIndex;
     this.#applyTicks = isStuck ? this.#applyTicks + 1 : 0;
@@ -215,7 +218,8 @@ export class FitnessWatch implements Fitness {
     this.isOutOfTouch =
       this.#lasted(contact.silentTicks, SICK_AFTER.outOfTouch) &&
       this.#othersServe('no-leader') === 'likely' &&
-      // A stream that left a member which can elect a leader might move to the silent one, and stay there.
+      // Keep the keep-alive streams while this member reaches a quorum. Their clients might
+      // otherwise move them to the silent leader, and stay there.
       (this.#holds('no-leader') || !this.#reachesQuorum(SICK_AFTER.outOfTouch));
     this.#watchCatchUp();
     if (sickness?.reason !== before?.reason) {

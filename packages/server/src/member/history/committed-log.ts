@@ -4,7 +4,7 @@ import type { EntryIdentity, LogPosition } from '../../contracts/peer-report.ts'
 import { fingerprintOf } from '../../datadir/evidence/log-position.ts';
 import type { ApplyLoop } from '../log/apply-loop.ts';
 
-/** Elections add entries without a request, which are alike in every log. */
+/** How far `lastRequest` searches back past entries without a request, which elections add and which are alike in every log. */
 const MAX_SKIPPED_ENTRIES = 64;
 
 export class CommittedLog {

@@ -8,7 +8,9 @@ import type { MemberParts } from '../member-parts.ts';
 
 /** Stands in for the v2 digest while a large deleted directory is being released. Real v2 digests are always odd. */
 const UNKNOWN = 0;
-/** Without a majority against this member, it waits one round for the other side to raise the doubt. */
+/**
+ * If no majority differs from this member, it reports `isInDoubt` only in the second round, so that the other side can go first.
+ */
 const ROUNDS_UNTIL_DOUBT = 2;
 
 interface Peer {

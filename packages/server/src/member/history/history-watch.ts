@@ -48,18 +48,18 @@ interface Peer {
   response: Response | undefined;
   /** Its Raft messages are dropped, also on a stream that was admitted earlier. */
   isForeign: boolean;
-  /** The last request under its ID was rejected for its history. */
+  /** The last request that was sent under this member ID was rejected because of its history. */
   wasRejected?: boolean;
   isAsking: boolean;
   askedMs: number;
   dueMs: number;
-  /** Since when it has called this member a duplicate. */
+  /** Since when this peer has been rejecting this member as a duplicate. */
   duplicateSinceMs: number | undefined;
-  /** The last process under its ID that has been asked for a report, or is about to be. */
+  /** The `PeerReport.instance` of the last process with this member ID that has been asked for a report, or is about to be. */
   instance?: string;
-  /** The last process under its ID that has responded, and so has compared this member's log with its own. */
+  /** The instance of the last process that responded. By responding, it has compared this member's log with its own. */
   responder?: string;
-  /** The last process that sent under its ID, but was not the one that had responded. */
+  /** The last process that sent a request under this member ID, but was not the one that had responded at the peer URL. */
   suspect?: { readonly instance: string; readonly sinceMs: number };
 }
 
@@ -76,7 +76,10 @@ export class HistoryWatch {
   readonly #peers = new Map<bigint, Peer>();
   readonly #instance: string;
   readonly #startedMs: number;
-  /** According to the store, which is ahead of the membership while the log is replayed. */
+  /**
+   * The members that had published their attributes before this start. Read from the store,
+   * because the in-memory membership lags while the log is replayed.
+   */
   readonly #startedBefore: readonly bigint[];
   readonly #hasDataAtStake: boolean;
   readonly #local: LocalView;
@@ -104,7 +107,8 @@ export class HistoryWatch {
     history.replaysFrom(context.snapshotIndex);
     const { terms } = history;
     terms.load(history.current?.id, { index: context.snapshotIndex, term: context.snapshotTerm }, log.last);
-    // Ahead of the replay, because the first reports decide whether a leader may overwrite this log.
+    // Record the term starts now instead of during the replay, because the first
+    // reports decide whether a leader may overwrite this log.
     for (let index = context.snapshotIndex + 1; index <= this.committed.position.index; index++)
       terms.committed(log.entryAt(index)!);
     this.#local = {
@@ -160,7 +164,10 @@ export class HistoryWatch {
     return this.#peers.get(id)?.isForeign === true;
   }
 
-  /** A member with another history may keep exiting before it can respond. Its own requests are then the only evidence. */
+  /**
+   * Like `isForeign`, but also true for a peer that does not respond and whose last request was
+   * rejected. A member with another history may keep exiting before it can respond.
+   */
   seemsForeign(id: bigint): boolean {
     const { isForeign = false, wasRejected, response } = this.#peers.get(id) ?? {};
     if (isForeign || wasRejected !== true || response !== undefined) return isForeign;
@@ -175,7 +182,8 @@ export class HistoryWatch {
   }
 
   /**
-   * Only the leader may be able to see a fork, so its snapshot is dropped until it has responded. It sends the snapshot again.
+   * Whether the leader's snapshot may replace this member's data. Sometimes only the leader can detect a fork, so its
+   * snapshot is dropped until it has responded to a report request. The leader resends the snapshot.
    */
   #mayOverwrite(leaderId: bigint): boolean {
     const peer = this.#peers.get(leaderId);
@@ -200,7 +208,7 @@ export class HistoryWatch {
       if (compareHistories(own.history, sender.history) === 'same')
         this.#copies.heardOriginal(sender.memberId);
       if (peer !== undefined) this.#vet(peer, sender);
-      // A request may be older than the last response, so it only prompts a new one.
+      // The report in a request may be older than the peer's last response, so poll the peer again instead of trusting it.
       if (
         sender.isDiskFull === true &&
         peer?.response !== undefined &&
@@ -209,8 +217,8 @@ export class HistoryWatch {
         this.#askSoon(sender.memberId, peer);
       return undefined;
     }
-    // A request may be older than what this member knows: a founder can start while its first dial is under way. Only its
-    // response proves that it has lost its data.
+    // Do not warn of lost data based on a request, whose report may be outdated: a founder can start while its
+    // first dial is under way. Only a response proves that the peer has lost its data.
     const isProven = rejection === 'duplicate' ? this.#isConfirmedCopy(sender) : rejection !== 'data-lost';
     if (isProven) this.#warn(own, sender, rejection);
     const isKnown = cluster.member(sender.memberId) !== undefined || cluster.isRemoved(sender.memberId);
@@ -220,8 +228,8 @@ export class HistoryWatch {
   }
 
   /**
-   * A peer that has restarted may be on a reverted disk. If it is ahead, only that peer can tell whether it has this member's
-   * entries.
+   * Holds a restarted peer's messages and asks it for a report, because its disk may have been reverted.
+   * If that peer is ahead, only it can tell whether it has this member's entries.
    */
   #vet(peer: Peer, { memberId, instance }: PeerReport): void {
     if (instance === '' || instance === peer.instance) return;
@@ -254,7 +262,7 @@ export class HistoryWatch {
       this.#copies.forget(id);
       this.#guard.forget(id);
       digests.received(id, undefined);
-      // The removed member may have passed on an ID since the others reported.
+      // Discard all responses: the removed member may have passed a history ID to the others since they last reported.
       for (const peer of this.#peers.values()) peer.response = undefined;
     }
     for (const { id } of this.#isBeforeOwnAddition() ? [] : cluster.members()) {
@@ -277,7 +285,10 @@ export class HistoryWatch {
     this.#adoptIfUnnamed();
   }
 
-  /** A joining member first replays past memberships, whose URLs may lead to the cluster from which this one was copied. */
+  /**
+   * A joining member polls no peers until it has applied its own addition. It first replays past
+   * memberships, whose URLs may lead to the cluster from which this one was copied.
+   */
   #isBeforeOwnAddition(): boolean {
     const { cluster } = this.#context;
     const { localId } = cluster;
@@ -315,7 +326,7 @@ export class HistoryWatch {
     transport.askReport(id, REPORT_POLL_MS, (report) => {
       peer.isAsking = false;
       if (!lifecycle.isRunning || this.#peers.get(id) !== peer) return;
-      // The process at a member's former URLs does not speak for it.
+      // If the member's peer URLs have changed meanwhile, discard the response from the old ones and ask again.
       const urls = cluster.member(id)?.peerURLs ?? askedUrls;
       if (urls.join() !== askedUrls.join()) return this.#ask(id, peer, this.#context.clock.nowMs());
       if (report?.rejection === 'duplicate') peer.duplicateSinceMs ??= nowMs;
@@ -343,7 +354,7 @@ export class HistoryWatch {
 
   #foundCopy(peer: Peer, own: PeerReport, report: PeerReport, urls: readonly string[]): void {
     const { memberId, history } = report;
-    // The original's messages may be needed to correct the URL.
+    // Do not drop this member ID's Raft messages: those of the original member may be needed to correct the URL.
     peer.isForeign = false;
     if (this.#copies.suspect(memberId, history?.id ?? '', peer.askedMs))
       this.#stop(copiedOrRecovered(memberId, urls), [memberId]);
@@ -391,7 +402,7 @@ export class HistoryWatch {
     if (instance === '' || response === undefined || response.rejection !== undefined) return false;
     if (response.report.memberId !== memberId || response.report.instance === instance) return false;
     const { transport } = this.#context;
-    // A member that installs a snapshot is back before a dial can fail.
+    // Also check for an ended stream: a member that restarts to install a snapshot is back before a dial can fail.
     if ((transport?.streamEndedMs(memberId) ?? -1) >= response.askedMs) return false;
     const sinceMs = transport?.activeSinceMs(memberId);
     return sinceMs !== undefined && sinceMs <= response.askedMs;
@@ -405,7 +416,10 @@ export class HistoryWatch {
     return peer.response !== undefined && peer.response.askedMs > peer.suspect.sinceMs;
   }
 
-  /** A member with earlier data first proves that its log continues, by publishing through it. */
+  /**
+   * Takes the history ID from a peer with the same leader and term. A member with earlier data waits until it
+   * has published its attributes, which proves that its log continues the cluster's.
+   */
   #learnFrom(own: PeerReport, { history, leaderId, term }: PeerReport): void {
     const { lifecycle, history: ownHistory } = this.#context;
     if (own.history?.id !== undefined || own.isDeriving || history?.id === undefined) return;
@@ -414,14 +428,15 @@ export class HistoryWatch {
   }
 
   /**
-   * A member that has received a snapshot lacks the earlier term starts, but may later be the only member that can provide them.
+   * Takes earlier term starts from a peer. A member that has received a snapshot lacks them,
+   * and may later be the only member that can provide them to others.
    */
   #learnTerms(own: PeerReport, { wantsTermsBefore }: PeerReport, report: PeerReport): void {
     const { lifecycle, history } = this.#context;
     const { earlierTerms = [], leaderId, term } = report;
     if (wantsTermsBefore === undefined || !lifecycle.isReady || report.rejection !== undefined) return;
     if (leaderId === 0n || leaderId !== own.leaderId || term !== own.term) return;
-    // They are saved under the history's ID, so they wait until that is recorded.
+    // Term starts are saved under the history's ID, so wait until this member has recorded that ID.
     if (own.history?.id === undefined && report.history?.id !== undefined) return;
     if (history.terms.learn(wantsTermsBefore, earlierTerms)) void history.saveTerms();
   }

@@ -74,12 +74,15 @@ export class OwnHistory {
     return this.#isDeriving || this.#saving !== undefined;
   }
 
-  /** Whether a log that ends at this index holds only what the member wrote by itself. */
+  /** Whether a log that ends at this index holds only the initial entries from the founding or the restore. */
   isFresh(lastIndex: number): boolean {
     return this.#isDeriving && lastIndex <= this.#originIndex;
   }
 
-  /** Apply begins after this index. A later snapshot may hide the entry that the ID comes from. */
+  /**
+   * Called with the index after which apply begins. The ID can be derived only if
+   * that snapshot does not cover the entry it comes from.
+   */
   replaysFrom(snapshotIndex: number): void {
     const isOpen = this.#current !== undefined && this.#current.id === undefined;
     this.#isDeriving = isOpen && snapshotIndex <= this.#originIndex;
@@ -150,7 +153,7 @@ export class OwnHistory {
     this.#save({ kind: 'recovered', origin: id, id, ancestors, beganMs, ...(survivors && { survivors }) });
   }
 
-  /** The log holds every entry that this member has acknowledged. */
+  /** Clears the record of possibly lost entries. Call it once the log again holds every entry that this member has acknowledged. */
   endDoubt(): void {
     this.#clearingDoubt = this.doubt.clearInBackground().catch((error) => {
       this.#options.logger.warn('cannot record that this member has caught up', { error: String(error) });

@@ -1,5 +1,6 @@
-// A recovered history that responds at a peer URL which its survivor never had has two possible explanations: a copy was listed
-// by mistake, or the member was recovered in the middle of a move. Only a request from the original proves the first.
+// Tracks peers that respond with a recovered history at a peer URL that the recovered member never had.
+// Either a copy of the member was listed by mistake, or the member was recovered while its URL was being
+// changed. Only a request from the original member proves that the peer is a copy.
 import { DUPLICATE_EXIT_MS } from '../limits.ts';
 
 export class SuspectedCopies {

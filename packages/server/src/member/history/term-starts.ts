@@ -1,5 +1,6 @@
-// Where each term of the committed log began. Unlike the entries, this outlives compaction, in the file `member/terms`. A reverted
-// majority must elect a leader, so every fork begins a term at an index where the other side has none, or with another request.
+// Where each term of the committed log began. Unlike the entries, this outlives compaction, in the file `member/terms`.
+// It reveals forks: a majority that restarts on reverted disks must elect a leader, so the fork begins a
+// term at an index where the other side begins none, or begins it with another request.
 
 import { crc32c, type Disk, DiskError, tunable, utf8Bytes } from '@quorate/base';
 import type { Entry } from '@quorate/raft';
@@ -56,7 +57,8 @@ export class TermStarts {
       if (this.#starts.push({ index, term }) > MAX_TERM_STARTS) this.#starts.shift();
       this.#isSaved = false;
     } else if (newest?.index === index - 1 && newest.index > 1) {
-      // Founders write the first entries by themselves, and need not encode them alike.
+      // Fingerprint the term's first request, except in the first term: each founder
+      // writes those entries itself, and may encode them differently.
       this.#starts[this.#starts.length - 1] = { ...newest, fingerprint: fingerprintOf(data) };
       this.#isSaved = false;
     }
@@ -100,7 +102,10 @@ export class TermStarts {
     return true;
   }
 
-  /** Needed with each snapshot, because a restart reads only the later entries. After a failure, the peers fill the gap. */
+  /**
+   * Call it with each snapshot, because a restart reads only the later entries.
+   * If the write fails, peers supply the missing starts.
+   */
   save(historyId: string | undefined): Promise<void> {
     this.#saving = this.#saving.then(() => this.#write(historyId));
     return this.#saving;

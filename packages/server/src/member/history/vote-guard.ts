@@ -1,5 +1,5 @@
-// Keeps this member from electing a leader that lacks committed entries. Raft guarantees that by itself as long as no disk
-// forgets, and then this guard changes no result. It matters after a disk was reverted or a WAL was truncated.
+// Keeps this member from electing a leader that lacks committed entries. Raft guarantees that by itself as long as no disk loses
+// synced data, and then this guard changes no result. It matters after a disk was reverted or a WAL was truncated.
 import { hex64, Throttle } from '@quorate/base';
 import type { LogPosition, PeerReport } from '../../contracts/peer-report.ts';
 import { comparePositions, mayHold } from '../../datadir/evidence/log-position.ts';
@@ -81,7 +81,8 @@ export class VoteGuard {
   /** The truncated entries are on another voter if they were ever committed, so the best log of all voters has them. */
   #objectionAfterTruncation(last: LogPosition): string | undefined {
     const { cluster, clock, transport, history } = this.#context;
-    // A power cut tears only unacknowledged entries, and must not leave a quorum waiting forever.
+    // Stop waiting for absent voters eventually. A power failure tears only
+    // unacknowledged entries, and must not block elections forever.
     if (clock.nowMs() - this.#startedMs >= TORN_TAIL_WAIT_MS) return undefined;
     for (const { id } of cluster.votingMembers()) {
       if (id === cluster.localId) continue;

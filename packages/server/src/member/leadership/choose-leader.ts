@@ -27,7 +27,7 @@ export interface Voter {
    * Negative once that time has passed.
    */
   readonly probationLeftMs: number;
-  /** It is healthy, and for some time it has reached all of the leader's voters, plus one that the leader cannot reach. */
+  /** It is healthy, and for some time it has reached every voter that the leader reaches, plus one that the leader does not. */
   readonly regainsVoter: boolean;
 }
 
@@ -70,7 +70,7 @@ export function chooseLeader(situation: Situation): Choice {
     if (isCutOff && stalledTimeouts >= LEADER_CHOICE.transferAfter + LEADER_CHOICE.offerFor)
       return { action: 'step-down' };
     const isFaster = (voter: Voter): boolean => outpaces(voter.lagMs, stalledMs);
-    // Another leader may be able to use a voter that this one cannot.
+    // Count disconnected, lost and snapshot-awaiting voters too, because another leader may be able to replicate to them.
     const mayCommit = isQuorum(
       (voter) => isFaster(voter) || !isConnected(voter) || voter.isLost || voter.awaitsSnapshot,
     );
@@ -85,7 +85,7 @@ export function chooseLeader(situation: Situation): Choice {
   const regains = (voter: Voter): boolean => canWrite(voter) && voter.regainsVoter;
   if (!situation.isPinned && others.some(regains)) return transfer('connectivity', regains);
 
-  // If a quorum needs a slow disk anyway, commits take as long under any leader.
+  // Transfer only if a whole quorum is faster. If every quorum includes a slow disk, commits take as long under any leader.
   const isFaster = (voter: Voter): boolean => canWrite(voter) && outpaces(voter.lagMs, syncMs);
   if (syncMs >= LEADER_CHOICE.slowSync * electionTimeoutMs && isQuorum(isFaster))
     return transfer('disk-slow', (voter) => isFaster(voter) && !voter.losesMember);

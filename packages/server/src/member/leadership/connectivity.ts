@@ -1,4 +1,5 @@
-// Tracks which members reach each other according to their reports, and how long another voter would have reached more of them.
+// Tracks which members reach each other according to their reports, and for how
+// long each voter has been better connected than the leader.
 import type { MemberStatus } from '@quorate/raft';
 import { RECONNECT } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
@@ -19,13 +20,13 @@ const UNKNOWN: Reach = { voters: 0 };
 export class Connectivity {
   readonly #context: MemberContext;
   readonly #reports: PeerReports;
-  /** The peers whose software reported no links when it was last heard. */
+  /** The peers whose software did not report `reaches` when they were last heard from. */
   readonly #older = new Set<bigint>();
   #voters = new Map<bigint, { readonly reach: Reach; readonly gainsSinceMs: number }>();
   /** The number of leadership offers made. Each doubles the delay before the next. */
   #offers = 0;
   #lastGainMs = 0;
-  /** The target of a preferred leader's last offer. That offer is not counted if its target becomes the leader. */
+  /** The target of the last offer, if this member has a higher priority. The offer is removed from `#offers` if it succeeds. */
   #exempt: bigint | undefined;
 
   constructor(context: MemberContext, reports: PeerReports) {
@@ -72,8 +73,9 @@ export class Connectivity {
   }
 
   /**
-   * A preferred leader already waits longer before each return. If it also waited longer before each handover, it would end up
-   * leading through every outage of its link.
+   * Counts a leadership offer. A successful offer to a member with a lower priority does not
+   * lengthen the delay: this member's probation before it takes leadership back already grows. If
+   * both grew, it would end up leading through every outage of its link.
    */
   offered(id: bigint, { isPreferred }: { readonly isPreferred: boolean }): void {
     this.#offers++;
@@ -89,7 +91,7 @@ export class Connectivity {
 
   #compare(candidate: bigint, peers: readonly MemberStatus[]): Reach {
     const others = peers.filter(({ id }) => id !== candidate && !this.#older.has(id));
-    // A follower with a stalled disk stops responding in Raft, and would under any leader.
+    // A follower that responds to report requests counts as reached. If its disk stalls, it is silent in Raft under any leader.
     const isServed = ({ id, isResponding }: MemberStatus): boolean => isResponding || this.#reaches(id);
     const lost = others.filter((peer) => isServed(peer) && !this.#areLinked(candidate, peer.id));
     const voters = others.filter(({ id, isLearner }) => !isLearner && this.#areLinked(candidate, id));

@@ -74,11 +74,14 @@ export class Elections {
     this.#replaceLeader(id, 'leader is down; skipping the election timeout');
   }
 
-  /** A removed leader can no longer hand over to this member, which rejects its messages and does not see its exit. */
+  /**
+   * Skips the election timeout if the leader was removed. This member now rejects that leader's
+   * messages, so it would see neither a leadership transfer nor the leader's exit.
+   */
   peerRemoved(id: bigint): void {
     const { leadership, clock } = this.#options;
     if (id !== leadership.leaderId) return;
-    // The removal is applied from within the Raft loop.
+    // Deferred, because the removal is applied from within the Raft loop.
     clock.defer(() => this.#replaceLeader(id, 'leader was removed; skipping the election timeout'));
   }
 
@@ -112,7 +115,7 @@ export class Elections {
   /** Waits for a transfer and its election. @returns why it failed; undefined once any other member leads */
   async #offer(transferee: bigint): Promise<string | undefined> {
     const { leadership, transport, clock, settings, driver } = this.#options;
-    // An offer to a second member during the first one's syncs would split the vote.
+    // Allow time for the transfer's syncs. An offer to a second member while the first is still syncing would split the vote.
     const waitMs = settings.electionTimeoutMs + TRANSFER_SYNCS * driver.usualSyncMs;
     const deadlineMs = clock.nowMs() + Math.min(waitMs, settings.requestTimeoutMs);
     this.#transfer(transferee);
@@ -124,7 +127,7 @@ export class Elections {
     return undefined;
   }
 
-  /** Raft allows a transfer more time if the disks are slow. Its clock stops when the member has failed. */
+  /** Raft extends a transfer if the disks are slow. A failed member no longer ticks Raft, so its transfer would never time out. */
   get #isTransferring(): boolean {
     const { lifecycle, node } = this.#options;
     return lifecycle.isRunning && node.obstacle('entry') === 'transferring';

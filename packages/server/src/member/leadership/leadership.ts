@@ -75,7 +75,8 @@ export class Leadership {
     const { node, lessor, settings } = this.#options;
     if (!node.isLeader || term !== node.term || term === this.#begunTerm) return false;
     this.#begunTerm = term;
-    // A Go etcd leader may renew leases without a quorum for this long, and its successor may have been elected sooner.
+    // Extend the leases by this time. A Go etcd leader may keep renewing leases this long without
+    // a quorum, and this member may have been elected before it stopped.
     lessor.promote(2 * settings.electionTimeoutMs);
     return true;
   }

@@ -1,5 +1,5 @@
-// The state behind --leader-priority: the peers' priorities, how long each must prove itself, and an operator's choice. Every
-// member counts its peers' failures, because a flapping member forgets its own.
+// The state behind --leader-priority: the peers' priorities, how long each must stay healthy before it may lead, and the last
+// `move-leader`. Every member counts its peers' failures, because a member that keeps restarting forgets its own.
 import { hex64 } from '@quorate/base';
 import type { MemberStatus } from '@quorate/raft';
 import type { Candidacy } from '../../contracts/peer-report.ts';
@@ -28,7 +28,7 @@ export class Priorities {
   readonly #peers = new Map<bigint, Peer>();
   #leader = { id: 0n, sinceMs: 0 };
   #pin = { id: 0n, untilMs: 0 };
-  /** Until this time, this member counts as an operator's choice, according to a former leader's report. */
+  /** Until this time, this member counts as the target of a `move-leader`, according to a former leader's report. */
   #chosenUntilMs = 0;
 
   constructor(context: MemberContext, reports: PeerReports) {
@@ -126,7 +126,7 @@ export class Priorities {
     peer.wasOffered = false;
   }
 
-  /** An operator has chosen this leader. The peers hear of it at once, because this member is often stopped next. */
+  /** Records the target of a `move-leader`. The peers are told at once, because this member is often stopped next. */
   pin(id: bigint): void {
     this.#pin = { id, untilMs: this.#context.clock.nowMs() + PRIORITY.pinMs };
     this.heard(this.reportedPin);

@@ -102,8 +102,8 @@ export class Succession {
   }
 
   /**
-   * A leader without its files keeps leading until a voter that has its own takes over, so a volume that all have lost causes no
-   * election.
+   * A leader that has lost its files keeps leading until it can hand over to a voter that still has
+   * its own. So the loss of a volume that all members share causes no election.
    */
   #yieldsWithoutFiles(): boolean {
     const { node, files, cluster } = this.#context;
@@ -125,7 +125,10 @@ export class Succession {
     return this.#driver.usualSyncMs >= LEADER_CHOICE.slowSync * this.#context.settings.electionTimeoutMs;
   }
 
-  /** Proposals wait for a sync, so in a sudden stall only an empty entry shows whether the others' disks still work. */
+  /**
+   * During a sudden sync stall, proposes an empty entry to see whether the followers' disks still
+   * work. Client proposals cannot show that, because they wait for the sync.
+   */
   #probe(): void {
     const { node, settings } = this.#context;
     const slowMs = LEADER_CHOICE.slowSync * settings.electionTimeoutMs;
@@ -168,7 +171,8 @@ export class Succession {
       awaitsSnapshot,
       acknowledged,
       isLost: !isResponding && transport?.softwareOf(id)?.isOurs === true,
-      // A sudden stall is urgent, and must not wait until a follower's past outage is forgotten.
+      // Use the peak lag only if this leader is usually slow. A sudden stall is
+      // urgent, and the peak may stem from a follower's past outage.
       lagMs: this.#isUsuallySlow ? lag.peakMs : lag.highMs,
       connectedSinceMs: transport?.activeSinceMs(id),
       isDiskFull: report?.isDiskFull === true,

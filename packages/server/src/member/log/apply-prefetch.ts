@@ -53,7 +53,7 @@ export class ApplyPrefetch {
       const next = opOf(entry);
       if (next === undefined || isWide(next, readers.isPreviousWatched)) return;
       this.#fetchedIndex = entry.index;
-      // The entries before it may change its outcome.
+      // Do not predict a later txn's branch, because the entries before it may change its outcome.
       yield* this.#spansOf(next, { ...readers, wantResult: true }, unpredictable);
     }
   }

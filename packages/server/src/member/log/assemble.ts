@@ -52,7 +52,7 @@ export function assembleLog(context: MemberContext, hooks: LogHooks): Log {
       committed: (entries) => {
         counters.proposalsCommitted = (entries[entries.length - 1] as Entry).index;
         loop.push(entries);
-        // A member cannot campaign until a committed membership change is in effect, so that does not wait for a time slice.
+        // Apply a committed membership change without waiting for a time slice, because the member cannot campaign until then.
         if (!loop.isIdle && changesMembership(entries)) loop.drain();
       },
       snapshot: (snapshot, done) => {

@@ -48,7 +48,7 @@ export class LogDriver {
   readonly #clock: Clock;
   readonly #transport: PeerTransport | undefined;
   readonly #hooks: LogDriverHooks;
-  /** WAL writes that wait for the current sync: at most one of the core, and one snapshot record. */
+  /** WAL writes that wait for the current sync: at most one write from the Raft core, and one snapshot record. */
   readonly #waiting: (() => void)[] = [];
   /** The commit index in the WAL, synced or not. */
   #savedCommit: number;
@@ -127,15 +127,15 @@ export class LogDriver {
   }
 
   /**
-   * Records a local snapshot in the WAL, with a sync that is watched like that of a batch. One at a time. `done` receives whether
-   * the record is durable, which is false if the driver has stopped or failed.
+   * Records a local snapshot in the WAL, one at a time. Its sync counts for stall detection like that of a batch. `done`
+   * receives whether the record is durable, which is false if the driver has stopped or failed.
    */
   recordSnapshot(mark: WalSnapshotRecord, done: (isDurable: boolean) => void): void {
     if (this.#syncing) {
       this.#waiting.push(() => this.recordSnapshot(mark, done));
       return;
     }
-    // A restart ignores snapshots beyond the commit index.
+    // Save the commit index first, because a restart ignores snapshots beyond it.
     this.saveCommit();
     assert(this.#stopped || mark.index <= this.#savedCommit, 'a recorded snapshot is committed in the WAL');
     if (this.#stopped) done(false);
@@ -168,7 +168,8 @@ export class LogDriver {
     const { messages, reads, write, committed, wakeAtMs } = this.#node.endTurn();
     this.#wakeAt(wakeAtMs);
     this.#reportRole();
-    // Send at once before a sync: it may be for a committed removal, after which no message reaches the removed member.
+    // Do not defer messages if a sync follows. It may be for a committed removal,
+    // after which no message reaches the removed member.
     const mayWait = write?.needsSync !== true && messages.every(isEmptyAppend);
     if (messages.length > 0) this.#transport?.send(messages, mayWait ? 'after-answers' : 'now');
     if (reads.length > 0) {
@@ -243,7 +244,7 @@ export class LogDriver {
     }
   };
 
-  /** `saveCommit` with a write of its own, which is watched like a sync, and delays the next batch like one. */
+  /** Like `saveCommit`, but writes to the WAL now. Like a sync, that write counts for stall detection and delays the next batch. */
   flushCommit(): void {
     const before = this.#savedCommit;
     this.saveCommit();

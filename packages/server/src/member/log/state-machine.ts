@@ -88,7 +88,10 @@ export class StateMachine {
   readonly #cluster: Cluster;
   readonly #applier: Applier;
   readonly #v2: V2Store;
-  /** Membership for v2 entries that the backend has not seen yet, and for those that it has. */
+  /**
+   * Membership updates from v2 entries. The first also writes to the backend; the
+   * second is for replayed entries that it already has.
+   */
   readonly #newMembership: V2Membership;
   readonly #seenMembership: V2Membership;
   readonly #listener: MembershipListener;

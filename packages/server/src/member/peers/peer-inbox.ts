@@ -96,7 +96,7 @@ export class PeerInbox implements PeerReceiver {
   #accept(message: Message): void {
     const { lifecycle, log, queues, context } = this.#replica;
     if (lifecycle.isOver) return;
-    // A vote in a deleted file would be forgotten.
+    // Take no part in elections without files: a vote that is written to a deleted WAL would be lost at a restart.
     if (context.files.isLost && BALLOTS.includes(message.type)) return;
     if (message.type === MessageType.MsgProp && this.#mustWait(message)) {
       const { clock, settings } = this.#parts;
@@ -104,7 +104,8 @@ export class PeerInbox implements PeerReceiver {
       return;
     }
     if (message.type === MessageType.MsgProp && message.term !== 0) {
-      // Its sender proposes it again once a later term has begun without it, so it must not be passed on to another leader.
+      // The proposal is bound to a term, so never forward it to another leader. If a
+      // later term begins without it, its sender proposes it again.
       if (this.#node.isLeader && this.#node.term === message.term) this.#accept({ ...message, term: 0 });
       return;
     }
@@ -136,8 +137,9 @@ export class PeerInbox implements PeerReceiver {
   }
 
   /**
-   * A heartbeat commits only what this member has acknowledged. If the log ends before that, the leader will never send
-   * those entries again. One stray message does not stop the member: the claim must stand for an election timeout.
+   * Detects lost entries. A heartbeat's commit index covers only entries that this member has
+   * acknowledged. If the log ends before that index, the leader will never resend them. So that one stray
+   * message cannot stop the member, the gap must last for an election timeout.
    */
   #checkLog({ from, term, commit }: Message): void {
     const { node, clock, settings } = this.#parts;

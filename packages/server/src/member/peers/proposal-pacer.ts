@@ -31,7 +31,8 @@ export class ProposalPacer {
     coverageMark('a lagging leader holds forwarded proposals');
     this.#held.push(message);
     this.#heldBytes += payloadBytes(message.entries);
-    // Go etcd keeps sending, and dropping its proposals would be worse than the backlog.
+    // Release the queue if it is over its limits. Go etcd keeps sending, and
+    // dropping its proposals would be worse than the backlog.
     if (this.#held.length > MAX_WAITING_REQUESTS || this.#heldBytes > MAX_WAITING_REQUEST_BYTES)
       this.#release();
     else this.#poll();

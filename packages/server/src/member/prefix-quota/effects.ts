@@ -10,7 +10,7 @@ export type KeyWrite = Extract<RaftOp, { kind: 'put' | 'deleteRange' | 'txn' }>;
 export interface Effect {
   readonly puts: PutRequest[];
   readonly deletes: DeleteRangeRequest[];
-  /** Whether it makes all of the puts. If not, a smaller value makes no room. */
+  /** Whether all of the puts are certain to happen. If not, a put that shrinks a value is not counted as freeing space. */
   isCertain: boolean;
 }
 

@@ -106,7 +106,7 @@ export class PrefixQuotas {
     if (tight !== undefined && this.#options.isMidEntry()) return false;
     const effects = tight === undefined ? [] : effectsOf(op, unpredictable);
     if (tight !== undefined && this.#excessOf(effects, tight) !== undefined) return false;
-    // A txn is proposed again if permissions changed on its way.
+    // Discard an earlier prediction: a txn comes here again if it is retried after a permission change.
     if (op.kind === 'txn') this.#predicted.delete(op.request);
     this.#admit(op, effects, tight);
     return true;

@@ -12,9 +12,12 @@ export class Projection {
   readonly #counted: CountedPrefix;
   readonly #interval: KeyInterval;
   readonly #limit: Amount;
-  /** The size up to which each key has room, whichever writes in flight succeed. */
+  /** For each key, the size that `total` already allows for, whichever writes in flight succeed. */
   readonly #claimed = new StringMap<number>();
-  /** Keys whose room a txn in flight uses for other keys. They count as absent, so that the room is not used twice. */
+  /**
+   * Keys that a txn in flight deletes or shrinks to make room for its puts. They
+   * count as absent, so that the room is not used twice.
+   */
   readonly #spent = new KeySet();
 
   constructor(usage: PrefixUsage, counted: CountedPrefix, interval: KeyInterval, limit: Amount) {
@@ -73,7 +76,7 @@ export class Projection {
     }
   }
 
-  /** Earlier claims on these keys end too, because a later write could otherwise take their room back. */
+  /** Adds the keys to `#spent`. Also drops them from `#claimed`, or a later write could use their room again. */
   #spend(interval: KeyInterval): void {
     this.#spent.add(interval);
     for (const key of isOneKey(interval) ? [interval.start] : this.#claimed.keys())

@@ -6,7 +6,10 @@ import type { Effect } from './effects.ts';
 
 /** Lets the consumers of a very small quota work too. */
 const MIN_SHARE: Amount = { keys: 1000, bytes: 1024 * 1024 };
-/** A claim adds two keys to a job's one. Failed jobs get one share, so that their error texts cannot take the room for claims. */
+/**
+ * The reserve is counted in multiples of the quota ("shares"). Claims get two, because a claim adds two keys to a
+ * job's one. Failed jobs get only one, so that their error texts cannot take the room for claims.
+ */
 const CLAIM_SHARES = 2;
 
 export class QueueReserve {

@@ -111,7 +111,7 @@ export function assembleRequests(
     clock,
     readBarrier: (sink) => requests.readBarrier(sink),
   });
-  // Writes that arrived before the disk filled were never offered another member, and would fail here.
+  // Let the writes that were already queued when the disk filled move to another member, because they would fail here.
   room.filled.add(() => fitness.sickness && backlog.shed({ ...fitness.sickness, isLasting: true }));
   room.resumed.add(() => requests.scheduleFlush());
   let nextLeaseTickMs = 0;

@@ -1,5 +1,5 @@
-// Memory for the payloads of entries. They stay in the Raft log for thousands of requests. In Node.js's shared pool they would
-// keep the responses and watch events between them alive for as long.
+// Memory for the payloads of entries, which stay in the Raft log for thousands of requests. In Node.js's shared buffer
+// pool, they would keep the neighbouring responses and watch events from being freed for just as long.
 
 const SLAB_BYTES = 64 * 1024;
 /** A larger payload gets a buffer of its own, so that little of a slab stays unused. */

@@ -77,9 +77,9 @@ class Renewal implements LeaseRequest, RenewSink {
   }
 
   /**
-   * An unknown lease may have been granted by an unapplied entry. A known lease does not wait, because under load it could
-   * expire first. If its revocation is among the unapplied entries, a follower's client may already know that, and the next
-   * renewal reports it.
+   * Only the renewal of an unknown lease waits, because an unapplied entry may grant it. A known
+   * lease could expire during the wait under load. If an unapplied entry revokes it, a follower's
+   * client may already know that, but only the next renewal reports it.
    */
   needsReadIndex(lessor: Lessor): boolean {
     return !lessor.has(this.#id);
@@ -192,11 +192,14 @@ export class LeaseService implements LeaseApi {
   /** @internal */
   readonly keyLists: LeaseKeyLists;
   readonly #options: LeaseServiceOptions;
-  /** Requests that wait for a leader, or for this one to apply the entries of earlier terms, and for their retry time. */
+  /** Requests that wait for a leader, or for this leader to apply the entries of earlier terms. Each has an earliest retry time. */
   #waiting: { readonly request: LeaseRequest; readonly notBeforeMs: number }[] = [];
   /** Requests that wait for a confirmation of leadership. One confirmation serves all that arrived before it was requested. */
   #unconfirmed: LeaseRequest[] = [];
-  /** Requests that wait for this leader's response. A partitioned one gives none, so they are sent again to the next. */
+  /**
+   * Requests that were forwarded to `leader`. A partitioned leader never
+   * responds, so they are sent again when the leader changes.
+   */
   #forwarded = { leader: 0n, requests: new Set<LeaseRequest>() };
 
   constructor(options: LeaseServiceOptions) {
@@ -339,7 +342,8 @@ export class LeaseService implements LeaseApi {
     request.forward(transport, leader, term).then(
       (respond) => {
         if (!requests.delete(request)) return;
-        // The leader relied on this term. In a later one, it may have been deposed long before it responded.
+        // The leader counted this member's term as confirming its leadership. If the term has changed,
+        // the leader may have been deposed long before it responded, so retry.
         if (this.#options.term() === term) respond();
         else this.#handle(request);
       },

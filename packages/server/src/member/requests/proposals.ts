@@ -160,7 +160,7 @@ export class Proposals {
   readonly #add = (ticket: Ticket): boolean => {
     try {
       const data = this.#encode(ticket);
-      // The v2 API's form size limit bounds v2 requests.
+      // v2 requests are exempt, because the v2 API's form size limit bounds them.
       if (
         !ticket.isInternal &&
         ticket.op.kind !== 'v2' &&
@@ -173,7 +173,8 @@ export class Proposals {
       this.#batch.push(ticket);
       this.#batchBytes += data.length;
     } catch (thrown) {
-      // Nothing has been proposed, so only this request fails. The member cannot do without its own requests.
+      // Nothing has been proposed, so only this request fails. A bug in an internal
+      // request is fatal, because the member depends on those.
       if (ticket.isInternal && !(thrown instanceof EtcdError)) throw thrown;
       this.#backlog.fail(ticket, this.#options.internalErrors.ofRequest(ticket.op.kind, thrown));
     }
@@ -223,7 +224,10 @@ export class Proposals {
     }
   }
 
-  /** The entry can never be committed, so a client's request is proposed again. The member's own may be outdated. */
+  /**
+   * Handles an entry that can never be committed. A client's request is proposed
+   * again. An internal one fails, as it may be outdated.
+   */
   #lost(ticket: Ticket): void {
     coverageMark('a proposal is lost in a leader change');
     if (ticket.isInternal) this.#backlog.fail(ticket, errors.leaderChanged);

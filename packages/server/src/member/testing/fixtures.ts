@@ -25,7 +25,7 @@ import type { Member } from '../member.ts';
 import type { MemberOptions } from '../options.ts';
 import { interferingDisk } from './interfering-disk.ts';
 
-/** A transport to others that are not there. */
+/** A transport without peers. */
 export const noPeers: PeerTransport = {
   send() {},
   addPeer() {},
@@ -44,7 +44,7 @@ export const noPeers: PeerTransport = {
   stop: () => Promise.resolve(),
 };
 
-/** A place in which a member can be started again and again. */
+/** A data directory, clock and disk on which a member can be started repeatedly. */
 export class TestPlace {
   readonly directory: string;
   readonly clock: Clock;
@@ -82,7 +82,7 @@ export class TestPlace {
     });
   }
 
-  /** Ends a member as a power failure would, as far as one process can: nothing is finished, nothing committed. */
+  /** Simulates a power failure as far as one process can: the member finishes nothing and commits nothing. */
   async crash(member: Member): Promise<void> {
     this.backend = this.backend?.crash();
     member.reportFailure(new FatalError('power failure'));

@@ -6,13 +6,13 @@ import { nodeDisk } from '@quorate/host';
 export interface Interference {
   write?: () => void;
   sync?: () => void;
-  /** Takes an asynchronous sync over; the test ends it. */
+  /** Replaces an asynchronous sync. The test completes it by calling `done`. */
   syncAsync?: ((done: DiskCallback) => void) | undefined;
   /** What the file system reports. */
   space?: DiskSpace;
 }
 
-/** The node's file system with the test's hands in the log's files. They need not survive the machine, so they are not synced. */
+/** The real file system, with test hooks on the WAL's files. They need not survive a power failure, so they are not synced. */
 export function interferingDisk(interference: Interference): Disk {
   const wrap = (file: DiskFile): DiskFile => ({
     path: file.path,

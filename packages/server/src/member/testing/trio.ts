@@ -11,14 +11,14 @@ import { TestClock } from './test-clock.ts';
 export const ELECTION_MS = 1000;
 const names = ['a', 'b', 'c'];
 
-/** Three members in one process, with a disk each that the test can hold up. */
+/** Three members in one process, each with a disk that the test can stall. */
 export class Trio {
   readonly clock = new TestClock();
   readonly disks: Interference[] = names.map(() => ({}));
   readonly members: Member[] = [];
   readonly #places: TestPlace[] = [];
   readonly receivers = new Map<bigint, PeerReceiver>();
-  /** Messages of these members go nowhere. */
+  /** Messages to and from these members are dropped. */
   readonly cutOff = new Set<bigint>();
   /** Members whose connections are known to be down. */
   readonly disconnected = new Set<bigint>();
@@ -31,7 +31,10 @@ export class Trio {
   sent = 0;
   /** How long Raft messages, lease requests and their responses travel. */
   delayMs = 0;
-  /** Sees every message that is sent, though it may go nowhere. Snapshots go no further: the store that belongs to them is not carried here. */
+  /**
+   * Called for every message that is sent, even if it is dropped. Snapshots are always
+   * dropped, because this transport cannot carry their store.
+   */
   onSend: ((message: Message) => void) | undefined;
 
   async start(overrides: Partial<MemberOptions> = {}): Promise<void> {
@@ -44,7 +47,7 @@ export class Trio {
     await this.clock.advance(500);
   }
 
-  /** Ends a member as a power failure would, and starts it again on what was durable. Its log is then where this says. */
+  /** Simulates a power failure, and restarts the member on its durable data. Returns the new member and its data directory. */
   async restart(
     member: Member,
     overrides: Partial<MemberOptions> = {},

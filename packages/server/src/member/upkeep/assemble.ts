@@ -23,7 +23,7 @@ export function assembleUpkeep(context: MemberContext, leadership: Leadership, r
     ...context,
     memberId: cluster.localId,
     isLeader: () => leadership.isLocal,
-    // Followers send each other no Raft messages, so only the silence toward a leader counts.
+    // Measure silence only since this member became the leader, because followers send each other no Raft messages.
     isAbsent: (id) =>
       id !== cluster.localId &&
       transport?.softwareOf(id)?.isOurs === true &&

@@ -26,7 +26,8 @@ export class GoReleaseRecorder {
     const { logger, settings, goRelease, isPassive } = this.#context;
     const changed = this.#releaseToRecord();
     if (isPassive()) {
-      // After a restart, the learner replays its log before it hears from any Go member.
+      // A passive learner proposes nothing, so store the release locally. After a
+      // restart, it replays its log before it hears from any Go member.
       if (changed !== undefined) goRelease.store(changed);
       this.#isLocalOnly = true;
       return;

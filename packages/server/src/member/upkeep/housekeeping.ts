@@ -123,7 +123,10 @@ export class Housekeeping {
     });
   }
 
-  /** A backlog drains as fast as the log takes it, and client requests get in between the batches. */
+  /**
+   * Revokes the next batch of expired leases once the last one has ended. A backlog drains
+   * at the log's pace, and client requests run between the batches.
+   */
   #revokeEnded(): void {
     if (--this.#revokesInFlight === 0 && !this.#stopped) this.#options.lessor.expireDue();
   }
@@ -186,7 +189,7 @@ export class Housekeeping {
       return;
     }
     const request = V2Request.create({ method: 'PUT', path, val: encodeAttributes(attributes) });
-    // `refresh` has no other meaning on this path; see StateMachine.
+    // `refresh` asks all members to realign their v2 index. It has no other meaning on this path; see StateMachine.
     if (cluster.hasForeignV2Index) request.refresh = true;
     submit({ kind: 'v2', request, raw: undefined, requester: undefined }, done, failed);
   }

@@ -88,8 +88,8 @@ export class QuotaAlarm {
 
   /**
    * The leader disarms the alarms of IDs that are not members, which have no store that could be full. Removed members and data
-   * from another cluster leave such alarms. ID 0 is exempt: operators use it to stop writes.
-   * It also stands in for an absent member once its own store has room. That member raises the alarm again if it returns full.
+   * from another cluster leave such alarms. ID 0 is exempt: operators use it to stop writes. Once its own store has room, the
+   * leader also disarms the alarm of an absent member, which raises it again if it is still full when it returns.
    */
   #clearOrphans(): void {
     const { alarms, cluster, isLeader, isAbsent, quota, logger } = this.#options;

@@ -60,7 +60,7 @@ export class SpaceReclaimer {
       this.#settle();
       return;
     }
-    // Current data may stay above the mark. Waiting for half of the remaining room avoids a compaction per write.
+    // Live data alone may exceed the threshold. To avoid a compaction per write, wait until half of the remaining room is used.
     const markBytes = Math.max(
       (node.isLeader ? HIGH_SHARE : FOLLOWER_HIGH_SHARE) * quota.limitBytes,
       (this.#floorBytes + quota.limitBytes) / 2,

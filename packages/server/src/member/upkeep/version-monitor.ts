@@ -58,8 +58,9 @@ export class VersionMonitor {
   }
 
   /**
-   * To be called while this member follows. A Go leader keeps the snapshot's version through a restore and never writes it to
-   * the log, so this member, which waits for one, proposes that same version. The leader gets one interval to raise it first.
+   * To be called while this member follows. After a restore, a Go leader keeps the snapshot's cluster
+   * version and never writes it to the log. This member needs a version from the log, so it proposes
+   * that same version, after giving the leader one interval to raise it.
    */
   tickAsFollower(nowMs: number, leaderId: bigint): void {
     const { cluster, transport, requests } = this.#options;
@@ -106,7 +107,7 @@ export class VersionMonitor {
     const settled = (): void => {
       this.#inFlight = false;
     };
-    // All members run this version or a later one.
+    // Use the v3 form only if all members run a version that understands it.
     if (compareVersions(next, V3_MEMBERSHIP_VERSION) >= 0) {
       const request = ClusterVersionSetRequest.create({ ver });
       submit({ kind: 'clusterVersionSet', request, raw: undefined, requester: undefined }, settled, settled);

@@ -97,7 +97,9 @@ export function setUp(
     watch.tick(own.clock.nowMs());
     return requests.map(({ id }) => id);
   }
-  /** Takes how the reports of the members 2 and 3 differ from this member's. Undefined is silence. */
+  /**
+   * Each argument lists the fields in which the report of member 2 or 3 differs from this member's. Undefined means no response.
+   */
   function respond(...responses: (Partial<PeerReport> | undefined)[]): void {
     for (const { id, done } of requests.splice(0))
       done(responses[Number(id) - 2] && reportOf(id, responses[Number(id) - 2]));
