@@ -1,4 +1,5 @@
-// The contents of an archive, derived from its object names. A span is a contiguous part of one log: its bases and log objects.
+// The contents of an archive, derived from its object names. A span is a contiguous part of one Raft log: its base snapshots and
+// log objects. A `Mark` is a log position with its revision and time. An outline is a catalog that summarizes the log objects.
 import { parseHeadName } from './format/heads.ts';
 import {
   type BaseObject,
@@ -45,7 +46,7 @@ export interface RestoreTime {
 
 export interface Span extends SpanName {
   hasHead: boolean;
-  /** Ascending. The last one is the current head. An outline has only the first and the last three. */
+  /** The generations of the span's head file, ascending. The last is current. An outline has only the first and the last three. */
   readonly headGenerations: number[];
   /** By index. */
   readonly bases: Base[];
@@ -157,7 +158,7 @@ export const logMarks = ({ outline, logs }: Span): readonly Mark[] => outline?.m
 export const isDatedAfter = (mark: Mark, { wallMs, nowMs }: RestoreTime): boolean =>
   mark.wallMs > wallMs + CLOCK_TOLERANCE_MS && mark.wallMs <= nowMs;
 
-/** The oldest point that an object of the span is named after. */
+/** The span's oldest log position, according to the object names. */
 export const firstMark = (span: Span): Mark | undefined => span.bases[0] ?? logMarks(span)[0];
 
 /** The newest entry that an object of the span mentions. */

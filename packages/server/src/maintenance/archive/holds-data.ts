@@ -6,7 +6,7 @@ import { makeDirectory } from './stores/directory-store.ts';
 import { openObjectStore } from './stores/open-store.ts';
 
 /**
- * Whether the archive has a base to restore, of any cluster. It needs no key.
+ * Whether the archive has a complete base snapshot, of any cluster. It needs no decryption key.
  * @throws ArchiveError (rejects) if the archive cannot be listed, which does not mean that it is empty
  */
 export async function archiveHoldsData(url: string, signal?: AbortSignal): Promise<boolean> {

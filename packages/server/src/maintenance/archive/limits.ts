@@ -1,4 +1,4 @@
-// Limits of the archive.
+// Limits of the archive. DESIGN.md explains its terms: a span has base snapshots, log objects and a head file.
 import { assert, tunable } from '@quorate/base';
 
 const MIB = 2 ** 20;
@@ -10,7 +10,7 @@ export const UPLOAD_DELAY_MS = 1000;
 /** Another member checks the archive when an entry is this old, and takes over after `TAKEOVER_MS` without progress. */
 export const CHECK_DELAY_MS = 2000;
 export const TAKEOVER_MS = 3000;
-/** How often an uploading follower looks for another span of the same log. */
+/** How often an uploading follower checks whether another member has begun a newer archive span for the same log. */
 export const RESCAN_MS = 15_000;
 export const RETRY_MS = 1000;
 /** A member that stops waits this long for its last upload. */
@@ -35,7 +35,7 @@ export let MIN_LOG_BYTES_PER_BASE = 256 * MIB;
 export const ABANDONED_BASE_MS = 24 * 3_600_000;
 export const MAX_UPKEEP_INTERVAL_MS = 3_600_000;
 export const MAX_UPKEEP_RETRY_MS = 600_000;
-/** A head gets a new name after this many writes. Versioned buckets allow 1000 versions of an object, or more. */
+/** A head file gets a new name after this many writes. Versioned buckets allow 1000 versions of an object, or more. */
 export let MAX_HEAD_WRITES = 100;
 /** The interval of archive checks grows with the number of listed names. On members that do not upload, it grows faster. */
 export const MIN_INSPECTION_INTERVAL_MS = 30_000;
@@ -63,10 +63,11 @@ export const S3_PARALLEL_DELETES = 8;
 export let LIST_PAGE_NAMES = 1000;
 /** No log object has more entries, since a record takes over 20 bytes. */
 export const MAX_OBJECT_ENTRIES = Math.ceil((OBJECT_BYTES + SEGMENT_BYTES) / 20);
-/** A member's routine listings resume this many entries before the newest base. */
+/** A member's routine listings skip the log objects up to this many entries before the newest base. */
 export let LOOKBACK_ENTRIES = 1000;
 /**
- * The most runs of log objects that a command, or a member, keeps. One pass over a directory covers four times as many objects.
+ * The most runs of consecutive log objects that a command, or a member, keeps in memory.
+ * One pass over a directory covers four times as many objects.
  */
 export let MAX_LOG_RUNS = 2 ** 17;
 export let MAX_MEMBER_LOG_RUNS = 2 ** 14;

@@ -25,7 +25,10 @@ export interface Backup {
 
 export class BackupDirectory {
   readonly #pinnedPath: string;
-  /** The directory's path at the start of the current backup, which may outlast the member that pins the directory. */
+  /**
+   * The directory's real path, resolved when the current backup began. A backup
+   * may outlast the member, and with it `#pinnedPath`.
+   */
   #path: string;
   readonly #prefix: string;
   readonly #dataDirectories: readonly string[];

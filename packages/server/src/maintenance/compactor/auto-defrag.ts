@@ -1,10 +1,10 @@
-// --auto-defrag: defragments this member's store when most of its file is free, or when that helps against NOSPACE or a full disk.
-// Without the flag, it is only the last resort against space that LMDB wastes and Go etcd would not.
+// --auto-defrag: defragments this member's store when most of its file is free, or when that helps against NOSPACE or a full
+// disk. Without the flag, it runs only as a last resort, to reclaim space that LMDB wastes and Go etcd would not.
 //
-// Members take turns without a log entry, which NOSPACE or a Go member could refuse. Each announces that it is busy before it asks
-// the others, so of two that begin together, at least one sees the other and waits. Turns and the cluster's health protect only
-// availability, so a member that already refuses writes waits for neither. A last resort takes its turn, but does not wait for a voter
-// that is down: by the time that one returns, the copy may no longer fit.
+// Members take turns without a log entry, which NOSPACE or a Go member could refuse. Each announces that it is busy before it
+// asks the others, so of two that begin together, at least one sees the other and waits. Waiting for a turn and for a healthy
+// cluster only protects availability, so a member that already refuses writes skips both. A last-resort run waits for its turn,
+// but not for a voter that is down: by the time that voter returns, the copy may no longer fit on the disk.
 import { type Clock, hex64, type Random, type Timer } from '@quorate/base';
 import { AlarmType } from '@quorate/proto';
 import { type Backend, type MvccStore, roomForCopy } from '@quorate/storage';
@@ -78,7 +78,10 @@ export class AutoDefrag {
   #isStopped = false;
   /** For each purpose, the expected gain of the last run if that run gained nothing, and otherwise 0. */
   readonly #futileBytes = { alarm: 0, disk: 0, routine: 0, growth: 0, slack: 0 };
-  /** Measuring reads the whole store, and under NOSPACE only a compaction or a defragmentation changes the result. */
+  /**
+   * The cached slack (unused bytes in partly filled pages). Measuring it reads the whole store, and
+   * under NOSPACE only a compaction or a defragmentation changes the result.
+   */
   #slack = { state: '', bytes: 0 };
   /** The usage from which the slack is measured again, while there is no alarm. */
   #nextSlackCheckBytes = 0;
@@ -95,7 +98,7 @@ export class AutoDefrag {
     this.#timer?.cancel();
   }
 
-  /** The random part keeps two members from waiting for each other again. */
+  /** The jitter keeps two members that waited for each other from colliding again. */
   #schedule(): void {
     if (this.#isStopped) return;
     const { member, clock, random, logger } = this.#options;
@@ -159,8 +162,8 @@ export class AutoDefrag {
       : -1;
     const freesDisk = this.#isDiskFull && !isLastResortOnly;
     if (excessBytes >= 0 || freesDisk) {
-      // Leases still expire under the alarm, so only a step of 1% counts as a change. Without an alarm the other members go on
-      // writing, so only a doubling or halving does.
+      // Measure the slack again only if the usage has changed. Leases still expire under the alarm, so that takes a step
+      // of 1%. Without an alarm the other members go on writing, so it takes a doubling or halving.
       const slackBytes = await this.#slackBytes(
         Math.round(excessBytes >= 0 ? 100 * Math.log(bytesInUse) : Math.log2(bytesInUse)),
       );
@@ -170,7 +173,8 @@ export class AutoDefrag {
       if (freesDisk && sizes.gainBytes >= Math.max(DEFRAG_MIN_FREE_BYTES, DEFRAG_MIN_GAIN_SHARE * bytes))
         return { purpose: 'disk', ...sizes };
     }
-    // The copy is then smaller than what was written since the last one, which bounds the wear.
+    // Require more free than used bytes. The copy is then smaller than what was
+    // written since the last one, which bounds disk wear.
     if (!isLastResortOnly && freeBytes > bytesInUse && freeBytes >= DEFRAG_MIN_FREE_BYTES)
       return { purpose: 'routine', copyBytes: bytesInUse, gainBytes: freeBytes };
     const { strandedBytes } = member.backend;
@@ -216,7 +220,7 @@ export class AutoDefrag {
     const { causes, space, hasLostFiles } = member.fitness;
     if (hasLostFiles) return 'the files of this member were deleted or replaced';
     if (this.#hasAlarm(AlarmType.CORRUPT)) return 'the CORRUPT alarm is raised';
-    // A last resort must not make the member refuse writes, which it does with less free space than its reserve.
+    // A last-resort run must also leave room for the disk reserve, or the member would start to refuse writes.
     if (
       space &&
       space.freeBytes < roomForCopy(plan.copyBytes) + (isLastResort(plan) ? reserveBytes(space) : 0)
@@ -233,13 +237,13 @@ export class AutoDefrag {
     if (isUrgent(plan)) return undefined;
     const { member, ask } = this.#options;
     const peers = member.membership.members().filter(({ id }) => id !== member.memberId);
-    // With the flag, a routine plan may stand in for the last resort.
+    // With the flag, a `routine` plan may be chosen when a last resort is due too. It then does not wait for voters either.
     const needsVoters = !isLastResort(plan) && !this.#strandsSpace;
     const states = await Promise.all(
       peers.map(async ({ id, peerURLs, isLearner }) => {
         const standing = await ask(peerURLs);
         const peer = `member ${hex64(id)}`;
-        // No quorum needs a learner, and one that was never started may stay for ever.
+        // Do not wait for an unhealthy learner. No quorum needs it, and one that was never started may stay forever.
         const fault = (text: string) => (needsVoters && !isLearner ? `${peer} ${text}` : undefined);
         if (standing.kind !== 'member' || (standing.memberId ?? id) !== id)
           return { fault: fault('does not respond') };

@@ -8,7 +8,10 @@ import { type Asking, readBarrier } from './ask-all.ts';
 import { GO_COMPARISON_MS, GO_COMPARISON_PAUSE_FACTOR, GO_RECHECK_MS } from './limits.ts';
 
 interface Finding {
-  /** A peer that is `behind` has the same keys up to its own revision. If it lags behind a compaction, that is `unknown`. */
+  /**
+   * `behind`: the peer has the same keys up to its own revision. `unknown`: it
+   * lags behind a compaction, so they cannot be compared.
+   */
   readonly kind: 'equal' | 'different' | 'behind' | 'unknown';
   readonly revision: number;
   readonly compactRevision: number;
@@ -57,7 +60,7 @@ export class GoComparison {
   /** Compares once with every Go member. Never rejects. @returns the pause until the next round */
   async run(): Promise<number> {
     const { member, logger } = this.#asking;
-    // A member without a name has never caught up.
+    // Skip members without a name, which have never caught up.
     const peers = member.membership.members().filter(({ id, name }) => name !== '' && member.runsGo(id));
     for (const known of [this.#previous, this.#differs]) {
       for (const id of known.keys()) if (!peers.some((peer) => peer.id === id)) known.delete(id);
@@ -71,7 +74,8 @@ export class GoComparison {
         pauseMs = Math.max(pauseMs, GO_COMPARISON_PAUSE_FACTOR * (this.#clock.nowMs() - startedMs));
         this.#count(this.#judge(peer.id, finding), finding.revision);
         const differs = this.#differs.get(peer.id);
-        // After a restart, a member that is `behind` may be the one that skipped a write.
+        // Only `equal` clears a recorded difference. After a restart, a peer that
+        // is `behind` may be the one that skipped a write.
         if (!this.#stopped && (differs === true || finding.kind === 'equal'))
           await this.#persist(peer.id, differs === true);
         isUnconfirmed ||= finding.kind === 'different' && differs !== true;
@@ -99,7 +103,8 @@ export class GoComparison {
     if (response.kind !== 'hash')
       throw new Error(response.kind === 'failed' ? response.error : response.kind);
     if (revision !== 0) return { ...response.found, revision };
-    // After a compaction at revision 0, Go etcd interprets revision 0 as a request for the hash of that compaction.
+    // After a compaction at revision 0, Go etcd treats revision 0 as a request for that
+    // compaction's hash. So ask again with an explicit revision.
     const isOutdated = response.found.compactRevision < 0 && member.kv.compactRevision >= 0;
     return isOutdated ? this.#hashOf(peer, Math.max(response.found.revision, 1)) : response.found;
   }
@@ -123,7 +128,10 @@ export class GoComparison {
     return found(isCurrent ? 'equal' : 'behind');
   }
 
-  /** A difference must be found twice. A peer that skipped the last write only seems to lag, but it never catches up. */
+  /**
+   * A difference must be found twice. A peer that stays behind without progress is reported
+   * too, because one that skipped the last write only seems to lag.
+   */
   #judge(id: bigint, finding: Finding): Result {
     const { member, logger } = this.#asking;
     const { kind, revision, compactRevision } = finding;
@@ -148,7 +156,7 @@ export class GoComparison {
         reason: kind === 'different' ? 'it applied an entry differently' : 'it skipped a write, or is stuck',
         advice: 'save a snapshot of each member, then follow "If members differ" in the migration guide',
       });
-      // A peer that is merely partitioned from its leader also stands still, and the count cannot be undone when it catches up.
+      // Do not count a stalled peer as `differed`. It may merely be partitioned from its leader, and the count cannot be undone.
       return kind === 'different' ? 'differed' : 'inconclusive';
     }
     if (kind !== 'equal' && kind !== 'behind') return 'inconclusive';

@@ -1,5 +1,6 @@
-// The file `member/go-disputes`: the members whose keys differed from this one's while they ran Go etcd. Switching such a member to
-// Quorate does not make its data more credible, so it keeps sharing the one vote of the Go members.
+// The file `member/go-disputes` lists the members whose keys differed from this one's while they ran Go
+// etcd. In a corruption verdict, all Go members share one vote. A listed member keeps sharing it after
+// a switch to Quorate, which does not make its data more credible.
 import { hex64 } from '@quorate/base';
 import type { Logger } from '../../contracts/logger.ts';
 import type { SideFile } from '../../datadir/side-files.ts';

@@ -1,5 +1,5 @@
-// The head of a span names its newest entry. It is the only object that is overwritten, and is never encrypted: members
-// coordinate through it, and a restore learns from it that the newest objects are missing.
+// The head file of an archive span names its newest entry. It is the only object that is overwritten, and is never encrypted:
+// members coordinate through it, and a restore uses it to detect that the newest objects are missing.
 //
 // A versioned bucket limits the versions of an object, so the head moves to a new name, its next generation, after
 // `MAX_HEAD_WRITES`. Generation 0 is `heads/SPAN`, the only one that Quorate 0.3 knows; generation N is `heads/SPAN.N`.
@@ -89,7 +89,7 @@ export class HeadFile {
 function parseHead(name: string, fields: Record<string, unknown>): Head {
   const { point, uploader, object, recipients, ancestors } = fields;
   const isText = (value: unknown): value is string => typeof value === 'string';
-  // Every release writes lowercase digits.
+  // Reject uppercase hex digits, which no release writes.
   const id = isText(uploader) && uploader === uploader.toLowerCase() ? parseHex64(uploader) : undefined;
   if (!isPoint(point) || id === undefined) throw malformed(name);
   if (object !== undefined && !isText(object)) throw malformed(name);

@@ -1,4 +1,4 @@
-// The body of a base's manifest, as JSON. The parts hold the v2 store, as in a .snap file, and then a bbolt file.
+// The body of a base snapshot's manifest, as JSON. The base's parts hold the v2 store, as in a .snap file, and then a bbolt file.
 import { fieldsOf, isCount, malformed, parseJsonBody } from './envelope.ts';
 import type { BaseObject } from './names.ts';
 import { isPoint, type Point } from './records.ts';

@@ -15,7 +15,7 @@ export interface Mark {
   readonly wallMs: number;
 }
 
-/** The folder of one span: `NUMBER-TAG-CLUSTER-HISTORY`. */
+/** The folder of one archive span (a contiguous part of one Raft log): `NUMBER-TAG-CLUSTER-HISTORY`. */
 export interface SpanName {
   readonly folder: string;
   /** The span's sequence number in the archive. Spans that members begin at the same moment differ only in the tag. */
@@ -34,7 +34,7 @@ export interface LogObject extends Mark {
   readonly sizeBytes: number;
 }
 
-/** A part of a base, or its manifest, which is written last. */
+/** A part of a base snapshot, or its manifest, which is written last. */
 export interface BaseObject extends Mark {
   readonly kind: 'part' | 'manifest';
   readonly name: string;

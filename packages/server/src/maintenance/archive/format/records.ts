@@ -50,7 +50,7 @@ export function writeRecord(
   return at + RECORD_HEADER_BYTES + entry.data.length;
 }
 
-/** Buffer's own methods spend more on checking their arguments than on writing. */
+/** Written by hand, because Buffer's own methods spend more time on checking their arguments than on writing. */
 function writeWord(bytes: Buffer, at: number, value: number): void {
   bytes[at] = value;
   bytes[at + 1] = value >>> 8;

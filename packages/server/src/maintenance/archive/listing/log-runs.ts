@@ -5,7 +5,7 @@ import type { LogRun } from '../catalog.ts';
 import type { LogObject } from '../format/names.ts';
 import { CHUNK_RUNS } from '../limits.ts';
 
-/** The mark is that of the last object. */
+/** `index`, `revision` and `wallMs` are those of the run's last object. */
 interface Run {
   firstIndex: number;
   index: number;
@@ -53,7 +53,7 @@ export class LogRuns {
     this.#until = this.#remove(last, (this.#chunks[last] as Run[]).length - 1).firstIndex;
   }
 
-  /** @returns the runs that continue a base, or undefined if the objects must be added once more */
+  /** @returns the runs that continue from a base snapshot, or undefined if all objects must be added again in another pass */
   endPass(): LogRun[] | undefined {
     const isDone = this.#until === Number.POSITIVE_INFINITY;
     const runs = this.#chunks.flat();

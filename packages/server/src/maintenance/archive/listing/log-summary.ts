@@ -1,11 +1,14 @@
-// Reduces the log objects of one span, in any order, to what retention, the checks and a restore plan need.
+// Reduces the log objects of one archive span, in any order, to what retention, the checks and a restore plan need.
 import { type Base, byLogOrder, isComplete, isDatedAfter, type RestoreTime, type Span } from '../catalog.ts';
 import { firstIndexOf, type LogObject, lastIndexOf, parseLogName } from '../format/names.ts';
 import { MAX_LOG_RUNS, MAX_MEMBER_LOG_RUNS } from '../limits.ts';
 import { LogRuns } from './log-runs.ts';
 
 export interface LogOptions {
-  /** `newest` is the log after the newest complete base. Only the last of a span's `restorableRanges` then has its true end. */
+  /**
+   * `newest` is the log after the newest complete base snapshot. With it, only the
+   * last of a span's `restorableRanges` has the correct end.
+   */
   readonly logs: 'none' | 'newest' | 'all';
   /** The time that a restore will be planned for. It needs all logs. */
   readonly time?: RestoreTime | undefined;

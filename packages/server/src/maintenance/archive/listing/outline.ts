@@ -1,7 +1,8 @@
-// Lists an archive as a stream. The outline has a record for each span and base, and none for a log object or a part.
+// Lists an archive as a stream and builds its outline: a record for each span and
+// base snapshot, but none for a log object or a base part.
 //
-// A span's log is summarized against its bases. A bucket lists those first, so one listing is enough, and it skips the names
-// that do not matter. If a base comes after a log object, as in a directory, the span's folder is listed again.
+// To summarize a span's log, its bases must be known. A bucket lists them first, so one listing is enough, and it can skip the
+// names that do not matter. If a base comes after a log object, as in a directory, the span's folder is listed again.
 import { type Base, byBaseOrder, type Catalog, type Span } from '../catalog.ts';
 import { parseHeadName } from '../format/heads.ts';
 import {
@@ -26,8 +27,9 @@ export interface OutlineOptions extends LogOptions {
   /** The stem of a base. Earlier bases of its span may be left out, or seem incomplete. */
   readonly fromBase?: string | undefined;
   /**
-   * How many entries before the newest base the listing resumes. It goes back further if that misses the start of the log. With
-   * less than the default, an overlapping object may be overlooked, so that the log seems shorter than it is.
+   * The listing skips the log objects up to this many entries before the newest base. It goes back further if that misses the
+   * start of the log. With less than the default, an overlapping object may be overlooked, so that the log seems shorter than it
+   * is.
    */
   readonly lookbackEntries?: number;
   /** Sees every log object of the wanted spans, so none is skipped. */
@@ -42,7 +44,7 @@ export interface Outline extends Catalog {
   readonly listedCount: number;
 }
 
-/** A substring keeps its source alive, which for S3 is a whole response. */
+/** Copies a name, because a substring keeps its source string alive, which for S3 is a whole response. */
 export const copyOf = (name: string): string => Buffer.from(name).toString();
 
 /** @throws ArchiveError (rejects) unless every listing was complete */
@@ -115,7 +117,10 @@ class SpanListing {
     this.#lookbackEntries = options.lookbackEntries ?? MAX_OBJECT_ENTRIES;
   }
 
-  /** Keeps the first generation and the last three. A fourth shows that retention has some to delete. */
+  /**
+   * Keeps the head file's first generation and its last three. Retention keeps only two
+   * of those three, so it can tell that some are due for deletion.
+   */
   addHead(generation: number): void {
     this.#headGenerations.push(generation);
     if (this.#headGenerations.sort((a, b) => a - b).length > 4) this.#headGenerations.splice(1, 1);

@@ -1,4 +1,4 @@
-// Reads bases and log records, and checks every object on the way.
+// Reads an archive's base snapshots and log records, and checks every object that it reads.
 import { ArchiveError, damaged, unlessUnavailable } from '../archive-error.ts';
 import { type Base, lastMark, readCatalog, type Span, uploadedBases } from '../catalog.ts';
 import { unseal } from '../format/envelope.ts';
@@ -47,7 +47,8 @@ export class ArchiveReader {
    * @throws ArchiveError (rejects)
    */
   static async open(store: ObjectStore, decrypt?: Decrypt, outline?: OutlineOptions): Promise<ArchiveReader> {
-    // Heads first: while the cluster uploads, they must not be newer than the listing.
+    // Read the spans' head files before listing. Otherwise, while the cluster
+    // uploads, a head could name an object that the listing lacks.
     const heads = new Map<string, Head | ArchiveError | undefined>();
     for (const { folder, generation } of await listHeads(store)) {
       heads.set(folder, await new HeadFile(store, folder, generation).read().catch(unlessUnavailable));
@@ -56,7 +57,8 @@ export class ArchiveReader {
     const { spans } = catalog;
     const read = spans.flatMap((span): ReadSpan[] => {
       const head = heads.get(span.folder) ?? missing(headName(span.folder));
-      // An interrupted base can be ahead of the log. It counts only if there is no readable head to show where the log ends.
+      // A base whose upload was interrupted can be ahead of the log. It counts toward
+      // the span's end only if the head file is unreadable.
       const marks =
         head instanceof ArchiveError
           ? [lastMark(span)]

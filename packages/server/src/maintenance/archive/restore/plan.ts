@@ -1,4 +1,5 @@
-// Chooses the span and the base for a requested point. Where the archive cannot tell, it refuses instead of guessing.
+// Chooses the archive span and the base snapshot for a restore target. Where the
+// archive is ambiguous, it refuses instead of guessing.
 import { assert } from '@quorate/base';
 import { ArchiveError } from '../archive-error.ts';
 import {
@@ -49,7 +50,7 @@ export function planRestore(all: readonly ReadSpan[], target: Target, nowMs: num
   if (target.kind === 'time') return planTime(spans, target.wallMs, nowMs);
   if (target.kind === 'revision') return planRevision(spans, target.revision);
   expectOneMeaning(spans, newest, 'the newest state', Number.POSITIVE_INFINITY, nowMs);
-  // Without its head, nothing shows whether the span's newest objects are there.
+  // Refuse without the span's head file, because nothing else shows whether the newest objects are missing.
   if (newest.head instanceof ArchiveError) throw refusal(newest.head.message, spans, newest.head.code);
   const bases = uploadedBases(newest).reverse();
   if (bases.length === 0) {
@@ -61,7 +62,8 @@ export function planRestore(all: readonly ReadSpan[], target: Target, nowMs: num
 
 /** The spans by number, except those that a member began and abandoned while an earlier span of the same log continued. */
 function inOrder(spans: readonly ReadSpan[], nowMs: number): ReadSpan[] {
-  // An idle member that replaces a damaged span begins the new one at the same entry.
+  // A tie goes to the later span if that is intact: an idle member that replaces
+  // a damaged span begins the new one at the same entry.
   const outlasts = (earlier: ReadSpan, later: ReadSpan): boolean =>
     earlier.end.index >= later.end.index + Number(isWhole(later)) &&
     (earlier.end.wallMs >= later.end.wallMs || isSamePoint(earlier.head, later.head)) &&
@@ -98,7 +100,7 @@ function planRevision(spans: readonly ReadSpan[], revision: number): RestorePlan
   const fitting = spansWithRevision(spans, revision);
   const timelines = timelinesOf(spans);
   const fits = timelines.filter((one) => one.spans.some((span) => fitting.includes(span)));
-  // An earlier cluster's revision may be the one that is meant, even if it has expired or lies in a gap.
+  // Earlier clusters that reached this revision make it ambiguous, even if their copy of it has expired or lies in a gap.
   const passed = timelines
     .slice(0, Math.max(0, timelines.indexOf(fits[0] as Timeline)))
     .filter((one) => isRestorable(one) && one.newest.end.revision >= revision)
@@ -128,7 +130,8 @@ function planTime(spans: readonly ReadSpan[], wallMs: number, nowMs: number): Re
   const later = spans.slice(spans.indexOf(span) + 1);
   if (span.end.wallMs < wallMs) {
     if (span.head instanceof ArchiveError) throw refusal(span.head.message, [span], span.head.code);
-    // After a restore, the log starts again. If it continued instead, entries were written that no member archived.
+    // If a later span continues the same log at a higher index, no member archived the entries in
+    // between. After a restore the log starts again instead, which is no gap.
     const wentOn = (next: ReadSpan): boolean =>
       timelinesOf([span, next]).length === 1 && (next.bases[0] ?? next.end).index > span.end.index;
     if (later.some(wentOn)) throw refusal(`${time} is in a gap of the archive`, [span]);
@@ -150,7 +153,7 @@ function planTime(spans: readonly ReadSpan[], wallMs: number, nowMs: number): Re
   return { span, bases: bases.reverse(), endsEarly: span.end.wallMs < wallMs, isReached: never, isBeyond };
 }
 
-/** Refuses unless the chosen span's cluster has replaced every other one that had begun by `wallMs`. */
+/** Refuses an ambiguous target: the chosen span's cluster must have replaced every other cluster that had begun by `wallMs`. */
 function expectOneMeaning(
   spans: readonly ReadSpan[],
   chosen: ReadSpan,

@@ -1,4 +1,4 @@
-// Loads a base and replays the log after it, up to a planned point.
+// Loads a base snapshot and replays the log after it, up to the target of a `RestorePlan`.
 import { ArchiveError, damaged } from '../archive-error.ts';
 import type { Base } from '../catalog.ts';
 import type { Manifest } from '../format/manifest.ts';
@@ -72,7 +72,10 @@ export class Playback<State extends PlaybackState> {
     return { index, wallMs, revision: this.state.revision };
   }
 
-  /** After `advance` to a time: whether a restart replayed the next entry. It then has the restart's time, and may be much older. */
+  /**
+   * After `advance` to a time: whether the next entry was archived while a restart replayed it. Its
+   * timestamp is then that of the restart, and the write may be much older.
+   */
   get isNextUndated(): boolean {
     return this.#records[this.#at]?.revision === 0;
   }

@@ -6,7 +6,7 @@ import { type Mark, NO_HISTORY } from '../format/names.ts';
 import { CLOCK_TOLERANCE_MS } from '../limits.ts';
 import type { ReadSpan } from './archive-reader.ts';
 
-/** The spans of one Raft log: those of one history, including any from before the cluster had a history ID. */
+/** The archive spans of one Raft log: those of one history, including any from before the cluster had a history ID. */
 export interface Timeline {
   /** By number. Never empty. */
   readonly spans: ReadSpan[];
@@ -56,7 +56,7 @@ export function doubtAboutSuccession(earlier: Timeline, later: Timeline, nowMs: 
   const isAhead = later.first.revision > end.revision;
   if (clusterId !== later.newest.clusterId)
     return isRestored && isAhead && ancestors.length === 0 ? undefined : 'the archive holds several clusters';
-  // Where no ancestors are recorded, this is the only trace that --force-new-cluster leaves.
+  // If the archive records no ancestors, a log that simply continues is the only sign of --force-new-cluster.
   const keptTheLog =
     !recordsAncestors(later) && later.first.index > end.index && later.first.revision >= end.revision;
   return isRestored || keptTheLog

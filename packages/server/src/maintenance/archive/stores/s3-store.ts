@@ -89,7 +89,7 @@ export class S3Store implements ObjectStore {
     const xml = String(await this.#request({ method: 'GET', url }));
     const [token] = xmlTexts(xml, 'NextContinuationToken');
     const isLast = xmlTexts(xml, 'IsTruncated')[0] === 'false';
-    // A partial listing would be mistaken for an older archive.
+    // Reject a partial listing, which would make the archive look older than it is.
     if (!xml.includes('</ListBucketResult>') || (!isLast && !token)) {
       throw new ArchiveError('UNAVAILABLE', `GET ${url}: the response is not a complete S3 listing`);
     }
@@ -123,7 +123,7 @@ export class S3Store implements ObjectStore {
           throw new ArchiveError('UNAVAILABLE', reason);
         if (attempt >= S3_ATTEMPTS) retry?.onRetry(reason);
       }
-      // The random part keeps parallel downloads from returning to a throttling server together.
+      // The jitter keeps parallel downloads from retrying against a throttling server at the same time.
       const pauseMs = backoff.nextMs() * (1 - Math.random() / 4);
       await sleep(pauseMs, undefined, { signal }).catch(() => {}); // the next attempt reports the abort
     }

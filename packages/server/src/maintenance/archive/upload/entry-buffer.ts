@@ -9,7 +9,7 @@ interface Segment {
   readonly bytes: Buffer;
   length: number;
   lastIndex: number;
-  /** The last record with data. A later point does not depend on the records before it. */
+  /** The offset and index of the last record with data. The fingerprint of a later `Point` can be computed from there on. */
   anchorAt: number;
   anchorIndex: number;
 }
@@ -22,7 +22,10 @@ export interface Batch {
 }
 
 export interface EntryBufferOptions {
-  /** Where the member last stopped. A restart continues there, and could not otherwise recognize its span. */
+  /**
+   * The `Point` at which the member last stopped. After a restart, the member needs
+   * its fingerprint to recognize and continue its archive span.
+   */
   readonly stoppedAt?: Point | undefined;
   readonly limitBytes?: number;
   readonly segmentBytes?: number;
@@ -34,7 +37,7 @@ export class EntryBuffer {
   readonly #clock: Clock;
   readonly #options: EntryBufferOptions;
   readonly #segments: Segment[] = [];
-  /** Memory of released segments. New memory would cost page faults and collections. */
+  /** Memory of released segments, for reuse. New memory would cost page faults and garbage collections. */
   readonly #spare: Buffer[] = [];
   #sizeBytes = 0;
   #wallMs = 0;
@@ -59,7 +62,8 @@ export class EntryBuffer {
     if (segment === undefined || segment.length + sizeBytes > segment.bytes.length) {
       segment = this.#addSegment(entry.index - 1, sizeBytes);
     }
-    // Time goes back only when a wrong clock is corrected.
+    // Keep timestamps monotonic, unless the clock went back by more than the
+    // tolerance, which means that a wrong clock was corrected.
     const nowMs = Math.floor(this.#clock.wallMs());
     if (nowMs > this.#wallMs || nowMs < this.#wallMs - CLOCK_TOLERANCE_MS) this.#wallMs = nowMs;
     if (entry.data.length > 0) {

@@ -32,7 +32,7 @@ export class Expiry {
     let rule = { cutoffMs: NO_CUTOFF, live, interrupted: interruptedBases(spans, this.#memberId) };
     const extentAt = (cutoffMs: number): number => extentOf(planExpiry(spans, { ...rule, cutoffMs }));
     let listed = spans;
-    // The cutoff needs the date of every object, so it is found only if it can make a difference.
+    // Finding the cutoff means listing every object for its date, so do that only if the cutoff could delete something more.
     if (cutoff !== undefined && extentAt(this.#latestCutoffMs(cutoff)) > extentAt(NO_CUTOFF)) {
       const times = new UploadTimes(cutoff);
       listed = await this.#listAll(live.clusterId, times);
@@ -88,8 +88,8 @@ const extentOf = (plan: readonly Expired[]): number =>
   );
 
 /**
- * Each batch must be deleted before the next. Manifests come before all parts and log objects, so the deletions can be
- * interrupted anywhere, and the long remainder removes only objects that no restore uses any more.
+ * Yields the names to delete, in batches. Each batch must be deleted before the next. Manifests come before all base parts and
+ * log objects, so the deletions can be interrupted anywhere: the rest are objects that no restore uses any more.
  */
 export async function* expiredNames(
   store: ObjectStore,
@@ -115,7 +115,7 @@ async function* partsAndLogs(
   const stems = new Set(bases.map(({ stem }) => stem));
   const skip = (last: string): string | undefined =>
     isLogName(last) && firstIndexOf(last) > logsThrough ? folderEnd(folder) : undefined;
-  // The last log object dates the end of the span, so the next run needs it to reach the same decision.
+  // Delete the last log objects last. They date the end of the span, which the next run needs to reach the same decision.
   const lastLogs: string[] = [];
   for await (const page of store.list(folder, skip)) {
     const names: string[] = [];

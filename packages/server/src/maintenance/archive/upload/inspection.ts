@@ -1,6 +1,6 @@
-// Checks that what was uploaded is still there. Every member does so, also while it is idle, because a lifecycle rule or a
-// person can empty an archive at any time. It lists the names from the newest base onwards, and reads the head.
-// `etcdutl archive verify` reads the rest.
+// Checks that what was uploaded is still there. Every member does so, also while it is idle, because a lifecycle
+// rule or a person can empty an archive at any time. It lists the names from the newest base snapshot onwards,
+// and reads the span's head file. `etcdutl archive verify` reads the rest.
 
 import { unlessUnavailable } from '../archive-error.ts';
 import { countParts, isComplete, restorableRanges, type Span } from '../catalog.ts';

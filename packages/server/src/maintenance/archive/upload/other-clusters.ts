@@ -4,7 +4,7 @@ import { NO_HISTORY, type SpanName } from '../format/names.ts';
 import { CLOCK_TOLERANCE_MS, OTHER_CLUSTER_MS } from '../limits.ts';
 import type { UploadContext } from './upload-context.ts';
 
-/** A predecessor stopped before this cluster began. A cluster that has written since then was running beside it. */
+/** Counts only clusters that have written since this one began. A predecessor stopped before then, so these ran beside it. */
 export function reportOtherClusters(context: UploadContext, { spans }: Catalog, own: SpanName): void {
   const { clock, counters, logger } = context;
   const nowMs = clock.wallMs();

@@ -1,4 +1,5 @@
-// A span is encrypted to one set of keys, so that any one of them restores all of it. Other keys begin another span.
+// An archive span is encrypted to one set of keys, so that any one of them
+// restores all of it. Changing the keys begins a new span.
 import { createHash } from 'node:crypto';
 import type { Head } from '../format/heads.ts';
 import { ENCRYPTED } from '../format/names.ts';

@@ -52,11 +52,13 @@ export function planExpiry(spans: readonly Span[], rule: RetentionRule): Expired
       isSameHistory(span, live) && restorable.includes(live)
         ? live
         : restorable.findLast((other) => isSameHistory(other, span));
-    // A later span may end sooner, if a member began it and then abandoned it while the earlier span continued.
+    // Also check that `kept` reaches as far. A later span may end sooner, if a
+    // member abandoned it while the earlier span continued.
     const isReplaced = span !== live && kept !== undefined && span !== kept && reachesAsFar(kept, span);
     const hasEnded = (lastMark(span)?.wallMs ?? 0) <= cutoffMs;
     const { headGenerations: heads, bases } = span;
-    // Quorate 0.3 needs the first head, and other members may still be reading the last but one.
+    // Keep the head file's first generation, which Quorate 0.3 needs, and its last two,
+    // because other members may still be reading the older one.
     if (!isReplaced || !hasEnded) return { span, heads: heads.slice(1, -2), ...expiredWithin(span, rule) };
     return { span, heads, bases, logsThrough: ifAnyLog(span, lastMark(span)?.index ?? -1) };
   });

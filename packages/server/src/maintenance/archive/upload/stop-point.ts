@@ -1,4 +1,5 @@
-// The point at which a member last stopped, in its data directory. Without it, a restart may begin a new span.
+// The log position (`Point`) at which a member last stopped, in its data
+// directory. Without it, a restart may begin a new archive span.
 import { type Disk, readWholeFile } from '@quorate/base';
 import { replaceSmallFile } from '@quorate/host';
 import { sidePath } from '../../../datadir/side-files.ts';

@@ -1,5 +1,5 @@
-// The uploading member's slow work, beside the log: it lists the archive, deletes what has expired and takes a base when
-// one is due. In an idle cluster it runs only when an inspection finds objects missing.
+// The uploading member's slow background work: it lists the archive, deletes what has expired and takes a base
+// snapshot when one is due. In an idle cluster it runs only when an inspection finds objects missing.
 import { Backoff } from '@quorate/base';
 import { countParts, isComplete, logsAfter, type Span } from '../catalog.ts';
 import { ENCRYPTED } from '../format/names.ts';
@@ -112,12 +112,15 @@ export class Upkeep {
       if (need === 'urgent') this.#onRepaired();
       this.unrestorableSinceMs = undefined;
     } finally {
-      // Also after a failure, which may be for lack of space.
+      // Delete expired objects even if the base failed, because the cause may be a lack of space.
       void this.#expire(spans, live, cutoff);
     }
   }
 
-  /** After the retention was shortened, this can take hours, so bases do not wait for it. Never rejects. */
+  /**
+   * Deletes expired objects. That can take hours after the retention was
+   * shortened, so new bases do not wait for it. Never rejects.
+   */
   async #expire(spans: readonly Span[], live: Span, cutoff: CutoffRule | undefined): Promise<void> {
     const { clock, logger } = this.#context;
     if (this.#isExpiring || this.#stopping.signal.aborted) return;
@@ -157,7 +160,8 @@ export class Upkeep {
   #needForBase(span: Span, archivedIndex: number): 'none' | 'due' | 'urgent' {
     const base = span.bases.findLast(isComplete);
     if (base === undefined) return 'urgent';
-    // The head of a Quorate 0.3 span without log objects does not show that the span is encrypted.
+    // Encryption is off but the last base is encrypted, so take a new one. The span's head file normally
+    // reveals this change, but not if Quorate 0.3 wrote it and there are no log objects.
     if (base.manifest?.name.endsWith(ENCRYPTED) && this.#context.recipients === '') return 'urgent';
     const logs = logsAfter(span, base.index);
     if ((logs.at(-1) ?? base).index < archivedIndex) return 'urgent';

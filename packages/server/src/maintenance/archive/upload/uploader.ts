@@ -1,5 +1,6 @@
-// Runs on every member that has an archive, and uploads on one of them. Members coordinate through the span's head alone,
-// so a lone follower or learner in a Go cluster works like a leader. DESIGN.md has the rules.
+// Runs on every member that has an archive, and uploads on one of them. Members coordinate only
+// through the head file of the archive span, which names its newest entry. So a lone follower or
+// learner in a Go cluster works like a leader. DESIGN.md has the rules.
 import { assert, type Timer } from '@quorate/base';
 import { unlessUnavailable } from '../archive-error.ts';
 import { type Head, HeadFile, listHeads } from '../format/heads.ts';
@@ -36,7 +37,7 @@ export class Uploader {
   readonly #pending = new PendingAges();
   #span: OwnSpan | undefined;
   #isUploading = false;
-  /** When another member last made progress, or the archive last failed. A takeover waits from then. */
+  /** When another member last made progress, or the archive last failed. The takeover delay runs from then. */
   #quietSinceMs = 0;
   #scannedAtMs = 0;
   #nextStepAtMs = 0;
@@ -138,7 +139,8 @@ export class Uploader {
     const { member, clock, logger } = this.#context;
     if (member.isSuspect()) throw new Error('a CORRUPT alarm is active for this member');
     if (this.#span !== undefined && !this.#mayContinue(parseSpanName(this.#span.folder)?.history)) {
-      // The cluster has adopted an ID. The old span gets its last entries, so that the archive has no gap.
+      // The cluster has adopted a history ID, which begins a new span. Upload the old
+      // span's last entries first, so that the archive has no gap.
       if (this.#isUploading) await this.#uploadPending(this.#span);
       this.#span = undefined;
     }
@@ -182,7 +184,8 @@ export class Uploader {
   async #followHead(span: OwnSpan): Promise<void> {
     const { buffer, member } = this.#context;
     const head = await this.#readHead(span.head);
-    // If the head is older than the buffer, a slower member wrote it, or entries are lost. The last check detects the latter.
+    // A head that is behind `span.archived` was written by a slower member, or
+    // entries are lost. The last check below detects the latter.
     const isStale = head !== undefined && head.point.index < span.archived.index;
     if (head === undefined || (!isStale && !(await this.#isOwn(head)))) {
       this.#span = undefined;
@@ -221,7 +224,9 @@ export class Uploader {
     return head instanceof Error ? undefined : head;
   }
 
-  /** Whether the head is a point of this member's log, the entries after it are buffered, and the keys are the same. */
+  /**
+   * Whether the head's `Point` is in this member's log, the entries after it are buffered, and the encryption keys are the same.
+   */
   async #isOwn(head: Head): Promise<boolean> {
     const { buffer, member, recipients = '' } = this.#context;
     const { point } = head;
@@ -243,7 +248,8 @@ export class Uploader {
 
   async #beginSpan(): Promise<void> {
     const { store, buffer, member, clock, random, logger } = this.#context;
-    // Spans that have lost their heads count too, or a restore would take one of them for the newest.
+    // Number the span after all existing ones, including those without a head file.
+    // Otherwise a restore would take one of them for the newest.
     const { spans } = await readOutline(store, { logs: 'none', wants: () => false });
     const number = (spans.at(-1)?.number ?? 0) + 1;
     const point = buffer.pointAt(buffer.lastIndex) as Point;

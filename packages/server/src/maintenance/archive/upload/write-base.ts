@@ -1,4 +1,5 @@
-// Uploads the member's state in parts, without a temporary file. The manifest is written last, and marks the base as complete.
+// Uploads the member's state as a base snapshot, in parts and without a temporary file.
+// The manifest is written last, and marks the base as complete.
 import { assert } from '@quorate/base';
 import type { Manifest } from '../format/manifest.ts';
 import { baseObjectName, baseStem } from '../format/names.ts';

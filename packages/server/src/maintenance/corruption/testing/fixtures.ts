@@ -1,4 +1,4 @@
-// A cluster of stores for tests: one of them is the member that asks, the others answer as they do over HTTP.
+// A cluster of stores for tests. The first belongs to the checking member, and the others respond as they would over HTTP.
 import { type EtcdError, errors, seededRandom, systemClock } from '@quorate/base';
 import { AlarmAction, type AlarmMember } from '@quorate/proto';
 import { MemoryBackend, MvccError, type MvccStore, openMvccStore } from '@quorate/storage';
@@ -33,7 +33,7 @@ export function put(store: MvccStore, key: string, value: string): void {
   write.end();
 }
 
-/** What tests may turn. */
+/** The state that tests may inspect and change. */
 export interface TestCluster {
   readonly stores: readonly MvccStore[];
   /** The first member, which asks. */
@@ -44,24 +44,24 @@ export interface TestCluster {
   readonly silent: Set<bigint>;
   leader: bigint;
   stopping: boolean;
-  /** What the stores are said to hold. */
+  /** The store size that the backend reports. */
   storeBytes: number;
-  /** For the newest answer. */
+  /** The timeout of the latest hash request. */
   timeoutMs: number;
-  /** What a read point fails with. */
+  /** The error with which read barriers fail. */
   readFailure: EtcdError | undefined;
-  /** Everybody writes the same, in the order of a log. */
+  /** Applies the same put to every store. */
   putAll(key: string, value: string): void;
   compactAll(revision: number): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Members 1 to `size`, of which 1 is ours and leads. */
+/** Members 1 to `size`. Member 1 is the local member and the leader. */
 export async function openCluster(size: number): Promise<TestCluster> {
   const stores: MvccStore[] = [];
   for (let at = 0; at < size; at++) stores.push(await openStore());
   const own = stores[0] as MvccStore;
-  // The process's clock does not keep the process alive; a test does while it waits.
+  // The system clock's timers do not keep the process alive, so this one does until `close`.
   const awake = setInterval(() => {}, 1_000);
   const members = stores.map(
     (_, at): ClusterMember => ({
