@@ -6,19 +6,20 @@ import { describeWait, explainWait } from './explain-wait.ts';
 import { EXPLAIN_INTERVAL_MS, QUIET_WAIT_MS, REMINDER_INTERVAL_MS } from './limits.ts';
 import { memberOf, peerUrlsOf, testProcess } from './testing/fixtures.ts';
 
-function reasonWith(foreign: bigint[]): string {
+function reasonWith(foreign: bigint[], voters = [1n, 2n, 3n]): string {
   const member = {
     memberId: 1n,
     leaderId: () => 0n,
-    membership: { members: () => [1n, 2n, 3n].map((id) => ({ id, name: `m${id}`, peerURLs: [] })) },
+    membership: { members: () => voters.map((id) => ({ id, name: `m${id}`, peerURLs: [] })) },
     agreement: { isForeign: (id: bigint) => foreign.includes(id), history: () => undefined },
   };
   return describeWait(member as never, { remotes: [], isConnected: () => false }, []);
 }
 
-test('a member that was restored alone names both ways out, once a majority has another history', () => {
+test('a member that was restored alone names both ways out, once other histories leave it no quorum', () => {
   assert.match(reasonWith([2n, 3n]), /restore the other members.*move its data directory aside/);
   assert.doesNotMatch(reasonWith([2n]), /aside/);
+  assert.match(reasonWith([2n], [1n, 2n]), /aside/);
 });
 
 test('a member that has moved, and reaches no quorum, says what works if all have moved', () => {

@@ -50,7 +50,7 @@ export function describeWait(
     : `a quorum of ${quorum} of the ${voters.length} voters`;
   const foreign = voters.filter(({ id }) => member.agreement.isForeign(id)).length;
   // A history that has an ID has had a quorum, so this member is not the one that was just restored.
-  const isOutvoted = foreign >= quorum && member.agreement.history()?.id === undefined;
+  const isOutvoted = voters.length - foreign < quorum && member.agreement.history()?.id === undefined;
   const reason = [`waiting for ${what}`, ...absent].join('; ');
   if (isOutvoted) return reason + OUTVOTED_ADVICE;
   const listed = members.find(({ id }) => id === member.memberId)?.peerURLs ?? peerURLs;
