@@ -26,7 +26,7 @@ export interface Backup {
 export class BackupDirectory {
   readonly #pinnedPath: string;
   /**
-   * The directory's real path, resolved when the current backup began. A backup
+   * The directory's path by name, as of the start of the current backup. A backup
    * may outlast the member, and with it `#pinnedPath`.
    */
   #path: string;
