@@ -258,7 +258,8 @@ export class Applier {
     try {
       const before = this.#kv.revision;
       const finished = this.#kv.compact(revision);
-      // Members delete at their own pace, but must refuse the same reads in the next txn.
+      // Members delete old revisions at their own pace, but the compact revision
+      // must change now, so that all refuse the same reads.
       assert(this.#kv.compactRevision === revision, 'a compaction takes effect with its entry');
       assert(this.#kv.revision === before, 'a compaction creates no revision');
       if (physical) this.#kv.expediteCompaction();

@@ -49,7 +49,9 @@ export function needsRecord({ target }: Compare): boolean {
   return target === CompareTarget.VALUE || target === CompareTarget.LEASE;
 }
 
-/** A compare-and-swap replaces the record at once, so reading it would only fill the cache with dead records. */
+/**
+ * Reads a key's metadata without its record. A compare-and-swap replaces that record at once, so it would only pollute the cache.
+ */
 function fromIndex(store: MvccStore, key: Uint8Array): Uint8Array | undefined {
   return store.range({ ...KEY_ONLY, key }).kvs[0];
 }

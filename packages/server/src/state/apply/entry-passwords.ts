@@ -35,7 +35,7 @@ export class EntryPasswords {
     this.#prepared = prepared;
     this.#passwords.hashCommitted(request.password, this.#salt(request, index)).then(
       (hash) => Object.assign(prepared, { isSettled: true, hash }),
-      // `hashOf` repeats the work and reports the failure.
+      // Ignore the error here: `hashOf` repeats the work and reports the failure.
       () => Object.assign(prepared, { isSettled: true }),
     );
     return false;

@@ -17,7 +17,7 @@ export type InternalOp =
   | Op<'clusterMemberAttrSet', ClusterMemberAttrSetRequest>
   | Op<'downgradeInfo', DowngradeInfoSetRequest>;
 
-/** The leader's revocation of an expired lease. Its entry says so, because it is no client's write. */
+/** The leader's revocation of an expired lease. Its entry is marked, to distinguish it from a client's revocation. */
 export type LeaseExpiry = Op<'leaseRevoke', LeaseRevokeRequest> & { readonly isExpiry: true };
 
 /** Requests with a field of their own in InternalRaftRequest. */

@@ -1,5 +1,5 @@
-// Deletes of many keys, applied in steps so that heartbeats go out in between. Each runs in a sliced write txn, which
-// readers, watchers and the disk see only once it has ended.
+// Deletes of many keys, applied in steps so that heartbeats go out in between. Each runs in a `SlicedWriteTxn`, which
+// spans several event loop turns and is invisible to readers, watchers and the disk until it ends.
 import { assert, type Steps } from '@quorate/base';
 import { type DeleteRangeRequest, DeleteRangeResponse, KeyValue, type TxnRequest } from '@quorate/proto';
 import { type MvccStore, repeatedField, type SlicedWriteTxn } from '@quorate/storage';
@@ -7,7 +7,7 @@ import type { DeleteRangeResult } from '../../contracts/member-api.ts';
 import type { Lease } from '../lease/lease.ts';
 import { txnWorkExceeds } from './ranges/range-work.ts';
 
-// Released declarations export it from this path.
+// Re-exported because the type declarations of earlier releases export it from this path.
 export type { Steps };
 
 interface Deletion {

@@ -33,7 +33,7 @@ export function decideBranches(store: MvccStore, txn: TxnRequest, path: BranchPa
   }
 }
 
-/** Without `onCold`, a step waits for the disk. */
+/** Like `decideBranches`, in steps. Without `onCold`, a step blocks on the disk instead of pausing for a fetch. */
 export function* decideBranchesInSteps(
   store: MvccStore,
   txn: TxnRequest,
@@ -42,7 +42,7 @@ export function* decideBranchesInSteps(
   onCold: OnCold | undefined,
 ): Steps {
   if (onCold !== undefined && store.prefetcher !== undefined) {
-    // A range is fetched while it is scanned, because its first key may settle the compare.
+    // Prefetch only single keys. A range is fetched while it is scanned, because its first key may settle the compare.
     const ofOneKey = txn.compare.filter(({ rangeEnd }) => rangeEnd.length === 0);
     yield* store.prefetcher.steps(spansOfCompares(ofOneKey), onCold);
   }

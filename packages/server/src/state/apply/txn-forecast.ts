@@ -38,7 +38,7 @@ function tryCompares(store: MvccStore, compares: readonly Compare[]): boolean | 
   try {
     return prefetcher === undefined ? evaluate() : (prefetcher.attempt(evaluate) ?? undefined);
   } catch (error) {
-    // The txn meets the same error when it runs.
+    // Give no prediction. The txn reports the same error when it runs.
     if (error instanceof MvccError || error instanceof StoreDamageError) return undefined;
     throw error;
   } finally {

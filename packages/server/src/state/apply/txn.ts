@@ -215,7 +215,7 @@ export function* runLargeTxn(
   const before = store.revision;
   const path = new BranchPath();
   yield* decideBranchesInSteps(store, txn, path, deletes.stepKeys, onCold);
-  // Other reads are served between the steps, so `countReads` would count them.
+  // Count by the compares instead of with `countReads`, which would include other requests' reads between the steps.
   if (txn.compare.length > 1) store.counters.txns++;
   new TxnChecker(store, leases).check(txn, path);
   path.rewind();

@@ -91,7 +91,10 @@ export class AccessControl {
     });
   }
 
-  /** The header for a proposal made now. An identity that is no longer valid keeps its old revision, which apply refuses. */
+  /**
+   * The entry header for a proposal made now. An identity that is no longer
+   * valid keeps its old auth revision, so apply refuses it.
+   */
   current(who: Identity | undefined): Requester | undefined {
     const authRevision = this.#store.revision;
     if (who === undefined || who.authRevision >= authRevision) return who;
@@ -139,8 +142,8 @@ export class AccessControl {
   }
 
   /**
-   * For a watch that was permitted earlier. Only permissions count, so that rotating a password interrupts nothing. A login
-   * without a quorum is the exception: otherwise a replaced password could open a lasting watch on a partitioned member.
+   * Rechecks an open watch. Only permissions count, so that a password change does not interrupt it. The exception is a login
+   * that was made without a quorum: otherwise an old password could open a lasting watch on a partitioned member.
    */
   checkOpenWatch(who: Identity | undefined, key: Uint8Array, rangeEnd: Uint8Array): Denial {
     if (!this.enabled) return undefined;

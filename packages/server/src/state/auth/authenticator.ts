@@ -23,7 +23,7 @@ export type Identified = Identity | EtcdError | undefined;
 export type AuthLog = Pick<MemberApi, 'propose' | 'readBarrier' | 'appliedIndex'>;
 
 export interface LoginRequest extends Cancellable {
-  /** Proposes the login in its caller's turn. */
+  /** Where to propose the login, so that it waits in its caller's share of the fair queue. */
   readonly log?: Pick<AuthLog, 'propose'>;
 }
 
@@ -160,7 +160,8 @@ export class Authenticator {
     const { passwords, random, needsClearPasswords } = this.#options;
     const isHashed = given.password === '' && given.hashedPassword !== '';
     const hashedPassword = isHashed ? given.hashedPassword : btoa(await passwords.hash(given.password));
-    // Should etcd 3.4 apply the entry after all, an empty field would become an empty password. A random one locks the user out.
+    // Fill `password` with a random value. If etcd 3.4 applies the entry after all, that locks
+    // the user out, whereas an empty field would set an empty password.
     if (!needsClearPasswords()) return { password: randomTokenPrefix(random), hashedPassword };
     if (isHashed) throw hashNotSupported;
     return { password: given.password, hashedPassword };
@@ -174,7 +175,10 @@ export class Authenticator {
     return { username, authRevision: this.#store.revision, proof: 'token', isLocal };
   }
 
-  /** A revision from the future means that this member lags, or that the cluster was restored since. */
+  /**
+   * Catches up first if the token's auth revision is ahead of this member's.
+   * Either this member lags, or the cluster was restored since.
+   */
   #fromClaims(claims: JwtLogin): Identified | Promise<Identified> {
     if (claims.authRevision <= this.#store.revision) return this.#fromAppliedClaims(claims);
     return this.#catchUp().then(

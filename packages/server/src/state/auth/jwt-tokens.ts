@@ -14,8 +14,9 @@ const verifyOnly = new EtcdError(GrpcCode.Unknown, 'auth: token signing attempte
 
 export interface JwtLogin extends Requester {
   /**
-   * After verification, present only if the token is older than this process and so may predate a restore. Newer ones are
-   * not compared, because members that were migrated from etcd 3.4 hold different hashes of the same password.
+   * A digest of the user's password hash. After verification, it is present only if the token is older than
+   * this process, and so may predate a restore. Newer tokens are not checked against it, because members that
+   * were migrated from etcd 3.4 hold different hashes of the same password.
    */
   readonly passwordDigest?: string | undefined;
   /** Issued without a quorum; the claim `local`. */

@@ -9,7 +9,7 @@ export const MAX_NAME_BYTES = 32_768;
 export const MAX_AUTH_BYTES = RAM_BYTES / 3;
 /** For each of the caches: decoded users, decoded roles, and users' key ranges. */
 export let AUTH_CACHE_BYTES = memoryShare(1 / 128);
-/** The cached key ranges may take this much outside the heap instead. */
+/** The budget for cached key ranges that are kept packed, outside the heap. */
 export let CACHED_RANGES_BYTES = RAM_BYTES / 32;
 /** One user's key ranges have 32-bit offsets. This leaves a margin for the grants that are in flight. */
 export const MAX_RANGES_BYTES = 2 ** 31;
@@ -18,7 +18,7 @@ export const MAX_RANGES_BYTES = 2 ** 31;
 export const ENCODED_RECORD_BYTES = 120;
 export const DECODED_RECORD_BYTES = 700;
 export const GRANTS_BYTES = 900;
-/** The same for the items of a decoded record, with the copies of their list that a change makes. */
+/** The heap that each role name or permission of a decoded record takes, including the copies of its list that a change makes. */
 export const DECODED_ITEM_BYTES = { roleName: 56, key: 184, range: 280 } as const;
 /** Bytes per permission in a user's key ranges, excluding its keys: off the heap, on the heap during sorting, and as strings. */
 export const RANGE_BYTES = 32;
@@ -62,7 +62,7 @@ export let MIN_MEASURED_BYTES = 4096;
 export let MAX_CACHED_LOGINS = 10_000;
 /** Parsed v2 users, and parsed v2 roles, kept in memory. A full cache is emptied. */
 export let MAX_CACHED_RECORDS = 10_000;
-/** The same for their text. The cache outlives deleted records, which the v2 quota no longer counts. */
+/** The same limit for the total length of their JSON. The cache outlives deleted records, which the v2 quota no longer counts. */
 export let MAX_CACHED_CHARACTERS = 4 * 2 ** 20;
 
 tunable({ AUTH_CACHE_BYTES }, (value) => (AUTH_CACHE_BYTES = value));

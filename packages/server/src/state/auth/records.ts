@@ -101,7 +101,7 @@ export class Records<T extends { readonly name: Uint8Array }> {
 
   /** Yields all records that contain the text, and possibly others. */
   *containing(text: string): Generator<T> {
-    // A replacement character may stand for any invalid bytes.
+    // Match every record if the text has a replacement character, which may stand for any invalid bytes.
     const wanted = text.includes('\ufffd') ? '' : latin1Key(utf8Bytes(text));
     for (const encoded of this.#byName.values()) {
       if (
@@ -125,8 +125,8 @@ export class Records<T extends { readonly name: Uint8Array }> {
   }
 
   /**
-   * Replaces a run of the sorted items of an existing record, and decodes only those that a binary search visits. Any run of
-   * fields decodes as a record that has only those.
+   * Replaces consecutive items of an existing record's sorted list, and decodes only the items that a binary search visits.
+   * This works because any run of protobuf fields decodes as a record that has only those fields.
    * @param order whether a single field is before the run (negative), in it (zero) or after it
    * @param edit may throw, and nothing has changed then
    */

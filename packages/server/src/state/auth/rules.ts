@@ -10,8 +10,8 @@ import type { Access, AuthStore, Grants } from './auth-store.ts';
 export type Denial = EtcdError | undefined;
 
 /**
- * The keys attached to a lease as latin-1 strings; none if the lease does not exist. With `permitted`, any one key outside it
- * is enough.
+ * The keys attached to a lease as latin-1 strings; none if the lease does not exist. If
+ * `permitted` is given, it may return just one key that is outside those ranges.
  */
 export type LeaseKeys = (id: bigint, permitted?: Grants[Access]) => Iterable<string>;
 
@@ -50,7 +50,10 @@ export class Rules {
     return grants.isRoot || grants[access].covers(key, rangeEnd) ? undefined : errors.permissionDenied;
   }
 
-  /** Attaching a key to a lease needs write access to its other keys: afterwards their owner could no longer revoke it. */
+  /**
+   * Attaching a key to a lease needs write access to the lease's other keys,
+   * because the new key could keep their owner from revoking it.
+   */
   put(who: Requester | undefined, { key, lease, prevKv }: PutRequest): Denial {
     return (
       this.range(who, 'write', key, emptyBytes) ??

@@ -34,7 +34,10 @@ export class AttachedKeys {
   readonly #listings: KeyListing[] = [];
   keyOf: ((slot: number) => string) | undefined;
 
-  /** After a crash, a key may refer to a lease that was already revoked. It does not belong to a later lease with that ID. */
+  /**
+   * `row` is NO_ROW if the key's lease was already revoked, which can happen after a
+   * crash. Such a key is not listed under a later lease with that ID.
+   */
   attach(row: number, slot: number): void {
     this.#previous.set(slot, row === NO_ROW ? UNLISTED : NO_ROW);
     if (row === NO_ROW) return;

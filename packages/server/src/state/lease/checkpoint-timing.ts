@@ -9,7 +9,7 @@ export function secondsToCheckpoint(
   extendMs: number,
 ): number | undefined {
   if (inherited === 'renewed' || reset !== undefined) return undefined;
-  // Exclude the extension: every new leader adds it, so it would accumulate in the checkpoints.
+  // Exclude `extendMs`: every new leader adds it to the deadlines, so it would accumulate in the checkpoints.
   if (inherited === 'idle')
     return Math.min(ttlSeconds, Math.max(1, Math.ceil((expiryMs - extendMs - nowMs) / 1000)));
   const seconds = Math.ceil((expiryMs - nowMs) / 1000);

@@ -34,7 +34,7 @@ export class Countdown {
     return this.#deadlines.get(row);
   }
 
-  /** Checkpoints are rounded up to seconds, so an earlier one may be the more exact. */
+  /** Keeps an earlier deadline if there is one: checkpoints are rounded up to seconds, so an older checkpoint may be more exact. */
   start(row: number, remainingSeconds: number): void {
     this.#deadlines.set(row, Math.min(this.deadlineMs(row), this.elapsedMs() + remainingSeconds * 1000));
   }

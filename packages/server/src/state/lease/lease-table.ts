@@ -20,9 +20,12 @@ function idAt(keys: Column, row: number): bigint {
   return wholeId[0] as bigint;
 }
 
-/** Lease state that only the primary has. A demotion discards it. `Lease` explains the fields. */
+/** Lease state for one period as the primary lessor (the leader). A demotion discards it. `Lease` explains the fields. */
 export class Epoch {
-  /** NEVER until the lease has entered the epoch. For an overdue lease, the time at which it is reported again. */
+  /**
+   * NEVER until the lease has been given its deadline in this epoch. For an
+   * overdue lease, the time at which it is reported again.
+   */
   readonly expiries = new Deadlines();
   readonly checkpoints = new Deadlines();
   readonly flags = new Column(Uint8Array);

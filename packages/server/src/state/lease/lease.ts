@@ -56,13 +56,16 @@ export class Lease {
     this.#table.epoch.expiries.set(this.row, timeMs);
   }
 
-  /** Its expiry has been reported, so it cannot be renewed in this epoch. It falls due again at `retryMs`. */
+  /** Marks the lease as reported expired, so that this primary no longer renews it. It is reported again at `retryMs`. */
   markOverdue(retryMs: number): void {
     this.#setFlag(Flag.overdue, Flag.overdue);
     this.#table.epoch.expiries.set(this.row, retryMs);
   }
 
-  /** Whether a lease from an earlier epoch was renewed in this one. Undefined once it is treated like any other. */
+  /**
+   * Set for a lease from before this primary's promotion: whether it has been
+   * renewed since. Undefined once it is treated like any other.
+   */
   get inherited(): Inherited {
     return INHERITED_STATES[this.#flag(Flag.inherited)];
   }

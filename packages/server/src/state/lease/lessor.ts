@@ -63,7 +63,7 @@ export class Lessor {
   #primary = false;
   /** After a promotion, the scan that gives all leases their deadlines. They are too many to update at once. */
   #entering: Iterator<Lease> | undefined;
-  /** The time of the last promotion, plus the extension. */
+  /** The time of the last promotion, plus the `extendMs` that `promote` adds to every lease. */
   #epochStartMs = 0;
   #extendMs = 0;
   readonly #countdown: Countdown;
@@ -154,8 +154,8 @@ export class Lessor {
     if (persist || isReset) this.#save(lease);
     if (!this.#primary) return;
     this.#scheduleCheckpoint(lease);
-    // This checkpoint was proposed for an earlier lease with the same ID, whose revocation was already in the log. Only the
-    // leader can tell that, so every member applies it, and the leader takes it back with another entry.
+    // This leader did not propose the checkpoint for this lease, but for an earlier one with the same ID, whose revocation was
+    // already in the log. Only the leader can tell that, so every member applies it, and the leader resets it with another entry.
     if (remainingTtlSeconds > 0 && !lease.shortening && lease.inherited === undefined)
       this.#clock.defer(() => this.#proposeReset(id));
   }
@@ -186,7 +186,7 @@ export class Lessor {
     }
   }
 
-  /** Whether these checkpoints may still be proposed. Those left over from an earlier epoch must not be. */
+  /** Whether these checkpoints may still be proposed. Those that were queued before the last promotion must not be. */
   isCheckpointDue(records: readonly LeaseCheckpointRecord[]): boolean {
     if (!this.#primary) return false;
     return records.every(({ id, remainingTtlSeconds }) => {
@@ -320,7 +320,7 @@ export class Lessor {
   tick(): void {
     const rule = this.#checkpointRule();
     this.#updateCountdown(rule);
-    // On followers too, or a promotion would look like the end of a pause.
+    // Call this on followers too. Otherwise the gap since the last call would look like a pause of the process after a promotion.
     this.#grace.cutoffMs();
     if (!this.#primary) return;
     this.expireDue();
@@ -330,7 +330,7 @@ export class Lessor {
 
   #updateCountdown(rule: CheckpointRule): void {
     this.#countdown.running = this.#hasLeader && rule === 'made';
-    // A Go leader renews without clearing the checkpoint.
+    // Stop counting down, because a Go leader renews a lease without clearing its checkpoint.
     if (rule === 'taken back') this.#countdown.cancelAll();
   }
 
@@ -426,7 +426,7 @@ export class Lessor {
     return lease;
   }
 
-  /** Gives an inherited lease its deadline in the current epoch. */
+  /** Gives a lease from before the promotion its deadline on this primary. */
   #enter(lease: Lease): void {
     const remainingMs = Math.min(
       lease.effectiveTtlSeconds() * 1000,
@@ -438,7 +438,10 @@ export class Lessor {
     this.#scheduleCheckpoint(lease);
   }
 
-  /** Restarts the TTL. An inherited lease keeps its extension, during which the previous leader may have renewed it. */
+  /**
+   * Restarts the TTL. An inherited lease keeps the extension from `promote`, because
+   * the previous leader may have renewed it during that time.
+   */
   #refresh(lease: Lease): void {
     const ttlMs = lease.ttlSeconds * 1000;
     if (lease.inherited === 'idle') lease.inherited = 'renewed';

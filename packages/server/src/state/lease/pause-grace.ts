@@ -1,5 +1,5 @@
-// After this process was frozen or blocked, renewals that were sent in time may still wait in its sockets. So the time by which
-// leases count as expired stays at the start of the pause until they have been read.
+// Delays lease expiry after this process was frozen or blocked, because renewals that were sent in time may still wait in its
+// sockets. For a grace period, deadlines are compared with the start of the pause instead of the current time.
 import type { Clock } from '@quorate/base';
 import { MAX_PAUSE_GRACE_MS } from './limits.ts';
 

@@ -122,8 +122,9 @@ export class Cluster {
     const version = this.#v2.get(CLUSTER_VERSION_PATH, false, false, NO_TIME);
     this.#version = undefined;
     if (!(version instanceof V2Error)) this.#adoptVersion(version.node.value ?? '');
-    // An etcd without the v2 API rebuilds this store for each snapshot. It writes the members, their published attributes, the
-    // removed IDs, and the version last. Quorate members publish their attributes only after a version is set.
+    // Detect a snapshot from an etcd without the v2 API by its write count and order. Such an etcd rebuilds this
+    // store for each snapshot: the members, their published attributes, the removed IDs, and the version last.
+    // Quorate members publish their attributes only after a version is set.
     const published = this.members().filter(({ clientURLs }) => clientURLs.length > 0);
     if (published.length === 0 && !(version instanceof V2Error))
       coverageMark('a snapshot has a version and no published member');
@@ -136,7 +137,7 @@ export class Cluster {
     this.#downgrade = this.#readDowngrade();
   }
 
-  /** Fills an empty v2 store from the backend. `recover` recognizes this write order as the sign of a foreign v2 index. */
+  /** Fills an empty v2 store from the backend. `recover` recognizes this write order, and then sets `hasForeignV2Index`. */
   recoverFromBackend(): void {
     for (const member of storedMembers(this.#backend)) {
       this.addMember(member, false);
@@ -224,8 +225,8 @@ export class Cluster {
   }
 
   /**
-   * Moves all members to the same v2 index, provided that there are no v2 keys. Call it for each entry in which a member reports
-   * a foreign v2 index.
+   * Moves all members to the same v2 index, provided that there are no v2 keys. Call it
+   * for each entry in which a member reports `hasForeignV2Index`.
    */
   renewV2Index(entryIndex: number): void {
     if (!this.hasReached(V2_IS_OURS_VERSION) || !this.#v2.isEmpty(KEYS_PATH)) return;

@@ -14,7 +14,10 @@ export function shellWord(text: string): string {
   return /^[\w./@+:,=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
-/** Members that have all moved dial each other's old addresses, so no leader can record the new ones. */
+/**
+ * If all members have changed their peer URLs, they dial each other's old ones,
+ * so no leader can be elected to record the new ones.
+ */
 export const ALL_MOVED_ADVICE: string =
   'If all members have moved, no quorum can record their new peer URLs. Either start them at their old addresses and move one at a time, or stop them all, ' +
   'run "etcdutl recover" on the most up-to-date one, and start it. Then set its new peer URL with "etcdctl member update", and start the others with --self-heal';

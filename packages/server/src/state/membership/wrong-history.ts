@@ -12,7 +12,7 @@ export type WrongHistoryReason =
   | 'forked'
   /** The first start after a recovery or a restore was refused. */
   | 'refused'
-  /** Another survivor was recovered too, and has every write of this one. */
+  /** Another surviving member was recovered separately, and it has all of this member's writes. */
   | 'sibling';
 
 export class WrongHistoryError extends FatalError {

@@ -13,7 +13,7 @@ export interface RangeReadingOptions {
   readonly chunks: ChunkSource;
   /** Keys that one step reads or encodes. */
   readonly stepKeys: number;
-  /** Without it, a step waits for the disk. */
+  /** Called when records must be fetched from disk. Without it, a step blocks on the disk. */
   readonly onCold?: OnCold;
 }
 

@@ -1,4 +1,4 @@
-// A lessor for tests, without a log: what it asks for is kept, and applied when the test says so.
+// A lessor for tests, without a log. Its proposals are recorded, and applied when the test says so.
 
 import { keyFromLatin1 } from '@quorate/base';
 import { TestClock } from '../../../member/testing/test-clock.ts';
@@ -38,7 +38,7 @@ export function setUp(
     },
     checkpoints: () => (typeof rule === 'function' ? rule() : rule),
   });
-  /** The log has what was given to it at the place `at` in the order of the calls. */
+  /** Applies the checkpoint proposal with index `at`. */
   const applyCheckpoint = (at: number): void => {
     const records = checkpoints[at] ?? [];
     for (const { id, remainingTtlSeconds } of records) lessor.checkpoint(id, remainingTtlSeconds, true);
@@ -56,7 +56,7 @@ export function listed(lessor: Lessor): Lease[] {
   return [...lessor.idsByExpiry()].flat().map((id) => lessor.get(id) as Lease);
 }
 
-/** What a renewal was told. */
+/** Records the outcome of a renewal. */
 class Outcome implements RenewSink {
   text = 'waiting';
   renewed(ttl: number): void {
