@@ -91,7 +91,7 @@ export let SNAPSHOT_CHUNK_BYTES = 256 * 1024;
 
 /** How long `/downgrade/enabled` waits for a read index before it responds from local state. */
 export const QUORUM_WAIT_MS = 500;
-/** A peer that takes longer to report its standing counts as silent in that survey. */
+/** A peer that takes longer to respond to `GET /self-heal` counts as silent for that attempt. */
 export const STANDING_TIMEOUT_MS = 2000;
 
 assert(
@@ -112,11 +112,11 @@ export const HASH_BYTES_PER_MS = 32 * 1024;
 
 /** The first buffer for frames is small, because one entry in the Raft log keeps its whole buffer alive. */
 export let MIN_FRAME_BUFFER_BYTES = 1024;
-/** How much is allocated for the announced part of a frame that has not arrived. */
+/** The most that is allocated in advance for a frame whose length is known but whose bytes have not arrived. */
 export let MAX_ANNOUNCED_BYTES = 2 * 1024 * 1024;
 /** Size of one read from a stream. */
 export let STREAM_READ_BYTES = 64 * 1024;
-/** If the leader decides no renewal of a batch, up to this many are retried singly. Each takes a connection. */
+/** If the leader returns no result for any renewal of a batch, up to this many are retried singly. Each takes a connection. */
 export let MAX_SINGLE_RETRIES = 32;
 
 tunable({ STREAM_BATCH_BYTES }, (value) => (STREAM_BATCH_BYTES = value));

@@ -50,7 +50,7 @@ export class PacketSizeCheck {
     const { picker, logger, peerId } = this.#options;
     const url = picker.pick();
     this.#isRunning = true;
-    // An outage that begins or ends during the check cannot produce this sequence.
+    // Probe large, small, large. An outage that begins or ends during the check cannot produce these three results.
     const drops =
       (await this.#probe(url, 'large')) === 'lost' &&
       (await this.#probe(url, 'small')) === 'arrived' &&

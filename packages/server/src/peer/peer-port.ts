@@ -67,8 +67,8 @@ export class PeerPort {
       return;
     }
     const path = (request.url ?? '').split('?', 1)[0] as string;
-    // The store is closed after the transport. The member list is still served, because it is in memory and may keep a peer from
-    // overruling a running quorum.
+    // Refuse requests once the transport has stopped, because the store is closed next. The member list is in memory and is
+    // still served, so that a peer does not miss a running quorum and recover the cluster without it.
     if (this.#parts.transport.isStopped && path !== MEMBERS_PATH) {
       fail(response, 503, 'the member is stopping');
       request.resume();

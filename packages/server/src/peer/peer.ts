@@ -123,7 +123,7 @@ export class Peer {
         if (message.type === MessageType.MsgApp) hooks.appendSent(id, latencyMs, true);
       },
       failed: (message, reason) => {
-        // A POST that started before the streams were established says nothing about them.
+        // Leave the peer active if a stream is up: the POST may have started before that stream was established.
         const { msgapp, message: plain } = this.#writers;
         if (!msgapp.working && !plain.working) status.deactivate('post', reason);
         this.#counters.sendFailures++;

@@ -82,7 +82,7 @@ export class EtcdTransport implements PeerTransport {
     for (const original of messages) {
       if (original.to === 0n) continue;
       const peer = this.#peers.get(original.to);
-      // A peer that is not connected may come back as Go etcd.
+      // Re-encode entries for Go etcd unless the peer is a connected Quorate member. A disconnected one may come back as Go etcd.
       const isQuorate = peer?.status.software?.isOurs === true && peer.status.activeSinceMs !== undefined;
       const message = isQuorate ? original : withCanonicalEntries(original);
       if (peer !== undefined) peer.send(message);

@@ -36,7 +36,7 @@ export interface SrvOptions {
 export function dnsResolver(servers: readonly string[] = []): DnsResolver {
   return {
     srv: (name) => {
-      // A resolver reads resolv.conf only once, and a member may wait for its records for long.
+      // Create a resolver for each lookup: it reads resolv.conf only once, and a member may wait a long time for its records.
       const resolver = new Resolver();
       if (servers.length > 0) resolver.setServers(servers);
       return resolveSrv(name, resolver);

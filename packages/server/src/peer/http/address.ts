@@ -26,7 +26,7 @@ export function addressOf(url: string): PeerAddress {
   const [, host = authority, port = secure ? '443' : '80'] = /^(.*):([0-9]+)$/.exec(authority) ?? [];
   return {
     secure,
-    // A zone has a meaning only on this host.
+    // Strip an IPv6 zone, which has a meaning only on this host.
     authority: authority.replace(/%.*(?=\])/, ''),
     host: socketHost(host),
     // An invalid port becomes port 0, where the connection is refused.

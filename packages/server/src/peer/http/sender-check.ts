@@ -17,7 +17,7 @@ export function admit(parts: PeerPortParts, request: HttpRequest, response: Http
   setClusterHeader(parts, response);
   const refusal = refusalOf(request.headers, transport.identity);
   if (refusal === undefined) return true;
-  // The member logs its own rejections, with their reasons.
+  // A history mismatch is not logged here, because the member logs it with the reason.
   if (refusal === HISTORY_MISMATCH) parts.onRejected?.(senderOf(request.headers)?.peerURLs ?? []);
   else {
     logger.warn(

@@ -41,7 +41,8 @@ export class FrameBuffer {
 
   #grow(chunkBytes: number): void {
     const unread = this.#end - this.#start;
-    // An append reveals its length entry by entry, so only doubling keeps the copying linear.
+    // At least double the buffer. An append reveals its length only entry by
+    // entry, so exact growth would make the copying quadratic.
     const expected = Math.max(2 * unread, Math.min(this.#needed, MAX_ANNOUNCED_BYTES));
     const grown = Buffer.allocUnsafeSlow(Math.max(MIN_FRAME_BUFFER_BYTES, expected + chunkBytes));
     this.#buffer.copy(grown, 0, this.#start, this.#end);

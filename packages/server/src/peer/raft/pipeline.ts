@@ -105,7 +105,8 @@ export class Pipeline {
         else {
           picker.failed(url);
           failed(message, reason);
-          // Go etcd also returns 403 for a forwarded message, and then means the member that it came from.
+          // A 403 means that this member was removed only if the message is its own. For a
+          // forwarded message, Go etcd means the original sender.
           if (response?.status === 403 && message.from === identity.id) removed();
         }
         this.#next();

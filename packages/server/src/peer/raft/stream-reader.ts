@@ -85,7 +85,7 @@ export class StreamReader {
   sweep(nowMs: number): void {
     const isExpired = (): boolean => this.#established && nowMs - this.#lastReadMs >= this.#options.timeoutMs;
     if (!isExpired()) return;
-    // After a pause of the process, timers run before the sockets are read.
+    // Check again in the next turn. After a pause of the process, timers run before the sockets are read.
     this.#options.clock.defer(() => {
       if (isExpired()) this.#call?.destroy(new Error('read timeout'));
     });

@@ -43,7 +43,8 @@ export function serveVersion(parts: PeerPortParts, request: HttpRequest, respons
   if (!requireMethod(request, response, 'GET')) return;
   const { serverVersion } = parts.transport.identity;
   const etcdcluster = parts.member.membership.clusterVersion() ?? 'not_decided';
-  // A leader of etcd 3.5 would lower the cluster version to a learner's --cluster-version-limit.
+  // A learner in a Go cluster reports at least the cluster version. An etcd 3.5 leader would
+  // otherwise lower the cluster version to the learner's --cluster-version-limit.
   const [own, agreed] = [parseVersion(serverVersion), parseVersion(etcdcluster)];
   const isLower = own !== undefined && agreed !== undefined && compareVersions(own, agreed) < 0;
   const etcdserver = isLower && parts.member.isPassive() ? etcdcluster : serverVersion;
@@ -136,8 +137,8 @@ export function serveHash(parts: PeerPortParts, request: HttpRequest, response: 
       fail(response, 400, 'error reading body');
       return;
     }
-    // On a hash mismatch, a Go leader stops all writes and a Go member refuses to start. Every release skips a peer that returns
-    // no hash.
+    // A learner in a Go cluster returns no hash, because on a mismatch a Go leader stops all writes and a
+    // Go member refuses to start. Every release skips a peer that returns no hash.
     if (parts.member.isPassive()) {
       fail(response, 503, 'a Quorate learner gives no hash; it compares the hashes itself');
       return;

@@ -114,7 +114,8 @@ export async function answerHash(
   if (revision === undefined) return { status: 400, body: 'error unmarshalling request' };
   try {
     const found = await kv.hashByRevision(revision);
-    // The peer would take the difference for corruption. Every release skips a member that has compacted the revision.
+    // Report an incomparable hash as compacted, which every release skips. The peer
+    // would otherwise take the difference for corruption.
     if (found.isIncomparable === true) return { status: 400, body: COMPACTED };
     return { status: 200, body: hashBody(found) };
   } catch (error) {
@@ -171,7 +172,10 @@ async function fetchHash(client: PeerHttpClient, url: string, request: HashQuest
   return { kind: 'hash', url, found: parseHash(response), ...(responder === undefined ? {} : { responder }) };
 }
 
-/** Discards a hash that is not this member's. An old disk at its URL has the same cluster ID, and would look corrupt. */
+/**
+ * Discards a hash that does not come from member `id` with this history. A process on an old disk
+ * at that member's URL has the same cluster ID, and would look corrupt.
+ */
 export function onlyFrom(id: bigint, history: History | undefined, answer: HashAnswer): HashAnswer {
   if (answer.kind !== 'hash' || answer.responder === undefined) return answer;
   const { responder, url } = answer;

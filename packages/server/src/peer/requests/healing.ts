@@ -1,4 +1,5 @@
-// Both sides of the peer routes of --self-heal: `GET /self-heal` reports a process's standing, and `POST` changes the membership.
+// Both sides of the peer routes of --self-heal: `GET /self-heal` reports a
+// process's state (`Standing`), and `POST` changes the membership.
 
 import { hex64, parseHex64 } from '@quorate/base';
 import { parseHistory, StoreDamageError } from '@quorate/storage';
@@ -53,7 +54,7 @@ export function serveHealing(parts: PeerPortParts, request: HttpRequest, respons
   }
   if (!requireMethod(request, response, 'POST')) return;
   readBody(request, MAX_LEASE_REQUEST_BYTES, (body) => {
-    // This applies even if auth is disabled, because client certificates or a firewall may be protecting the client port.
+    // Require mutual TLS even if auth is disabled, because client certificates or a firewall may be protecting the client port.
     if (!healing.acceptsChanges)
       return fail(response, 403, 'membership changes need mutual TLS on the peer port');
     if (headerText(request.headers, 'x-etcd-cluster-id') !== hex64(member.clusterId))
@@ -85,7 +86,7 @@ export function askStanding(client: PeerHttpClient, urls: readonly string[]): Pr
   }));
 }
 
-/** A process has responded, but not with its standing. */
+/** A process has responded, but with an error instead of its `Standing`. */
 class NotReady extends Error {}
 
 function signIn(errors: readonly NodeJS.ErrnoException[]): SilentStanding['sign'] {

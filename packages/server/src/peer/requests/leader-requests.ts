@@ -16,7 +16,10 @@ import type { UrlPicker } from '../http/url-picker.ts';
 import { MAX_LEASE_ANSWER_BYTES, STREAM_TIMEOUT_MS } from '../limits.ts';
 import { decodeLeaseResponse } from './lease-response.ts';
 
-/** A Go leader hides the reason. Usually it is auth: etcd 3.4 ignores a forwarded token, and a certificate cannot be forwarded. */
+/**
+ * A Go leader does not say why a promotion failed. Usually it is auth: etcd 3.4
+ * ignores a forwarded token, and a certificate cannot be forwarded.
+ */
 const promotionFailed = new EtcdError(
   GrpcCode.Unknown,
   'etcdserver: the forwarded promotion failed on the leader; if auth is enabled, send it to the leader directly',

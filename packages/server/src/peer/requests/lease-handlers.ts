@@ -99,7 +99,7 @@ function timeToLive(member: MemberApi, body: Buffer, response: HttpResponse, for
     cancelled: false,
     answered: (TTL, grantedTTL, keys) => answeredEncoded(TTL, grantedTTL, keyFieldsOf(keys)),
     answeredEncoded,
-    // A follower retries after any other failure, and its client would see only a timeout.
+    // Report an oversized response as 507. A follower retries after any other failure, so its client would see only a timeout.
     failed: ({ code, message }) =>
       code === GrpcCode.ResourceExhausted ? fail(response, 507, message) : fail(response, 408, LEASE_TIMEOUT),
   };

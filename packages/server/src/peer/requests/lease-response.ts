@@ -37,7 +37,7 @@ export function decodeLeaseResponse(bytes: Buffer): LeaseResponse | undefined {
   for (let at = cursor.pos; at < end; ) {
     const tag = readTag(bytes, at, end);
     let next = skipField(bytes, cursor.pos, end, tag);
-    // One copy for a run of keys costs a fraction of one for each.
+    // Copy consecutive keys in one call, which is much cheaper than one call for each.
     while (bytes[at] === TAG_KEYS && next < end && bytes[next] === TAG_KEYS)
       next = skipField(bytes, next + 1, end, TAG_KEYS);
     if (bytes[at] === TAG_KEYS) size += bytes.copy(keyFields, size, at, next);

@@ -103,7 +103,8 @@ export class RenewalBatcher {
   #flush(): void {
     if (this.#hold !== undefined || this.#waiting.length === 0) return;
     const batch = this.#waiting.splice(0, MAX_BATCH_RENEWALS);
-    // Each batch in flight needs a connection, whose handshake would slow a busy leader down further. A backlog that is left over gets the short wait.
+    // Wait longer when many batches are in flight: each needs a connection, whose handshake would slow a busy
+    // leader down further. If renewals did not fit into this batch, keep the short wait.
     const isSlow = ++this.#inFlight >= MANY_RENEWAL_BATCHES && this.#waiting.length === 0;
     const hold = this.#clock.setTimer(
       isSlow ? MAX_RENEWAL_BATCH_WAIT_MS : Math.min(RENEWAL_BATCH_WAIT_MS, Math.ceil(this.#pacer.spacingMs)),
@@ -124,7 +125,9 @@ export class RenewalBatcher {
     this.#clock.defer(() => this.#flush());
   }
 
-  /** Resolves at the leader's response. A retry waits for an entry to be applied, so it is neither awaited nor timed. */
+  /**
+   * Resolves at the leader's first response. Retries are neither awaited nor timed, because they wait for an entry to be applied.
+   */
   async #send(batch: readonly Renewal[], start?: RoundStart): Promise<void> {
     const ids = Buffer.allocUnsafe(batch.length * FIELD_BYTES);
     for (const [index, { id }] of batch.entries()) ids.writeBigInt64BE(id, index * FIELD_BYTES);
@@ -138,7 +141,8 @@ export class RenewalBatcher {
       if (ttl === UNDECIDED) undecided.push(renewal);
       else renewal.resolve(ttl);
     }
-    // At a new leader, many renewals wait until their checkpoints are reset. Singly, each would take a connection.
+    // Retry as a batch, because single retries would take a connection each. At a new leader,
+    // many renewals are undecided until their checkpoints are reset.
     if (undecided.length > 1 && undecided.length < batch.length)
       this.#send(undecided).catch(rejectAll(undecided));
     else if (ttls === undefined || undecided.length <= MAX_SINGLE_RETRIES)

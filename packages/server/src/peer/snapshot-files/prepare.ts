@@ -98,7 +98,8 @@ async function importDatabase(paths: DataPaths, options: PrepareOptions): Promis
   // If the database is ahead of the store, Go etcd has run here since the store was last written.
   const behind = store === undefined ? -1 : store.index - databaseIndex(boltPath, disk);
   if (behind >= 0 && existsSync(boltPath + EXPORT_MARKER_SUFFIX)) {
-    // Go etcd never wrote to the copy, which must not replace the backup of an earlier import.
+    // The file is a downgrade export that Go etcd never wrote to. Delete it, so that
+    // it does not replace the backup of an earlier import.
     rmSync(boltPath);
     disk.syncDirectory(paths.snapDir);
     return;
@@ -192,7 +193,10 @@ function supplyMissingSnapFile(disk: Disk, paths: DataPaths): void {
   new Snapshotter(disk, paths.snapDir).save({ data: emptyBytes, metadata: { index, term, confState } });
 }
 
-/** A restore by Go etcd has no v2 data. Its snapshot is the only one in term 1, in which no leader is elected. */
+/**
+ * Writes the missing .snap file of a cluster that Go etcd restored, which has no v2 data. A restore
+ * is recognized by its snapshot in term 1, in which no leader is elected.
+ */
 function supplyRestoredSnapFile(disk: Disk, paths: DataPaths): void {
   if (disk.list(paths.snapDir).some((name) => name.endsWith('.snap'))) return;
   const mark = Wal.validSnapshotEntries(disk, paths.walDir).at(-1);

@@ -52,11 +52,11 @@ export class SnapshotReceiver {
 
   /** Resolves with the MsgSnap once its store is staged. Rejects if staging fails or another transfer supersedes it. */
   async receive(request: HttpRequest): Promise<Message> {
-    // A complete transfer is never replaced. On a slow disk, a sender that keeps restarting would never finish.
+    // Never abort a transfer whose body is complete. On a slow disk, a sender that keeps restarting would otherwise never finish.
     if (this.#arrival?.isWhole === true) throw new Error('another snapshot is being received');
     this.#checkMayStage();
-    // A leader sends one snapshot at a time, so the previous transfer was aborted or came from a former leader. That
-    // sender may be partitioned, and would block this one until its connection timed out.
+    // Abort the previous transfer. A leader sends one snapshot at a time, so that one was abandoned or came from a former
+    // leader. Its sender may be partitioned, and would block this transfer until its connection timed out.
     this.#arrival?.giveUp('superseded by another snapshot');
     const arrival = new Arrival();
     this.#arrival = arrival;

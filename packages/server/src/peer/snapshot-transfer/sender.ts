@@ -138,7 +138,7 @@ export class SnapshotSender {
     const startedMs = clock.nowMs();
     const { snapshot, store, isPages } = await openState(this.#acceptsPages(peer));
     try {
-      // A late transfer would make the follower abort the one from the next leader.
+      // Do not send after a stop: a late transfer would make the follower abort the one from the next leader.
       if (this.#stopped) throw new Error('the member has stopped');
       // A v2 write may have been applied while the state was opened.
       this.#checkCanStore(peer);

@@ -1,8 +1,8 @@
-// A clock for tests whose long waits are short, and written down.
+// A clock for tests that shortens long waits and records them.
 import { type Clock, systemClock } from '@quorate/base';
 
 export interface HurriedClock extends Clock {
-  /** Waits of a second and more that somebody asked for. */
+  /** The requested waits of a second or more. */
   readonly waitsMs: number[];
 }
 

@@ -6,11 +6,11 @@ export class MemoryRegistry implements Registry {
   readonly address = 'memory';
   readonly members: Registration[] = [];
   sizeText = '3';
-  /** So many requests of a kind fail before one succeeds. */
+  /** How many requests of each kind fail before one succeeds. */
   readonly failures = { size: 0, list: 0, register: 0, changed: 0 };
-  /** The failing registrations take effect nevertheless: only their answers are lost. */
+  /** If set, failing registrations still take effect, and only their responses are lost. */
   losesAnswers = false;
-  /** Watches end without anything having happened. */
+  /** How many watches end without any change. */
   idleWatches = 0;
   #waiting: (() => void)[] = [];
 

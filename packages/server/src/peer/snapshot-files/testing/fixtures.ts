@@ -25,7 +25,7 @@ export function scratch(): { readonly path: (name: string) => string; dispose():
   return { path: (name) => join(root, name), dispose: () => rmSync(root, { recursive: true, force: true }) };
 }
 
-/** Threads are unreferenced while nobody waits for them; a test waits without the loop knowing. */
+/** Keeps the event loop alive during the tests, because idle worker threads are unreferenced. */
 export function stayAwake(): void {
   let awake: NodeJS.Timeout;
   before(() => {
@@ -73,7 +73,7 @@ export async function makeStore(
   await backend.close();
 }
 
-/** A bbolt file with the same; more records for the bucket `auth` may be given. */
+/** A bbolt file with the same contents as `makeStore`, plus optional records for the `auth` bucket. */
 export function makeFile(
   path: string,
   index: number,
@@ -93,7 +93,7 @@ export function makeFile(
   writeFileSync(path, Buffer.concat([...plan.databaseChunks()]));
 }
 
-/** The value that all revisions of a store have, how many there are, and where it stands. */
+/** A store's applied index, its number of revisions, and the value that they all have. */
 export async function describeStore(
   directory: string,
 ): Promise<{ index: number; revisions: number; value: string }> {
