@@ -97,6 +97,10 @@ export function consumers(world: World): Application {
         .filter((one) => !isIsolating(one, isLastDeliveryReady))
         .map(({ name }) => `${name} has a free slot, but no job follows start ${world.starts}`);
     },
-    finishedWork: () => succeeded.size,
+    // A job is finished once it is acknowledged. One that is still queued, or a dead letter, is not, although its handler has returned.
+    finishedWork() {
+      const kept = cluster.entries('q/').map(({ value }) => String(value).split('\n').at(-1));
+      return [...succeeded].filter((job) => !kept.includes(job)).length;
+    },
   };
 }
