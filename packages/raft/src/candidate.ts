@@ -54,7 +54,7 @@ export class Candidate {
     if (!this.#owesRequests || this.#awaitsDisk) return;
     this.#owesRequests = false;
     const { log, members } = this.#shared;
-    // The last two fields name the committed entry; see "Where Quorate differs" in PROTOCOL.md.
+    // `commit` and `rejectHint` carry the index and term of the last committed entry; see "Where Quorate differs" in PROTOCOL.md.
     const request = {
       term: this.#term,
       index: log.last,

@@ -107,12 +107,15 @@ export class Consensus {
     };
   }
 
-  /** The caller gives this input once per heartbeat interval, from the timer that it needs anyway. */
+  /** The caller calls this once per heartbeat interval, from the timer that it needs anyway. */
   heartbeat(): void {
     this.#elections.leading?.heartbeat();
   }
 
-  /** Never throws. The caller checks and clears the term of a term-bound proposal first. */
+  /**
+   * Never throws.
+   * If a forwarded proposal carries a term (see `bindsProposals`), the caller must check and clear that term first.
+   */
   receive(message: RaftMessage): MessageProblem | undefined {
     return receive(this.#shared, this.#elections, message);
   }

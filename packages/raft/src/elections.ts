@@ -15,10 +15,7 @@ export class Elections {
   readonly eligibility: Eligibility = { mayLead: true, mayAppend: true, mayElect: () => true };
   readonly #shared: Shared;
   #timeoutAtMs = 0;
-  /**
-   * The number of this member's ballots, since it last knew a leader, that won the pre-vote and then timed out without a
-   * rejection.
-   */
+  /** How many elections, since this member last knew a leader, got past the pre-vote and then timed out without a rejection. */
   #unansweredBallots = 0;
 
   constructor(shared: Shared) {
@@ -146,7 +143,8 @@ export class Elections {
     if (isOutdated) this.#learnCommittedChange(request);
     if (isOutdated || !isFree) {
       report(isOutdated ? 'rejected, because its log is behind' : 'rejected, because the vote is taken');
-      // A non-voter never campaigns, so this is its only way to tell the candidate about a committed change.
+      // A non-voter never campaigns, so its rejection carries its commit index. That is its only way to tell the candidate about
+      // a committed membership change.
       const hint =
         isOutdated && !shared.isVoter ? { commit: log.committed, logTerm: log.termAt(log.committed)! } : {};
       shared.send(from, isPreVote ? Type.MsgPreVoteResp : Type.MsgVoteResp, { reject: true, ...hint });
@@ -161,9 +159,9 @@ export class Elections {
   }
 
   /**
-   * Learns from an outdated candidate that a membership change is committed. That candidate cannot win against this member's log,
-   * and this member may be unable to win in its old configuration. Logs with the same term at an index are equal up to that index
-   * (paper, 5.3), so the candidate's commit index is as reliable as a leader's.
+   * Takes the commit index from an outdated candidate, if it covers a membership change. Otherwise there might be no leader: that
+   * candidate cannot win against this member's log, and this member may be unable to win in its old configuration. Logs with the
+   * same term at an index are equal up to that index (paper, 5.3), so the candidate's commit index is as reliable as a leader's.
    */
   #learnCommittedChange({ type, term, index: last, commit, rejectHint: commitTerm }: RaftMessage): void {
     const { log } = this.#shared;

@@ -17,7 +17,10 @@ export function payloadBytes(entries: readonly Pick<Entry, 'data'>[]): number {
   return entries.reduce((sum, { data }) => sum + data.length, 0);
 }
 
-/** A torn write can lose the commit index, but each membership change proves that the previous one was committed. */
+/**
+ * A lower bound for the commit index, which a torn write can lose. Each membership change in the log proves that the previous one
+ * was committed.
+ */
 export function committedByChanges(entries: readonly Entry[]): number {
   return entries.filter(({ type }) => type !== EntryType.EntryNormal).at(-2)?.index ?? 0;
 }

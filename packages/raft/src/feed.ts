@@ -15,7 +15,7 @@ interface Span {
 export class Feed {
   /** The follower durably holds the leader's log up to here. It never decreases. */
   acknowledged = 0;
-  /** Whether the follower has confirmed the cursor. Until then, the window holds one append. */
+  /** Whether the follower has confirmed that its log matches at `#cursor`. Until then, only one append is in flight at a time. */
   isStreaming = false;
   /** The index of the snapshot that the transport is sending. */
   snapshotIndex: number | undefined;
@@ -32,7 +32,7 @@ export class Feed {
   #window: Span[] = [];
   #windowBytes = 0;
   #contact: 'untried' | 'responding' | 'interrupted' = 'untried';
-  /** A response from this time on, while entries are unacknowledged, suggests that a message was lost. */
+  /** If the follower responds at or after this time and entries are still unacknowledged, a message was probably lost. */
   #overdueMs = 0;
   /** The index of the last empty append. */
   #checkedIndex: number | undefined;
@@ -93,7 +93,8 @@ export class Feed {
   onSnapshotEnd(outcome: 'delivered' | 'failed'): void {
     if (this.snapshotIndex === undefined) return;
     const { log, timeMs, options } = this.#shared;
-    // The transport may have sent a newer snapshot, so an append is worth trying even after a compaction.
+    // After a delivery, try an append even if the log was compacted past `snapshotIndex`: the transport may have sent a newer
+    // snapshot.
     this.#restartAt(outcome === 'delivered' ? Math.max(this.snapshotIndex, log.first - 1) : 0);
     this.#nextSnapshotMs = timeMs + options.heartbeatMs;
     this.interrupt();

@@ -25,7 +25,7 @@ export class Leader {
   /** The uncommitted payload of this term. */
   #backlogBytes = 0;
   #committedAtMs = -Infinity;
-  /** Whether the last proposal arrived so soon after a commit that another proposal is likely to follow the next commit quickly. */
+  /** Whether the last proposal arrived right after a commit. If so, another is likely to arrive right after the next commit. */
   #isBusy = false;
   #announceAtMs = 0;
 
@@ -52,7 +52,10 @@ export class Leader {
     return members.isQuorum((id) => id === this.leader || this.#wasHeard(id, sinceMs));
   }
 
-  /** A Go follower is silent during a sync, which may take as long as this leader's own. */
+  /**
+   * Whether the follower has responded since `sinceMs`. A Go follower is silent during a sync, so it gets as much extra time as
+   * this leader's own syncs take.
+   */
   #wasHeard(id: bigint, sinceMs: number): boolean {
     const { options } = this.#shared;
     const { heardMs } = this.feeds.get(id)!;

@@ -46,7 +46,7 @@ export class ReadRounds {
     const reads: Read[] = [];
     for (const read of this.#arrived.splice(0)) {
       // No heartbeat round is needed if the leader and the requester form a quorum. The requester accepts the response only in
-      // this term, which proves as much as its heartbeat response would.
+      // this term, which confirms the leadership just as a heartbeat response from the requester would.
       if (isVoter && members.isQuorum((id) => id === self || id === read.from))
         this.#serve(read, log.committed);
       else reads.push(read);

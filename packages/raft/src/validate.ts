@@ -10,7 +10,7 @@ import type { Proposal } from './contract.ts';
 import { NUMBER_LIMIT } from './limits.ts';
 import { isJoint } from './members.ts';
 
-/** A forwarded message has another member's `from`, which can be the recipient's. */
+/** A forwarded message keeps the `from` of the member where it originated, which can be the recipient itself. */
 export const MESSAGE_KINDS: Partial<Record<Type, 'request' | 'response' | 'forwarded'>> = {
   [Type.MsgPreVote]: 'request',
   [Type.MsgVote]: 'request',
