@@ -39,8 +39,9 @@ function holds<Request>(column: Column<Request, boolean>, request: Request | und
 
 export class Admission {
   /**
-   * Carries calls that require a leader through an election. A Quorate follower notices a dead leader at once, whereas
-   * etcd's still names it for up to two election timeouts, so etcd's clients rarely see `no leader` during a failover.
+   * Holds calls that require a leader until an election is over. A Quorate follower notices a dead leader at once, whereas a Go
+   * follower still reports it as the leader for up to two election timeouts. etcd's clients therefore rarely see `no leader`
+   * during a failover.
    */
   readonly election: WaitingRoom = new WaitingRoom();
   readonly shedding: Shedding;
@@ -72,7 +73,10 @@ export class Admission {
     this.shedding = new Shedding(member.fitness, { ...options, lacksLeader: () => this.#lacksLeader() });
   }
 
-  /** Decides whether a sick member sends a unary call to another member. Calls that local state can serve are not diverted. */
+  /**
+   * Decides whether a sick member (see `Fitness`) refuses a unary call, so that its client tries another member. Calls that local
+   * state can serve are not diverted.
+   */
   divert<Request>(
     method: Method<Request>,
     call: CallContext,

@@ -1,10 +1,11 @@
-// One member's attempt at a unary call that a snapshot may interrupt. The next member then makes another.
+// One attempt at a unary call. If installing a snapshot interrupts it, the member instance that starts afterwards repeats the
+// call.
 import type { MessageBytes, UnaryCall } from '@quorate/wire';
 import type { Complete } from './completion.ts';
 import { ForwardedCall } from './forwarded-call.ts';
 
 /**
- * @param complete takes the outcome if the call ends before its next attempt
+ * @param complete receives the outcome if the call ends before its next attempt
  * @returns whether the call will be repeated, so that neither its client nor its observers learn of this failure
  */
 type Repeat = (message: string, complete?: Complete) => boolean;

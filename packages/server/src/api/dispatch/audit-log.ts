@@ -16,7 +16,7 @@ const recordedAt: Readonly<Record<AuditLevel, readonly Category[]>> = {
   all: ['admin', 'write', 'read'],
 };
 
-/** While the file is backlogged, audited requests are refused. `Refusals` limits the records of those refusals. */
+/** The error for audited requests while the file is backlogged. `Refusals` limits how many of these refusals are recorded. */
 const auditBlocked = new EtcdError(GrpcCode.Unavailable, 'etcdserver: the audit log is blocked');
 
 export interface AuditCounters {

@@ -18,7 +18,7 @@ interface Bounds {
 const authorizedBounds: Bounds = { fieldBytes: MAX_AUDIT_FIELD_BYTES, recordBytes: MAX_AUDIT_RECORD_BYTES };
 /** Smaller limits for refused requests, because anybody can cause such a record. */
 const refusedBounds: Bounds = { fieldBytes: 256, recordBytes: 4 * 1024 };
-/** Keys are shortened to these sizes before a write is left out. */
+/** If a txn's writes do not all fit into the record, their keys are shortened to these sizes before any write is omitted. */
 const shorterKeyBytes = [256, 64];
 /** Room for the fields that say what was left out. */
 const omissionBytes = 160;
@@ -34,7 +34,7 @@ const READ_RANK = 3;
 
 type Fields = Record<string, unknown>;
 
-/** Whether the request had no permission, or needed none and proved no identity. */
+/** Whether the request counts as refused: it was denied, it failed before it was authorized, or it was a public read. */
 export function isRefused({ api, caller, category }: ObservedRequest, { code, error }: Outcome): boolean {
   if (error === undefined) return !caller.isAuthorized && category === 'read';
   const isDenial = api === 'v3' && (code === GrpcCode.PermissionDenied || code === GrpcCode.Unauthenticated);
@@ -81,7 +81,10 @@ function sizeOf(fields: Fields): number {
   return Buffer.byteLength(jsonLine(fields));
 }
 
-/** Lower ranks are kept first, so that padding cannot hide a write: deletes, puts, writes that did not run, reads. */
+/**
+ * The priority of a txn operation when the record cannot list them all. From the highest: deletes, puts, writes that did not run,
+ * reads. This keeps a client from hiding a write among many other operations.
+ */
 function rankOf({ op, branch }: TxnOperation, succeeded: boolean | undefined): number {
   if (op === 'compare' || op === 'range') return READ_RANK;
   if (succeeded !== undefined && branch.startsWith('success') !== succeeded) return 2;

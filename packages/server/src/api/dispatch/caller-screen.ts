@@ -45,7 +45,8 @@ export class CallerScreen {
       pending === undefined
         ? ready()
         : void pending.then(policy.waitingRoom.hold({ call, ready, failed }, bytes)?.ready);
-    // A refusal may only mean that this member lags behind a login or the disabling of auth.
+    // A refusal may only mean that this member has not yet applied a login or the disabling of auth, so check again after a read
+    // index.
     const ready = (): void => after(policy.identify(call, caller), () => decide(refusal()));
     after(identifying, () => {
       if (refusal() === undefined) decide(undefined);

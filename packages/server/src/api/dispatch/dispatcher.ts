@@ -26,7 +26,7 @@ type DispatchingMember = AdmittingMember &
 
 export interface DispatcherOptions extends AdmissionOptions, PolicyOptions, RecorderOptions {
   readonly maxTxnOps: number;
-  /** While a snapshot is installed, returns the function that repeats a stream on the next member. */
+  /** While a snapshot is installed, returns the function that repeats a stream on the member instance that starts afterwards. */
   readonly carrier?: (() => ((stream: ServerStream, request: Uint8Array) => void) | undefined) | undefined;
 }
 
@@ -188,7 +188,7 @@ export class Dispatcher {
     const metered = this.#metered(method);
     const meter = meterOf(metered, stream, bytes.length);
     const endpoint: Endpoint<ServerStream, Request> = {
-      // With a spread, V8 would keep a hidden class for each stream.
+      // The fields are listed one by one, because with a spread V8 would keep a hidden class for each stream.
       method,
       activity: metered.activity,
       keys: metered.keys,
@@ -200,7 +200,8 @@ export class Dispatcher {
         return handle(...authorized);
       },
       refuse: (call, error) => {
-        // Only the installation of a snapshot sheds a server stream, and its client would not retry.
+        // A server stream gets `tryElsewhere` only while a snapshot is installed. Its client would not retry, so repeat the
+        // stream on the next member instance.
         const carry = error === tryElsewhere ? this.#carrier?.() : undefined;
         if (carry === undefined) endWith(call, error);
         else carry(stream, pending.bytes);

@@ -1,4 +1,5 @@
-// What every wrapper of a unary call passes on unchanged. A wrapper lasts for one attempt, and the next starts from the call itself.
+// Base class for wrappers of a unary call, with everything that they delegate unchanged. A wrapper lasts for one attempt, and the
+// next attempt wraps the original call again.
 import type { CallMeter, PeerInfo, Postponed, UnaryCall } from '@quorate/wire';
 
 export abstract class ForwardedCall {

@@ -34,7 +34,7 @@ export class HeldOutput {
   }
 }
 
-/** A sender may reuse its buffers as soon as its call returns. */
+/** Copies a message that is held back, because its sender may reuse the buffers as soon as the send returns. */
 export function copyOf(message: MessageBytes): Uint8Array {
   return Buffer.concat(message instanceof Uint8Array ? [message] : message);
 }

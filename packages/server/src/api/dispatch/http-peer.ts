@@ -1,4 +1,4 @@
-// The connection behind an HTTP request, described as gRPC calls describe theirs.
+// Describes the connection of an HTTP request as a `PeerInfo`, like that of a gRPC call.
 import type { HttpRequest, PeerInfo } from '@quorate/wire';
 
 /** Makes a lookup that returns one object for each connection, because the fair queues tell connections apart by it. */

@@ -1,7 +1,7 @@
 // Limits of request validation and admission.
 import { tunable } from '@quorate/base';
 
-/** Nesting of transactions: each level uses up budget, so this only bounds recursion for a huge budget. */
+/** The maximum nesting depth of a txn. Each level uses up part of `--max-txn-ops`, so this matters only if that flag is huge. */
 export const maxTxnDepth = 64;
 
 /**
@@ -32,14 +32,17 @@ export const goClientAttempts = 100;
 export const minRefusalPauseMs = 70;
 export const maxRefusalPauseMs = 250;
 /**
- * A call that would fail or succeed here immediately is refused at most this many times. An attempt counts as a repeat if it
- * arrives within `repeatedWithinMs`.
+ * A sick member refuses a call that it could complete at once (with a result or an error) at most this many times, and then
+ * serves it. An attempt counts as a repeat if it arrives within `repeatedWithinMs`.
  */
 export const refusalsBeforeServing = 6;
 export const repeatedWithinMs = 1_000;
 export const sameDeadlineMs = 50;
 export let maxRememberedRefusals = 10_000;
-/** In election timeouts: how long a call waits for a late refusal, and how often open watches are judged again. */
+/**
+ * In election timeouts: how long a `refuse-late` verdict delays the refusal, and how often a sick member reviews its open
+ * watches.
+ */
 export const lateRefusalTimeouts = 4;
 export const watchReviewTimeouts = 3;
 

@@ -81,7 +81,10 @@ export function row<Request>(
   };
 }
 
-/** Whether a call is a write that keeps its place among those of its connection. Without a request: whether it may be one. */
+/**
+ * Whether a call is a write that must stay in order with the other writes of its connection. Without a request: whether it may be
+ * one.
+ */
 export function isOrdered<Request>({ category, mayWait }: Method<Request>, request?: Request): boolean {
   if (typeof category === 'string') return category === 'write' && !mayWait;
   return request === undefined || category(request) === 'write';

@@ -85,7 +85,8 @@ function txnBarrier(request: TxnRequest): Barrier {
   if (isReadOnlyTxn(request)) return isSerializableTxn(request) ? 'never' : 'always';
   // The handler checks revisions against the current store before it proposes.
   if (readsRevision(request)) return 'always';
-  // Beside older releases of Go etcd, apply does not check nested txns.
+  // In a cluster with older releases of Go etcd, apply does not check the permissions of nested txns, so the check here must be
+  // current.
   return request.success.some(isNested) || request.failure.some(isNested) ? 'with-auth' : 'if-denied';
 }
 
@@ -213,7 +214,7 @@ export const methods = {
       permission: 'public',
       category: 'admin',
       barrier: 'never',
-      // A learner's clients need a token for what it serves.
+      // A learner's clients must be able to log in, because the calls that it serves need a token.
       onLearner: true,
       trim: trimLogin,
       subject: subjects.user,

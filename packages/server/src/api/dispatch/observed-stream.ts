@@ -1,5 +1,5 @@
 // Reports what a stream's handler decides, and holds the stream's output until that is recorded. A stream gets at most one gate,
-// when it first needs one, and keeps it when it is carried over a snapshot.
+// when it first needs one, and keeps it when the member restarts to install a snapshot.
 import { GrpcCode } from '@quorate/base';
 import type { MessageBytes, OutputGate, ServerStream } from '@quorate/wire';
 import type { Complete } from './completion.ts';
@@ -27,7 +27,10 @@ export function observeStream(
   return gate;
 }
 
-/** For a carried stream, whose outcome the next member reports. Its held output keeps waiting. */
+/**
+ * For a stream that continues after a snapshot is installed: the next member instance reports its outcome. Held output stays
+ * held.
+ */
 export function stopObserving({ gate }: ServerStream): void {
   if (gate instanceof StreamGate) gate.undecided = gate.observeAgain = undefined;
 }
@@ -40,11 +43,14 @@ function gateOf(stream: ServerStream): StreamGate {
 
 class StreamGate implements OutputGate {
   readonly output = new HeldOutput();
-  /** Takes the first outcome. */
+  /** Receives the first outcome. Undefined once that has been reported. */
   undecided: Complete | undefined;
   observeAgain: (() => Complete | undefined) | undefined;
   readonly #stream: ServerStream;
-  /** The waiting messages. They are not in `output`, so that a cancellation frees them while the audit log is blocked. */
+  /**
+   * The waiting messages. They are kept here and not in `output`, so that a cancellation can free them while the audit log is
+   * blocked.
+   */
   readonly #held: (() => boolean)[] = [];
   #isEnded = false;
 

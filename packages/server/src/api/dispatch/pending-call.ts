@@ -1,4 +1,5 @@
-// One decoded request on its way to its handler: identify, wait for a read index if the row asks for it, wait for its turn, authorize.
+// One decoded request on its way to its handler: identify, wait for a read index if its row in the method table asks for one,
+// wait in the read queue, authorize.
 
 import { coverageMark, type EtcdError } from '@quorate/base';
 import type { CallContext, Postponed, UnaryCall } from '@quorate/wire';
@@ -25,8 +26,9 @@ export type Handler<Call, Request> = (
 ) => void | Promise<void>;
 
 /**
- * Starts a read of its own while a call waits for its read index, if local state authorizes the call. It must not respond.
- * @returns the handler that replaces the method's, and likewise runs only if the call is authorized after the read index
+ * Starts the handler's read early, while the call waits for its read index, if local state authorizes the call. It must not
+ * respond.
+ * @returns a handler to run instead of the method's; it too runs only if the call is authorized after the read index
  */
 export type Prefetch<Call, Request> = (call: Call, request: Request) => Handler<Call, Request> | undefined;
 
@@ -45,10 +47,13 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
 {
   /** May be replaced by an observed call before `begin`. */
   call: Call;
-  /** From admission or validation. It is sent after identification, so that the audit log names the user. */
+  /**
+   * An error from admission or validation.
+   * It is sent only after the caller is identified, so that the audit log names the user.
+   */
   readonly #refusal: EtcdError | undefined;
   readonly #endpoint: Endpoint<Call, Request>;
-  /** Dropped while an unknown caller waits, because of its size. */
+  /** Dropped while an unidentified caller waits, because a decoded request is large. It is then decoded again from `bytes`. */
   #request: Request | undefined;
   readonly #caller: Caller;
   readonly #meter: V3Meter<Request>;
@@ -164,7 +169,10 @@ export class PendingCall<Call extends CallContext & Pick<UnaryCall, 'postpone'>,
     if (handling instanceof Promise) handling.catch(this.#threw.bind(this));
   }
 
-  /** A call that is about to be refused costs little, and an unknown caller must not make the member hold a request. */
+  /**
+   * Whether the call must wait in the read queue. A call that is about to be refused skips the queue: it costs little, and an
+   * unidentified caller must not make the member hold a request.
+   */
   #mustWaitForTurn(request: Request): boolean {
     const { method, policy, queues } = this.#endpoint;
     const { isQueuedRead } = method;

@@ -1,4 +1,5 @@
-// The steps that unary calls and streams share: identify the caller, check a row's permission, notify observers.
+// The steps that unary calls and streams share: identify the caller, check the permission from the method table, notify
+// observers.
 import { EtcdError, GrpcCode } from '@quorate/base';
 import type { CallContext } from '@quorate/wire';
 import { WaitingRoom } from '../../member/admission/waiting-room.ts';
@@ -16,13 +17,16 @@ export interface PolicyOptions {
   readonly requestObserver?: RequestObserver | undefined;
 }
 
-/** Undefined for a call that was refused before it had a request. */
+/** Supplies a call's decoded request. A call that was refused before its request was decoded has no source. */
 export interface RequestSource<Request> {
   readonly request: Request;
 }
 
 export class Policy {
-  /** For unknown callers. The queues for read indexes and tokens limit their number. */
+  /**
+   * Holds the calls of unidentified callers. It needs no limit on their number, because the queues for read indexes and tokens
+   * have one.
+   */
   readonly waitingRoom: WaitingRoom = new WaitingRoom(Number.POSITIVE_INFINITY);
   readonly #auth: Authorizer | undefined;
   readonly #clientCertAuth: boolean;

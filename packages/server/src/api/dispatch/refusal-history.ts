@@ -1,4 +1,4 @@
-// Remembers a sick member's recent refusals, to recognize the clients that have no other member to turn to.
+// Remembers a sick member's recent refusals, to recognize clients that have no other member to try.
 import type { Clock } from '@quorate/base';
 import type { CallContext, PeerInfo } from '@quorate/wire';
 import { maxRememberedRefusals, refusalsBeforeServing, repeatedWithinMs, sameDeadlineMs } from './limits.ts';
@@ -28,7 +28,7 @@ export class RefusalHistory {
     return count > refusalsBeforeServing;
   }
 
-  /** The time since the first call of this method for the connection. */
+  /** The time since the connection's first refusal, which is when this method was first called for it. */
   refusedForMs(peer: PeerInfo): number {
     const nowMs = this.#clock.nowMs();
     const firstMs = this.#firstRefusalMs.get(peer) ?? nowMs;

@@ -1,5 +1,5 @@
-// Carries out member/admission/shed-policy.ts. Only a call that has not been proposed is ever refused, so that a retry cannot
-// apply it twice. See member/fitness/DESIGN.md.
+// Applies member/admission/shed-policy.ts: a sick member refuses calls, so that their clients move to another member. Only a call
+// that has not been proposed is ever refused, so that a retry cannot apply it twice. See member/fitness/DESIGN.md.
 
 import { type Clock, coverageMark, crc32c, EtcdError, errors, GrpcCode, type Timer } from '@quorate/base';
 import type { CallContext, PeerInfo, ServerStream } from '@quorate/wire';
@@ -31,7 +31,7 @@ const WATCH = methods.Watch.Watch.codec.path;
 const KEEP_ALIVE = methods.Lease.LeaseKeepAlive.codec.path;
 const LOGIN = methods.Auth.Authenticate.codec.path;
 
-/** A refusal, which is sent after a pause. A unary call is judged again then. */
+/** A refusal, which is sent after a pause. For a unary call, the policy is consulted again when the pause ends. */
 export interface Diversion {
   readonly error: EtcdError;
   readonly pauseMs: number;
@@ -39,7 +39,10 @@ export interface Diversion {
 
 export interface AbortableStream {
   abort(error: EtcdError): void;
-  /** Of a watch: whether its client could resume it on a member that has compacted this far. It may send progress notifications. */
+  /**
+   * For a watch stream: whether its client could resume it on a member that has compacted up to `compactRevision`. Calling this
+   * may send progress notifications.
+   */
   prepareToMove?(compactRevision: number): boolean;
 }
 
@@ -78,7 +81,7 @@ export class Shedding {
   readonly #history: RefusalHistory;
   /** The connections with a watch that could not be resumed elsewhere, as of the last review. */
   readonly #anchored = new Set<PeerInfo>();
-  /** The calls in `unlessShed`. The queues of their work limit their number. */
+  /** The calls in `unlessShed`. Their number needs no limit here, because the work that they wait for is in bounded queues. */
   readonly #logins = new WaitingRoom<Waiter & { readonly call: CallContext }>(Number.POSITIVE_INFINITY);
   readonly #paused = new WaitingRoom();
   #reviewTimer: Timer | undefined;
@@ -137,8 +140,8 @@ export class Shedding {
   }
 
   /**
-   * Ends a new watch stream whose token was issued by another member without a quorum, or cannot be checked now. The Go client
-   * then logs in again, whereas it would give up a watch that is denied. @returns whether the stream is being ended
+   * Ends a new watch stream if its token cannot be checked now, or was issued by another member while that member had no quorum.
+   * The Go client then logs in again, whereas it would abandon a watch that is denied. @returns whether the stream is being ended
    */
   asksForNewLogin(stream: ServerStream, authError: EtcdError | undefined): boolean {
     if (authError === undefined || clientKindOf(stream) !== 'go') return false;
@@ -169,7 +172,8 @@ export class Shedding {
 
   /**
    * Ends a stream that has received no request yet. The Go client's `KeepAliveOnce` fails with `EOF`, and does not retry, if its
-   * stream ends before it has sent the request. So a new keep-alive stream gets a moment for that.
+   * stream ends before it has sent the request. So a new keep-alive stream is ended only once its request arrives, or after a
+   * short wait.
    */
   endUnread(stream: ServerStream, { code, message }: EtcdError, openedMs?: number): void {
     const { clock } = this.#options;
@@ -207,7 +211,10 @@ export class Shedding {
     });
   }
 
-  /** Ends the stream when its client is better off elsewhere, if it is a watch or keep-alive stream. */
+  /**
+   * Registers a watch or keep-alive stream, to be ended when the policy wants its client on another member. Other streams are
+   * ignored.
+   */
   add(call: CallContext, stream: AbortableStream): void {
     if (isResumable(call)) this.#streams.set(stream, call);
   }
@@ -245,7 +252,10 @@ export class Shedding {
       if (waiter !== undefined && this.#shedsLogin(waiter.call)) failed(tryElsewhere);
   }
 
-  /** Repeats while the member is sick, because a load balancer may send a watch back before its own check has failed. */
+  /**
+   * Ends the watch streams that should move to another member. This repeats while the member is sick, because a load balancer
+   * whose health check has not failed yet may route a watch back here.
+   */
   #reviewWatches(): void {
     const { clock, electionTimeoutMs } = this.#options;
     this.#reviewTimer?.cancel();
@@ -274,7 +284,10 @@ export class Shedding {
     return false;
   }
 
-  /** The wait limits how often a client reconnects. Quorate's client leaves a connection by itself. */
+  /**
+   * Sends GOAWAY on a connection that has been refused for an election timeout. That delay limits how often a client reconnects.
+   * Quorate's client needs no GOAWAY, because it switches connections by itself.
+   */
   #drainIfStuck(call: CallContext): void {
     if (clientKindOf(call) === 'quorate' || this.#fitness.sickness?.othersServe === 'doubtful') return;
     if (this.#history.refusedForMs(call.peer) < this.#options.electionTimeoutMs) return;
@@ -282,7 +295,10 @@ export class Shedding {
     call.drainConnection?.();
   }
 
-  /** A keep-alive stream that waits for its token to be known moves as early as a login. */
+  /**
+   * Whether to refuse a call that waits in `unlessShed`. A keep-alive stream that waits for its token is refused as early as a
+   * login.
+   */
   #shedsLogin(call: CallContext): boolean {
     const isUrgent = call.path === LOGIN || call.path === KEEP_ALIVE;
     return this.#judge(call, isUrgent ? 'waiting-login' : 'waiting-request') === 'refuse';
@@ -298,8 +314,8 @@ export class Shedding {
   }
 
   /**
-   * The Go client gives up after a fixed number of attempts. The pause stretches them over at least the time that the call would
-   * have waited here, so that a client with no other member to turn to loses nothing.
+   * The Go client gives up after a fixed number of attempts. The pause spreads those attempts over at least the time that the
+   * call would have waited here, so that a client with no other member to try loses nothing.
    */
   #pauseMs(call: CallContext, { othersServe }: Sickness): number {
     const { clock, electionTimeoutMs } = this.#options;

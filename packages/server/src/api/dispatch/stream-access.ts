@@ -1,4 +1,4 @@
-// A row's policy for the messages of a bidirectional stream, whose handler decides how to report a denial.
+// Applies a method's policy to each message of a bidirectional stream. The stream's handler decides how to report a denial.
 
 import { type EtcdError, GrpcCode } from '@quorate/base';
 import type { ServerStream } from '@quorate/wire';
@@ -36,7 +36,10 @@ export class StreamAccess<Request> {
       : undefined;
   }
 
-  /** Restores the caller of a stream that was carried over a snapshot. Like any open stream, it outlives its token. */
+  /**
+   * Restores the caller of a stream that continues after a snapshot was installed. Like any open stream, it stays valid after its
+   * token expires.
+   */
   continueAs({ identity, authError }: Caller): void {
     if (identity !== undefined) Object.assign(this.caller, { identity, authError });
   }

@@ -1,4 +1,4 @@
-// One v2 request with its row and its caller.
+// One v2 request, with its route (see v2-routes.ts) and its caller.
 import { STATUS_CODES } from 'node:http';
 import type { EtcdError } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
@@ -61,7 +61,7 @@ export class V2Call implements Caller {
     const complete = requestObserver && this.#observe(requestObserver);
     const reported = complete === undefined ? response : observed(response, complete);
     const meter = activity && new V2Meter(activity, this, reported);
-    // A closed socket no longer knows its address.
+    // Read the peer's address now, because a closed socket no longer has it.
     if (meter?.weight) this.#peer ??= peerOf(request);
     this.response = meter ?? reported;
   }
@@ -97,7 +97,7 @@ export class V2Call implements Caller {
   }
 
   #observe(observer: RequestObserver): Complete | undefined {
-    // A closed socket no longer knows its address.
+    // Read the peer's address now, because a closed socket no longer has it.
     this.#peer = peerOf(this.request);
     return observer.begin({
       api: 'v2',
@@ -133,10 +133,10 @@ function observed(response: HttpResponse, complete: Complete): V2Response {
   const keep = <T>(chunk: T) => (output.isHeld && chunk instanceof Uint8Array ? copyOf(chunk) : chunk);
   return {
     writeHead: (code, headers) => {
-      // Not the body's message: that of a failed comparison quotes values.
+      // Report the status text instead of the message in the body, which quotes values if a comparison failed.
       const error = code >= 400 ? STATUS_CODES[code] : undefined;
       output.waitFor(complete({ code, error, revision: Number(headers?.['X-Etcd-Index']) || undefined }));
-      // Handlers reuse one object for the headers of all their responses.
+      // Copy the headers if they are held back, because handlers reuse one object for all their responses.
       const kept = output.isHeld ? { ...headers } : headers;
       output.run(() => response.writeHead(code, kept));
     },

@@ -81,7 +81,10 @@ export class V2Policy {
     return isAllowed ? undefined : insufficientCredentials;
   }
 
-  /** v2 log entries name no user, so apply cannot check them: the state that decides here must be current. */
+  /**
+   * Whether to wait for a read index first. v2 log entries name no user, so apply cannot check permissions, and the auth state
+   * that decides here must be current.
+   */
   #needsBarrier(call: V2Call): boolean {
     if (call.permission === 'key') {
       return this.#state.enabled && (call.access === 'write' || call.keyRequest?.quorum === true);

@@ -14,7 +14,7 @@ const notV2Root = new EtcdError(
 
 /**
  * @param authorization HTTP Basic credentials, from the `v2-authorization` metadata
- * @param caller learns the v2 user, for the audit log
+ * @param caller its `login` is set to the v2 user, for the audit log
  * @returns a check against the v2 auth state at the time it is called
  * @throws EtcdError (rejects) for credentials that do not suffice
  */

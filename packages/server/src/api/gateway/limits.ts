@@ -4,7 +4,10 @@ import { tunable } from '@quorate/base';
 /** A JSON request may be this many times larger than `--max-request-bytes`, because of base64 and field names. */
 export const JSON_BYTES_PER_MESSAGE_BYTE = 4;
 
-/** Maximum JSON values in a txn, and in other requests. Millions of empty ones would fit and block the event loop for seconds. */
+/**
+ * Maximum JSON values in a txn, and in other requests. Millions of empty values would fit the size limit, and would block the
+ * event loop for seconds.
+ */
 export const MAX_TXN_JSON_VALUES = 500_000;
 export const MAX_JSON_VALUES = 10_000;
 
@@ -19,7 +22,10 @@ export let JSON_AT_ONCE_BYTES = 64 * 1024;
 /** Larger ones are converted in pieces of this size, so that they do not block the event loop. */
 export let JSON_PIECE_BYTES = 4 * 1024;
 
-/** Lines of watch events that are kept for the next watchers, which differ in their filters and in `prev_kv`. */
+/**
+ * How many recent JSON lines of watch events are cached for other watchers. Several are needed, because watchers differ in their
+ * filters and in `prev_kv`.
+ */
 export let RECENT_WATCH_LINES = 6;
 
 /** Response parts below this size must be copied, because they may change once `reply` returns (see `MessageBytes` in wire). */

@@ -1,7 +1,7 @@
 // Which HTTP path stands for which gRPC method.
 import { type AnyMethodInfo, exactWatch, services } from '@quorate/proto';
 
-/** Prefixes of etcd's releases: 3.0–3.2, 3.3 and from 3.4 on. */
+/** The path prefixes of etcd 3.4 and later, of 3.3, and of 3.0–3.2. */
 const PREFIXES = ['/v3/', '/v3beta/', '/v3alpha/'];
 
 const byPath: ReadonlyMap<string, AnyMethodInfo> = new Map(

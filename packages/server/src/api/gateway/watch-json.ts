@@ -1,5 +1,6 @@
-// Converts watch responses to JSON lines, and their events only once for all watchers. It relies on how WatchSender builds a
-// response: the events come last, and each part holds whole fields. Watchers of a large batch get the same parts, which never change.
+// Converts watch responses to JSON lines. Events that several watchers share are converted only once. It relies on how
+// WatchSender builds a response: the events come last, and each part holds whole fields. Watchers of a large batch get the same
+// parts, which never change.
 import { equalBytes } from '@quorate/base';
 import { cursor, ExactWatchResponse, readTag, skipField, toJson } from '@quorate/proto';
 import { type MessageBytes, messageLength } from '@quorate/wire';
@@ -20,7 +21,7 @@ interface EventsResponse {
   readonly isBorrowed?: true;
 }
 
-/** A line that waits for a slow client, or is too long for one step. */
+/** A JSON line that is charged to the memory budget, because it waits for a slow client or is too long to write in one step. */
 export interface ReservedLine {
   readonly bytes: number;
   pieces(beginChunk?: (bytes: number) => void): Iterator<string | Uint8Array, unknown>;
@@ -48,7 +49,7 @@ interface RecentLine {
   readonly message: Buffer;
   readonly headBytes: number;
   readonly line: string;
-  /** Made when a long line is used again. */
+  /** The line as bytes, cached when a long line is used a second time. */
   encoded: Buffer | undefined;
 }
 
@@ -62,7 +63,10 @@ export class WatchJson {
   /** The newest comes first. Small batches are encoded in reused memory, so they are recognized by their contents. */
   readonly #recent: RecentLine[] = [];
   readonly #texts = new WeakMap<Uint8Array, PartText>();
-  /** The sizes of the cached texts, oldest first. A text is also collected with its part. */
+  /**
+   * The sizes of the cached texts, oldest first.
+   * The references are weak, so a text is garbage-collected together with its part.
+   */
   readonly #cached = new Map<WeakRef<PartText>, number>();
   #freeBytes: number;
   /** How many queued responses hold each part. */

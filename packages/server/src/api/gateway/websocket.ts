@@ -85,7 +85,7 @@ function answerPings(client: WebSocket): void {
   });
 }
 
-/** Browsers can set no header but the subprotocols: `Bearer, <token>`. */
+/** Takes the token from the subprotocols (`Bearer, <token>`), the only header that a browser can set on a WebSocket. */
 function authorization({ headers }: HttpRequest): { readonly authorization?: string } {
   const [scheme, token] = String(headers['sec-websocket-protocol']).split(',');
   return scheme === 'Bearer' && token !== undefined ? { authorization: `Bearer ${token.trim()}` } : {};

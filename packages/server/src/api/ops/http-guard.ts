@@ -80,7 +80,7 @@ function createHostCheck(options: GuardOptions): Check {
   const isSameOrigin = usesSameOrigin(options);
   if (!isSameOrigin && isOpen(options.hostWhitelist)) return () => true;
   const own = isSameOrigin ? ownUrls(options).map(({ hostname }) => hostName(hostname)) : [];
-  // A page can rebind neither an IP address nor localhost.
+  // Allow IP addresses and localhost where the member listens on them: DNS rebinding cannot use either.
   const anyAddress = own.includes('0.0.0.0') || own.includes('::');
   if (anyAddress || own.some((host) => /^(127\.|::1$|localhost$)/.test(host)))
     own.push('localhost', '127.0.0.1', '::1');
@@ -135,7 +135,8 @@ export function createGuard(
         for (const [name, value] of Object.entries(headers)) response.setHeader(name, value);
       }
     } else if (!READ_METHODS.has(request.method) || request.headers['sec-websocket-key'] !== undefined) {
-      // A browser hides the response from the page, but sends a simple POST or a WebSocket without asking first.
+      // Refuse writes and WebSockets outright. A browser only hides the response from the page: it sends a simple POST or opens a
+      // WebSocket without a preflight request.
       respond(response, 403, TEXT, 'the origin of this request is not allowed; add it to --cors\n');
       return true;
     }

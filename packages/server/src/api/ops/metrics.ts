@@ -42,7 +42,10 @@ export interface Metrics {
   readonly audit: AuditCounters;
   /** Of /v2/keys. */
   readonly v2Keys: KeyCounters;
-  /** Exposes a member's metrics until it stops, because its store is closed while the next member starts. */
+  /**
+   * Exposes a member's metrics until it stops. They are removed then, because its store is closed while the next member instance
+   * starts.
+   */
   bindMember(member: MemberApi, features: readonly Feature[]): void;
   /** Shows the counters of scheduled backups, and returns them. */
   bindBackups(intervalMs: number): BackupCounters;

@@ -125,7 +125,8 @@ export function createOpsHandler(
         }
         return true;
       case '/metrics':
-        // The console compares the members' clocks, and its page comes from only one of them.
+        // Let the console read `Date` across origins: it compares the clocks of all members, but its page is served by only one
+        // of them.
         response.setHeader('Access-Control-Expose-Headers', 'date');
         answer(
           response,
@@ -163,7 +164,8 @@ function debugVars(member: MemberApi, config: ServerConfig): string {
   const heap = getHeapStatistics();
   return `${JSON.stringify({
     cmdline: [...process.argv.slice(0, 2), ...publicArguments(process.argv.slice(2))],
-    // Variables and the config file do not show in the command line. Only text can hold a secret.
+    // Show the effective settings too, because the command line lacks those from the environment and the config file. Only
+    // numbers and booleans are included, because a string could hold a secret.
     settings: Object.fromEntries(
       Object.entries(config).filter(([, value]) => ['number', 'boolean'].includes(typeof value)),
     ),

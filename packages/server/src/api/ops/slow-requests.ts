@@ -3,7 +3,10 @@ import type { Clock } from '@quorate/base';
 import type { Logger } from '../../contracts/logger.ts';
 import type { SlowRequestLog } from '../dispatch/activity/recorder.ts';
 
-/** Thousands can be slow at once, and logging them all would slow them further. The next line counts the omitted ones. */
+/**
+ * At most one slow request is logged per interval, because thousands can be slow at once and logging them all would slow them
+ * further. The next line counts the omitted ones.
+ */
 const REPORT_INTERVAL_MS = 1000;
 
 export interface SlowRequestsOptions {

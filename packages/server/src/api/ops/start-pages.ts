@@ -11,7 +11,7 @@ const TEXT = 'text/plain; charset=utf-8';
 type Pages = (request: HttpRequest, response: HttpResponse) => boolean;
 
 export class StartPages {
-  /** Set while a restart within the process waits for files that a restart of the process may bring back. */
+  /** Set while an in-process restart is waiting for missing files, which restarting the whole process may bring back. */
   needsRestart = false;
   readonly #metrics: Metrics;
   readonly #phase: 'restore' | 'self-heal';

@@ -23,7 +23,7 @@ export const stalledTransferMs = 5000;
 /** The approximate memory that one step of a large listing needs. */
 export const listingStepBytes = 1024 * 1024;
 
-/** The encoded events that are kept for watchers with a backlog. */
+/** The size limit of the cache of encoded events for watchers with a backlog. */
 export let maxCachedLineBytes = 4 * 2 ** 20;
 
 tunable({ transferPieceBytes }, (value) => (transferPieceBytes = value));

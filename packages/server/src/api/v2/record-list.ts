@@ -36,7 +36,7 @@ export function sendRecordList(
   write(first);
 }
 
-/** Returns the last piece. */
+/** Yields the JSON text in pieces. The last piece is the generator's return value. */
 function* piecesOf({ field, names, find }: RecordList): Generator<string, string> {
   let text = `{"${field}":`;
   let isEmpty = true;

@@ -41,7 +41,7 @@ export class Transfers {
     return this.#heldBytes === 0 || this.#heldBytes + bytes <= this.#maxBytes;
   }
 
-  /** Counts a request body that has grown to `bytes`, until its response is over. @returns whether it fits */
+  /** Charges a request body that has grown to `bytes` to the budget, until its response closes. @returns whether it fits */
   admitBody(response: V2Response, bytes: number): boolean {
     if (bytes <= transferPieceBytes) return true;
     if (!this.release(response)) response.on('close', () => this.release(response));

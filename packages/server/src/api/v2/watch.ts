@@ -17,7 +17,10 @@ class Delivery {
   readonly budget: TurnBudget;
   #lastEvent: V2Event | undefined;
   #lastLine: Line = '';
-  /** Only for watchers that have several events to send. Otherwise, they all get the same event consecutively. */
+  /**
+   * The lines of events for watchers with a backlog. Other watchers all get the same event one after another, so `#lastLine` is
+   * enough for them.
+   */
   #backlog = new WeakMap<V2Event, Line>();
   #backlogBytes = 0;
 

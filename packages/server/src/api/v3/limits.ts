@@ -6,7 +6,10 @@ import { memoryShare, PENDING_EVENTS_BYTES } from '../../contracts/memory.ts';
 /** The wire layer accepts `--max-request-bytes` plus this overhead, as in etcd. */
 export let requestOverheadBytes = 512 * 1024;
 
-/** The most heap that a blocked Watch stream needs to hold a batch, each of its events, and each of its watchers. */
+/**
+ * Upper bounds on the heap that a blocked Watch stream uses for a held batch, for each of its events, and for each of its
+ * watchers.
+ */
 export const heldBatchBytes = 256;
 export const heldEventBytes = 1024;
 export const heldWatcherBytes = 8;
@@ -81,7 +84,10 @@ export let maxPendingKeepAlives = 1_024;
 export let maxConcurrentKeepAlives = 32;
 /** The same at a follower far from its leader, where it is the number of renewals per round trip. */
 export let maxDistantKeepAlives = 500;
-/** So many keep-alive streams, of about 2 KiB each, are accepted even if the heap is full: a refusal may cost a client its leases. */
+/**
+ * This many keep-alive streams, of about 2 KiB each, are accepted even if the heap is full: a refusal may cost a client its
+ * leases.
+ */
 export const assuredKeepAliveStreams = Math.floor(memoryShare(1 / 64) / 2048);
 /** How long after a grant a stopping member still serves keep-alive streams. */
 export const firstRenewalMs = 750;
@@ -112,9 +118,12 @@ export let activityStepItems = 256;
 export let watchersPerStep = 256;
 /** A batch of events below this size is encoded in reused memory, and a larger one in shared pieces. */
 export let reusedBatchBytes = 64 * 1024;
-/** A piece ends once it has this size, at which transports queue it by reference. */
+/**
+ * The target size of a shared piece of encoded watch events. From this size on, transports queue a buffer by reference instead of
+ * copying it.
+ */
 export let eventPieceBytes = 4 * 1024;
-/** Filters and ranges may make different pieces start with one event. */
+/** How many cached pieces may start with the same event. Watchers with different filters or ranges can need different ones. */
 export let maxPiecesPerEvent = 4;
 /** The buffer in which one response is repeated for many watchers. A message larger than half of it is not worth repeating. */
 export let repeatedMessageBytes = 60 * 1024;

@@ -43,7 +43,7 @@ export interface V3Server {
   readonly queues: FairQueues;
   /** The JSON gateway asks it before it parses a request. */
   readonly screen: Dispatcher['screen'];
-  /** The next member inherits them after a snapshot. */
+  /** The pending deletions of lock and election keys. The next member instance inherits them after a snapshot is installed. */
   readonly departures: Departures;
   /** Ends all watches, lock waits and keep-alive streams. Also runs when the member stops. */
   close(): void;

@@ -27,7 +27,7 @@ export class Slices {
   readonly #waiting = new FairQueue<Runnable>();
   /** Whether a slice is running or scheduled. */
   #isBusy = false;
-  /** The fetch that the current step has requested. */
+  /** The disk fetch that the current step has requested. */
   #fetch: Fetch | undefined;
 
   constructor(clock: Clock) {
@@ -40,7 +40,7 @@ export class Slices {
     if (!this.#isBusy) this.#runNext();
   }
 
-  /** Called during a step: the task's next step waits for the fetch. */
+  /** Called during a step that needs records from disk. The task's next step then waits until they have been fetched. */
   readonly onCold = (fetch: Fetch): void => {
     this.#fetch = fetch;
   };

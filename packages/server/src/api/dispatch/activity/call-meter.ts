@@ -25,7 +25,7 @@ export class V3Meter<Request> implements CallMeter, MeteredRequest {
   readonly caller: Caller;
   bytesIn: number;
   bytesOut = 0;
-  /** −1 until they are counted. */
+  /** −1 until the keys are counted. */
   keysScanned = -1;
   /** Undefined for a call that ended before it had a request. */
   source: RequestSource<Request> | undefined = undefined;
@@ -49,7 +49,10 @@ export class V3Meter<Request> implements CallMeter, MeteredRequest {
     return !this.#endpoint.method.codec.serverStreaming;
   }
 
-  /** Called before the handler. A delete cannot be counted afterwards; a read can, if it is recorded at all. */
+  /**
+   * Called before the handler, to count the keys of a write while they still exist. The keys of a read are counted later, and
+   * only if the read is recorded.
+   */
   authorized(request: Request): void {
     const { method, keys } = this.#endpoint;
     if (method.scans !== undefined && method.category !== 'read')
@@ -96,7 +99,7 @@ export class V3Meter<Request> implements CallMeter, MeteredRequest {
   }
 }
 
-/** A txn's comparisons count only if it has nothing else. */
+/** The key ranges of a request. A txn's comparisons are included only if it has no other operations. */
 function rangesOf(subject: Subject): readonly KeyRange[] {
   const { operations, key } = subject;
   if (operations === undefined) return key === undefined ? [] : [{ ...subject, key }];

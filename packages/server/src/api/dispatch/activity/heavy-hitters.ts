@@ -1,5 +1,5 @@
-// Sums by name in fixed memory. When the table is full, its lightest rows are merged into their parents, so a million
-// small prefixes still show as the one above them. Nothing is lost: the sum of all rows is exact.
+// Sums by name in fixed memory. When the table is full, its lightest rows are merged into their parents, so a million small
+// prefixes still show up under their common parent. Nothing is lost: the sum of all rows is exact.
 
 /** The row at the top of every hierarchy. */
 export const otherRow = '';
@@ -48,7 +48,8 @@ export class HeavyHitters {
       if (name !== otherRow) weighed.push({ name, share });
     }
     const lightest = weighed.sort((a, b) => a.share - b.share).slice(0, count);
-    // Parents first: one that has just received its children must not be merged with them in this round.
+    // Remove parents before their children. Otherwise a parent that had just absorbed its children would be merged away in the
+    // same round.
     return lightest.map(({ name }) => name).sort((a, b) => a.length - b.length);
   }
 }

@@ -180,7 +180,7 @@ export class ActivityRecorder {
   /** Records a request that has ended. @returns its duration in milliseconds */
   request(request: MeteredRequest): number {
     const endedMs = this.clock.nowMs();
-    // The time that this request took is not counted again for the next.
+    // Advance the shared clock reading, so that this request's duration is not charged to the next request as well.
     if (endedMs > this.#turnMs) this.#turnMs = endedMs;
     const isLarge =
       request.bytesIn + request.bytesOut >= largeRequestBytes || request.keysScanned >= largeRequestKeys;
@@ -196,7 +196,7 @@ export class ActivityRecorder {
     const { slowest } = this.#periodAt(endedMs);
     const isSlowest = request.isRanked && durationMs > (slowest[maxSlowestRequests - 1]?.durationMs ?? -1);
     const isLogged = request.isUnary && this.#slowRequestLog?.wants(durationMs) === true;
-    // These are picked regardless of the sample, so each stands only for itself.
+    // Slow, large and logged requests are recorded whether or not they were sampled, so their weight is 1.
     const weight = isSlowest || isLarge || isLogged ? 1 : request.weight;
     if (weight === 0) return;
 

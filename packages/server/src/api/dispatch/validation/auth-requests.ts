@@ -21,12 +21,18 @@ export function checkNewName({ name }: { readonly name: string }): EtcdError | u
     : undefined;
 }
 
-/** Truncates a login, which may be queued for long. The result is the same: bcrypt ignores the rest, and no name is that long. */
+/**
+ * Truncates the name and password of a login, which may stay queued for long. The outcome is the same: bcrypt ignores the rest of
+ * the password, and no user has a name that long.
+ */
 export function trimLogin({ name, password }: AuthenticateRequest): AuthenticateRequest {
   return { name: shorten(name, MAX_NAME_BYTES), password: shorten(password, MAX_PASSWORD_BYTES) };
 }
 
-/** Keeps more than `bytes` bytes, in a copy: a slice would keep the whole string in memory. */
+/**
+ * Truncates to just over `bytes` bytes, so that overlong text stays overlong. It makes a copy, because a slice would keep the
+ * whole string in memory.
+ */
 function shorten(text: string, bytes: number): string {
   return text.length <= bytes ? text : Buffer.from(text.slice(0, bytes + 1)).toString();
 }
@@ -35,7 +41,7 @@ export function checkUserAdd(request: AuthUserAddRequest): EtcdError | undefined
   return checkNewName(request) ?? checkPassword(request);
 }
 
-/** Given an empty password, etcd 3.4 lets anyone log in and later versions lock the user out. */
+/** Refuses an empty password, with which etcd 3.4 lets anyone log in and later versions lock the user out. */
 export function checkPasswordChange(request: PasswordFields): EtcdError | undefined {
   return request.password === '' && request.hashedPassword === ''
     ? invalid('new password is empty')

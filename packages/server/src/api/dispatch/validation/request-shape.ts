@@ -91,7 +91,7 @@ function namesRevision({ requestRange }: RequestOp): boolean {
   return requestRange !== undefined && requestRange.revision !== 0;
 }
 
-/** A nested txn stands for the operations of both its branches. */
+/** Whether any operation matches, including those in both branches of nested txns. */
 function someOp(ops: readonly RequestOp[], matches: (op: RequestOp) => boolean): boolean {
   for (const op of ops) {
     const txn = op.requestTxn;

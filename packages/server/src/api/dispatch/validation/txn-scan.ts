@@ -39,7 +39,8 @@ export function checkScans(request: TxnRequest, store: MvccStore): EtcdError | u
   const fits = ({ keys, passes }: typeof logTxnScanLimit, predict: Predict): boolean =>
     costOfTxn(request, store, scanned, predict) <= Math.max(keys, passes * store.keyCount);
   if (fits(logTxnScanLimit, unpredictable)) return undefined;
-  // A txn that goes through the log may take its other branch when it is applied, and can no longer be refused then.
+  // A txn that goes through the log may take its other branch when it is applied, and can no longer be refused then. So its worst
+  // case must also stay within the larger limit for read-only txns.
   const isAllowed = isReadOnlyTxn(request)
     ? fits(readTxnScanLimit, forecast(store))
     : fits(logTxnScanLimit, forecast(store)) && fits(readTxnScanLimit, unpredictable);

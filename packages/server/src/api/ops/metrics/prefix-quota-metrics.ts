@@ -9,7 +9,8 @@ export function addPrefixQuotaMetrics(
 ): void {
   const quotas = member.prefixQuotas;
   if (quotas === undefined) return;
-  // The page needs no login, so with authentication it has a quota's position in the setting instead of its prefix.
+  // The metrics page needs no login, so while auth is enabled the label is the quota's position in --prefix-quota instead of its
+  // prefix.
   const labelled = (): (PrefixQuotaState & { label: string })[] =>
     quotas
       .states()

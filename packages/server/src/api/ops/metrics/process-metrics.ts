@@ -31,7 +31,8 @@ export function addProcessMetrics(page: Exposition): () => Promise<string> {
     try {
       return await (await collected).metrics();
     } catch (error) {
-      // A system call that a sandbox denies must not cost the member's own metrics.
+      // If a sandbox denies one of prom-client's system calls, omit only this part of the page, and still serve the member's own
+      // metrics.
       if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
       return '';
     }
@@ -44,9 +45,9 @@ async function startCollecting(): Promise<Registry> {
   await nextTurn();
   const register = new library.Registry();
   const { user, system } = process.cpuUsage();
-  // Its default samples the event loop every 10 ms, which is most of what an idle member would do.
+  // prom-client's default is to sample the event loop every 10 ms, which would be most of an idle member's work.
   library.collectDefaultMetrics({ register, eventLoopMonitoringPrecision: LOOP_LOOK_MS });
-  // The library counts CPU time only from now on.
+  // prom-client counts CPU time only from now on, so add what the process has already used.
   for (const [name, micros] of Object.entries({ cpu_user: user, cpu_system: system, cpu: user + system }))
     (register.getSingleMetric(`process_${name}_seconds_total`) as Counter).inc(micros / 1e6);
   for (const statistic of ['min', 'max', 'mean', 'p50', 'p90', 'p99'])

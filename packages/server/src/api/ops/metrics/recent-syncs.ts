@@ -3,7 +3,10 @@ import type { Sample } from './exposition.ts';
 
 const MAX_AGE_MS = 5 * 60_000;
 const KEPT_SYNCS = 1000;
-/** Each quantile covers the latest `most` syncs, so that a busy past does not outweigh the present, and needs `least`. */
+/**
+ * Each quantile covers at most the latest `most` syncs, so that old samples do not hide a recent change. It needs at least
+ * `least`.
+ */
 const QUANTILES = [
   { share: 0.5, least: 10, most: 50 },
   { share: 0.99, least: 500, most: KEPT_SYNCS },

@@ -1,4 +1,5 @@
-// The settings that advice depends on, wherever they were set. The page is public, so it shows no paths or URLs.
+// Reports the effective settings that `etcdctl doctor` bases its advice on. The metrics page is public, so it shows no paths or
+// URLs.
 import type { ServerConfig } from '../../../config/index.ts';
 import type { Exposition } from './exposition.ts';
 

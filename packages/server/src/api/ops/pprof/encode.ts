@@ -16,7 +16,7 @@ class ProfileBuilder {
   /** The ID of a function, which is also that of its only location. */
   locate({ functionName, url, scriptId, lineNumber, columnNumber }: Runtime.CallFrame): number {
     const line = lineNumber + 1;
-    // V8 names a regular expression after its source, which may have been built from data.
+    // Drop the pattern from the name of a regular expression's frame. V8 includes it, and it may have been built from user data.
     const name = functionName.replace(/^(RegExp)[:.] .*/s, '$1') || `anonymous:${line}`;
     const key = `${scriptId}:${line}:${columnNumber}:${name}`;
     let id = this.#ids.get(key);
@@ -40,7 +40,7 @@ class ProfileBuilder {
       period,
       timeNanos: BigInt(Math.round(Date.now() - durationMs)) * 1_000_000n,
       durationNanos: Math.round(durationMs * 1e6),
-      // Otherwise pprof looks for an executable to take symbols from.
+      // Declare that the profile already has its symbols. Otherwise pprof looks for an executable to take them from.
       mapping: [
         {
           id: 1,

@@ -40,7 +40,7 @@ export function profilePages(needs: ProfileNeeds): (request: HttpRequest, respon
     if (path === undefined) return false;
     request.resume();
     response.isOpenEnded = true;
-    // As a call, a request and its password check reach the audit log.
+    // Wrap the request in a `V2Call`, so that it and its password check reach the audit log.
     const call = new V2Call({ ...ROUTE, path }, '', request, response, needs);
     serve(needs, call, new URLSearchParams(query)).catch((error: Error) =>
       refuse(call.response, error instanceof EtcdError ? 503 : 500, error.message),
@@ -81,7 +81,7 @@ async function serve(needs: ProfileNeeds, call: V2Call, query: URLSearchParams):
   profiler.isBusy = true;
   try {
     const mayPause = query.get('force') === 'true' || !isOneOfSeveralVoters(needs);
-    // The estimate blocks the thread too. Heartbeats get through before and after it.
+    // `expectedPauseMs` also blocks the thread, so wait before and after it to let heartbeats through.
     await wait(needs, response, electionTimeoutMs / 10);
     const pauseMs = mayPause ? 0 : profiler.expectedPauseMs();
     await wait(needs, response, electionTimeoutMs / 10);
@@ -94,7 +94,10 @@ async function serve(needs: ProfileNeeds, call: V2Call, query: URLSearchParams):
   }
 }
 
-/** A follower counts too: a leader steps down when the followers that it needs are silent. */
+/**
+ * Whether pausing this member could cause an election. That holds for a follower too, because a leader steps down when the
+ * followers that it needs are silent.
+ */
 function isOneOfSeveralVoters({ member }: ProfileNeeds): boolean {
   const voters = member.membership.members().filter(({ isLearner }) => !isLearner);
   return voters.length > 1 && voters.some(({ id }) => id === member.memberId);

@@ -13,7 +13,10 @@ const SLOWDOWN_PROBE_MS = 100;
 export interface Profiler {
   /** Set by the request that is being served. */
   isBusy: boolean;
-  /** How long a profile would block the thread. V8 walks the heap to start a CPU profile, and collects it for a heap profile. */
+  /**
+   * How long a profile would block the thread. V8 walks the heap to start a CPU profile, and runs a garbage collection for a heap
+   * profile.
+   */
   expectedPauseMs(): number;
   /** Samples until `wait` settles. @returns a gzipped pprof message, as `heap` does */
   cpu(wait: () => Promise<void>): Promise<Buffer>;

@@ -38,7 +38,7 @@ export class DirectMember implements V2Needs {
   /** Set to make every proposal fail. */
   failWith: (typeof errors)['stopped'] | undefined = undefined;
   leader: bigint;
-  /** As a fresh single member of etcd: conf change, publication, cluster version. */
+  /** Starts where a fresh single etcd member does, after its conf change, its published attributes and the cluster version. */
   #raftIndex = 4;
 
   constructor(commonHeaders: Readonly<Record<string, string>> = {}) {

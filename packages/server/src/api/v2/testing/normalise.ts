@@ -1,4 +1,4 @@
-// Reduces answers to what must be equal between Go etcd and us.
+// Reduces responses to what must be equal between Go etcd and Quorate.
 import type { RawResponse } from './raw-http.ts';
 
 /** Status, the headers that matter, and the body. */
@@ -35,7 +35,7 @@ export function normalise(response: RawResponse, names: ReadonlyMap<string, stri
   return { status: response.status, headers, body: replace(response.body) };
 }
 
-/** What identifies a member: asked of the member itself. */
+/** Maps a member's IDs and URLs, taken from its /v2/members response, to placeholders. */
 export function namesOf(members: RawResponse): ReadonlyMap<string, string> {
   const list = JSON.parse(members.body) as {
     members: { id: string; peerURLs: string[]; clientURLs: string[] }[];

@@ -44,9 +44,9 @@ export function parseResponse(text: string): RawResponse {
 export interface ExchangeOptions {
   /** Silence after which it fails. Default 5 s; 0: never. */
   readonly timeoutMs?: number;
-  /** Ends an answer that is still coming: as much as there is of it counts. */
+  /** Stops reading, and resolves with the part of the response that has arrived. */
   readonly signal?: AbortSignal;
-  /** The answer has begun. */
+  /** Called when the first bytes of the response arrive. */
   readonly onBegin?: () => void;
 }
 

@@ -50,7 +50,8 @@ export function registerAuth(dispatcher: Dispatcher, context: V3Context<'revisio
     dispatcher.unary(method, async (call, request, caller) => {
       try {
         const result = respond(request, call, caller);
-        // Awaiting every result would keep the decoded records of concurrent queries on the heap together.
+        // Await only a promise. Awaiting a plain result would keep the decoded records of all concurrent queries on the heap at
+        // once.
         const response = codec.create(result instanceof Promise ? await result : result);
         replyWith(context, call, member.revision(), codec.encode(response));
       } catch (thrown) {

@@ -1,5 +1,6 @@
-// Deletes the keys of waiters that have given up. It retries until it succeeds, also after a snapshot: a key would otherwise
-// block its queue for as long as its lease lasts, which the client may keep alive for other purposes.
+// Deletes the keys of lock and election waiters that were cancelled or failed. It retries until it succeeds, even after a
+// snapshot is installed. Otherwise a key would block its queue until its lease expired, and the client may keep that lease alive
+// for other purposes.
 import type { Clock } from '@quorate/base';
 import {
   Compare,
@@ -54,7 +55,7 @@ export class Departures {
     );
   }
 
-  /** Takes over from a member that a snapshot has replaced. */
+  /** Takes over the pending deletions of the member instance that ran before a snapshot was installed. */
   inherit(previous: Departures): void {
     for (const entry of previous.#pending) this.add(entry);
   }

@@ -33,7 +33,10 @@ export function registerObserve(dispatcher: Dispatcher, context: SessionContext)
   });
 }
 
-/** It keeps no promises or buffers between its steps, because a member may hold very many, and they all wake together. */
+/**
+ * One Observe stream. It keeps no promises or buffers between its steps, because a member may hold very many such streams, and
+ * they all wake together.
+ */
 class ObserveStream implements LeaderBound, ReadSink, WatchSink {
   readonly #context: SessionContext;
   readonly #stream: ServerStream;
@@ -114,7 +117,7 @@ class ObserveStream implements LeaderBound, ReadSink, WatchSink {
     const stream = this.#stream;
     const kv = KeyValue.decode(record);
     this.#leaderKey = latin1Key(kv.key);
-    // A stream that was carried over a snapshot may have reported it already.
+    // A stream that continues after a snapshot was installed may already have reported this leader and value.
     const isReported = stream.state === kv.modRevision;
     stream.state = kv.modRevision;
     const body = LeaderResponse.encode(LeaderResponse.create({ kv }));
@@ -136,7 +139,10 @@ class ObserveStream implements LeaderBound, ReadSink, WatchSink {
     this.#stream.onDrain = undefined;
   }
 
-  /** The leader's key, or without one all candidates. @throws EtcdError if the caller may not read that */
+  /**
+   * The range to watch: the leader's key, or all candidates if there is no leader. @throws EtcdError if the caller may not read
+   * it
+   */
   #authorizedRange(): KeyRange {
     const leaderKey = this.#leaderKey;
     const key = leaderKey === undefined ? waitersPrefix(keyFromLatin1(this.#name)) : keyFromLatin1(leaderKey);

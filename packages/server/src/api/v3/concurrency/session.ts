@@ -83,12 +83,12 @@ export class Session {
     return this.#context.member.isStopping();
   }
 
-  /** Of the local store. */
+  /** The revision of the local store. */
   get revision(): number {
     return this.#context.member.revision();
   }
 
-  /** Of all callers. */
+  /** The number of long-running calls on this member, from all callers. */
   get waitingCalls(): number {
     return this.#context.waits.size;
   }

@@ -22,9 +22,12 @@ export interface Turn extends QueueEntry {
   readonly revision: number;
 }
 
-/** The `state` of a call that a snapshot has interrupted, until the next member's handler continues from it. */
+/**
+ * The `state` of a call that was interrupted by the installation of a snapshot. The next member instance's handler continues from
+ * it.
+ */
 export interface InterruptedWait {
-  /** It may have been granted for this call. */
+  /** Kept because it may have been granted for this call, and then is not in the request. */
   readonly lease: bigint;
   /** Undefined unless the enqueue is known to have succeeded. */
   readonly entry: QueueEntry | undefined;
@@ -47,7 +50,7 @@ export async function takeTurn(
   const prefix = waitersPrefix(request.name);
   const key = waiterKey(prefix, lease);
   let entry = interrupted?.entry;
-  // A call that will not wait needs no room.
+  // When memory is short, refuse only a call that would have to wait.
   if (
     entry === undefined &&
     !hasRoomToWait(session.waitingCalls, key.length) &&
@@ -55,12 +58,14 @@ export async function takeTurn(
   )
     throw refusedBy('lock-waiters', noRoomForWaiter);
   try {
-    // A store that is older than the key might not show its predecessors.
+    // A resumed call enqueues again if the local store is older than its key, because that store might lack the key's
+    // predecessors.
     if (entry === undefined || session.revision < entry.enqueueRevision)
       entry = await enqueue(session, key, lease, value);
     const { createRevision, enqueueRevision } = entry;
     let place = session.place(prefix, key, createRevision);
-    // Only a write that has just been applied proves that the local state is current.
+    // Skip the linearizable check below only if this call has just enqueued, because only then is the local state known to be
+    // current.
     const isFirst = entry !== interrupted?.entry && place.before === undefined && place.isTaken;
     // An earlier call may already have reported the lock as held, so cancelling this one must not release it.
     if (isFirst && createRevision < enqueueRevision) return { ...entry, lease, revision: place.revision };

@@ -1,4 +1,4 @@
-// A read that is small enough for one step, but whose records must come from the disk first.
+// Serves a cold read: one that is small enough for one step, but whose records must first be fetched from disk in the background.
 
 import { coverageMark, type EtcdError } from '@quorate/base';
 import type { Prefetcher, ReadSpan } from '@quorate/storage';
@@ -10,12 +10,15 @@ import { refusalOf } from '../mvcc-errors.ts';
 
 interface ColdReadPlan {
   readonly spans: Iterable<ReadSpan>;
-  /** The response is of a newer revision, by which the caller may have lost its permission. */
+  /** Checks the permission again, because the response is read at a newer revision, by which the caller may have lost it. */
   denial(): EtcdError | undefined;
   respond(): void;
 }
 
-/** @returns null if the read should be repeated through `runColdRead`. Without a prefetcher, it waits for the disk. */
+/**
+ * Tries a read without blocking on the disk. Without a prefetcher, the read blocks instead.
+ * @returns null if its records are not in memory, and it should be repeated through `runColdRead`
+ */
 export function attemptRead<T>(prefetcher: Prefetcher | undefined, read: () => T): T | null {
   return prefetcher === undefined ? read() : prefetcher.attempt(read);
 }

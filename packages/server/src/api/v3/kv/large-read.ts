@@ -24,7 +24,7 @@ export interface ReadAttempt {
 }
 
 export interface LargeReadPlan {
-  /** Each attempt reads a newer revision, by which the caller may have lost its permission. */
+  /** Checks the permission before each attempt, which reads a newer revision, by which the caller may have lost it. */
   denial(): EtcdError | undefined;
   /** @throws EtcdError, MvccError */
   begin(): ReadAttempt;

@@ -28,7 +28,10 @@ type RangeStreamContext = V3Context<'kv' | 'range' | 'revision'>;
 
 const responseTag = bytesTag(1);
 const noBytes = new Uint8Array(0);
-/** A client that named no revision cannot act on `compacted`, but it can repeat its request. */
+/**
+ * Sent instead of `compacted` to a client that named no revision.
+ * It could not act on that error, but it can repeat its request.
+ */
 const streamTooSlow = new EtcdError(
   GrpcCode.Unavailable,
   'etcdserver: the range stream was read too slowly; retry it',
@@ -41,7 +44,7 @@ export function registerRangeStream(dispatcher: Dispatcher, context: RangeStream
   });
 }
 
-/** Only the current revision can be counted without reading it, so any other may be large. */
+/** Only the current revision can be counted without reading it, so a range at any other revision is assumed to be too large. */
 function isTooLargeToSort({ key, rangeEnd, revision }: RangeRequest, store: MvccStore): boolean {
   if (rangeEnd.length === 0) return false;
   return (revision !== 0 && revision !== store.revision) || store.count(key, rangeEnd) > rangeAtOnceKeys;
@@ -115,7 +118,7 @@ class RangeStream implements SlicedTask, LeaderBound {
     const { key, rangeEnd, revision, limit, keysOnly } = request;
     this.#revision = this.#context.member.revision();
     const scan = this.#context.member.kv.openScan(key, rangeEnd, revision, Math.max(limit, 0), keysOnly);
-    // Unlike a range, a stream cannot restart at a newer revision.
+    // Make compactions wait for this scan, because a stream, unlike a range, cannot restart at a newer revision.
     if (revision <= 0) scan.hold();
     scan.pauseWhenCold(this.#context.slices.onCold);
     return scan;
@@ -132,7 +135,10 @@ class RangeStream implements SlicedTask, LeaderBound {
     return !scan.done && this.#chunk.length < this.#chunkKeys && this.#chunkBytes < maxBytes;
   }
 
-  /** A sort target without an order. Sorting chunk by chunk would be wrong, so a large range is refused. */
+  /**
+   * Serves a request that has a sort target but no sort order, in one message. Sorting chunk by chunk would be wrong, so a large
+   * range is refused.
+   */
   #sendWhole(request: RangeRequest): boolean {
     const { member } = this.#context;
     try {

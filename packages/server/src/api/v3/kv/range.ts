@@ -32,7 +32,8 @@ export function registerKvRange(
 
   const respondCold = (call: UnaryCall, request: RangeRequest, caller: Caller): void =>
     runColdRead(context, call, caller, {
-      // During a sliced txn, even the current revision is read from the backend.
+      // Name the revision explicitly: while a large txn is applied in time slices, even the current revision is read from the
+      // backend.
       spans: [{ ...spanOfRange(request), revision: request.revision > 0 ? request.revision : kv.revision }],
       denial: () => context.auth.checkRead(caller.identity, request.key, request.rangeEnd),
       respond: () => respond(call, request, caller, undefined),

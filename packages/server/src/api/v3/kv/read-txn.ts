@@ -57,7 +57,8 @@ export function serveReadTxn(
       runLargeRead(context, call, caller, {
         denial,
         begin: () => new TxnAttempt(context, request),
-        // A range at a revision that is compacted by then fails when the next attempt checks it.
+        // A restart is always safe: if a range names a revision that has been compacted by then, the next attempt fails when it
+        // checks it.
         mayRestart: true,
       });
     }
@@ -65,7 +66,10 @@ export function serveReadTxn(
   serve(kv.prefetcher);
 }
 
-/** It does not respond if the response would be large, or if `prefetcher` interrupts it. */
+/**
+ * Reads the txn in one step and responds. It does not respond if the response would be large, or if records must first be fetched
+ * from disk ('cold').
+ */
 function readAtOnce(
   context: ReadTxnContext,
   call: UnaryCall,
@@ -168,7 +172,7 @@ class TxnAttempt implements ReadAttempt {
     let kvFields = body.parts();
     this.#partsSize += body.size;
     this.#current = undefined;
-    // A whole chunk for each of many small results would waste the response memory.
+    // Copy a small result out of its chunk, because a whole chunk for each of many small results would waste the response memory.
     if (body.size < responseChunkBytes / 2) {
       kvFields = [Buffer.concat(kvFields)];
       this.#copiedBytes += body.size;

@@ -67,7 +67,8 @@ export function registerKvWrites(
   dispatcher.unary(methods.KV.Txn, (call, request, caller, bytes) => {
     if (isReadOnlyTxn(request)) return serveReadTxn(context, call, request, caller);
     try {
-      // Up to etcd 3.6, Go members without a waiting client skip the revision checks, and would write where all others refuse.
+      // Refuse a txn that reads a missing revision before it is proposed. Up to etcd 3.6, Go members without a waiting client
+      // skip the revision checks in apply, and would perform the writes that all other members refuse.
       if (writesBesideMissingRevision(request, member.kv)) member.checkTxn(request);
     } catch (thrown) {
       return failWithThrown(call, thrown);

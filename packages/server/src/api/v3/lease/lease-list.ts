@@ -9,7 +9,7 @@ import type { SlicedTask } from '../sliced-work.ts';
 
 export class LeaseList implements SlicedTask {
   readonly #context: V3Context<'lease' | 'revision'>;
-  /** In order of arrival, beginning with those that get the list under way. */
+  /** The waiting calls in order of arrival. The list that is being built is for the first ones. */
   readonly #calls: UnaryCall[] = [];
   #steps: Generator<void, void> | undefined;
 

@@ -81,7 +81,8 @@ export function registerLease(dispatcher: Dispatcher, context: LeaseContext): vo
         new TimeToLiveResponder(context, call, caller, request.ID),
       );
     },
-    // A list of keys can be too large to hold while the call waits.
+    // Prefetch only if no keys are requested, because a list of keys can be too large to hold while the call waits for its read
+    // index.
     (call, { ID, keys }) => (keys ? undefined : prefetchTimeToLive(context, call, ID)),
   );
 
@@ -114,7 +115,7 @@ class StartedRenewal implements KeepAliveSink {
   response: Uint8Array[] | undefined;
   readonly #stream: KeepAliveStream;
   readonly id: bigint;
-  /** Taken before the renewal, so that its revision is never later than a revocation that followed. */
+  /** Captured before the renewal, so that the response never carries a revision later than a revocation that followed the renewal. */
   readonly #header: Uint8Array;
 
   constructor(stream: KeepAliveStream, id: bigint, header: Uint8Array) {
@@ -241,8 +242,9 @@ class KeepAliveStream implements LeaderBound {
   }
 
   /**
-   * The Go client and jetcd send a lease's first renewal up to 500 ms after the grant. Without a response, they give the
-   * lease up after 5 or 10 s, whatever its TTL, so it would not survive the restart of their only endpoint.
+   * Ends the stream at shutdown, but first leaves time for the first renewal of a recent grant. The Go client and jetcd send that
+   * renewal up to 500 ms after the grant. Without a response, they abandon the lease after 5 or 10 s, whatever its TTL, so it
+   * would not survive the restart of their only endpoint.
    */
   #endAfterFirstRenewals(): void {
     const { member, options } = this.#context;
@@ -296,7 +298,7 @@ class KeepAliveStream implements LeaderBound {
     if (load >= maxPendingKeepAlives) {
       this.#unpausedRequests = 0;
       if (this.#reading === 'on') this.#reading = 'paused';
-      // Even if it was paused before, because the client gate resumes a stream that `#takeOver` has paused.
+      // Pause even if the stream was paused before: `#takeOver` may pause it, and the client gate resumes it afterwards.
       this.#stream.pause();
     }
     this.#next();

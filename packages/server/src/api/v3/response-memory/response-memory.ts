@@ -35,7 +35,7 @@ export class ResponseMemory {
   }
 
   /**
-   * `isFull` for a range that holds `rangeBytes`. Small ranges have a higher limit, but need one: their number is
+   * `isFull` for a range that holds `rangeBytes`. Small ranges get a higher limit. They cannot be exempt, because their number is
    * unbounded.
    */
   isFullFor(rangeBytes: number): boolean {

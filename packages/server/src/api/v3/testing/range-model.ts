@@ -17,7 +17,7 @@ export function modelRange(
   const count = inRange.length;
   if (request.countOnly) return { kvs: [], count, more: false };
   const { sortOrder, sortTarget, limit } = request;
-  // As in etcd: without an order or a filter, no more than the limit and one are looked at.
+  // As in etcd, only `limit + 1` keys are read if there is neither a sort order nor a filter.
   const isCutFirst = limit > 0 && sortOrder === SortOrder.NONE && !hasFilter(request);
   const seen = isCutFirst ? inRange.slice(0, limit + 1) : inRange;
   const kept = seen.filter(

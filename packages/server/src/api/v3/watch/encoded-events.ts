@@ -56,7 +56,10 @@ export class EventsPartCache {
   readonly #maxBytes: number;
   #plain = new EncodedBatch();
   #withPrev = new EncodedBatch();
-  /** Sending to one stream may let another drain, and so encode another batch. */
+  /**
+   * The nesting depth of `send`. Sending to one stream may let another drain and encode its own batch, which must not reuse
+   * memory that is still being sent.
+   */
   #sendDepth = 0;
 
   constructor(maxBytes: number) {
@@ -90,7 +93,10 @@ export class EventsPartCache {
     }
   }
 
-  /** The same bytes as `get`, but in pieces if they are many: a revision may take gigabytes. @throws EtcdError answerTooLarge */
+  /**
+   * The same bytes as `get`, but split into pieces if they are large, because one revision's events may take gigabytes. @throws
+   * EtcdError answerTooLarge
+   */
   getParts(events: readonly WatchEvent[], withPrev: boolean): Uint8Array[] {
     const last = withPrev ? this.#withPrev : this.#plain;
     if (events === last.events || !(events.some(isRun) || takeAtLeast(events, withPrev, reusedBatchBytes)))
@@ -124,7 +130,8 @@ export class EventsPartCache {
 }
 
 /**
- * A piece ends before the next known piece, so batches that start at different events share the rest. A large run is not copied.
+ * Encodes the events from `from` on as one piece. It ends before the next cached piece, so that batches that start at different
+ * events share the rest. A large run (an event with `runLength`) is already encoded, and is not copied.
  */
 function makePiece(
   all: readonly WatchEvent[],

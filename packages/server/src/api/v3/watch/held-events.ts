@@ -12,7 +12,7 @@ export class HeldEvents {
   readonly #maxBytes: number;
   readonly #shares = new Map<Batch['events'], { holders: number; readonly recordBytes: number }>();
   #heapBytes = 0;
-  /** Records are outside the heap. */
+  /** The size of the events' key-value records, which are stored outside the heap. */
   #recordBytes = 0;
 
   constructor(maxBytes = PENDING_EVENTS_BYTES) {
@@ -23,12 +23,15 @@ export class HeldEvents {
     return this.#heapBytes >= this.#maxBytes;
   }
 
-  /** Backlogs leave half of the memory for the one batch that any watcher may hold. */
+  /** Backlogs may use only half of the budget. The other half is for the one batch that each blocked watcher may hold. */
   get hasRoomForBacklog(): boolean {
     return this.#heapBytes + this.#recordBytes < this.#maxBytes / 2;
   }
 
-  /** Makes the events outlive their delivery. @returns the memory that the batch would take alone */
+  /**
+   * Charges a held batch, and keeps its events valid after the hub's delivery returns. @returns the memory that the batch would
+   * take alone
+   */
   add(batch: Batch): number {
     const { events } = batch;
     let share = this.#shares.get(events);

@@ -52,7 +52,7 @@ export class StreamWatcher implements WatchedRange {
     return (this.#options & Option.progressNotify) !== 0;
   }
 
-  /** The query for the events that it has yet to get. */
+  /** The query for the events that this watcher has not received yet. */
   get remainder(): WatchQuery {
     const { noPut, noDelete } = this;
     const { nextRevision: startRevision, prevKv } = this.watcher as Watcher;

@@ -54,7 +54,7 @@ export class WatchAccess {
   create(request: ExactWatchRequest, create: ExactWatchCreateRequest, sizeBytes: number): void {
     const denial = this.#access.check(request);
     const size = create.key.length + create.rangeEnd.length + create.filters.length;
-    // An unknown caller cannot make the member hold a large request.
+    // Deny a large request from an unidentified caller at once, so that such a caller cannot make the member hold it.
     if (denial === undefined || (size > usualRequestBytes && this.#access.isUnknown)) {
       this.#decide(request, create, sizeBytes, denial);
       return;

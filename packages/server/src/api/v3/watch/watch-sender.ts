@@ -27,7 +27,7 @@ interface SenderOwner {
 
 export interface SharedBySenders {
   readonly parts: EventsPartCache;
-  /** For the work that the hub does not pace. */
+  /** Spreads the work that the watch hub does not pace itself over event loop turns. */
   readonly budget: TurnBudget;
   readonly heldEvents: HeldEvents;
 }
@@ -65,7 +65,7 @@ export class WatchSender {
   #held: (HeldBatch | HeldControl)[] = [];
   /** Watchers that the hub was told to pause. */
   #paused: Watcher[] = [];
-  /** What remains of the backlog; undefined without one. It is renewed only once nothing is held. */
+  /** The bytes that the backlog may still hold; undefined if the stream has no backlog. It is reset only once nothing is held. */
   #backlogRoomBytes: number | undefined;
   #blocked = false;
   #ended = false;
@@ -93,7 +93,10 @@ export class WatchSender {
     return this.#held.length > 0;
   }
 
-  /** For each watcher with held batches, the revision after the first. It would be paused there if the stream had no backlog. */
+  /**
+   * For each watcher with held batches, the revision after its first held batch. That is where the watcher would have been paused
+   * if the stream had no backlog.
+   */
   backlogStarts(): Map<Watcher, number> {
     const revisions = new Map<Watcher, number>();
     for (const held of this.#held.toReversed()) {

@@ -42,7 +42,10 @@ export interface WatchService extends SharedBySenders {
   closed(stream: WatchStream): void;
 }
 
-/** A member may hold very many, so it has few callbacks, and those are bound methods, which are smaller than closures. */
+/**
+ * A member may hold very many streams, so this class has few callbacks, and those are bound methods, which are smaller than
+ * closures.
+ */
 export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, WatcherSource, WaitingRead {
   readonly acceptsRuns = true;
   readonly borrowsEvents = true;
@@ -95,7 +98,10 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
     if (progressRequested) this.#respondToProgress();
   }
 
-  /** Events that wait for a slow client belong to the old store, so its stream ends. */
+  /**
+   * Passes the stream to the next member instance after a snapshot. A stream with events that still wait for a slow client is
+   * ended instead, because those events belong to the old store.
+   */
   #handOver(carry?: CarryStream): void {
     if (carry === undefined || this.#sender.hasPendingEvents || this.#access.isWaiting) {
       this.abort(errors.stopped);
@@ -130,7 +136,10 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
     }
   }
 
-  /** Only a watcher that has asked for progress notifications gets one, because applications see them. */
+  /**
+   * Whether the client could resume every watcher on a member that has compacted up to `compactRevision`. A progress notification
+   * advances a watcher's resume revision, but applications see it, so only watchers that asked for them get one.
+   */
   prepareToMove(compactRevision: number): boolean {
     if (this.#context.member.kv.revision < compactRevision) return this.#watchers.size === 0;
     for (const state of this.#watchers.values()) {
@@ -184,7 +193,7 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
       this.#access.create(request, request.createRequest, bytes.length);
     else if (request.cancelRequest !== undefined) this.cancel(request.cancelRequest.watchId);
     else if (request.progressRequest !== undefined) this.#respondToProgress();
-    // A request without any of them is ignored, as etcd does.
+    // A request that is none of the three is ignored, as in etcd.
     const { reads } = this.#context.queues;
     if (this.#ended || this.#isQueued || reads.admits()) return;
     this.#isQueued = true;
@@ -341,7 +350,7 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
   #progressOf(states: Iterable<StreamWatcher>): number | undefined {
     if (this.#sender.hasPendingEvents) return undefined;
     const revision = this.#context.member.kv.watchHub.progress(watchersOf(states));
-    // The hub may just have delivered events.
+    // Check again: `progress` may just have delivered events, which are now held.
     return this.#sender.isHolding ? undefined : revision;
   }
 
@@ -350,7 +359,8 @@ export class WatchStream implements GuardedWatches, WatchSink, LeaderBound, Watc
     this.#ended = true;
     this.#sender.close();
     const { watchHub } = this.#context.member.kv;
-    // Copy the watchers now: after a snapshot, the next instance may store its own in these records before the last step.
+    // Copy the watchers now. After a snapshot, the next member instance reuses the `StreamWatcher` records, and may replace their
+    // `watcher` before the last step has run.
     this.#forEachInSteps(watchersOf(this.#watchers.values()), (watcher) => watchHub.cancel(watcher));
     this.#context.options.observer?.watchers(-this.#watchers.size);
     this.#watchers.clear();
