@@ -28,7 +28,10 @@ export type Target = { readonly host: string; readonly port: number } | { readon
 
 const DEFAULT_USER_AGENT = 'grpc-quorate/0.1';
 const CONNECT_TIMEOUT_MS = 20_000;
-/** The connect timeout for each address of a host but the last. Node.js's default is below an intercontinental round trip. */
+/**
+ * The connect timeout for each address of a host but the last.
+ * Node.js's default is shorter than an intercontinental round trip.
+ */
 export const ADDRESS_ATTEMPT_MS = 1000;
 
 const DIAL_FAILURES: ReadonlyMap<string | undefined, string> = new Map([
@@ -264,7 +267,7 @@ class Channel implements GrpcChannel {
     const next = (): void => {
       this.#sweepTimer = this.#clock.setTimer(every, () => {
         const nowMs = this.#clock.nowMs();
-        // The socket is read first, because this process may be the one that was paused.
+        // Defer the sweep until pending input has been read, because the silence may be due to a pause of this process.
         this.#clock.defer(() => sweep(nowMs));
         next();
       });

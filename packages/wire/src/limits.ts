@@ -129,9 +129,12 @@ export const MAX_RESPONSE_HEAD_BYTES = 64 * KIB;
 export const HTTP1_READ_BUFFER_BYTES = 16 * KIB;
 /** A request body is written in pieces of this size, each of which counts as progress. */
 export const HTTP1_WRITE_BYTES = 64 * 1024;
-/** The acknowledgement of a bandwidth probe waits at most this long for other output, */
+/** The acknowledgement of grpc-go's bandwidth-probe ping is delayed at most this long, so that it can be sent with other output. */
 export const PROBE_ACK_DELAY_MS = 10;
-/** and only if less than this was sent since the previous ping. Bulk transfers need a true round-trip time. */
+/**
+ * That acknowledgement is delayed only if less than this was sent since the previous ping. Bulk transfers need a true round-trip
+ * time.
+ */
 export const PROBE_ACK_MAX_BYTES = 16 * KIB;
 /** Size of the pooled output buffers; larger output gets its own buffer. */
 export const OUTPUT_BUFFER_BYTES = 64 * KIB;
@@ -180,9 +183,9 @@ export const IDLE_PING_INTERVAL_MS = 2 * 3600 * 1000;
  */
 export const PING_FLOOD_COUNT = 1_000;
 export const PING_FLOOD_GAP_MS = 10;
-/** A client's stream window grows to what its reader takes in this many round trips, */
+/** A client's stream window grows to the amount that its reader consumes in this many round trips. */
 export const WINDOW_ROUND_TRIPS = 4;
-/** up to this multiple of `streamWindowBytes`. */
+/** That window grows to at most this multiple of `streamWindowBytes`. */
 export const MAX_WINDOW_GROWTH = 16;
 /** The reader's rate is measured whenever it has taken this much. */
 export const WINDOW_SAMPLE_BYTES = 128 * KIB;
@@ -228,19 +231,22 @@ export function isFragmented(pieces: number, bytes: number): boolean {
   return pieces > FREE_PIECES + bytes / BYTES_PER_EXTRA_PIECE;
 }
 
-/** A connection beyond the limit is closed after this time. */
+/** A connection that was accepted beyond the connection limit, to serve health probes, is closed after this time. */
 export const PROBE_CONNECTION_MS = 10_000;
-/** A connection with open streams gets a ping after so long without output. Load balancers usually close it after 50 or 60 s. */
+/** A connection with open streams gets a ping after this long without output. Load balancers usually close it after 50 or 60 s. */
 export const QUIET_PING_MS = 20_000;
 
 /**
- * The handshake of a drained client that reconnects is delayed this long. It then has a short window for its queued
- * calls.
+ * When a drained client reconnects, its handshake is delayed by `RECONNECT_DELAY_MS`. It then has `RECONNECT_WINDOW_MS` to send
+ * its queued calls before it is drained again.
  */
 export const RECONNECT_DELAY_MS = 2000;
 export const RECONNECT_WINDOW_MS = 100;
 
-/** A direct lookup starts once a lookup has waited this long in the queue, or this long for the system resolver's response. */
+/**
+ * A direct DNS lookup starts once a lookup has waited `LOOKUP_TURN_MS` in the queue for the system resolver, or `SLOW_LOOKUP_MS`
+ * for that resolver's response.
+ */
 export const LOOKUP_TURN_MS = 50;
 export const SLOW_LOOKUP_MS = 250;
 /** The pause between direct lookups that find nothing. */
@@ -254,5 +260,8 @@ export const HTTP1_SMALL_BODY_BYTES = 16 * KIB;
 /** How long the client of a unary call has to end its request after the response, before the stream is reset. */
 export const HALF_CLOSE_GRACE_MS = 50;
 
-/** While this many TLS handshakes wait, accepting faster would only start the handshake timeouts of further clients earlier. */
+/**
+ * The server stops speeding up its accepts while this many TLS handshakes are queued. Accepting more clients then would only
+ * start their handshake timeouts earlier.
+ */
 export const MAX_EARLY_HANDSHAKES = 64;

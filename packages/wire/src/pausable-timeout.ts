@@ -26,13 +26,13 @@ export function setPausableTimeout(
     const nowMs = clock.nowMs();
     const lateMs = nowMs - dueMs;
     const wasPaused = lateMs > MIN_PAUSE_MS;
-    // A pause in the last step adds another, in which the sockets are read.
+    // After a pause in the last step, add one more step, so that the sockets are read before the timeout fires.
     if (--stepsLeft < (wasPaused ? 0 : 1)) {
       onTimeout();
       return;
     }
     dueMs = (wasPaused ? nowMs : dueMs) + stepMs;
-    // The application's fake timers may run ahead of the clock.
+    // Clamp the delay to one step, because an embedding application's fake timers may run ahead of the clock.
     timer = clock.setTimer(Math.ceil(Math.max(0, Math.min(dueMs - nowMs, stepMs))), step);
     if (wasPaused) onPause?.(lateMs);
   };

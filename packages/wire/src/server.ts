@@ -116,7 +116,8 @@ class Server implements WireServer {
               port: address.port ?? 0,
               reusePort: address.reusePort === true,
             };
-      // Workers of node:cluster would otherwise share the port, and clients would reach unrelated stores through it.
+      // Listen exclusively. Otherwise workers of node:cluster would share the port, and clients would reach unrelated stores
+      // through it.
       server.listen(
         { ...where, exclusive: true, backlog: LISTEN_BACKLOG, ipv6Only: address.ipv6Only },
         () => {

@@ -138,13 +138,16 @@ export class ClientCall extends Http2Stream implements ClientStream, ClientCallH
     this.#endWithoutStatus(code, message);
   }
 
-  /** Ends a call whose stream is above the last stream of a GOAWAY. */
+  /** Ends a call whose stream ID is above the last stream ID of a GOAWAY. */
   refuse(reason: string): void {
     this.#isRefused = true;
     this.abort(GrpcCode.Unavailable, reason);
   }
 
-  /** Response headers prove that a handler ran, whatever the server says later. */
+  /**
+   * Ends a call that got no status from the server. It never counts as unprocessed once response headers have arrived, because
+   * they prove that a handler ran.
+   */
   #endWithoutStatus(code: number, message: string): void {
     const isUnprocessed = this.id === 0 || (this.#isRefused && this.#head === undefined);
     this.#end({ code, message, metadata: isUnprocessed ? UNPROCESSED : NO_METADATA });

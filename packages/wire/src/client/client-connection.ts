@@ -172,7 +172,7 @@ export class ClientConnection extends Http2Connection {
     encoder.begin();
     if (usable) encoder.again(known.template.block);
     else {
-      // Metadata that may differ from call to call must not churn the table.
+      // Index only frozen metadata. Other metadata may differ from call to call, and would churn the HPACK table.
       const stable = call.metadata === undefined || Object.isFrozen(call.metadata);
       this.#encodeHead(call.path, encodeMetadata(call.metadata), stable ? Indexing.add : Indexing.none);
       if (stable && encoder.generation === before) this.#remember(call, encoder.block(), before);

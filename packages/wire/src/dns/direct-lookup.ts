@@ -4,9 +4,15 @@ import { isIP } from 'node:net';
 import { addressesInHostsFile, readSystemFile } from './hosts-file.ts';
 import { searchNames } from './resolve-srv.ts';
 
-/** Sources for `.local`, the machine's own name and its containers, with their actions. */
+/**
+ * Matches the nsswitch.conf sources that are skipped, with their `[actions]`. They resolve only `.local`, the machine's own name
+ * and its containers.
+ */
 const LOCAL_SOURCES = /\b(mdns\w*|myhostname|mymachines)(\s*\[.*?\])?/g;
-/** After any other error, a later search domain could yield a different host than usual. */
+/**
+ * The errors after which the next search domain is tried. After any other error, a later domain could yield a different host than
+ * usual.
+ */
 const CONTINUES_SEARCH = new Set(['ENOTFOUND', 'ENODATA']);
 
 /**
@@ -26,7 +32,8 @@ export async function lookupDirectly(
     if (source === 'files') addresses = addressesInHostsFile(host);
     else if (source === 'dns') addresses = await queryDns(host, resolver);
     else isReliable = false;
-    // Other systems choose a name server by domain, as for a VPN.
+    // Outside Linux, the system may choose a name server by domain, as for a VPN, so a direct query could give a different
+    // result.
     if (source === 'dns' && process.platform !== 'linux') isReliable = false;
     const found = addresses
       .map((address) => ({ address, family: isIP(address) }))

@@ -65,7 +65,8 @@ function lookUp(key: string, host: string, options: LookupOptions): Promise<Look
       resolver = new dns.promises.Resolver();
       const found = await lookupDirectly(host, options.family, resolver);
       if (isOver) return;
-      // Skip the queue if the direct lookup was fast, because the system resolver will then free its second thread quickly too.
+      // If the direct lookup was fast, skip the queue and use libuv's second resolver thread: this call is likely to free it
+      // quickly too.
       const goesAhead = queue.has(takeTurn) && performance.now() - beganMs < SLOW_LOOKUP_MS;
       if (goesAhead) takeTurn();
       if (found.length === 0) bypassAfter(LOOKUP_RETRY_MS);

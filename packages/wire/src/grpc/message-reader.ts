@@ -286,7 +286,7 @@ export function unknownEncoding(encoding: string): MessageError {
 }
 
 function inflate(bytes: Buffer, maxBytes: number): Uint8Array | MessageError {
-  // zlib cannot bound an empty result.
+  // zlib does not accept an output limit of 0.
   const limit = Math.max(1, Math.min(maxBytes, 0x7fffffff));
   try {
     return gunzipSync(bytes, { maxOutputLength: limit });

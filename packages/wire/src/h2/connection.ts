@@ -127,7 +127,8 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
       this.fail(ErrorCode.enhanceYourCalm, 'timed out reading a frame');
       return;
     }
-    // A window update may have been withheld because other connections used the budget. They do not signal a release.
+    // Retry a window update that was withheld because other connections had used up the shared budget. They do not signal when
+    // they release it.
     this.receiveWindow.credit();
   }
 

@@ -20,7 +20,7 @@ export class Sender {
   maxFrameBytes = MIN_MAX_FRAME_BYTES;
   readonly #outputHighWaterBytes: number;
   readonly #streamHighWaterBytes: number;
-  /** Bytes the socket held back after the last flush. */
+  /** Bytes that the kernel had not yet accepted after the last flush. */
   #unsentBytes = 0;
   /** Streams with queued bytes and an open stream window, waiting for connection window or socket. */
   readonly #waiting = new Set<Http2Stream>();
@@ -94,7 +94,10 @@ export class Sender {
     if (this.#unsentBytes > 0) this.onBacklog?.(this.#unsentBytes);
   }
 
-  /** Makes room for a frame. A full buffer goes to the socket before the turn's end: growing it would cost more. */
+  /**
+   * Makes room for a frame. A full buffer is written to the socket without waiting for the end of the turn, because growing it
+   * would cost more.
+   */
   #reserveFrame(bytes: number): void {
     const { out } = this;
     if (out.length > 0 && out.length + bytes > OUTPUT_BUFFER_BYTES) this.#handOver();
@@ -350,7 +353,7 @@ export class Sender {
     let budget = budgetBytes;
     while (stream.queuedBytes > 0) {
       const count = Math.min(this.#nextFrameBytes(stream), stream.sendWindow);
-      if (count <= 0) break; // a WINDOW_UPDATE for the stream brings us back
+      if (count <= 0) break; // resumes on the stream's next WINDOW_UPDATE
       if (budget <= 0 || !this.#canWriteQueued(stream)) {
         this.#waiting.add(stream);
         break;

@@ -74,7 +74,7 @@ export class Settings {
     if (change !== 0) this.#changeWindows(change);
     writeSettingsAck(sender);
     this.received = true;
-    // After the acknowledgement: only now does the peer expect the new windows to be used.
+    // Use the larger windows only after the acknowledgement, because the peer does not expect that earlier.
     if (change > 0) for (const stream of streams.values()) sender.streamWindowOpened(stream);
     return true;
   }

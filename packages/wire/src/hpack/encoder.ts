@@ -84,7 +84,7 @@ export class HpackEncoder {
     }
     const nameIndex = STATIC_NAMES.get(name) ?? this.#dynamicIndex(this.#names.get(name)) ?? 0;
     const size = name.length + value.length + 32;
-    // Big entries would push everything else out: not worth it.
+    // Do not index a field larger than half the table, because it would evict most other entries.
     if (indexing === Indexing.add && size <= this.#tableBytes / 2) {
       this.#integer(0x40, 6, nameIndex);
       if (nameIndex === 0) this.#string(name);

@@ -143,14 +143,16 @@ class Connection implements ResponseEvents {
       this.#fail(error);
     }
     if (this.#events !== undefined || socket.destroyed) return;
-    // TLS reports a finished write only at the end of the turn, and a fast response can come first.
+    // Wait for the end of the turn if a write seems pending. TLS reports a finished write only then, and a fast response can come
+    // first.
     if (socket.writableLength > 0) setImmediate(() => socket.destroyed || this.#release());
     else this.#release();
   }
 
   #release(): void {
     const { socket } = this;
-    // After an early response, the server could take the rest of the body for another request.
+    // Do not reuse a connection with unsent output: after an early response, the server could mistake the rest of the body for
+    // another request.
     if (this.#reader?.allowsReuse !== true || socket.writableLength > 0) {
       socket.destroy();
       return;

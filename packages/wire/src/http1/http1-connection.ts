@@ -236,7 +236,7 @@ export class Http1Connection implements Exchange {
     if (typeof bytes === 'string') {
       this.out.utf8(bytes);
     } else {
-      // A large body goes through pooled buffers, because a buffer of its own would be garbage after one use.
+      // Copy a large body through the pooled buffers, because a dedicated buffer would be garbage after one use.
       for (let at = 0; at < bytes.length; ) {
         if (this.out.length >= OUTPUT_BUFFER_BYTES) this.out.flush();
         const count = Math.min(bytes.length - at, OUTPUT_BUFFER_BYTES - this.out.length);

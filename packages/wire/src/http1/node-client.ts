@@ -33,7 +33,7 @@ export interface ExchangeOptions {
 /** Starts a request. The caller ends it, or passes it to `exchange`. @throws TypeError for an invalid address or header */
 export function openRequest({ url, tls, agent, ...rest }: OpenRequestOptions): ClientRequest {
   const options: RequestOptions = { lookup: lookupHost, ...rest, ...tls };
-  // Any agent would make a connection of its own, in place of the caller's.
+  // Set no agent if the caller passed `createConnection`, because an agent would ignore it and make its own connection.
   if (agent !== 'global' && rest.createConnection === undefined)
     options.agent = agent ?? (tls === undefined ? false : createTlsAgent());
   const request = tls === undefined ? requestHttp : requestHttps;

@@ -93,7 +93,8 @@ export class Connections implements ServerConnectionOwner, Http1Owner {
     for (const connection of draining) connection.drain();
     this.#options.nodeHttp.drain();
     for (const connection of [...this.#http1]) connection.drain();
-    // The listeners are closed, so any wait here lengthens the outage of every other client.
+    // Wait only briefly for idle clients that read only during calls. The listeners are already closed, so any wait here
+    // lengthens the outage for every other client.
     return this.clock.setTimer(IDLE_CLIENT_GRACE_MS, () => {
       for (const connection of draining) connection.closeIfNotRead();
     });

@@ -1,6 +1,6 @@
-// Keeps a drained client away without failing any call. A gRPC client sends nothing on a connection before the server's SETTINGS:
-// it uses its other servers meanwhile, or queues its calls. A returning client is recognized by its address and its own SETTINGS,
-// which differ between gRPC libraries.
+// Delays the new connections of a client that was sent GOAWAY, so that it uses other servers and none of its calls fail. A gRPC
+// client sends nothing on a connection before the server's SETTINGS: it uses its other servers meanwhile, or queues its calls. A
+// returning client is recognized by its address and its own SETTINGS, which differ between gRPC libraries.
 import type { Socket } from 'node:net';
 import type { Clock } from '@quorate/base';
 import { PREFACE } from '../h2/frame.ts';

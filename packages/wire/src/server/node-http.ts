@@ -51,7 +51,8 @@ class NodeResponse extends ServerResponse implements HttpResponse {
 
   override write(chunk: string | Uint8Array): boolean {
     if (!this.headersSent) this.writeHead(this.statusCode);
-    // Node.js 26 would merge the writes of one turn into one chunk, and hold them back until the turn ends.
+    // Frame each write as its own chunk. Otherwise Node.js 26 would merge the writes of one turn into one chunk, and hold them
+    // back until the turn ends.
     if (this.#chunkBytesLeft === 0 && chunk.length > 0) this.beginChunk(Buffer.byteLength(chunk));
     const hasRoom = super.write(chunk);
     if (this.#chunkBytesLeft === 0) return hasRoom;
@@ -108,7 +109,8 @@ export class NodeHttp {
       http(request, response);
     });
     if (upgrade !== undefined) {
-      // Node.js 26 consumes the body of an upgrade request, which then could not be parsed again. Node.js 20 ignores this.
+      // Do not treat a request with a body as an upgrade: Node.js 26 would consume the body, and the request could not be parsed
+      // again if the upgrade is declined. Node.js 20 ignores this callback.
       const shouldUpgradeCallback = ({ headers }: IncomingMessage): boolean =>
         headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) === 0;
       Object.assign(server, { shouldUpgradeCallback });

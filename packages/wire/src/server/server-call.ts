@@ -126,7 +126,10 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     if (sent) this.endNow(0, '');
   }
 
-  /** Only the backlog defers the response, not other deferred requests: this call was already admitted. */
+  /**
+   * Defers building the response if the connection has too many unsent response bytes. The call does not queue behind other
+   * deferred requests, because it was already admitted.
+   */
   postpone(answer: Postponed): boolean {
     const { held } = this.connection;
     if (!held.behind) return false;
@@ -393,7 +396,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
 
   onDeadline(): void {
     if (this.#ended) return;
-    // The queue may begin inside a message, and half a message must not be followed by trailers.
+    // Reset the stream instead of sending a status: a message may be partly sent, and must not be followed by trailers.
     if (this.queuedBytes > 0) {
       this.connection.streams.reset(this, ErrorCode.cancel);
       this.#cancel(GrpcCode.DeadlineExceeded);
@@ -422,7 +425,7 @@ export class ServerCall extends Http2Stream implements UnaryCall, ServerStream, 
     counters.ended(code);
     counters.onHandled?.(this.connection.context.clock.nowMs() - this.#startedMs);
     this.meter?.ended(code);
-    // The meter holds the request, and a queued response may keep this call for long.
+    // Drop the meter, because it holds the request, and a queued response may keep this call alive for a long time.
     this.meter = undefined;
     this.gate?.closed();
   }

@@ -38,7 +38,10 @@ const Disposition = {
   connect: 6,
 };
 
-/** The user agents of gRPC's own libraries and of Quorate's. A hand-written client may read only one message of each frame. */
+/**
+ * Matches the user agents of gRPC's own libraries and of Quorate's, which accept several messages in one DATA frame. A
+ * hand-written client may read only one message of each frame.
+ */
 const READS_SHARED_FRAMES = /(?:^| )grpc-(?:go|c|java-\w+|node-js|dotnet|quorate)\//;
 
 const DRAIN_PING = Buffer.from('qr-drain', 'latin1');
@@ -203,7 +206,7 @@ export class ServerConnection extends Http2Connection {
       case Disposition.grpc: {
         const { context } = this;
         if (context.probeReserve.refuses(this.peer, head.path)) {
-          // Quorate's client trusts REFUSED_STREAM only after it has received this GOAWAY.
+          // Send GOAWAY first, because Quorate's client treats REFUSED_STREAM as safe to retry only after it has received one.
           this.drain();
           this.streams.fail(id, ErrorCode.refusedStream, 'too many client connections');
           return;
@@ -339,7 +342,8 @@ export class ServerConnection extends Http2Connection {
       this.#lastPingMs = now;
       return;
     }
-    // etcd serves a TLS port that also carries HTTP with Go's HTTP/2 server, which has no keepalive policy.
+    // Enforce the policy only where etcd does. It serves a TLS port that also carries HTTP with Go's HTTP/2 server, which has no
+    // keepalive policy.
     const isEnforced = this.#serve === 'grpc' || !isTlsSocket(this.socket);
     const policyMs = this.streams.size === 0 ? IDLE_PING_INTERVAL_MS : this.limits.keepaliveMinTimeMs;
     if (now - this.#lastPingMs < (isEnforced ? policyMs : PING_FLOOD_GAP_MS)) this.#pingStrikes++;
@@ -406,7 +410,8 @@ export class ServerConnection extends Http2Connection {
       return;
     }
     this.held.goOn();
-    // A client with exhausted flow-control windows leaves the socket empty, so the socket's stall timer misses it.
+    // Detect a client that stops granting flow-control window. It leaves the socket's buffer empty, so the socket's stall timer
+    // misses it.
     const isBehind = this.held.behind || this.#isWriterWaiting;
     const untakenMs = this.#answerStall.stalledMs(isBehind, this.sender.answerBytesTaken, nowMs);
     if (untakenMs > this.limits.writeStallTimeoutMs) {
@@ -454,7 +459,7 @@ export class ServerConnection extends Http2Connection {
 
 const TOO_LARGE = 'header list too large';
 
-/** Quotes and truncates a header value. With HPACK, one byte of a request can expand to a long header. */
+/** Quotes and truncates a header value. It is truncated because, with HPACK, one byte of a request can expand to a long header. */
 const quoted = (value: string): string => JSON.stringify(value.slice(0, 100));
 
 /** `application/grpc`, alone or followed by a sub-type or parameters. */

@@ -36,7 +36,8 @@ export function createTlsListener(options: TlsListenerOptions): TlsServer {
     (socket) => verify(socket, check, options),
   );
   const addresses = new WeakMap<TLSSocket, string | undefined>();
-  // This event is the only access to a socket during its handshake. The key material is not used.
+  // Record the client's address for error reports. `keylog` is the only event that exposes a socket during its handshake; the key
+  // material is not used.
   server.on('keylog', (_line, socket: TLSSocket) => {
     addresses.set(socket, socket.remoteAddress);
     // OpenSSL still demands a certificate, with the proper alert, but Node.js leaves the verdict on it to `check`.
