@@ -33,7 +33,10 @@ export const charsPerNode = 512;
 /** Nodes that servers list in one go; larger listings are made in slices of this size (about two milliseconds). */
 export let inlineListingNodes = 2000;
 
-/** Bytes of JSON that are parsed in one go; their text is on the heap beside the tree that is being built. */
+/**
+ * JSON is parsed in parts of about this many bytes, because a part's text is on the heap in addition to the tree that is being
+ * built.
+ */
 export let jsonPartBytes = 8 * 1024 * 1024;
 
 /** The bytes charged for a node in addition to its path and value. */

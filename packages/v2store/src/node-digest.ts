@@ -1,5 +1,6 @@
-// A node's share of the store's digest. It omits data that may differ between healthy members after passing through a Go etcd
-// snapshot: the membership, empty auth directories, indexes, and bytes that are not UTF-8.
+// A node's contribution to the store's digest, which is the sum over all nodes. It omits data that may differ between healthy
+// members after passing through a Go etcd snapshot: the membership, empty auth directories, indexes, and bytes that are not
+// UTF-8.
 import type { ExpireTime } from './expire-time.ts';
 import type { TreeNode } from './node.ts';
 
@@ -23,7 +24,7 @@ export function nodeDigest({ pathDigest: path, value, children, expiration }: Tr
   if (path === undefined) return 0;
   const named = Math.imul(path, FNV_PRIME);
   const hash = withTime(children === undefined ? withText(named, value) : ~named, expiration);
-  // Shares are added, so the high bits must reach the low ones.
+  // Mix the high bits into the low ones, because node digests are summed, and addition carries only upwards.
   return Math.imul(hash ^ (hash >>> 15), FNV_PRIME);
 }
 

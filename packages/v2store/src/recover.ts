@@ -22,7 +22,7 @@ type JsonObject = Readonly<Record<string, unknown>>;
 export function recoverStore(saved: Uint8Array): RecoveredState {
   const longNames = new Map<string, string>();
   const aliasOf = (name: string): string => {
-    // No real name contains a slash.
+    // An alias starts with a slash, which no real name contains.
     const alias = `/${longNames.size}`;
     longNames.set(alias, name);
     return alias;
@@ -129,7 +129,7 @@ function readNode(
   if (isDir) objectAt(saved, `Children of ${path}`);
   const created = numberAt(from['CreatedIndex'], `CreatedIndex of ${path}`);
   const modified = numberAt(from['ModifiedIndex'], `ModifiedIndex of ${path}`);
-  // A capture would omit a node whose index is higher than the store's.
+  // Reject a node whose index is higher than the store's, because a `TreeCapture` would leave it out of saves and listings.
   if (Math.max(created, modified) > index) fail('within CurrentIndex', `index of ${path}`);
   const value = stringAt(from['Value'], `Value of ${path}`);
   const expiration = timeAt(from['ExpireTime'], `ExpireTime of ${path}`);

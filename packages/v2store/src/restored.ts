@@ -8,7 +8,10 @@ const OLD_CLUSTER_PATHS = ['/0/members', '/0/removed_members', '/0/version'];
 export interface RestoredV2 {
   /** In the JSON of a .snap file. */
   readonly data: Uint8Array;
-  /** `data` if it has keys, users or roles. Otherwise the index from which `restoreV2` builds the same tree again. */
+  /**
+   * `'data'` if the store has keys, users or roles, so that only `data` can reproduce it. Otherwise the index from which
+   * `restoreV2` builds the same tree again.
+   */
   readonly source: number | 'data';
 }
 

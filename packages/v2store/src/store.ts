@@ -306,8 +306,8 @@ export class V2Store {
   }
 
   /**
-   * Replaces the contents with a store that Quorate or Go etcd saved. Watchers stay, and receive their events from the new
-   * history. If the data is invalid, the store is unchanged. @throws RangeError
+   * Replaces the contents with a store that Quorate or Go etcd saved. Watchers remain registered, and receive their events from
+   * the new history. If the data is invalid, the store is unchanged. @throws RangeError
    */
   recover(saved: Uint8Array): void {
     const state = recoverStore(saved);
@@ -415,7 +415,8 @@ export class V2Store {
       const name = path.slice(start, stop);
       let child = this.#childrenOf(node).get(name);
       if (child === undefined) {
-        // A directory may outlive the long key that created it, so its path is a slice of a copy that is at most twice as long.
+        // A directory may outlive the long key that created it, and a slice of that key would keep all of it in memory. So slice
+        // the directory's path from a copy that is at most twice as long as the path.
         if (copy.length < stop) copy = ownText(path.slice(0, 2 * stop));
         child = new TreeNode(
           copy.slice(0, stop),

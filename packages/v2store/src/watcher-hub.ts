@@ -197,7 +197,8 @@ export class WatcherHub {
   record(event: V2Event): void {
     this.#uncheckedBytes += this.history.add(event);
     if (this.#uncheckedBytes <= this.#historyBytes) return;
-    // Buffers share their events, so bounding their age bounds all of them together.
+    // End the watchers that still buffer events from before the last check. All buffers share the same events, so limiting the
+    // events' age limits the memory of all buffers together.
     for (const watcher of this.#lagging) watcher.evictUpTo(this.#checkedIndex, event.etcdIndex);
     this.#checkedIndex = event.etcdIndex;
     this.#uncheckedBytes = 0;
