@@ -84,7 +84,8 @@ class FileReader {
       } else if (typeof target === 'object') this.readGroup(value, target, [...parents, name]);
       else if (target !== '') {
         this.#readValue(flagByName.get(target) as FlagSpec, value, where);
-        // The key may have lost its indentation, and may have been meant for the peer listeners.
+        // Warn about a TLS key at the top level: it may have lost its indentation, and may have been meant for the peer
+        // listeners.
         if (parents.length === 0 && TLS_KEYS.includes(name) && sourceOf(value)) {
           this.settings.warnings.push(
             `${where} applies to the client listeners; Go etcd reads it only inside client-transport-security or peer-transport-security`,
@@ -96,7 +97,7 @@ class FileReader {
 
   #readValue(spec: FlagSpec, value: unknown, where: string): void {
     if (value === null || (value === '' && spec.kind.type !== 'string')) return;
-    // Go etcd cannot tell this value in a file from an absent one, so it does not conflict with discovery.
+    // Treat the default value as unset, as Go etcd does in a config file, so that it does not conflict with discovery.
     if (spec.name === 'initial-cluster' && value === DEFAULT_INITIAL_CLUSTER) return;
     const items = (Array.isArray(value) ? value : [value]).map(sourceOf);
     if (!items.every((item) => item !== undefined)) {
@@ -143,7 +144,7 @@ class FileReader {
     if (name === 'auto-compaction-retention') return parsed;
     // A tool that rewrites the file as YAML 1.1 turns `off` into `false`.
     if (name === 'proxy' && YAML_FALSE.test(source)) return 'off';
-    // Release 0.1.0 read `name: 01` as 1 and stored the data accordingly.
+    // Release 0.1.0 read `name: 01` as 1 and named its directory accordingly. If such a directory exists, keep that reading.
     const suffix = DIRECTORY_SUFFIXES.get(name);
     if (parsed === source || suffix === undefined || !existsSync(parsed + suffix)) return source;
     warnings.push(
@@ -157,6 +158,7 @@ class FileReader {
 function weakensTls(nearest: string | undefined, value: unknown, group: Mapping): boolean {
   const source = sourceOf(value);
   if (nearest === undefined || source === '' || YAML_FALSE.test(source ?? '')) return false;
-  // etcd 3.3's sample has `peer-client-cert-auth`, which a CA file implies anyway.
+  // Tolerate a misspelt `client-cert-auth` if a CA file is set, which implies it. etcd 3.3's sample file has
+  // `peer-client-cert-auth` here.
   return !(nearest === 'client-cert-auth' && (group['trusted-ca-file'] || group['ca-file']));
 }

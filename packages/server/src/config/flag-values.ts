@@ -61,7 +61,8 @@ export function checkedValue(spec: FlagSpec, value: string): string {
       return kind.choices.includes(choice) ? choice : fail(expectedChoices(spec));
     }
     case 'urls':
-      // Splitting at a comma in a password would put half of it into the message.
+      // Reject a password that contains a comma before splitting the list. Otherwise the error message would show half of the
+      // password.
       if (/\/\/[^/,]*:[^/]*,[^/]*@/.test(value))
         fail(`URL address does not have the form "host:port": ${withoutUserInfo(value)}`);
       return splitList(value).map(checkedUrl).join(',');

@@ -1,5 +1,5 @@
 // Resolves every path in an embedded member's configuration against the working directory at startup. Advertised URLs stay as
-// written, because the member's ID derives from them. They are pinned when they are dialed.
+// written, because the member's ID derives from them. Their socket paths are resolved only when they are dialed.
 import { pinPath, pinSocketPath } from '@quorate/host';
 import type { ServerConfig } from './server-config.ts';
 import type { ListenUrl } from './url-settings.ts';

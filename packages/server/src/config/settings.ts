@@ -76,7 +76,7 @@ export class Settings {
       this.#values.set(spec.name, spec.fallback);
       return;
     }
-    // If only the last of several --prefix-quota flags counted, the others' prefixes would silently have no limit.
+    // Repeated --prefix-quota flags accumulate. If only the last counted, the other flags' prefixes would silently have no limit.
     const isRepeated = spec.name === 'prefix-quota' && this.isChanged(spec.name);
     const text = isRepeated ? [...this.list(spec.name), ...splitList(value)].join(',') : value;
     this.#values.set(spec.name, checkedValue(spec, text));
@@ -97,7 +97,7 @@ export function readArguments(settings: Settings, args: readonly string[]): void
     if (word === '--' || !word.startsWith('-') || word === '-') {
       const rest = word === '--' ? args[at + 1] : word;
       if (rest === undefined) return;
-      // It may be the rest of an unquoted password.
+      // Do not quote a stray argument that follows a secret flag: it may be the rest of an unquoted password.
       const followsSecret = args
         .slice(0, at)
         .some((earlier) => flagByName.get(earlier.replace(/^--?|=.*/gs, ''))?.secret);
@@ -112,7 +112,7 @@ export function readArguments(settings: Settings, args: readonly string[]): void
       throw new SettingsError(`bad flag syntax: ${withoutValue(word)}`, 2);
     const spec = flagByName.get(name);
     if (spec === undefined) {
-      // A flag and its value in one argument, as in a container's argument list.
+      // Show only the name: the argument may also contain the value, as happens in a container's argument list.
       const shown = withoutValue(name);
       throw new SettingsError(
         `flag provided but not defined: -${shown}${suggestion(nearestName(shown, flagByName.keys()))}`,
@@ -177,7 +177,7 @@ export function readEnvironment(settings: Settings, env: Readonly<Record<string,
     if (OTHER_VARIABLES.has(variable)) continue;
     const spec = flagByVariable.get(variable);
     if (spec === undefined) {
-      // Never the value: container images keep passwords in variables such as ETCD_ROOT_PASSWORD.
+      // Never log the value, because container images keep passwords in variables such as ETCD_ROOT_PASSWORD.
       settings.warnings.push(
         `unrecognized environment variable ${variable}${suggestion(nearestName(variable, flagByVariable.keys()))}`,
       );

@@ -8,7 +8,7 @@ import { parseGoDuration } from './go-values.ts';
 import { Settings } from './settings.ts';
 
 const SHARED_SECTIONS = ['Member', 'Clustering', 'Security', 'Auth', 'Profiling and Monitoring', 'Tuning'];
-/** A member's identity and files, and the quota, which `doctor` takes from the metrics. */
+/** Flags that are not compared: a member's identity and files, and the quota, which `doctor` takes from the metrics. */
 const NOT_SHARED =
   /^(name|(data|wal)-dir|(listen|advertise)-(client|peer)-urls|initial-(advertise|cluster).*|(peer-)?(client-)?key-file|peer-client-cert-file|distributed-tracing-instance-id|quota-backend-bytes)$/;
 
@@ -23,7 +23,10 @@ const ZERO_IS_DEFAULT = [
 const isShared = ({ name, section, status }: FlagSpec): boolean =>
   status === 'works' && SHARED_SECTIONS.includes(section) && !NOT_SHARED.test(name);
 
-/** Other text can hold a path, a URL or a secret, so only the fact that it is set is published and compared. */
+/**
+ * Whether a flag's value may be published. The other flags can hold a path, a URL or a secret, so only the fact that they are set
+ * is published and compared.
+ */
 const isPublic = ({ name, kind }: FlagSpec): boolean =>
   ['bool', 'int', 'duration', 'choice'].includes(kind.type) ||
   ['auto-compaction-retention', 'feature-gates'].includes(name);
@@ -51,7 +54,10 @@ export function sharedFlags(settings: Settings): Record<string, string> {
   );
 }
 
-/** Skips what it does not understand, because the program may be a newer etcd, or one that embeds etcd. */
+/**
+ * Parses another member's command line. It skips what it does not understand, because the program may be a newer etcd, or one
+ * that embeds etcd.
+ */
 function readCommandLine(words: readonly string[]): Settings {
   const settings = new Settings();
   // With a config file, etcd ignores its flags.
@@ -85,7 +91,7 @@ export function lackingFlags(
     const setters = others.filter(
       (settings) => settings.isSet(flag) && canonicalValue(settings, spec) !== '',
     );
-    // The member may have further feature gates.
+    // Compare item by item, because this member may enable more feature gates than the others.
     const items = String(own[flag]).split(',');
     const isMatched = (settings: Settings): boolean =>
       canonicalValue(settings, spec)

@@ -72,7 +72,7 @@ function parseHint(text: string): string {
   return advice === undefined ? '' : `; ${advice}`;
 }
 
-/** The parser appends the offending text after a colon, and that may be a password. */
+/** The error message without the offending text, which the parser appends after a colon, and which may be a password. */
 function withoutSource({ message }: Error): string {
   return message.replace(/: .*/s, '');
 }
@@ -94,8 +94,8 @@ function checkSize(library: typeof Yaml, text: string): void {
 }
 
 /**
- * In JSON, YAML reads a `//` or a block comment as part of the value before it, or of the key after it, whose setting
- * would be lost. A line that is commented out is merely an unknown key.
+ * Whether a scalar in a JSON file has absorbed a comment. YAML reads a `//` or a block comment as part of the value before it or
+ * of the key after it, and that setting would be lost. A whole line that is commented out is harmless: it becomes an unknown key.
  */
 function swallowsComment(role: unknown, { type, source = '' }: Yaml.Scalar): boolean {
   if (type !== 'PLAIN') return false;
