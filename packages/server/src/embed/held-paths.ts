@@ -73,5 +73,8 @@ function namedValue(value: unknown): unknown {
   return Array.isArray(value) ? value.map(namedValue) : namePathsIn(value);
 }
 
-/** A text that starts with a path is not a shell command, so that path needs no quotes. */
+/**
+ * Replaces descriptor paths with directory names. A path at the start of the text is left unquoted, because such a text is not a
+ * shell command.
+ */
 const namedText = (text: string): string => withNamedPaths(namedPath(text));

@@ -21,7 +21,8 @@ export interface LaunchedServer {
 
 export async function launch({ config, logger, onFatal, signal }: LaunchOptions): Promise<LaunchedServer> {
   const server = await startServer(config, loggerFor(logger), onFatal, signal);
-  // Once the store's writer has responded, it has the file open, so the application cannot delete the file too early.
+  // Wait for one response from the store's writer thread. It then has the file open, so the application can no longer delete the
+  // file too early.
   const { backend } = server.member;
   if (backend instanceof LmdbBackend) await backend.isFileLost();
   return handleOf(server);

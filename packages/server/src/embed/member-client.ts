@@ -15,7 +15,10 @@ export function memberClient(config: PinnedConfig, options: Partial<ClientOption
   });
 }
 
-/** The endpoints name a socket's directory, because the application may use them later. The client dials through the descriptor. */
+/**
+ * The client's endpoints show a Unix socket under its directory's name, because the application may use them later. The client
+ * itself dials through the directory's descriptor (see held-paths.ts).
+ */
 function routesOf({
   advertiseClientUrls,
   pinnedTo,

@@ -212,7 +212,10 @@ function listedPeerUrl({ name = 'default', initialCluster, flags = {} }: StartOp
   return initialCluster?.[String(flags['name'] ?? name)];
 }
 
-/** A member with an explicit advertised URL may be behind a port mapping, so the listed port need not be the one to listen on. */
+/**
+ * This member's port in `initialCluster`. Undefined if the member has an explicit advertised URL: it may then be behind a port
+ * mapping, so the listed port need not be the one to listen on.
+ */
 function listedPeerPort(options: StartOptions): number | undefined {
   if (options.flags?.['initial-advertise-peer-urls'] !== undefined) return undefined;
   const port = /:(\d+)\/?$/.exec(listedPeerUrl(options) ?? '')?.[1];
@@ -232,7 +235,8 @@ function compactionFlags(compaction: Compaction | undefined, flags: MemberFlags)
     throw new SettingsError(
       `option "compaction" must be 'space', { keepMs } or { keepRevisions }, with a positive integer`,
     );
-  // Either flag replaces the whole option: a mode from one and a retention from the other would mean something else.
+  // Ignore the option if either flag is set. A mode from one source and a retention from the other would mean something
+  // unintended.
   if (flags[mode] !== undefined || flags[retention] !== undefined) return {};
   if (compaction === 'space') return { [mode]: 'space' };
   return name === 'keepMs'

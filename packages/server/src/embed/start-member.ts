@@ -76,7 +76,7 @@ async function run(
   });
   // A removal must fail the member: `stopped` reports it, and there is no supervisor that would undo it.
   const selfHeal = config.selfHeal && { ...config.selfHeal, whenRemoved: 'fail' as const };
-  // Without the package's worker files no member can start, and `launch` says why.
+  // Without the package's worker files no member can start, so fall back to `launch`, which reports why.
   const start = options.thread === true && isWriterThreadInstalled() ? launchThread : launch;
   const { logger, signal } = options;
   const server = await start({
@@ -98,7 +98,8 @@ async function run(
   });
   const stopped = Promise.allSettled([closed]).then(async () => {
     const failure = await ending;
-    // Until it is formatted, a stack trace refers to the objects in its frames, and so to the whole member.
+    // Format the stack traces now. Until then, a trace refers to the objects in its frames, which would keep the whole member in
+    // memory.
     for (let error: unknown = failure; isError(error); error = error.cause) void error.stack;
     if (failure !== undefined) throw nameOptionsIn(failure, options.flags);
   });
