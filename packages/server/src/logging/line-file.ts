@@ -9,7 +9,7 @@ import {
   writeWithin,
 } from '@quorate/host';
 
-/** The caller waits this long, so that a crash right after a line does not lose it. */
+/** The caller blocks for at most this long until its line is written, so that a crash right after logging does not lose the line. */
 const WRITE_WAIT_MS = 100;
 const MAX_WAITING_BYTES = 16 * 1024 * 1024;
 
@@ -136,7 +136,8 @@ export class LineFile {
       const lines = this.#takeLines();
       const bytes = Buffer.concat(lines.map((line) => line.bytes));
       const write = { bytes, position: -1, sync: false };
-      // Requests wait for background lines, so those must not depend on a thread pool that an application may have filled.
+      // Write background lines on the sync thread. Requests wait for these lines, so they must not depend on a thread pool that
+      // an application may have filled.
       const isAwaited = first.inBackground && hasSyncThread();
       const failure = await new Promise<WriteFailure | undefined>((done) =>
         isAwaited
@@ -174,7 +175,8 @@ export class LineFile {
   async #ended(bytes: Buffer, failure: WriteFailure | undefined): Promise<void> {
     if (failure === undefined) this.#sizeBytes += bytes.length;
     const written = failure?.written ?? 0;
-    // A full disk must not leave half a line for the next one to continue. A file that is not rotated may have other writers.
+    // Truncate a partly written line, as on a full disk, so that the next line does not continue it. Only a rotated file is
+    // truncated, because any other may have more writers.
     if (written === 0 || this.#rotation === undefined) return;
     await new Promise((done) =>
       fstat(this.#descriptor, (error, stats) =>

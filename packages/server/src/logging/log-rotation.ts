@@ -94,7 +94,7 @@ export class RotatingFile {
   }
 
   close(): void {
-    // A rotation may outlast the member that holds the directory.
+    // Switch to the directory's real name, because a rotation may outlast the member that holds the directory's descriptor open.
     this.#path = namedPath(this.#path);
     this.#file.close();
   }

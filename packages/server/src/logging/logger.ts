@@ -127,7 +127,10 @@ function isFile(fd: number): boolean {
   }
 }
 
-/** A process inherits JOURNAL_STREAM even if its output is redirected, so the variable identifies the stream. */
+/**
+ * Whether `fd` is the journal's stream. JOURNAL_STREAM is inherited even if the output is redirected, so compare its device and
+ * inode.
+ */
 function isJournal(fd: number): boolean {
   try {
     const { dev, ino } = fstatSync(fd, { bigint: true });
@@ -148,7 +151,10 @@ function lineTarget(fd: number, shape: Shape): Target {
   };
 }
 
-/** A full or blocked disk must not crash the member. */
+/**
+ * Writes to a file. Lines that cannot be written are dropped and counted, because a full or blocked disk must not crash the
+ * member.
+ */
 function fileTarget(file: LineFile | RotatingFile, shape: Shape): Target {
   let lost = 0;
   const write = (line: string): void => {
