@@ -9,13 +9,13 @@ import {
 import { commandArguments } from './cli/argument-bytes.ts';
 import { runEtcdctl } from './etcdctl.ts';
 
-// The raw arguments must be read before the name replaces them.
+// Read the raw arguments first, because setting the process name overwrites them.
 const args = commandArguments();
 nameProcess('etcdctl');
 ignoreHangupUnderNohup();
 exitOnSignalsAsPid1();
 tolerateDeletedDirectory([...args, ...Object.values(process.env)].join(' '));
-// Open connections and timers would keep the process alive after the command is done.
-// As with a top-level `await`, a command that can never finish must not exit with 0.
+// Exit explicitly when the command is done, because open connections and timers would keep the process alive. If the event loop
+// empties before that, exit with 13 rather than 0, as Node.js does for an unsettled top-level `await`.
 process.exitCode = 13;
 void runEtcdctl(args).then(exitProcess);

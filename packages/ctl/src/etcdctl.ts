@@ -12,7 +12,7 @@ const TIMEOUT = /deadline exceeded|request timed out|^unhealthy cluster$/;
 export async function runEtcdctl(args: readonly string[]): Promise<number> {
   const apiIsSet = Boolean(process.env['ETCDCTL_API']);
   const api = process.env['ETCDCTL_API'] || (await defaultApi(args));
-  // Commands started by etcdctl decide for themselves.
+  // Commands that etcdctl starts must not inherit the choice of API.
   delete process.env['ETCDCTL_API'];
   if (api === '3') {
     const { etcdctl } = await import('./v3/command-tree.ts');
@@ -73,7 +73,7 @@ function report(error: unknown, path: readonly Command[]): number {
   }
   if (error instanceof FlagError || error instanceof UnknownCommandError) {
     const names = path.map((command) => command.name).join(' ');
-    // Twice, as etcdctl does: before and after the hint.
+    // Print the error twice, as Go's etcdctl does: before and after the hint.
     stderr.write(`Error: ${error.message}\nRun '${names} --help' for usage.\nError: ${error.message}\n`);
     return ExitCode.Error;
   }

@@ -63,7 +63,8 @@ export async function openArchive(url: string, flags?: Flags, target?: Target): 
     planRestore(archive.spans, target, Date.now());
     return archive;
   } catch (error) {
-    // Unless the choice of span is ambiguous, the error lists what can be restored instead, which requires listing the whole log.
+    // The plan failed. Its error lists what can be restored instead, so reopen the archive with the whole log listed. An
+    // ambiguous choice of span (NOT_ARCHIVED) needs no such list.
     return error instanceof ArchiveError && error.code === 'NOT_ARCHIVED' ? archive : open('all');
   }
 }

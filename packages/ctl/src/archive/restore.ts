@@ -1,4 +1,4 @@
-/** archive restore: reads the flags that choose a point in the archive and a destination. */
+/** archive restore: reads the flags that choose a time or revision in the archive and a destination. */
 
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';

@@ -21,7 +21,7 @@ export function withArchiveHistory<Result>(
   wallMs?: number,
 ): Promise<Result> {
   return reportingErrors(async () => {
-    // A gRPC proxy lists no cluster ID. With a namespace, its keys are not those of the archive.
+    // Refuse a gRPC proxy, which reports no cluster ID. If it has a namespace, its keys differ from those in the archive.
     if (clusterId === 0n)
       throw new ExitError(ExitCode.Error, "--archive-url needs a member's endpoint, not a gRPC proxy's");
     const target = wallMs === undefined ? undefined : ({ kind: 'time', wallMs } as const);

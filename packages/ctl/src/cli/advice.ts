@@ -41,12 +41,12 @@ function realPath(path: string): string | undefined {
 export function programOf(tool: Tool, env: NodeJS.ProcessEnv = process.env): string {
   const script = realPath(process.argv[1] ?? '');
   if (script === undefined || !/^etcd(ctl|utl)?$/.test(basename(script))) return tool;
-  // In a release archive, the scripts in lib/bin need lib/node, so the commands above lib/ are named instead.
+  // In a release archive, the scripts in lib/bin need the bundled lib/node, so name the executable next to lib/ instead.
   const isArchive = process.execPath === join(script, '../../node');
   const own = join(isArchive ? join(script, '../../..') : dirname(script), tool);
-  // A command may have been copied without the others.
+  // Fall back to the bare name if this command was copied elsewhere without the other tools.
   if (realPath(own) === undefined) return tool;
-  // npx and npm scripts add node_modules/.bin to the PATH of this process only.
+  // Ignore node_modules/.bin, which npx and npm scripts add to the PATH of this process but not of the user's shell.
   const directories = (env['PATH'] ?? '')
     .split(delimiter)
     .filter((directory) => !(env['npm_command'] && directory.endsWith(join('node_modules', '.bin'))));
@@ -78,7 +78,7 @@ export function connectionOf(
       ...Object.fromEntries(given.map((name) => [name, flags.text(name)])),
       ...(user !== '' && { user }),
     },
-    // runEtcdctl has removed ETCDCTL_API from the environment.
+    // runEtcdctl has removed ETCDCTL_API from the environment, so list it separately if it was set.
     variables: [
       ...Object.keys(env).filter((name) => name.startsWith('ETCDCTL_')),
       ...(apiIsDefault === false ? ['ETCDCTL_API'] : []),

@@ -4,7 +4,8 @@ import { spawnSync } from 'node:child_process';
 /** Wraps a command so that it ignores SIGHUP if etcdctl does. */
 export function deafToHangups(command: readonly string[]): readonly string[] {
   if (process.listenerCount('SIGHUP') === 0) return command;
-  // Without a controlling terminal there are no hangups, and a missing command must fail in spawn, not in the shell.
+  // Leave the command unwrapped if there is no controlling terminal, and thus no hangup. Also do so if the command does not
+  // exist, so that spawn reports the error instead of the shell.
   const probe = 'true </dev/tty && test -x "$(command -v "$0")"';
   if (spawnSync('sh', ['-c', probe, ...command], { stdio: 'ignore' }).status !== 0) return command;
   return ['sh', '-c', `trap '' HUP; exec "$0" "$@"`, ...command];

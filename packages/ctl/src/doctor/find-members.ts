@@ -36,7 +36,7 @@ async function listMembers(
     if (isProxyList(members)) throw new Error(`${url} is a proxy`);
     return members.map((member) => ({ ...member, id: member.ID.toString(16) }));
   } catch (error) {
-    // The v2 member list needs no login.
+    // Fall back to the v2 member list, which needs no login.
     const { status, text } = await httpGet(url, '/v2/members', settings);
     if (status !== 200) throw error;
     const { members } = JSON.parse(text) as { members: ListedMember[] };
@@ -120,7 +120,7 @@ export async function findMembers(
     if (known.get(id)?.isUnlisted ?? !known.has(id))
       known.set(id, { id, name: url, clientURLs: [], peerURLs: [], isForeign: listed !== undefined });
   }
-  // A probe or a suggested command that is meant for one member must not go through a load balancer.
+  // Find the endpoints that are load balancers, because a probe or a suggested command for one member must not use them.
   const balanced: Scrape[] = [];
   for (const one of known.size > 1 ? responded.filter(hasPage) : []) {
     const advertisers = listed?.filter(({ clientURLs }) =>

@@ -35,14 +35,16 @@ import { type Scrape, scrapeMember } from './scrape.ts';
 import { scrapeStatus } from './status.ts';
 import { withLackingFlags } from './trial-flags.ts';
 
-/** The time between the two scrapes, in which a healthy member applies what the leader had committed. */
+/**
+ * The time between the two scrapes. It is long enough for a healthy member to apply what the leader had committed at the first.
+ */
 const SETTLE_MS = 500;
 /** A disk that looks slow is watched for up to this many further intervals. */
 const MAX_EXTRA_SCRAPES = 8;
 /** The timeout for scanning a store that is filling up, unless --command-timeout is given. */
 const SCAN_TIMEOUT_MS = 30_000;
 
-/** The second examination has this multiple of the dial timeout. */
+/** The second examination multiplies the dial timeout by this factor. */
 const PATIENCE = 3;
 const TIMED_OUT = /no response within|i\/o timeout|deadline exceeded|no connection/;
 
@@ -58,7 +60,7 @@ function restsOnTimeout({ facts, unchecked }: Examination): boolean {
     member.metrics === undefined
       ? member.waiting === undefined && TIMED_OUT.test(member.error ?? '')
       : conditionOf(facts, member) === 'stalled' && member.metrics.sum('quorate_member_sick') === 0;
-  // Without a quorum, logins and lists time out however long one waits.
+  // A login or member list that timed out counts only if some member serves reads. Without a quorum, no timeout is long enough.
   const serves = facts.members.some(({ read }) => read !== undefined && 'ms' in read);
   const lacksList = facts.members.some(({ isUnlisted }) => isUnlisted);
   return (
@@ -183,7 +185,7 @@ async function examineCluster(
   const examineAbsent = async (member: FoundMember): Promise<MemberFacts> => {
     const { id, url, peerURLs } = member;
     const isSilent = url !== undefined && member.clientPort === 'silent';
-    // Skip the probes for now, because a silent port always causes a second examination.
+    // Skip the probes in the first examination, because a port that accepts but does not respond always causes a second one.
     if (isSilent && extraMs === 0) return member;
     const [otherPorts, clientPort] = await Promise.all([
       id === '' && url !== undefined ? probeUsualPorts(url, settings) : probePeerPort(peerURLs, settings),
@@ -203,8 +205,8 @@ async function examineCluster(
     );
     const waiting = findWaiting(unlisted, settings);
     const observed = await Promise.all(found.map(observe));
-    // A stalled member would not respond with a hash, and its revision may be compacted on the others. A learner on trial
-    // reports its own comparisons.
+    // Leave two kinds of member out of the hash comparison. A stalled member would not respond with a hash, and its revision may
+    // be compacted on the others. A trial learner (Quorate on trial in a Go etcd cluster) reports its own comparisons.
     const isComparable = ({ metrics, read }: MemberFacts): boolean =>
       metrics !== undefined &&
       !isOnTrial({ metrics }) &&

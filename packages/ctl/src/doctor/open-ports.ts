@@ -7,7 +7,7 @@ import type { CommandContext } from '../v3/context.ts';
 import { anonymousClient, unverifiedTls } from './anonymous.ts';
 import type { FoundMember } from './find-members.ts';
 
-/** Other hosts cannot reach these. */
+/** Whether the URL is a loopback address, which other hosts cannot reach. */
 const isLocal = (url: string): boolean => /^(localhost|127\.[\d.]+|::1)$/.test(parseEndpoint(url).host);
 
 export async function findOpenPorts(

@@ -31,10 +31,11 @@ async function timeRead(client: EtcdClient, url: string, settings: GetSettings):
       const { status, text } = await httpGet(url, '/readyz/linearizable_read', settings);
       if (status === 200) return { ms: performance.now() - startedMs };
       if (status === 503) return { error: /failed: (.*)/.exec(text)?.[1] ?? 'not ready' };
-      // The HTTP port of an older Go etcd has neither gRPC nor this check.
+      // A 404 is inconclusive: the HTTP-only port of an older Go etcd serves neither gRPC nor this check.
       return status === 404 ? undefined : failure;
     } catch (httpError) {
-      // A port that serves only gRPC closes the connection at once.
+      // An error other than a timeout is inconclusive here, because a port that serves only gRPC closes an HTTP connection at
+      // once.
       if (!hasFailed && !(httpError as Error).message.endsWith('i/o timeout')) return undefined;
       return failure ?? { error: `no response within ${timeoutMs} ms` };
     }
@@ -60,7 +61,7 @@ export async function probeSilentPort(
       isAccepted = true;
     };
     return httpGet(to, '/version', { ...settings, ...more, onConnect }).then(
-      // A proxy sends a server error in place of a member that does not respond.
+      // A 5xx status does not count, because a proxy sends one when the member behind it does not respond.
       ({ status }) => status < 500,
       (error: NodeJS.ErrnoException) => isAccepted && error.code !== 'ETIMEDOUT',
     );
@@ -69,7 +70,8 @@ export async function probeSilentPort(
   const onSecure = (): void => {
     hasHandshake = true;
   };
-  // A TLS handshake is large itself. If it hangs, the port can still react to plain text, by rejecting it.
+  // A TLS handshake needs large packets itself. In case it hangs, also send a small plain-text request, which a live TLS port
+  // rejects.
   const address = addressOf(url);
   const { secure = settings.tls !== undefined } = parseEndpoint(url);
   const [large, small, plain] = await Promise.all([
@@ -81,7 +83,10 @@ export async function probeSilentPort(
   return plain && !hasHandshake ? 'small-only' : 'silent';
 }
 
-/** A waiting member keeps its client port closed, so that clients fail over, and gives its state on the peer port. */
+/**
+ * Probes the peer port for the lifecycle state. A member that is not serving yet keeps its client port closed, so that clients
+ * fail over.
+ */
 export async function probePeerPort(
   peerUrls: readonly string[],
   settings: GetSettings,

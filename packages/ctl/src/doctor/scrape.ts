@@ -26,7 +26,7 @@ export type Scrape = Pick<
   readonly mayServeGrpc?: boolean | undefined;
 };
 
-/** A balancer that picks one of three members at random goes unnoticed once in 729 times. */
+/** With six probes, a load balancer that picks one of three members at random goes unnoticed once in 729 times. */
 const BALANCER_PROBES = 6;
 const MAX_BALANCED_SCRAPES = 30;
 const CLOSED = /ECONNRESET|EPIPE|\bEOF\b|socket (disconnected|hang up)|closed|reset by peer/;
@@ -69,12 +69,15 @@ async function explainClosing(url: string, { tls, timeoutMs }: GetSettings): Pro
     : undefined;
 }
 
-/** A peer port has no metrics, but gives the lifecycle state, also while the client port is closed. */
+/**
+ * Explains an HTTP error from /metrics. The URL may be a peer port, which has no metrics but reports the lifecycle state, even
+ * while the client port is closed.
+ */
 async function explainStatus(url: string, status: number, settings: GetSettings): Promise<Scrape> {
   const lifecycle = await readLifecycle(url, settings).catch(() => undefined);
   const error = `/metrics returned HTTP ${status}`;
   if (lifecycle === undefined) {
-    // Go etcd has no lifecycle line.
+    // Go etcd has no lifecycle line, so recognize its peer port by /raft/probing.
     const probe = await httpGet(url, '/raft/probing', settings).catch(() => undefined);
     return probe?.text.startsWith('{"OK":true')
       ? { url, error, peerPort: 'serving' }

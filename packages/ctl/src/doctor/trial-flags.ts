@@ -1,4 +1,4 @@
-/** Compares the settings of a learner on trial with those of the Go members. */
+/** Compares the settings of a trial learner (Quorate on trial in a Go etcd cluster) with those of the Go members. */
 import { isOnTrial, type MemberFacts, namesOf, softwareOf } from '@quorate/admin';
 import type { GetSettings } from '../http-get.ts';
 import { readDebugVars } from './probes.ts';

@@ -34,7 +34,7 @@ export const ENTRY_TYPES: readonly string[] = [
   ...Object.keys(V3_TYPES),
 ];
 
-/** v2 users are stored with their password hashes. */
+/** Values under this path are redacted, because v2 users are stored with their password hashes. */
 const V2_USERS = '/2/users/';
 const UNDECODABLE = '???';
 

@@ -1,4 +1,4 @@
-/** export: the store of a member that is not running as a snapshot file. */
+/** export: writes the store of a stopped member to a snapshot file. */
 
 import { exportSnapshot } from '@quorate/recovery';
 import type { Invocation } from '../cli/command.ts';

@@ -53,7 +53,7 @@ export function versionColumn(version: string): Column {
   return { title: 'storage version', field: 'Version', jsonName: 'version', value: version };
 }
 
-/** The values that every release prints. */
+/** The columns that every etcd release prints. */
 export function statusColumns({ hash, revision, totalKey, totalSize }: EtcdSnapshotStatus): Column[] {
   return [
     { title: 'hash', field: 'Hash', jsonName: 'hash', value: hash, text: hash.toString(16) },

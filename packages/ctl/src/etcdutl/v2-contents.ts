@@ -5,7 +5,10 @@ import type { Flags } from '../cli/flag-set.ts';
 import { stderr } from '../cli/output.ts';
 import type { Column } from './print.ts';
 
-/** The extra columns of `snapshot status`. Scripts split the simple format by position, so there they go to stderr. */
+/**
+ * The v2 columns of `snapshot status`. In the simple format they are printed to stderr instead, because scripts split it by
+ * position.
+ */
 export function reportV2(path: string, flags: Flags): Column[] {
   const saved = v2BackupOf(path);
   if (saved === undefined) return [];

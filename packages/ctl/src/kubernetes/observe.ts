@@ -7,7 +7,7 @@ import type { Voter } from './pre-stop.ts';
 
 /** The chart's --listen-metrics-urls. */
 const PROBE_PORT = 2381;
-/** Open only while a pod's preStop hook runs. */
+/** This port is open only while a pod's preStop hook runs, which tells the other pods that it is stopping. */
 export const STOPPING_PORT = 2382;
 const PROBE_TIMEOUT_MS = 5_000;
 
@@ -42,7 +42,7 @@ export async function listVoters(peerUrl: string, tls: Tls): Promise<ListedMembe
   return (JSON.parse(text) as ListedMember[]).filter(({ isLearner }) => !isLearner);
 }
 
-/** Asks on the client port, which members outside the StatefulSet have too. */
+/** Probes readiness on the client port, because members outside the StatefulSet may lack the chart's probe port. */
 export async function observeVoter(member: ListedMember, tls: Tls): Promise<Voter> {
   const host = peerHostOf(member);
   const [clientUrl] = member.clientURLs ?? [];

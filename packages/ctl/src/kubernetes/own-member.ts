@@ -37,6 +37,6 @@ export async function endHungMember(name: string, log: (line: string) => void): 
   process.kill(1, 'SIGCONT');
   process.kill(1, 'SIGTERM');
   await sleep(SHUTDOWN_WAIT_MS);
-  // The kernel drops a SIGKILL for process 1 that comes from its own container. A member handles this signal in C.
+  // Use SIGABRT, for which a member has a native handler. The kernel drops a SIGKILL sent to process 1 from its own container.
   process.kill(1, 'SIGABRT');
 }

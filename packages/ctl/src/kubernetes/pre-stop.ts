@@ -18,7 +18,8 @@ export function decideStop(self: string, others: readonly Voter[]): StopDecision
   if (others.length === 0) return { mayStop: true, reason: 'no other member votes' };
   const quorum = Math.floor((others.length + 1) / 2) + 1;
   const ready = others.filter(({ isReady }) => isReady);
-  // Members that are deleted together stop in descending order of name, so a lower one stays until this one has gone.
+  // Members that are deleted together stop in descending order of name, so one with a lower name stays until this one has
+  // stopped.
   const staying = ready.filter(({ name, isStopping }) => !isStopping || name < self);
   if (staying.length >= quorum) return { mayStop: true, reason: 'the other members have a quorum' };
   if (ready.length + 1 >= quorum && ready.every(({ isStopping }) => isStopping))

@@ -26,7 +26,8 @@ export function nextStep(set: StatefulSet, listed: readonly Pod[], nowMs: number
   const members: Pod[] = [];
   for (let at = 0; at < spec.replicas; at++) {
     const pod = pods.find((one) => ordinal(one) === at);
-    // A template that cannot start must not spread, not even to pods that are unready: those may recover.
+    // Replace no further pod until the updated ones have started, in case the new template is broken. This includes unready pods,
+    // which may yet recover.
     const hasStarted =
       pod && (outdated.includes(pod) || pod.status.containerStatuses?.every(({ started }) => started));
     if (!hasStarted || pod.metadata.deletionTimestamp)

@@ -23,7 +23,7 @@ export interface Change {
   readonly modRevision: number;
 }
 
-/** Hidden in v2, so that no listed key can collide with it. */
+/** v2 hides names that start with an underscore, so no listed v2 key can collide with this path. */
 export const JOURNAL_PATH = '/_v2-to-v3/';
 const PAGE_KEYS = 500;
 const BATCH_BYTES = 512 * 1024;

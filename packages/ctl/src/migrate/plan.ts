@@ -45,7 +45,8 @@ export async function planMigration(
     const isCopy = journal.has(kv.modRevision);
     if (wanted === undefined) {
       if (!isCopy) return;
-      // A copy from an earlier run may be the only one left, if the v2 tree was cleared after the switch to v3.
+      // Delete an earlier run's copy only with --prune. It may be the only one left, if the v2 tree was cleared after the switch
+      // to v3.
       if (options.prune || destination.written.has(kv.modRevision)) change(path, kv.modRevision);
       else plan.problems.push({ path, reason: 'no longer exists in v2; --prune deletes its copy' });
     } else if (await isEqual(wanted, kv)) plan.equal++;

@@ -25,7 +25,7 @@ export class Screen {
   readonly #onQuit: () => void;
   readonly #draw = (): void => this.#drawNow();
   readonly #onKeys = (keys: Buffer): void => {
-    // The escape sequence of a function key contains digits.
+    // Ignore escape sequences, because those of function keys contain digits, which would select a table.
     if (keys[0] !== 0x1b) for (const key of keys.toString()) this.#onKey(key);
   };
 

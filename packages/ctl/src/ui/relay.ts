@@ -79,7 +79,7 @@ function relayGrpc(
   for (const message of messages) stream.send(message);
   if (method.path !== services.Watch.Watch.path) stream.halfClose();
   else if (json.endsWith(PROGRESS_REQUEST)) {
-    // Go etcd ignores a progress request while the watch catches up, and a page cannot send another.
+    // Repeat the progress request, because Go etcd ignores it while the watch catches up, and the browser cannot send another.
     const timer = setInterval(() => response.writableEnded || stream.send(messages.at(-1)!), HISTORY_POLL_MS);
     response.on('close', () => clearInterval(timer));
   }

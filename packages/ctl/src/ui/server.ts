@@ -8,7 +8,7 @@ import { createConsoleHandler, TOKEN_HEADER } from '@quorate/console';
 import { GrpcError } from '@quorate/wire';
 import { fail, type RelayOptions, relay } from './relay.ts';
 
-/** Any port, so that an SSH tunnel works. */
+/** Accepts any port, so that an SSH tunnel works. */
 const LOOPBACK_HOST = /^(127\.0\.0\.1|localhost)(:\d+)?$/;
 
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest();

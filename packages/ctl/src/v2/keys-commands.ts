@@ -127,7 +127,7 @@ export function rmdir(context: V2Context): Promise<void> {
   return remove(context, { dir: true });
 }
 
-/** Watching ends quietly when interrupted. */
+/** Exits with success, and without a message, on SIGINT. */
 function endQuietlyOnInterrupt(): void {
   process.once('SIGINT', () => process.exit(V2Exit.Success));
 }

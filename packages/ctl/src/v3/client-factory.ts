@@ -27,7 +27,8 @@ export function openClient(
 ): EtcdClient {
   const options: ClientOptions = {
     endpoints,
-    // Without options the client would trust only the roots of Node.js, not the system's.
+    // Pass TLS options even without TLS flags, because otherwise the client would trust only Node.js's root CAs, not the
+    // system's.
     tls:
       tls ?? (endpoints.every((endpoint) => endpoint.includes('://')) ? commandTls({}, badArgs) : undefined),
     dialTimeoutMs,

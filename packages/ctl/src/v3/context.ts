@@ -99,7 +99,7 @@ export class CommandContext {
     }
   }
 
-  /** Ends the client. */
+  /** Closes the client. */
   close(): void {
     this.#client?.close();
   }

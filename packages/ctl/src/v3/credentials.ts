@@ -16,8 +16,8 @@ export async function credentialsOf(flags: Flags): Promise<UserAndPassword | und
 }
 
 /**
- * Returns the form of the password that the server accepts: as it would be typed, or else as saved in its file. A client tries
- * both forms itself, so this is only for credentials that are passed on without one.
+ * Returns the form of the password that the server accepts: cleaned up by `typedPassword`, or else exactly as given. The client
+ * library tries both forms itself, so this is needed only for credentials that are passed on without a client.
  */
 export async function asStored(
   saved: UserAndPassword,

@@ -8,7 +8,7 @@ import type { CommandContext } from './context.ts';
 /** Never rejects. The request has no credentials, because v2 has its own users. */
 export async function noteV2Key({ args, apiIsDefault }: Invocation, context: CommandContext): Promise<void> {
   const [key = ''] = args;
-  // The v2 root always exists.
+  // Skip the root path, which always exists in v2.
   if (apiIsDefault !== true || /^[/.]*$/.test(key) || !(await import('node:tty')).isatty(2)) return;
   try {
     const tls = context.tls();

@@ -9,7 +9,7 @@ export const allowedName = ({ name, url }: MemberFacts): string => (name === url
 
 function allowedMember(member: MemberFacts, filter: (page: string) => string): MemberFacts {
   const { url, metrics, earlierMetrics, error, hashError, waiting, read, commandLine } = member;
-  // A new fact does not compile until it is listed.
+  // This type lists every field, so a new field of MemberFacts is a compile error until it is handled here.
   const allowed: { [Name in keyof Required<MemberFacts>]: MemberFacts[Name] } = {
     id: member.id,
     isLearner: member.isLearner,
@@ -35,7 +35,7 @@ function allowedMember(member: MemberFacts, filter: (page: string) => string): M
     waiting: waiting && { state: waiting.state, reason: 'see its log' },
     read: read && 'error' in read ? { error: allowedError(read.error) } : read,
     commandLine: commandLine && allowedFlags(commandLine),
-    // The names are from the table of flags, and the values have been parsed.
+    // Needs no filtering: the names come from the flag table, and the values have been parsed.
     lackingFlags: member.lackingFlags,
     openPorts: member.openPorts?.map((port) => ({ kind: port.kind, url: allowedUrl(port.url) })),
   };

@@ -81,7 +81,7 @@ function allowedValue({ name, kind }: (typeof flagTable)[number], value: string)
   return isAllowed ? value : HIDDEN;
 }
 
-/** The known flags of a command line, which Go etcd publishes whole. */
+/** Filters a command line, which Go etcd publishes unredacted. Drops unknown flags, and hides values that are not allowed. */
 export function allowedFlags(words: readonly string[]): string[] {
   const flags: string[] = [];
   for (let at = 0; at < words.length; at++) {

@@ -55,7 +55,7 @@ export async function collectMember(
   const readStatus = async (): Promise<Content> => {
     const ask = (client: EtcdClient) =>
       client.maintenance.status(url, { timeoutMs }).finally(() => client.close());
-    // Without a quorum, Go etcd serves no login.
+    // Try without credentials first, because Go etcd cannot authenticate a user without a quorum.
     const status = await ask(anonymousClient(url, settings)).catch((refusal: unknown) => {
       if (!mayLogIn) throw refusal;
       return ask(openClient([url], settings.tls, credentials, flags));

@@ -180,7 +180,7 @@ function lastChanges(records: Iterable<readonly [key: Uint8Array, value: Uint8Ar
 const keysOf = ({ backend }: Member): Contents['keys'] =>
   lastChanges(backend.range('key', emptyBytes, undefined, 0).map(({ key, value }) => [key, value]));
 
-/** The keys of a stopped member. After an incomplete repair, the next start compacts their deletes away. */
+/** The keys of a stopped member. It is read without a start, which after an incomplete repair would compact the tombstones. */
 export async function storedKeysOf(dataDir: string): Promise<Contents['keys']> {
   const view = new StoreView(dirname(storeOf(dataDir)));
   try {
@@ -206,7 +206,7 @@ export async function contentsOf(member: Member): Promise<Contents> {
       compactRevision: 0,
       skip: new Float64Array(),
     }),
-    // A checkpoint changes a lease's record.
+    // Keep only the lease IDs, because a checkpoint changes the rest of the record.
     leases: records('lease').map((record) => record.slice(0, 16)),
     users: records('auth', 'authRoles', 'authUsers'),
     members: records('members', 'members_removed', 'alarm'),
@@ -254,7 +254,7 @@ export function overwrite(path: string, position: number, bytes: Uint8Array): vo
   closeSync(file);
 }
 
-/** Changes every copy of a text in a file. */
+/** Damages every occurrence of a text in a file. */
 export function spoil(path: string, text: string | Buffer): void {
   const bytes = readFileSync(path);
   assert.ok(bytes.includes(text), `${path} holds ${text}`);

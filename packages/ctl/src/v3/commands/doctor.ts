@@ -42,8 +42,8 @@ function report(
   format: 'simple' | 'json',
 ): { text: string; isHealthy: boolean } {
   const findings = diagnose(facts);
-  // Postponed work is not a problem in itself. The operator may have caused it, as with move-leader, and a fault that causes it
-  // is reported separately. Neither is a process outside the cluster, such as a member that was removed.
+  // Two findings do not count as problems. Postponed work may have been caused by the operator, as with move-leader, and a fault
+  // that causes it is reported separately. A waiting endpoint is a process outside the cluster, such as a removed member.
   const problems = findings.filter(({ check }) => check !== 'postponed' && check !== 'endpoint-waiting');
   const isHealthy = problems.length === 0;
   const trials = trialsOf(facts);

@@ -46,7 +46,7 @@ async function advance(api: KubernetesApi, name: string): Promise<string> {
   const set = await api.statefulSet(name);
   const step = nextStep(set, await api.pods(set), Date.now());
   if (step.action === 'wait') return step.reason;
-  // A pod's status lags: it stays ready for most of a minute after its node has failed.
+  // Probe the pods directly, because a pod's status stays ready for most of a minute after its node has failed.
   if (step.action === 'delete') {
     if (await respondsAsReady(step.pod)) return `waiting for the status of ${step.pod.metadata.name}`;
     await api.delete(step.pod);
@@ -79,7 +79,8 @@ export async function shrink(invocation: Invocation): Promise<void> {
   const context = new CommandContext(invocation);
   const log = changeLog();
   const set = await context.call(new KubernetesApi().statefulSetIfPresent(name));
-  // Argo CD runs the hook before the first installation too. Other upgrades must not need a quorum: they may be what restores it.
+  // Do nothing if the StatefulSet does not exist, because Argo CD also runs the hook before the first installation. Do nothing
+  // either unless it shrinks: other upgrades must not need a quorum, because they may be what restores it.
   if (set === undefined) return log(`${name} does not exist`);
   if (set.spec.replicas <= replicas) return log(`${name} does not shrink`);
 
@@ -103,7 +104,7 @@ export async function shrink(invocation: Invocation): Promise<void> {
 export async function preStop(invocation: Invocation): Promise<void> {
   const [peerUrl, ...more] = invocation.args;
   if (!peerUrl || more.length > 0) throw badArgs("pre-stop takes the URL of this pod's peer port");
-  // Kubernetes expands no variables in the command of a hook.
+  // The name comes from the environment, because Kubernetes expands no variables in the command of a hook.
   const name = process.env['POD'];
   if (!name) throw badArgs("pre-stop runs in a member's pod, with the member's name in the variable POD");
   const context = new CommandContext(invocation);
@@ -128,7 +129,10 @@ export async function preStop(invocation: Invocation): Promise<void> {
     const others = voters.filter((member) => member !== self);
     return decideStop(name, await Promise.all(others.map((member) => observeVoter(member, tls))));
   };
-  /** An uninstallation deletes the Service first, after which the members keep their connections but cannot be probed. */
+  /**
+   * Whether this member is ready and still has its DNS name. Uninstalling the chart deletes the Service first, after which the
+   * members keep their connections but cannot be probed.
+   */
   const isAvailable = async (): Promise<boolean> =>
     (await isReadyAt('127.0.0.1')) && !(ownHost !== undefined && (await hasLostName(ownHost)));
 

@@ -61,7 +61,7 @@ export async function del(invocation: Invocation): Promise<void> {
   context.printer.del(await context.call(client.kv.deleteRange(request, context.limited)));
 }
 
-/** `del a b` looks like the deletion of two keys. Scripts are not delayed. */
+/** Warns and pauses, because `del a b` looks like the deletion of two keys but deletes a range. Scripts are not delayed. */
 async function warnOfRange(bounds: readonly string[]): Promise<void> {
   const { isatty } = await import('node:tty');
   if (!isatty(0) || !isatty(2)) return;

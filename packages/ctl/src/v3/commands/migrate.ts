@@ -13,7 +13,7 @@ import { splitCredentials } from '../credentials.ts';
 import { openV2Client } from '../v2-client.ts';
 
 const MAX_COPY_PASSES = 5;
-/** A member builds a whole recursive listing before it responds. */
+/** The timeout is long because a member builds a whole recursive listing before it responds. */
 const V2_READ_TIMEOUT_MS = 60_000;
 
 const quote = (path: string): string => JSON.stringify(path);

@@ -35,7 +35,7 @@ import { openKeySpace, prefixOf } from '../../edits/open-key-space.ts';
 import { reviewAndCommit } from '../../edits/review.ts';
 import { CommandContext } from '../context.ts';
 
-/** What the steps of one undo share. */
+/** The state that the steps of one undo share. */
 interface Undo {
   readonly context: CommandContext;
   readonly flags: Flags;
@@ -222,7 +222,7 @@ async function planForTime(
   const all = changes.all();
   const isUndated =
     lags || (endsEarly && differing > 0) || all.some((one) => one.firstRevision <= undatedUntil);
-  // A kept key differs because of a later change, which may be the real mistake.
+  // Proceed only if no keys are kept or --until is given. A kept key was changed again later, and that may be the real mistake.
   if (!isUndated && (result.kept.length === 0 || job.flags.changed('until')))
     return describePlan(job, result, revision);
 
@@ -232,7 +232,8 @@ async function planForTime(
   for (const change of listed) {
     const before = change.firstRevision - 1;
     stdout.write(`To undo only ${describeChange(change)}:\n`);
-    // --rev ignores pauses, so without --until it would treat the following deletes as part of this change.
+    // Add --until if this change and the next consist only of deletes. Unlike --time, --rev does not split deletes at a pause, so
+    // it would treat both as one change.
     const isRun = [change, all[all.indexOf(change) + 1]].every(
       (one) => one && one.created + one.overwritten === 0,
     );
