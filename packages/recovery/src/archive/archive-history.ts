@@ -76,7 +76,7 @@ export class ArchiveHistory implements KeyHistory {
   }
 
   /**
-   * The last entry at or before a time, and whether the archive ends before that time. The revisions that follow, up to
+   * The last archived entry at or before a time, and whether the archive ends before that time. The revisions that follow, up to
    * `undatedUntil`, were archived after a restart, and may lie on either side of the time.
    */
   async markAt(
@@ -86,7 +86,7 @@ export class ArchiveHistory implements KeyHistory {
     const playback = await this.#open(plan);
     const found = { ...playback.mark, endsEarly: plan.endsEarly === true };
     if (!playback.isNextUndated) return { ...found, undatedUntil: found.revision };
-    // Of the entries that a restart replays, only the last has a revision.
+    // Find the end of the undated entries. Of those that a restart replays, only the last is archived with a revision.
     await this.#workspace.replay(playback, {
       isReached: () => false,
       isBeyond: ({ revision }) => revision !== 0,
@@ -195,7 +195,10 @@ export class ArchiveHistory implements KeyHistory {
     );
   }
 
-  /** Whether the span belongs to its cluster's newest timeline, which the running cluster may be continuing. */
+  /**
+   * Whether the span belongs to the newest `Timeline` (the spans of one history) of its cluster, which the running cluster may be
+   * continuing.
+   */
   #isCurrent(span: ReadSpan): boolean {
     const spans = this.#archive.reader.spans.filter(({ clusterId }) => clusterId === span.clusterId);
     return timelinesOf(spans).at(-1)?.spans.includes(span) === true;
@@ -236,10 +239,14 @@ export class ArchiveHistory implements KeyHistory {
     throw new RecoveryError(`revision ${revision} is not in the archive; the nearest is ${nearest}`);
   }
 
-  /** Prefers the newest span of the history that holds the revision, because the current key is most likely to decrypt it. */
+  /**
+   * Prefers the newest span of the history that holds the revision, because the current decryption key is most likely to decrypt
+   * it.
+   */
   #planFor(revision: number): RestorePlan {
     const target = { kind: 'revision', revision } as const;
-    // An undo is about the running cluster, so an earlier history that no longer holds the revision does not make it ambiguous.
+    // Ignore the histories that no longer hold the revision. An undo is about the running cluster, so they must not make it
+    // ambiguous.
     const holders = timelinesOf(this.#archive.spans).flatMap(({ spans }) =>
       spansWithRevision(spans, revision).length > 0 ? spans : [],
     );

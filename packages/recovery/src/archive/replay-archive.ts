@@ -1,4 +1,4 @@
-/** Replays an archive to a point, saves that state as a snapshot file, and restores a member from that file. */
+/** Replays an archive to a time or revision, saves that state as a snapshot file, and restores a member from that file. */
 
 import { mkdtempSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
@@ -83,7 +83,7 @@ function scratchNear(destination: string): string {
   try {
     if (!process.env['TMPDIR']) return mkdtempSync(join(dirname(resolve(destination)), prefix));
   } catch {
-    // The destination may be a mount point in a read-only directory.
+    // Fall back to the usual scratch locations. The destination may be a mount point in a read-only directory.
   }
   return makeScratchDirectory(prefix, ['.']);
 }
@@ -130,7 +130,8 @@ function chooseBump(
     .reduce((most, mark) => Math.max(most, mark.revision), 0);
   if (given === undefined) {
     const bump = defaultBump(revision, highest);
-    // The higher revisions may come from this very restore, if the other members have started already.
+    // Refuse to choose a larger bump for one of several members. If the others have already been restored and started, the higher
+    // revisions may be theirs, and this member would get a different bump.
     if (bump > BUMP_STEP && hasPeers) {
       throw new RecoveryError(
         `every member needs the same bump, and the archive shows revisions up to ${highest}. For a new restore, pass --bump-revision ${bump} on every host. If other members of this cluster are already restored, pass the value that they got, by default ${BUMP_STEP}`,

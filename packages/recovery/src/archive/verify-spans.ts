@@ -1,4 +1,4 @@
-/** Replays each span of an archive from base to base, and compares the replayed state with the next base. */
+/** Replays each span of an archive from one base snapshot to the next, and compares the replayed state with that next base. */
 
 import { makeScratchDirectory } from '@quorate/host';
 import {
@@ -34,7 +34,7 @@ export async function verifySpans({ reader, spans }: OpenArchive, observer: Obse
   } finally {
     await workspace.remove();
   }
-  // An earlier span without a base is only a gap, but a restore fails if the newest span has no base.
+  // Check that the newest span has a base, because a restore fails otherwise. An earlier span without a base is only a gap.
   await attempt(async () => planRestore(spans.slice(-1), { kind: 'newest' }, Date.now()));
   return [...new Set(problems)];
 }
@@ -46,7 +46,8 @@ async function verifySpan(
   attempt: (work: () => Promise<unknown>) => Promise<unknown>,
 ): Promise<void> {
   const bases = uploadedBases(span);
-  // A base can be uploaded before the log reaches it, so entries after the head are not missing.
+  // Replay only as far as the span's head file and log objects reach. A base can be uploaded before the log reaches its index, so
+  // later entries do not count as missing.
   const loggedIndex =
     span.head instanceof ArchiveError
       ? span.end.index

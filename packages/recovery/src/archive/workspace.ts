@@ -1,4 +1,7 @@
-/** A temporary directory in which a base is loaded and the log is replayed. It holds decrypted data, so it is always removed. */
+/**
+ * A temporary directory in which a base snapshot is loaded and the log is replayed. It holds decrypted data, so it is always
+ * removed.
+ */
 import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';

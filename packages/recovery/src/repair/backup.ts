@@ -121,7 +121,8 @@ function findPlace(remains: MemberRemains, contents: Contents, isImported: boole
     if (confirmed !== undefined) return beforeLog(remains, contents, confirmed);
   }
 
-  // A member that has lost its history file adopts a new ID, so another ID in the backup proves nothing.
+  // A member that has lost its history file adopts a new history ID, so a different ID in the backup does not prove that it is
+  // foreign.
   const isUnknown = history === undefined || history.kind === 'adopted';
   const isEarlier = history?.kind === 'recovered' && (id === undefined || history.ancestors.includes(id));
   const mayBeInLog =
@@ -205,8 +206,8 @@ function followsLog(
     }));
     if (found.length > 0) puts = found;
   }
-  // Without a put, the file can be taken for the restore's source: a replay from the restore repeats no revision and skips
-  // nothing.
+  // If these entries have no put, treat the file as the source of the restore, if there was one. That is safe, because a replay
+  // from the restore then repeats no revision and skips nothing.
   if (puts.length === 0) return restoredAt === 0;
   for (const [, record] of file.entries('key')) {
     const { key, value } = decodeKeyValue(record);

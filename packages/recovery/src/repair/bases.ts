@@ -1,4 +1,4 @@
-/** The stores onto which a repair can replay the WAL, with the least loss first. */
+/** Lists the bases for a repair, with the least loss first. A base is a store onto which the WAL can be replayed. */
 import { latin1Key } from '@quorate/base';
 import { planRestore } from '@quorate/server/internal';
 import {
@@ -81,7 +81,7 @@ export function archiveBase(
 ): Base {
   const ofCluster = spans.filter((span) => span.clusterId === clusterId);
   const proven = ofCluster.filter((span) => span.history === history?.id);
-  // A member that has lost its history file adopts a new ID.
+  // A member that has lost its history file adopts a new history ID, so it may use any span of its cluster, though without proof.
   const own =
     proven.length === 0 && (history?.id === undefined || history.kind === 'adopted') ? ofCluster : proven;
   if (own.length === 0) throw foreign('archive');

@@ -70,19 +70,20 @@ export interface Spares {
   /** The lost revisions that the store certainly had. */
   readonly proven: ReadonlySet<string>;
   /**
-   * Candidates that include all other lost revisions up to the compaction. They are correct if the store's record count matches.
+   * A superset of the other lost revisions up to the compaction revision. It is exact if the store's record count then matches.
    */
   readonly possible: ReadonlySet<string> | undefined;
 }
 
-/** @param salvage the result of a salvage without spares */
+/** Finds the spares: records in the copies that can replace lost ones. `salvage` is the result of a salvage without spares. */
 export function findSpares(store: StoreRemains, salvage: Salvage, copies: readonly Copy[]): Spares {
   const { position, compaction, holes, lostRevisions } = salvage;
   const proven = new Set<string>();
   let possible: Set<string> | undefined;
   if (position === undefined) return { proven, possible };
   for (const copy of copies) {
-    // A later copy's revision is known to belong to this commit only if it lies in a hole with an upper bound.
+    // A copy that is newer than this commit may have revisions that the commit never had. From such a copy, take only revisions
+    // that lie in a hole with an upper bound.
     const end =
       copy.index > position.index && holes.at(-1)?.last === Number.POSITIVE_INFINITY
         ? (holes.at(-1)?.first ?? 0)

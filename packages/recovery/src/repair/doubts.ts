@@ -1,4 +1,4 @@
-/** The doubts of an incomplete repair, and their wording in the report. */
+/** Words the doubts of an incomplete repair: the sentences in the report that say what may be missing or wrong. */
 
 import { isUtf8 } from 'node:buffer';
 import { StringSet } from '@quorate/base';

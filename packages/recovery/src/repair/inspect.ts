@@ -61,7 +61,7 @@ export function surveyInspected(inspection: Inspection): Candidate {
 
 /** The most up-to-date one and, among equals, the least damaged. @throws FatalError */
 export function chooseCandidate(candidates: readonly Candidate[]): Candidate {
-  // The other members can fill the holes in a store, but not the gaps in a log.
+  // Prefer a damaged store to a damaged log, because the other members can fill the holes in a store, but not the gaps in a log.
   const rank = ({ damage }: Candidate): number =>
     damage === undefined ? 0 : damage.log === undefined ? 1 : 2;
   return chooseSurvivor(candidates.toSorted((a, b) => rank(a) - rank(b))) as Candidate;

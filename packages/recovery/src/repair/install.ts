@@ -62,14 +62,15 @@ export function install(installation: Installation): string {
       history.recover(rebuilt.members, leavesCluster ? lastVouchedFor(rebuilt) : undefined);
     if (leavesCluster) recordSurvivor(installation, history.current?.id ?? '', record.from);
   }
-  // Create this first. Otherwise a crash while there is no WAL would leave only side files, which a start would treat as a reset.
+  // Create the store directory first. Otherwise a crash while there is no WAL would leave only small state files such as the
+  // history, and the next start would treat the member as reset.
   makeDirectoryDurable(disk, backendDir);
   if (keepsWal) extendLog(installation);
   else replaceLog(installation);
   // LMDB's reader table belongs to the old file, and is recreated.
   disk.removeTree(join(backendDir, 'lock.mdb'));
   renameDurably(disk, storeFilePath(storeDirectory), storeFilePath(backendDir));
-  // A start may have ordered a resync from a member whose addition was refused.
+  // Cancel any pending resync. An earlier start may have scheduled one from a member whose addition was refused.
   sideFile(disk, paths, 'refill.json').remove();
   sideFile(disk, paths, 'recovering').remove();
   return copy;
@@ -79,7 +80,10 @@ function endOfLog({ position, appended }: Rebuilt): Rebuilt['position'] {
   return { index: position.index - appended.length, term: position.term };
 }
 
-/** The log position that the recovery claims. An incomplete result claims none, so that no other survivor yields to it. */
+/**
+ * The log position that the recovery claims. An incomplete result claims none, so that no other survivor discards its own data in
+ * favor of it.
+ */
 function lastVouchedFor(rebuilt: Rebuilt): Rebuilt['position'] {
   return rebuilt.doubts.length === 0 ? endOfLog(rebuilt) : { index: 0, term: 0 };
 }
@@ -101,7 +105,7 @@ function recordSurvivor(
   sideFile(disk, paths, 'superseded').remove();
 }
 
-/** A link needs no space, and does not fail on a bad sector. */
+/** Hard-links a file instead of copying it, which needs no space and does not fail on a bad sector. Returns false if it cannot. */
 function link(disk: Disk, source: string, target: string): boolean {
   makeDirectoryDurable(disk, dirname(target));
   try {

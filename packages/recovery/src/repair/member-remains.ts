@@ -80,7 +80,7 @@ export async function checkFiles(paths: DataPaths): Promise<FileCheck> {
   const found = takeInventory(nodeDisk, paths, facts, () =>
     readMemberLog(nodeDisk, walDir, snapDir, { ignoresTornTail: true }),
   );
-  // A start may rebuild a missing store from the log, but a recovery needs it now.
+  // Treat a missing store as damage. A start may rebuild it from the log, but a recovery needs it now.
   const store = nodeDisk.stat(backendDir) === undefined ? 'it is missing' : found.lostStore?.detail;
   let log = found.continuesFromStore === true ? undefined : found.lostLog?.detail;
   const refused =
@@ -88,7 +88,8 @@ export async function checkFiles(paths: DataPaths): Promise<FileCheck> {
   if (found.log !== undefined) {
     const { snapshot, contents } = found.log;
     const last = contents.entries.at(-1)?.index ?? snapshot?.metadata.index ?? 0;
-    // A start treats a zeroed sector as the end of the log. That matters only for a single member, because peers have the rest.
+    // A start treats a zeroed sector as the end of the log, so look for records after it. This matters only in a cluster of one,
+    // because otherwise the peers have the remaining entries.
     const isAlone = membersOf(snapshot, contents.entries).filter((id) => !refused.includes(id)).length <= 1;
     try {
       if (isAlone && new WalRemains(nodeDisk, walDir).lastIndex > last)
@@ -177,7 +178,7 @@ function loggedMembers(snapshot: RaftSnapshot | undefined, { confChanges }: WalR
   });
 }
 
-/** The first record of each member. A voter never becomes a learner again. */
+/** Keeps the first record of each member. It is a voter if any record says so, because a voter never becomes a learner again. */
 export function mergeMembers(records: readonly ClusterMember[]): ClusterMember[] {
   const members = new Map<bigint, ClusterMember>();
   for (const record of records) {
@@ -255,13 +256,13 @@ function membersOf(snapshot: RaftSnapshot | undefined, entries: readonly Entry[]
 }
 
 /**
- * A restore and a recovery change the store without an entry, so no replay may cross them. Both end with a snapshot at a
- * membership change, which for a restore is in term 1.
+ * The index of the last restore or recovery, or 0. These change the store without a log entry, so no replay may cross that index.
+ * Both end with a snapshot at a membership change, which for a restore is in term 1.
  */
 function lastOfflineChange({ confChanges, snapshots }: WalRemains, history: History | undefined): number {
   if (history?.kind === 'founded') return 0;
   const changes = confChanges.filter(({ term }) => term === 1 || history?.kind !== 'restored');
   const marked = changes.findLast(({ index }) => snapshots.some((snapshot) => snapshot.index === index));
-  // The record of that snapshot may be among the damaged ones.
+  // After a restore, fall back to the last change in term 1, because the snapshot's WAL record may be damaged.
   return (marked ?? (history?.kind === 'restored' ? changes.at(-1) : undefined))?.index ?? 0;
 }

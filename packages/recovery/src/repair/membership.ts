@@ -12,8 +12,8 @@ import { type MemberRemains, mergeMembers, Refusal } from './member-remains.ts';
 import { UnusableBase } from './scratch-store.ts';
 
 /**
- * Blanks the entries in which an unknown member publishes its name. Its addition may lie in a gap, and they would abort the
- * replay.
+ * Blanks the entries in which an unknown member publishes its name, because they would abort the replay. The entry that added the
+ * member may lie in a gap.
  */
 export function* withoutUnknownMembers(entries: Iterable<Entry>, cluster: Cluster): Generator<Entry> {
   for (const entry of entries) {

@@ -92,7 +92,8 @@ export async function rebuild(
   if (rebuilt.doubts.length === 0 || archive === undefined) return rebuilt;
   if (remains.log.gaps(archive.index ?? 0, remains.lastIndex).length === 0) return rebuilt;
 
-  // An archive that ends before the WAL begins may still have the lost records. That costs a download, so it comes last.
+  // Try again with the archive as a source of lost records, which it may have even if it ends before the WAL begins. This needs a
+  // download, so it comes last.
   mkdirSync(workspace.path('archive'));
   const download = new Workspace(workspace.path('archive'), workspace.observer);
   let store: StoreRemains | undefined;
@@ -166,7 +167,8 @@ async function replayOnto(attempt: Attempt, baseV2: Uint8Array | undefined, bump
   const start = v2Start(attempt, baseIndex, baseV2);
   const rebuilt = await withState(backend, { clusterId, v2: start.v2 }, async (state) => {
     await replayLog(attempt, state, start, lastIndex);
-    // A database that Go etcd 3.4 has restored still lists the members of the old cluster.
+    // Use the store's member records only if the replay may have missed a membership change, because a database that Go etcd 3.4
+    // has restored still lists the members of the old cluster.
     const isReplayed = start.v2 !== undefined && remains.log.gaps(start.index, lastIndex).length === 0;
     const stored =
       isReplayed || base.salvage?.damagedBuckets.includes('members') ? [] : storedMembers(backend);
@@ -221,7 +223,7 @@ function highestRevision(
   bump: number,
 ): number {
   const { history, lastIndex } = remains;
-  // Without any store, each earlier history may have added a bump, and each entry a revision.
+  // If no store shows the highest revision, use an upper bound: a bump for each earlier history, and a revision for each entry.
   const isUnknown =
     storedRevision === 0 &&
     doubts.length > 0 &&
@@ -306,7 +308,7 @@ async function replayLog(
     throw new Contradiction(
       `a replay ends at revision ${state.revision}, but the store has ${storedRevision}`,
     );
-  // Only the store can show that a torn record is where the member stopped.
+  // A torn last record counts as the true end of the log only if the store has a readable applied index to confirm it.
   const hasEnd = wal.tail === 'clean' || (wal.tail === 'torn' && store.applied.length > 0);
   if (!hasEnd || lastIndex > walIndex || lacksRevisions)
     doubts.push(

@@ -73,13 +73,13 @@ export async function repairMember(
   if (damage.log !== undefined) observer.report(`The log is damaged: ${damage.log}.`);
 
   const remains = readRemains(source);
-  // A start removes this directory, should the process be killed.
+  // If this process is killed, the member's next start removes this directory.
   const scratch = `${paths.backendDir}.building`;
   const workspace = new Workspace(scratch, observer);
   let backup: Backup | undefined;
   const peers: PeerStore[] = [];
   try {
-    // The rebuild can take long, and is pointless beside a running quorum.
+    // Refuse early if a quorum is running, because the rebuild can take long and would then be pointless.
     if (!isInterrupted && remains.members.length > 1)
       await expectNoQuorum(remains.memberId, remains.members, RESYNC_ADVICE);
     rmSync(scratch, { recursive: true, force: true });
@@ -123,7 +123,7 @@ async function planRecovery(
   { isInterrupted }: Pick<Inspection, 'isInterrupted'>,
 ): Promise<QuorumRecovery> {
   const others = members.filter(({ id }) => id !== memberId);
-  // Every acknowledged write is in the log of a voter.
+  // Learners can be ignored, because every acknowledged write is in the log of a voter.
   const unseen = others.filter(
     ({ id, isLearner }) =>
       !isLearner && !peers.some((peer) => peer.memberId === id && peer.damage?.log === undefined),

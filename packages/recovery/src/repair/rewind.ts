@@ -86,7 +86,7 @@ function rewind(backend: Backend, log: UsableLog, { doubtful, foundRevisions }: 
   for (const { bucket, key } of stored)
     if (bucket === 'alarm' || leases.get(Buffer.from(key).readBigInt64BE()) === 'granted')
       backend.delete(bucket, key);
-  // Older keys are attached only to the leases that exist when the store opens.
+  // Recreate the leases that the replay will revoke. Existing keys are attached to their leases only when the store opens.
   for (const [id, first] of leases) if (first === 'revoked') putLease(backend, id);
   writeConsistentIndex(backend, 0, 0);
   return {

@@ -57,7 +57,7 @@ async function loadSnapshot(path: string, directory: string, observer: Observer)
   }
 }
 
-/** Opening a store writes to it, so the original is only read. */
+/** Copies the store for hashing, because opening a store writes to it and the original must not change. */
 async function copyStore(path: string, directory: string): Promise<void> {
   const builder = new StoreBuilder(directory);
   try {

@@ -18,7 +18,7 @@ export const versionText = ({ major, minor }: Version): string => `${major}.${mi
 
 export const lacksV2 = (target: Version): boolean => compareVersions(target, V2_IS_OURS_VERSION) >= 0;
 
-/** A member without peers may change its cluster version outside the log. */
+/** Whether the member has no peers and no log tail. Such a member may change its cluster version outside the log. */
 export const isAlone = ({ members, tail }: Plan): boolean => members.length === 1 && tail.length === 0;
 
 /** Go etcd runs at its own cluster version or, during an upgrade, at the one before. */

@@ -34,7 +34,7 @@ export interface Plan extends Replay {
   readonly members: readonly ClusterMember[];
   readonly version: Version | undefined;
   readonly hasV2Data: boolean;
-  /** The leader may have counted this member's copy of these entries towards a quorum, so they must stay. */
+  /** The entries after the new snapshot. They must be kept, because the leader may have counted them towards a quorum. */
   readonly tail: readonly Entry[];
 }
 
@@ -56,8 +56,8 @@ export async function planSwitch(paths: DataPaths, store: Pick<Backend, 'get'>):
     );
   }
 
-  // Whether a learner is admitted depends on --max-learners. The store shows what the member decided, and Go etcd,
-  // which has the flag, decides the rest.
+  // Whether a learner is admitted depends on --max-learners, which is unknown here. For applied entries, the store shows what the
+  // member decided. Later additions of learners go into the tail, so that Go etcd decides them with its own flag.
   const committed = Math.max(log.committed, applied);
   const firstOfTail = entries.findIndex(
     (entry) => entry.index > committed || (entry.index > applied && learnerOf(entry) !== undefined),

@@ -80,7 +80,7 @@ export async function switchBack(options: SwitchOptions): Promise<Switched> {
   const copy = own && (await convert(options, plan, own.bytesInUse));
   nodeDisk.removeTree(paths.backendDir + RETIRED_SUFFIX);
   nodeDisk.removeTree(paths.boltPath + EXPORT_MARKER_SUFFIX);
-  // Go etcd would never release this space.
+  // Delete Quorate's reserved disk space, which Go etcd would never release.
   for (const directory of [paths.memberDir, paths.walDir]) nodeDisk.removeTree(join(directory, 'reserve'));
   return { plan, copy };
 }

@@ -1,4 +1,4 @@
-// An opened archive that is made from lists of entries. Each entry was applied at the second of its index.
+// A fake `OpenArchive`, built from lists of entries. The timestamp of each entry is its index in seconds.
 
 import { readFileSync } from 'node:fs';
 import type { TestContext } from 'node:test';

@@ -1,4 +1,4 @@
-// Damaged members, and what a repair must say about each and leave of it.
+// Test cases: damaged members, each with the report and the data that a repair must produce.
 import {
   AlarmAction,
   AlarmRequest,
@@ -64,7 +64,7 @@ interface Case extends Partial<MemberFiles> {
   readonly says?: RegExp;
   /** One for each doubt, in order. */
   readonly doubts?: RegExp[];
-  /** The keys, the revision and whether auth is enabled, unless all is as it was. */
+  /** The expected keys, revision and auth state after the repair. Omitted if they are the same as before the damage. */
   readonly leaves?: string;
   readonly refusal?: RegExp;
 }
