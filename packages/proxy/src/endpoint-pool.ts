@@ -69,7 +69,7 @@ export class EndpointPool {
     return this.#current.endpoint;
   }
 
-  /** Puts an endpoint that has just passed a health check in the place of a failed one. */
+  /** Stops avoiding an endpoint that has just passed a health check, and makes it the current endpoint if there is none. */
   prefer(endpoint: Endpoint): void {
     const slot = this.#find(endpoint);
     if (slot !== undefined) slot.retryAtMs = 0;

@@ -13,7 +13,9 @@ export interface Hub {
   accept(client: ServerStream): void;
   /** Runs before a stream to this member is opened. Rejects with a GrpcError if the member fails. */
   prepare?(member: MemberCaller): Promise<void>;
-  /** A new stream is open. The member knows nothing of what was sent before. */
+  /**
+   * Called when a new stream is open. The hub must send its requests again, because the member has no state from the old stream.
+   */
   onOpen(): void;
   onMessage(message: Uint8Array): void;
   /** The stream failed in a way that clients must see. It is reopened unless the hub closes it. */
@@ -24,7 +26,7 @@ export interface Hub {
 export interface HubStream {
   /** Does nothing while no stream is open. `onOpen` is called once a new one is. */
   send(message: Uint8Array): void;
-  /** Holds back the messages of the current stream. @returns the function that resumes them */
+  /** Pauses the messages of the current stream. @returns the function that resumes them */
   pause(): () => void;
   /** Call when the last client has left. */
   close(): void;

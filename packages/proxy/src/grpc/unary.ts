@@ -76,7 +76,7 @@ export class UnaryForwarder {
   #lookUp(forwarded: Forwarded): Uint8Array | undefined {
     const range = RangeRequest.decode(forwarded.request);
     if (!range.serializable) return undefined;
-    // Metadata cannot contain NUL, so no request can imitate part of an identity.
+    // NUL separates the two parts. Metadata cannot contain it, so no request can imitate part of an identity.
     const id = `${forwarded.identity.key}\0${byteString(forwarded.request)}`;
     const cached = this.#cache.get(id);
     if (cached === undefined) forwarded.store = this.#cache.reserve(id, range);

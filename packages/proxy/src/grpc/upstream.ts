@@ -1,4 +1,4 @@
-// The gRPC proxy's connection to the cluster. It uses one member at a time and moves on when that member fails.
+// The gRPC proxy's connection to the cluster. It uses one member at a time and switches to another when that member fails.
 import { GrpcCode } from '@quorate/base';
 import { Connection, describeError } from '@quorate/client';
 import { type MethodInfo, RangeRequest, services } from '@quorate/proto';
@@ -57,7 +57,7 @@ export function isMemberFailure(error: unknown): boolean {
 
 export class Upstream {
   readonly connection: Connection;
-  /** Called after a move away from a member that is still connected. */
+  /** Called after the proxy has switched away from a member that is still connected. */
   readonly moveListeners: Set<() => void> = new Set();
   readonly #logger: ProxyLogger;
   #check: Promise<string> | undefined;

@@ -1,5 +1,5 @@
-// Lets a hub resume its watches on a new stream. Its clients stay connected meanwhile, so the hub must do what the client library
-// does for its own watches: detect a restore, and keep idle watches ahead of compaction.
+// Lets a `WatchHub` resume its watches on a new stream. Its clients stay connected meanwhile, so the hub must do what the client
+// library does for its own watches: detect a restore, and keep idle watches ahead of compaction.
 import { systemClock, type Timer } from '@quorate/base';
 import { advance, askForOrderedProgress, isRolledBack, type WatchPosition } from '@quorate/client/internal';
 import { EventType, type WatchResponse } from '@quorate/proto';
@@ -43,14 +43,14 @@ export class WatchContinuity {
       if (!(await isRolledBack(member, this.#position, this.#readableKey))) return false;
     } catch (error) {
       if (isMemberFailure(error)) throw error;
-      // The member will deny the watch too, and the client will get that error.
+      // Ignore a denial of the check. The member will deny the watch too, and the client will get that error.
       return false;
     }
     this.#position = undefined;
     return true;
   }
 
-  /** Requests progress periodically until `stop`, if the member's responses can be trusted. */
+  /** Requests progress periodically until `stop`, unless the member may send a progress response ahead of earlier events. */
   trackProgress(member: MemberCaller): void {
     this.stop();
     let isOrdered: boolean | undefined;

@@ -1,5 +1,6 @@
-// Coalesces the watches of one identity. Every new watcher first gets its own feed, so the member validates it, checks
-// its permission and fixes its start revision. It then moves to an equivalent feed that has not passed its position.
+// Coalesces the watches of clients with the same `Identity`. A feed is a watch on the member. Every new watcher first gets its
+// own feed, so that the member validates it, checks its permission and fixes its start revision. It then moves to an equivalent
+// feed that has not passed its position.
 import { GrpcCode, StringMap, systemClock, TurnBudget } from '@quorate/base';
 import { ROLLED_BACK, WatchCreations } from '@quorate/client/internal';
 import { type ResponseHeader, WatchRequest, WatchResponse } from '@quorate/proto';
@@ -116,7 +117,7 @@ export class WatchHub implements Hub, SessionHub {
 
   onMessage(message: Uint8Array): void {
     const isPaced = message.length >= PACED_WATCH_RESPONSE_BYTES;
-    // The response has views into these bytes, and a paced one may outlive this call.
+    // Copy a response that is delivered over several turns, because the decoded response has views into these bytes.
     const bytes = isPaced ? Buffer.from(message) : message;
     const response = WatchResponse.decode(this.#options.namespace.response(WatchResponse, bytes));
     const feed = response.created ? this.#creations.take(response) : this.#feeds.get(response.watchId);
@@ -196,7 +197,7 @@ export class WatchHub implements Hub, SessionHub {
       const { client } = watcher;
       if (watcher.nextRevision > nextRevision) continue;
       if (client.congested) {
-        // The member's history serves as the buffer: the watcher resumes from its position.
+        // Suspend the watcher instead of buffering its events. It later resumes from its position in the member's history.
         this.detach(watcher);
         client.suspended.add(watcher);
         continue;

@@ -90,7 +90,8 @@ export class WatchSession implements WatchClient {
 
   progress(response: WatchResponse): void {
     const nextRevision = (response.header?.revision ?? 0) + 1;
-    // The response promises that every watcher of the stream is exactly at this revision.
+    // Drop the response unless it is true for this client: it promises that every watcher of the stream is exactly at this
+    // revision.
     for (const watcher of this.#watchers.values()) {
       if (watcher.feed?.id === undefined || watcher.nextRevision > nextRevision) return;
     }

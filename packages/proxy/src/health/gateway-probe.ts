@@ -34,7 +34,8 @@ export class GatewayProbe {
         this.#accepted.set(endpoint, { kind, expiresAtMs: performance.now() + PROBE_KIND_TTL_MS });
       return result;
     }
-    // A port that serves only gRPC rejects all three, which a frozen member could not do.
+    // All three checks were rejected, as by a port that serves only gRPC. That counts as healthy, because a frozen member could
+    // not reject them.
     this.#accepted.delete(endpoint);
     return 'healthy';
   };

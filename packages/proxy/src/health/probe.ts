@@ -12,7 +12,7 @@ export type Probe = (endpoint: Endpoint) => Promise<Health>;
 /** `rejected`: the member is running but does not accept this kind of probe. */
 export type ProbeResult = Health | 'rejected';
 
-/** A member that has run out of space still serves reads and deletes. */
+/** Ignores the NOSPACE alarm, because a member that has run out of space still serves reads and deletes. */
 const HEALTH_PATH = '/health?exclude=NOSPACE';
 const SILENCE_CODES: ReadonlySet<unknown> = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH']);
 

@@ -97,10 +97,10 @@ export class DiscoveryService {
       method === 'PUT' &&
       (await this.#call('GET', `/${token}/_config/size?quorum=true`, '', [200, 404])) === 404
     ) {
-      // The write would create the directory of an unknown or expired token.
+      // Refuse the write, which would otherwise create the directory of an unknown or expired token.
       respondJson(response, 404, { errorCode: 100, message: 'Key not found', cause: `/${token}`, index: 0 });
     } else {
-      // A token may be used at once, through a member that has not applied it yet.
+      // Use quorum reads, because a new token may be used at once through a member that has not applied its creation yet.
       const isRead = method === 'GET' && new URLSearchParams(query).get('wait') !== 'true';
       forward(
         this.#route,
