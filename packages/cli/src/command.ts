@@ -53,7 +53,7 @@ function describe(error: unknown): string {
   return error instanceof FatalError ? error.message : String((error as Error)?.stack ?? error);
 }
 
-// Backups, the archive, log files and DNS can each hang a thread of libuv's pool, which has four by default.
+// Enlarge libuv's thread pool from its default of four, because backups, the archive, log files and DNS can each hang a thread.
 process.env['UV_THREADPOOL_SIZE'] ??= '12';
 nameProcess('etcd');
 ignoreHangupUnderNohup();

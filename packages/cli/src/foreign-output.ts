@@ -7,7 +7,7 @@ const INTERVAL_MS = 1000;
 
 /** @returns a function that logs any pending output; call it before the last log record */
 export function logForeignOutput(logger: Logger): () => void {
-  // Node.js prints warnings from a listener of its own, unless they are turned off.
+  // Replace the listener with which Node.js prints warnings. There is none if warnings are turned off.
   const printer = process.listeners('warning').find(({ name }) => name === 'onWarning');
   if (printer !== undefined) {
     process.off('warning', printer);

@@ -47,7 +47,7 @@ export async function startMemberOrProxy(
   }
 }
 
-/** A start that failed in discovery leaves a member directory too, but no WAL. */
+/** Tests for a WAL rather than the member directory, which a start that failed in discovery also leaves behind. */
 function hasWal({ dataDir, walDir }: ServerConfig): boolean {
   const directory = walDir || join(dataDir, 'member', 'wal');
   return existsSync(directory) && readdirSync(directory).some((name) => name.endsWith('.wal'));
@@ -56,7 +56,7 @@ function hasWal({ dataDir, walDir }: ServerConfig): boolean {
 async function startMember(config: ServerConfig, logger: Logger, onFatal: OnFatal): Promise<Service> {
   const checkHeap = (): void => raiseHeapLimitIfNeeded(config, logger);
   checkHeap();
-  // A later restart of the process would force a new cluster a second time.
+  // Skip the later heap checks with --force-new-cluster, because restarting the process would force a new cluster a second time.
   const beforeMemberStarts = config.forceNewCluster ? undefined : checkHeap;
   const server = await startServer({ ...config, beforeMemberStarts }, logger, onFatal);
   if (process.env['ETCD_ROOT_PASSWORD'] && !(server.member as Member).auth.enabled) logger.warn(UNPROTECTED);

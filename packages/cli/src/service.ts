@@ -72,7 +72,7 @@ export async function runService(
     if (stopping) return;
     stopping = true;
     if (service === undefined || service.isRestarting?.() === true) {
-      // No client is being served, and the files on disk are crash-safe.
+      // Exit at once, which is safe because no client is being served and the files on disk are crash-safe.
       logger.info('received signal; aborting startup', { signal });
       exitBySignal(signal);
       return;
