@@ -1,5 +1,6 @@
-// Pauses sliced work for new connections. libuv accepts only one in each turn of the event loop, so a backlog of them needs many
-// short turns. While every turn accepts one, sliced work alternates between one turn and a pause. A single connection causes no pause.
+// Pauses time-sliced work (see turn-budget.ts) to let new connections in. libuv accepts only one in each turn of the event loop,
+// so a backlog of them needs many short turns. While every turn accepts one, time-sliced work alternates between one turn and a
+// pause. A single connection causes no pause.
 import type { Clock } from './clock.ts';
 
 /** A pause lasts this multiple of the previous turn's length, and at most MAX_ACCEPT_MS. */

@@ -1,6 +1,6 @@
 /** Exponential backoff: `firstMs`, doubled for each of the `retries` earlier retries, up to `maxMs`. */
 export function backoffMs(firstMs: number, maxMs: number, retries: number): number {
-  // An infinite factor would turn a first delay of 0 into NaN.
+  // Cap the exponent, because an infinite factor would turn a first delay of 0 into NaN.
   return Math.min(firstMs * 2 ** Math.min(retries, 64), maxMs);
 }
 

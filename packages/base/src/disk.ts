@@ -68,7 +68,10 @@ export interface DiskWrite {
   syncMs?: number;
 }
 
-/** Writes wait for an `urgent` operation, so it avoids the thread pool, which an application may have filled. */
+/**
+ * Client writes wait for an `urgent` operation, so such an operation avoids the thread pool, which an application may have
+ * filled.
+ */
 export type DiskPriority = 'normal' | 'urgent';
 
 /** An open file. Positions and lengths are bytes. @throws DiskError from every method */
@@ -186,7 +189,7 @@ export function makeDirectoryDurable(disk: Disk, path: string): void {
     return;
   }
   try {
-    // The process that created it may have been killed before it synced the parent.
+    // Sync the parent even though the directory exists, because its creator may have been killed before doing so.
     disk.syncDirectory(parent);
   } catch (error) {
     if (!isDirectorySyncUnsupported(error)) throw error;

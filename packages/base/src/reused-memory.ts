@@ -8,7 +8,7 @@ let overwrites: boolean | undefined;
 
 /** Declares that nobody reads these bytes any more. Under test they are overwritten, so that a stale view fails at once. */
 export function markReleased(bytes: Uint8Array, start = 0, end = bytes.length): void {
-  // Deno would ask for permission to read the variable.
+  // Skip the variable under Deno, which would ask for permission to read it.
   overwrites ??= !('deno' in process.versions) && process.env['QUORATE_OVERWRITE_RELEASED'] === '1';
   if (overwrites) bytes.fill(RELEASED_BYTE, start, end);
 }

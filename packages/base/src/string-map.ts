@@ -22,7 +22,9 @@ class LongKey {
   }
 }
 
-/** Distinct for distinct strings of one length. UTF-8 would merge unpaired surrogates. */
+/**
+ * A digest that differs for different strings of the same length. It avoids UTF-8, which encodes all unpaired surrogates alike.
+ */
 function digestOf(text: string): string {
   return createHash('sha256')
     .update(text, /[\u0100-\uffff]/.test(text) ? 'utf16le' : 'latin1')
@@ -61,7 +63,7 @@ const setEntries = restoring<[string, string]>(new Set().keys(), ([key]) => [tex
 
 /** The substitutes for a collection's long keys. They are typed as strings, because that is how the collection stores them. */
 class LongKeys {
-  /** Most lookups of absent keys end at the length, without a digest. */
+  /** Indexed by length first, so that most lookups of absent keys need no digest. */
   readonly #byLength = new Map<number, Map<string, LongKey>>();
 
   find(text: string): string | undefined {

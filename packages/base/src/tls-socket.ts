@@ -1,6 +1,6 @@
 import type { TLSSocket } from 'node:tls';
 
-/** Unlike `instanceof`, this does not make a command load `node:tls`. */
+/** Tests for a TLS socket without `instanceof TLSSocket`, which would make every command load `node:tls`. */
 export function isTlsSocket(socket: unknown): socket is TLSSocket {
   return (socket as Partial<TLSSocket> | undefined)?.encrypted === true;
 }

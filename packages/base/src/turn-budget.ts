@@ -1,5 +1,5 @@
-// The scheduler of sliced work. Each loop has a `TurnBudget`, and all loops on one clock share `TURN_BUDGET_MS` in a turn of the
-// event loop.
+// Schedules long-running loops, which run for one time slice in each turn of the event loop. Each loop has a `TurnBudget`, and
+// all loops on one clock share `TURN_BUDGET_MS` in a turn.
 //
 // Example: apply (weight 1) and reads (weight 0.5) both have a backlog, so they get 6.7 and 3.3 ms. If reads need only 1 ms,
 // apply gets 9. A compaction that runs alongside both backlogs gets 2.5 ms. Alongside only a few requests, it gets
@@ -68,7 +68,7 @@ class Scheduler {
     const nowMs = this.#clock.nowMs();
     const weight = WEIGHTS[slice.kind];
     let weights = weight;
-    // Where other work makes the turns long, a fixed budget would starve a backlog.
+    // If other work makes the turns long, a fixed budget would starve a loop with a backlog, so its budget grows with its wait.
     const hasBacklog = slice.endMs >= slice.untilMs;
     const budgetMs = Math.max(TURN_BUDGET_MS, hasBacklog ? (nowMs - slice.endMs) / 2 : 0);
     let leftMs = budgetMs;

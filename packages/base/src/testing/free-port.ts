@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 
-/** Below the ephemeral range, where an outgoing connection could take a port between the probe and its use. */
+/** The ports lie below the ephemeral range, in which an outgoing connection could take a port between the probe and its use. */
 const FIRST_PORT = 11_000;
 const PORT_BLOCKS = 420;
 const PORTS_PER_BLOCK = 50;
