@@ -26,7 +26,8 @@ interface Request {
   /** Starts the request on the given thread, or in the thread pool if `thread` is undefined. */
   start(thread: SyncThread | undefined): void;
   /**
-   * Whether the request may start a new thread. A probe often has to wait for its own member's sync, which does not justify one.
+   * Whether the request may start a new thread. A periodic file check (`Probe`) often waits for its own member's sync, which does
+   * not justify a new thread.
    */
   readonly mayAddThread: boolean;
 }
@@ -48,7 +49,8 @@ export interface SyncThreadHold {
 }
 
 /**
- * Each embedded member calls this. A command instead keeps its first thread until it exits, because that thread is its watchdog.
+ * Keeps the sync threads running until the hold is released. Each embedded member calls this. The `etcd` command does not: it
+ * keeps its first thread until it exits, because that thread also runs its watchdog.
  */
 export function holdSyncThreads(): SyncThreadHold {
   threads[0] ??= new SyncThread(startWaiting);
@@ -127,7 +129,10 @@ function addThread(): void {
   unusedTimers.add(timer);
 }
 
-/** Busy threads may be serving another member's hung disk, so a request takes a new thread if that is ready first. */
+/**
+ * Starts waiting requests on idle threads. A busy thread may be stuck on another member's hung disk, so this also adds a thread,
+ * and the request takes whichever is ready first.
+ */
 function startWaiting(): void {
   if (waiting.length === 0) return;
   for (const thread of threads) if (thread.isIdle) waiting.shift()?.start(thread);

@@ -16,7 +16,7 @@ export function lockAgainstLegacy(directory: string): DiskLock {
   const { dev, ino } = fs.statSync(real, { bigint: true });
   const name = `quorate-dir-${dev}-${ino}`;
   if (isBound(name) || hasLiveSocketFile(real)) throw lockedError(directory, 'Quorate 0.1');
-  // 0.1 also finds the segment locks in /proc/locks, so failing to bind is not an error.
+  // Ignore a failure to bind, because Quorate 0.1 also detects this process by its segment locks in /proc/locks.
   const server = net.createServer((socket) => socket.destroy()).on('error', () => {});
   server.listen({ path: `\0${name}`, exclusive: true }).unref();
   return { release: () => server.close() };

@@ -34,7 +34,8 @@ export function lockNodeDirectory(directory: string): DiskLock {
     for (const open of [...segments, descriptor]) fs.closeSync(open);
   };
   try {
-    // Some network file systems cannot lock a directory. The segment locks are mandatory, and suffice there.
+    // Go on if the directory cannot be locked, as on some network file systems. The segment locks must succeed, and suffice
+    // there.
     const result = tryFlock(descriptor);
     if (result === 'busy') throw lockedError(directory, 'a Quorate member or tool');
     const names = fs.readdirSync(directory).filter((name) => name.endsWith('.wal'));

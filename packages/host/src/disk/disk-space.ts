@@ -63,7 +63,10 @@ function deviceName(path: string): string {
   return basename(readlinkSync(`/sys/dev/block/${major}:${minor}`));
 }
 
-/** `f_bavail` leaves out the reserved blocks, 5 % by default, even for the user for whom they are reserved. */
+/**
+ * The number of free ext4 blocks that this process cannot use, or Infinity if it should go by `f_bavail`. That figure leaves out
+ * the reserved blocks, 5 % by default, even for the user for whom they are reserved.
+ */
 export function ext4WithheldBlocks(device: string, read: ReadKernelFile): number {
   const status = read('/proc/self/status');
   const options = read(`/proc/fs/ext4/${device}/options`).split('\n');
@@ -81,7 +84,10 @@ export function ext4WithheldBlocks(device: string, read: ReadKernelFile): number
     : Number.POSITIVE_INFINITY;
 }
 
-/** Where a sandbox or the file system refuses statfs(2), work goes ahead until a write fails. @throws any other error of that call */
+/**
+ * Reports unlimited space if a sandbox or the file system refuses statfs(2), so that work goes ahead until a write fails. @throws
+ * any other error of that call
+ */
 export function unreportedSpace(error: unknown): DiskSpace {
   if (!['EPERM', 'ENOSYS'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
   return { freeBytes: Number.POSITIVE_INFINITY, totalBytes: 0, freeInodes: Number.POSITIVE_INFINITY };

@@ -186,7 +186,10 @@ function removeIfPossible(disk: Disk, path: string): void {
   }
 }
 
-/** Under Yarn's Plug'n'Play, a handle's own `sync` and `datasync` throw. The caller keeps the handle open until this has settled. */
+/**
+ * Syncs through the descriptor, because a handle's own `sync` and `datasync` throw under Yarn's Plug'n'Play. The caller keeps the
+ * handle open until this has settled.
+ */
 export function syncHandle({ fd }: FileHandle, what: 'all' | 'data' = 'all'): Promise<void> {
   return promisify(what === 'all' ? fsync : fdatasync)(fd);
 }

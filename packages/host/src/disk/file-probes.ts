@@ -1,6 +1,6 @@
 // The calls with which a running member checks its files. An embedded member makes them on a sync thread, where its application's
-// mocks and a full thread pool cannot affect them. A command owns its thread pool and makes them there, so that they do not delay
-// WAL writes. Each call rejects with the system's error.
+// mocks and a full thread pool cannot affect them. The `etcd` command owns its thread pool and makes them there, so that they do
+// not delay WAL writes. Each call rejects with the system's error.
 import { open, readdir, stat } from 'node:fs/promises';
 import { areSyncThreadsHeld, callOnSyncThread } from './bounded-write.ts';
 import type { CallResult, FileSample, Probe } from './sync-protocol.ts';

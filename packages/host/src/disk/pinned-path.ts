@@ -16,7 +16,8 @@ const MAX_SOCKET_PATH_BYTES = process.platform === 'linux' ? 107 : 103;
 export function pinningDirectory(): string | undefined {
   if (threadOwner() === 'command') return undefined;
   try {
-    // `process.cwd()` may be mocked, or cached from before a rename. On Windows, some volumes have no real path.
+    // Use the real path, because `process.cwd()` may be mocked, or cached from before a rename. Windows is the exception, because
+    // some of its volumes have no real path.
     const directory = process.platform === 'win32' ? process.cwd() : realPath('.');
     return existsSync(directory) ? directory : undefined;
   } catch {
@@ -27,9 +28,9 @@ export function pinningDirectory(): string | undefined {
 /** Resolves `path` against `directory`, which may be the path of a `HeldDirectory`. An empty path means "none", and stays empty. */
 export function pinPath(directory: string | undefined, path: string): string {
   if (directory === undefined || path === '' || isAbsolute(path)) return path;
-  // `path.join` would resolve `..` within the descriptor's own path.
+  // For a path with `..`, use the held directory's name, because Node.js would resolve `..` textually within `/proc/self/fd/N`.
   const base = path.split('/').includes('..') ? namedPath(directory) : directory;
-  // After a symbolic link, only the kernel knows where `..` leads.
+  // Do not normalize `name/..`, because `name` may be a symbolic link, and then only the kernel knows where `..` leads.
   return process.platform !== 'win32' && /[^.]\/\.\./.test(path) ? `${base}/${path}` : resolve(base, path);
 }
 

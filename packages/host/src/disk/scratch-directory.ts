@@ -1,4 +1,4 @@
-// A container with a read-only root may have no temporary directory.
+// Creates temporary directories, with fallbacks because a container with a read-only root may have no /tmp.
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -15,7 +15,7 @@ function adviceFor(reason: string): string {
   return `reinstall Quorate on this platform (${process.platform}-${process.arch}) with optional dependencies`;
 }
 
-/** With a global `document`, as in a test under jsdom, `lmdb` looks for its addon at the URL of the page. */
+/** Hides a global `document`, as in a test under jsdom, which would make `lmdb` look for its addon at the URL of the page. */
 function withoutDocument(load: () => unknown): unknown {
   const descriptor = Object.getOwnPropertyDescriptor(globalThis, 'document');
   if (descriptor === undefined) return load();
@@ -30,7 +30,8 @@ function withoutDocument(load: () => unknown): unknown {
 /** @throws FatalError */
 export function loadAddon(name: string): unknown {
   try {
-    // Tools that copy an application's dependencies, such as Next.js's standalone output, follow only literal names.
+    // Spell out the names, because tools that copy an application's dependencies, such as Next.js's standalone output, follow
+    // only literal names.
     if (name === 'lmdb') return withoutDocument(() => createRequire(import.meta.url)('lmdb'));
     if (name === 'koffi') return createRequire(import.meta.url)('koffi');
     return createRequire(import.meta.url)(name);

@@ -49,7 +49,8 @@ function disarmExitHandler(): void {
   const register = (name: string, descriptor: number): void => {
     if (atExit(cAddress(name), descriptor, null) !== 0) throw new Error('no memory for an exit handler');
   };
-  // `dup` takes the lowest free descriptor, and the two lower ones may be closed too.
+  // Register three calls of `dup`, because each takes the lowest free descriptor, and standard input and output may be closed
+  // too.
   for (let stream = 0; stream <= STANDARD_ERROR; stream++) register('dup', devNull);
   register('close', STANDARD_ERROR);
 }

@@ -14,7 +14,7 @@ export function nameProcess(name: string): void {
   process.title = [name, ...process.argv.slice(2)].join(' ');
   if (process.platform !== 'linux') return;
   try {
-    // The title also sets the short name, to its first 15 bytes.
+    // Set the short name again, because setting the title has changed it to the title's first 15 bytes.
     writeFileSync('/proc/self/comm', name);
   } catch {
     // Without a writable /proc, the command line still starts with the name.
@@ -44,7 +44,7 @@ export function exitOnSignalsAsPid1(): void {
     cCall('intptr_t signal(int, void *)', constants.signals[signal], cAddress('_exit'));
   };
   TERMINATING_SIGNALS.forEach(install);
-  // Node.js restores the default action when the last listener is removed.
+  // Install the handler again when the last listener is removed, because Node.js then restores the default action.
   process.on('removeListener', install);
 }
 
@@ -72,14 +72,15 @@ export function exitProcess(code: number): never {
  * standard streams stay open. Not on Windows. @throws Error, and otherwise never returns
  */
 export function restartProcess(nodeFlags: readonly string[]): never {
-  // Node.js has marked the standard streams close-on-exec, and a duplicate does not have that mark.
+  // Replace each standard stream with a duplicate, to clear the close-on-exec flag that Node.js has set.
   for (const stream of [0, 1, 2]) {
     const copy = cCall('int dup(int)', stream);
     cCall('int dup2(int, int)', copy, stream);
     closeSync(copy);
   }
   const isSingleFile = singleFile() !== undefined;
-  // A single-file command passes all of its arguments to the program.
+  // Pass the flags in NODE_OPTIONS, because a single-file executable hands all of its arguments to the program and none to
+  // Node.js.
   if (isSingleFile)
     process.env['NODE_OPTIONS'] = [process.env['NODE_OPTIONS'], ...nodeFlags].join(' ').trim();
   const nodeArgs = isSingleFile ? [] : [...process.execArgv, ...nodeFlags, ...process.argv.slice(1, 2)];
@@ -90,7 +91,8 @@ export function restartProcess(nodeFlags: readonly string[]): never {
 
 /** @returns whether the call returned 1, which for the allocator's functions means that it had an effect */
 function callGlibc(prototype: string, ...parameters: number[]): boolean {
-  // Loading the addon now could block on a hung disk, or fail after an upgrade has replaced it.
+  // Do nothing unless the addon is already loaded. Loading it now could block on a hung disk, or fail after an upgrade has
+  // replaced it.
   if (process.platform !== 'linux' || !isCLibraryLoaded()) return false;
   try {
     return cFunction(prototype)(...parameters) === 1;
@@ -115,7 +117,7 @@ export interface AllocatorThresholds {
   readonly mmapBytes: number;
 }
 
-/** By itself, glibc only ever raises these thresholds. Does nothing with another C library. */
+/** Sets glibc's thresholds, which it would otherwise only ever raise. Does nothing with another C library. */
 export function setAllocatorThresholds({ trimBytes, mmapBytes }: AllocatorThresholds): void {
   // Setting either threshold disables the automatic adjustment of both. Set the mmap threshold first, because only it can be
   // refused.

@@ -9,7 +9,9 @@ import { loadCollector } from './memory-tuning.ts';
 
 const MIB = 2 ** 20;
 
-/** Above 80 %, V8 ends the process if its collections take most of the time. */
+/**
+ * The share of the heap at which it counts as full. Above 80 %, V8 aborts the process if its collections take most of the time.
+ */
 const FULL_SHARE = 0.77;
 /** Usage may exceed FULL_SHARE by this share of the heap, until the next collection shows how much of it is garbage. */
 const UNVERIFIED_SHARE = 0.03;
@@ -88,7 +90,8 @@ export class HeapRoom {
 
   #fitsWithoutPause(allowedBytes: number): boolean {
     const oldBytes = this.usedBytes;
-    // The young generation is mostly garbage, unless the old one shows that much survives.
+    // Count only the old generation, because the young one is mostly garbage. Once the old one fills half of the heap, many
+    // objects evidently survive, so count both.
     const bytes = oldBytes > this.#heapBytes / 2 ? this.#measure() : oldBytes;
     if (Math.max(bytes, this.#liveBytes) > allowedBytes) this.#collectInBackground();
     return (

@@ -11,29 +11,32 @@ import {
 
 const MIB = 2 ** 20;
 
-/** The young generation is collected this often, */
+/** The interval between collections of the young generation. */
 const SCAVENGE_INTERVAL_MS = 200;
-/** if it holds this much. */
+/** A collection is skipped if the young generation holds less than this. */
 const MIN_SCAVENGE_BYTES = 3 * MIB;
 
-/** A main thread that is busier than this would soon need the memory again. Even a saturated one idles during some syncs. */
+/**
+ * Above this utilization of the main thread, the process counts as busy and keeps its free memory, which it would soon need
+ * again. Even a saturated thread idles during some syncs.
+ */
 const BUSY_UTILIZATION = 0.75;
 /**
- * The same holds for a process with this many page faults between two checks. Large values cause them while the main thread
- * waits.
+ * A process also counts as busy above this many page faults between two checks. Large values cause faults while the main thread
+ * is idle.
  */
 const BUSY_PAGE_FAULTS = 8000;
 const BUSY_ALLOCATOR: AllocatorThresholds = { trimBytes: 64 * MIB, mmapBytes: 32 * MIB };
 const QUIET_ALLOCATOR: AllocatorThresholds = { trimBytes: MIB / 8, mmapBytes: 2 * MIB };
 const RELEASE_CHECK_MS = 1000;
-/** A member that is not busy releases free memory as soon as its buffers have shrunk by this much, */
+/** A member that is not busy releases free memory as soon as its buffers have shrunk by this much. */
 const MIN_RELEASE_BYTES = MIB;
-/** and any member does after this many checks, because compilers and other threads free memory too. */
+/** Even a busy member releases free memory after this many checks, because compilers and other threads free memory too. */
 const MAX_CHECKS_PER_RELEASE = 10;
 
-/** A start that ends with this many bytes of buffers, of which an empty member has 23 MiB, is followed by a full collection, */
+/** A full collection follows a start that ends with this many bytes of buffers. An empty member has 23 MiB. */
 const MIN_START_BUFFER_BYTES = 64 * MIB;
-/** unless the heap is larger than this, as with a large v2 store. The pause could then cost a leader its term. */
+/** That collection is skipped for a larger heap, as with a large v2 store, because the pause could cost a leader its term. */
 const MAX_START_HEAP_BYTES = 64 * MIB;
 
 type Collector = (options?: { type: 'minor' }) => void;
@@ -106,7 +109,8 @@ function watchLoad(): () => boolean {
 function releaseMemoryPeriodically(): void {
   const hasBeenBusy = watchLoad();
   let checksSinceRelease = 0;
-  // The most memory in use since the last release. Reading the WAL and building the index have left free memory too.
+  // The most memory in use since the last release. It starts at infinity to force a first release, because reading the WAL and
+  // building the index have left free memory too.
   let peakBytes = Number.POSITIVE_INFINITY;
   setInterval(() => {
     const isBusy = hasBeenBusy();

@@ -13,7 +13,7 @@ export function nodeFlagAdvice(text: string): string | undefined {
   const flags = FLAGS_BY_TEXT.find(([pattern]) => pattern.test(text))?.[1];
   if (flags === undefined || text.includes('the Node.js flag')) return undefined;
   const given = [...process.execArgv, ...(process.env['NODE_OPTIONS'] ?? '').split(/\s+/)];
-  // A worker thread does not see the command line.
+  // Name the likely flags if none is found, because a worker thread does not see the command line.
   const flag = flags.find((name) => given.includes(name)) ?? flags.slice(0, 2).join(' or ');
   return `the Node.js flag ${flag} forbids this; remove it from the command line or NODE_OPTIONS`;
 }

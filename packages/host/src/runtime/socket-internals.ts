@@ -11,7 +11,10 @@ interface Handle {
   readonly _parent?: Handle;
 }
 
-/** `net.Socket` counts a large write only on completion, and does not count writes through a TLS socket that wraps it. */
+/**
+ * The socket's native handle, for its byte counts. `net.Socket` itself counts a large write only on completion, and does not
+ * count writes through a TLS socket that wraps it.
+ */
 function nativeHandle(socket: object | null): Handle | undefined {
   const own = (socket as { readonly _handle?: Handle | null } | null)?._handle;
   return own?._parent ?? own ?? undefined;

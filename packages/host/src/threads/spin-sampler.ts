@@ -1,4 +1,5 @@
-// The half of spin-watchdog.ts that runs on the sync thread. It adds up the main thread's CPU time since the last beat.
+// The half of spin-watchdog.ts that runs on the sync thread. It adds up the main thread's CPU time since the last beat of that
+// thread's timer.
 import { constants, openSync, readFileSync, readlinkSync, write } from 'node:fs';
 import { requestStack } from './spin-stack.ts';
 
@@ -8,7 +9,7 @@ const MS_PER_TICK = 10;
 const LOG_WAIT_MS = 500;
 const STACK_WAIT_MS = 1000;
 
-/** Indexes into the shared words. The order's length is 0 while nothing is watched. */
+/** Indexes into the shared words. `orderBytes`, the length of the encoded `SpinOrder`, is 0 while nothing is watched. */
 export const Word = { beats: 0, exemptions: 1, orderBytes: 2, stackBytes: 3 } as const;
 
 export interface SpinOrder {
@@ -21,7 +22,10 @@ export interface SpinOrder {
 
 export interface WatchdogMemory {
   readonly words: Int32Array;
-  /** A `SpinOrder` as JSON. Once a thread has taken it, the stack replaces it. */
+  /**
+   * The `SpinOrder` (the limit and the log lines) as JSON. Once a sync thread has claimed it, the main thread's stack replaces
+   * it.
+   */
   readonly order: Uint8Array;
 }
 
@@ -64,7 +68,7 @@ export class SpinSampler {
     this.#spentMs += Math.min(cpuMs - (this.#lastCpuMs ?? cpuMs), 2 * INTERVAL_MS);
     this.#lastCpuMs = cpuMs;
     const parsed: SpinOrder = JSON.parse(Buffer.from(order.buffer, 0, orderBytes).toString());
-    // Of several sync threads, only the one that takes the order logs it.
+    // With several sync threads, only the one that clears `orderBytes` logs and ends the process.
     if (this.#spentMs >= parsed.limitMs && Atomics.exchange(words, Word.orderBytes, 0) > 0)
       this.#endProcess(parsed);
   }
@@ -79,7 +83,8 @@ export class SpinSampler {
       const stack = Buffer.from(order.buffer, 0, Atomics.load(words, Word.stackBytes)).toString();
       if (stack !== '') this.#log(stackLines, stack);
     } finally {
-      // The kernel drops a SIGKILL that pid 1 sends to itself, but `exitOnSignalsAsPid1` has given SIGQUIT a handler in C.
+      // As pid 1, use SIGQUIT, for which `exitOnSignalsAsPid1` has installed a native handler. The kernel drops a SIGKILL that
+      // pid 1 sends to itself.
       process.kill(process.pid, process.pid === 1 ? 'SIGQUIT' : 'SIGKILL');
     }
   }

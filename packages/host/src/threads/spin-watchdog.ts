@@ -1,5 +1,6 @@
-// Ends a command whose main thread spins. A timer on that thread counts beats, and the sync thread adds up the CPU time that it uses
-// between two of them. A thread that is blocked, throttled or stopped uses none. Only Linux shows another thread's CPU time.
+// Kills the `etcd` process if its main thread is stuck in a busy loop. A timer on that thread counts beats, and the sync thread
+// adds up the main thread's CPU time between two beats. A thread that is blocked, throttled or stopped uses none. Only Linux
+// shows another thread's CPU time.
 import { createRequire } from 'node:module';
 import { INTERVAL_MS, type SpinOrder, type WatchdogMemory, Word } from './spin-sampler.ts';
 import { onStackRequest } from './spin-stack.ts';

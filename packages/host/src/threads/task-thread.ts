@@ -1,4 +1,5 @@
-// Calls functions in a worker thread. The thread keeps the process alive only during a call, and is parked at an exit.
+// Calls functions in a worker thread. The thread keeps the process alive only during a call, and is stopped at a safe point when
+// the process exits (see thread-parking.ts).
 import { parentPort, type ResourceLimits } from 'node:worker_threads';
 import { assert, WORKER_CODE_RANGE_MB } from '@quorate/base';
 import { ManagedWorker, parkIfAsked } from './thread-parking.ts';

@@ -2,7 +2,7 @@
 import { isMainThread } from 'node:worker_threads';
 import { realPath } from '../disk/real-path.ts';
 
-/** Nobody can create a file there, so relative paths go on failing as they do in a deleted directory. */
+/** The working directory to use in place of a deleted one. Nobody can create a file there, so relative paths still fail. */
 const UNWRITABLE_DIRECTORY = '/sys';
 
 /**
@@ -41,7 +41,7 @@ export function deletedDirectoryFlags(): string[] {
 
 function isDeleted(): boolean {
   try {
-    // `process.cwd()` is cached.
+    // Ask the kernel, because `process.cwd()` is cached.
     realPath('.');
     return false;
   } catch (error) {
