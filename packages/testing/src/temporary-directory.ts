@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { hostProcess, parkWorkers, rm, spawnUnmocked } from '@quorate/host';
 
-// The test may mock these for its application.
+// Take the real functions from the host process, because the test may mock `node:fs` for its application.
 const { mkdtempSync, rmSync } = hostProcess().getBuiltinModule('node:fs');
 
-/** Supervisors such as systemd signal every process of a job, including this one. */
+/** The cleaner ignores signals, because supervisors such as systemd signal every process of a job. */
 const SHELL_CLEANER = 'trap "" HUP INT TERM; read line; command -p rm -rf -- "$0"';
 const NODE_CLEANER = `process.stdin.resume().on('close', () =>
   require('node:fs').rmSync(process.argv[1], { recursive: true, force: true, maxRetries: 10 }))`;
