@@ -10,7 +10,7 @@ export const POLL_INTERVAL_MS = 2_000;
 export const FIRST_POLLS = 4;
 export const FIRST_POLL_INTERVAL_MS = 300;
 export const AUTH_POLL_INTERVAL_MS = 60_000;
-/** A live view rests at least this long after a reload, and `REST_FACTOR` times as long as the reload took. */
+/** A live view waits at least this long after a reload, and `REST_FACTOR` times as long as the reload took. */
 export const MIN_REST_MS = 500;
 export const REST_FACTOR = 4;
 export const SEARCH_DELAY_MS = 200;

@@ -119,7 +119,7 @@ export const v2Access: AccessControl = {
     }));
   },
   async addUser(name, password) {
-    // The same request would change an existing user's password.
+    // Check first, because for an existing user the same PUT would change the password.
     if ((await v2Access.users()).some((user) => user.name === name))
       throw new ApiError('other', `The user ${name} already exists.`);
     return putV2('user', name, { password });

@@ -37,7 +37,10 @@ export interface Member extends ListedMember, Scrape {
   /** Whether this page has ever read its metrics. */
   readonly wasReached: boolean;
   readonly earlierMetrics: Metrics | undefined;
-  /** These name the alarms. The Alarm RPC would append a log entry at every poll. */
+  /**
+   * The errors from the Status RPC, which name the alarms. The Alarm RPC is avoided, because it would append a log entry at every
+   * poll.
+   */
   readonly statusErrors: readonly string[] | undefined;
 }
 
@@ -211,7 +214,7 @@ async function refresh(): Promise<void> {
       if (!(await failOver(data))) throw error;
       return readCluster(data);
     });
-    // A member that is cut off still responds, but can serve nothing.
+    // If this member has no leader, switch to one that has. A partitioned member still responds, but cannot serve requests.
     const better = next.hasLeader ? undefined : next.members.find((one) => !one.isLearner && hasLeader(one));
     if (better?.base !== undefined) endpoint.set(better.base);
     cluster.set({ data: next });

@@ -34,7 +34,7 @@ const LEADERLESS = {
 let auth: AuthState = {};
 /** By member ID, from the last comparison. */
 let hashes = new Map<string, MemberFacts['hash']>();
-/** Learned without the member list, which needs a login. */
+/** Whether the member's metrics show no leader. This is known even without the member list, which needs a login. */
 let isLeaderless = false;
 
 function healthOf({ members, timeSeconds, isStalled }: Cluster): Health {
@@ -66,7 +66,7 @@ function currentStatus(): Status {
 }
 
 function update(): void {
-  // A member that does not publish this setting reveals it only when a v2 request fails.
+  // Take v2 support from the member's settings if it publishes them. Otherwise it becomes known only when a v2 request fails.
   const isServed = settingsOf(cluster.value.data?.current ?? {}).servesV2;
   if (isServed !== undefined && isServed !== servesV2.value) servesV2.set(isServed);
   status.set(currentStatus());
@@ -105,7 +105,10 @@ async function pollLeader(): Promise<never> {
   }
 }
 
-/** A simple token expires on each member that does not see it, and a failover or Activity would then need a new login. */
+/**
+ * Uses the token on the other members. A simple token expires on each member that does not see it, and a failover or the Activity
+ * page would then need a new login.
+ */
 async function keepTokenAlive(): Promise<void> {
   if (sessionStorage.getItem(AUTH_TOKEN) === null) return;
   const others =

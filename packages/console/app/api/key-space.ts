@@ -15,7 +15,10 @@ import {
   type WatchResponse,
 } from './v3-store.ts';
 
-/** A page cannot repeat a progress request, which Go etcd needs. `etcdctl ui` repeats it for the page. */
+/**
+ * The member from which to read history. Go etcd needs repeated progress requests, which a browser cannot send, so this prefers a
+ * Quorate member. Under `etcdctl ui`, the relay repeats them instead.
+ */
 function historyBase(): string | undefined {
   return session.value.relay ? undefined : quorateBase();
 }

@@ -55,7 +55,7 @@ async function readOnce(name: Bytes, limits: Queue['counts'], signal: AbortSigna
     list('idle', 1),
     readKeys([...leases.keys()], { keys_only: true, revision }, signal),
   ]);
-  // A claim outlives its job for a moment.
+  // Count only the claims whose job still exists, because a claim outlives its job for a moment.
   const running = claimedJobs.flatMap((entry) => entry?.key ?? []);
   const keys = {
     Running: running,

@@ -33,8 +33,8 @@ async function confirmSchedules(names: readonly Bytes[], signal: AbortSignal): P
 }
 
 /**
- * Finds the contests of keys that are named like a contender's key, even if they are no longer attached to their leases.
- * Applications use such names too, so the lease, the value or the history must confirm each one.
+ * Finds the locks, elections and semaphores ("contests") of keys that are named `NAME/LEASE_ID`, even if they are no longer
+ * attached to that lease. Applications use such names too, so the lease, the value or the history must confirm each one.
  */
 async function confirmContests(keys: readonly Bytes[], signal: AbortSignal): Promise<Recipe[]> {
   const wasCaller = async ({ key, version, created }: Entry): Promise<boolean> => {
@@ -61,7 +61,7 @@ export async function findContestAbove(
   for (const name of [...names].slice(0, LOCK_CHECK.folders)) {
     const options = { keys_only: true, limit: LOCK_CHECK.keys };
     const page = await readRange(prefixRange(`${name}/`), options, signal).catch(unlessForbidden);
-    // A response with only keys has no leases.
+    // Go by the key names and let `confirmContests` read the lease, because a keys-only response omits leases.
     const named = (page?.kvs ?? [])
       .map((kv) => toEntry(kv).key)
       .filter((key) => contestNamedBy(key) === name);

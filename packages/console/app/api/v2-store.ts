@@ -121,7 +121,7 @@ export const v2Store: KeyStore = {
 
   async put(key, value, expected, expiry) {
     const body = new URLSearchParams({ value: requireText(value) });
-    // A write without a TTL would make the key permanent.
+    // Keep the remaining TTL, because a write without one would make the key permanent.
     const ttlSeconds =
       expiry || expected?.ttlSeconds === undefined ? undefined : (await v2Store.get(key))?.ttlSeconds;
     if (ttlSeconds !== undefined) body.set('ttl', String(Math.max(1, ttlSeconds)));

@@ -33,7 +33,8 @@ export function CodeEditor(props: CodeEditorProps): VNode {
   }, [library]);
   useLayoutEffect(() => editor?.setText(text), [editor, text]);
   useLayoutEffect(() => editor?.setSyntax(syntax), [editor, syntax]);
-  // After a failover, the member that has the editor's file is gone, but keys can still be written.
+  // Fall back to a plain text area, so that keys can still be written. The editor's download fails if the member that served the
+  // page is gone.
   if (error !== undefined)
     return (
       <textarea

@@ -27,7 +27,10 @@ export interface EditorHandle {
 
 const LANGUAGES: Readonly<Record<Syntax, Extension>> = { JSON: json(), YAML: yaml() };
 
-/** Chromium would give the new text the color of the old in a style attribute, which the content security policy forbids. */
+/**
+ * Replaces the selection with typed text directly. Chromium would copy the old text's color into a style attribute, which the
+ * content security policy forbids.
+ */
 function typeOverSelection({ inputType, data }: InputEvent, view: EditorView): boolean {
   if (inputType !== 'insertText' || data === null || view.state.selection.main.empty) return false;
   view.dispatch(view.state.replaceSelection(data), { userEvent: 'input.type', scrollIntoView: true });

@@ -15,7 +15,7 @@ function insertLine(view: EditorView): boolean {
   return true;
 }
 
-/** Text that is typed at the start goes after the mark. Selecting the mark or pressing Backspace still removes it. */
+/** Text that is typed at the start goes after the byte order mark. Selecting the mark or pressing Backspace still removes it. */
 const cursorAfterMark = EditorState.transactionFilter.of((transaction) =>
   transaction.newSelection.main.to === 0 && transaction.newDoc.sliceString(0, 1) === '\ufeff'
     ? [transaction, { selection: { anchor: 1 }, sequential: true }]

@@ -82,7 +82,7 @@ export interface Tick {
   readonly meaning: 'tick' | 'creation' | 'either';
 }
 
-/** The key `last` first holds the time of the schedule's creation. Ticks fall on whole seconds. */
+/** Parses a schedule's `last` key, which holds the creation time until the first tick. Only ticks always fall on whole seconds. */
 export function readTick({ value, version }: StoredKey): Tick | undefined {
   const timeMs = Date.parse(
     /^(\d{4}-\d\d-\d\dT[\d:]{8}\.\d{3}Z) -?[0-9a-f]{1,16}( |$)/.exec(value)?.[1] ?? '',

@@ -25,7 +25,7 @@ import { Findings } from './findings.tsx';
 
 function storageOf(member: Member): { used: number; quota: number; share: number } {
   const { metrics } = member;
-  // Go etcd holds its file size against the quota; Quorate up to 0.2 counts the pages in use.
+  // Go etcd counts its file size against the quota; Quorate up to 0.2 counts the pages in use.
   const isGo = isGoEtcd(member);
   const used =
     (metrics?.sum('quorate_quota_backend_used_bytes') ||

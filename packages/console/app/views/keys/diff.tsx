@@ -91,7 +91,8 @@ function ObjectDiff({ before, after }: DiffProps): VNode {
 export function Diff({ before, after }: DiffProps): VNode {
   return useMemo(() => {
     if ([before, after].some(recognizeKubernetes)) return <ObjectDiff before={before} after={after} />;
-    // Indenting would hide a change of white space alone, and plain text a change of line endings.
+    // Use the first form in which the values differ. Indenting would hide a change of white space alone, and plain text a change
+    // of line endings.
     const changesEndings = before && after && before.includes('\r') !== after.includes('\r');
     const forms = changesEndings ? [escapeLines] : [indented, toDisplayText, escapeLines];
     const show = forms.find((form) => form(before) !== form(after)) ?? indented;

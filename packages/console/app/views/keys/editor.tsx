@@ -143,7 +143,7 @@ export function Editor({ store, original, onClose }: EditorProps): VNode {
   };
   const overwrite = async (current: Entry): Promise<void> => {
     const value = toValue(draft);
-    // Without a merge, the page already shows everything that would change.
+    // Overwrite without asking if there is no merge, because the page then already shows everything that would change.
     if (merged === undefined || merged === value) return write(value, current);
     ask({
       title: 'Undo the other change too?',

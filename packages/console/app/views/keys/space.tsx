@@ -61,7 +61,7 @@ async function askMember({ prefix, trigger }: SpaceProps, signal: AbortSignal): 
   if (separatorOf('v3') !== '/') return 'Needs the separator /';
   if (refused === session.value) return NEEDS_ROOT;
   while (!cluster.value.data && !cluster.value.error && !signal.aborted) await sleep(POLL_INTERVAL_MS / 10);
-  // A member ranks full keys, which a proxy's namespace would not match.
+  // Skip the member's scan behind a proxy, because it reports full keys, which do not match those in the proxy's namespace.
   if (cluster.value.data?.isProxied) return 'Not reported through a proxy';
   const storeBytes = cluster.value.data?.current?.metrics?.sum('etcd_mvcc_db_total_size_in_use_in_bytes');
   if (trigger !== null && (storeBytes === undefined || storeBytes > AUTOMATIC_SCAN_BYTES))

@@ -1,5 +1,5 @@
-// The tree of folders and keys. Each open folder loads one page of its children, and a second from the
-// selected one if that is further down.
+// The tree of folders and keys. Each open folder loads one page of its children, and a second page that starts at the selected
+// child if that is further down.
 
 import { type Bytes, escapeBytes, formatCount, plural } from '@quorate/admin';
 import type { VNode } from 'preact';

@@ -18,11 +18,11 @@ import { ScheduleCard } from './schedule.tsx';
 const CARDS = { contest: ContestCard, queue: QueueCard, schedule: ScheduleCard };
 const REFUSED: Scan = { recipes: [], scanned: 0, isComplete: false };
 
-/** A long scan is too costly to repeat, and a refused one would fill the audit log. */
+/** Whether a scan must not be repeated automatically. A long one is too costly, and a refused one would fill the audit log. */
 const isFinal = (scan: Scan): boolean => scan.scanned > SEARCH_BATCH_KEYS || !scan.isComplete;
 
 async function scanReadable(prefix: Bytes, signal: AbortSignal): Promise<Scan> {
-  // A user whose permissions the page does not know may have them for the folder alone.
+  // If the prefix is refused, try it as a folder, because the user's permissions may cover only `PREFIX/`.
   for (const candidate of prefix ? [prefix, `${prefix}/`] : [prefix]) {
     const scan = await scanRecipes(candidate, signal).catch(unlessForbidden);
     if (scan !== undefined) return scan;
