@@ -47,7 +47,8 @@ function afterNumber(field: FieldInfo, bytes: Uint8Array, start: number, end: nu
   if (field.repeated || !isShortest(bytes, start)) return -1;
   if (field.kind === 'bool') return size === 1 && low <= 1 ? cursor.pos : -1;
   if (size <= 4 || field.bigint) return cursor.pos;
-  // Decoding truncates a value to 32 bits, or rounds it to a double.
+  // A longer value is canonical only if decoding keeps it exactly, instead of truncating it to 32 bits or rounding it to a
+  // double.
   const exact = readInt64BigInt(bytes, start, end);
   const isKept =
     field.kind === 'int64' || field.kind === 'uint64'
