@@ -41,7 +41,7 @@ export interface IssuedCertificate extends Identity {
 }
 
 function checkIdentities(identities: readonly Identity[]): void {
-  // Some file systems ignore case.
+  // Compare names in lower case, because some file systems ignore case.
   const taken = new Set(['ca', MEMBER_COMMON_NAME]);
   for (const { name, hosts = [] } of identities) {
     const quoted = JSON.stringify(name);

@@ -91,7 +91,7 @@ export function readKeyPair(certFile: string, keyFile: string): KeyPair {
   const key = withoutBlanks(readTlsFile('key file', keyFile).toString());
   const privateKey = parseKey(key, keyFile);
   try {
-    // OpenSSL compares the two only if they are of the same type.
+    // Check the pair explicitly, because OpenSSL compares the certificate and the key only if they are of the same type.
     if (!new X509Certificate(cert).checkPrivateKey(privateKey)) {
       throw new Error('tls: private key does not match public key');
     }
@@ -167,7 +167,7 @@ export function reloading<T>(settings: FileSettings, build: (material: TlsMateri
   let failure: { readonly part: Part; readonly state: string } | undefined;
   // Cached, because every metrics scrape reads them and a CA bundle may be large.
   let expiries: Readonly<Record<Part, Date | undefined>> | undefined;
-  // A pipe, such as a shell's process substitution, can be read only once.
+  // Reload only regular files, because a pipe, such as a shell's process substitution, can be read only once.
   const reloadable = PARTS.filter((part) =>
     paths[part].every((path) => statSync(path, { throwIfNoEntry: false })?.isFile() !== false),
   );

@@ -30,7 +30,8 @@ export class RevocationList {
   check(leaf: X509Certificate): string | undefined {
     this.#reload();
     for (let sent: X509Certificate | undefined = leaf; sent !== undefined; sent = sent.issuerCertificate) {
-      // OpenSSL clients send the root unasked, and its serial number may equal that of a certificate it has revoked.
+      // Skip a self-signed root. OpenSSL clients send it unasked, and its serial number may equal that of a certificate it has
+      // revoked.
       if (this.#serials.has(canonical(sent.serialNumber)) && (sent === leaf || !isSignedBy(sent, sent))) {
         return `transport: certificate serial ${canonical(sent.serialNumber)} revoked`;
       }

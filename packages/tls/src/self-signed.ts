@@ -33,7 +33,8 @@ export async function selfSignedFiles(
   hosts: readonly string[],
   years: number,
 ): Promise<SelfSignedFiles> {
-  // Given a literal name in `join`, file tracers would copy every such file that they find, private keys included.
+  // Keep the literal names out of `join`. A bundler's file tracer would otherwise copy every file with such a name, private keys
+  // included.
   const pathOf = (name: string): string => join(directory, name);
   const [certFile, keyFile] = [pathOf('cert.pem'), pathOf('key.pem')];
   const isDue = (): boolean => (earliestExpiry(certFile)?.getTime() ?? 0) < Date.now() + RENEWAL_MARGIN_MS;

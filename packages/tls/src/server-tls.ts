@@ -57,7 +57,7 @@ export function serverTls(settings: ServerTlsSettings): ServerTlsOptions {
     const refresh = reloading(settings, ({ pair }) => ({ ...protocol, ...pair }));
     return { ...refresh(), refresh: renewing(settings, refresh) };
   }
-  // Resumption would bypass the checks below.
+  // Disable session tickets, because resumption would bypass the checks below.
   const secureOptions = protocol.secureOptions | constants.SSL_OP_NO_TICKET;
   const current = reloading(settings, ({ pair, ca }) => {
     const trust = new TrustStore(ca, 'clientAuth');
