@@ -72,7 +72,7 @@ export function makeDataDirs(disk: Disk, paths: DataPaths): void {
     makeDirectoryDurable(disk, parentPath(paths.walDir));
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
-    // Only what seemed to be missing is created.
+    // Only paths that seemed to be missing are created, so EEXIST suggests a dangling symbolic link.
     const advice =
       error.code === 'EEXIST'
         ? '. If it is a symbolic link, check that the disk of its target is mounted'

@@ -109,8 +109,9 @@ export function expectNoLoss({ log, lostStore, lostLog }: Inventory): void {
 }
 
 /**
- * For a member that is about to found a cluster, which would pass for the lost one. A member that joins gets its data back.
- * Side files alone are what a reset leaves. They count only beside an emptied WAL or store.
+ * Refuses to found a cluster if the files show that this member had data, because the new cluster would pass for the lost one. A
+ * joining member needs no such check: it gets its data back. A deliberate reset leaves side files behind, so they count only
+ * beside an emptied WAL or store.
  * @throws FatalError, DiskError
  */
 export function expectNoEarlierMember(disk: Disk, paths: DataPaths): void {
@@ -176,7 +177,7 @@ function offlineChanges(
     if (entry?.type !== EntryType.EntryConfChange || entry.term !== term) return false;
     return ConfChange.decode(entry.data).ID === 0n;
   });
-  // With a tiny --snapshot-count, a founder takes a snapshot there too.
+  // A snapshot in term 1 proves no restore if the history is a founder's: a tiny --snapshot-count causes one there too.
   const isFounded = (): boolean => readHistory(disk, memberDir)?.history.kind === 'founded';
   return {
     restore: marks.find(({ term }) => term === 1 && !isFounded()),

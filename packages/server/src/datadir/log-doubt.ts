@@ -37,7 +37,7 @@ export class LogDoubt {
     this.#guarded(() => this.#file.remove());
   }
 
-  /** The doubt ends at once. A crash may bring it back, which only delays a vote. @throws DiskError, FatalError (rejects) */
+  /** Clears `index` at once. A crash may leave the file, which only delays a vote. @throws DiskError, FatalError (rejects) */
   async clearInBackground(): Promise<void> {
     this.#index = undefined;
     await this.#file.removeInBackground();

@@ -1,5 +1,5 @@
-// The file `member/recovery-points`: how much of the replaced history each recovery knew of. Every member of the new history keeps
-// a copy, because an old member that has applied more may return after the recovered one is gone.
+// The file `member/recovery-points`: for each recovery, the last log position of the replaced history that it knew of. Every
+// member of the new history keeps a copy, because an old member that has applied more may return after the recovered one is gone.
 
 import type { Disk } from '@quorate/base';
 import { parseRecoveryPoints, type RecoveryPoint } from '../contracts/peer-report.ts';

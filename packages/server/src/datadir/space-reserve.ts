@@ -106,7 +106,7 @@ export class SpaceReserve {
 
   *#fill(sizeBytes: number): DiskSteps {
     const file = yield* openStep(this.#disk, this.#path, 'replace');
-    // A file system that compresses would store no zeros.
+    // Write random bytes, because zeros would take no space on a file system that compresses.
     const chunk = randomBytes(Math.min(CHUNK_BYTES, sizeBytes));
     try {
       for (let at = 0; at < sizeBytes && this.#state === 'settled' && !this.#isStopped; at += chunk.length) {

@@ -1,5 +1,5 @@
-// The file `member/superseded`. A member on the wrong side may have a quorum of its own, and would serve again after every
-// restart until it next hears from the other side.
+// The file `member/superseded`. It records that this member has stopped because its history is the wrong one. Such a member may
+// have a quorum of its own, and would otherwise serve after every restart until it next hears from the other history.
 
 import type { Disk } from '@quorate/base';
 import { withNamedPaths } from '@quorate/host';
@@ -26,7 +26,7 @@ export function expectNotSuperseded(disk: Disk, memberDir: string): void {
   if (!file.exists()) return;
   const [stored, message = ''] = file.lines();
   const reason = REMEMBERED.find((one) => one === stored) ?? 'superseded';
-  // A refusal names the file itself.
+  // The message for `refused` already tells the operator to delete this file.
   if (reason === 'refused') throw new WrongHistoryError(reason, message);
   throw new WrongHistoryError(
     reason,

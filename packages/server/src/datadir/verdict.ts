@@ -1,9 +1,9 @@
 // The verdict on a data directory, as a pure function of facts. inventory.ts reads the facts and words the verdict.
 //
-// A start replays the log onto the store. That yields the member's state only if the store stands within the log, and at or after
-// every change that no entry describes. For example, a member takes a snapshot at index 100, purges the entries before it, and
-// crashes at 120. Any store from 100 to 120 is whole after the replay. One at 90 lacks ten entries for good, and one at 130 proves
-// that the log has lost acknowledged entries.
+// A start replays the log onto the store. That yields the member's state only if the store's applied index lies within the log,
+// and at or after every change that no entry describes. For example, a member takes a snapshot at index 100, purges the entries
+// before it, and crashes at 120. Any store from 100 to 120 is whole after the replay. One at 90 lacks ten entries for good, and
+// one at 130 proves that the log has lost acknowledged entries.
 import { assert } from '@quorate/base';
 import type { WalPosition } from '@quorate/storage';
 
@@ -19,7 +19,10 @@ export interface LogFacts {
   readonly hadRestoredV2: boolean;
   /** The last recovery that the replay would cross, likewise. */
   readonly recoveryIndex: number;
-  /** A `.snap` file after the end that this member took as the sole voter. A crash can leave only a leader's snapshot there. */
+  /**
+   * A `.snap` file after `end` that this member took as the sole voter. It proves a loss, because a crash can leave only a
+   * snapshot received from a leader ahead of the log.
+   */
   readonly ownSnapshotIndex: number;
   /** The log and the store both list this member and no other. */
   readonly isAlone: boolean;

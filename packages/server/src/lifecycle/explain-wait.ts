@@ -49,7 +49,7 @@ export function describeWait(
     ? 'the election of a leader'
     : `a quorum of ${quorum} of the ${voters.length} voters`;
   const foreign = voters.filter(({ id }) => member.agreement.isForeign(id)).length;
-  // A history that has an ID has had a quorum, so this member is not the one that was just restored.
+  // The advice is for a member that was just restored, whose history has no ID yet. A history with an ID has had a quorum.
   const isOutvoted = voters.length - foreign < quorum && member.agreement.history()?.id === undefined;
   const reason = [`waiting for ${what}`, ...absent].join('; ');
   if (isOutvoted) return reason + OUTVOTED_ADVICE;

@@ -58,7 +58,7 @@ export function setAside(disk: Disk, paths: DataPaths, wallMs: number): string {
     for (let n = 2; isTaken(`${memberDir}.${suffix}`) || isTaken(joinPath(walDir, suffix)); n++)
       suffix = `set-aside-${time}-${n}`;
     if (hasSeparateWal(paths) && Wal.exists(disk, walDir)) {
-      // The directory may be a mount point, and may hold other files.
+      // Move the segments one by one, because --wal-dir may be a mount point, and may hold other files.
       const target = joinPath(walDir, suffix);
       makeDirectoryDurable(disk, target);
       for (const name of disk.list(walDir).filter((one) => one.endsWith('.wal'))) {

@@ -1,4 +1,5 @@
-// What the supervisor needs from the outside: a host that runs members, and a route by which a member gets its place in a cluster.
+// What the supervisor needs from the outside: a host that runs members, and a route by which a member gets its identity in a
+// cluster.
 import type { FatalError } from '@quorate/base';
 import type { ServerConfig } from '../config/index.ts';
 import type { MemberApi } from '../contracts/member-api.ts';

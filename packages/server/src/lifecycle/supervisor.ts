@@ -1,5 +1,5 @@
-// The one owner of a server's life: it asks its route for a place, runs the member, restarts it on a new store, and heals or
-// halts when it fails. It does no I/O of its own, so the simulator runs it unchanged. See DESIGN.md.
+// The one owner of a server's life: it asks its `Route` how the member is to start, runs the member, restarts it on a new store,
+// and heals or halts when it fails. It does no I/O of its own, so the simulator runs it unchanged. See DESIGN.md.
 import { assert, type FatalError, isError } from '@quorate/base';
 import { MAX_ATTEMPTS } from './limits.ts';
 import type { Attempt, Host, Instance, Learner, Route, StartSettings } from './route.ts';
@@ -99,7 +99,7 @@ export class Supervisor<I extends Instance> {
         if (attempt === undefined) throw error;
         failure = error;
       } finally {
-        // The route may keep the context, and an error's stack trace refers to the member that has failed.
+        // Drop the error: the route may keep the context, and the error's stack trace would keep the failed member in memory.
         context.failure = undefined;
         attempt?.end?.();
         ending.removeEventListener('abort', cancel);

@@ -1,4 +1,4 @@
-// Counts a cluster's working voters from the standings of its members.
+// Counts a cluster's working voters from what its members report about themselves (`Standing`).
 import { type Ability, abilityOfRunning, countVoters, type VoterCount } from '@quorate/admin/voters';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
 import type { MemberStanding, Standing } from '../contracts/healing.ts';

@@ -39,11 +39,11 @@ function* subsets(ids: readonly bigint[], size: number): Generator<bigint[]> {
 }
 
 /**
- * The members that a restore has named, if a quorum of them is a minority of the old cluster's `voters`. Otherwise the restored
- * cluster could not have added a member before a person had restored a majority, and the result is undefined.
+ * The founders of a restored cluster, if a quorum of them is a minority of the old cluster's `voters`. Otherwise the result is
+ * undefined: such a cluster cannot add a member until an operator has restored a majority.
  *
  * A cluster's ID is a hash of its founders' IDs, in every release. For example, if m1 was restored alone and m2 has joined it, the ID is
- * the hash of m1's. If there are too many candidates, nobody is proved to have been restored.
+ * the hash of m1's. If there are too many subsets to try, the result is empty.
  * @param ids of the members that the restored cluster has or has had
  */
 export function fewFounders(clusterId: bigint, ids: readonly bigint[], voters: number): bigint[] | undefined {

@@ -1,5 +1,5 @@
-// The one gate for steps that can cost data or a member's place. A caller states what it has observed; the gate decides whether
-// that is proof, and logs it. No I/O and no state. See ../../lifecycle/DESIGN.md.
+// The one gate for steps that can cost data or a member's identity. A caller states what it has observed; the gate decides
+// whether that is proof, and logs it. No I/O and no state. See ../../lifecycle/DESIGN.md.
 import { assert, hex64 } from '@quorate/base';
 import type { HistoryRelation } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
@@ -54,7 +54,9 @@ export type Step =
       /** The data is intact, so only a newer history justifies it. */
       readonly needsNewerHistory: boolean;
       readonly hasQuorum: boolean;
-      /** The cluster has committed the removal of the data's member, and an operator has added a place for this process since. */
+      /**
+       * The cluster has committed the removal of the data's member, and an operator has since run `member add` for this process.
+       */
       readonly isReplaced?: boolean;
     }
   /** `leadsHere`: the cluster lists the member at a peer URL of this process. */

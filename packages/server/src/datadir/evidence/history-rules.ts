@@ -19,7 +19,7 @@ export interface LocalView {
   termAt(index: number): number | undefined;
   /** A committed entry; undefined if it is compacted, or not known to be committed. */
   identityAt?(index: number): EntryIdentity | undefined;
-  /** Where the terms began, without a gap up to the last committed entry. */
+  /** The first entry of each recent term. No term is skipped, up to the last committed entry. */
   termStarts?(): readonly TermStart[];
   /** Whether this member leads as the only voter, so that nothing can be committed without it. */
   leadsAlone?(): boolean;
@@ -40,7 +40,7 @@ export function rejectionOf(own: PeerReport, peer: PeerReport, local: LocalView)
 
 /** Applied entries are committed. In one log they have one term each, and terms never decrease. */
 function isForked(own: PeerReport, peer: PeerReport, local: LocalView): boolean {
-  // Both sides of a fork may have reached the same term.
+  // Compare the entries' fingerprints too, because both sides of a fork may have reached the same term.
   const theirs = peer.lastRequest;
   const ours = theirs && local.identityAt?.(theirs.index);
   if (theirs && ours && (ours.term !== theirs.term || ours.fingerprint !== theirs.fingerprint)) return true;
@@ -79,8 +79,8 @@ function isStranger(own: PeerReport, peer: PeerReport): boolean {
 }
 
 /**
- * Whether this member must stop, given what responds at the other voters' peer URLs. Requests do not count here: anybody's
- * test copy can send them.
+ * Whether this member must stop, given what responds at the other voters' peer URLs. Incoming requests do not count, because a
+ * test copy of a member can send them too.
  * @param responses by the ID of the voter that was asked; only those of this cluster ID
  * @param rescue says how to save the writes that only this member has
  * @param knownIds of the members that this cluster has or has had
@@ -110,10 +110,12 @@ export function verdictOf(
     if (isNamed && report.memberId === id && replaces(report, own, voters))
       return superseded(id, unrecovered(own, report, rescue));
     const isOther = isNamed && (rejection === 'unrelated' || rejection === 'successor');
-    // Followers trim their logs earlier than their leader, which may be the only one that can still tell.
+    // A follower also counts as forked if its leader does: followers compact their logs earlier, so only the leader may still be
+    // able to detect the fork.
     const leader = responses.get(report.leaderId);
     const isLed = leader?.report.leaderId === report.leaderId && leader.report.term === report.term;
-    // A reverted founder can lead alone in the very term in which it led the others.
+    // The leader must know this follower as started, because a founder whose disk was reverted can lead alone in the same term in
+    // which it led the others.
     const isLedByFork = isLed && leader.report.started.includes(id) && showsFork(leader);
     const hasForked = showsFork({ report, rejection }) || isLedByFork;
     if (isOther || hasForked || report.rejection === 'stranger') against.push(id);
@@ -142,8 +144,9 @@ function showsFork({
 }
 
 /**
- * A recovery replaces its predecessor at once, and a restore once most of the members have started in it. Both are deliberate, so with
- * a leader they also replace an older history that the snapshot file did not name.
+ * Whether the peer's history replaces this member's. A recovered history replaces its predecessor at once, and a restored one
+ * once most members have started in it. An operator orders both, so once they have a leader, they also replace an older history
+ * that is not among their ancestors.
  */
 function replaces(
   { history: other, leaderId, started }: PeerReport,
@@ -159,9 +162,10 @@ function replaces(
 }
 
 /**
- * Whether this member has refounded the cluster of a sender that it does not know, and so never asks. That cluster still
- * exists if it has a leader, or if the sender was running when this member founded its own. If the sender's history began later,
- * this member also stops, but it is the others who began again.
+ * Decides whether this member must stop because it has founded an existing cluster again. The evidence is a request from a sender
+ * that this member does not know, and therefore never polls. The sender's cluster still exists if it has a leader, or if the
+ * sender was running when this member founded its own. If the sender's history is the newer one, this member also stops, but with
+ * an error that says that the others have founded the cluster again.
  */
 export function verdictOnUnknown(
   own: PeerReport,

@@ -16,7 +16,10 @@ export function outranks(a: SurvivorPosition, b: SurvivorPosition): boolean {
   return order === 0 ? a.historyId > b.historyId : order > 0;
 }
 
-/** Whether `a` has every write of `b`. Once that is false it stays false, so a late response cannot make both give way. */
+/**
+ * Whether `a` has every write of `b`. Once that is false it stays false, so a late response cannot make each discard its data for
+ * the other.
+ */
 function covers(a: SurvivorPosition, b: SurvivorPosition): boolean {
   return b.isUnchanged === true && comparePositions(a.last, b.lastWrite) >= 0;
 }
@@ -24,7 +27,7 @@ function covers(a: SurvivorPosition, b: SurvivorPosition): boolean {
 /**
  * What the only voter of a recovered cluster does about a sibling cluster with a quorum. `stop` leaves the data to a person.
  * @param other undefined if the member that responded has joined that cluster later
- * @param voters of the sibling cluster. One that has grown never gives way.
+ * @param voters of the sibling cluster. A sibling with more than one voter always continues.
  */
 export function siblingVerdict(
   own: SurvivorPosition,

@@ -2,7 +2,7 @@
 import type { LogPosition, RecoveryPoint } from '../../contracts/peer-report.ts';
 import { comparePositions, mayHold } from './log-position.ts';
 
-/** The last entries of a log that hold a write. Elections and membership changes are no loss. */
+/** The last entries of a log that hold a write. Entries for elections and membership changes do not count as writes. */
 export interface LastWrites {
   readonly applied: LogPosition;
   /** Committed or not. */

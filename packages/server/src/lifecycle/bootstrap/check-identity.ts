@@ -6,8 +6,8 @@ import type { MemberOptions } from '../../member/options.ts';
 import { sameAddresses } from './resolve.ts';
 
 /**
- * etcd ignores --name and the --initial-* flags after the first start, so they may be outdated. Without --self-heal, they
- * therefore count only if they name another member exactly.
+ * etcd ignores --name and the --initial-* flags after the first start, so they may be outdated. Without --self-heal, the flags
+ * therefore prove a copy only if they match another member's name and peer URL.
  * @throws UnusableData (rejects)
  */
 export async function checkIdentity(

@@ -85,7 +85,7 @@ async function assemble(startup: Startup): Promise<Member> {
   }
   const node = startRaft(startup, log, { ...state, history });
   const { kv, backend, v2, cluster } = state;
-  // The backend's members, because `cluster` is still at the snapshot: later entries are replayed after the start.
+  // Pass the members from the backend, because `cluster` is still at the snapshot: later entries are replayed after the start.
   await options.beforeStart?.({ memberId, clusterId, kv, backend, members: storedMembers(backend) });
   startup.cleanups.push(() =>
     options.disk instanceof AnchoredDisk ? options.disk.stopWaiting() : undefined,

@@ -51,7 +51,7 @@ export function forceNewCluster(
       ),
     });
   // The cluster must always have a voter, so this member is added first. It starts with a placeholder URL, because a member
-  // that is about to be removed may have its real ones.
+  // that is about to be removed may have the same peer URLs.
   const isNew = own === undefined;
   if (isNew) changes.push(self(ConfChangeType.ConfChangeAddNode, [`http://${hex64(memberId)}.invalid:2380`]));
   if (own === 'learner') {

@@ -12,7 +12,7 @@ import { sideFile } from '../../datadir/side-files.ts';
 import type { OpenedLog } from './open-log.ts';
 import type { Startup } from './startup.ts';
 
-/** After a power failure, the other members may be starting too. */
+/** The other members are asked several times, because after a power failure they may be starting too. */
 const ATTEMPTS = 5;
 const ATTEMPT_MS = 1000;
 const REFUSED = 'refused\n';

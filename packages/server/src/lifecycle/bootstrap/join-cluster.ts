@@ -98,7 +98,7 @@ function firstTrustedListing(requests: readonly Promise<MemberListing>[]): Promi
     let left = requests.length;
     let failure: unknown = new NoResponse();
     const end = (error: unknown): void => {
-      // A peer's response explains more than another peer's silence.
+      // Prefer to report an error in a peer's response over another peer's failure to respond.
       if (!(error instanceof NoResponse)) failure = error;
       if (--left === 0) reject(failure);
     };

@@ -90,7 +90,8 @@ export async function openLog(
       entries: contents.entries.length,
     });
     const isEmpty = snapshot === undefined && contents.entries.length === 0;
-    // The history and any refusal went with the store. A recovered WAL would make this member a cluster of its own.
+    // Do not replay a WAL without its store. The `history` and `superseded` files were lost with the store, and the WAL of a
+    // recovered member would make this member a cluster of its own.
     if (!isEmpty && options.origin?.lacksStore === true) {
       throw new UnusableData('no store', `${paths.walDir} holds a WAL, but ${paths.dataDir} has no store`);
     }
@@ -134,7 +135,7 @@ async function findIdentity(given: MemberOptions, resuming: boolean): Promise<Ne
   const { name } = options;
   const initial = parseInitialCluster(options.initialCluster);
   if (options.initialClusterState === 'existing') {
-    // The cluster knows where this member can be reached.
+    // The advertised peer URLs are not compared with --initial-cluster, because the running cluster already has this member's.
     verifyInitialCluster(initial, name, initial.get(name) ?? []);
     const { memberId, clusterId, members } = await joinCluster(options, initial);
     return { memberId, clusterId, founding: undefined, remotes: members };
@@ -206,7 +207,7 @@ async function createLog(
   const { disk, logger } = options;
   const { memberId, clusterId, founding, remotes } = await findIdentity(options, false);
   reportingDiskErrors(() => {
-    // A volume may have been mounted while the peers were asked. Its side files are not leftovers.
+    // Check again before deleting side files as leftovers, because a volume may have been mounted while the peers were asked.
     if (Wal.exists(disk, paths.walDir))
       throw new FatalError(`a WAL has appeared in ${paths.walDir} during the start; start this member again`);
     if (founding !== undefined) expectNoEarlierMember(disk, paths);

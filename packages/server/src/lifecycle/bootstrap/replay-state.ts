@@ -34,7 +34,7 @@ export interface ReplayState extends PlaybackState {
 
 const ignore = (): undefined => undefined;
 
-/** @param backend holds the base's store; the caller closes it, after `kv` */
+/** @param backend holds the store onto which the entries are replayed; the caller closes it, after `kv` */
 export async function openReplayState(
   {
     clusterId,

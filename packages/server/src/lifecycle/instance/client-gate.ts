@@ -1,5 +1,5 @@
-// The client ports, which outlive a member that installs a snapshot. Until its successor is ready, the gate holds new calls, open
-// streams, and the calls that the old member certainly did not propose. See ../DESIGN.md.
+// The client ports, which stay open while the `Member` is replaced to install a snapshot. Until the new `Member` is ready, the
+// gate holds new calls, open streams, and the calls that the old one certainly did not propose. See ../DESIGN.md.
 import { coverageMark, type EtcdError, errors, type Timer } from '@quorate/base';
 import { services } from '@quorate/proto';
 import {
@@ -28,7 +28,7 @@ import type { InstancePorts } from './platform.ts';
 import type { InstanceParts } from './shared.ts';
 
 const { Auth, Election, KV, Lease, Lock } = services;
-/** These calls can wait for a long time, and the next member continues their wait. */
+/** These calls wait in the queue of a lock or an election, possibly for long. The new `Member` resumes their wait. */
 const QUEUING = new Set([Lock.Lock.path, Election.Campaign.path]);
 const REPEATABLE = new Set([
   ...QUEUING,
@@ -53,7 +53,7 @@ export class ClientGate {
   readonly ports: InstancePorts;
   readonly #parts: InstanceParts;
   readonly #held = new WaitingRoom();
-  /** The streams that were already open and the calls that were in a queue, which need no further room. */
+  /** Streams that were already open, and queued Lock and Campaign calls. They take no further memory, so there is no limit. */
   readonly #carried = new WaitingRoom(Number.POSITIVE_INFINITY);
   /** Numbers the unary calls, because the old member returns them in no particular order. */
   #arrivals = 0;
@@ -106,7 +106,7 @@ export class ClientGate {
     return this.#closed;
   }
 
-  /** An open watch stays, because it might not be resumable elsewhere. */
+  /** Holds an open stream for the new `Member` instead of ending it, because a watch might not be resumable on another member. */
   readonly carry: CarryStream = (stream, request) => this.#holdStream(this.#carried, stream, request);
 
   get #current(): Target {
@@ -159,7 +159,7 @@ export class ClientGate {
         message === tryElsewhere.message || (message === errors.stopped.message && REPEATABLE.has(call.path));
       const repeats = isSafe && member.isReplaced && !this.isClosed && !call.cancelled;
       if (repeats) this.#attempt(call, request, arrival, complete);
-      // A client that is sent elsewhere keeps its place in the queue.
+      // A client that is told to retry on another member keeps its key in the queue of the lock or election.
       else if (message !== tryElsewhere.message) this.#leaveQueue(call);
       return repeats;
     });
@@ -181,11 +181,11 @@ export class ClientGate {
     const canMove = followsRefusals(clientKindOf(call));
     call.onCancel = undefined;
     if (queueEntryOf(call) === undefined) this.#hold(this.#held, held, { bytes: request.length, canMove });
-    // Moving would write its key again, so it waits for as long as a stream does.
+    // A queued Lock or Campaign call is held as long as a stream, because a retry on another member would write its key again.
     else this.#carried.hold(canMove ? retriedElsewhere(held) : held);
   }
 
-  /** Cleans up after an interrupted wait that ends before a handler has continued it. */
+  /** Removes the queued key of an interrupted Lock or Campaign call that ends before a handler has resumed it. */
   #leaveQueue(call: UnaryCall): void {
     const entry = queueEntryOf(call);
     call.state = undefined;
@@ -207,7 +207,9 @@ export class ClientGate {
     else this.#hold(room, { call: stream, ready, failed }, { bytes: 0, canMove });
   }
 
-  /** A call that its client would send to another member waits only briefly, and always fails in the way that is retried. */
+  /**
+   * With `canMove`, the client would retry on another member, so the call waits only briefly and fails only with `tryElsewhere`.
+   */
   #hold(room: WaitingRoom, held: Waiter, { bytes, canMove }: { bytes: number; canMove: boolean }): void {
     const place = room.hold(canMove ? retriedElsewhere(held) : held, bytes);
     if (canMove)

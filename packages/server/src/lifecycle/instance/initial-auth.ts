@@ -28,7 +28,8 @@ export function readRootPassword(file: string, logger: Logger): string | undefin
 
 /**
  * Resolves once authentication is enabled or the member stops. Several members may run this at once.
- * A passive learner waits, unless it is to promote itself, which it does only once it serves.
+ * A learner in a Go etcd cluster (`isPassive`) waits instead of proposing. With `promotesItself` it cannot wait, because it
+ * requests its promotion only after it serves clients.
  */
 export async function ensureAuth(
   member: Member,
@@ -37,7 +38,7 @@ export async function ensureAuth(
   logger: Logger,
   { promotesItself } = { promotesItself: false },
 ): Promise<void> {
-  // With a connection, a proposal counts as the operator's request.
+  // Such a learner proposes nothing on its own initiative. A dummy connection marks the proposals as an operator's requests.
   const connection = promotesItself && member.isPassive() ? {} : undefined;
   const propose = (op: WithoutEnvelope<RaftOp>): Promise<unknown> =>
     new Promise((done, failed) =>

@@ -35,7 +35,10 @@ const RESTART_CLOSE_TIMEOUT_MS = 100;
 
 export class RunningInstance implements Instance {
   readonly #parts: InstanceParts;
-  /** These parts omit this instance's disk, through which a gate that outlives the instance would keep its member alive. */
+  /**
+   * The parts without this instance's `AnchoredDisk`. The gate outlives the instance, and would retain its member through that
+   * disk.
+   */
   readonly #gateParts: InstanceParts;
   readonly #events: InstanceEvents;
   readonly #paths: DataPaths;
@@ -278,10 +281,11 @@ export class RunningInstance implements Instance {
   }
 
   #fail(error: FatalError): void {
-    // A step that could not wait has failed. If the process exited, its supervisor would restart it on the bare mount point.
+    // If the member has failed while its volume is absent, restart it in this process once the files are back. If the process
+    // exited, its supervisor would restart it on the bare mount point.
     const isVerdict = error instanceof FilesLostError || asUnusable(error)?.trouble === 'removed';
     if (!isVerdict && this.#isVolumeAbsent) {
-      // A start that has yet to return throws the error.
+      // If the member is still being opened, that call throws the error instead.
       this.#awaitsFiles = this.#member !== undefined;
       if (this.#awaitsFiles) this.#replace();
       return;

@@ -22,7 +22,7 @@ export function connectionErrorLog(
   };
 }
 
-/** Scripts wait for these lines: the first is that of earlier releases, and the others are etcd's. */
+/** Scripts wait for these log lines. The first is the one that earlier Quorate releases log, and the others are etcd's. */
 export function logServing(root: Logger, listener: Listener): void {
   const logger = root.named('embed/serve');
   const address = listener.path ?? `${listener.host}:${listener.port}`;

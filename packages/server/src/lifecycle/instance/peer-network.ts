@@ -211,7 +211,7 @@ export class PeerNetwork {
           place: async () => {
             this.#stagedIndex = undefined;
             await taken.place();
-            // The next member keeps this object, and the methods of `taken` refer to the present one.
+            // Copy the fields: the next `Member` keeps this object, and the methods of `taken` would retain the current `Member`.
             this.#stagedIndex = { position: taken.position, index: taken.index };
           },
           drop: () => taken.drop(),

@@ -43,7 +43,7 @@ export class Ports {
     this.#peerServer = createServer({
       http: (request, response) => {
         if (request.url?.split('?', 1)[0] !== '/readyz') return peers(request, response);
-        // Tools know only a member's client and peer URLs.
+        // The peer port serves /readyz too, because tools know only a member's client and peer URLs.
         request.resume();
         respond(
           response,

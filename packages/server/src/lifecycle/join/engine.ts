@@ -46,7 +46,8 @@ export async function promote(
     await retry(pacer, signal, async () => {
       if (!learner.member.isLearner()) return;
       const voters = learner.member.membership.members().filter(({ isLearner }) => !isLearner);
-      // A learner with a wrong peer URL still catches up, over the connections that it opens itself.
+      // Wait until most voters have dialled this member. A learner with a wrong peer URL still catches up, over the connections
+      // that it opens itself.
       if (2 * voters.filter(({ id }) => learner.wasDialledBy(id)).length <= voters.length)
         throw new NotYet(unreachable(peerURLs));
       await request();

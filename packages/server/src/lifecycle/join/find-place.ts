@@ -51,13 +51,13 @@ export async function findPlace(
   const { founding, memberId, remotes } = origin.identity;
   assert(founding === undefined || isBlank, 'a member with data never founds a cluster');
   if (founding !== undefined) reportingDiskErrors(() => expectNoEarlierMember(disk, paths));
-  // A WAL without entries may still hold this member's vote.
+  // Keep a WAL without entries if it has the same member ID, because it may still hold this member's vote.
   const resumes =
     isBlank &&
     founding === undefined &&
     Wal.exists(disk, paths.walDir) &&
     surveyMember(disk, paths.dataDir, paths.walDir).memberId === memberId;
-  // The data is set aside only now that the cluster has committed this member's new place.
+  // The data is set aside only now that the cluster has committed this member's new identity.
   if (!resumes && hasData(disk, paths))
     logger.warn('self-heal: set the old data aside', { path: setAside(disk, paths, clock.wallMs()) });
   assert(resumes || !hasData(disk, paths), 'a new identity starts without data');
@@ -145,7 +145,7 @@ class Search {
     }
   }
 
-  /** Entries that this member has not applied do not hold it back, but a lost leader may have acknowledged them. */
+  /** Unapplied entries do not prevent the join, but get a warning, because a lost leader may have acknowledged them. */
   #warnOfLoss(seen: Observation): void {
     const recovery = recoveryOf(seen, seen.peers);
     const loss = recovery && seen.writes && storedBeyond(recovery, seen.writes.last);
@@ -203,7 +203,8 @@ class Search {
       this.#known = [...new Map(listed.map((one) => [String(one.peerURLs), one.peerURLs])).values()];
     const { disk, paths, maxLearners } = this.#parts;
     const isRecovered = peers.some(({ standing }) => standing.kind === 'member' && standing.recoveryPoints);
-    // Without its store, a WAL is of no known history, and an operator may have moved the rest aside to give it up.
+    // A WAL without a store is not searched for unrecovered writes. Its history is unknown, and an operator may have moved the
+    // data directory aside to discard those writes.
     if (isRecovered && this.#unusable !== undefined && this.#unusable.trouble !== 'no store')
       this.#log ??= { writes: surveyWrites(disk, paths) };
     const own = {
@@ -264,7 +265,7 @@ class Search {
         await this.#pacer.wait(decision.reason);
         return undefined;
       case 'exit':
-        // The other empty members need this one's response to reach the same conclusion.
+        // Delay the exit, because the other empty members need this one's response to reach the same conclusion.
         if (this.#unusable === undefined) await this.#pacer.pause(2 * LISTEN_MS);
         throw new FatalError(decision.reason);
     }

@@ -30,7 +30,7 @@ export async function followMove(
     if (instance?.member.memberId !== memberId || instance.changePeerUrls === undefined) return;
     const move = await evidence.gather(instance);
     if (move === undefined) return;
-    // No change can commit, whoever proposes it. The member's reason for waiting has the advice.
+    // Without a leader no change can commit. The lifecycle state already tells the operator what to do.
     if (instance.hasLeader?.() === false) continue;
     const { listed, step } = move;
     const reason = objectionTo(step);

@@ -12,8 +12,8 @@ type Stat = (path: string) => Pick<BigIntStats, 'ino' | 'birthtimeNs' | 'ctimeNs
 const UNKNOWN = '0';
 
 /**
- * The inode number and the birth time. Where there is no birth time, Node.js reports zero or the change time, and the inode number
- * of `snap` stands in. The device number is left out, because it changes when a disk is attached elsewhere.
+ * The inode number and the birth time. Where there is no birth time, Node.js reports zero or the change time, so the inode number
+ * of `snap` is included as a substitute. The device number is left out, because it changes when a disk is attached elsewhere.
  */
 export function identifyDirectory(
   memberDir: string,

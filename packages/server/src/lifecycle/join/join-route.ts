@@ -124,7 +124,7 @@ class Join {
     try {
       roster = await this.#client.list();
     } catch (error) {
-      // After a crash just past the promotion, the cluster may need this member's vote to respond at all.
+      // Start without a member list: after a crash just past the promotion, the cluster may need this member's vote to respond.
       if (record !== undefined && this.#mayBeVoter) return { ...record, members: [] };
       throw error;
     }

@@ -1,4 +1,4 @@
-// Why a member that is not ready never will be, as a pure function of what the configured peers have responded.
+// Decides from the configured peers' responses whether a starting member can never become ready, and why. A pure function.
 import { FatalError, hex64 } from '@quorate/base';
 import { compareHistories } from '@quorate/storage';
 import { type Standing, UnusableData } from '../../contracts/healing.ts';

@@ -1,7 +1,7 @@
 // The file `self-heal-peers`, which exists from the first step of an automatic join until the promotion. It has a line of peer URLs
-// for this process and for each member. Once the former identity is removed, nobody dials this member, and after a crash its
-// --initial-cluster alone might let it found a cluster. Lines before that of this process are the candidates of trust.ts.
-// Every function throws DiskError.
+// for this process and for each member. The file is needed because nobody dials this member once its former identity is removed,
+// so after a crash its --initial-cluster alone might let it found a cluster. The lines before this process's own line are
+// unconfirmed addresses (`candidates` in trust.ts). Every function throws DiskError.
 
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { sideFile } from '../../datadir/side-files.ts';

@@ -32,7 +32,7 @@ export class MoveEvidence {
     if (wasDialled || listed === undefined || sharesUrl(listed, peerURLs)) return undefined;
 
     const [there, here] = await Promise.all([network.ask(listed), network.ask(peerURLs)]);
-    // The source of a copy that was recovered has the same ID.
+    // If this member was recovered from a copy, the original responds at the listed URL with the same ID but another history.
     const isSource =
       there.kind === 'member' &&
       here.kind === 'member' &&

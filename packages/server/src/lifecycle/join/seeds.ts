@@ -41,7 +41,7 @@ export async function readSeeds(config: SeedConfig, resolver?: DnsResolver): Pro
   const unknown = isSame ? [] : await unresolvedNames([...advertised, ...listed]);
   if (unknown.length > 0) throw new Error(`cannot resolve ${unknown.join(', ')}`);
   verifyInitialCluster(initial, name, isSame ? listed : advertised);
-  // A part of the records would found a second cluster.
+  // Found nothing until all SRV records resolve, because a partial list would found a second cluster.
   const plan =
     unresolved.length > 0
       ? `the SRV records are incomplete: ${unresolved.join('; ')}`

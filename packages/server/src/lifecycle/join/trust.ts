@@ -1,5 +1,6 @@
 // Which addresses lead to the cluster that this member's settings name. A cluster that was made from a copy of another one's data
-// has that cluster's IDs, and lists its addresses until they are updated. It may dial its source, and an operator may list it there by mistake.
+// has that cluster's IDs, and lists its addresses until they are updated. The copy may dial the original cluster, and an operator
+// may list the copy's address in the original by mistake.
 import { hex64 } from '@quorate/base';
 import { lists, overrules, sharesUrl } from '../../datadir/evidence/authority.ts';
 import { shellWord } from '../../state/membership/replacement.ts';
@@ -7,7 +8,7 @@ import { setUrlBack } from '../../state/membership/wrong-history.ts';
 import type { Peer, RunningPeer } from './observation.ts';
 
 export class Trust {
-  /** The addresses of the settings, and of the candidates and callers that list one of these. */
+  /** The configured addresses, and those of candidates and callers whose member lists contain a confirmed address. */
   readonly #confirmed: Set<string>;
   /** The addresses that a confirmed member lists. */
   readonly #candidates: Set<string>;

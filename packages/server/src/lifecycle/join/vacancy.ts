@@ -1,5 +1,6 @@
-// Finds the place that an operator has made for this process with `member add`. It is taken as it is: a cluster of one has no
-// quorum until that member runs, and the operator's next command may name its ID.
+// Finds a vacancy: an unstarted member that an operator has added for this process with `member add`. The process takes that
+// identity instead of replacing it, because a cluster that had one member has no quorum until the added member runs, and the
+// operator's next command may name its ID.
 import { compareHistories } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { diagnosisOf } from '../../contracts/healing.ts';
@@ -14,12 +15,13 @@ const OLD_DATA =
 export function vacancyIn(seen: Observation, via: RunningPeer): ClusterMember | undefined {
   const { members } = via.standing;
   const place = members.find(({ peerURLs }) => sharesUrl(peerURLs, ownUrlsOf(seen)));
-  // A founder has a name before it starts. Where nobody has started, the list is that of a restore that has had no quorum yet.
+  // An unstarted member with a name is a founder, not a vacancy. Nor is there a vacancy if no member has started: such a list is
+  // that of a restored cluster that has had no quorum yet.
   if (place === undefined || place.name !== '' || hasStarted(place) || !members.some(hasStarted))
     return undefined;
   if (place.isLearner && seen.isJoining === true) return undefined;
   const { unusable, formerId = place.id } = seen;
-  // The unusable data may be that very member's, with its votes.
+  // Do not take the identity if the unusable data may belong to it, because it may then have voted.
   return unusable === undefined || unusable.trouble === 'removed' || formerId !== place.id
     ? place
     : undefined;
@@ -56,7 +58,8 @@ export function vacancyWithoutQuorum(
   if (!seen.hasListened) return { action: 'survey again' };
   const { unusable, formerId } = seen;
   if (unusable === undefined) return { action: 'take place', via, place };
-  // Go etcd does not list its removed members, and neither does data without a history name its own.
+  // Fall back on the start's error if the peer lists no removed members (Go etcd), or the data has no history file to give its
+  // member ID.
   const { removed } = via.standing;
   const isRemoved =
     removed === undefined || formerId === undefined
@@ -64,7 +67,7 @@ export function vacancyWithoutQuorum(
       : removed.includes(formerId);
   const setAside = { ...settingAside(seen, via.standing), hasQuorum: false, isReplaced: isRemoved };
   if (objectionTo(setAside) === undefined) return { action: 'take place', via, place, setAside };
-  // Another member's data may be a voter's only disk, and has its own advice.
+  // Data that seems to be copied from another member may be a voter's only disk, so `decide` gives other advice for it.
   return unusable.trouble === 'copied'
     ? undefined
     : { action: 'wait', reason: `${diagnosisOf(unusable)}. ${OLD_DATA}` };

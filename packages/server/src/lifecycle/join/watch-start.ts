@@ -45,7 +45,7 @@ export function watchStart(parts: HealParts, { fail, instance }: AttemptContext<
   };
   const lookLater = (identity: OpenedIdentity): void => {
     clock.setTimer(START_WATCH_INTERVAL_MS, () => {
-      // A member with data restarts whatever its seeds say, so their errors do not count.
+      // Errors in --initial-cluster or the SRV records are ignored, because a member with data restarts without them.
       const again = (): void => lookLater(identity);
       if (state === 'watching') look(identity).then(again, again);
     });

@@ -1,6 +1,6 @@
-// The first start after a recovery or a restore. The members of the old history give way to the new one, so it must not begin
-// while they hold more, or while another survivor has begun one too. A refusal is remembered, because a later start could
-// pass by luck, for example while one of them reboots.
+// Checks the first start after a recovery or a restore. The members of the old history stop in favor of the new one, so the new
+// history must not begin while they hold more writes, or while another survivor has begun a history too. A refusal is remembered,
+// because a later start could pass by luck, for example while one of them reboots.
 
 import { type Clock, type Disk, joinPath, sleep } from '@quorate/base';
 import { type History, readHistory } from '@quorate/storage';
@@ -81,8 +81,9 @@ export async function checkFirstStart(
 }
 
 /**
- * Only an operator who gives up the writes named in a refusal can lift it, so the members that hold them need not ask again. A
- * running majority keeps writing, so all of its writes are given up.
+ * After a refusal, extends the `RecoveryPoint` over the writes that the refusal names. An operator who lifts the refusal gives
+ * those writes up, so the members that hold them need not wait for a second decision. A running majority keeps writing, so in
+ * that case the point is deleted, which gives up all of its writes.
  * @throws DiskError
  */
 function extendPoint(
@@ -110,7 +111,10 @@ export function ownFormerPeers(
   return sharesUrl(former, peerURLs) ? former : former.filter((url) => listed.includes(url));
 }
 
-/** Waits while a survivor with a worse log is still deciding: it either gives way, or has not seen this one and starts. */
+/**
+ * Waits while a survivor with a less up-to-date log is still in this check. That survivor either stops in favor of this one, or
+ * has not seen this one and starts.
+ */
 async function surveyFormerPeers(
   { ask, clock, signal }: FirstStartParts,
   position: SurvivorPosition,
@@ -176,7 +180,7 @@ export function giveWayTo(
   survivor: ComparedLogs,
 ): WrongHistoryError {
   permit(parts.logger, { step: 'give way', reason: 'sibling', witnesses: [url], survivor });
-  // --initial-cluster may not list it, and it dials nobody.
+  // Remember the other survivor's URL for --self-heal: --initial-cluster may not list it, and that survivor dials nobody.
   rememberPeers(parts, [[url]]);
   const error = new WrongHistoryError(
     'sibling',
@@ -204,7 +208,7 @@ function recordRefusal(
     kind === 'recovered' && copy !== undefined
       ? ` To undo the recovery, move ${memberDir} aside and put ${joinPath(joinPath(dataDir, copy), 'member')} in its place${wal}.`
       : '';
-  // Members with data do not give way to one restored member.
+  // One restored member does not replace members that have data, so the operator must move their data aside.
   const clear = kind === 'restored' ? 'stop them, move their data directories aside' : 'stop them';
   const error = new WrongHistoryError(
     'refused',

@@ -136,7 +136,7 @@ async function rewrite(
       last,
       lastWrite,
     });
-    // An entry that is not known to be committed may have been acknowledged all the same.
+    // Keep every entry, because one that is not known to be committed may still have been acknowledged.
     log = forceNewCluster({ logger, name: '', peerURLs: [] }, found, last.index, false, () => {});
     for (const [at, entry] of log.contents.entries.entries()) {
       state.apply({ ...entry, wallMs: clock.wallMs() });
@@ -160,7 +160,7 @@ async function rewrite(
     writeRecoveryRecord(disk, paths, { ...record, revision });
     bumpRevision(backend, revision);
   }
-  // Nobody would disarm the alarms of the others.
+  // Delete the alarms of the removed members, because nobody would disarm them.
   for (const { key } of backend.range('alarm', emptyBytes, undefined, 0)) {
     if (AlarmMember.decode(key).memberID !== memberId) backend.delete('alarm', key);
   }

@@ -34,7 +34,7 @@ export function watchSiblings(parts: Parts, member: Watched): () => void {
     const urls = ownFormerPeers(parts, position.peers).filter((url) => !listed.includes(url));
     const peers = await Promise.all(urls.map(async (url) => ({ url, standing: await ask([url]) })));
     if (isOver || member.isStopping() || !isAlone()) return;
-    // Read this in the turn in which the member fails, so that no write comes in between.
+    // Read the contents in the same event loop turn as `reportFailure` below, so that no write comes in between.
     const own = {
       ...position,
       isUnchanged: position.contents === contentsOf(member.kv.revision, member.v2, member.backend),

@@ -68,7 +68,7 @@ function isWrite({ type, data, index }: Entry): boolean {
   try {
     const { v2, v3 } = decodeEntry(data, index);
     if (v2 !== undefined) return isAboutKeys(v2) && v2.method !== 'QGET' && v2.method !== 'SYNC';
-    // No client has asked for an expiry, and the recovered cluster expires its own leases and v2 keys.
+    // An expiry is not a write: no client has asked for it, and the recovered cluster expires its own leases and v2 keys.
     if (v3?.header?.isExpiry === true) return false;
     return v3?.alarm?.action !== AlarmAction.GET && NOT_WRITES.every((kind) => v3?.[kind] === undefined);
   } catch {

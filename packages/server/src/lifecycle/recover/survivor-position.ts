@@ -14,7 +14,7 @@ export interface StoredPosition extends SurvivorPosition {
   readonly contents: string | undefined;
 }
 
-/** A recovery that continues keeps its first position. @throws DiskError */
+/** A resumed recovery keeps the position of its first run. @throws DiskError */
 export function recordRecovery(
   disk: Disk,
   paths: DataPaths,
@@ -33,7 +33,10 @@ function write(disk: Disk, paths: DataPaths, position: Partial<StoredPosition>):
   sideFile(disk, paths, 'recovered-from').write(`${JSON.stringify(position)}\n`);
 }
 
-/** Undefined unless a recovery of this data directory began its history, and it has not given way since. @throws DiskError */
+/**
+ * Undefined unless a recovery of this data directory began its history, and it has not been marked as superseded since.
+ * @throws DiskError
+ */
 export function survivorPosition(disk: Disk, paths: DataPaths): StoredPosition | undefined {
   const position = storedPosition(disk, paths);
   if (position === undefined || position.historyId !== readHistory(disk, paths.memberDir)?.history.id)

@@ -1,6 +1,6 @@
-// A restored minority that empty members have joined serves apart from the old cluster's survivors. Raft connects neither side to
-// the other, so both look for the other side and report it. Only a person can choose between them. A recovered cluster
-// likewise reports the former members that wait with newer writes, because it no longer lists them.
+// If a minority of a cluster is restored and empty members join it, it serves separately from the old cluster's survivors. Raft
+// connects neither side to the other, so both look for the other side and report it. Only a person can choose between them. A
+// recovered cluster likewise reports the former members that wait with newer writes, because it no longer lists them.
 import { Throttle, type Timer } from '@quorate/base';
 import { compareHistories } from '@quorate/storage';
 import { UnusableData } from '../../contracts/healing.ts';
@@ -83,7 +83,8 @@ export function watchSurvivors(
     const urls = [...unlisted, ...absent].filter((url) => !peerURLs.includes(url));
     const peers = await Promise.all(urls.map(async (url) => ({ url, other: await parts.ask([url]) })));
     if (isOver) return;
-    // The members that this one knows may all have been replaced, as after two recoveries, and then none of them would tell it.
+    // Check with the configured peers whether this member is superseded. The members that it knows may all have been replaced, as
+    // after two recoveries, and then none of them would tell it.
     if (parts.selfHeals && member.leaderId() === 0n) {
       const configured = peers.flatMap(({ url, other }) => (parts.listed.includes(url) ? [other] : []));
       const verdict = judgeStart({ ...own, memberId: member.memberId }, configured);

@@ -12,7 +12,7 @@ export interface QuarantineOptions extends Asking {
   readonly clock: Clock;
   /** Resyncs that this process has attempted. Failed ones count, so that it also stops trying when no member can supply a store. */
   readonly resyncs: number;
-  /** Whether a peer's data is Go etcd's work. All such peers together have one vote against this member. */
+  /** Whether Go etcd wrote a peer's data. All such peers together have one vote against this member. */
   readonly holdsGoData?: (id: bigint) => boolean;
   /** Persists the order and restarts the member. */
   readonly resync: (order: ResyncOrder) => void;

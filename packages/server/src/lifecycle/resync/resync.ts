@@ -83,7 +83,7 @@ export async function resyncIfOrdered(options: ResyncOptions): Promise<boolean> 
   return isNew;
 }
 
-/** The store that an earlier resync has kept may be the only copy of some writes. */
+/** Never reuses a suffix, because the store that an earlier resync has kept may be the only copy of some writes. */
 function unusedSuffix(disk: Disk, { backendDir }: DataPaths): string {
   let suffix = CORRUPT_SUFFIX;
   for (let n = 2; disk.stat(backendDir + suffix) !== undefined; n++) suffix = `${CORRUPT_SUFFIX}-${n}`;
@@ -152,7 +152,7 @@ async function fetchFrom(
   const fetched = fetchedPath(paths.backendDir);
   rmSync(fetched, { recursive: true, force: true });
   try {
-    // Once for the download, and once for the store that is built from it.
+    // Disk space is checked twice: for the download, and for the store that is built from it.
     expectRoom(options, paths, storeFilePath(paths.backendDir));
     const { snapshot } = await options.fetch(order.memberId, order.clusterId, url, file);
     if (snapshot === undefined) throw new Error('the response has no snapshot');
@@ -179,7 +179,8 @@ async function fetchFrom(
 async function countAgreeing(options: ResyncOptions, directory: string, order: ResyncOrder): Promise<number> {
   const { own, timeoutMs } = await hashOf(directory, options.timeoutMs);
   const answers = new Map<bigint, PeerHash>();
-  // At the compacted revision a member responds with the hash from before that compaction.
+  // Ask for the current revision (0) instead of the compact revision, at which a member returns its hash from before that
+  // compaction.
   const revision = own.revision === own.compactRevision ? 0 : own.revision;
   const questions = order.others.map(async ({ id, urls }) => {
     const { clusterId } = order;

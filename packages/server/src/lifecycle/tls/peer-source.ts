@@ -8,7 +8,10 @@ import { addressesOf, namesInHostsFile } from '@quorate/wire';
 /** The forward lookups get this head start, which usually saves the reverse one. */
 const REVERSE_LOOKUP_DELAY_MS = 500;
 
-/** A resolver reads resolv.conf only once, so each lookup has its own. The process's one has the servers that an embedding program has set. */
+/**
+ * Each lookup creates a resolver, because a resolver reads resolv.conf only once. The process's default resolver is asked too if
+ * its servers differ, because an embedding program may have set them.
+ */
 function reverseLookups(address: string): Promise<string[]>[] {
   const system = new dns.Resolver();
   const resolvers = String(system.getServers()) === String(dns.getServers()) ? [system] : [system, dns];
