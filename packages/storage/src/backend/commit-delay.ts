@@ -10,7 +10,7 @@ import {
 export interface CommitCosts {
   /** The size of the writes that are waiting to be committed. */
   readonly pendingBytes: number;
-  /** How much of the free list the last commit loaded. lmdb checks that in quadratic time. */
+  /** How much of the free list the last commit loaded. lmdb searches the loaded part in quadratic time. */
   readonly loadedFreeEntries: number;
   /** The age of the oldest open snapshot, or 0. Until it is closed, every page that a commit copies enlarges the file. */
   readonly snapshotAgeMs: number;
@@ -19,8 +19,8 @@ export interface CommitCosts {
 /**
  * The least time between two scheduled commits.
  *
- * Example: a commit that has loaded four times `cheapFreeEntries` took 16 times as long for that. The next one waits for 16 intervals,
- * or for 16 times `delayedCommitBytes`, so the search takes the same share of the time as a cheap one in every commit.
+ * Example: a commit that has loaded four times `cheapFreeEntries` took 16 times as long to search them. The next one waits for 16
+ * intervals, or for 16 times `delayedCommitBytes`, so the search takes the same share of the time as a cheap one in every commit.
  */
 export function commitDelayMs({ pendingBytes, loadedFreeEntries, snapshotAgeMs }: CommitCosts): number {
   const searchCost = (loadedFreeEntries / cheapFreeEntries) ** 2;

@@ -10,7 +10,10 @@ export class FetchThread {
   #thread: TaskThread<FetchTasks> | undefined;
   /** Loading needs the thread pool, which an application may have filled, so fetches are skipped until then. */
   #isLoaded = false;
-  /** A command owns its pool. Its fetches wait briefly, because a batch that is read without one can cost a leader its term. */
+  /**
+   * Set only when Quorate runs as a command, with no application to fill the pool. Fetches then wait briefly for the thread to
+   * load, because reading a batch without a fetch can block a leader long enough to lose its leadership.
+   */
   #loading: Promise<void> | undefined;
   #pending = 0;
   #idleTimer: Timer | undefined;

@@ -11,7 +11,7 @@ export interface FetchedFile extends RecordFetchOptions {
   readonly generation: number;
 }
 
-/** Concurrent fetches share a descriptor. None stays open, because it would keep a replaced file's space. */
+/** Concurrent fetches share a descriptor. The last one closes it, because it would keep a replaced file's disk space in use. */
 const files = new Map<number, { readonly descriptor: number; users: number }>();
 const waiting: (() => void)[] = [];
 let isStopped = false;

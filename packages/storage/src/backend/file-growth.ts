@@ -1,5 +1,5 @@
-// Notices a store file that grows although it has free pages. lmdb searches only the newest part of its free list, so runs of
-// pages can be out of reach beneath many small ones, while each large value extends the file.
+// Notices a store file that grows although it has free pages. lmdb searches only the newest part of its free list, so many newer
+// short runs of free pages can hide the long ones, and each large value then extends the file.
 import { commitsBeforeReuse, strandingGrowthShare } from './limits.ts';
 import type { BackendSize } from './types.ts';
 

@@ -63,7 +63,8 @@ export class Removals {
       const leaves = new SparseLeaves(descriptor, readNewestMeta(descriptor));
       return leaves.groups(databaseName('key', format), this.#revisions);
     } catch (error) {
-      // The page may be a neighbour that the commit does not need. A read, a hash or the next start reports it.
+      // Merge nothing instead of failing: the damaged page may be a neighbour that the commit does not need. A read, a hash or
+      // the next start reports the damage.
       if (isDamage(error)) return [];
       throw error;
     }

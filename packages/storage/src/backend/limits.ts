@@ -43,7 +43,7 @@ export let delayedCommitBytes = 2 ** 20;
 export const delayedCommitMemoryShare = 1 / 64;
 /** The commits that pass before a freed page can be reused. */
 export const commitsBeforeReuse = 3;
-/** A file that grows by this share, without needing to, shows that the free pages that it was opened with are out of reach. */
+/** If the file grows by this share more than it needs, the pages that were free when it was opened count as not reusable. */
 export const strandingGrowthShare = 0.05;
 /** A leaf that removals leave at most this full is merged with a neighbour that has room, even if they do not touch that one. */
 export const neighbourFillShare = 0.7;
@@ -113,11 +113,11 @@ export let slowReadMs = 0.1;
 export let coldAfterFaults = 2;
 /** and until no fetch has needed the disk for this long. */
 export const coldForMs = 2000;
-/** Further reads wait for the disk on the member's thread, which slows their clients down. */
+/** Beyond this many pending fetches, reads wait for the disk on the member's thread, which slows their clients down. */
 export let maxPendingFetches = 4096;
 /** The thread that fetches pages exits after this time without work. */
 export const fetchThreadIdleMs = 30_000;
-/** How long after the start of that thread a command's reads still wait for it to load. */
+/** When Quorate runs as a command, reads wait for that thread to load until this long after its start. */
 export const fetchThreadLoadMs = 500;
 
 /** Rounds in which a defragmented copy catches up. The rest, whatever its size, is copied while commits wait. */

@@ -92,7 +92,7 @@ export class LmdbCopy {
     try {
       const { from } = this;
       const savedBytes = slackPages * from.pageBytes;
-      // Nothing may be created in the mount point of a volume that has gone away meanwhile.
+      // Not recursive, so that nothing is created in the mount point of a volume that was unmounted meanwhile.
       mkdirSync(this.directory, { mode: 0o700 });
       // A copy by pages leaves out free pages, but keeps half-empty ones as they are.
       const repacks =
@@ -135,7 +135,10 @@ export class LmdbCopy {
     }
   }
 
-  /** LMDB's own compacting copy would keep the ends of overflow pages, and fill the gaps in others from an uncleared buffer. */
+  /**
+   * Avoids LMDB's own compacting copy, which would keep the stale bytes at the ends of overflow pages, and fill the gaps in other
+   * pages from an uncleared buffer.
+   */
   private async copyPages(): Promise<void> {
     const { from } = this;
     const { descriptor } = from.openFile;

@@ -59,7 +59,7 @@ export class LmdbExchange {
   defragment(options: DefragmentOptions): Promise<void> {
     if (this.defragmenting === undefined) this.defragmenting = this.run(options);
     else if (this.automatic !== undefined && options.isAutomatic !== true) {
-      // The running defragmentation's copy still has the pages, and the values, that were removed since it began.
+      // Start again for the request, because the running copy still has the pages and values that were removed since it began.
       this.requested ??= options;
       this.abortAutomatic();
     }
@@ -152,7 +152,8 @@ export class LmdbExchange {
     const copy = copyDirectory(this.store.directory);
     await rm(copy, { recursive: true, force: true });
     const { writer, directory, defragmentSpareBytes: spareBytes } = this.store;
-    // The writer checks the room once it knows the merged size, but it holds all requests while a commit waits for space.
+    // Normally the writer checks the disk space, once it knows the copy's size. Fail here if a commit is waiting for space,
+    // because the writer then handles no requests.
     if (writer.postponedCommit !== undefined) {
       checkRoomForCopy('defragment', directory, this.store.size().bytesInUse, spareBytes);
       throw new Error('not enough disk space to defragment: a commit is waiting for space');
@@ -185,7 +186,8 @@ export class LmdbExchange {
     let names: FileHandle;
     let next: LmdbEnvironment | undefined;
     try {
-      // The last close frees the old file, which takes too long for this thread or the writer.
+      // Hold an extra handle and close it asynchronously. The last close frees the old file, which would block this thread or the
+      // writer for too long.
       held.push(await open(storeFilePath(directory)));
       names = await open(directory);
       held.push(names);

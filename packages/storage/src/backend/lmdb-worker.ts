@@ -21,7 +21,7 @@ const MAX_ABSENCE_MS = 30_000;
 /** The first has been handled in this turn of the event loop, and the others wait. */
 const requests: WriterRequest[] = [];
 
-/** One request a turn. Node.js delivers up to 1,000 messages in a row, so slow commits would starve the sliced work. */
+/** One request a turn. Node.js delivers up to 1,000 messages in a row, so slow commits would starve hashes and defragmentation. */
 function handleFirst(): void {
   const [request] = requests;
   if (request === undefined || writer === undefined) return;

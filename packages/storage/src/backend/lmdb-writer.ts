@@ -243,7 +243,10 @@ export class LmdbWriter {
     }
   }
 
-  /** A failed transaction has taken the rest of the disk, which the WAL needs. @returns false if the store is unusable */
+  /**
+   * Truncates the pages of a failed transaction, which have filled the disk space that the WAL needs.
+   * @returns false if the store is unusable
+   */
   private dropUncommittedPages(): boolean {
     try {
       const { bytes } = this.environment.size();

@@ -128,8 +128,8 @@ export interface PageCache {
 /**
  * The store of everything but the log.
  *
- * - Writes are visible to reads at once and committed later, all writes of one commit in one transaction. A commit is
- *   cut only between turns of the event loop (or when `forceCommit` is called), so what one synchronous stretch of
+ * - Writes are visible to reads at once and committed later, all writes of one commit in one transaction. A commit starts only
+ * between turns of the event loop (or when `forceCommit` is called), so what one synchronous stretch of
  *   code writes is never torn apart.
  * - A commit is due `commitIntervalMs` after the first write, or when `commitRecords` records wait. While commits are
  *   costly, the interval may be up to 5 s.
@@ -185,7 +185,7 @@ export interface Backend {
    */
   readIndex(visit: (portion: IndexPortion) => void): Promise<void>;
 
-  /** Called when a commit is cut, before it is sealed: what it writes is part of the same transaction. */
+  /** The hook runs just before each commit starts, and its writes are part of that transaction. */
   setBeforeCommit(hook: () => void): void;
   /** Commits everything written so far and waits until it is on stable storage. Rejects when the commit failed. */
   forceCommit(): Promise<void>;

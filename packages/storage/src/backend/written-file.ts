@@ -11,7 +11,7 @@ export function isGone(error: unknown): boolean {
   return ['ENOENT', 'ENOTDIR', 'ESTALE'].includes(code) || isGone(cause);
 }
 
-/** Opens for reading the file that another thread has open, because Deno's threads share no descriptors. @throws FatalError */
+/** Opens by path a file that another thread has open, because Deno's threads share no descriptors. @throws FatalError */
 export function openSameFile(path: string, inode: bigint): number {
   if (existsSync(path)) {
     const named = openSync(path, 'r');
@@ -52,7 +52,11 @@ export class WrittenFile {
     this.#transaction = this.#newestTransaction();
   }
 
-  /** A commit onto an earlier copy would record an applied index whose writes the file lacks. @throws FatalError */
+  /**
+   * Checks that the file was not overwritten with an earlier copy. A commit onto that copy would record an applied index whose
+   * writes the file lacks.
+   * @throws FatalError
+   */
   expectOwnContents(): void {
     if (this.#newestTransaction() >= this.#transaction) return;
     throw new FatalError(

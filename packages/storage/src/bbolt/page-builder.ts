@@ -39,7 +39,7 @@ export interface PageSink {
 class LeafPage {
   count = 0;
   size = PAGE_HEADER_BYTES;
-  /** The first key names the page. */
+  /** The key under which the parent branch lists this page. */
   firstKey: Buffer = Buffer.alloc(0);
   /** As in the page: flags, position, key size and value size. Positions are set when the page is written. */
   readonly #elementBytes = new Uint8Array(MAX_LEAF_ELEMENTS * LEAF_ELEMENT_BYTES);

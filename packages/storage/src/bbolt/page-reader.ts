@@ -39,7 +39,7 @@ export class Page {
   readonly count: number;
   /** Pages that follow and belong to it. */
   readonly overflow: number;
-  /** Part of another page, whose number it goes by. */
+  /** It is stored inside another page, and has that page's ID. */
   readonly isInline: boolean;
   readonly #bytes: Buffer;
   readonly #origin: number;

@@ -19,7 +19,7 @@ export interface StoredHistory {
   readonly memberId: bigint;
   readonly clusterId: bigint;
   readonly history: History;
-  /** The last of the entries that the first members wrote by themselves; 0 for any other member. */
+  /** The index of the last bootstrap entry, which each founding or restored member writes locally; 0 for any other member. */
   readonly originIndex: number;
 }
 

@@ -19,7 +19,7 @@ export interface History {
   /** The IDs of the histories that this one replaced, newest first. */
   readonly ancestors: readonly string[];
   /**
-   * For each of the newest ancestors that a recovery has replaced, a hash of the peer URLs at which it listed the survivor.
+   * Parallel to the newest `ancestors` that recoveries have replaced: a hash of the recovered member's peer URLs in each.
    * Quorate 0.5 and earlier do not record them.
    */
   readonly survivors?: readonly string[];

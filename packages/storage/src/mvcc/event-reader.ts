@@ -30,8 +30,8 @@ export class EventReader {
   }
 
   /**
-   * All events of the revisions `from` to `through`. `events` is undefined if the first revision, `through`, fills a
-   * portion by itself: read it with `portion`.
+   * All events of the revisions `from` to `through`. If the first revision alone fills a batch, `events` is undefined and
+   * `through` is that revision; read it with `portion`.
    */
   *read(from: number): Steps<{ events: StoredEvent[] | undefined; through: number }> {
     const entries = yield* this.#entries(from, 0);

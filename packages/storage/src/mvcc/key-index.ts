@@ -155,7 +155,8 @@ export class KeyIndex {
     let leaf = this.startLeaf;
     let at = this.startAt;
     while (out.length < wanted) {
-      // A queue or a lock leaves deleted keys until the next compaction, and there can be millions in a row.
+      // Skip leaves without live keys by rank. A queue or a lock can leave millions of deleted keys in a row until the next
+      // compaction.
       if (tree.leafLive(leaf) === 0) {
         leaf = tree.leafOfRank(this.startRank + out.length);
         at = 0;

@@ -54,11 +54,14 @@ export let watchTurnMs = 100;
 assert(recordCacheBytes >= 2 * recordSegmentBytes, 'the record cache holds at least two segments');
 /** A batch of events ends at the first revision boundary after this many bytes. */
 export let watchBatchBytes = 256 * 2 ** 10;
-/** Estimates of the heap: for a group's list of undelivered events, for each entry, and for an event that only the list keeps. */
+/**
+ * Estimated heap sizes: of a watcher group's list of undelivered events, of each list entry, and of an event that only the list
+ * retains.
+ */
 export const gatheredGroupBytes = 200;
 export const gatheredEventBytes = 12;
 export const keptEventBytes = 600;
-/** Events of a sliced txn that are matched against the watchers at a time. */
+/** Events of a txn that spans several turns (`SlicedWriteTxn`) that are matched against the watchers at a time. */
 export let eventStepCount = 128;
 /** Fewer events than this are not worth packing into a run. */
 export let minEventRunLength = 16;

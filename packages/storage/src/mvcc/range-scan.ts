@@ -18,7 +18,7 @@ import {
 /** What a scan needs of its store. */
 export interface ScanSource {
   readonly revision: number;
-  /** The newest revision in the index: ahead of `revision` during a sliced txn. */
+  /** The newest revision in the index: ahead of `revision` while a `SlicedWriteTxn` is open. */
   readonly indexRevision: number;
   readonly compactRevision: number;
   readonly ranges: RangeReader;

@@ -19,7 +19,7 @@ class Segment {
   end = 0;
   /** The revision of the newest record that a txn wrote here. */
   lastRevision = 0;
-  /** The bytes that readers may still copy out. Negative if they get views, so that the buffer must never be reused. */
+  /** The bytes that readers may still copy out. Once it is negative, they get views instead, and the buffer is never reused. */
   copyAllowanceBytes: number;
 
   constructor(buffer: Buffer, copyAllowanceBytes: number) {

@@ -9,7 +9,7 @@ import type { RecordArena } from './record-arena.ts';
 import { MvccError, MvccErrorKind } from './types.ts';
 
 export class RecordReader {
-  /** Records of the open sliced txn, which the backend does not have yet. */
+  /** Records of the open `SlicedWriteTxn`, which the backend does not have yet. */
   staged: PendingRevisions | undefined;
   /** A request may outlive its store. What it then needs from the backend throws MvccError closed. */
   isClosed = false;

@@ -390,7 +390,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
 
   close(): void {
     if (this.closed) return;
-    // An unfinished sliced txn has left nothing in the backend.
+    // A `SlicedWriteTxn` may still be open, because it writes nothing to the backend before it ends.
     assert(!this.txn.open || this.txn.sliced, 'no txn is open');
     this.closed = true;
     this.records.isClosed = true;

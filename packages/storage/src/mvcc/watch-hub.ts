@@ -70,7 +70,10 @@ export class StoreWatchHub implements WatchHub {
   private catchingUp: Generator<void, void> | undefined;
   /** The watchers of the last step of the catch-up. Building their set costs more than matching a step's events against it. */
   private lastStep: { readonly watchers: HubWatcher[]; readonly set: WatcherSet<HubWatcher> } | undefined;
-  /** The sliced txn under way, and the watchers that miss a part of it: they became synced too late, or it did not fit. */
+  /**
+   * The open `SlicedWriteTxn`, and the watchers that miss some of its events because they became synced too late, or because the
+   * events exceeded `maxGatheredBytes`.
+   */
   private sliced: { readonly events: LargeRevision<HubWatcher>; readonly late: Set<HubWatcher> } | undefined;
   /** Groups with gathered events. */
   private touched: WatcherGroup<HubWatcher>[] = [];
@@ -252,7 +255,7 @@ export class StoreWatchHub implements WatchHub {
     this.gathering = event;
     this.syncedSet.visit(event.key, this.gatherIfFits);
     this.gathering = undefined;
-    // The events of many turns wait for a long delivery, so their records count too.
+    // During a long delivery, events pile up over many turns, so their records count toward the limit too.
     if (this.round !== undefined && this.gatheredBytes > before)
       this.gatheredBytes += keptEventBytes + event.recordBytes;
     if (this.overflowed.length === 0) return;
@@ -341,7 +344,7 @@ export class StoreWatchHub implements WatchHub {
   private scheduleSync(): void {
     if (this.syncScheduled || this.closed) return;
     this.syncScheduled = true;
-    // Unlike `wait`, this runs after both budgets of the catch-up have ended their last slices.
+    // Use `defer` instead of `TurnBudget.wait`, so that both budgets of the catch-up have ended their last time slices.
     this.clock.defer(() => {
       this.syncScheduled = false;
       if (this.historyBudget.admits()) this.guarded(() => this.syncSlices());
@@ -475,7 +478,8 @@ export class StoreWatchHub implements WatchHub {
         this.toSynced(watcher);
       }
     }
-    // Under constant writes, only a step that fits one turn ends at the store's revision.
+    // Halve the batch of watchers if writes have overtaken this step, and double it if it has caught up. Under constant writes,
+    // only a step that fits one turn ends at the store's revision.
     if (through === source.revision)
       this.watchersPerStep = Math.min(2 * this.watchersPerStep, maxWatchersPerSync);
     else if (reachesEnd) this.watchersPerStep = Math.ceil(batch.length / 2);
@@ -491,6 +495,7 @@ function gather(
   if (group.wantPrevious > 0) void event.prevKv;
   if (group.gathered.length > 0) return void group.gathered.push(event);
   touched.push(group);
-  // The empty list may be in V8's old generation, where it would keep its events alive until the next full collection.
+  // Allocate a new list. The empty one may be in V8's old generation, where it would keep its events alive until the next full
+  // collection.
   group.gathered = [event];
 }

@@ -1,5 +1,6 @@
 // The writes of one log entry. The index, the record cache and the backend are updated immediately, and the store's
-// revision advances when the txn ends. A sliced txn stages its records, and passes them to the backend only then.
+// revision advances when the txn ends. A sliced txn, which spans several turns of the event loop, stages its records and passes
+// them to the backend only when it ends.
 
 import { assert, copyBytes, keyFromLatin1, latin1Key } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';

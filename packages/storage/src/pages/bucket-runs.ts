@@ -50,7 +50,7 @@ export function* bucketRuns(
   const name = databaseName(options.bucket, options.format);
   const tree = bucketsOf(page).find((bucket) => bucket.name === name)?.tree;
   if (tree === undefined) throw new PageError(`bucket ${options.bucket} is missing`);
-  // Also without values, because a pass that reads them follows.
+  // Announce the overflow pages even without `withValues`, because a pass that reads the values follows.
   pages.expect(pagesOf(tree));
   let records = 0;
   // Pages that are still to be visited, the next one last.

@@ -5,11 +5,11 @@
 //   others      branch pages, leaf pages, and runs of pages for one long value
 //
 // A page begins with 24 bytes: its number (8), the transaction that wrote it (8), 2 unused, flags (2), and either the
-// bounds of its free space (2, 2) or, on the first page of a long value, the number of pages (4). Offsets in a page count
-// from behind that head. Then come offsets of nodes (2 each); nodes lie at the end.
+// bounds of its free space (2, 2) or, on the first page of a long value, the number of pages (4). Offsets in a page count from
+// the end of that header. Then come offsets of nodes (2 each); nodes lie at the end.
 // A node: 8 bytes of head, the key, and in a leaf the value. In a leaf the head holds the value's size (4), flags (2) and
-// the key's size (2); in a branch the child's page number (6) and the key's size (2). The value of a long one is where
-// it lies: page number (8), transaction (8), pages (8). That of a named database is its tree (see `Tree`).
+// the key's size (2); in a branch the child's page number (6) and the key's size (2). For a long value (one in overflow pages),
+// the node holds a reference instead: page number (8), transaction (8), pages (8). The value of a named database is its `Tree`.
 
 export const headBytes = 24;
 export const nodeHeadBytes = 8;

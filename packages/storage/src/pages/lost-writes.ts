@@ -5,7 +5,8 @@
 // LMDB copies a page to change it, so a page that commit 9 did not write must be part of commit 8, which the other meta page names.
 // Page 20 was free then.
 //
-// After a power cut, an unfinished commit may have overwritten parts of commit 8. Its free list and its trees must therefore agree.
+// After a power cut, an unfinished commit may have overwritten parts of commit 8. A page is therefore reported only if commit 8
+// lists it as free and also has it in none of its trees.
 import { PageError } from './errors.ts';
 import { branchPage, headBytes, type Meta, metaBytes, readChild, readCount, readMeta } from './format.ts';
 import { FreeListChecker } from './free-list.ts';
@@ -25,7 +26,8 @@ export function findLostWrite(file: number, meta: Meta, inherited: Uint8Array): 
   const previous = readMeta(bytes);
   // A fresh copy has no previous commit.
   if (previous?.transaction !== meta.transaction - 1 || previous.main.depth !== 1) return undefined;
-  // A flipped bit can raise the older meta page's transaction ID by two. Its commit is whole, and the WAL has the rest.
+  // A flipped bit can raise the older meta page's transaction ID by two, so that it seems to be the newest. That is no lost
+  // write: its commit is intact, and the WAL has the later entries.
   readAt(file, bytes, 0, headBytes, meta.main.root * meta.pageBytes);
   if (readCount(bytes, 8) === meta.transaction - 2 || previous.pageBytes !== meta.pageBytes) return undefined;
   const wasFree = new FreeListChecker(file, previous, new Uint8Array(inherited.length)).freePages();

@@ -1,7 +1,7 @@
 // Reads from a store's file.
 import { readSync } from 'node:fs';
 
-/** `readSync` that tries twice after EIO. That error condemns the store as damaged, and only a bad sector repeats it. */
+/** `readSync` that retries once after EIO. Callers treat EIO as damage to the store, but only a bad sector fails twice. */
 export function readAt(
   file: number,
   into: Uint8Array,

@@ -125,7 +125,7 @@ export class StoreRemains {
     return number >= 2 && page.length > 0 && readCount(page, 0) === number ? page : undefined;
   }
 
-  /** The records of a leaf. If they do not fill its used space, a damaged one at the end stands for the rest. */
+  /** The records of a leaf. If they do not fill its used space, one damaged record is appended to represent the missing ones. */
   records(page: Buffer): LeafRecord[] {
     const unreadable = { key: Buffer.alloc(0), value: Buffer.alloc(0), isIntact: false };
     let usedBytes = page.length - headBytes - page.readUInt16LE(22);

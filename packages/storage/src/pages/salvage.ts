@@ -198,7 +198,7 @@ function readBucket(
       return;
     }
     owners.set(number, read);
-    // A page that the previous commit had as free can only be this commit's own, unless its write was lost.
+    // A page that was free in the previous commit must have been written by this commit. If it is older, that write was lost.
     read.mayBeOutdated ||=
       free?.[number] === 1 || (wasFree?.[number] === 1 && readCount(page, 8) < transaction);
     const [kind, nodes] = [page.readUInt16LE(18), nodesOf(page)];
@@ -222,8 +222,9 @@ function readBucket(
 }
 
 /**
- * A revision never changes, so any copy of it will do, unless compaction may have removed it.
- * @returns whether it took such revisions, because nothing says which pages are free
+ * Fills the holes with copies from other pages. A revision never changes, so any copy will do, unless compaction may have removed
+ * the revision.
+ * @returns whether it took revisions that may have been compacted, which it does only if the free list is unreadable
  */
 function fillHoles(
   remains: StoreRemains,

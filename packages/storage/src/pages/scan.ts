@@ -101,7 +101,7 @@ function* scanSteps(
       makePiece: () => memory,
       isCheckOnly: true,
       onUsed: (first, pages, transaction = meta.transaction) => {
-        // A record's checksum does not say which bucket it belongs to.
+        // Checksums cannot detect a page that two buckets share, because they do not cover the bucket's name.
         if (used[first] === DATA_PAGE) throw new PageError(`page ${first} is used twice`);
         used.fill(DATA_PAGE, first, first + pages);
         if (transaction < meta.transaction) inherited[first] = 1;

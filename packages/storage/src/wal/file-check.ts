@@ -5,7 +5,7 @@ import { FRAME_HEADER_BYTES, paddingAfter } from './limits.ts';
 import { parseSegmentName } from './names.ts';
 import type { Wal } from './wal.ts';
 
-/** The length and the running checksum of a record. No record is shorter. */
+/** A sample covers a record's length field and running checksum. No record is shorter than this. */
 const SAMPLE_BYTES = 16;
 /** How much of what was written since the previous check is searched for a gap. */
 const SEARCH_BYTES = 64 * 1024;
@@ -28,7 +28,8 @@ export class WalFileCheck {
 
   /**
    * A segment that is overwritten in place keeps its inode and takes later writes, so the previous sample is read
-   * again too. A copy that is newer than that sample leaves a gap after it.
+   * again too. If the segment was overwritten with a copy that contains that sample, the records after the sample have a gap
+   * instead.
    * @returns the path of a segment that was deleted, replaced or overwritten while it was the last one
    * @throws (rejects) if a call fails in a way that proves nothing
    */

@@ -16,7 +16,9 @@ export function assertAppendable(entries: readonly Entry[], lastIndex: number): 
   }
 }
 
-/** A restart hides all earlier segments from recovery, so the snapshot and the entries after it must cover the commit index. */
+/**
+ * `Wal.restartAt` hides all earlier segments from recovery, so the snapshot and the entries after it must cover the commit index.
+ */
 export function assertRestartable(snapshotIndex: number, entries: readonly Entry[], commit: number): void {
   assertAppendable(entries, snapshotIndex);
   assert(

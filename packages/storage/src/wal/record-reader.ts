@@ -76,7 +76,8 @@ export class RecordReader {
     // The failed read may have moved the chunk past the start of its record.
     this.#chunkOffset = this.#chunkLength = 0;
     const first = this.endOffset + paddingAfter(this.endOffset);
-    // A segment's CRC record is intact, and only fails to match, if the previous segment has lost its end.
+    // After a failure at offset 0, resume from that same record: if the previous segment has lost its end, this segment's CRC
+    // record is intact and merely fails to match.
     for (
       let offset = first && first + FRAME_ALIGNMENT_BYTES;
       offset + FRAME_HEADER_BYTES < this.#fileSize;

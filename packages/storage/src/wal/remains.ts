@@ -34,7 +34,7 @@ export class WalRemains {
   readonly snapshots: WalSnapshotRecord[] = [];
   /** What follows the last entry. `torn` is a single half-written record, as a crash leaves it. */
   tail: 'clean' | 'torn' | 'damaged' = 'clean';
-  /** A member begins the next segment as soon as one is full, so that next one was probably deleted. */
+  /** If true, a later segment was probably deleted, because a member begins the next segment as soon as one is full. */
   readonly endsWithFullSegment: boolean;
   readonly #disk: Disk;
   readonly #directory: string;

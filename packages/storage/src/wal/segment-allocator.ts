@@ -1,5 +1,5 @@
 // Prepares the next segment ahead of time, off the event loop: a file of zeros, synced, that waits under a
-// temporary name (`0.tmp`, `1.tmp` in turn, as etcd's) until a cut takes it. Node cannot fallocate; zeros really
+// temporary name (`0.tmp`, `1.tmp` in turn, as etcd's) until the WAL switches to it (a "cut"). Node cannot fallocate; zeros really
 // reserve the space, and later appends then change no metadata of the file.
 import {
   type Disk,
@@ -138,7 +138,7 @@ export class SegmentAllocator {
 
   *#prepareSteps(path: string): DiskSteps {
     checkRoom(this.#disk, this.#directory, this.#segmentBytes);
-    // An `open` that ends after `close` must not empty a file of the next WAL.
+    // Use `createNew`, because an `open` that completes after `close` must not truncate a file of the next WAL.
     const file = yield* openStep(this.#disk, path, 'createNew');
     try {
       for (let at = 0; at < this.#segmentBytes && !this.#closed; ) {
