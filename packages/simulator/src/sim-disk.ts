@@ -50,7 +50,7 @@ export interface SimDiskOptions {
   /** With a clock, asynchronous operations end after `latencyMs`; without, when the test calls `complete`. */
   readonly clock?: Clock;
   readonly latencyMs?: number | (() => number);
-  /** The same for operations that change only the page cache. Default 0. */
+  /** The latency of operations that change only the page cache. Default 0. */
   readonly cacheLatencyMs?: () => number;
 }
 

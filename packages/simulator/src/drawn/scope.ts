@@ -1,7 +1,7 @@
 // The keys, users and values of drawn requests. There are few keys and users, so that requests often touch the same ones.
 import type { Draw } from '../simulation/draw.ts';
 
-/** They sort after the keys of the simulator's other clients, which a delete without an upper bound therefore spares. */
+/** These keys sort after those of the simulator's other clients, so a delete without an upper bound leaves the others' keys alone. */
 export const KEYS: readonly string[] = [
   'x',
   'x\0',

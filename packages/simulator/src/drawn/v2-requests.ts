@@ -8,7 +8,10 @@ import { drawValue, type Scope, V2_DIRECTORY } from './scope.ts';
 
 const FILES = ['/a', '/b', '/d/a', '/d/b', '/d/e/a', '/dd'].map((path) => V2_DIRECTORY + path);
 const DIRECTORIES = ['', '/d', '/d', '/d/e', '/q'].map((path) => V2_DIRECTORY + path);
-/** The simulator's other v2 watchers need to see every key. */
+/**
+ * The root and hidden paths. They are drawn only if the cluster is not shared, because the simulator's other v2 watchers need to
+ * see every key.
+ */
 const UNSHARED_PATHS = ['', '', '/_hidden/a', `${V2_DIRECTORY}/d/_hidden`, `${V2_DIRECTORY}/_hidden`];
 const NANOS_PER_MS = 1_000_000n;
 
@@ -23,7 +26,7 @@ export function drawV2(draw: Draw, { v2 }: State, scope: Scope): V2Call {
   if (kind === 'GET') return { ...request, sorted: draw.chance(0.5), quorum: draw.chance(0.5) };
   if (kind === 'wait') {
     const stream = draw.chance(0.3);
-    // Go etcd sends a stream only the first of the past events.
+    // A streaming watch gets no start index, because Go etcd would send it only the first of the past events.
     const since = stream || draw.chance(0.3) ? 0 : Math.max(1, v2.index + draw.whole(-15, 3));
     return { ...request, method: 'GET', wait: true, stream, since };
   }
@@ -69,7 +72,7 @@ export interface WallTimes {
   readonly toMs: number;
 }
 
-/** Whether an expiration was this many seconds away, rounded up, at some time. */
+/** Whether `ttl` equals the seconds until the expiration, rounded up, at some time within the bounds. */
 function hasTtl(expiration: bigint, ttl: number, { fromMs, toMs }: WallTimes): boolean {
   const atMs = Number(expiration / NANOS_PER_MS);
   // etcd rounds a negative TTL up by a further second.

@@ -47,7 +47,7 @@ const AUTH_WEIGHTS = {
 };
 const OPERATION_WEIGHTS = { requestRange: 3, requestPut: 4, requestDeleteRange: 1, requestTxn: 1.5 };
 const WATCH_WEIGHTS = { createRequest: 3, cancelRequest: 1, progressRequest: 1 };
-/** The simulator's other clients count their lease IDs from 1. */
+/** High enough not to collide with the lease IDs of the simulator's other clients, which count from 1. */
 const FIRST_LEASE = 2n ** 32n;
 const LEASES = [FIRST_LEASE, 2n ** 63n - 2n, 2n ** 63n - 1n, -5n];
 const MAX_DEPTH = 5;
@@ -69,12 +69,13 @@ export class V3Requests {
   data(): Call<V3Method> {
     const call = this.#call(this.#draw.weighted(DATA_WEIGHTS)!);
     if (call.method === 'RangeStream') {
-      // Go etcd sorts each chunk separately. Both refuse other orders and filters, which should not be most requests.
+      // Sort by key, because Go etcd sorts each chunk separately. Usually drop the filters too, which both Go etcd and Quorate
+      // refuse.
       const unfiltered = { minModRevision: 0, maxModRevision: 0, minCreateRevision: 0, maxCreateRevision: 0 };
       Object.assign(call.request, { sortTarget: 0 }, this.#draw.chance(0.7) && unfiltered);
     }
     const ops = call.method === 'Txn' ? flatten({ requestTxn: call.request } as Op) : [];
-    // Go etcd crashes if a put keeps a part of a key that its txn has deleted.
+    // Go etcd crashes if a put has `ignoreValue` or `ignoreLease` for a key that its txn has deleted, so clear both.
     if (ops.some(({ requestDeleteRange }) => requestDeleteRange?.rangeEnd === '\0'))
       for (const { requestPut = {} } of ops)
         Object.assign(requestPut, { ignoreValue: false, ignoreLease: false });

@@ -8,7 +8,7 @@ const fail = (text: string): never => refuse('FailedPrecondition', text);
 const rolesOf = ({ users }: AuthState, user: string) => users.get(user) ?? fail('user name not found');
 const grantsOf = ({ roles }: AuthState, role: string) => roles.get(role) ?? fail('role name not found');
 
-/** A change that only root may make. It takes an auth revision, unless `apply` returns undefined. */
+/** A change that only root may make. It increments the auth revision, unless `apply` returns undefined. */
 function change<Request>(apply: (auth: AuthState, request: Request) => Partial<AuthState> | undefined) {
   return (state: State, request: Request, caller: Permissions): Step => {
     caller.requireRoot();

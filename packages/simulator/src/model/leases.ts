@@ -18,7 +18,7 @@ export const granted = (ttl: number): ((actual: number) => boolean) =>
   between(Math.max(ttl, 1), Math.max(ttl, MIN_TTL_SECONDS));
 
 export const LEASES: Handlers<'Lease'> = {
-  /** If the member chose the ID, the request must have its choice. */
+  /** If the member chose the lease ID, the caller must put that ID into the request. */
   LeaseGrant(state, { ID, TTL }) {
     if (TTL > MAX_TTL) refuse('OutOfRange', 'too large lease TTL');
     if (state.isFull) refuse('ResourceExhausted', 'mvcc: database space exceeded');

@@ -12,7 +12,7 @@ import { needsSpace, type Op, validate, validateStream } from './validation.ts';
 
 type Services = typeof services;
 
-/** One for each RPC of a service. Its response lacks the header. @throws Refusal */
+/** One handler for each RPC of a service. A handler's response lacks the header. @throws Refusal */
 export type Handlers<Service extends keyof Services> = {
   readonly [Name in keyof Services[Service]]: Services[Service][Name] extends MethodInfo<
     infer Request,

@@ -36,7 +36,7 @@ export class Permissions {
     const grants = this.roles
       .flatMap((role) => this.#state.auth.roles.get(role) ?? [])
       .filter(({ permType }) => TYPES[access].includes(permType));
-    // The first key that no grant covers is either the first of the range, or directly follows a grant.
+    // It is enough to check the first key of the range and the key after each grant, because any gap starts at one of them.
     const ends = grants
       .map(({ key, rangeEnd }) => rangeEnd || `${key}\0`)
       .filter((key) => contains(range, key));

@@ -196,7 +196,7 @@ export function v2Events(
   ) {
     const { key, removed } = change;
     const isWithin = key === path || (recursive && isBelow(key, path));
-    // The history does not hide keys, and does not record what a deleted directory held.
+    // Past events come from the event history, which neither skips hidden keys nor records what a deleted directory held.
     const matches =
       change.index <= startIndex
         ? isWithin || (removed.some(isDirectory) && path.startsWith(key))

@@ -14,7 +14,7 @@ type Response = Plain<WatchResponse>;
 
 interface Watch {
   readonly request: Create;
-  /** The position in `states` of the oldest state in which it can have been created. */
+  /** The position in `states` of the oldest state in which the watch may have been created. */
   readonly from: number;
   nextRevision: number;
   fragments: Response['events'];
@@ -25,7 +25,7 @@ export class WatchStreamModel {
   readonly #user: string;
   readonly #creating: Pick<Watch, 'request' | 'from'>[] = [];
   readonly #watches = new Map<number, Watch>();
-  /** The IDs of the cancellations that have had no response. One for an unknown ID never has. */
+  /** The watch IDs of the cancel requests that have had no response. A request for an unknown ID never gets one. */
   readonly #cancelled: number[] = [];
   /** The IDs of compacted watches. Go etcd reserves them until the client cancels them, whereas Quorate frees them. */
   readonly #compacted = new Set<number>();

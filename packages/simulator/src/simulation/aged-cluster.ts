@@ -1,4 +1,5 @@
-// Gives the founders of an aged run the files of a cluster that has run for long: a snapshot, and a compacted store without keys.
+// Gives the founding members of an aged run (see `age.ts`) the files of a long-running cluster: a snapshot, and a compacted store
+// without keys.
 import { assert, utf8Bytes } from '@quorate/base';
 import { ConfState, WalMetadata } from '@quorate/proto';
 import { Cluster, dataPaths, parseInitialCluster } from '@quorate/server/internal';

@@ -67,7 +67,7 @@ export class Clients {
       const draw = new Draw(seed, 'client', client);
       this.#homes.push(draw.whole(0, settings.members - 1));
       const kind = drawClientKind(draw);
-      // A partition confines every other client to one side.
+      // Every second client stays with its member when it retries, so that a partition can confine it to one side.
       const retries = client % 2 === 0 && kind.retries === 'next' ? 'same' : kind.retries;
       this.#clients.push(new SimClient(this.#world, `client${client}`, { ...kind, retries }));
       this.#leases.push(undefined);

@@ -123,7 +123,7 @@ export class Connection {
     this.#calls.clear();
   }
 
-  /** What is sent in quick succession arrives in one turn of the member's event loop. */
+  /** Messages that are sent in quick succession arrive in one turn of the member's event loop. */
   #transmit(arrive: () => void): void {
     if (!this.isOpen || this.#inFlight.push(arrive) > 1) return;
     const read = (): void => {

@@ -46,7 +46,7 @@ export class DrawnClients {
     return this.#users.map(({ watches }) => watches.outstanding()).find(Boolean);
   }
 
-  /** @param begin starts an operation of the client on whose turn this request is sent */
+  /** @param begin starts an operation for the ordinary client whose request this one replaces */
   send(node: SimNode, draw: Draw, begin: (text: string) => ClientCall): void {
     const { profile, tenants, quotaBytes } = this.#world.settings;
     const state = this.#model.replay.newest;

@@ -14,9 +14,12 @@ import type { World } from './world.ts';
 /** How often, and how long, a chain of leader changes looks for the next leader. */
 const SUCCESSOR_POLL_MS = 100;
 const SUCCESSOR_TIMEOUT_MS = 8000;
-/** A returning leader needs one campaign to learn the term and another to ask for votes; a rival would always be first. */
+/**
+ * How long only a returning leader's vote requests are delivered. It needs one campaign to learn the term and another to ask for
+ * votes, so a rival would otherwise always win first.
+ */
 const HEAD_START_MS = 4500;
-/** A hang cannot be ended early, and must leave time to recover. */
+/** A disk hang cannot be ended early, so it must be short enough to leave time for recovery. */
 const MAX_HANG_MS = 12_000;
 
 export class Faults {
@@ -87,7 +90,7 @@ export class Faults {
       return;
     }
     const moment = draw.pick(settings.moments);
-    // Before the step's writes and messages, just after them, or while its messages are in flight.
+    // The fault strikes before the state change's writes and messages, just after them, or while its messages are in flight.
     const delayMs = draw.pick([0, 0.05, settings.syncMeanMs + settings.networkMeanMs]) * draw.between(0.5, 2);
     this.#waiting.set(moment, (target) =>
       this.#later(delayMs, () => {
@@ -103,7 +106,7 @@ export class Faults {
     const { nodes, log } = world;
     switch (kind) {
       case 'powerLoss':
-        // At one of the next operations of the disk, or after a while if there is none.
+        // Power is lost at one of the disk's next operations, or after two seconds if that operation has not come.
         node.disk.crashAt = node.disk.operations + draw.whole(1, 25);
         return this.#later(2000, () => {
           if (node.disk.crashAt > 0 && node.state !== 'down') node.losePower();

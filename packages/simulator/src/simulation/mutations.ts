@@ -17,7 +17,10 @@ export interface Mutation {
   readonly file: string;
   readonly find: string;
   readonly replace: string;
-  /** The search for a seed tries those of this profile. With `any`, it tries CI's fixed seeds, and gives them no settings. */
+  /**
+   * The profile whose seeds are searched for one that catches the bug. With `any`, CI's fixed seeds are tried, without given
+   * settings.
+   */
   readonly profile: Profile | 'any';
   /** For a bug that those seeds rarely catch: settings under which most seeds do, and how many the search tries. */
   readonly provoke?: { readonly seeds: number; readonly settings: GivenSettings };
@@ -426,7 +429,10 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   },
 ];
 
-/** Its recorded seed then survives a change to the request generator, and a checker other than the model has to catch it. */
+/**
+ * Turns drawn requests off for a mutation. Its recorded seed then survives a change to the request generator, and a checker other
+ * than the model has to catch it.
+ */
 function withoutDrawnRequests(mutation: Mutation): Mutation {
   const { profile } = mutation;
   if (profile === 'any') return mutation;

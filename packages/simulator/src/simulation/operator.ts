@@ -30,12 +30,12 @@ export class Operator {
     this.#world = world;
   }
 
-  /** What is being done. */
+  /** The operator's current task, if any. */
   get errand(): string | undefined {
     return this.#errand;
   }
 
-  /** Makes room in stores that are full: by compactions, and once nobody writes by deletions too. */
+  /** Frees space in full stores by compacting, and also by deleting keys once the clients have stopped. */
   watchSpace(draw: Draw): void {
     const world = this.#world;
     if (world.settings.quotaBytes === 0) return;
@@ -73,7 +73,7 @@ export class Operator {
     });
   }
 
-  /** A machine less. */
+  /** Removes a member and retires its machine. */
   shrink(node: SimNode, draw: Draw): void {
     if (this.#world.nodes.length < 3) return;
     this.#run(`removing ${node.name}`, async () => {
@@ -207,8 +207,8 @@ export class Operator {
     node.joining = () => this.#initialCluster(node);
     begin();
     for (let wasUp = false; ; await this.#pause(RETRY_MS)) {
-      // The peer that it asked for its identity had not seen the addition, so it took its predecessor's ID and was told that it
-      // is removed.
+      // Start again if the process has exited as removed: the peer that it asked had not seen the addition, and gave it its
+      // predecessor's ID.
       if (node.state === 'down' && !node.inService) begin();
       wasUp ||= node.isUp;
       if (!wasUp) continue;
@@ -221,7 +221,7 @@ export class Operator {
     }
   }
 
-  /** Removes a learner that has no machine, because a learner that never starts is in the way. */
+  /** Removes a learner that has no machine, because it never starts and counts against the limit on learners. */
   async #dismissStranger(draw: Draw): Promise<void> {
     const stranger = this.#members().find(
       (member) => member.isLearner && this.#machineOf(member) === undefined,

@@ -15,7 +15,10 @@ const tinyAppends = (draw: Draw): Focus => ({
   inflightAppends: draw.pick([1, 4, 512]),
 });
 
-/** Limits that a few dozen small requests reach. Reads take no virtual time, so only a budget of none is ever spent. */
+/**
+ * Limits that a few dozen small requests reach. The time budget is 0, because reads take no virtual time and would never use up a
+ * larger one.
+ */
 export function smallQueues(draw: Draw): RunSettings['limits'] {
   const maxQueuedRequests = draw.pick([8, 16]);
   const windowUnits = draw.pick([2, 4, 8]);

@@ -59,8 +59,8 @@ export function processSettings(
   return {
     config: {
       ...config,
-      // Timeouts that differ need pre-votes everywhere: a member with an older log that raises the term at each attempt keeps
-      // one with the newer log, and a longer timeout, from ever campaigning, as in etcd.
+      // Vary the timeouts only if every member uses pre-vote. Otherwise, as in etcd, a member with an older log raises the term
+      // at each attempt, and so keeps a member with the newer log and a longer timeout from ever campaigning.
       ...(settings.preVote ? { heartbeatIntervalMs, electionTimeoutMs } : { preVote: draw.chance(0.8) }),
       snapshotCount: draw.pick([10, 50, 300, 10_000]),
       snapshotCatchupEntries: draw.pick([1, 10, 100, 5000]),

@@ -25,7 +25,7 @@ export class SimEvent {
 }
 
 export interface EventOwner {
-  /** Events of an earlier life never happen. */
+  /** Counts the owner's restarts. Events that were scheduled before the last one never run. */
   readonly life: number;
   /** The world time until which the owner is paused. */
   readonly busyUntilMs: number;

@@ -1,5 +1,5 @@
-// What a run is made of besides its seed. Drawn from the seed (swarm testing: each seed leaves most kinds of trouble out,
-// so that some are quiet, some have one trouble in abundance, and some are storms), or given in part by hand.
+// The settings of a run. They are drawn from the seed, or partly given by hand. This is swarm testing: each seed leaves most
+// kinds of faults out, so that some runs are quiet, some have many faults of one kind, and some have many of all kinds.
 import type { LimitValues } from '@quorate/base';
 import { Draw } from './draw.ts';
 import type { Moment } from './moments.ts';
@@ -17,21 +17,21 @@ export interface FaultWeights {
   readonly stop: number;
   /** All members are stopped gracefully, one after the other or at once. */
   readonly restartAll: number;
-  /** A bit of the log or of a snapshot file turns over, or a write lands elsewhere; on one machine at a time. */
+  /** A bit flips in the WAL or a snapshot file, or a write is misdirected. It affects one machine at a time. */
   readonly rot: number;
   /** A sector of the WAL reads as zeros. No seed draws it, because a member may take it for a torn write. */
   readonly zeroedSector: number;
   /** Power lost on all machines at once. */
   readonly blackout: number;
-  /** Two groups that do not hear each other. */
+  /** A partition into two groups. */
   readonly partition: number;
-  /** Messages of one machine get nowhere, or nothing gets to it. */
+  /** One machine cannot send, or cannot receive. */
   readonly oneWay: number;
   /** A link that goes up and down. */
   readonly flapping: number;
-  /** The leader alone. */
+  /** The leader is partitioned from all other members. */
   readonly isolateLeader: number;
-  /** Leaders are cut off one after the other, each with a long uncommitted tail, while the one before returns. */
+  /** Leaders are partitioned one after the other, each with a long uncommitted tail, while the previous leader reconnects. */
   readonly divergentLogs: number;
   /** Syncs take long. */
   readonly slowDisk: number;
@@ -45,7 +45,7 @@ export interface FaultWeights {
   readonly hungDisk: number;
   /** A burst of requests at one member; see `floods.ts`. */
   readonly flood: number;
-  /** A process stands still (SIGSTOP, a long pause). */
+  /** A process is paused, as by SIGSTOP. */
   readonly pause: number;
   readonly wallJump: number;
   readonly leaderTransfer: number;
@@ -53,12 +53,12 @@ export interface FaultWeights {
   readonly membership: number;
   /** A member is removed, and another takes its place: on the emptied machine or a new one, as a voter or a learner first. */
   readonly replaceMember: number;
-  /** A machine more. */
+  /** Adds a member on a new machine. */
   readonly growCluster: number;
-  /** A machine less. */
+  /** Removes a member and its machine. */
   readonly shrinkCluster: number;
   readonly compaction: number;
-  /** A member is partitioned with as many others as leave a quorum outside, or fewer. Half of the clients stay with it. */
+  /** A minority is partitioned from the others, which keep a quorum. Half of the clients stay with the minority. */
   readonly minority: number;
   /** The leader and a follower pause for several election timeouts, and resume partitioned from the others. */
   readonly pauseLeader: number;
@@ -79,7 +79,7 @@ export interface OperationWeights {
   /** Several keys at once. */
   readonly multi: number;
   readonly oldRange: number;
-  /** Filters, order, limit, keys or the number alone. */
+  /** A range with filters, a sort order, a limit, `keysOnly` or `countOnly`. */
   readonly rangeOptions: number;
   readonly lease: number;
   readonly v2Put: number;
@@ -125,7 +125,10 @@ export interface RunSettings {
   readonly startsBelow: number;
   /** Virtual time with clients and faults; the time to recover comes on top. */
   readonly durationMs: number;
-  /** Clients and faults are at work in bursts; between them they rest (`phases.ts`). 0: no rests. */
+  /**
+   * Clients and faults are active in bursts of `burstMs`, with rests of `restMs` between them (`phases.ts`). A `restMs` of 0
+   * means no rests.
+   */
   readonly burstMs: number;
   readonly restMs: number;
   readonly networkMinMs: number;
@@ -133,7 +136,7 @@ export interface RunSettings {
   readonly loss: number;
   readonly duplication: number;
   readonly reordering: boolean;
-  /** Cuts hold back what they meet, and let it go when they are over. */
+  /** Whether messages sent during a short partition are delivered after it instead of dropped. */
   readonly cutsHold: boolean;
   /** Mean duration of a sync; 0: none. */
   readonly syncMeanMs: number;
@@ -142,7 +145,7 @@ export interface RunSettings {
   readonly walSegmentBytes: number;
   readonly snapshotCount: number;
   readonly snapshotCatchUpEntries: number;
-  /** Snapshot transfers stall until this time, and then end together with their retries. */
+  /** Snapshot transfers stall until this world time. Each then completes at the same moment as its retries. */
   readonly snapshotStallMs: number;
   readonly preVote: boolean;
   /** Size of an append message, which always holds at least one entry; 0: the product's limit. */
@@ -159,7 +162,7 @@ export interface RunSettings {
   readonly partialRemovals: boolean;
   /** Watches of an unused key that each of the first two watchers keeps on its stream. */
   readonly idleWatches: number;
-  /** Whether a backlog of new connections pauses sliced work after some of the clients' calls. */
+  /** Whether some client calls come with a burst of new connections, for which the member pauses its long, time-sliced tasks. */
   readonly crowds: boolean;
   /** The prefix quota on the keys that floods write; 0: none. */
   readonly prefixQuotaKeys: number;
@@ -178,7 +181,7 @@ export interface RunSettings {
   readonly drawnShare: number;
   readonly watchers: number;
   readonly v2Watchers: number;
-  /** Users at a time whose permissions are granted and revoked; 0 leaves auth disabled. */
+  /** How many users at a time have permissions granted and revoked; 0 leaves auth disabled. */
   readonly tenants: number;
   readonly faultMeanMs: number;
   /** Mean duration of a partition or a disk fault. */
@@ -202,9 +205,9 @@ export interface RunSettings {
   readonly quotaBytes: number;
   /** Share of restarts with other flags than the first start. */
   readonly otherSettings: number;
-  /** Half of the faults wait for one of these state changes, and hit the member that makes it. */
+  /** Half of the faults wait for one of these Raft state changes, and hit the member in which it happens. */
   readonly moments: readonly Moment[];
-  /** Numbers of faults and operations that are left out: how a failure is made smaller. */
+  /** The sequence numbers of the faults and operations to leave out, for shrinking a failure. */
   readonly skipFaults: readonly number[];
   readonly skipOperations: readonly number[];
 }
@@ -234,7 +237,7 @@ const BASIC_FAULTS = {
   compaction: 2,
 };
 
-/** Drawn apart from those above, whose seeds keep what they were. */
+/** These use a separate random stream from `BASIC_FAULTS`, so that existing seeds keep their draws of those. */
 const MORE_FAULTS = {
   replaceMember: 1,
   growCluster: 1,
@@ -278,19 +281,19 @@ function thinned<K extends string>(
 
 const MORE_OPERATIONS = { rangeOptions: 2 };
 
-/** Weights as given; what is not named is left out. */
+/** The given weights, with 0 for every kind that is not given. */
 function named<K extends string>(all: Readonly<Record<K, number>>, given: Partial<Record<K, number>>) {
   const none = Object.fromEntries(Object.keys(all).map((kind) => [kind, 0])) as Record<K, number>;
   return { ...none, ...given };
 }
 
-/** What may be given: weights by name, those not named being 0. */
+/** Settings that override the drawn ones. If `faults` or `operations` is given, the kinds that it omits get the weight 0. */
 export type GivenSettings = Partial<Omit<SimSettings, 'faults' | 'operations'>> & {
   readonly faults?: Partial<FaultWeights>;
   readonly operations?: Partial<OperationWeights>;
 };
 
-/** Every other seed is a long life with rests; the time it is busy in is that of a short one. */
+/** Gives about half of the seeds a long run, with rests between bursts of activity. The active time is `busyMs` either way. */
 function drawPhases(seed: number, busyMs: number): Pick<SimSettings, 'durationMs' | 'burstMs' | 'restMs'> {
   const draw = new Draw(seed, 'phases');
   const restMs = draw.pick([0, 0, 600_000, 1_800_000]);
@@ -308,7 +311,7 @@ export const FULL_SIZE = {
   crowds: false,
 };
 
-/** What makes a small run take the paths of a huge cluster. */
+/** Draws the small limits and the load that make a small run take the code paths of a huge cluster. */
 function drawThresholds(seed: number): Pick<SimSettings, keyof typeof FULL_SIZE> {
   const draw = new Draw(seed, 'thresholds');
   return {
@@ -392,7 +395,10 @@ function drawMixed(seed: number): SimSettings {
   return { ...drawn, ...drawPhases(seed, drawn.durationMs) };
 }
 
-/** Share of its weight that a kind keeps in a profile that does not name it, so that features still meet. */
+/**
+ * A kind of fault or operation that a profile does not name keeps this share of its weight, so that features are still tested
+ * together.
+ */
 const BACKGROUND_SHARE = 0.05;
 
 function focused<K extends string>(
@@ -408,7 +414,10 @@ function focused<K extends string>(
   return Object.fromEntries(weights) as Record<K, number>;
 }
 
-/** It has no common divisor with the period of the profiles, so each of them gets aged seeds. */
+/**
+ * One seed in this many starts an aged cluster (see `age.ts`). The number is coprime with `PROFILE_PERIOD`, so every profile gets
+ * such seeds.
+ */
 const AGED_ONE_IN = 5;
 
 /** The settings of a seed. A run with given faults or operations consists of those alone, unless it names a profile. */
@@ -421,9 +430,11 @@ export function drawSettings(seed: number, given: GivenSettings = {}): SimSettin
   const faults = focused(draw, mixed.faults, focus.faults);
   const operations = focused(draw, mixed.operations, focus.operations);
   const drawn = { ...mixed, ...focus, profile };
-  // Compaction cannot reclaim the space of users and roles, so they would fill a tiny quota for good.
+  // A run with a quota gets no tenants: compaction cannot reclaim the space of users and roles, so they would fill a tiny quota
+  // for good.
   const hasQuota = (given.quotaBytes ?? drawn.quotaBytes) > 0;
-  // Regressions give such settings, so their recorded seeds keep their timelines.
+  // Regression tests give faults, operations or a profile. Such runs get no drawn thresholds or age, so their recorded seeds keep
+  // their timelines.
   const isRecorded = isScripted || given.profile !== undefined;
   const isAged = seed % AGED_ONE_IN === 0 && !(isRecorded || given.selfHeal || given.runbook);
   return {

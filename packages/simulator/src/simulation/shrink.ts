@@ -101,12 +101,12 @@ async function leaveOut<Item>(
 }
 
 /**
- * The profile of a run, and the settings in which it differs from what its seed draws for that profile. Weights of 0 are
- * left out, as they may be when given.
+ * The profile of a run, and the settings that differ from those that its seed draws for that profile. Weights of 0 are left out,
+ * because an omitted weight means 0.
  */
 export function changedSettings(seed: number, settings: SimSettings): GivenSettings {
   const drawn: Readonly<Record<string, unknown>> = { ...drawSettings(seed, { profile: settings.profile }) };
-  // Tenants and drawn requests depend on which other settings are given.
+  // Always list these, because the drawn values of `tenants` and `drawnShare` depend on which other settings are given.
   const isKept = (name: string): boolean => ['profile', 'tenants', 'drawnShare'].includes(name);
   const changed = Object.entries(settings).filter(
     ([name, value]) => isKept(name) || JSON.stringify(value) !== JSON.stringify(drawn[name]),

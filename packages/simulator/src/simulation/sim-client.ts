@@ -164,7 +164,7 @@ export class SimClient {
   }
 }
 
-/** The Go client repeats a write only if it takes it for unsent. */
+/** The Go client retries a write only if it considers the write unsent. */
 function isSafeToRetry(
   error: EtcdError,
   { isRepeatable = false }: { readonly isRepeatable?: boolean },

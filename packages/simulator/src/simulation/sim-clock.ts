@@ -59,7 +59,7 @@ export class SimClock implements Clock, EventOwner {
     return Math.ceil(this.#wallStartMs + this.#latestOffsetMs + this.nowMs());
   }
 
-  /** A lower bound of the wall clock since `nowMs` returned this. */
+  /** A lower bound of the wall clock's readings since `nowMs` returned `sinceMs`. */
   earliestWallMs(sinceMs: number): number {
     return Math.floor(this.#wallStartMs + this.#earliestOffsetMs + sinceMs);
   }

@@ -1,5 +1,5 @@
-// One simulated machine: disk, clock, backend, and the process on it, which may be down. Crashes come in two kinds: the
-// power goes (what was not synced is lost or torn) or the process ends (what it wrote is in the page cache).
+// One simulated machine: its disk, clock and backend, and the process on it, which may be down. It can crash in two ways. In a
+// power loss, unsynced data is lost or torn. If only the process ends, its writes stay in the page cache.
 
 import {
   assert,
@@ -65,10 +65,10 @@ export interface NodeWorld extends InquirerWorld {
   trace(who: string, text: string): void;
   /** Entries were applied. */
   applied(node: SimNode): void;
-  /** Something has happened to the process that is to be settled after the event in hand. */
+  /** Asks the world to call `settle` after the current event, because the process has failed, lost power or must install a snapshot. */
   unsettled(): void;
   started(node: SimNode): void;
-  /** The process ends, and its machine says so to whoever is connected. */
+  /** The process has ended, and the machine resets its connections. */
   connectionsBroke(node: SimNode): void;
   /** Its member has stopped to install a snapshot. The process and its client connections go on. */
   retired?(node: SimNode): void;
@@ -97,19 +97,19 @@ export type NodeState = 'down' | 'starting' | 'up' | 'stopping';
 export class SimNode {
   readonly index: number;
   readonly name: string;
-  /** Where its peers are told to look for it. */
+  /** The peer URL that it advertises. */
   readonly url: string;
   readonly clock: SimClock;
   disk: SimDisk;
-  /** 0n until it has been up as a member. */
+  /** 0n until the machine has run as a member. */
   memberId = 0n;
-  /** A process that has ended is started again. */
+  /** Whether the process is restarted when it ends. */
   inService = false;
-  /** Something on its disk is not what was written. */
+  /** Whether a fault has corrupted the disk. */
   isRotten = false;
-  /** This life of the process has named a damaged place in its log. */
+  /** Whether the current process has logged the file and offset of some damage. */
   hasNamedDamage = false;
-  /** It joins a running cluster: the members that it is told of, as asked for at every start. Undefined: a founder. */
+  /** For a machine that joins a running cluster, returns its --initial-cluster at each start. Undefined for a founding member. */
   joining: (() => string) | undefined;
   state: NodeState = 'down';
   member: Member | undefined;
@@ -119,7 +119,7 @@ export class SimNode {
   /** Valid while `router` is set. */
   http: HttpHandler | undefined;
   receiver: PeerReceiver | undefined;
-  /** Members that have sent something in this life of the process: they can be answered before the log names them. */
+  /** The members from which the current member has received a message. It can respond to them before its log names them. */
   readonly heard = new Set<bigint>();
   /** Of the current process. */
   timing = { heartbeatIntervalMs: 0, electionTimeoutMs: 0 };
@@ -131,15 +131,15 @@ export class SimNode {
   life = 0;
   /** Starts of the process so far. */
   starts = 0;
-  /** World time of the last start that worked. */
+  /** The world time of the last successful start. */
   upSinceMs = 0;
-  /** A failure that the process told before it ends. */
+  /** A fatal error that the process has reported. `settle` then ends the process. */
   fatal: FatalError | undefined;
-  /** Disk errors were injected in this life of the process: it may give up. */
+  /** The disk errors injected since the process started. If there are any, it is allowed to exit. */
   diskErrors = 0;
-  /** Lives in a row that saw disk errors. */
+  /** How many consecutive runs of the process saw disk errors. */
   failedLives = 0;
-  /** Times the syncs of the settings. */
+  /** Multiplies the settings' mean sync duration. */
   syncFactor = 1;
   /** A scenario's duration of each sync, in place of the drawn one. */
   scriptedSyncMs: (() => number) | undefined;
@@ -153,7 +153,7 @@ export class SimNode {
   readonly #world: NodeWorld;
   readonly #diskDraw: Draw;
   #backend: MemoryBackend | undefined;
-  /** A store that came with a leader's snapshot, durable, to be taken once the log names the snapshot. */
+  /** A durable copy of the store that came with a leader's snapshot. It replaces the backend once the WAL records that snapshot. */
   #staged: DiskImage['staged'];
   #replaced = false;
   /** Opens the next instance in this process. Undefined under a supervisor, which starts the node again instead. */
@@ -192,7 +192,7 @@ export class SimNode {
     return disk;
   }
 
-  /** Leaves nothing of what the machine was: whatever starts on it next is another member. */
+  /** Erases all stored data, so that whatever starts on the machine next is a new member. */
   wipe(): void {
     assert(this.state === 'down', 'the process has ended');
     this.disk = this.#emptyDisk();
@@ -200,7 +200,7 @@ export class SimNode {
     this.forgetStore();
   }
 
-  /** The store is not on the simulated disk, so it does not go when its directory does. */
+  /** Discards the store. It is not on the simulated disk, so removing its directory does not remove it. */
   forgetStore(): void {
     this.#backend = undefined;
     this.#staged = undefined;
@@ -228,7 +228,7 @@ export class SimNode {
     return this.state === 'up' && this.member !== undefined && !this.disk.crashed;
   }
 
-  /** The backend of the present or last life. */
+  /** The backend of the current or last member. */
   get backend(): MemoryBackend | undefined {
     return this.#backend;
   }
@@ -320,7 +320,10 @@ export class SimNode {
     open(undefined);
   }
 
-  /** With --wal-dir, a start looks for the store's directory, to tell whether the data directory is mounted. */
+  /**
+   * Creates the store's directory if --wal-dir is set, because a start then looks for it to tell whether the data directory is
+   * mounted.
+   */
   markStore(): void {
     if (this.flags.walDir) makeDirectoryDurable(this.disk, this.paths.backendDir);
   }
@@ -349,7 +352,7 @@ export class SimNode {
     return this.#backend;
   }
 
-  /** Ends the process on a failure it has told of. To be called between events. */
+  /** Acts on a power loss, a fatal error or a pending snapshot installation. To be called between events. */
   settle(): void {
     if (this.disk.crashed && this.state !== 'down') {
       this.#world.trace(this.name, 'lost power');
@@ -366,19 +369,22 @@ export class SimNode {
     return this.fatal !== undefined || this.disk.crashed || this.#replaced;
   }
 
-  /** Takes the store that comes with a leader's snapshot; afterwards raft may be told of it. */
+  /** Stores the copy of the store that comes with a leader's snapshot. This must happen before Raft gets the snapshot message. */
   stage(index: number, store: MemoryBackend): void {
     this.#staged = { index, store };
   }
 
-  /** As the real start does: the staged store counts once the log names a snapshot that the present one is behind. */
+  /**
+   * Chooses the store to start with, as a real start does: the staged one if the WAL records a snapshot that is ahead of the
+   * present one.
+   */
   #settleStaged(present: MemoryBackend, options: MemoryBackendOptions): MemoryBackend {
     const staged = this.#staged;
     const { walDir, snapDir } = this.paths;
     const marks = Wal.exists(this.disk, walDir) ? Wal.validSnapshotEntries(this.disk, walDir) : [];
     const named = new Snapshotter(this.disk, snapDir, { clock: this.clock }).loadNewest(marks);
     const index = named?.metadata.index ?? 0;
-    // Not before: power may be lost while the snapshots are looked through, and what came is on the disk.
+    // Clear it only now: power may be lost while the snapshots are read, and the staged store must survive that, as it would on disk.
     this.#staged = undefined;
     if (staged === undefined || appliedIndexOf(present) >= index) return present;
     assert(staged.index === index, 'the store that came is that of the snapshot');
@@ -505,13 +511,16 @@ export class SimNode {
 const SLOW_TURN_MS = 50;
 const CROWD_CONNECTIONS = 20;
 
-/** One in each turn, as libuv does. */
+/** Accepts one connection in each turn of the event loop, as libuv does. */
 function acceptConnections(clock: Clock, count: number): void {
   if (count > 1) clock.defer(() => acceptConnections(clock, count - 1));
   schedulerOf(clock).pacer.accepted();
 }
 
-/** Work takes no virtual time, so what a replaced instance leaves to later turns would otherwise end long before its successor serves. */
+/**
+ * Slows the event loop's turns while `isSlow`. Work takes no virtual time, so the deferred work of a replaced instance would
+ * otherwise end long before its successor serves.
+ */
 function withSlowTurns(clock: SimClock, isSlow: () => boolean): Clock {
   return {
     nowMs: () => clock.nowMs(),
@@ -522,7 +531,10 @@ function withSlowTurns(clock: SimClock, isSlow: () => boolean): Clock {
   };
 }
 
-/** LMDB's backend takes as many removals as fit its commit and its disk, which it measures in the background. */
+/**
+ * Limits each batch of a compaction's removals at random. The LMDB backend likewise accepts only as many as fit its commit and
+ * its disk, which it measures in the background.
+ */
 function limitRemovals(backend: Backend, clock: SimClock, draw: Draw): void {
   backend.removalAllowance = () => draw.pick([0, 1, 2, 10, Number.POSITIVE_INFINITY]);
   backend.prepareRemovals = (done) => clock.setTimer(draw.exponential(MEAN_FETCH_MS), done);
@@ -531,7 +543,7 @@ function limitRemovals(backend: Backend, clock: SimClock, draw: Draw): void {
 /** Longer than a slice of the apply loop. */
 const SLICED_WRITE_MS = 20;
 
-/** Work takes no virtual time by itself, so a sliced write would never be interrupted. */
+/** Makes a write that is applied in several steps take time. Work takes no virtual time by itself, so it would never be interrupted. */
 function slowDownSlicedWrites({ kv }: Member, clock: SimClock): void {
   const begin = kv.beginSlicedWrite.bind(kv);
   kv.beginSlicedWrite = () => {
@@ -540,7 +552,7 @@ function slowDownSlicedWrites({ kv }: Member, clock: SimClock): void {
   };
 }
 
-/** A slow disk answers at last. */
+/** Even on a slow disk, a sync ends within this time. */
 const MAX_SYNC_MS = 10_000;
 
 function appliedIndexOf(backend: MemoryBackend): number {

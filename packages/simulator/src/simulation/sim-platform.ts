@@ -8,7 +8,7 @@ import { askHash } from './sim-hashes.ts';
 import type { NodeWorld, SimNode } from './sim-node.ts';
 
 const HASH_MS = 60;
-/** Small, so that gaps occur. */
+/** Small, so that the buffer overflows and the archive gets gaps. */
 const ARCHIVE_BUFFER = { limitBytes: 256 * 1024, segmentBytes: 4096 };
 
 export type AskStanding = (peerURLs: readonly string[]) => Promise<Standing>;

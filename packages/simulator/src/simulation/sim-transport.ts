@@ -59,11 +59,12 @@ export class SimTransport implements PeerTransport {
     this.#dial();
   }
 
-  /** The real transport asks for streams of messages, and is told if this member was removed. */
+  /** Dials the peers periodically, as the real transport does to open its streams. A removed member learns of its removal this way. */
   #dial(): void {
     if (this.#isDead) return;
     const { network } = this.#world;
-    // A member that abstains from elections sends nothing else. One that has a leader also has its streams.
+    // Without a leader, dial every peer, because a member that abstains from elections sends nothing else. With a leader, its
+    // streams are already open.
     for (const id of this.#node.member?.leaderId() === 0n ? this.#peers : this.#remotes) {
       const target = this.#world.nodeOf(id);
       if (target === undefined) continue;
@@ -182,7 +183,10 @@ export class SimTransport implements PeerTransport {
     else this.#world.receiving(target, message, deliver);
   }
 
-  /** As with a stream, the report is checked until it has been admitted once by that life of the target. */
+  /**
+   * The sender's report, for the target to check, or the target's receiver if that has already admitted the sender. As with a
+   * real stream, the report is checked only until the target's current process has admitted it once.
+   */
   #reportFor(target: SimNode): PeerReport | SimNode['receiver'] {
     const { receiver } = target;
     return receiver !== undefined && this.#admittedBy.has(receiver) ? receiver : this.#receiver.report();
@@ -198,8 +202,9 @@ export class SimTransport implements PeerTransport {
   }
 
   /**
-   * Whether a dead process's message has reached another history, which would reject it and take it for proof that the
-   * sender is running. Over TCP it is: only a live process can connect to a member that has started since.
+   * Whether the message is from a dead process and has reached a member of an unrelated history. It must then be dropped, because
+   * the receiver would take it as proof that the sender is running. Over TCP that is true: only a live process can connect to a
+   * member that started later.
    */
   #isFromEarlierCluster(receiver: PeerReceiver, sender: PeerReport): boolean {
     return this.#isDead && compareHistories(receiver.report().history, sender.history) === 'unrelated';
@@ -398,7 +403,7 @@ async function wholeState(
   receiver: PeerReceiver,
   clock: Clock,
 ): Promise<{ readonly snapshot: Snapshot; readonly store: MemoryBackend }> {
-  // With no commit in flight, the commit that the snapshot triggers has the applied index of its data.
+  // Commit first. With no commit in flight, the commit that the snapshot triggers records the applied index that matches its data.
   await receiver.appliedState().backend.forceCommit();
   const { backend, v2, index, term, confState } = receiver.appliedState();
   const snapshot = { data: v2.save(), metadata: { index, term, confState } };

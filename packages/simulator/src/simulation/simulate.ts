@@ -19,8 +19,9 @@ export interface SimulateOptions {
 }
 
 /**
- * For processes that run many seeds, one a core. Most of what a run makes is garbage soon: with room for the young, little of
- * it is copied, and with room for the old, there are few full collections. Threads that help one would disturb the others.
+ * Node.js options for processes that run many seeds, one process per core. Most objects of a run are short-lived, so a large
+ * young generation saves copying, and a large old generation saves full collections. GC helper threads would slow down the other
+ * processes.
  */
 export const SIMULATION_NODE_OPTIONS: readonly string[] = [
   '--max-semi-space-size=32',
@@ -57,7 +58,7 @@ export async function simulate(
       }),
     );
     const result = { ...run, marks: [...probes.marks] };
-    // Rejections that nobody handled are told at the end of the turn.
+    // Node.js reports unhandled rejections at the end of the turn.
     await new Promise((resolve) => setImmediate(resolve));
     const stray = strays.find((reason) => !isPowerLoss(reason));
     if (stray === undefined || result.violation !== undefined) return result;

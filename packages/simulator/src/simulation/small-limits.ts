@@ -15,7 +15,7 @@ const each = (names: string, values: readonly number[]): Choices =>
 
 /** The limits of code that the simulator runs. */
 export const SIMULATED_LIMITS: Choices = {
-  // Work takes no virtual time, so only a budget of none is ever spent.
+  // Time budgets are 0, because work takes no virtual time and would never use up a larger one.
   ...each('TURN_BUDGET_MS SHORT_SLICE_MS streamTurnMs watchTurnMs', [0]),
   // Items in a step, a batch or a cache.
   ...each(
@@ -58,9 +58,9 @@ export const SIMULATED_LIMITS: Choices = {
   ),
   ...each('V2_HISTORY_BYTES maxQueuedBytes', [2000, 20_000]),
   ...each('MAX_SIMPLE_TOKENS LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION', [16]),
-  // A watch's fragments are this much larger than the largest request, so they have 200 or 2000 bytes.
+  // A watch fragment may be this much larger than the request limit of 1.5 MiB, so these values give fragments of 200 or 2000 bytes.
   requestOverheadBytes: [200, 2000].map((bytes) => bytes - 1.5 * 2 ** 20),
-  // It includes room for one batch of the usual size.
+  // Just above one batch of the usual size (MAX_BATCH_ENTRIES), for which the member always keeps room.
   MAX_PENDING_PROPOSALS: [4096 + 2],
 };
 

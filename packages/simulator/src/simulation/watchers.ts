@@ -23,7 +23,7 @@ export class Watcher {
   readonly #world: World;
   readonly #draw: Draw;
   readonly #client: SimClient;
-  /** They come first on each stream, so the ID of the judged watch is their number. */
+  /** The number of idle watches. They are created first on each stream, so this is also the ID of the watch that is checked. */
   readonly #idleWatches: number;
   #stream: { readonly node: SimNode; readonly call: OpenCall<WatchRequest> } | undefined;
   /** The events of a response whose last fragment has not arrived. */
@@ -97,7 +97,10 @@ export class Watcher {
     else if (error === tryElsewhere && credentials === 'password') this.#logIn(node);
   }
 
-  /** A token that has arrived since the stream was opened is kept. Otherwise a slow login would be discarded for ever. */
+  /**
+   * Logs in again, unless a new token has arrived since the stream was opened. Otherwise the result of a slow login would always
+   * be discarded.
+   */
   #logIn(node: SimNode): void {
     if (this.#client.headers({})['token'] === this.#streamToken) this.#client.logIn(node, () => {});
   }

@@ -42,7 +42,7 @@ import { Watcher } from './watchers.ts';
 
 /** The virtual time within which a cluster must recover once the faults have stopped. */
 const RECOVERY_MS = 60_000;
-/** Out of step with the members' periodic proposals. */
+/** How often recovery is checked. The interval is chosen not to coincide with the members' periodic proposals. */
 const RECOVERY_LOOK_MS = 470;
 /** The maximum factor by which a supervisor's restart delay grows. */
 const MAX_RESTART_BACKOFF = 64;
@@ -104,7 +104,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   #v2Watchers: V2Watchers | undefined;
   #violation: Violation | undefined;
   #calm = false;
-  /** Some machine may need settling. */
+  /** Some machine may need a call of `settle` after the current event. */
   #unsettled = false;
   #timeline: string[] = [];
   #digest = 0x811c9dc5;
@@ -275,7 +275,10 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     return this.#checkOfServer(node, (reads, arrival) => reads.leaseRequest(lease, undefined, arrival));
   }
 
-  /** For the instance that serves it, a request that was held during a snapshot arrived before all others. */
+  /**
+   * Binds a check to the member instance that serves the request. If the request was held while a snapshot was installed, it
+   * counts as the first arrival at the new instance.
+   */
   #checkOfServer<Response = void>(
     node: SimNode,
     checkOf: (reads: ReadChecker, arrival?: Arrival) => (response: Response) => void,
@@ -347,7 +350,8 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   #rotFound(node: SimNode, text: string): void {
     node.inService = false;
     this.count('rot found');
-    // Without a readable snapshot, a log that starts after it, or that holds entries which it replaced, is effectively lost.
+    // These errors need no offset. They mean that the snapshot is unreadable, and so the log is unusable too: it starts after the
+    // snapshot, or holds entries that the snapshot replaced.
     const isWithoutSnapshot = /no segment reaches back|open the log from that snapshot/.test(text);
     const saysWhere = text.includes('/data/member') && (isWithoutSnapshot || /offset \d+/.test(text));
     // What looked like a torn tail was truncated with a warning. Only a comparison with the store shows that more is missing.
@@ -365,7 +369,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
       this.report('removed-by-mistake', `${node.name} has ended as removed; nobody asked for that`);
   }
 
-  /** Peers reach it again. */
+  /** Tells the peers that the machine is reachable again. */
   #connectionsMade(node: SimNode): void {
     const { memberId } = node;
     for (const other of this.machines) {

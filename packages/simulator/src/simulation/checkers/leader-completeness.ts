@@ -14,7 +14,7 @@ interface Term {
 export class LeaderCompletenessChecker {
   readonly #report: Report;
   readonly #terms = new Map<number, Term>();
-  /** The term of the preceding entry, by index and term. */
+  /** For each entry, identified by its index and term, the term of the entry before it. */
   readonly #before = new Map<number, Map<number, number>>();
 
   constructor(report: Report) {
@@ -62,7 +62,10 @@ export class LeaderCompletenessChecker {
     }
   }
 
-  /** Terms never decrease along a log, so no entry of an older term can be at or after a committed one. */
+  /**
+   * Checks an earlier entry of a leader's log. Terms never decrease along a log, so it cannot lie at or after a committed entry
+   * of a later term.
+   */
   #holds(leaderTerm: number, index: number, entryTerm: number): void {
     for (const [term, { firstIndex, committed }] of this.#terms) {
       if (term <= entryTerm || term >= leaderTerm || firstIndex > Math.min(committed, index)) continue;

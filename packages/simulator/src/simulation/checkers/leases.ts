@@ -18,7 +18,10 @@ export class LeaseChecker {
   readonly #drift: number;
   readonly #prefix: string;
 
-  /** @param prefix of keys that only the end of their lease deletes; `drift`: how far clock rates may be off */
+  /**
+   * @param prefix of the keys that are deleted only when their lease ends
+   * @param drift how far clock rates may be off
+   */
   constructor(log: RevisionLog, report: Report, prefix: string, drift: number) {
     this.#report = report;
     this.#prefix = prefix;

@@ -14,7 +14,7 @@ export interface RegisterOperation {
   readonly completed: number;
   /** Undefined if no response arrived. */
   readonly result: RegisterResult | undefined;
-  /** For people. */
+  /** A description for failure reports. */
   readonly text: string;
 }
 
@@ -65,7 +65,7 @@ interface Configuration {
   /** All completed operations before `next` are placed, except those in `waiting`. */
   readonly next: number;
   readonly waiting: readonly number[];
-  /** How many operations of each pool are placed. */
+  /** How many operations of each pool (see `poolsOf`) are placed. */
   readonly used: readonly number[];
 }
 
@@ -82,7 +82,7 @@ export function checkRegister(operations: readonly RegisterOperation[], maxSteps
     if (next === ended.length && waiting.length === 0) return 'linearizable';
     const name = `${next} ${waiting.join()} ${state ?? '\0'}`;
     const others = tried.get(name) ?? [];
-    // A configuration that got here with more operations to spare can do everything that this one can.
+    // Skip this configuration if an earlier one got here without using more of any pool, because that one had all its options.
     if (others.some((other) => other.every((count, pool) => count <= used[pool]!))) continue;
     tried.set(name, [...others, used]);
     if (++steps > maxSteps) return 'undecided';
@@ -112,7 +112,8 @@ function successors(
     const after = step(state, ended[id]!);
     if (after === WRONG) continue;
     const placed = { state: after, next, waiting: candidates.filter((other) => other !== id), used };
-    // An operation that changes nothing, and whose result matches the state, gains nothing by being placed later.
+    // Try no alternatives: an operation that changes nothing, and whose result matches the state, gains nothing by being placed
+    // later.
     if (ended[id]!.kind === 'read' || ended[id]!.result?.ok === false) return [placed];
     found.push(placed);
   }

@@ -19,7 +19,10 @@ const COST_OF_VALUE_BYTES = 320;
 export class QuotaChecker {
   /** Writes that were refused for want of space. */
   refused = 0;
-  /** A member refuses with the same error if its disk is full, or if peers have last reported that theirs are. */
+  /**
+   * Once set, no-space errors are not checked: a member also returns that error if its disk is full, or if peers last reported
+   * that theirs are.
+   */
   hasDiskFilled = false;
   readonly #limitBytes: number;
   readonly #report: Report;
@@ -27,7 +30,7 @@ export class QuotaChecker {
   readonly #machine: (name: string) => SimNode | undefined;
   /** World time at which an alarm was last seen in force on some machine. */
   #alarmedMs = Number.NEGATIVE_INFINITY;
-  /** The sizes that each machine's store has had, ascending in time and descending in size, by the machine's name. */
+  /** The past peaks of each machine's store size, by machine name. Each list ascends in time and descends in size. */
   readonly #held = new Map<string, { readonly ms: number; readonly bytes: number }[]>();
 
   /** @param limitBytes 0 if there is no quota to check */

@@ -1,4 +1,4 @@
-// Every key of a history is a register, and its operations must have an order.
+// Checks that a history is linearizable, treating each key as a register.
 import type { History } from '../history.ts';
 import type { Report } from '../violation.ts';
 import { checkRegister, type Verdict } from './linearizability.ts';

@@ -25,7 +25,7 @@ export class StateChecker {
   readonly #report: Report;
   readonly #marks = new Map<number, { readonly mark: string; readonly who: string }>();
   readonly #lives = new Map<SimNode, Life>();
-  /** Marks compared. */
+  /** How many marks were compared. A mark is a text that summarizes a member's state at one index. */
   compared = 0;
 
   /** Called whenever a member is seen at a new index. */
@@ -48,7 +48,8 @@ export class StateChecker {
     // A member that has more to apply may be in the middle of an entry, so the comparison starts with the next index.
     const index = member.appliedIndex() < member.committedIndex() ? member.appliedIndex() : 0;
     this.#lives.set(node, { member, stored, tree, index, revision: 0, term: 0 });
-    // The member reports whole runs of entries. Within a run, each entry makes one of these calls before it changes anything.
+    // The member reports only whole batches of applied entries. To observe each entry, hook the calls that it makes before it
+    // changes anything.
     const { kv } = member;
     const observing =
       <Parameters extends unknown[], Result>(call: (...parameters: Parameters) => Result) =>
@@ -78,7 +79,7 @@ export class StateChecker {
     life.revision = revision;
     life.term = term;
     this.onIndex?.(node);
-    // Entries that the backend had seen before the restart are replayed for the rest: the store is ahead of the index.
+    // After a restart, entries that the store already has are replayed only for the other state, so the store is ahead of the index.
     if (member.kv.consistentIndex > index) return;
     const mark = markOf(life, index % DETAILS_EVERY === 0);
     const known = this.#marks.get(index);

@@ -1,6 +1,6 @@
-// HashKV at the newest revision, from the records in a member's backend. Asking the member at every index would make it commit as
-// often, and no crash would find the store behind the log. At the end of a run the member's own response is compared with this
-// one.
+// Computes HashKV at the newest revision from the records in a member's backend. Asking the member at every index would make it
+// commit its store each time, so that no crash would leave the store behind the log. At the end of a run, the member's own HashKV
+// is compared with this one.
 import { crc32c, latin1Key, utf8Bytes } from '@quorate/base';
 import { decodeKeyValue, encodeRevisionKey, type MemoryBackend } from '@quorate/storage';
 
@@ -32,7 +32,7 @@ export class StoredHash {
   }
 }
 
-/** The records under one compaction, read once each. */
+/** The incremental hash of a store at one compact revision. It reads each record once. */
 class Reading {
   readonly compactRevision: number;
   /** The records that survive the compaction, by key, in revision order. */
@@ -42,7 +42,7 @@ class Reading {
   readonly #later: StoredRecord[] = [];
   readonly #existing = new Set<string>();
   #revision = 0;
-  /** Undefined if the set of survivors that count has changed. */
+  /** Undefined if it must be computed again, because the set of survivors that it covers has changed. */
   #hash: number | undefined;
 
   constructor(compactRevision: number) {

@@ -16,7 +16,7 @@ export class TreeHash {
     return 'node' in answer ? this.#sum(answer.node) >>> 0 : 0;
   }
 
-  /** A sum: the order of children differs between members. */
+  /** Hashes are summed, because the order of children differs between members. */
   #sum(node: NodeView): number {
     let known = this.#known.get(node.key);
     if (known === undefined || !isSame(known.node, node)) {

@@ -77,7 +77,7 @@ export class V2WatchJudge {
   readonly name: string;
   readonly path: string;
   readonly recursive: boolean;
-  /** Everything below has been seen. */
+  /** All events before this index have been seen. */
   nextIndex = 1;
   events = 0;
   readonly #log: V2Log;

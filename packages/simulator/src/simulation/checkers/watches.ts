@@ -12,7 +12,7 @@ export class WatchJudge {
   readonly start: string;
   readonly end: string;
   readonly name: string;
-  /** Everything below has been seen. */
+  /** All events before this revision have been seen. */
   nextRevision: number;
   events = 0;
   /** From `nextRevision` to here the log has no change of the keys. */
@@ -113,7 +113,7 @@ export class WatchJudge {
     }
   }
 
-  /** The watch was ended since its revision has been compacted. */
+  /** The watch was canceled because its next revision has been compacted. */
   compacted(compactRevision: number, highestAsked: number): void {
     if (compactRevision > highestAsked) {
       this.#report(

@@ -1,5 +1,5 @@
-// No acknowledged write is lost or applied twice, no refused one is applied: every value is unique, so it is counted in the
-// log of revisions.
+// Checks that no acknowledged write is lost or applied twice, and that no refused write is applied. Every written value is
+// unique, so its puts can be counted in the revision log.
 import type { Operation } from '../history.ts';
 import type { RevisionLog } from '../revision-log.ts';
 import type { Report } from '../violation.ts';

@@ -23,7 +23,7 @@ function metricsOf({ node }: Machine, peers: readonly Machine[]): Metrics {
 
 /**
  * Examines the client URLs of these machines.
- * @param readsPeerPorts false with peer TLS, which hides why a member waits
+ * @param readsPeerPorts false with peer TLS, which keeps doctor from reading why a member waits
  * @returns the problems and the advice
  */
 export function runDoctor(machines: readonly Machine[], readsPeerPorts: boolean): string {

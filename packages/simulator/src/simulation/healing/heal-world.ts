@@ -1,5 +1,6 @@
-// A run with the setting `selfHeal`: five machines with one command line each, a writer, and incidents. Unlike `World`, it may
-// hold several logs one after the other, so its checkers belong to a `Lineage`. A runbook uses the same machines, without incidents.
+// A run with the setting `selfHeal`: five machines with fixed command lines, one writing client, and incidents. Unlike `World`,
+// it may hold several Raft logs one after the other, so its checkers belong to a `Lineage`. A runbook uses the same machines,
+// without incidents.
 
 import { AssertionError, crc32c, utf8Bytes } from '@quorate/base';
 import type { Message } from '@quorate/raft';
@@ -42,7 +43,7 @@ export class HealWorld implements NodeWorld, TransportWorld {
   readonly machines: readonly Machine[];
   /** Everybody's --initial-cluster. */
   readonly founders: ReadonlyMap<string, readonly string[]>;
-  /** Members that the operator has added to those lists for the duration of an incident. */
+  /** Members that the operator has added to --initial-cluster for the duration of an incident. */
   readonly laterSeeds = new Map<string, readonly string[]>();
   /** The log to which each member ID was added. */
   readonly addedTo = new Map<bigint, Lineage>();
@@ -65,11 +66,12 @@ export class HealWorld implements NodeWorld, TransportWorld {
   constructor(seed: number, drawn: SimSettings, onTrace?: (line: string) => void) {
     this.seed = seed;
     this.draw = new Draw(seed, 'self-heal');
-    // Requests here stand for TCP connections, which lose little. Founding relies on pre-votes; see lifecycle/DESIGN.md.
+    // Loss is capped, because requests here stand for TCP connections. Pre-vote is on, because founding relies on it; see
+    // lifecycle/DESIGN.md.
     const fixed = { preVote: true, otherSettings: 0, quotaBytes: 0, loss: Math.min(drawn.loss, 0.01) };
     this.settings = { ...drawn, ...fixed };
     this.#onTrace = onTrace;
-    // One more for a standing learner.
+    // The incident `advice` needs one more machine, for a permanent learner.
     const length = drawn.runbook === '' ? MACHINES + Number(drawn.incidents.includes('advice')) : HOSTS;
     this.network = new SimNetwork(length, this.scheduler, new Draw(seed, 'network'), this.settings);
     this.machines = Array.from({ length }, (_, index) => new Machine(index, this));
@@ -136,7 +138,7 @@ export class HealWorld implements NodeWorld, TransportWorld {
     return new Promise((resolve) => this.after(delayMs, resolve));
   }
 
-  /** Waits until there is no problem. If it stays, the checker reports it. */
+  /** Waits until `problem` returns undefined. After the timeout, reports the problem under the name `checker`. */
   async until(checker: string, problem: () => string | undefined): Promise<void> {
     const deadlineMs = this.scheduler.nowMs + TIMEOUT_MS;
     for (let found = problem(); found !== undefined; found = problem()) {

@@ -21,7 +21,7 @@ const ALL: readonly Incident[] = [
 ];
 const INCIDENTS_PER_RUN = 5;
 const TROUBLE_MS = 8000;
-/** Long enough for a member to do what it must not. */
+/** How long to wait for a forbidden action of a member to show, if it is going to happen. */
 const STALEMATE_MS = 7000;
 
 /** A disk that was taken out of a machine. */
@@ -36,11 +36,11 @@ export class Incidents {
   /** The log that the operator wants to continue. */
   lineage: Lineage;
   archiveHoldsData = false;
-  /** Whether the operator stands by a recovery when a member says that it has newer writes. */
+  /** Whether the operator keeps the recovered cluster, and gives up the writes, when a member reports that it has newer ones. */
   givesUpWrites = true;
   readonly #world: HealWorld;
   readonly #oldDisks: OldDisk[] = [];
-  /** Machines that have a reason to take a new identity, and those that have one to exit. */
+  /** The machines that may take a new member identity, and those that may exit. Either is a violation on any other machine. */
   readonly lost = new Set<Machine>();
   readonly mayExit = new Set<Machine>();
   #mayFound = true;
@@ -58,7 +58,7 @@ export class Incidents {
     await this.#found();
     const drawn = Array.from({ length: INCIDENTS_PER_RUN }, () => draw.pick(ALL));
     for (const incident of settings.incidents.length > 0 ? settings.incidents : drawn) {
-      // A cluster of one has nothing to heal from.
+      // Grow a cluster of one first, because its member has no peer to heal from.
       if (this.#enabled().length === 1 && incident !== 'soleLostTail' && incident !== 'advice')
         await this.scale().then(() => this.#healed());
       this.#world.trace('operator', incident);
@@ -144,7 +144,7 @@ export class Incidents {
 
   // --------------------------------------------------------------------------------------------------- incidents
 
-  /** Crashes or a wiped disk, but not both: together they can cost a cluster that is being founded its quorum. */
+  /** Founds the cluster, with either crashes or a wiped disk. Both together could cost the new cluster its quorum. */
   async #found(): Promise<void> {
     const { draw, troubles, founders, machines } = this.#world;
     const all = machines.filter((machine) => machine.isEnabled || founders.has(machine.node.name));
@@ -199,7 +199,7 @@ export class Incidents {
     await this.#expectSetAside([machine]);
   }
 
-  /** A machine gets another address, and later its first one again, which the others' --initial-cluster still has. */
+  /** A machine gets another address, and later returns to its first one, which is still in the others' --initial-cluster. */
   async move(): Promise<void> {
     const [witness, machine] = this.shuffled() as [Machine, Machine];
     const { node } = machine;
@@ -224,7 +224,7 @@ export class Incidents {
       troubles.last(TROUBLE_MS);
       for (const machine of spare) {
         this.lost.add(machine);
-        // A machine whose log was abandoned is handled by `revive`.
+        // Wipe a machine whose data belongs to an abandoned log, because `revive` covers that case.
         if (machine.lineage !== undefined && !this.lineage.continues(machine.lineage)) machine.node.wipe();
         machine.enable();
       }
@@ -274,12 +274,12 @@ export class Incidents {
     await this.#recoverOn(survivor!, this.lineage, this.replicated);
   }
 
-  /** See `Operator`. */
+  /** An operator follows the advice of doctor and the logs; see `Operator`. */
   advice(): Promise<void> {
     return new Operator(this.#world, this).run();
   }
 
-  /** The other members are alive and have a quorum, but cannot be reached at the first start. */
+  /** One member is recovered although the others are alive and have a quorum. It cannot reach them at its first start. */
   async overrule(): Promise<void> {
     await this.#recoverOn(this.shuffled()[0]!, this.lineage, this.replicated);
   }
@@ -331,7 +331,7 @@ export class Incidents {
     this.lineage = machine.lineage = new Lineage(world.report, parent, keys);
     for (const other of this.#enabled()) this.lost.add(other);
     this.lost.delete(machine);
-    // Otherwise a running member that has applied more would make it refuse.
+    // Isolate the recovered member, or it would refuse to start on seeing a running member that has applied more.
     world.troubles.isolate(machine, STALEMATE_MS);
     machine.enable();
     await world.pause(STALEMATE_MS);
@@ -347,14 +347,14 @@ export class Incidents {
     }
   }
 
-  /** Picks the victims of an incident, and starts the troubles. */
+  /** Picks a minority as the victims of an incident, and starts random crashes and partitions. */
   #minority(): Machine[] {
     const { draw, troubles } = this.#world;
     const machines = this.#enabled();
     const victims: Machine[] = [];
     for (let left = Math.min(draw.whole(1, 2), (machines.length - 1) >> 1); left > 0; left--)
       victims.push(draw.pick(machines.filter((one) => !victims.includes(one))));
-    // A member whose list names only itself depends on being dialled.
+    // No crashes or partitions if a victim's --initial-cluster names only itself, because it then depends on its peers dialing it.
     if (victims.every((one) => this.#hasSeeds(one))) troubles.last(TROUBLE_MS);
     return victims;
   }
@@ -365,7 +365,7 @@ export class Incidents {
     machine.lastWords = '';
     this.lost.add(machine);
     disk.reboot('keep-all');
-    // In the metadata record, which no start can take for a torn write.
+    // Corrupt the metadata record, because no start can mistake damage there for a torn write.
     disk.rot(lastSegmentOf(machine), 40, 0x10);
   }
 
@@ -400,7 +400,7 @@ export class Incidents {
     return this.#world.machines.filter(({ isEnabled }) => isEnabled);
   }
 
-  /** The machines in service, a founder first: the others look only for founders. */
+  /** The machines in service, in random order. The first is a founding member, because the others look only for those. */
   shuffled(): Machine[] {
     const { draw, founders, machines } = this.#world;
     const first = machines[draw.whole(0, founders.size - 1)]!;

@@ -18,7 +18,7 @@ export class Lineage {
   readonly promised = new Set<bigint>();
   readonly states: StateChecker;
   readonly #elections: ElectionChecker;
-  /** The log that began with the last founding or recovery. */
+  /** The lineage that began with the last founding or recovery. Lineages that share it belong to the same history. */
   #history: Lineage = this;
 
   constructor(report: Report, parent?: Lineage, inherited: readonly string[] = []) {
@@ -35,7 +35,10 @@ export class Lineage {
     return lineage;
   }
 
-  /** A recovery succeeds a whole history, including what was written after its backup. */
+  /**
+   * Whether this log belongs to the history of `other`, or was recovered from it. A recovery succeeds a whole history, including
+   * what was written after its backup.
+   */
   continues(other: Lineage): boolean {
     return other.#history === this.#history || this.parent?.continues(other) === true;
   }

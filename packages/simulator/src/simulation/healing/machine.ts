@@ -27,7 +27,7 @@ import type { HealWorld } from './heal-world.ts';
 import type { Lineage } from './lineage.ts';
 import type { StartFlags } from './runbooks/site.ts';
 
-/** A member that refuses to start is common in runbooks, and each attempt costs time. */
+/** The restart delay in a runbook. It is long because members often refuse to start there, and each attempt costs time. */
 const UNIT_RESTART_MS = 5000;
 
 /** One instance, from the supervisor's call of `open` until its member has ended. */
@@ -59,7 +59,7 @@ export class Machine {
   url: string;
   /** Settings for its next starts, until the cluster has healed. */
   flags: Partial<ServerConfig> = {};
-  /** In a runbook: reads the flags of the next process. `unit` has those of the present one. */
+  /** In a runbook, reads the flags for the next start, like a systemd unit. `unit` holds those of the running process. */
   readUnit: (() => StartFlags) | undefined;
   unit: StartFlags | undefined;
   state: LifecycleState | undefined;
@@ -93,7 +93,7 @@ export class Machine {
     return this.#attempt?.origin?.foundedWith ?? [];
   }
 
-  /** Whether the peer URL of its member leads here, as far as that member knows. */
+  /** Whether the member's own member list has this machine's URL for it. True if the list lacks the member. */
   isListedHere({ membership, memberId }: Member): boolean {
     return membership.member(memberId)?.peerURLs.includes(this.url) !== false;
   }
@@ -269,7 +269,7 @@ export class Machine {
     const { clock } = this.node;
     const { life } = clock;
     const network = new SimHealNetwork(this.#world, this);
-    // A member that has ended goes on with nothing.
+    // If the member has ended meanwhile, the promise never settles, so that none of its code runs again.
     return new Promise((resolve) =>
       network.ask(urls).then((standing) => clock.life === life && resolve(standing)),
     );

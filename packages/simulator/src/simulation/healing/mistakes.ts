@@ -1,4 +1,4 @@
-// Incidents in which an operator's mistake, or a disk that forgets, tempts the automation to destroy data or a quorum.
+// Incidents in which an operator's mistake, or a disk that loses writes, could lead --self-heal to destroy data or a quorum.
 import { copyImage } from './copy-image.ts';
 import type { HealWorld } from './heal-world.ts';
 import type { Incidents } from './incidents.ts';
@@ -22,7 +22,7 @@ export class Mistakes {
     this.#incidents = incidents;
   }
 
-  /** A member's lost disk is replaced by a copy of another's, which restarts late. */
+  /** A member's lost disk is replaced by a copy of another member's disk. That other member restarts late. */
   async copy(): Promise<void> {
     const [source, target] = this.#incidents.shuffled() as [Machine, Machine];
     source.disable();
@@ -173,7 +173,7 @@ export class Mistakes {
       machine.enable();
       await world.pause(world.draw.pick([0, 1, 2000]));
     }
-    // A survivor that gives way at its first start never serves its own history.
+    // A survivor that yields to the other at its first start never serves its own history.
     const served = new Set<Machine>();
     for (let waitedMs = 0; waitedMs < REBOOT_MS; waitedMs += 50) {
       for (const machine of survivors) if (this.#servesOwnRecovery(machine)) served.add(machine);
@@ -191,7 +191,7 @@ export class Mistakes {
     world.troubles.isolate(survivors[0]!, REBOOT_MS);
     for (const machine of survivors) {
       machine.hasClients = world.draw.chance(0.5);
-      // Only one without writes of its own may be set aside.
+      // Only a survivor without writes of its own may set its data aside.
       if (!machine.hasClients) incidents.lost.add(machine);
       machine.enable();
     }
@@ -230,7 +230,7 @@ export class Mistakes {
     // Empty members look only for those in their --initial-cluster.
     if (!world.founders.has(node.name)) world.laterSeeds.set(node.name, [node.url]);
     for (const machine of all) {
-      // A survivor with writes that the winner lacks has stopped for a person.
+      // Empty the machines that do not serve: a survivor with writes that the winner lacks is waiting for an operator.
       if (!machine.isServing) this.#empty(machine);
     }
   }

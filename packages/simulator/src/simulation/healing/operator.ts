@@ -9,7 +9,7 @@ import type { Incidents } from './incidents.ts';
 import { Lineage } from './lineage.ts';
 import type { Machine } from './machine.ts';
 
-/** What a member says that has applied more than the recovery knew of. */
+/** Matches the log message of a member that has applied writes which the recovery did not know of. */
 export const KEEPS_NEWER_WRITES = /(has|may have) applied writes up to index \d+.* It keeps its data/;
 const NAMES_LOST_WRITES = /writes up to index \d+.* the recovery knew of none after index \d+/;
 /** Long enough for the members to notice what has happened, and to say so. */
@@ -37,9 +37,9 @@ export class Operator {
     const [world, incidents] = [this.#world, this.#incidents];
     const { draw } = world;
     const voters = incidents.shuffled();
-    // Nothing outlives the only voter without one.
+    // A cluster with one voter always gets a learner, because nothing else would survive the loss of that voter.
     const learner = voters.length === 1 || draw.chance(0.5) ? await this.#addLearner(voters[0]!) : undefined;
-    // The smallest loss that costs the quorum leaves the most survivors to choose from.
+    // Often wipe just enough voters to lose the quorum, because that leaves the most survivors to choose from.
     const any = draw.whole(1, voters.length - (learner === undefined ? 1 : 0));
     const wiped = voters.slice(0, draw.pick([any, (voters.length + 1) >> 1]));
     const survivors = [...voters.slice(wiped.length), ...(learner === undefined ? [] : [learner])];
@@ -101,7 +101,7 @@ export class Operator {
         lineage.acknowledged.filter((key) => found.has(key)),
       );
       machine.warnings.length = 0;
-      // It then keeps its client port closed, so `doctor` cannot see its log.
+      // Sometimes restart the survivor. Without a quorum it keeps its client port closed, so `doctor` cannot see its log.
       if (stale.length > 0 && world.draw.chance(0.25)) machine.kill();
     }
     for (const machine of wiped) machine.enable();
@@ -133,7 +133,7 @@ export class Operator {
   async #recover(wiped: readonly Machine[], survivors: readonly Machine[]): Promise<void> {
     const world = this.#world;
     const newest = this.#byLog(survivors).at(-1)!;
-    // Its host is down for so long that the operator takes its disk for lost.
+    // Sometimes the newest survivor's host is down for so long that the operator considers its disk lost.
     const late = survivors.length > 1 && world.draw.chance(0.5) ? newest : undefined;
     late?.disable();
     const present = survivors.filter((one) => one !== late);
@@ -153,7 +153,7 @@ export class Operator {
     await this.#recoverOn(chosen, earlier, [...wiped, ...present]);
     if (late === undefined) return;
     await world.healthy();
-    // Only the members that have joined it can then say what the recovery knew of.
+    // Sometimes wipe the recovered member too, so that only the members that joined it can report which writes the recovery knew of.
     if (wiped.length + present.length > 2 && world.draw.chance(0.5)) {
       chosen.kill();
       chosen.node.wipe();

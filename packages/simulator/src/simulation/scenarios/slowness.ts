@@ -30,7 +30,10 @@ export const RESOURCES = {
     };
     throttle();
   },
-  /** A link needs the delay for one write of each client. Heartbeats have their own connection, and do not queue. */
+  /**
+   * Limits each link so that one write of each client takes `delayMs` in total. Heartbeats have their own connection, and do not
+   * queue.
+   */
   bandwidth({ world }, nodes, delayMs) {
     const freeAtMs = new Map<string, number>();
     world.network.delayMs = (from, to, type, bytes) => {

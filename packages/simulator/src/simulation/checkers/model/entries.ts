@@ -29,7 +29,7 @@ const V2_KEYS = '/1';
 export interface EntryContent {
   readonly call?: Call;
   readonly alarm?: AlarmRequest | undefined;
-  /** Members and versions are kept in the v2 store, so such an entry may take v2 indexes. */
+  /** The entry changes members or versions. Those are kept in the v2 store, so it may advance the v2 index. */
   readonly isAboutCluster?: true;
 }
 
@@ -43,7 +43,7 @@ export function readEntry({ type, data }: Entry): EntryContent {
   if (found === undefined) return { alarm: entry.alarm };
   const [field, method] = found;
   const { username = '', authRevision = 0 } = entry.header ?? {};
-  // A compaction is authorized only before it is proposed.
+  // A compaction runs as root here, because a member authorizes it only before proposing it.
   return {
     call: {
       method,
@@ -54,7 +54,10 @@ export function readEntry({ type, data }: Entry): EntryContent {
   };
 }
 
-/** It starts with field 1, the ID, which is followed by the tag, the length and the name of its method. */
+/**
+ * Whether the entry is an unwrapped `V2Request`. Such a request starts with field 1, the ID, followed by the tag, length and name
+ * of its method.
+ */
 function isBareV2(data: Uint8Array): boolean {
   if (data[0] !== 8) return false;
   const method = data.findIndex((byte, at) => at > 0 && byte < 0x80) + 3;

@@ -130,7 +130,7 @@ export class Replay {
   }
 }
 
-/** The v2 index before the next change to a client's key. */
+/** Advances a v2 index past the events about members and versions, up to the next change to a client's key. */
 function skipClusterEvents(member: Member, index: number): number {
   const watcher = member.v2.watch('/0', true, false, index + 1);
   assert(!(watcher instanceof V2Error), 'the v2 history covers what a member was the first to apply');

@@ -1,5 +1,6 @@
-// Every response equals the model's at some index between the request and the response. A request that changes the state has a
-// log entry of its own there. No entry changes the drawn keys unless a client sent it and was not refused.
+// Checks that every response equals the model's at some log index between the request and the response. A request that changes
+// the state must have its own log entry at that index. An entry may change the keys of drawn requests only if a client sent it
+// and was not refused.
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import type { ResponseHeader } from '@quorate/proto';
 import { toPlain } from '../../../drawn/messages.ts';
@@ -20,7 +21,7 @@ const UNMODELLED_CODES: readonly number[] = [
   GrpcCode.ResourceExhausted,
 ];
 const UNMODELLED_ERRORS = [errors.tooManyRequests, errors.notSupportedForLearner, ...LOGIN_ERRORS];
-/** Their header has the member's revision at any time during the call. */
+/** The methods whose response header may hold any revision that the member had during the call. */
 const LOCAL_HEADERS = /^(LeaseKeepAlive|LeaseTimeToLive|Compact|AuthStatus|(User|Role)(Get|List))$/;
 
 /** One request of a client. */
@@ -30,7 +31,7 @@ export interface Exchange {
   readonly sentIndex: number;
   /** The index that the member had applied when it arrived. */
   arrivedIndex: number;
-  /** Whether a member may have made this of the request's TTL. */
+  /** Whether a member may have computed this expiration from the request's TTL. */
   acceptsExpiration?(expiration: bigint): boolean;
 }
 
@@ -79,7 +80,10 @@ export class ModelChecker {
     });
   }
 
-  /** A member responds in the middle of an entry, so `judge` runs once the model has applied that too. It gets the entry's index. */
+  /**
+   * Calls `judge` with the index of the entry that the member is applying, once the model has applied it too. A member responds
+   * before it has finished the entry.
+   */
   afterApply({ member }: Pick<SimNode, 'member'>, judge: (index: number) => void): void {
     const index = this.replay.indexOf(Math.max(member!.appliedIndex(), member!.kv.consistentIndex));
     this.#waiting.push({ index, revision: member!.revision(), judge: () => judge(index) });
@@ -143,7 +147,8 @@ export class ModelChecker {
     }
     const oldest = mayBeStale(call, actual) ? this.replay.indexOf(arrivedIndex) : sentIndex;
     const isRightAt = (index: number): boolean => {
-      // A member checks some requests before it proposes them, and so before the alarm.
+      // For an error, ignore the NOSPACE alarm: a member checks some requests before it proposes them, and so before it checks
+      // the alarm.
       const before = 'code' in actual ? { ...states[index]!, isFull: false } : states[index]!;
       const { state, response } = execute(before, call);
       return matches(response) && state === before;
@@ -159,7 +164,11 @@ export class ModelChecker {
     return problem ?? ' has no log entry';
   }
 
-  /** Apply does not authorize these. A lagging member may accept a renewal, and the others until it learns that auth is enabled. */
+  /**
+   * Whether the member may have allowed the call from its own stale auth state, because these methods are not authorized at
+   * apply. A lagging member may accept a renewal that any of its states allowed. It accepts the other two until it learns that
+   * auth is enabled.
+   */
   #isPermittedLocally({ call, arrivedIndex }: Exchange): boolean {
     const { states } = this.replay;
     if (call.method === 'LeaseKeepAlive')

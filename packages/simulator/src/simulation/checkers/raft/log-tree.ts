@@ -16,7 +16,7 @@ export const describePosition = ({ index, term }: Position): string => `entry ${
 export const FOUNDING_TERM = 1;
 
 export class LogTree {
-  /** The last entry that the founders start with. A new cluster has one for each of them. */
+  /** The last entry that the founding members start with. A new cluster has one entry for each of them. */
   foundingIndex: number;
   /** The highest entry that a leader has been entitled to commit. */
   committed: Position;

@@ -44,13 +44,13 @@ export class MemberView {
       if (!disk.crashed) report(checker, `${name} ${message}`);
     };
     this.wal = new WalTail(disk, tree, (entry, log) => {
-      // The power may have failed during a leader's first write.
+      // Record the term's leader here too, because the power may have failed during its first write.
       tree.elect(entry.term, log);
       this.noteEntry(entry);
     });
   }
 
-  /** For a rule that rests on the WAL. That of a damaged disk is not what the member wrote. */
+  /** Reports a violation that was found by reading the WAL, unless the disk is damaged and so does not hold what the member wrote. */
   reportOfWal(checker: string, message: string): void {
     if (!this.host.isRotten) this.report(checker, message);
   }
@@ -71,14 +71,20 @@ export class MemberView {
     return Math.max(0, this.configurations.length - 1);
   }
 
-  /** A decision shows later than it is made, so every configuration since its cause counts. */
+  /**
+   * Whether `counts` holds for a quorum of any configuration from number `since` on. A member's decision is observed later than
+   * it is made, so each of them may have been in force.
+   */
   isQuorum(since: number, counts: (id: bigint) => boolean): boolean {
     return this.configurations
       .slice(since)
       .some((voters) => 2 * voters.filter(counts).length > voters.length);
   }
 
-  /** The part of an earlier log that no leader since then can have told this member to replace. */
+  /**
+   * The prefix of an earlier log that matches the log of every leader since then, so that none can have told this member to
+   * replace it.
+   */
   undisputed({ term, log }: LogState): Position {
     const { tree } = this;
     let { index } = log;

@@ -18,7 +18,7 @@ export function checkProposedChange(view: MemberView, { type, term, index }: Ent
 export function checkCandidate(view: MemberView, before: LogState): void {
   if (view.changes.some((index) => index <= before.commit))
     view.reportOfWal('membership', 'campaigns before it has applied a membership change');
-  // It may have applied its own removal between the pre-vote and the vote.
+  // The previous configuration counts too, because the member may have applied its own removal between the pre-vote and the vote.
   if (!view.configurations.slice(-2).some((voters) => voters.includes(view.id)))
     view.reportOfWal('membership', 'campaigns but is not a voter');
 }

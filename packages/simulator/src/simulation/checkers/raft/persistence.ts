@@ -49,7 +49,8 @@ export function checkInstall(view: MemberView, before: LogState): void {
 export function checkPromise(view: MemberView, { type, term, from, to, index, reject }: Message): void {
   const { tree } = view;
   const { synced } = view.wal;
-  // A later term has superseded the promise, and may have replaced its entries before they were written.
+  // Do not check a message of an older term: a later term has superseded it, and may have replaced its entries before they were
+  // written.
   if (reject || term < synced.term) return;
   if (type === MessageType.MsgVote || type === MessageType.MsgVoteResp) {
     if (term > synced.term || synced.vote !== (type === MessageType.MsgVote ? from : to))

@@ -10,7 +10,7 @@ const roundOf = ({ term, context }: Message): string => `${term} ${latin1Key(con
 /** A read of a client or of a follower. They are numbered from 1 in the order of their arrival. */
 export interface Arrival {
   readonly number: number;
-  /** The last entry that some member had announced as committed. */
+  /** The highest index that any member had announced as committed when the read arrived. */
   readonly floor: number;
   readonly configuration: number;
 }
@@ -32,13 +32,13 @@ export class ReadChecker {
   #arrived = 0;
   /** The requests of followers, by context. */
   readonly #arrivals = new Map<string, Arrival>();
-  /** The reads that had arrived when a request for a read index, or a round of heartbeats, was first sent. */
+  /** For each read index request or round of heartbeats, the number of reads that had arrived when it was first sent. */
   readonly #covered = new Map<string, number>();
-  /** The read indexes that this member has received, each with the reads that it can serve. */
+  /** The read indexes that this member has received, each with the number of the last read that it can serve. */
   readonly #indexes: { readonly index: number; readonly covered: number }[] = [];
-  /** The latest read after which each peer has confirmed this leader. */
+  /** For each peer, the number of the latest read that arrived before the peer confirmed this leader. */
   readonly #confirmed = new Map<bigint, number>();
-  /** By lease, the requests that had arrived when this member forwarded one that a leader has served. */
+  /** For each lease, the number of requests that had arrived when this member forwarded a request that a leader then served. */
   readonly #forwarded = new Map<bigint, number>();
   #firstLedTerm = Number.POSITIVE_INFINITY;
 
@@ -74,9 +74,10 @@ export class ReadChecker {
   }
 
   /**
-   * A renewal or a TTL request arrives. It may be served by a leader that a quorum has confirmed after now, or with the response to
-   * a request that is forwarded after now. Its own forwarder counts for that quorum, unless it had seen a later term.
-   * Only the renewal of a known lease need not wait until the leader has applied what was committed before the request.
+   * A lease renewal or a TTL request arrives. A leader may serve it once a quorum has confirmed its leadership after the arrival.
+   * A member may also serve it with the response to a request that it forwards after the arrival. The member that forwarded a
+   * request counts towards that quorum, unless it had seen a later term. The leader must first apply what was committed before
+   * the request, except to renew a known lease.
    * @returns the check to run when the member responds
    */
   leaseRequest(lease: bigint, forwarding?: Forwarding, arrival: Arrival = this.#arrive()): LeaseCheck {
@@ -85,7 +86,7 @@ export class ReadChecker {
       const { applied, id, ledTerm, host, report } = this.#view;
       if ((this.#forwarded.get(lease) ?? 0) >= arrival.number) return;
       const { floor } = forwarding ?? arrival;
-      // The renewal of a lease that has expired ends when its revocation is applied.
+      // A lease that was known may not be found: if it has expired, its renewal gets a response once the revocation is applied.
       const mayLag = isRenewal && (isFound || wasKnown);
       if (!mayLag && applied.index < floor)
         report(
@@ -94,7 +95,7 @@ export class ReadChecker {
         );
       const requester = forwarding !== undefined && forwarding.term <= ledTerm ? forwarding.from : id;
       if (this.#isConfirmed(arrival, requester)) return;
-      // It was still a follower after the arrival, so its election is the confirmation.
+      // This leader was still a follower after the request arrived, so its election counts as the confirmation.
       if (host.member?.leaderId() === id && this.#indexes.some(({ covered }) => covered >= arrival.number))
         return;
       report('lease-path', 'serves a lease request that no quorum has confirmed since its arrival');

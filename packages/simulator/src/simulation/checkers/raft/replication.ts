@@ -30,7 +30,7 @@ export class ReplicationChecker {
     if (type === MessageType.MsgApp) {
       const previous = { index, term: logTerm };
       const matches = (log: Position): boolean => tree.contains(log, previous);
-      // A deposed leader has sent its own entries before it has written them.
+      // An entry of this member's last term as leader matches too, because a leader sends its entries before it has written them.
       if (matches(wal.written.log) || logTerm === ledTerm || [...this.#accepted.values()].some(matches))
         this.#accept(term, { index: index + entries.length, term: entries.at(-1)?.term ?? logTerm }, commit);
     } else if (type === MessageType.MsgSnap && snapshot !== undefined) {

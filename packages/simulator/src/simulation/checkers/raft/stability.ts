@@ -2,7 +2,10 @@
 import { type Message, MessageType } from '@quorate/raft';
 import type { MemberView } from './member-view.ts';
 
-/** A leader checks its quorum once per election timeout. Each transfer that it tries by itself may postpone that by another. */
+/**
+ * How many election timeouts a leader may last without a quorum. It checks its quorum once per timeout, and each leadership
+ * transfer that it starts by itself may postpone that check by another.
+ */
 const QUORUM_CHECK_TIMEOUTS = 6;
 
 export class StabilityChecker {
@@ -12,10 +15,13 @@ export class StabilityChecker {
   #ledMs = 0;
   #sentMs = 0;
   #heartbeatMs = 0;
-  /** Until then the leader of `#activeTerm` is certainly active, because the member has responded to its heartbeat at once. */
+  /**
+   * Until this time, the member must consider the leader of `#activeTerm` active, because it responded to that leader's heartbeat
+   * at once.
+   */
   #activeUntilMs = 0;
   #activeTerm = 0;
-  /** The total pause of the process at that response. */
+  /** The process's total pause time when it sent that heartbeat response. */
   #pausedMs = 0;
   /** The highest term that the member has had a reason to enter or to vote in. */
   #openTerm = 0;

@@ -17,7 +17,7 @@ export class TermChecker {
   readonly #campaigns = new Map<number, Campaign>();
   /** Requests for votes and pre-votes by candidate and term, each with this member's WAL at its arrival. */
   readonly #requests = new Map<string, { readonly request: Message; readonly own: LogState }[]>();
-  /** The terms whose leader has handed over to this member while it had no committed membership change left to apply. */
+  /** The terms whose leader sent this member a leadership transfer when it had no committed membership change left to apply. */
   readonly #handovers = new Set<number>();
 
   constructor(view: MemberView) {
@@ -57,7 +57,7 @@ export class TermChecker {
     if (!view.isQuorum(configuration, (id) => votes.has(id)))
       report('election-safety', `leads term ${term} with the votes of [${[...votes].map(hex64)}]`);
     if (!tree.elect(term, log)) report('election-safety', `is the second leader of term ${term}`);
-    // Delayed votes can elect a leader after a later one has committed.
+    // Check only against commits of earlier terms, because delayed votes can elect a leader after a later leader has committed.
     if (tree.committed.term < term && !tree.contains(log, tree.committed))
       report(
         'leader-completeness',
@@ -81,7 +81,7 @@ export class TermChecker {
       view.reportOfWal('membership', 'takes over before it has applied a membership change');
     const { log } = view.wal.written;
     this.#campaignOf(term).log = { index, term: logTerm };
-    // While the request waited for the disk, a rival may have won and sent entries.
+    // Skip the check if a rival may have won and sent entries while the vote request waited for the disk.
     if ([...view.leaderTerms].some((leaderTerm) => leaderTerm >= term)) return;
     if (index !== log.index || logTerm !== log.term)
       view.reportOfWal(

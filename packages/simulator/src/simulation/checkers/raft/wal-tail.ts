@@ -37,7 +37,7 @@ export class WalTail {
   #mark = 0;
   #crc = 0;
 
-  /** Reads what a process has recovered, and has synced in doing so. */
+  /** Reads the WAL that a process has recovered. All of it counts as synced, because recovery syncs it. */
   constructor(disk: SimDisk, tree: LogTree, onEntry: OnEntry) {
     this.#disk = disk;
     this.#tree = tree;

@@ -1,4 +1,4 @@
-// The cluster of an outage as its operator handles it, and the record of which acknowledged keys each volume holds.
+// The operator's handle on the cluster during an outage. It also records which acknowledged keys each volume holds.
 import type { MemberCommand, StartFlags, View } from '../runbooks/site.ts';
 import type { OutageSite, Restore } from './site.ts';
 
@@ -7,7 +7,7 @@ const POLL_MS = 1000;
 const COMMAND_MS = 15_000;
 /** The others are started once a recovered member serves, or after this time. */
 const HEAD_START_MS = 15_000;
-/** Clients return to the members of a former cluster only after those have had time to hear of its recovery. */
+/** How long clients wait before they return to the members of a replaced cluster, so that those can learn of the recovery first. */
 export const RECONNECT_MS = 10_000;
 
 export interface Snapshot {
@@ -24,7 +24,7 @@ export class Cluster {
   readonly held: (readonly string[])[];
   /** The hosts that no client writes to. */
   withoutClients: readonly number[] = [];
-  /** Of the hosts that took the last write. */
+  /** What was read from each host that accepted the last write. */
   views = new Map<number, View>();
   readonly #flags: StartFlags[];
   #writes = 0;
@@ -76,7 +76,7 @@ export class Cluster {
     return [...this.views.keys()].sort((a, b) => size(b) - size(a))[0];
   }
 
-  /** The hosts that did not take the last write as voters of that cluster. */
+  /** The hosts that did not accept the last write as voters of the cluster at `endpoint`. */
   get idle(): number[] {
     const main = this.views.get(this.endpoint ?? -1);
     const ids = (view?: View): string => String(view?.members.map(({ id }) => id).sort());

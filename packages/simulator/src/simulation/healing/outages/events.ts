@@ -58,7 +58,7 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
     cluster.site.partition(hosts);
     this.#cut = hosts;
     if (variant === 'idle') cluster.withoutClients = hosts;
-    // An election extends the lease.
+    // Wait for three TTLs, because an election extends the lease.
     await cluster.site.pause(3 * LEASE_SECONDS * 1000);
     await cluster.write();
   }

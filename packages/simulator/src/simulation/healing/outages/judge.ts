@@ -1,4 +1,4 @@
-// Judges how an outage has ended: by itself, and beside another build.
+// Judges the end of an outage, both on its own and in comparison with another build.
 import type { Report } from '../../violation.ts';
 import type { RemedyName } from './remedies.ts';
 
@@ -7,7 +7,7 @@ export interface Ending {
   readonly idle: readonly number[];
   /** What the operator had to do after the faults had stopped. */
   readonly help: readonly RemedyName[];
-  /** The hosts that waited at some time when no finding of doctor named them. */
+  /** The hosts that were waiting at some point without being named by any of doctor's findings. */
   readonly unreported: readonly number[];
   /** The acknowledged keys that a serving host lacks, except those that a restore of the backup gave up. */
   readonly lost: readonly string[];

@@ -10,7 +10,7 @@ import type { OutageSite } from './site.ts';
 const BETWEEN_EVENTS_MS = 40_000;
 /** The same before each remedy. It also covers a liveness probe, a restart, and five members that join in turn. */
 const PATIENCE_MS = 60_000;
-/** A member that has exited this recently does not wait, and its supervisor reports it. */
+/** A member that exited this recently is in a crash loop, not waiting. Its supervisor reports that, so doctor need not. */
 const CRASH_LOOP_MS = 20_000;
 const MAX_HELP = 6;
 
@@ -30,7 +30,7 @@ export async function performOutage(
 
   const events = new Events(cluster, backup);
   for (const [at, step] of steps.entries()) {
-    // A partition changes nothing by lasting longer.
+    // Do not wait after a partition, because it changes nothing by lasting longer.
     if (at > 0 && steps[at - 1]!.verb !== 'cut') await cluster.serves(events.reachable, BETWEEN_EVENTS_MS);
     trace(`${step.verb} ${step.hosts} ${step.variant}`);
     await events[step.verb](step);

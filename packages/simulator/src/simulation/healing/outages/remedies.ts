@@ -1,5 +1,5 @@
-// What the operator of an outage does about the words of `doctor` and the logs. The operator knows which volumes are lost, and does
-// nothing that the words do not ask for.
+// How the operator of an outage acts on the advice of `doctor` and the logs. The operator knows which volumes are lost, and does
+// nothing that the advice does not ask for.
 import type { Cluster, Snapshot } from './cluster.ts';
 import type { Events } from './events.ts';
 
@@ -7,13 +7,16 @@ export interface Situation {
   readonly cluster: Cluster;
   readonly events: Events;
   readonly backup: Snapshot;
-  /** The idle hosts whose log matches, or all of them if doctor's findings do. */
+  /**
+   * The hosts that do not serve and whose log matches. If there are none, all that do not serve, provided that doctor's findings
+   * match.
+   */
   told(words: RegExp): number[];
   /** Those findings and logs. */
   readonly words: string;
 }
 
-/** @returns undefined if nothing asks for it, or if the condition that the words state does not hold */
+/** @returns undefined if no advice asks for this remedy, or if the condition that the advice states does not hold */
 type Remedy = (situation: Situation) => Promise<unknown> | undefined;
 
 const MOVE_ASIDE =

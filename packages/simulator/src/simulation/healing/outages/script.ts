@@ -7,14 +7,20 @@ import type { Setup } from './site.ts';
 const VARIANTS = {
   /** The first step, which also takes the backup. Its hosts are numbered from 0. */
   cluster: ['', 'tls', 'wal-dir', 'tls+wal-dir'],
-  /** The volumes go away under the running members: for less or more time than a member waits, until it restarts, or for good. */
+  /**
+   * The volumes disappear under the running members: for less or more time than a member waits for its files, until the member
+   * restarts, or for good.
+   */
   absent: ['briefly', 'long', 'until-restart', 'for-good'],
   wipe: [''],
   /** The volume that the host has lost last is mounted again. */
   return: [''],
   /** `member remove` and `member add`, after which the member starts on the volume that it had. */
   readd: [''],
-  /** The site is cut off from the other hosts and the operator until the faults stop, while a lease expires. A `busy` site has clients. */
+  /**
+   * These hosts are partitioned from the others and from the operator until the faults stop, while a lease expires. With `busy`,
+   * clients keep writing to them.
+   */
   cut: ['idle', 'busy'],
   /** The operator stops the survivors within reach, recovers this one, and starts them. */
   recover: [''],

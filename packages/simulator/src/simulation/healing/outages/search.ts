@@ -8,7 +8,10 @@ import { performOutage } from './perform.ts';
 import { drawOutage, parseOutage } from './script.ts';
 import { simOutageSite } from './sim-site.ts';
 
-/** A member cannot see into a Raft snapshot, so it takes a newer one for newer writes. This is the product's default. */
+/**
+ * The product's default. A small count would cause false alarms: a member cannot see into a Raft snapshot, so it assumes that a
+ * newer one holds newer writes.
+ */
 const SNAPSHOT_COUNT = 100_000;
 
 export function searchOutage(seed: number, drawn: SimSettings, onTrace?: (line: string) => void): SimResult {

@@ -1,4 +1,5 @@
-// The simulated machines as a site for an outage. A running member does not watch simulated files, so it dies when its volume goes.
+// The simulated machines as the hosts of an outage. A running member does not watch simulated files, so it is killed when its
+// volume is removed.
 import { LeaseGrantRequest } from '@quorate/proto';
 import { dataPaths } from '@quorate/server/internal';
 import { deletion, op, put } from '../../requests.ts';

@@ -6,7 +6,7 @@ import { NEIGHBOURS, OWN_HOSTS } from './steps.ts';
 export interface Outcome {
   /** The views of the hosts that serve at the end. */
   readonly views: ReadonlyMap<number, View>;
-  /** The last message of each host that is switched on, but does not serve. */
+  /** The last message of each host that is switched on but does not serve. */
   readonly lastWords: ReadonlyMap<number, string>;
   /** Each key, and the host that acknowledged it. */
   readonly acknowledged: ReadonlyMap<string, number>;
@@ -14,7 +14,7 @@ export interface Outcome {
   readonly sacrificed: ReadonlySet<string>;
   /** The hosts whose data was replaced without `member remove`. */
   readonly emptied: ReadonlySet<number>;
-  /** The commands whose result changed without another command. */
+  /** The operator's commands whose effect was later changed without another command. */
   readonly undone: readonly string[];
   /** The second cluster's peer URLs that the first one has listed at any time. */
   readonly intruders: readonly string[];
@@ -26,7 +26,8 @@ export interface Outcome {
 const PREVENTS_SPLIT =
   /will not start until you decide|restored minority|belong to different clusters|another history|has already acted/;
 /**
- * The message of a member that has lost its votes with its disk. Without the flag it would vote again, or found a second cluster.
+ * The messages of a member that waits because it lost its record of votes with its disk. Without --self-heal it would vote again,
+ * or found a second cluster.
  */
 const LOST_ITS_VOTES =
   /has no quorum\. Start its other|cannot tell yet whether a cluster exists|only while the other members have a quorum|no peer has a cluster to join/;

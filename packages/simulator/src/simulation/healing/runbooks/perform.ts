@@ -1,4 +1,4 @@
-// Performs a runbook on a site, writes through every host after each step, and records what clients can see.
+// Performs a runbook on the hosts of a `Site`, writes through every host after each step, and records what clients can see.
 import type { Outcome } from './judge.ts';
 import type { Backup, Image, Listed, MemberCommand, Site, StartFlags, View } from './site.ts';
 import { NEIGHBOURS, OWN_HOSTS, parseRunbook, type Step, type Verb } from './steps.ts';
@@ -66,7 +66,7 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
     const [url, found] = [site.peerUrl(host), await this.#endpoint(host)];
     if (!found || !(await this.#command(found.via, { kind: 'memberAdd', peerURLs: [url], isLearner })))
       return;
-    // A cluster of one cannot be read now.
+    // This read fails if a voter was added to a cluster of one, because the quorum now needs that voter.
     const added = (await site.read(found.via))?.members.find((one) => one.url === url);
     await this.#stop([host]);
     site.wipe(host);
@@ -170,7 +170,7 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
   }
 
   async 'mount-late'({ hosts: [host] }: Step): Promise<void> {
-    // The mount hides whatever the member has stored by then.
+    // The host counts as emptied, because the late mount hides whatever the member has stored by then.
     this.#emptied.add(host);
     let image: Image;
     await this.#whileStopped([host], async () => {
@@ -195,7 +195,7 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
     const startEmpty = (host: number): void => this.#start(host, { list: NEIGHBOURS, state: 'existing' });
     // A host that has lost its data and has not rejoined has nothing to copy.
     if (variant !== 'restore' && this.#emptied.has(source) && !(await site.read(source))) return;
-    // `recover` refuses while the source's cluster can be reached.
+    // For `recover`, stop the source's whole cluster, because the recovery is refused while that cluster can be reached.
     const stopped = this.#ownRunning().filter(
       (host) => variant === 'recover' || (variant !== 'restore' && host === source),
     );
@@ -213,9 +213,9 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
       if (haste === 'misdirected') await this.#misdirectUpdate(source, first);
     }
     await site.pause(LINGER_MS);
-    // A change that the neighbour has made may be gone once the source is back.
+    // Record the member lists now, because a change that the second cluster has made may be gone once the source is back.
     await this.#views();
-    // A clone that goes on running is a member of its source's cluster, in etcd too.
+    // Stop the clone, because while it runs it is a member of its source's cluster, in etcd too.
     if (variant === 'clone') await this.#stop([first]);
     for (const host of stopped) this.#start(host);
     await this.#settle();
@@ -238,7 +238,7 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
   }
 
   async outcome(): Promise<Outcome> {
-    // A learner is judged too, because its host may be a voter in the other run. No step has waited for it.
+    // Wait for the learners, which no step has done. They are judged too, because their hosts may be voters in the other run.
     for (const host of this.#learners)
       if (this.#running.has(host))
         await this.#site.settle(async () => (await this.#site.read(host)) !== undefined);
@@ -303,7 +303,7 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
     });
   }
 
-  /** Another host that serves, of the largest cluster if there are several, and how it lists this one. */
+  /** Picks another serving host to send commands to, in the largest cluster if there are several. `own` is its entry for `host`. */
   async #endpoint(host: number) {
     const views = [...(await this.#views())].filter(([via]) => via !== host && OWN_HOSTS.includes(via));
     const [via, view] = views.sort(([a, x], [b, y]) => y.members.length - x.members.length || a - b)[0] ?? [];
@@ -315,7 +315,7 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
     };
   }
 
-  /** A cluster rejects changes until its members have been connected for five seconds. */
+  /** Retries the command, because a cluster rejects changes until its members have been connected for five seconds. */
   async #command(via: number, command: MemberCommand): Promise<boolean> {
     let isDone = false;
     await this.#site.settle(async () => {
@@ -331,7 +331,7 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
       this.#undone.push(`"${command}" for ${url}`);
   }
 
-  /** These hosts have lost their data. Once they are most of those that run, only the keys in `kept` must survive. */
+  /** Records that these hosts have lost their data. Once a majority of the running voters has, only the keys in `kept` must survive. */
   #lose(hosts: readonly number[], kept: readonly string[]): void {
     for (const host of hosts) this.#emptied.add(host);
     const voters = this.#ownRunning().filter((host) => !this.#learners.has(host));

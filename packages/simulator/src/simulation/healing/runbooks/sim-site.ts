@@ -127,7 +127,7 @@ export class SimSite implements Site {
     const [world, { node, isServing }] = [this.#world, this.#machine(host)];
     return new Promise((resolve) => {
       world.after(isServing ? REQUEST_TIMEOUT_MS : 0, () => resolve(undefined));
-      // The operator goes on in an event of the world, not of that machine.
+      // Resolve in an event of the world, so that the operator's next step does not run as part of that machine.
       const done = (result: T | undefined): void => world.after(0, () => resolve(result));
       if (isServing) world.onNode(node, () => node.member && send(node.member, done));
     });

@@ -19,7 +19,7 @@ const VARIANTS = {
   move: ['update', 'reboot', 'silently'],
   /** With no flags, naming only the host itself, or naming all members. With `-offline`, the others are stopped until it has started. */
   restore: ['bare', 'alone', 'all', 'bare-offline', 'alone-offline', 'all-offline'],
-  /** The other hosts are switched off, and return only if a later step starts them. */
+  /** Starts the host with --force-new-cluster. The other hosts are switched off, and return only if a later step starts them. */
   force: ['once', 'left-in'],
   recover: [''],
   wipe: [''],
@@ -31,9 +31,10 @@ const VARIANTS = {
   /** The hosts go down together, and return one by one. */
   reboot: [''],
   /**
-   * A second cluster is made from the backup, or from the host's files with --force-new-cluster, with `recover`, or as they are.
-   * With `-early`, its empty hosts start while the first still has its source's peer URL. With `-added`, one of them follows a `member add`.
-   * With `-misdirected`, the first one's `member update` is sent to both clusters, and later undone in the source's.
+   * Makes a second cluster: from the backup, or from a copy of the host's files with --force-new-cluster, with `recover`, or
+   * unchanged. With `-early`, its empty hosts start while its first host still has the source's peer URL. With `-added`, one of
+   * the empty hosts starts after a `member add`. With `-misdirected`, the `member update` for its first host is sent to both
+   * clusters, and later undone in the source's.
    */
   neighbour: [
     'restore',
@@ -55,7 +56,10 @@ export interface Step<V extends string = Verb> {
   readonly variant: string;
 }
 
-/** @param example its first verb must begin the text, and may not occur again @throws SyntaxError */
+/**
+ * @param example a valid script. `text` must begin with the same verb, and may not use that verb again.
+ * @throws SyntaxError
+ */
 export function parseSteps<V extends string>(
   text: string,
   variantsOf: Readonly<Record<V, readonly string[]>>,
