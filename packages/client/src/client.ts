@@ -90,7 +90,8 @@ export class EtcdClient extends Keyspace<string, Bytes> {
     this.auth = new Auth(caller);
     this.#watches = new WatchPool(caller, { requireLeader: false });
     this.#leaderWatches = new WatchPool(caller, { requireLeader: true });
-    // The other watches stay until their member fails a health check.
+    // When calls move to another member, only the watches that require a leader follow. The others stay until their member fails
+    // a health check.
     this.#connection.onExchange = () => this.#leaderWatches.follow();
     this.#connection.onReturn = () => this.#watches.follow();
     const intervalMs = numberOption('syncIntervalMs', options.syncIntervalMs) ?? 0;

@@ -1,11 +1,11 @@
 /**
- * Finds a wait that cannot end, because the application's handler that it waits for is awaiting it.
+ * Detects a circular wait: a call waits for one of the application's handlers, while that handler awaits the call.
  *
- * V8's async stack trace lists the functions that await the running one, so each handler is called from a function of its own.
- * These all have one name, so that equal errors have equal traces. A check tells them apart by renaming one for a moment.
- * `AsyncLocalStorage` would not tell an awaited call from one that the handler only started, and before Node.js 24 it slows
- * every promise of the process. The trace ends at a callback, at compiled `await` and at a promise that has several
- * consumers, so a circular wait can be missed.
+ * V8's async stack trace lists the functions that await the running one, so each handler is called from a wrapper function of its
+ * own. All wrappers have one name, so that equal errors have equal traces. A check tells them apart by renaming one for a moment.
+ * `AsyncLocalStorage` would not tell an awaited call from one that the handler only started, and before Node.js 24 it slows every
+ * promise of the process. The trace ends at a callback, at compiled `await` and at a promise that has several consumers, so a
+ * circular wait can be missed.
  */
 import { systemClock } from '@quorate/base';
 import { AWAITER_CHECK_MS } from './limits.ts';
@@ -92,7 +92,8 @@ function isSiteOf(frame: Frame, site: NodeJS.CallSite): boolean {
 
 function handlersInTrace(): readonly NodeJS.CallSite[] {
   const { prepareStackTrace, stackTraceLimit } = Error;
-  // Source maps rename the functions in a formatted trace. `Reflect.set` does not throw under `--frozen-intrinsics`.
+  // Take the raw call sites, because source maps rename the functions in a formatted trace. `Reflect.set` does not throw under
+  // `--frozen-intrinsics`.
   Reflect.set(Error, 'stackTraceLimit', Number.POSITIVE_INFINITY);
   Reflect.set(Error, 'prepareStackTrace', (_error: Error, sites: readonly NodeJS.CallSite[]) =>
     sites.filter((site) => site.getFunctionName() === FRAME_NAME),

@@ -5,7 +5,7 @@ import { MAX_OPTION_WARNINGS } from './limits.ts';
 /** Lists every option of a type, which the compiler checks. */
 export type OptionNames<Options> = Readonly<Record<keyof Options, true>>;
 
-/** The names that other libraries use, where spelling does not lead to Quorate's. */
+/** The option names of other libraries that are too different from Quorate's for a spelling suggestion. */
 const SYNONYMS = new Map([
   ['auth', ['username', 'password']],
   ['credentials', ['tls']],
@@ -54,7 +54,7 @@ export function numberOption(name: string, value: number | undefined): number | 
   return undefined;
 }
 
-/** Tells `'5'` from 5. */
+/** Formats a value so that the string `'5'` differs from the number 5. */
 export function describeNumber(value: unknown): string {
   return typeof value === 'string' ? `the string ${JSON.stringify(value)}` : String(value);
 }

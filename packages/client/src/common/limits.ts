@@ -14,14 +14,17 @@ export const DEFAULT_HEALTH_CHECK_INTERVAL_MS = 1_000;
 export const HEALTH_CHECK_TIMEOUT_MS = 1_500;
 /** A client that had to leave its first member tries to return after this time, or up to twice as long. */
 export const RETURN_AFTER_MS = 5_000;
-/** The timeout starts again if this much other data arrived meanwhile. */
+/** A health check's timeout restarts if this much other data has arrived meanwhile. */
 export const HEALTH_CHECK_PROGRESS_BYTES = 16 * 1024;
 
-/** A connection that was not used for this long is checked before a write, and has at least the second time to respond. */
+/** A connection that was unused for `LONG_IDLE_MS` is checked before a write, and has at least `IDLE_CHECK_MIN_MS` to respond. */
 export const LONG_IDLE_MS = 30_000;
 export const IDLE_CHECK_MIN_MS = 250;
 
-/** An idempotent write is sent again after this time, times the attempt: a follower may have forwarded it to a dead leader. */
+/**
+ * An idempotent write is resent after this time, multiplied by the attempt number, because a follower may have forwarded it to a
+ * dead leader.
+ */
 export const RESEND_AFTER_MS = 1_500;
 
 /** How long a call without a deadline waits for any endpoint to come up, where dialling has no limit of its own. */
@@ -62,17 +65,20 @@ export const STREAM_RESUME_MAX_MS = 1_000;
 /** Pause before a recipe's refused watch is tried again; doubles up to the maximum. */
 export const REFUSED_WATCH_MIN_MS = 50;
 export const REFUSED_WATCH_MAX_MS = 2_000;
-/** How often a claim or a waiter reads while it has no watch. */
+/** How often the holder of a claim (a lock, leadership or registration), or a waiter for one, polls while it has no watch. */
 export const CLAIM_CHECK_MS = 500;
 /** How long a lock or live view retries its first request at an overloaded member, before its caller gets the error. */
 export const OVERLOADED_START_MS = 5_000;
 
 /** How often a watch stream asks for the member's revision. */
 export const WATCH_PROGRESS_INTERVAL_MS = 1_000;
-/** A watch that would fail as compacted elsewhere stays on an unhealthy member for this long, and checks at this interval. */
+/**
+ * If a watch would fail as compacted at the other members, it stays on its unhealthy member for this long, and checks at this
+ * interval.
+ */
 export const COMPACTED_WATCH_WAIT_MS = 30_000;
 export const COMPACTED_WATCH_POLL_MS = 250;
-/** It leaves earlier if the member ignores this many checks in a row. */
+/** Such a watch moves earlier if the member ignores this many checks in a row. */
 export const COMPACTED_WATCH_SILENT_POLLS = 6;
 /** Reads in flight while the watches of one stream check for a rollback. */
 export const CONCURRENT_ROLLBACK_CHECKS = 64;
@@ -144,11 +150,11 @@ export const REACQUIRE_PAUSE_MS = 250;
 
 /** Unclaimed jobs that a client lists, and claims at once. */
 export const JOB_CANDIDATES = 32;
-/** Races for a job that a client may lose before it joins the idle clients. */
+/** How many races for a job a client may lose before it queues up with the other idle clients. */
 export const SPARE_CLAIM_ATTEMPTS = 2;
-/** Clients that watch an idle queue. The others wait for one of these places. */
+/** How many idle clients watch a work queue. The others wait until one of those leaves. */
 export const QUEUE_WATCHERS = 3;
-/** How long the other watchers leave a job to the first. */
+/** How long the other watching clients wait for the first one to claim a job, before they try too. */
 export const QUEUE_STANDBY_MS = 250;
 /** Jobs that one consumer may run at a time. Every listing of the queue includes their claims. */
 export const MAX_CONCURRENCY = 10_000;
@@ -163,7 +169,7 @@ export const DEAD_LETTER_CODE_CHARS = 64;
 export const MAX_DURATION_MS = 1e12;
 /** A wait for a time of day reads the clock this often, because the clock may be set or the machine suspended. */
 export const CLOCK_CHECK_MS = 5_000;
-/** How long a work queue remembers a push. A lease takes new markers for half of this time. */
+/** How long a work queue keeps the marker key that deduplicates a push. One lease is used for new markers for half of this time. */
 export const PUSH_MARKER_TTL_SECONDS = 120;
 
 /** How late a schedule's tick may start, by default and at least. */
@@ -176,14 +182,20 @@ export const ENDPOINT_SYNC_TIMEOUT_MS = 5_000;
 /** How often the watchdog looks at a client's tasks. It reports an outage that shows in most of its latest samples. */
 export const WATCHDOG_INTERVAL_MS = 1_000;
 export const OUTAGE_SAMPLES = 7;
-/** An obstacle that lasts is reported again at this interval. One that was absent for `OBSTACLE_GONE_MS` is new. */
+/**
+ * A lasting obstacle to a task, such as an outage, is reported again at this interval. One that was absent for `OBSTACLE_GONE_MS`
+ * counts as new.
+ */
 export const REPORT_INTERVAL_MS = 60_000;
 export const OBSTACLE_GONE_MS = 10_000;
-/** Different warnings of one task in `REPORT_INTERVAL_MS`, and tasks that a shared warning names. */
+/** The most distinct warnings of one task in `REPORT_INTERVAL_MS`, and the most tasks that a shared warning names. */
 export const MAX_WARNINGS = 10;
 /** Failed attempts that a retry loop does not report, because a failover explains them. */
 export const SILENT_ATTEMPTS = 2;
-/** Values that `keepRegistered` remembers while they are not stored, in case the cluster refuses the later ones. */
+/**
+ * How many values `keepRegistered` remembers before they are stored, so that it can fall back to one if the cluster refuses the
+ * later ones.
+ */
 export const MAX_UNSTORED_VALUES = 16;
 /** Pause before a task tries again after a refusal that someone else must resolve, such as a full store. */
 export const REFUSED_PAUSE_MS = 1_000;
@@ -192,7 +204,7 @@ export const SLOW_HANDLER_MS = 30_000;
 export const ABORTED_HANDLER_MS = 10_000;
 /** How often a stop or an acquisition checks whether the handler that it waits for is awaiting it. */
 export const AWAITER_CHECK_MS = 1_000;
-/** A smaller difference between clocks is waited out. */
+/** A clock that is behind by less than this is waited out, and does not count as a jump. */
 export const CLOCK_JUMP_MS = 10_000;
 
 /** The least time between two reports of a schedule's skipped ticks, and how many ticks one report counts. */

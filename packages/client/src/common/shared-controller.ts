@@ -7,7 +7,7 @@ export function sharedController(): AbortController {
   try {
     setMaxListeners(0, controller.signal);
   } catch {
-    // The signal of a DOM environment, such as happy-dom, is refused. It has no limit.
+    // Node.js refuses the signal of a DOM environment such as happy-dom. That signal has no listener limit anyway.
   }
   controller.abort = inCallerContext(controller.abort.bind(controller));
   return controller;

@@ -7,7 +7,7 @@ import type { Caller } from './caller.ts';
 import type { Services } from './services.ts';
 import { Watchdog } from './watchdog.ts';
 
-/** Keeps these out of the client's public members. */
+/** A WeakMap instead of a property, so that it is not part of the client's public API. */
 const byClient = new WeakMap<Services, Background>();
 
 export class Background {

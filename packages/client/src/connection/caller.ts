@@ -155,7 +155,7 @@ export class Caller {
     for (let attempt = 1; ; attempt++) {
       const stream = await this.stream(path, settings);
       let isAbandoned = false;
-      // A partial response cannot be continued at another member.
+      // Move to another member only before the first message, because a partial response cannot be continued there.
       const stopListening = this.onAbandon(stream, () => {
         isAbandoned = !hasYielded;
         if (isAbandoned) stream.cancel();
@@ -245,7 +245,8 @@ export class Caller {
   }
 
   #answered({ channel, metadata }: Route, status: Pick<CallStatus, 'code' | 'message'>): void {
-    // A member without a quorum responds UNAVAILABLE only after seconds, by which time most calls have timed out.
+    // A timeout counts too: a member without a quorum responds UNAVAILABLE only after seconds, by which time most calls have
+    // timed out.
     const isOutage = status.code === GrpcCode.Unavailable || status.code === GrpcCode.DeadlineExceeded;
     if (status.code === GrpcCode.Unavailable) this.lastOutage = new GrpcError(status.code, status.message);
     if (isOutage && metadata['token'] !== undefined) this.#tokens.renewSoon();
@@ -302,7 +303,7 @@ export class Caller {
           const isTurnedAway = dedicated === undefined && needsAnotherChannel(error);
           const retry = { ...settings, repeatable: repeatable || isTurnedAway, mayMove };
           if (!this.#mayRetry(error, attempt, retry, route)) throw error;
-          // A random pause would reorder the calls that move together.
+          // Retry without the random pause, which would reorder the calls that move to the new channel together.
           if (isTurnedAway && attempt === 1) continue;
         }
         await pause();
@@ -474,7 +475,10 @@ export class Caller {
 /** Reused, like the metadata that they extend. */
 const retryOffers = new WeakMap<Route['metadata'], Route['metadata']>();
 
-/** Lets a sick member refuse the request instead of holding it. */
+/**
+ * Adds the header that tells an unhealthy member that the client can retry elsewhere, so that it refuses the request instead of
+ * holding it.
+ */
 function offeringRetry({ channel, metadata }: Route): Route {
   const offer = retryOffers.get(metadata) ?? Object.freeze({ ...metadata, 'quorate-retries': 'true' });
   retryOffers.set(metadata, offer);

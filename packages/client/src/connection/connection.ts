@@ -67,9 +67,13 @@ export interface ConnectionOptions {
 }
 
 /**
- * `any` starts at the last address, and `others` excludes it. `healthy` accepts only a member that passes a health check,
- * and tries the last address last: a load balancer there may choose another member. `home` accepts only the first
- * member, and `same` only the last one, if it is healthy.
+ * The addresses that a search may choose:
+ * - `any`: all, starting with the one last used.
+ * - `others`: all but the one last used.
+ * - `healthy`: any whose member passes a health check. The one last used comes last, because a load balancer there may pick
+ *   another member.
+ * - `home`: only the client's first address, if it is healthy.
+ * - `same`: only the one last used, if it is healthy.
  */
 type Candidates = 'any' | 'others' | 'healthy' | 'home' | 'same';
 
@@ -93,7 +97,10 @@ export class Connection {
   /** The address of the first channel. Returning to it restores the spread that clients had before a restart or an outage. */
   #home: Address | undefined;
   #returnTimer: Timer | undefined;
-  /** Called after such a return, or the replacement of a channel, so that all streams can follow. Without it, there is no return. */
+  /**
+   * Called after a return to `#home` or the replacement of a channel, so that all streams can follow. If unset, the client never
+   * returns.
+   */
   onReturn: (() => void) | undefined;
   readonly #health = new WeakMap<GrpcChannel, ChannelHealth>();
   /** All open channels, including those that take no new calls and stay open until their last call ends. */
@@ -101,7 +108,10 @@ export class Connection {
   /** Called when calls move to another channel while the previous one is still open, so that its streams can follow. */
   onExchange: (() => void) | undefined;
   readonly #end = sharedController();
-  /** How many members were left since the round began (performance.now milliseconds). */
+  /**
+   * How many members the client has left in the current `LEAVING_ROUND_MS`, and when that round began (performance.now
+   * milliseconds).
+   */
   #leftInRound = 0;
   #roundBeganMs = Number.NEGATIVE_INFINITY;
   /** True while #connect runs. */
@@ -241,7 +251,7 @@ export class Connection {
       this.#leftInRound = 0;
     }
     const others = this.#book.addresses.filter((address) => !isSameAddress(address, this.#address));
-    // A host name may have gained an address.
+    // With a host name, allow one search even if no other address is known, because the name may have gained one.
     if (this.#leftInRound >= Math.max(others.length, this.#address?.ip === undefined ? 0 : 1)) return;
     this.#leftInRound++;
     void this.#exchange(channel, 'others');
@@ -374,7 +384,7 @@ export class Connection {
     this.#settle((waiter) => waiter.resolve(channel));
     if (!isReplacement) this.#report('connected');
     if (left === undefined) return;
-    // Calls that were given the channel in this turn still have to be made.
+    // Deferred, because the calls that were given the old channel in this turn have not been sent yet.
     setImmediate(() => {
       this.#retire(left);
       this.onExchange?.();
@@ -401,14 +411,17 @@ export class Connection {
     if (!(await this.#moveTo('home'))) this.#planReturn();
   }
 
-  /** Replaces a channel while it still has stream IDs, because the calls that remain on it need its health checks. */
+  /** Replaces a channel before it runs out of stream IDs, because the health checks for the calls that remain on it need some. */
   async #replace(): Promise<void> {
     this.#replacing = true;
     await this.#moveTo('same');
     this.#replacing = false;
   }
 
-  /** Calls do not wait for this, and those under way finish where they are. Returns whether it has moved. */
+  /**
+   * Moves to a new channel in the background: new calls do not wait, and calls in flight finish on the old one. Returns whether
+   * it moved.
+   */
   async #moveTo(candidates: Candidates): Promise<boolean> {
     const from = this.current;
     const dialed = from === undefined ? undefined : await this.#search(candidates);

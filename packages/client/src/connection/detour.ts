@@ -8,7 +8,7 @@ import { WatchPool } from './watch-pool.ts';
 export class Detour {
   readonly #main: Caller;
   readonly #connect: (endpoints: readonly string[]) => Caller;
-  /** The connection is open while there are users. */
+  /** The watches that use the detour. Its connection stays open while there are any. */
   readonly #users = new Set<object>();
   #caller: Caller | undefined;
   #pool: WatchPool | undefined;

@@ -79,7 +79,7 @@ export const ERROR_TABLE: readonly TextRow[] = [
   { kind: 'sentElsewhere', texts: [/^there is no connection available$/] },
   // etcd 3.4 sends it as UNAVAILABLE.
   { kind: 'learner', isRejection: true, reasons: ['notSupportedForLearner'] },
-  // This is no rejection: Go etcd can apply the write that crosses the quota and still report the error.
+  // Not marked as a rejection, because Go etcd can apply the write that crosses the quota and still report the error.
   { kind: 'storeFull', reasons: ['noSpace'] },
   { kind: 'prefixFull', isRejection: true, reasons: ['prefixQuotaExceeded'] },
   { kind: 'staleToken', reasons: ['invalidAuthToken', 'authOldRevision', 'userEmpty'] },

@@ -1,6 +1,7 @@
 /**
- * Monitors one member for the client or a proxy: it schedules the checks, keeps the last result and evicts the member's
- * users. The owner supplies the probe, and decides when a failure is a reason to leave.
+ * Monitors one member for the client or a proxy. It keeps the last check's result, and evicts the member's users: its
+ * connections, requests or streams. At each interval it calls the owner's `review`, which decides whether to check, and whether
+ * to leave the member.
  */
 import { type Clock, systemClock, type Timer } from '@quorate/base';
 
@@ -75,7 +76,7 @@ export class HealthMonitor<Result, Reason = Error> {
     return this.#check;
   }
 
-  /** Evicts the current users. One that comes back at once, for lack of another member, stays. */
+  /** Evicts the current users. A user that registers again at once, for lack of another member, is not evicted a second time. */
   evict(reason: Reason): void {
     for (const evict of [...this.#users]) if (this.#users.delete(evict)) evict(reason);
   }

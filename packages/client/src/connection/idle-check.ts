@@ -9,12 +9,12 @@ import { LastUse } from '../common/last-use.ts';
 import { HEALTH_CHECK_TIMEOUT_MS, IDLE_CHECK_MIN_MS } from '../common/limits.ts';
 import { checkHealth } from './health.ts';
 
-/** The round trips of a check and a write with a margin, and of both with a new connection between them. */
+/** The round trips to allow for: a check and a write with a margin, or both with a reconnection between them. */
 const ROUND_TRIPS = { checked: 3, reconnected: 8 };
 
 const openings = new WeakMap<GrpcChannel, LastUse>();
 
-/** A failover can open a channel long before its first request. */
+/** Starts a channel's idle time when it opens, because a failover can open it long before its first request. */
 export function noteOpening(channel: GrpcChannel): void {
   openings.set(channel, new LastUse());
 }
@@ -32,7 +32,10 @@ export class IdleCheck {
     this.#lastUse = openings.get(channel) ?? new LastUse();
   }
 
-  /** Notes a use of the channel, and returns whether it must `wait`. Reads do so only to stay behind a write that waits. */
+  /**
+   * Notes a use of the channel, and returns whether the request must call `wait`. A read waits only so as not to overtake a
+   * waiting write.
+   */
   use(kind: 'read' | 'write', deadlineMs: number): boolean {
     this.#isSuspect ||= this.#lastUse.isLongAgo;
     this.#lastUse = new LastUse();
@@ -61,7 +64,8 @@ export class IdleCheck {
     const running = this.#running;
     return new Promise((resolve, reject) => {
       const leftMs = Math.max(0, deadlineMs - performance.now());
-      // Half of the time is left for a new connection, if the other half is enough to judge this one.
+      // Give up on this connection after half of the time, which leaves the rest for a new one, unless half is too short for the
+      // check.
       const timer =
         leftMs / 2 >= IDLE_CHECK_MIN_MS
           ? systemClock.setTimer(leftMs / 2, () => this.#abandon())
@@ -87,7 +91,7 @@ export class IdleCheck {
 
   async #check(): Promise<void> {
     await checkHealth(this.channel).catch((error: unknown) => {
-      // A status comes either from the member, or from a channel that has closed.
+      // Close the channel only on a timeout. A gRPC status comes either from the member, or from a channel that has already closed.
       if (!(error instanceof GrpcError)) this.channel.close();
     });
     this.#isSuspect = false;

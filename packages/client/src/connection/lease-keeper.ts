@@ -42,7 +42,10 @@ export class LeaseKeeper {
   #timer: NodeJS.Timeout | undefined;
   /** Always runs, because a member that has gone silent neither responds nor breaks the stream. */
   #expiryTimer: NodeJS.Timeout | undefined;
-  /** Limits the wait for the first renewal if the TTL is unknown, in which case a pause does not prove that the lease is over. */
+  /**
+   * Limits the wait for the first renewal if the TTL is unknown. Process pauses extend it, because they then do not prove that
+   * the lease has expired.
+   */
   readonly #firstRenewal: Timer | undefined;
   #stopped = false;
   /** When the lease is over unless renewed (performance.now milliseconds). */
@@ -50,7 +53,7 @@ export class LeaseKeeper {
   /** The time between renewals, and how long each may wait for its response before the client looks for another member. */
   #intervalMs: number;
   readonly #backoff = new Backoff(STREAM_RESUME_MIN_MS, STREAM_RESUME_MAX_MS);
-  /** A refused renewal ends its whole stream, so a lease that may have caused one stays away from the others. */
+  /** A refused renewal ends its whole stream, so a lease that may have caused a refusal gets a stream of its own. */
   #needsOwnStream = false;
 
   constructor(caller: Caller, id: bigint, options: KeepAliveOptions) {
@@ -185,7 +188,7 @@ export class LeaseKeeper {
     if (this.#stopped || this.#line !== line) return;
     this.#line = undefined;
     this.#needsOwnStream ||= isSuspect;
-    // Leaving the member moves the whole client, so it waits until a renewal is overdue.
+    // Leave an overloaded member only once a renewal is overdue, because that moves the whole client.
     if (isOverloaded && this.#expiresMs - performance.now() < 2 * this.#intervalMs)
       line.stream.reportSilence();
     this.#retry();

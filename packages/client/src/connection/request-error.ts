@@ -62,12 +62,15 @@ export function isOverload(error: unknown): boolean {
   return hasKind(error, 'overload');
 }
 
-/** Whether a member responds, but is overloaded or has canceled a watch, whose error always has this code. */
+/**
+ * Whether the member is reachable but has refused: it is overloaded, or it has canceled a watch, which is reported as
+ * FAILED_PRECONDITION.
+ */
 export function isRefusal(error: unknown): boolean {
   return isOverload(error) || hasCode(error, GrpcCode.FailedPrecondition);
 }
 
-/** Whether a sick member has refused the request unproposed, so that it can be sent to another. */
+/** Whether an unhealthy member has refused the request without proposing it, so that it can be sent to another member. */
 export function isSentElsewhere(status: GrpcError): boolean {
   return status.code === GrpcCode.Unavailable && classify(status).kind === 'sentElsewhere';
 }
@@ -86,11 +89,12 @@ export function isRejection(status: GrpcError, request?: SentRequest): boolean {
   // The limits of the client and of a gRPC proxy apply to the response, which comes after the write.
   if (limit === MAX_RECEIVE_BYTES) return false;
   if (request === undefined) return true;
-  // A proxy's namespace lengthens a request, so the size must match only if the response can be large too.
+  // A proxy's namespace makes a request larger than it was sent, so require an exact size only if the response could be the large
+  // message.
   return request.returnsValues ? size === request.bytes : request.bytes > limit;
 }
 
-/** Set by the client. It is in the metadata because that survives each reclassification of an error. */
+/** A metadata key that the client sets itself. The mark is kept in the metadata, because that is preserved when an error is wrapped. */
 const ROTATING = 'quorate-password-rotates';
 
 /** Marks the failure of a login whose password comes from a function, which may return a better one later. */

@@ -43,7 +43,7 @@ export class TokenSource {
     this.#shouldRenew = false;
     this.#pending ??= this.#store(login(username, password));
     const pending = this.#pending;
-    // The login may belong to a request with a later deadline.
+    // Apply this request's own deadline, because the shared login may belong to a request with a later one.
     return new Promise((resolve, reject) => {
       const expire = (): void =>
         reject(new GrpcError(GrpcCode.DeadlineExceeded, 'context deadline exceeded'));

@@ -11,7 +11,7 @@ const byClient = new WeakMap<Services, Waits>();
 
 export class Waits {
   readonly watchRetries = new RetryRounds();
-  /** Only an `EtcdClient` has one. A `Session` also accepts an application's wrapper of it. */
+  /** Only an `EtcdClient` has one. It is absent if a `Session` was given an application's wrapper of the client. */
   detour: Detour | undefined;
   readonly #warned = new Set<string>();
   readonly #refusalWarnings = new Throttle(REPORT_INTERVAL_MS);

@@ -4,7 +4,7 @@
  */
 import type { WatchResponse } from '@quorate/proto';
 
-/** Far from the IDs of a server that ignores the requested ones and counts from 0. */
+/** High enough not to collide with the IDs of a server that ignores the requested ones and counts from 0. */
 export const FIRST_WATCH_ID = 1_000_000;
 
 export class WatchCreations<T> {
@@ -14,7 +14,7 @@ export class WatchCreations<T> {
   #nextId = FIRST_WATCH_ID;
   /** The present stream is known to respond in order. */
   #isOrdered = false;
-  /** Whether requests overlap before that is known. */
+  /** Whether several create requests may be in flight before the stream is known to respond in order. */
   #expectsOrder: boolean;
 
   constructor(send: (watch: T, watchId: number) => void, { expectsOrder }: { expectsOrder: boolean }) {

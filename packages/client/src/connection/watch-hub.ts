@@ -70,11 +70,14 @@ export class WatchHub {
   #retryTimer: NodeJS.Timeout | undefined;
   readonly #backoff = new Backoff(STREAM_RESUME_MIN_MS, STREAM_RESUME_MAX_MS);
   readonly #watches = new Set<Watch>();
-  /** Requests overlap from the start, so that a write which follows them is not sent first. */
+  /** Send create requests at once, without waiting for earlier responses, so that a later write is not sent before them. */
   readonly #creations = new WatchCreations<Watch>((watch, watchId) => this.#create(watch, watchId), {
     expectsOrder: true,
   });
-  /** Who has requested progress: the application, until it has a response, or the hub, whose responses are not delivered. */
+  /**
+   * Who has requested progress: the application, until it gets a response, or the hub itself, in which case no watch's callback
+   * gets the response.
+   */
   #progressRequester: 'application' | 'hub' | undefined;
   /** The progress requests of `#leave` since the last response. */
   #silentPolls = 0;
@@ -178,8 +181,8 @@ export class WatchHub {
   }
 
   /**
-   * Leaves an unhealthy member. One that still responds delivers every event when it recovers, so the stream waits there for a
-   * while if the other members have compacted past a watch. A new watch must not wait with it.
+   * Leaves an unhealthy member. If the other members have compacted past a watch, the stream first waits there for a while,
+   * because a member that still responds delivers every event when it recovers. Adding a watch ends that wait.
    */
   async #leave(stream: WatchStream, error: GrpcError): Promise<void> {
     this.#transition('leave');
@@ -254,7 +257,7 @@ export class WatchHub {
     stream.sendProgressRequest();
   }
 
-  /** A progress request covers only the watches that the server already has. */
+  /** Sends the application's pending progress request again, because a request covers only the watches that the server already has. */
   #repeatProgressRequest(): void {
     if (this.#progressRequester === 'application') this.requestProgress();
   }
@@ -278,7 +281,7 @@ export class WatchHub {
     }
   }
 
-  /** The check comes first, so that a watch never delivers events of another history. */
+  /** Checks each queued watch for a rollback before it creates the watch, so that none delivers events of another history. */
   async #checkAndCreate(stream: WatchStream): Promise<void> {
     const checks = stream.rollbackChecks;
     checks.running++;

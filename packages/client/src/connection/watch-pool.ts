@@ -1,6 +1,7 @@
 /**
- * The watch streams of a client. A stream keeps the token it was opened with, so it rejects new watches once that token
- * expires. They move to a new stream. Running watches stay: an idle one might have to resume at a compacted revision.
+ * The watch streams of a client. A stream keeps the token it was opened with, so it rejects new watches once that token expires.
+ * Those watches move to a new stream. Running watches stay on the old one, because an idle watch might have to resume at a
+ * compacted revision.
  */
 import { type MessageInit, WatchCreateRequest } from '@quorate/proto';
 import type { Caller } from './caller.ts';

@@ -49,7 +49,8 @@ export async function isRolledBack(
   position: WatchPosition,
   key: Uint8Array,
 ): Promise<boolean> {
-  // A member that merely lags looks the same locally. It catches up before it serves a linearizable read.
+  // Confirm with a linearizable read: a lagging member looks rolled back in a serializable one, but catches up before a
+  // linearizable one.
   return (
     (await contradicts(caller, position, key, { serializable: true })) &&
     contradicts(caller, position, key, { serializable: false })

@@ -19,7 +19,7 @@ export async function askForOrderedProgress(caller: Pick<Caller, 'unary'>): Prom
     const { version } = await caller.unary(services.Maintenance.Status, StatusRequest.create());
     return hasOrderedProgress(version);
   } catch (error) {
-    // Only newer versions restrict Status.
+    // Only newer versions restrict Status, and those all have ordered progress.
     if (hasReason(error, 'permissionDenied')) return true;
     throw error;
   }

@@ -29,7 +29,8 @@ export function recordProgress(watch: Watch, { header, events, fragment, cancele
   if (last !== undefined) watch.nextRevision = last.modRevision + (fragment ? 0 : 1);
   else if (header !== undefined) watch.nextRevision = Math.max(watch.nextRevision, header.revision + 1);
   if (header === undefined) return;
-  // One transaction can put a key and then delete it in a nested one, so only a final put is a witness.
+  // Only a put that is the last event can serve the rollback check, because a transaction can put a key and delete it in a nested
+  // one.
   const put = events.at(-1)?.type === EventType.PUT && !fragment ? last : undefined;
   const revision = last?.modRevision ?? header.revision;
   watch.position = advance(watch.position, { clusterId: header.clusterId, revision }, put);

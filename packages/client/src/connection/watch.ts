@@ -27,7 +27,7 @@ interface WatchOwner {
   cancel(watch: Watch): void;
 }
 
-/** Keeps these out of a watch's public members. */
+/** A WeakMap instead of a property, so that it is not part of a watch's public API. */
 const contexts = new WeakMap<Watch, CallerContext>();
 
 /** Calls one of the watch's callbacks in the async context that created the watch. */

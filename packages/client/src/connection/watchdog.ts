@@ -27,7 +27,10 @@ export class Watchdog {
   readonly #caller: Caller;
   readonly #tasks = new Set<Watched>();
   #timer: NodeJS.Timeout | undefined;
-  /** Whether each sample showed an outage. Some do not while the client moves between members without a leader. */
+  /**
+   * Whether each recent sample showed an outage. A majority decides, because some show none while the client moves between
+   * members without a leader.
+   */
   #samples: boolean[] = [];
   #clockOffsetMs = 0;
 

@@ -50,7 +50,7 @@ export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
   static {
     Object.defineProperty(LiveMap.prototype, inspect.custom, {
       value(this: LiveMap<unknown>, depth: number | null, options: InspectOptions): unknown {
-        // The prototype is printed too, and has no contents.
+        // Node.js also calls this to print the prototype, which has no contents.
         if (!(#values in this)) return this;
         if (depth !== null && depth < 0) return '[LiveMap]';
         return inspect(this.#values, { ...options, depth }).replace(/^\w*(\(\d+\))( \[Map\])?/, 'LiveMap$1');
@@ -207,7 +207,7 @@ export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
       );
       for await (const batch of batches) {
         const returned = reporter.expect('the schema', SLOW_HANDLER_MS);
-        // Decoding is asynchronous, so it finishes first: readers must not see half a transaction.
+        // Decode the whole batch before applying any of it: decoding is asynchronous, and readers must not see half a transaction.
         const changes = await decode(scope, batch, onInvalid).finally(returned);
         if (this.signal.aborted) break;
         if (batch.isSnapshot) this.#values.clear();

@@ -32,12 +32,12 @@ export async function inTurn<Result>(
     if (next !== undefined) next();
     else if (lines.get(id) === line) lines.delete(id);
   };
-  // The callback may itself wait for an update of this key.
+  // Pass the turn on after a time limit, because the callback may itself wait for an update of this key.
   const timer = setTimeout(passOn, MAX_TURN_MS);
   try {
     return await update();
   } catch (error) {
-    // In an outage, the others would time out one after the other.
+    // In an outage, start all waiting updates at once, or they would time out one after the other.
     if (isTransient(error) && signal?.aborted !== true) for (const start of line) start();
     throw error;
   } finally {

@@ -91,7 +91,8 @@ export async function waitForEvent(
   matches: (event: Event) => boolean,
   onObstacle?: OnObstacle,
 ): Promise<void> {
-  // The cluster may have been restored since that revision was read, and would accept the watch in silence.
+  // Pass a position for the rollback check: the cluster may have been restored since that revision was read, and would silently
+  // accept the watch.
   const after = advance(undefined, { clusterId: 0n, revision });
   const options = { startRevision: revision + 1, after, signal, onObstacle };
   try {

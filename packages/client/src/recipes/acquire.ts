@@ -106,8 +106,8 @@ export function retryOverload<Result>(
 }
 
 /**
- * Passes a session to `take`, whose signal also aborts when the lease lapses. Unless that yields a claim, the lease is
- * revoked. This deletes the key, and rejects a write of it that is still in flight, so `take` may resend its writes.
+ * Calls `take` with a signal that also aborts when the session's lease lapses. Unless `take` returns a held claim, the lease is
+ * revoked. That deletes the key, and fails any write of it that is still in flight, so `take` may safely resend its writes.
  */
 export async function takeWith<Result extends { readonly held: boolean } | undefined>(
   session: Session,

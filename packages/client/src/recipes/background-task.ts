@@ -78,8 +78,8 @@ const awaitedStops = new WeakMap<Frame, Set<symbol>>();
 const awaitsStop = (frame: Frame): boolean => (awaitedStops.get(frame)?.size ?? 0) > 0;
 
 /**
- * Waits for `ended`. If the task's own handler awaits this call, it waits only for the rounds whose handlers await no stop.
- * Handlers must run through `runHandler` or `withTimeout`. Never rejects.
+ * Waits for `ended`. If one of the task's own handlers awaits this call, that would deadlock, so it waits only until every
+ * remaining round's handler is awaiting a `stop()`. Handlers must run through `runHandler` or `withTimeout`. Never rejects.
  */
 export function waitForStop(
   reporter: Reporter,
@@ -92,7 +92,7 @@ export function waitForStop(
     const frames = framesOf(reporter);
     if (awaiter === undefined || !frames.includes(awaiter) || !isAwaitedBy(awaiter)) {
       if (awaiter !== undefined) awaitedStops.get(awaiter)?.delete(call);
-      // Thousands of handlers may each await a call, so those that are accounted for come last.
+      // Thousands of handlers may each await a `stop()`, so first check those that are not yet known to await one.
       awaiter = frames.find((frame) => !awaitsStop(frame) && isAwaitedBy(frame)) ?? frames.find(isAwaitedBy);
       if (awaiter === undefined) return false;
       awaitedStops.set(awaiter, (awaitedStops.get(awaiter) ?? new Set<symbol>()).add(call));
@@ -128,7 +128,7 @@ export function startTask(client: Services, options: TaskOptions, loop: Loop): D
       try {
         await loop.round(stopping.signal, signal);
       } catch (error) {
-        // Rounds that run at once meet the same obstacle, and one has reported it.
+        // Do not report an abort, or an error after the first permanent one: concurrent rounds fail for the same reason.
         if (isCausedByAbort(error, signal) || failures.length > 0) return;
         if (signal.aborted) return reporter.failure(`${reporter.label} failed while stopping`, error);
         if (isSurvivable(error)) {

@@ -94,7 +94,7 @@ export class Candidacy {
     const key = this.#key;
     if (key === undefined) return undefined;
     this.#isLeaving = true;
-    // A concurrent create and delete could be applied in either order.
+    // Wait for the enqueue request, because a concurrent create and delete could be applied in either order.
     await this.#entering?.catch(() => undefined);
     const { kv } = this.#session.client;
     const createRevision = this.#createRevision || (await kv.get(key))?.createRevision;

@@ -7,7 +7,7 @@ import { isRecoverable } from './acquire.ts';
 export type CapturedValue = () => Promise<Uint8Array>;
 
 export function capture<Input>(codec: Codec<unknown, Input>, value: Input, key: Uint8Array): CapturedValue {
-  // The codecs return bytes without a copy. Buffer's own `slice` would not make one either.
+  // Copy a byte array, because the codecs return it as it is. Buffer's own `slice` would not copy it.
   const input = isUint8Array(value) ? (Uint8Array.prototype.slice.call(value) as Input) : value;
   let bytes = codec.encode(input, key);
   bytes.catch(() => {});

@@ -97,11 +97,11 @@ export class Claim<Input = never> implements AsyncDisposable {
 
   #lose(why: string, options?: ErrorOptions): void {
     this.#end.abort(new ClaimLostError(this.key, why, options));
-    // No revocation yet: the holder may use the rest of the lease to stop its work.
+    // Stop renewing the lease, but do not revoke it yet: the holder may use the remaining time to stop its work.
     this.#session.orphan();
   }
 
-  /** Keep-alives alone would notice a revoked lease late, and a deleted key never. */
+  /** Watches the claim's key. Keep-alives alone would notice a revoked lease late, and a deleted key never. */
   async #monitor(onObstacle: ((error: unknown) => void) | undefined): Promise<void> {
     const { key, lease, signal } = this;
     const { client } = this.#session;

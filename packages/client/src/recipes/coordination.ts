@@ -39,8 +39,9 @@ export function queueOf(name: Bytes): Uint8Array {
 }
 
 /**
- * Joins the queue and waits to be among the first `permits`. A lock is an election without a value. Once it has reached the
- * cluster, it waits out outages: in its place while the lease lasts, and then at the end of the queue with a new one.
+ * Joins the queue and waits to be among the first `permits`. A lock is an election without a value. Once the first lease is
+ * granted, it waits out outages. It keeps its position while the lease lasts, and then rejoins at the end of the queue with a new
+ * lease.
  */
 export async function campaign<Input>(
   scope: Scope<unknown, Input>,
@@ -75,7 +76,7 @@ export async function campaign<Input>(
   };
   const queueUp = async (signal: AbortSignal): Promise<Claim<Input>> => {
     const session = await Session.open(client, ttlOf(options), { signal });
-    // A new leader extends every lease, so the earlier key may still be ahead in the queue.
+    // Revoke the previous lease: a new leader extends every lease, so its key may still be ahead in the queue.
     void previous?.[Symbol.asyncDispose]();
     previous = session;
     return takeWith(session, signal, (untilLost) =>

@@ -1,7 +1,7 @@
 /** The times that a cron expression matches, in Unix milliseconds. */
 import { Cron } from 'croner';
 
-/** One time of day, late enough for a change of the clocks to skip from it into the next day. */
+/** Matches an expression with one time of day between 23:00 and midnight, which a daylight saving change can skip into the next day. */
 const LATE_DAILY = /^(?:\d+\s+23(?:\s+\S+){3}|\d+\s+\d+\s+23(?:\s+\S+){3,4})$/;
 const DAY_MS = 86_400_000;
 
@@ -38,7 +38,10 @@ export class Ticks {
     return Math.min(tickMs, this.#changeThatSkips(timeMs));
   }
 
-  /** The change of the clocks that skips the next tick, or Infinity. `croner` loses a tick that this moves to another day. */
+  /**
+   * The time of the daylight saving change that skips the next tick, or Infinity. `croner` loses a tick that such a change moves
+   * to another day.
+   */
   #changeThatSkips(timeMs: number): number {
     const wantedMs = this.#localCron?.nextRun(new Date(this.#local(timeMs)))?.getTime();
     if (wantedMs === undefined) return Number.POSITIVE_INFINITY;
@@ -61,7 +64,7 @@ export class Ticks {
   latest(fromMs: number, toMs: number): number | undefined {
     let tickMs = this.after(fromMs);
     if (tickMs > toMs) return undefined;
-    // No tick lies after `endMs`, up to `toMs`.
+    // Invariant: there is no tick between `endMs` and `toMs`.
     for (let endMs = toMs; this.after(tickMs) <= toMs && tickMs < endMs; ) {
       const middleMs = Math.floor((tickMs + endMs) / 2);
       const laterMs = this.after(middleMs);

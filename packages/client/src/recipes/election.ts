@@ -160,7 +160,7 @@ export class Election {
                 return;
               }
             } catch (error) {
-              // The observer's own.
+              // The observer's callback has thrown.
               reject(error as Error);
               finish();
               return;

@@ -1,4 +1,4 @@
-/** The locks, permits and leaderships that a client holds, for the warning about one that is requested inside itself. */
+/** Tracks the locks, permits and leaderships that a client holds, in order to warn if a holder requests the same one again. */
 import { StringMap } from '@quorate/base';
 import { framesOf, waitChecking } from '../common/awaiters.ts';
 import { SLOW_HANDLER_MS } from '../common/limits.ts';
@@ -26,8 +26,9 @@ export function noteHeld<Held extends Claim>(client: Services, prefix: Buffer, c
 }
 
 /**
- * Awaits an acquisition, and warns once if the body of one of its holders awaits it. A claim from `lock()` or `acquire()` has no
- * body, so a long wait for such claims of this client is reported too. An election has no `permits`: its candidates wait for long.
+ * Awaits an acquisition, and warns once if it is awaited by the callback of a current holder, such as that of `withLock`. A claim
+ * from `lock()` or `acquire()` has no callback, so a long wait for such claims of this client is reported too. That does not
+ * apply to an election, which has no `permits`, because its candidates normally wait for long.
  */
 export async function warnIfNested<Held>(
   client: Services,

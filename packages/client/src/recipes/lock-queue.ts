@@ -158,8 +158,9 @@ export function olderThan(prefix: Uint8Array, place: Place, limit: number): Rang
 }
 
 /**
- * Waits for a matching event on the queue or on one of its keys, after the read of the queue that `seen` responded to. Others wait
- * behind this waiter, so without a watch it returns once any key that it saw has changed. Rejects like `waitForTurn`.
+ * Waits for a matching event on the queue or on one of its keys. `seen` is the response to the last read of the queue. While the
+ * watch is down, it polls and returns once any key of that read has changed, because other waiters are queued behind this one.
+ * Rejects like `waitForTurn`.
  */
 export function waitInSession(
   session: Session,
@@ -171,7 +172,8 @@ export function waitInSession(
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     const { client } = session;
-    // The key may remain for a long time, and closing the client ends the watch without a notification.
+    // Stop if either signal aborts: the awaited key may remain for a long time, and closing the client ends the watch without a
+    // notification.
     const ends = [session.endSignal, client.closeSignal];
     signal?.throwIfAborted();
     if (ends.some((end) => end.aborted)) throw new SessionExpiredError();

@@ -2,8 +2,8 @@
  * The wait for a semaphore's permit: the oldest `permits` keys of a lock queue hold one each.
  *
  * Any deletion may free a permit, but only for the first waiter, so only that one watches the whole queue. Each of the others
- * watches its predecessor, which rewrites its key on getting a permit. A key's value promises that; a waiter behind a key
- * without the promise, such as that of a 0.3 client, watches the whole queue too.
+ * watches its predecessor, which rewrites its key when it gets a permit. A waiter promises this rewrite by storing `permits=N` in
+ * its key. If the predecessor's key lacks that value, as with a 0.3 client, the waiter watches the whole queue too.
  */
 import { prefixRange } from '../common/range.ts';
 import type { OnObstacle } from './acquire.ts';
@@ -19,7 +19,10 @@ import {
 } from './lock-queue.ts';
 import type { Session } from './session.ts';
 
-/** Callers with another number of permits get theirs at other times, so the promise does not hold for them. */
+/**
+ * The value includes the number of permits, because a caller with another number gets its permit at another time, and cannot rely
+ * on the rewrite.
+ */
 function promiseOf(permits: number): Buffer {
   return Buffer.from(`permits=${permits}`);
 }

@@ -1,4 +1,4 @@
-/** Reads stand in for a recipe's watch while that is refused or out of contact. */
+/** Polls with reads while a recipe's watch is refused or has lost contact with its member. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { CLAIM_CHECK_MS } from '../common/limits.ts';
 

@@ -1,6 +1,6 @@
 /** A task's `ready`, which rejects with the same error as its `done`. An application needs to handle only one of the two. */
 
-/** `await` calls `then` only on a subclass, so only that can tell whether it is awaited. */
+/** Reports when it is awaited. This needs a subclass, because `await` does not call `then` on a native promise. */
 class ObservedPromise<T> extends Promise<T> {
   static override readonly [Symbol.species] = Promise;
   #onAwaited: (() => void) | undefined;

@@ -1,9 +1,10 @@
 /**
  * The value of `keepRegistered`: the last one passed to an `update()`, even during an outage, unless the cluster refuses it.
  *
- * A value has two possible writers. An update of the claim is a plain write, which is sent at once and never retried. The task
- * writes only while none of those is running, and on the condition that the key is unchanged. Its write therefore follows every
- * earlier update, and cannot undo a later one. The task always writes the newest value.
+ * A value has two possible writers. `Claim.update` ("an update of the claim") is a plain write, which is sent at once and never
+ * retried. The background task, which handles `Registration.update`, writes only while no `Claim.update` is running, and on the
+ * condition that the key is unchanged. Its write therefore follows every earlier update, and cannot undo a later one. It always
+ * writes the newest value.
  */
 import { MAX_UNSTORED_VALUES } from '../common/limits.ts';
 import { hasKind } from '../connection/request-error.ts';
@@ -98,8 +99,8 @@ export class RegisteredValue<Input> {
   }
 
   /**
-   * Calls `write` with the newest value. That resolves false if it gives up because an update of the claim has begun meanwhile.
-   * Throws its error, unless the value was refused and has been discarded.
+   * Calls `write` with the newest value. `write` resolves false if it gives up because an update of the claim has begun
+   * meanwhile. Throws the error of `write`, unless the value was refused and has been discarded.
    */
   async store(write: (value: Input, isReplaced: () => boolean) => Promise<boolean>): Promise<void> {
     const version = this.#newest;
@@ -140,11 +141,11 @@ export class RegisteredValue<Input> {
       const claim = await register(version.value, newer);
       if (claim === undefined) return undefined;
       this.#markWritten(version);
-      // Newer values have arrived during the write, and the lost claim cannot store them.
+      // The task must write any values that arrived during the registration, because the lost claim cannot store them.
       this.#transition(this.#versions, 'scheduled');
       return this.#trackUpdates(claim);
     } catch (error) {
-      // The stored value has nothing to fall back to.
+      // If the stored value is refused, there is no older one to fall back to, so the error is thrown.
       if (signal.aborted || version.state === 'stored' || !isFinalRefusal(error)) throw error;
       this.#transition([version], 'refused');
       this.#onRefused(error);
@@ -190,7 +191,7 @@ export class RegisteredValue<Input> {
     this.#versions.push(version);
     const [, oldest, ...newer] = this.#versions;
     if (oldest !== undefined && newer.length >= MAX_UNSTORED_VALUES) {
-      // Any of the newer values may yet be refused, so each takes over the pending write.
+      // The evicted value still needed a write. Schedule all the newer ones in its place, because any of them may yet be refused.
       if (oldest.state === 'pending') this.#transition(newer, 'scheduled');
       this.#transition([oldest], 'evicted');
     }
@@ -211,7 +212,7 @@ function isRefusal(error: unknown): boolean {
   return !isRecoverable(error) && !(error instanceof ClaimLostError);
 }
 
-/** The task waits until a full prefix has room again. */
+/** A full prefix quota is not final, because the task waits until the prefix has room again. */
 function isFinalRefusal(error: unknown): boolean {
   return isRefusal(error) && !hasKind(error, 'prefixFull');
 }

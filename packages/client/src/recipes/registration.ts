@@ -131,12 +131,15 @@ class Registrar<Input> {
     return exposed;
   }
 
-  /** Returns the key's `modRevision`. Taking the key back from a successor would make the two replace each other forever. */
+  /**
+   * Waits until no other process holds the key, and returns its `modRevision`. Taking the key back from a successor would make
+   * the two replace each other forever.
+   */
   async #waitUntilFree(signal: AbortSignal): Promise<number> {
     const { client } = this.#scope;
     const key = this.#key;
     for (;;) {
-      // With `keysOnly`, etcd 3.7 omits the lease.
+      // Do not use `keysOnly`, with which etcd 3.7 omits the lease.
       const response = await client.kv.range({ key }, { signal });
       const { lease = this.#lease, modRevision = 0 } = response.kvs[0] ?? {};
       if (lease === this.#lease) return modRevision;
@@ -197,7 +200,7 @@ class Registrar<Input> {
           { signal, idempotent: true },
         )
         .catch((cause: unknown) => {
-          // The value was not refused.
+          // Report an abort as a lost claim, so that it is not mistaken for a refusal of the value.
           throw signal.aborted ? new ClaimLostError(key, 'it ended during an update', { cause }) : cause;
         });
       if (response.succeeded) {

@@ -83,7 +83,7 @@ export function schedule(
 ): Schedule {
   const scope = parent.derive(textCodec, queueOf(name));
   const label = labelOf('schedule', name);
-  // Other schedulers spell it `timezone` or `tz`, which would run the task in UTC without notice.
+  // A misspelled `timeZone`, such as other schedulers' `timezone` or `tz`, would otherwise run the task in UTC without notice.
   warnOfIgnoredOptions(label, options, KNOWN_OPTIONS);
   const reporter = new Reporter(scope.client, label, options.onError);
   const onObstacle = (error: unknown): void => reporter.obstacle(error);
@@ -133,7 +133,8 @@ class Runner {
     this.#scope = scope;
     this.#key = scope.key('last');
     this.#reporter = reporter;
-    // Programs written for 0.4 expect no error here. One that exits in `onError` would meet the same missed tick on each start.
+    // Without `tickTimeoutMs`, a skipped tick is only a warning, because programs written for 0.4 expect no error here. One that
+    // exits in `onError` would meet the same missed tick on each start.
     this.skipped = new SkippedTicks(ticks, reporter, (error) =>
       options.tickTimeoutMs === undefined
         ? reporter.notice(String(error))
@@ -166,7 +167,8 @@ class Runner {
       const nowMs = Date.now();
       if (last.timeMs <= nowMs) behindSinceMs = undefined;
       else if (last.timeMs > nowMs + CLOCK_JUMP_MS) behindSinceMs = Math.min(behindSinceMs ?? nowMs, nowMs);
-      // Nobody knows which clock was wrong, but the ticks in a gap can run in either case without being repeated.
+      // If the clock is behind the record, it is unknown which clock was wrong. The ticks in a recorded gap never started, so
+      // they can run in either case.
       const gap = last.gaps.find(
         ({ fromMs, toMs }) => behindSinceMs !== undefined && fromMs <= nowMs && nowMs < toMs,
       );

@@ -76,7 +76,8 @@ export function keepHolding<Input>(
         if (stopping.aborted || held.held || isSurvivable(error)) throw error;
         if (isCausedByAbort(error, controller.signal)) return;
         if (!(held.signal.reason instanceof ClaimLostError)) throw error;
-        // Each library has its own error for a cancellation, so no error ends the task after a loss.
+        // After the claim is lost, report any error but do not end the task, because each library throws its own error for a
+        // cancellation.
         reporter.failure(`${reporter.label} failed after it lost its claim`, error);
       } finally {
         returned();

@@ -23,7 +23,10 @@ export interface Position {
   readonly gaps: readonly Gap[];
 }
 
-/** Clients of 0.5 record a gap from 0 to the schedule's creation, and may advance its start. Every other gap ends at a tick. */
+/**
+ * Whether a gap lies before the schedule's creation. Clients of 0.5 record such a gap from 0, and may advance its start. Every
+ * other gap ends at a tick, which is a whole second.
+ */
 function precedesCreation({ fromMs, toMs }: Gap): boolean {
   return fromMs === 0 || toMs % 1000 !== 0;
 }

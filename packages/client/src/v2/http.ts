@@ -23,7 +23,10 @@ const IDLE_CONNECTION_MS = 5000;
 
 const lastUses = new WeakMap<object, LastUse>();
 
-/** The agent's own timeout does not fire while the process is frozen, and a write on a dead connection has an unknown outcome. */
+/**
+ * Closes connections that have been idle for long, because a write on a dead one has an unknown outcome. The agent's own timeout
+ * does not fire while the process is frozen.
+ */
 function closeLongIdle({ freeSockets = {} }: Agent): void {
   for (const socket of Object.values(freeSockets).flat())
     if (socket !== undefined && lastUses.get(socket)?.isLongAgo === true) socket.destroy();
@@ -139,7 +142,7 @@ export class V2Http {
       let response: V2Response;
       try {
         const path = typeof request.path === 'string' ? request.path : request.path();
-        // node:http would add a listener to the caller's signal for each request.
+        // Use a signal of its own, because node:http would add a listener to the caller's signal for each request.
         const { controller, unlink } = linkedController([request.signal]);
         response = await this.#follow(new URL(path, endpoint), {
           ...request,
@@ -211,7 +214,8 @@ export class V2Http {
           ? openRequest({ ...settings, tls: tls ?? {}, agent: this.#tlsAgent })
           : openRequest({ ...settings, agent: 'global' });
       const total = timer(remaining, () => sent.destroy(new V2DeadlineError()));
-      // Node.js counts a pause against the address that it is dialing, and the server against the handshake. Nothing was sent yet.
+      // Dial again if this process was paused while it connected, because Node.js and the server count the pause against their
+      // dial and handshake timeouts. Nothing was sent yet.
       const redial = (pauseMs: number): void => {
         if (connected || sent.destroyed || pauseMs < ADDRESS_ATTEMPT_MS / 2 || redials === MAX_V2_REDIALS)
           return;

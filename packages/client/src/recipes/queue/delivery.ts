@@ -33,7 +33,7 @@ export interface ClaimSettings {
   readonly onObstacle?: OnObstacle | undefined;
   /** The number of a delivery that must run alone if the previous one was interrupted, as by a crash. */
   readonly isolatedDelivery?: number | undefined;
-  /** Whether the taker may claim such a delivery. */
+  /** Whether the caller runs no other job, so that it may claim such a delivery. */
   readonly isAlone?: boolean | undefined;
 }
 
@@ -51,7 +51,10 @@ export class DeliveryWithheldError extends Error {
     }));
   }
 
-  /** False after a permanent error too, which the next attempt to claim a job reports. */
+  /**
+   * Whether the job is still queued and unclaimed. Also false after a permanent error, which the next attempt to claim a job
+   * reports.
+   */
   isWaiting({ client }: QueueScope, signal: AbortSignal): Promise<boolean> {
     return client.kv
       .txn({ compare: this.#compare }, { signal })
@@ -110,7 +113,7 @@ export async function claimJob(
     .map(({ responseRange }) => responseRange?.kvs[0]);
   if (job === undefined) return undefined;
   if (owner === undefined && version !== undefined && counter?.version === version) {
-    // A key that is newer than the previous delivery comes from `expedite`, so that delivery has failed.
+    // A job key that is newer than the previous delivery was written by `expedite`, so that delivery failed and was not interrupted.
     const mustRunAlone = job.createRevision <= counter.modRevision;
     if (mustRunAlone && isAlone !== true) throw new DeliveryWithheldError(job, counter);
     const delivery = await claimJob(scope, session, candidate, signal, { onObstacle });

@@ -1,6 +1,7 @@
 /**
- * Finds jobs for all of a client's waiting `take` calls and consumers on one queue. It first tries to claim what is there.
- * If that leaves a taker without a job, it continues from a place among the idle clients, which bounds the competition.
+ * Finds jobs for a client's "takers" on one queue: its waiting `take` calls and consumers. It first tries to claim the available
+ * jobs. If a taker is left without one, the client queues up with the other idle clients (`IdlePlace`), which limits how many
+ * compete for a job.
  */
 import { inCallerContext, StringMap } from '@quorate/base';
 import { linkedController, onAbort, waitBriefly } from '../../common/abort.ts';
@@ -38,8 +39,8 @@ interface Taker extends ClaimSettings {
 const dispatchersByClient = new WeakMap<Services, Map<string, Dispatcher>>();
 
 /**
- * Waits for a job through any outage. Rejects with a signal's reason, or with a permanent error. Unlike `signal`, `draining`
- * lets a claim in flight finish: that counts as a delivery, so a job that was dropped could become a dead letter without running.
+ * Waits for a job through any outage. Rejects with a signal's reason, or with a permanent error. Unlike `signal`, `draining` lets
+ * a claim in flight finish. A claim counts as a delivery, so dropping the job could make it a dead letter that never ran.
  */
 export function takeJob(
   scope: QueueScope,
@@ -103,7 +104,8 @@ class Dispatcher {
     try {
       return await delivery;
     } catch (error) {
-      // The caller may close the client next, and a key that is left to expire would delay other consumers.
+      // Wait for the cleanup, because the caller may close the client next, and a key that is left to expire would delay other
+      // consumers.
       await waitBriefly(Promise.allSettled([taker.attempt, this.#end.signal.aborted && this.#running]));
       throw error;
     } finally {
@@ -157,7 +159,7 @@ class Dispatcher {
     if (this.#place !== undefined && !(await this.#place.mayClaim(state, signal))) return;
 
     const takers = [...this.#takers].slice(0, state.candidates.length);
-    // Without a place, any number of clients may be competing for the same jobs, so the attempts are limited.
+    // Until the client has an `IdlePlace`, any number of clients may be competing for the same jobs, so its attempts are limited.
     const candidates = state.candidates.slice(
       0,
       this.#place === undefined ? takers.length + SPARE_CLAIM_ATTEMPTS : undefined,

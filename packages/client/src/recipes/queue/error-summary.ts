@@ -19,7 +19,7 @@ export interface ErrorSummary extends ErrorText {
   readonly causes?: readonly ErrorText[];
 }
 
-/** Ends the walk through a chain that getters make endless. */
+/** Ends the walk through a chain of causes that is endless because getters generate it. */
 const MAX_VISITED = 100;
 
 export function summarize(thrown: unknown): ErrorSummary {

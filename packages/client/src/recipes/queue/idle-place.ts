@@ -1,6 +1,6 @@
 /**
- * A client's place among those that wait for a job. Only the first QUEUE_WATCHERS of them look at the queue, so a job costs
- * the same however many wait. The first takes the job, and the others stand by in case it has crashed or frozen.
+ * A client's place in the line of idle clients that wait for a job. Only the first QUEUE_WATCHERS of them watch the work queue,
+ * so a job costs the same however many wait. The first takes the job, and the others stand by in case it has crashed or frozen.
  * The newest client stands by too, because after a deployment all those before it may be gone.
  */
 
@@ -137,7 +137,10 @@ export class IdlePlace {
     return false;
   }
 
-  /** Runs while this client may watch. If events are missing, it gives the place up, so that the client starts afresh. */
+  /**
+   * Watches the work queue while this client is entitled to. If events are missing, it releases its place, so that the client
+   * starts again.
+   */
   async #watch(revision: number): Promise<void> {
     this.#isWatching = true;
     const scope = this.#scope;

@@ -15,7 +15,7 @@ type Hold = (
   world: World,
 ) => Promise<void>;
 
-/** Each piece of work needs one of `permits`. A permit that is free is taken. */
+/** An application in which each piece of work needs one of `permits`. It stalls if a permit is free while work waits. */
 function holders(permits: number, hold: Hold): (world: World) => Application {
   return (world) => {
     const workers = new Map<Instance, (name: string) => void>();
@@ -32,7 +32,7 @@ function holders(permits: number, hold: Hold): (world: World) => Application {
             await instance.handle(name, signal, { mayStop: false });
             if (!instance.replica.hasCrashed) finished++;
           };
-          // Only the first request of an acquisition fails in an outage.
+          // Retry, because an acquisition fails if an outage hits its first request.
           for (waiting.set(name, instance); waiting.has(name) && instance.isActive; )
             await hold(instance, body, options, world).catch(() => sleep(world.cluster.clock, 500));
         };
@@ -70,7 +70,7 @@ const withElection: Hold = async ({ replica }, body, { ttlSeconds, signal }, { b
   await election.resign();
 };
 
-/** A free leadership is taken. A task that fails ends, and its replica is deployed again. */
+/** An application that stalls if nobody leads. A task that fails ends, and its replica is deployed again. */
 function leaders(world: World): Application {
   const terms = new Map<Instance, AbortSignal[]>();
   let ledSeconds = 0;

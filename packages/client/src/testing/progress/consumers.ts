@@ -44,7 +44,10 @@ export function consumers(world: World): Application {
     return number > 0 && !(delivery?.number === number && isSettled(delivery));
   }
 
-  /** The manual's one exception: an interrupted job's last delivery runs alone, and each job holds that up for a limited time. */
+  /**
+   * Whether the consumer may leave a slot free. The manual allows that only so that an interrupted job's last delivery runs
+   * alone, and each running job may block the others for a limited time.
+   */
   function isIsolating({ running }: Instance, isLastDeliveryReady: boolean): boolean {
     const limitMs = jobTimeoutMs === undefined ? SLOW_HANDLER_MS : jobTimeoutMs / 2;
     return running.some(({ name, startMs }) => {

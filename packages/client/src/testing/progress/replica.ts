@@ -33,7 +33,7 @@ interface Lease {
   readonly ttlMs: number;
   /** When the client's latest renewal was sent. */
   renewedMs: number;
-  /** By the cluster's count. */
+  /** When the lease expires on the cluster. */
   expiresMs: number;
   /** Set while the client renews it. */
   onLost?: (() => void) | undefined;

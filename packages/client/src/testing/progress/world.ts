@@ -10,7 +10,7 @@ import { OUTAGE_KINDS, type Outage, Replica } from './replica.ts';
 
 const STALL_LIMIT_MS = 3000;
 const TICK_MS = 1000;
-/** Faults start in the first part of a program, and work arrives in the first two. */
+/** New faults start only before the first of these times, and new work arrives only before the second. */
 const FAULTS_END_MS = 90_000;
 const ARRIVALS_END_MS = 150_000;
 const END_MS = 240_000;
