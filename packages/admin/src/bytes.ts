@@ -8,7 +8,7 @@ const UTF8_SEQUENCE = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\x
 /** Control, formatting and spacing characters, which would make different keys look the same. */
 const INVISIBLE = /[\p{C}\p{Z}]/u;
 const HEX_ROW_BYTES = 16;
-/** Few enough to be the arguments of one call. */
+/** Few enough bytes to pass as the arguments of one `String.fromCharCode` call. */
 const PIECE_BYTES = 8192;
 
 export function toArray(bytes: Bytes): Uint8Array<ArrayBuffer> {

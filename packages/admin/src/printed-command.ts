@@ -17,7 +17,7 @@ export interface Connection {
 export interface CommandOptions {
   /** The URLs of certain members, in place of the invocation's endpoints. */
   readonly at?: readonly string[];
-  /** Further global flags, such as `write-out`. They belong here because their variables may be set. */
+  /** Further global flags, such as `write-out`. Pass them here and not in `words`, because their environment variables may be set. */
   readonly flags?: Readonly<Record<string, string>>;
   /** Defaults to 3. A v2 command gets only the endpoints, the TLS files and `flags`, because v2 has its own users. */
   readonly api?: 2 | 3;
@@ -40,7 +40,10 @@ function escapeInvisible(character: string): string {
   return bytes.map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('');
 }
 
-/** Quotes text as one word on one line. Members choose their own names and URLs, and clients their keys. */
+/**
+ * Quotes text as one shell word on one line. The text is untrusted: members choose their own names and URLs, and clients their
+ * keys.
+ */
 export function shellWord(text: string): string {
   if (/^[\w./@+:,-][\w./@+:,=-]*$/.test(text)) return text;
   if (!/\p{C}/u.test(text)) return `'${text.replaceAll("'", "'\\''")}'`;
@@ -75,7 +78,7 @@ function v2Command(connection: Connection, words: readonly string[], { at, flags
     ...Object.entries(V2_FLAGS).map(([name, v2Name]) => [v2Name, values[name]] as const),
     ...Object.entries(flags ?? {}),
   ].flatMap(([name, value]) => (value ? flagWords(name, value) : []));
-  // In v2, flags override variables, but DNS and the members' advertised URLs override --endpoints.
+  // In v2, flags override variables, but DNS discovery and the members' advertised URLs override --endpoints, so both are turned off.
   const noDns = connection.variables?.includes('ETCDCTL_DISCOVERY_SRV') ? 'ETCDCTL_DISCOVERY_SRV= ' : '';
   return `ETCDCTL_API=2 ${noDns}${shellCommand([connection.program, '--no-sync', ...given, ...words])}`;
 }

@@ -5,7 +5,7 @@ import type { PrefixQuota } from './activity.ts';
 /** A quota counts as nearly full from this share of its limit. The alert uses the same threshold. */
 export const NEARLY_FULL_SHARE = 0.9;
 
-/** The used share of the nearer limit. It exceeds 1 if the prefix is over its quota. */
+/** The used share of whichever limit is closer to being reached. It exceeds 1 if the prefix is over its quota. */
 export function usedShare({ keys, bytes, maxKeys, maxBytes }: PrefixQuota): number {
   return Math.max(maxKeys && keys / maxKeys, maxBytes && bytes / maxBytes);
 }

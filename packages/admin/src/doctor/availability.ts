@@ -291,7 +291,7 @@ function describeWorking(facts: ClusterFacts, member: RespondingMember): Descrip
       command: top ?? statusTable(facts),
     };
   }
-  // A status does not tell whether a learner is on trial.
+  // Skip a learner with only a gRPC status, which does not tell whether it is a Quorate learner on trial in a Go cluster.
   if (!member.isLearner || member.isStatusOnly || leader?.earlierMetrics === undefined) return undefined;
   return {
     check: 'learner',
@@ -311,7 +311,7 @@ function describeWorking(facts: ClusterFacts, member: RespondingMember): Descrip
 function recoveryAdvice(facts: ClusterFacts): string {
   const snapshot = snapshotStep(facts);
   if (snapshot !== undefined) return snapshot;
-  // The procedure depends on the software, which a status does not name.
+  // The procedure differs between Quorate and Go etcd, and a gRPC status does not tell which one runs.
   if (facts.members.some(({ isStatusOnly }) => isStatusOnly))
     return "If their disks are lost, add the survivors' HTTP or metrics URLs to --endpoints, and doctor says how to recover.";
   const onlyIf = 'Only if their disks are lost, stop the survivors and';

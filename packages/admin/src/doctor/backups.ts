@@ -59,7 +59,7 @@ function* checkMember(
   }
 }
 
-/** Quorate 0.3 exports only the lag. */
+/** The age of the newest state that can be restored from the archive. Quorate 0.3 exports only the lag. */
 export const restorePointAgeSeconds = (metrics: Metrics): number =>
   Math.max(
     metrics.sum('quorate_archive_restore_point_age_seconds'),
@@ -68,7 +68,7 @@ export const restorePointAgeSeconds = (metrics: Metrics): number =>
 
 function archiveProblem(metrics: Metrics): string | undefined {
   const ageSeconds = restorePointAgeSeconds(metrics);
-  // Unless something has failed, a member gets a moment to upload its first base.
+  // Unless something has failed, a member gets some time to upload its first base snapshot.
   const isOverdue =
     metrics.sum('quorate_archive_lag_seconds') > ARCHIVE_LAG_SECONDS ||
     metrics.sum('quorate_archive_failures_total') > 0;

@@ -37,9 +37,9 @@ export type Condition =
   /** It would work if the cluster had a working leader. */
   | 'blocked';
 
-/** Something responded, so the member is probably running. */
+/** A TLS error means that something responded, so the member is probably running. */
 const TLS_FAILURE = /\btls: /;
-/** Go etcd and Quorate both keep this many descriptors from their clients, or half if there are few. */
+/** Go etcd and Quorate both reserve this many file descriptors for uses other than client connections, or half if there are few. */
 const RESERVED_DESCRIPTORS = 150;
 const VOTING: readonly Condition[] = ['working', 'blocked'];
 
@@ -62,7 +62,7 @@ export function dropsLargePackets({ metrics }: MemberFacts, { id }: MemberFacts)
 
 function isConnected(facts: ClusterFacts, { id, peerPort }: MemberFacts): boolean {
   const leader = leaderOf(facts);
-  // A status does not list connections, so the member's peer port is the only sign.
+  // Without metrics, only the member's peer port can show that it is connected, because a gRPC status does not list connections.
   if (scraped(facts).length === 0) return leader !== undefined && peerPort !== undefined;
   return (leader === undefined || leader.isStatusOnly ? scraped(facts) : [leader]).some((peer) =>
     seesPeer(peer, id),
@@ -95,8 +95,8 @@ function servesReads(facts: ClusterFacts): boolean {
 }
 
 function isOutOfConnections({ metrics, earlierMetrics = metrics }: RespondingMember): boolean {
-  // Peers use part of the limit, so the client count alone may never reach it. A full member counts this scrape as a probe
-  // connection.
+  // Peers use part of the limit, so the client count alone may never reach it. A member at its limit counts this scrape as a
+  // probe connection, which is one beyond the limit.
   if (metrics.sum('quorate_client_probe_connections') > 0) return true;
   const refused = increase([[earlierMetrics, metrics]], (one) =>
     one.sum('quorate_client_connections_refused_total'),
@@ -114,7 +114,7 @@ function conditionOfSilent(facts: ClusterFacts, member: MemberFacts): Condition 
   if (member.isUnlisted) return connected ? 'working' : 'down';
   if (clientPort === 'needs-login') return 'unreachable';
   if (TLS_FAILURE.test(error)) return 'tls-failure';
-  // At its limit, Quorate closes a new connection, and Go etcd leaves it in the backlog.
+  // At its connection limit, Quorate closes a new connection, whereas Go etcd leaves it in the listen backlog.
   if (clientPort === 'closes' && (connected || member.id === '')) return 'out-of-connections';
   if (clientPort === 'slow' || clientPort === 'small-only') return 'unreachable';
   if (clientPort === 'silent' && peerPort === undefined)
@@ -223,13 +223,16 @@ export function spaceShortageOf(facts: ClusterFacts): Verdict | undefined {
   return { tone: 'bad', title, detail: countOf(assess(facts, replicating)) };
 }
 
-/** Raft works over one direction of a link, so both must have failed. */
+/** Whether two voters cannot reach each other. Raft works over one direction of a link, so both must have failed. */
 function hasSeparatedVoters(facts: ClusterFacts): boolean {
   const voters = responding(facts).filter((one) => !one.isLearner && countsTowardsQuorum(facts, one));
   return voters.some((one) => voters.some((other) => cannotReach(one, other) && cannotReach(other, one)));
 }
 
-/** One direction is enough, because either voter may have to send entries to the other. */
+/**
+ * Whether a link between voters drops large packets. One direction is enough, because either voter may have to send entries to
+ * the other.
+ */
 function hasVotersWithoutLargePackets(facts: ClusterFacts): boolean {
   const voters = votersOf(facts).working;
   return voters.some((one) => voters.some((other) => dropsLargePackets(one, other)));

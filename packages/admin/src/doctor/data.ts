@@ -141,14 +141,17 @@ function* checkSurvivors(facts: ClusterFacts): Generator<Finding> {
   };
 }
 
-/** A recovery removes the other members, so one that returns with newer writes is in no member list. Quorate 0.9 does not report it. */
+/**
+ * Reports former members that hold writes which a recovery lacks. They are in no member list, because a recovery removes the
+ * other members. Quorate 0.9 has no metric for them.
+ */
 function* checkNewerSurvivors(facts: ClusterFacts): Generator<Finding> {
   const asked = (facts.waitingEndpoints ?? []).filter(({ reason }) => reason.includes(KEEPS_NEWER_WRITES));
   const reported = reportedUrls(facts, 'quorate_history_recovery_survivor').map((url) => ({
     url,
     reason: '',
   }));
-  // The two lists may name one member by different URLs.
+  // Use only the longer list, because the two may name one member by different URLs.
   for (const { url, reason } of reported.length > asked.length ? reported : asked) {
     yield {
       check: 'recovery-survivor',
@@ -245,7 +248,7 @@ export function* checkData(facts: ClusterFacts): Generator<Finding> {
   yield* checkWaitingEndpoints(facts);
   yield* checkGoMembers(facts);
   const members = alarmed(facts, 'CORRUPT');
-  // The alarm is the cluster's own report of a difference.
+  // With the CORRUPT alarm, the cluster has already reported a difference, so the hashes are compared only without it.
   if (members === undefined) return yield* checkAgreement(facts);
   yield {
     check: 'alarm',

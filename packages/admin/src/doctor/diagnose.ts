@@ -40,7 +40,7 @@ const EXPLAINED_BY: Readonly<Record<string, readonly string[]>> = {
 
 const MTU_SYMPTOMS = ['quorum', 'member-down', 'member-stalled', 'member-cut-off', 'peer-link', 'lag'];
 
-/** These are about one member's own state. Other checks tend to fail on all members for one reason. */
+/** These findings are about one member's own state, so they are not merged. Other checks tend to fail on all members for one reason. */
 const isPerMember = ({ check }: Finding): boolean => /^(member-|alarm$|learner$)/.test(check);
 
 function isExplained({ check, members }: Finding, findings: readonly Finding[]): boolean {
@@ -85,7 +85,7 @@ function rank({ severity, check }: Finding): number {
 
 /** A healthy cluster has no findings. */
 export function diagnose(facts: ClusterFacts): Finding[] {
-  // Facts from two clusters would produce advice for one with numbers from the other.
+  // Report nothing else if the endpoints belong to different clusters, or the advice for one would use numbers from the other.
   const mixed = [...checkClusters(facts)];
   if (mixed.length > 0) return mixed;
   const witness = leaderOf(facts) ?? responding(facts)[0];

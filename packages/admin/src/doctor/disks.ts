@@ -10,7 +10,7 @@ import { settingsOf } from './settings.ts';
 import { diskRemedy } from './space.ts';
 
 const FSYNC = 'etcd_disk_wal_fsync_duration_seconds';
-/** A disk is slow if this share of at least this many syncs does not finish within the time. */
+/** A disk is slow if the quantile `share` of its sync times is at least `seconds`, measured over at least `syncs` syncs. */
 const FSYNC_LIMITS = [
   { share: 0.5, syncs: 10, seconds: 0.02, label: 'Half of the' },
   { share: 0.99, syncs: 500, seconds: 0.25, label: 'One in a hundred' },

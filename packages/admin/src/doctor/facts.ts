@@ -35,7 +35,10 @@ export interface MemberFacts {
   readonly clientPort?: 'silent' | 'closes' | 'slow' | 'small-only' | 'needs-login' | undefined;
   /** The time that the observer took to connect, which is one round trip. */
   readonly connectMs?: number | undefined;
-  /** Set if a peer URL responds, which is tried only if there are no metrics. `serving`: the member says so there. */
+  /**
+   * Set if a peer URL responds, which is tried only if there are no metrics. `serving`: the member reports there that it serves
+   * clients.
+   */
   readonly peerPort?: 'responds' | 'serving' | undefined;
   /** The member's lifecycle state, unless it is serving. */
   readonly waiting?: { readonly state: string; readonly reason: string } | undefined;
@@ -43,7 +46,10 @@ export interface MemberFacts {
   readonly read?: { readonly ms: number } | { readonly error: string } | undefined;
   /** From /debug/vars, for a member whose metrics lack its settings. */
   readonly commandLine?: readonly string[] | undefined;
-  /** For a learner on trial, the Go members' flags that it lacks or sets differently. A path, URL or secret has no `value`. */
+  /**
+   * For a Quorate learner of a Go cluster, the Go members' flags that it lacks or sets differently. A path, URL or secret has no
+   * `value`.
+   */
   readonly lackingFlags?: readonly { readonly flag: string; readonly value?: string }[] | undefined;
   /** The member's clock minus the observer's lies within these bounds. */
   readonly clockOffsetMs?: readonly [least: number, most: number] | undefined;
@@ -70,7 +76,7 @@ export interface ClusterFacts {
   readonly nowMs: number;
   /** A scan of the store. It is made only if the store is filling up, and needs the root role. */
   readonly space?: Space | undefined;
-  /** Endpoints at which a process is waiting that is not in the member list. */
+  /** The endpoints of processes that are waiting and are not in the member list. */
   readonly waitingEndpoints?: readonly { readonly url: string; readonly reason: string }[];
   /** How the observer reached the cluster. The findings' commands reach it in the same way. */
   readonly connection: Connection;

@@ -31,8 +31,8 @@ export function isReceivingEntries(member: RespondingMember, leader: RespondingM
 
 /**
  * Whether a follower exchanges heartbeats with its leader, has applied all of its committed entries, and gets no further entries.
- * This needs only the metrics that Go etcd has too. With a hung disk, Go etcd stops responding to heartbeats, and Quorate is
- * sick.
+ * This needs only the metrics that Go etcd has too. A hung disk does not match: Go etcd then stops responding to heartbeats, and
+ * Quorate reports itself as sick.
  */
 function getsOnlyHeartbeats(member: RespondingMember, leader: RespondingMember): boolean {
   const { metrics, earlierMetrics } = member;

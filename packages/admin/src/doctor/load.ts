@@ -8,7 +8,7 @@ const BUSY_BYTES_PER_SECOND = 10 * 1024 * 1024;
 /** Even a few requests can be expensive, such as counting a large prefix. They show up in the member's busy time. */
 const BUSY_TIME_SHARE = 0.7;
 const SATURATED_SHARE = 0.95;
-/** A request count above what the observer itself sends. */
+/** At least this many requests show that there are clients besides doctor itself. */
 const SOME_REQUESTS = 10;
 
 /** The growth per second of these counters between the two scrapes. */
@@ -44,7 +44,10 @@ export function loadOf(member: MemberFacts): string | undefined {
   return `${formatCount(requests)} requests and ${formatSize(bytes)} a second`;
 }
 
-/** A member shares its time fairly, so the observer's small read can be quick while other requests queue. */
+/**
+ * Whether client load keeps the main thread busy all the time. Read latency may not show that: a member shares its time fairly,
+ * so doctor's small read can be quick while other requests queue.
+ */
 export function isSaturated(member: MemberFacts): boolean {
   return threadShare(member) >= SATURATED_SHARE && loadOf(member) !== undefined;
 }
@@ -57,7 +60,8 @@ export function travelMs({ metrics, connectMs = 0 }: MemberFacts): number {
   const fastest = new Map<string | undefined, number>();
   for (const { labels, value } of metrics?.samples('etcd_network_peer_round_trip_time_seconds_bucket') ??
     []) {
-    // The buckets ascend, and each is twice the one before.
+    // The buckets ascend, and each bound is twice the previous one, so the middle is at 0.75 of the bound (750 converts to
+    // milliseconds).
     if (value > 0 && !fastest.has(labels['To'])) fastest.set(labels['To'], 750 * Number(labels['le']) || 0);
   }
   return connectMs + 4 * Math.max(0, ...fastest.values());

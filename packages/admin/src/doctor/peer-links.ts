@@ -33,7 +33,10 @@ export function oneWayLink(facts: ClusterFacts, member: MemberFacts): string | u
   return link && ` ${describeLink(...link)}`;
 }
 
-/** A command that moves leadership to a voter that reaches both the lost member and every member that the leader still reaches. */
+/**
+ * A command that moves leadership to a voter that reaches both the member `lost`, which the leader cannot reach, and every member
+ * that the leader still reaches.
+ */
 export function moveToConnected(facts: ClusterFacts, lost: MemberFacts): string | undefined {
   const leader = leaderOf(facts);
   if (leader === undefined || !cannotReach(leader, lost)) return undefined;

@@ -15,7 +15,7 @@ import {
 
 /** These prefixes hold all keys, so a quota on them would stop every write, just like the store's quota. */
 const ROOTS = ['/', '/registry/'];
-/** Smaller records are mostly metadata, which a limit on bytes does not count. */
+/** Below this record size, suggest a limit on keys, because such records are mostly metadata, which a limit on bytes does not count. */
 const SMALL_RECORD_BYTES = 256;
 
 const sizeOf = ({ liveBytes, historyBytes }: PrefixSpace): number => liveBytes + historyBytes;
@@ -92,7 +92,7 @@ function modeOf({ metrics }: RespondingMember): string {
   return metrics.samples('quorate_prefix_quota_exceeded_total')[0]?.labels['mode'] ?? 'enforce';
 }
 
-/** With authentication a prefix shows only as its position in the setting, so only the limits can be compared. */
+/** With authentication, the metrics show a prefix only as its position in --prefix-quota, so only the limits can be compared. */
 function limitsOf({ metrics }: RespondingMember): string[] {
   return metrics
     .samples('quorate_prefix_quota_limit')

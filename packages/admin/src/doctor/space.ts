@@ -35,7 +35,7 @@ const QUOTA_WARNING_SHARE = 0.8;
 export const QUOTA_CLEAR_SHARE = 0.95;
 /** The smallest gain in disk space that justifies rewriting a store or discarding its history. */
 const WORTHWHILE_DISK_BYTES = { defragmentation: 2 ** 20, compaction: 8 * 2 ** 20 };
-/** A file that grows despite this much free space is reported, a little before its member defragments it. */
+/** Report a file once this much of it is free pages that could not be reused. That is a little before its member defragments it. */
 const STRANDED = { share: 1 / 6, bytes: 16 * 2 ** 20 };
 /** A history this long has outlived the usual retention periods. */
 const UNCOMPACTED_REVISIONS = 10_000;
@@ -94,7 +94,8 @@ function remedy(facts: ClusterFacts, witness: RespondingMember, isAlarmed: boole
   const top = topSpace(facts);
   const disarm = isAlarmed ? atCluster(facts, ['alarm', 'disarm']) : undefined;
   const recovered = { advice: 'The store is below its quota now.', command: chain(disarm) };
-  // The alarm also guards the v2 store, and outlives the shortage that raised it.
+  // The alarm can be raised although no store is near its quota: it also guards the v2 store, and outlives the shortage that
+  // raised it.
   if (full.length === 0) return recovered;
   const cap = describeDominantPrefix(facts).advice;
   const defragmentAll = defragmentation(facts, responding(facts));
@@ -105,7 +106,8 @@ function remedy(facts: ClusterFacts, witness: RespondingMember, isAlarmed: boole
   const compact = hasNegligibleHistory(facts)
     ? undefined
     : compaction(facts, witness, isAlarmed ? 0 : KEPT_REVISIONS);
-  // A history that was never compacted would soon fill the few pages that a defragmentation frees.
+  // Defragmentation alone suffices only if the history has been compacted before. Otherwise it would soon fill the few pages that
+  // are freed.
   const suffices = full.every(
     (member) =>
       hasCompacted(member) && copyBytes(facts, member) < QUOTA_WARNING_SHARE * usageOf(member).quota,
@@ -200,7 +202,7 @@ function describeUsage(member: RespondingMember): string {
 }
 
 export function* checkSpace(all: ClusterFacts, witness: RespondingMember): Generator<Finding> {
-  // The size and alarms of a member that is cut off are out of date, and no command changes them.
+  // Ignore members that are cut off from the leader: their size and alarms are out of date, and no command changes them.
   const facts = {
     ...all,
     members: all.members.map((one) => (isCutOff(all, one) ? { ...one, metrics: undefined } : one)),

@@ -8,11 +8,11 @@ const IS_EMPTY = /^cluster \w+ at \S+ has no quorum/;
 const commitIndexOf = ({ metrics }: RespondingMember): number =>
   metrics.sum('etcd_server_proposals_committed_total');
 
-/** A member that has restarted without a quorum keeps its client port closed, so nothing shows how much it holds. */
+/** Whether a member may hold a log that doctor cannot see. One that has restarted without a quorum keeps its client port closed. */
 function hidesItsLog(facts: ClusterFacts, member: MemberFacts): boolean {
   if (member.metrics !== undefined || IS_EMPTY.test(member.waiting?.reason ?? '')) return false;
   const condition = conditionOf(facts, member);
-  // The operator is told to bring back only the voters.
+  // A member that is down counts only if it is a learner, because the advice already tells the operator to bring back the voters.
   return condition === 'down' ? member.isLearner : condition !== 'unstarted';
 }
 
@@ -29,7 +29,10 @@ function mostUpToDate(facts: ClusterFacts, candidates: readonly RespondingMember
 const withFiles = (facts: ClusterFacts): RespondingMember[] =>
   responding(facts).filter((member) => conditionOf(facts, member) !== 'files-lost');
 
-/** Undefined unless a member whose files are lost has committed more than any that has its files. Stopping it would lose those writes. */
+/**
+ * Advice to save a snapshot, if a member whose files are lost has committed more than any that has its files. Stopping it would
+ * lose those writes.
+ */
 export function snapshotStep(facts: ClusterFacts): string | undefined {
   const [best] = responding(facts).sort((a, b) => commitIndexOf(b) - commitIndexOf(a));
   if (best === undefined || withFiles(facts).some((one) => commitIndexOf(one) === commitIndexOf(best)))

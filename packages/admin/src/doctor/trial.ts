@@ -19,7 +19,7 @@ export interface Trial {
   /** Whether a comparison has differed, or a Go member lacks writes and is not catching up. */
   readonly hasDifference: boolean;
   readonly agreedRevision: number | undefined;
-  /** The revisions that agreed and were written after the learner had caught up. Quorate 0.8 does not report them. */
+  /** How many revisions were written after the learner had caught up, and matched Go etcd's. Quorate 0.8 does not report this. */
   readonly newRevisions: number | undefined;
   /** The time of the first comparison, in RFC 3339. */
   readonly since: string | undefined;

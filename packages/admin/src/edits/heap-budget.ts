@@ -3,7 +3,7 @@
 import type { Bytes } from '../bytes.ts';
 import { KeyFileError, type Source } from './key-file-source.ts';
 
-/** The text and the strings that are cut from it take up to two bytes a character, and the keys and values one more. */
+/** Heap bytes per byte of the file: up to two each for the text and the substrings taken from it, and one for the keys and values. */
 const FILE_BYTE_BYTES = 5;
 const CARRIAGE_RETURN_BYTES = 48;
 const CARRIAGE_RETURN = 0x0d;

@@ -9,7 +9,7 @@ export function planApply(file: KeyFile, current: PrefixState, options: { readon
     const before = current.keys.get(key);
     if (before?.value !== after) edits.push({ key, before, after });
   }
-  // An empty file is far more often a failed export or a lost buffer than a wish to delete everything.
+  // Never prune with an empty file, which is far more often a failed export or a lost buffer than a wish to delete everything.
   if (options.prune && file.values.size > 0) {
     for (const [key, before] of current.keys) {
       if (!before.isLeased && !file.values.has(key)) edits.push({ key, before, after: undefined });

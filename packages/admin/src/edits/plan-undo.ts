@@ -56,9 +56,9 @@ export async function planUndo(live: KeyHistory, past: KeyHistory, request: Undo
       leased++;
       continue;
     }
-    // A deletion that the history lacks, as in an archive that lags, came after everything in it.
+    // If the history has no event for a deletion, as in an archive that lags, the deletion came after all of its events.
     const changedAt = before?.modRevision ?? deletions.get(key) ?? Number.POSITIVE_INFINITY;
-    // A key that differs although it is no newer than `revision` was written in another history.
+    // A key that differs although it is no newer than `revision` was written in another history, so it is not part of the mistake.
     const isMistake = changedAt > revision && changedAt <= until;
     (isMistake || request.overwrite ? edits : kept).push({ key, before, after: wanted?.value });
   }

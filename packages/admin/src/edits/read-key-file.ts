@@ -11,7 +11,7 @@ export const MAX_KEY_FILE_BYTES = 128 * 1024 * 1024;
 
 const DEFAULT_HEAP_BYTES = 4 * 1024 ** 3;
 
-/** The start of a JSON object, which a file has whatever its name. */
+/** Recognizes JSON by its opening characters, whatever the file's name. */
 const JSON_START = /^\s*\{\s*(?:"|\/[/*])/;
 const COMMENT = /(?<!:)\/[/*]/;
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;

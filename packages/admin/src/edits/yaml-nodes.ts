@@ -18,7 +18,7 @@ export function parseYamlNodes(source: Source, onLexeme: (offset: number, lexeme
   const syntaxError = (offset: number, message: string): KeyFileError =>
     source.syntaxError(offset, shorten(fromText(message)));
   let firstError: KeyFileError | undefined;
-  // The composer catches what this throws and reports it again, once for each level.
+  // The composer catches what this throws and reports it again, once for each nesting level, so the first error is kept.
   const onError = (
     place: number | number[] | CST.Token,
     _code: string,

@@ -1,4 +1,5 @@
-// A value that Kubernetes stored, as `kubectl get -o yaml` prints it. This module loads the table, so import it on demand.
+// Decodes a value that Kubernetes stored, as `kubectl get -o yaml` prints it. This module loads the large schema table, so import
+// it on demand.
 import type { Bytes } from '../bytes.ts';
 import { Budget, DecodeError, MAX_VALUE_BYTES } from './limits.ts';
 import { MessageReader } from './protobuf.ts';

@@ -1,5 +1,5 @@
-// Turns a stored message into the object that the API server would send as JSON. A field that the table lacks, or that does
-// not have the table's type, keeps its number.
+// Turns a stored message into the object that the API server would send as JSON. A field that the schema table lacks, or that
+// does not have the type given there, appears under its field number.
 import { type Bytes, toEditableText } from '../bytes.ts';
 import { type Budget, MAX_UNKNOWN_DEPTH } from './limits.ts';
 import { type FieldSchema, type Schema, schemaOf } from './schema.ts';
@@ -104,7 +104,10 @@ export class MessageReader {
     }
   }
 
-  /** Short text often parses as a message too. A message that is also text starts with field 1, whose tag is a line feed. */
+  /**
+   * Guesses whether an unknown field is a message, text or bytes. Short text often parses as a message too, so text counts as a
+   * message only if it starts with a line feed, which is the tag of field 1.
+   */
   #unknown(value: WireValue, depth: number): Tree {
     if (typeof value === 'bigint') return value;
     const isText = toEditableText(value) !== undefined;

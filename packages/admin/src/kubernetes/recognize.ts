@@ -1,4 +1,4 @@
-// Tells whether Kubernetes stored a value. It needs no table, so callers use it to decide whether to load the decoder.
+// Tells whether Kubernetes stored a value. It needs no schema table, so callers use it to decide whether to load the decoder.
 import { type Bytes, preview } from '../bytes.ts';
 import { MAX_VALUE_BYTES } from './limits.ts';
 import { bytesAt, readFields } from './wire.ts';

@@ -1,4 +1,4 @@
-// Reads the generated table. A field is written `NUMBER:NAME RULE:SHAPE TYPE`, without the spaces.
+// Reads the generated table of Kubernetes message types. A field is written `NUMBER:NAME RULE:SHAPE TYPE`, without the spaces.
 import { MESSAGES, PACKAGES } from './table.ts';
 
 export interface FieldSchema {
@@ -8,7 +8,7 @@ export interface FieldSchema {
   readonly rule: '' | '?' | '!';
   /** A single value, a list or a map. */
   readonly shape: '' | '[]' | '{}';
-  /** A message if it has a dot. The table leaves out the package if it is the parent's. */
+  /** The name of a message type if it contains a dot. The table leaves out the package if it is the same as the parent message's. */
   readonly type: string;
 }
 
