@@ -97,7 +97,7 @@ export class LmdbBackend implements Backend {
   /** Each ends a thread that reads `openFile`, oldest first. Its later reads fail with the reason. `close` waits for them. */
   readonly readerThreads: Set<(reason?: Error) => Promise<void>> = new Set();
   private lastCutMs = 0;
-  /** By the last commit. */
+  /** By the last commit, unless that removed revisions. */
   private loadedFreeEntries = 0;
   /** As of the last `prepareRemovals`. */
   private freeDiskBytes = 0;
@@ -533,7 +533,8 @@ export class LmdbBackend implements Backend {
     this.counters.lastCommitDurationMs = reply.durationMs;
     this.observer?.committed(reply.durationMs);
     if (reply.size !== undefined) this.lastSize = reply.size;
-    this.loadedFreeEntries = reply.hash;
+    // Removed values can be overwritten only after one more commit, so that one must not gather a burst that needs their pages.
+    this.loadedFreeEntries = batch.removed.size > 0 ? 0 : reply.hash;
     this.growth.committed(this.lastSize, this.longReaders);
     // From here on these records are read from LMDB, by a read transaction that sees the commit.
     this.layers.environment.refresh();

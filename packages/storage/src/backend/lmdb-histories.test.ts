@@ -223,6 +223,10 @@ test('commits are rarer while each searches a long free list, and only then', as
   // No free run fits these values, so each commit loads the whole list.
   const commits = await writeFor(store, clock, 6000, 20 * pageBytes);
   assert.ok(commits >= 2 && commits <= 30, `${commits} commits`);
+  store.append(1, () => 20 * pageBytes);
+  store.remove(store.ids().slice(0, 1));
+  await store.backend.forceCommit();
+  assert.equal(await writeFor(store, clock, 100, 100), 1, 'the commit that makes removed pages reusable');
   await writeFor(store, clock, 2 * maxCommitDelayMs, 100);
   assert.equal(await writeFor(store, clock, 2000, 100), 20);
   await store.check();
