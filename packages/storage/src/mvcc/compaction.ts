@@ -49,7 +49,7 @@ export class Compaction {
   private obsolete: ObsoleteRevisions | undefined;
   /** The hashes that are being computed, by compact revision in ascending order. Each resolves when it has ended. */
   private readonly hashing = new Map<number, Promise<unknown>>();
-  /** As of the first removal. */
+  /** As of the first removal, with the writes that were not committed yet, which would otherwise hide what it frees. */
   private bytesInUse = 0;
   private hasRemoved = false;
   private isUrgent = false;
@@ -228,7 +228,7 @@ export class Compaction {
     const end = Math.min(mains.length, this.droppedAt + allowance);
     const count = end - this.droppedAt;
     if (end < mains.length) coverageMark('the backend takes only a part of a batch of removals');
-    if (!this.hasRemoved) this.bytesInUse = backend.size().bytesInUse;
+    if (!this.hasRemoved) this.bytesInUse = backend.size().bytesInUse + backend.pendingBytes;
     const removeNext = (): void => {
       const subMark = subMarks[this.droppedAt] as number;
       backend.deleteRevision(mains[this.droppedAt++] as number, subMark >> 1, (subMark & 1) === 1);
