@@ -1,11 +1,10 @@
 /** A lease that is kept alive while its holder runs. Locks and elections attach their keys to it. */
 
-import { sleep, systemClock } from '@quorate/base';
-import { DEFAULT_SESSION_TTL_SECONDS, REACQUIRE_PAUSE_MS } from '../common/limits.ts';
+import { DEFAULT_SESSION_TTL_SECONDS } from '../common/limits.ts';
 import { sharedController } from '../common/shared-controller.ts';
 import type { CallSettings } from '../connection/caller.ts';
 import type { LeaseKeeper } from '../connection/lease-keeper.ts';
-import { sendRelease } from '../connection/release.ts';
+import { repeatRelease, sendRelease } from '../connection/release.ts';
 import { isTransient } from '../connection/request-error.ts';
 import type { Services } from '../connection/services.ts';
 
@@ -85,14 +84,14 @@ export class Session<Client extends Services = Services> {
     await this.#revoke();
   }
 
-  /** Others wait for the lease's keys, so a failed attempt is repeated in the background. Its pause lets the process exit. */
+  /** Others wait for the lease's keys, so a failed attempt is repeated in the background. */
   async #revoke(): Promise<void> {
     const isNeeded = (): boolean => !this.lost && !this.client.closeSignal.aborted;
     try {
       await sendRelease((settings) => this.client.lease.revoke(this.leaseId, settings));
     } catch (error) {
       if (isTransient(error) && isNeeded())
-        void sleep(systemClock, REACQUIRE_PAUSE_MS).then(() => (isNeeded() ? this.#revoke() : undefined));
+        repeatRelease(this.client, async () => (isNeeded() ? this.#revoke() : undefined));
     }
   }
 }
