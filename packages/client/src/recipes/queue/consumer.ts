@@ -211,13 +211,13 @@ class Consumer<T> {
     isPassing = isTransient,
   ): Promise<void> {
     let deadlineMs = Number.POSITIVE_INFINITY;
-    const mayRetry = (error: unknown): boolean => {
-      if (stopping.aborted) deadlineMs = Math.min(deadlineMs, performance.now() + STOPPED_OUTCOME_MS);
-      return isPassing(error) && performance.now() < deadlineMs;
-    };
+    const unsubscribe = onAbort([stopping], () => {
+      deadlineMs = performance.now() + STOPPED_OUTCOME_MS;
+    });
+    const mayRetry = (error: unknown): boolean => isPassing(error) && performance.now() < deadlineMs;
     return persevere(this.#scope.client, claim.signal, write, mayRetry, (error) =>
       this.#reporter.obstacle(error),
-    );
+    ).finally(unsubscribe);
   }
 
   /** Without retry options, a stop leaves failed jobs ready, where consumers of 0.3 see them too. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { sleep, systemClock } from '@quorate/base';
 import { combinations } from '@quorate/base/testing';
 import type { GrpcError } from '@quorate/wire';
 import { abortable, aborted } from '../../common/abort.ts';
@@ -175,6 +176,23 @@ test('refused acknowledgments are repeated until the claim is lost, or for a lim
   assert.match(await handledIn(1000), /^a:x@\d+$/);
   assert.match(reports(), /ClaimLostError/);
   await Promise.all([task.stop(), cluster.pass(STOPPED_OUTCOME_MS + 1000)]);
+  assert.deepEqual([cluster.values('q/jobs/'), cluster.values('q/claims/')], [['x'], []]);
+  await cluster.expectIdle();
+});
+
+test('the time for an acknowledgment counts from the stop, however long an attempt takes to fail', async (t) => {
+  const { cluster, queue, consume } = queues(t);
+  await queue.push('x');
+  const task = consume('a', {}, () => {
+    cluster.intercept = async (request, apply) => {
+      if (request !== 'a txn') return apply();
+      await sleep(systemClock, STOPPED_OUTCOME_MS / 2);
+      throw refusal('noLeader');
+    };
+  });
+  await cluster.pass();
+  void task.stop();
+  await cluster.pass(STOPPED_OUTCOME_MS + 1000);
   assert.deepEqual([cluster.values('q/jobs/'), cluster.values('q/claims/')], [['x'], []]);
   await cluster.expectIdle();
 });
