@@ -131,6 +131,20 @@ test('a cancelled watch delivers nothing more, and the last one ends the stream'
   await until(() => server.store.streams.size === 0);
 });
 
+test('a new watch works after the last one was canceled while it waited for another stream', async () => {
+  const { server, client } = await setUp();
+  const [first, second] = [new Collector(), new Collector()];
+  const key = Buffer.from('a');
+  const handle = client.watch({ key }, { ...first, onStale: () => handle.cancel() });
+  await until(() => first.created === 1);
+  server.breakStreams();
+  await until(() => handle.done);
+  client.watch({ key }, second);
+  await until(() => second.created === 1);
+  await client.kv.put('a', '1');
+  await until(() => second.values.length === 1);
+});
+
 test('a handler that throws keeps nothing from the other watches, nor from its own', async () => {
   const { server, client } = await setUp();
   const [good, bad] = [new Collector(), new Collector()];

@@ -483,3 +483,19 @@ for (const hasTaskFailed of [false, true])
       ]);
       assert.deepEqual(await history(), hasTaskFailed ? ['ready', valid.at(-1)] : ['ready']);
     });
+
+test('a stored update of the claim is registered again, even if too many refused ones overlapped it', async (t) => {
+  const { cluster, scope, start, history } = registrations(t);
+  await using task = start();
+  await task.ready;
+  refuseHuge(t, scope);
+  const claim = task.claim!;
+  await Promise.all([
+    claim.update('draining'),
+    ...Array.from({ length: MAX_UNSTORED_VALUES }, () => assert.rejects(claim.update('huge'))),
+    cluster.pass(1000),
+  ]);
+  cluster.revoke(claim.lease);
+  await cluster.pass(1000);
+  assert.deepEqual(await history(), ['ready', 'draining', undefined, 'draining']);
+});
