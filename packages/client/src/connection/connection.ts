@@ -72,7 +72,7 @@ export interface ConnectionOptions {
  * - `others`: all but the one last used.
  * - `healthy`: any whose member passes a health check. The one last used comes last, because a load balancer there may pick
  *   another member.
- * - `home`: only the client's first address, if it is healthy.
+ * - `home`: only the one to which the client first connected, if it is healthy.
  * - `same`: only the one last used, if it is healthy.
  */
 type Candidates = 'any' | 'others' | 'healthy' | 'home' | 'same';

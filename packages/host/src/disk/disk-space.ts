@@ -85,8 +85,8 @@ export function ext4WithheldBlocks(device: string, read: ReadKernelFile): number
 }
 
 /**
- * Reports unlimited space if a sandbox or the file system refuses statfs(2), so that work goes ahead until a write fails. @throws
- * any other error of that call
+ * Reports unlimited space if a sandbox or the file system refuses statfs(2), so that work goes ahead until a write fails.
+ * @throws any other error of that call
  */
 export function unreportedSpace(error: unknown): DiskSpace {
   if (!['EPERM', 'ENOSYS'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;

@@ -69,8 +69,8 @@ export class V3Requests {
   data(): Call<V3Method> {
     const call = this.#call(this.#draw.weighted(DATA_WEIGHTS)!);
     if (call.method === 'RangeStream') {
-      // Sort by key, because Go etcd sorts each chunk separately. Usually drop the filters too, which both Go etcd and Quorate
-      // refuse.
+      // Sort by key, because Go etcd sorts each chunk separately. Go etcd and Quorate both refuse other sort orders and
+      // filters, so usually drop the filters too. Otherwise most requests would be refused.
       const unfiltered = { minModRevision: 0, maxModRevision: 0, minCreateRevision: 0, maxCreateRevision: 0 };
       Object.assign(call.request, { sortTarget: 0 }, this.#draw.chance(0.7) && unfiltered);
     }

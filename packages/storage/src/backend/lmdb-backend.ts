@@ -94,7 +94,10 @@ export class LmdbBackend implements Backend {
   private failure: Error | undefined;
   private lastSize: BackendSize;
   private growth: FileGrowth;
-  /** Each ends a thread that reads `openFile`, oldest first. Its later reads fail with the reason. `close` waits for them. */
+  /**
+   * Functions that each stop a thread that reads `openFile`, oldest first. The thread's later reads fail with `reason`.
+   * `close` waits for them.
+   */
   readonly readerThreads: Set<(reason?: Error) => Promise<void>> = new Set();
   private lastCutMs = 0;
   /** By the last commit, unless that removed revisions. */
@@ -287,7 +290,7 @@ export class LmdbBackend implements Backend {
   }
 
   prepareRemovals(done: () => void): void {
-    // It is the writer that reads the pages of removed revisions.
+    // The writer thread reads the pages of removed revisions, so check for its page faults here.
     if (this.layers.inFlight.some(({ removed }) => removed.size > 0)) this.pageCache.checkFaults();
     nodeDisk.spaceAsync?.(this.directory, (space) => {
       this.freeDiskBytes = space?.totalBytes ? space.freeBytes : Number.POSITIVE_INFINITY;

@@ -129,7 +129,7 @@ export interface PageCache {
  * The store of everything but the log.
  *
  * - Writes are visible to reads at once and committed later, all writes of one commit in one transaction. A commit starts only
- * between turns of the event loop (or when `forceCommit` is called), so what one synchronous stretch of
+ *   between turns of the event loop (or when `forceCommit` is called), so what one synchronous stretch of
  *   code writes is never torn apart.
  * - A commit is due `commitIntervalMs` after the first write, or when `commitRecords` records wait. While commits are
  *   costly, the interval may be up to 5 s.

@@ -11,7 +11,10 @@ export function isGone(error: unknown): boolean {
   return ['ENOENT', 'ENOTDIR', 'ESTALE'].includes(code) || isGone(cause);
 }
 
-/** Opens by path a file that another thread has open, because Deno's threads share no descriptors. @throws FatalError */
+/**
+ * Opens for reading, by path, a file that another thread has open, because Deno's threads share no descriptors.
+ * @throws FatalError
+ */
 export function openSameFile(path: string, inode: bigint): number {
   if (existsSync(path)) {
     const named = openSync(path, 'r');

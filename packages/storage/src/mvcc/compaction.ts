@@ -208,7 +208,10 @@ export class Compaction {
     return mains.length > 0 && this.fetchDropped();
   }
 
-  /** Otherwise the writer would wait for these pages, and every commit with it. @returns whether the removal waits for a fetch */
+  /**
+   * Prefetches the batch's pages if the store is cold. Otherwise the writer thread, and thus every commit, would wait for them.
+   * @returns whether the removal waits for a fetch
+   */
   private fetchDropped(): boolean {
     const { pageCache } = this.options.backend;
     if (pageCache?.isCold !== true) return false;

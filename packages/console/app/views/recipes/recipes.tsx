@@ -22,7 +22,8 @@ const REFUSED: Scan = { recipes: [], scanned: 0, isComplete: false };
 const isFinal = (scan: Scan): boolean => scan.scanned > SEARCH_BATCH_KEYS || !scan.isComplete;
 
 async function scanReadable(prefix: Bytes, signal: AbortSignal): Promise<Scan> {
-  // If the prefix is refused, try it as a folder, because the user's permissions may cover only `PREFIX/`.
+  // If the prefix is refused, try it as a folder, because the user's permissions,
+  // which the page may not know, may cover only `PREFIX/`.
   for (const candidate of prefix ? [prefix, `${prefix}/`] : [prefix]) {
     const scan = await scanRecipes(candidate, signal).catch(unlessForbidden);
     if (scan !== undefined) return scan;

@@ -140,8 +140,8 @@ class ObserveStream implements LeaderBound, ReadSink, WatchSink {
   }
 
   /**
-   * The range to watch: the leader's key, or all candidates if there is no leader. @throws EtcdError if the caller may not read
-   * it
+   * The range to watch: the leader's key, or all candidates if there is no leader.
+   * @throws EtcdError if the caller may not read it
    */
   #authorizedRange(): KeyRange {
     const leaderKey = this.#leaderKey;

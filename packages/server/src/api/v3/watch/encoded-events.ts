@@ -94,8 +94,8 @@ export class EventsPartCache {
   }
 
   /**
-   * The same bytes as `get`, but split into pieces if they are large, because one revision's events may take gigabytes. @throws
-   * EtcdError answerTooLarge
+   * The same bytes as `get`, but split into pieces if they are large, because one revision's events may take gigabytes.
+   * @throws EtcdError answerTooLarge
    */
   getParts(events: readonly WatchEvent[], withPrev: boolean): Uint8Array[] {
     const last = withPrev ? this.#withPrev : this.#plain;

@@ -184,8 +184,8 @@ export class Uploader {
   async #followHead(span: OwnSpan): Promise<void> {
     const { buffer, member } = this.#context;
     const head = await this.#readHead(span.head);
-    // A head that is behind `span.archived` was written by a slower member, or
-    // entries are lost. The last check below detects the latter.
+    // A head that is behind `span.archived` was written by a slower member. It may be older than the buffer, so it is not
+    // compared with this member's log. The last check below detects entries that were dropped before their upload.
     const isStale = head !== undefined && head.point.index < span.archived.index;
     if (head === undefined || (!isStale && !(await this.#isOwn(head)))) {
       this.#span = undefined;
