@@ -52,7 +52,7 @@ async function sendThroughOverload<T>(send: (settings: CallSettings) => Promise<
       return await send({ timeoutMs, idempotent: true });
     } catch (error) {
       timeoutMs = deadlineMs - performance.now() - REACQUIRE_PAUSE_MS;
-      // An attempt that ran out of time would make the client leave its member.
+      // Do not retry with little time left, because an attempt that timed out would make the client leave its member.
       if (!isOverload(error) || timeoutMs < REACQUIRE_PAUSE_MS) throw error;
       await delay(REACQUIRE_PAUSE_MS);
     }

@@ -84,7 +84,7 @@ export class Session<Client extends Services = Services> {
     await this.#revoke();
   }
 
-  /** Others wait for the lease's keys, so a failed attempt is repeated in the background. */
+  /** Other clients wait for the lease's keys, so a failed revocation is retried in the background. */
   async #revoke(): Promise<void> {
     const isNeeded = (): boolean => !this.lost && !this.client.closeSignal.aborted;
     try {

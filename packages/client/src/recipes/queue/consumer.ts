@@ -90,9 +90,9 @@ class Consumer<T> {
   readonly #retryDelayMs: number;
   readonly #maxRetryDelayMs: number;
   readonly #maxDeliveries: number;
-  /** Undefined if no job can lose its last delivery to another job's crash, or if that is also its first. */
+  /** Runs a job's last delivery alone after a crash. Undefined if jobs run one at a time, or if `maxDeliveries` is unset or 1. */
   readonly #isolation: Isolation | undefined;
-  /** The keys of the latest jobs that were delayed by default, by ID. */
+  /** The keys of the latest failed jobs, by ID, if they were delayed without any retry option. `returnRetries` makes them ready. */
   readonly #retries = new StringMap<Uint8Array>();
 
   constructor(scope: Scope<T, never>, handler: JobHandler<T>, options: ConsumeOptions, reporter: Reporter) {
@@ -128,7 +128,8 @@ class Consumer<T> {
       const delivery = await this.#take(turn, stopping, draining);
       if (delivery === undefined) return;
       if (!delivery.mustRunAlone) turn?.share();
-      // A job may never end, or may wait for another job of this queue, which must then start before it times out.
+      // Limit how long other rounds wait for this job. It may never end, or may wait for another job of this queue, which must
+      // then start before this one times out.
       const { jobTimeoutMs } = this.#options;
       if (turn !== undefined) {
         timer = setTimeout(turn.end, jobTimeoutMs === undefined ? SLOW_HANDLER_MS : jobTimeoutMs / 2);
@@ -203,7 +204,10 @@ class Consumer<T> {
     }
   }
 
-  /** Repeats the write through an outage while the claim lasts. A claim can outlast any number of refusals, so a stop limits that. */
+  /**
+   * Retries the write through an outage while the claim lasts. After a stop it retries only for a limited time, because a claim
+   * can outlast any number of refusals.
+   */
   #storeOutcome(
     claim: Claim,
     stopping: AbortSignal,
@@ -220,7 +224,7 @@ class Consumer<T> {
     ).finally(unsubscribe);
   }
 
-  /** Without retry options, a stop leaves failed jobs ready, where consumers of 0.3 see them too. */
+  /** On a stop, makes the jobs in `#retries` ready at once, so that 0.3 consumers, which ignore delayed jobs, see them too. */
   returnRetries(): Promise<void> {
     return waitBriefly(
       Promise.allSettled([...this.#retries].map(([id, key]) => expedite(this.#scope, id, key))),
@@ -264,7 +268,8 @@ class Consumer<T> {
       );
     } catch (cause) {
       if (claim.held) {
-        // The job may be too large to move, or the store full. Then its claim keeps it out of the way.
+        // The job may be too large to move, or the store full. Hold its claim for the retry delay instead, so that it is not
+        // redelivered at once.
         this.#reporter.failure('a failed job could not be set aside', cause);
         const holdMs = Math.min(Math.max(delayMs, JOB_RETRY_DELAY_MS), MAX_TIMER_MS);
         void delay(holdMs, undefined, { signal: stopping })
