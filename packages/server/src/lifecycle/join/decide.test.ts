@@ -183,6 +183,15 @@ test('damaged data is replaced through a quorum, and never leads to a new cluste
   assert.equal(outcome(seeing(silent, silent, { unusable, peers: [] })), 'exit: the WAL is damaged');
 });
 
+test('a member that cannot read its WAL and has no cluster to join repeats the advice of its start', () => {
+  const unusable = new UnusableData('damaged log', 'there is no WAL. Move the .wal files');
+  for (const peers of [[empty('b'), empty('c')] as const, [silent, silent] as const])
+    assert.match(
+      outcome(seeing(...peers, { unusable })),
+      /^wait: no peer has a cluster.*Move the \.wal files$/,
+    );
+});
+
 test('an archive that holds data prevents founding, but not joining', () => {
   assert.equal(outcome(seeing(empty('b'), empty('c'), { archive: 'unknown' })), 'inspect archive');
   assert.match(outcome(seeing(empty('b'), empty('c'), { archive: 'holds data' })), /^exit.*archive restore/);

@@ -86,8 +86,10 @@ export function decide(seen: Observation): Decision {
   const established = running.find(({ standing }) => !isFounding(seen, standing));
   if (established !== undefined)
     return wait(established.role === 'hearsay' ? notConfigured(established) : noQuorum(established));
-  if (unusable !== undefined) return wait(`no peer has a cluster to join; ${describeAll(others)}`);
-  return found(seen, others);
+  if (unusable === undefined) return found(seen, others);
+  // If no peer returns with a cluster, the operator must repair this member's own files.
+  const repair = unusable.trouble === 'damaged log' ? `. This member cannot start: ${unusable.message}` : '';
+  return wait(`no peer has a cluster to join; ${describeAll(others)}${repair}`);
 }
 
 /** The peers whose cluster may be joined, and one that is left out because it is a restored minority. */
