@@ -165,6 +165,20 @@ runbooks() {
     TEST_EXHAUSTIVE=1 TEST_TIMEOUT_SECONDS=1200 npm test -- cluster/runbooks.long
 }
 
+outage_simulation() { simulate --jobs 1 --seeds 40 --settings '{"runbook":"outage"}'; }
+
+# Simulated outages, and thirty of them on real processes beside the last releases and Go etcd.
+outages() {
+  offline npm run --silent simulate -- --seeds 600 --settings '{"runbook":"outage"}' &&
+    TEST_ROUNDS=30 TEST_TIMEOUT_SECONDS=5400 npm test -- cluster/outages.long
+}
+
+# Drawn applications of every recipe, beside the clients of the last releases.
+recipe_progress() { TEST_ROUNDS=150 TEST_TIMEOUT_SECONDS=1200 npm test -- compatibility/recipe-progress; }
+
+# What every release leaves after a restore or a kill.
+released_files() { TEST_EXHAUSTIVE=1 npm test -- snapshot/foreign-wal storage/killed-releases; }
+
 # Every pair of the problems that doctor's advice must end.
 doctor_pairs() { TEST_EXHAUSTIVE=1 TEST_TIMEOUT_SECONDS=1800 npm test -- etcdctl/pairs; }
 
