@@ -218,6 +218,11 @@ export class SimTransport implements PeerTransport {
   askReport(id: bigint, timeoutMs: number, done: (report: PeerReport | undefined) => void): void {
     const { network } = this.#world;
     const node = this.#node;
+    // A member polls its peers while it is being created, but the world finds their addresses only through the finished member.
+    if (node.member === undefined && this.#world.nodeOf(id, 'request') === undefined && !this.#isDead) {
+      node.clock.setTimer(1, () => this.askReport(id, timeoutMs, done));
+      return;
+    }
     let isDone = false;
     const finish = (report: PeerReport | undefined): void => {
       if (isDone || this.#isDead) return;

@@ -39,6 +39,11 @@ interface Attempt {
   failed(error: unknown): void;
 }
 
+const SELF_HEAL: ServerConfig['selfHeal'] = {
+  credentials: { caFile: '', certFile: '', keyFile: '', user: '', password: '' },
+  whenRemoved: 'wait',
+};
+
 export class Machine {
   readonly node: SimNode;
   /** The clock of the process. */
@@ -258,6 +263,7 @@ export class Machine {
           name: this.name,
           initialAdvertisePeerUrls: [this.url],
           forceNewCluster: this.#forces,
+          selfHeal: this.#world.settings.selfHeal ? SELF_HEAL : undefined,
           ...this.flags,
         },
         { signal: events.signal, state: this.state!, askStanding: (urls) => this.#askStanding(urls) },
