@@ -1,6 +1,5 @@
 // Name constraints (RFC 5280 §4.2.1.10) on DNS names and IP addresses. A constraint of another form is never satisfied
 // by a name that it could apply to.
-import { isIP } from 'node:net';
 import { type Element, elements, firstContent, SEQUENCE } from './der.ts';
 
 /** The tags of a GeneralName. */
@@ -14,7 +13,7 @@ const KNOWN_FORMS: readonly number[] = [EMAIL, DNS, URI, IP];
 const PERMITTED = 0xa0;
 const EXCLUDED = 0xa1;
 const HOST_NAME = /^(\*\.)?[\w-]+(\.[\w-]+)*$/;
-/** What Go can match against a constraint: labels of printable ASCII, none of them empty. */
+/** A constraint's domain: labels of printable ASCII, none of them empty. */
 const DOMAIN = /^(\.?[!-\-/-~]+(\.[!-\-/-~]+)*)?$/;
 const IPV4_IN_IPV6 = Buffer.from('00000000000000000000ffff', 'hex');
 
@@ -58,15 +57,6 @@ function isRange(bytes: Buffer): boolean {
 
 function domainOf({ tag, content }: Element): string {
   return KNOWN_FORMS.includes(tag) ? content.toString('latin1') : '';
-}
-
-/** Go refuses a name that it cannot parse under any constraints, even if they are of another form. */
-export function isWellFormed({ tag, content }: Element): boolean {
-  const name = content.toString('latin1');
-  if (tag === EMAIL) return /^.+@/.test(name);
-  if (tag !== URI) return tag !== DNS || DOMAIN.test(name);
-  const host = URL.canParse(name) ? new URL(name).hostname : '';
-  return host !== '' && !host.startsWith('[') && isIP(host) === 0 && DOMAIN.test(host);
 }
 
 function isAllowed(

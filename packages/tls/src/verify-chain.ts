@@ -7,7 +7,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { type Element, INTEGER, signedFields } from './der.ts';
 import { MIN_RSA_BITS } from './limits.ts';
-import { dnsName, generalNames, isWellFormed, permitsNames } from './name-constraints.ts';
+import { dnsName, generalNames, permitsNames } from './name-constraints.ts';
 import { alternativeNames } from './names.ts';
 import { x509 } from './x509-module.ts';
 
@@ -21,16 +21,14 @@ const ALTERNATIVE_NAMES_OID = '2.5.29.17';
 const NAME_CONSTRAINTS_OID = '2.5.29.30';
 /** Policy constraints bind even when they are not marked critical. Without them, certificate policies restrict nothing. */
 const POLICY_CONSTRAINTS_OID = '2.5.29.36';
-const POLICY_MAPPINGS_OID = '2.5.29.33';
-/** In DER. RFC 5280 forbids a CA to map it. */
-const ANY_POLICY = Buffer.from('0604551d2000', 'hex');
+const EXTENDED_KEY_USAGE_OID = '2.5.29.37';
 const HANDLED_EXTENSIONS: ReadonlySet<string> = new Set([
   '2.5.29.15', // key usage
   ALTERNATIVE_NAMES_OID,
   '2.5.29.19', // basic constraints
   NAME_CONSTRAINTS_OID,
   '2.5.29.32', // certificate policies
-  '2.5.29.37', // extended key usage
+  EXTENDED_KEY_USAGE_OID,
 ]);
 const SECURE_SIGNATURES: ReadonlySet<string> = new Set(['SHA-256', 'SHA-384', 'SHA-512', 'Ed25519']);
 const SECURE_CURVES: ReadonlySet<string> = new Set(['secp224r1', 'prime256v1', 'secp384r1', 'secp521r1']);
@@ -122,14 +120,11 @@ function constraintProblem(
   if (new Set(extensions.map(({ type }) => type)).size < extensions.length) {
     return 'certificate contains duplicate extensions';
   }
-  for (const { type, critical, value } of extensions) {
-    const mapsAnyPolicy =
-      type === POLICY_MAPPINGS_OID &&
-      depth > 0 &&
-      depth < anchorDepth &&
-      Buffer.from(value).includes(ANY_POLICY);
-    if (type === POLICY_CONSTRAINTS_OID || mapsAnyPolicy)
-      return 'certificate is not valid under the constraints of its CA';
+  for (const { type, critical } of extensions) {
+    // Node.js reports an unreadable list of usages like an absent one, which allows every purpose.
+    if (type === EXTENDED_KEY_USAGE_OID && certificate.keyUsage === undefined)
+      return 'certificate has a malformed extended key usage';
+    if (type === POLICY_CONSTRAINTS_OID) return 'certificate is not valid under the constraints of its CA';
     if (critical && !HANDLED_EXTENSIONS.has(type)) return `unhandled critical extension ${type}`;
   }
   if (depth === 0) return undefined;
@@ -163,8 +158,8 @@ function nameProblem(
       const extension = extensionValue(certificate, ALTERNATIVE_NAMES_OID);
       return extension === undefined ? [] : generalNames(extension);
     });
-    const hosts = purpose === 'serverAuth' ? commonNamesAsHosts(leaf) : [];
-    if (names.every(isWellFormed) && permitsNames(constraints, [...names, ...hosts])) return undefined;
+    if (purpose === 'serverAuth') names.push(...commonNamesAsHosts(leaf));
+    if (permitsNames(constraints, names)) return undefined;
   } catch {
     return 'certificate has malformed or unsupported name constraints';
   }

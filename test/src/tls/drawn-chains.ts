@@ -67,6 +67,7 @@ const PURPOSES = {
   server: '2b06010505070301',
   client: '2b06010505070302',
   any: '551d2500',
+  malformed: '2b8001',
   code: '2b06010505070303',
   sgc: '6086480186f8420401',
 };
@@ -105,6 +106,7 @@ const SUBTREES = [
   'dns:example.com.',
   'ip:7f000000ff000000',
   'ip:0a000000ff000000',
+  'ip:0a000000ffc00000',
   'ip:0000000000000000',
   'ip:7f000001ff00ff00',
   `ip:${'0'.repeat(64)}`,
@@ -240,8 +242,6 @@ class Issuer {
       add('policies', '551d20', false, sequence(...policies.map((id) => sequence(oid(id)))));
     if (this.vary('requires a policy', false, [true], 0.5))
       add('requirement', '551d24', true, sequence(integer(0, 0x80)));
-    if (this.vary('maps any policy', false, [true], 0.3))
-      add('mapping', '551d21', false, sequence(sequence(oid('551d2000'), oid('2a0301'))));
     if (this.vary('unknown extension', false, [true]))
       add('unknown', '2a0304', this.#draw.chance(0.5), hex('0500'));
     if (this.vary('duplicate extension', false, [true], 0.3)) extensions.push(...extensions.slice(0, 1));
