@@ -31,11 +31,11 @@ export function writeKnownTypes(baseline: string, candidate: string, directory: 
       .filter((match) => match[1])
       .map((match) => ({ path, name: match[2] ?? match[3] })),
   );
-  // A class with a released type is declared again there, or is a constant with an interface of the same name.
+  // A class with a released type is declared again there, as a class or an interface.
   const releasedHomes = [...declarationsOf(candidate)]
     .filter(([path]) => path.includes('/released/'))
     .flatMap(([path, text]) =>
-      [...text.matchAll(/^export declare (?:const|class) (\w+)/gm)].map(([, name]) => ({ path, name })),
+      [...text.matchAll(/^export (?:interface|declare class) (\w+)/gm)].map(([, name]) => ({ path, name })),
     );
   for (const [path, text] of declarationsOf(baseline)) {
     const link = (

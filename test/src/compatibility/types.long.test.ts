@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { LAST_RELEASE, needs, projectRoot, released, releasesSince } from '../harness/tools.ts';
 import { compile, createApplication } from './application.ts';
+import { declarationsOf } from './known-types.ts';
 import { checkTypes } from './type-program.ts';
 
 for (const release of releasesSince('0.5')) {
@@ -67,6 +68,36 @@ test(
     }
   },
 );
+
+const SHAPES = `
+import type { LogFields, Member } from 'quorate/server';
+declare const member: Member;
+export const fields: (LogFields | undefined)[] = [member.fitness.sickness, member.goComparisons];
+declare const Auth: new () => Member['auth'];
+class OwnAuth extends Auth { override get authenticator() { return member.auth.authenticator; } }
+declare const State: new () => ReturnType<Member['receiver']['appliedState']>;
+class OwnState extends State { override get index() { return 1; } }
+`;
+
+test(
+  'a program for 0.9 logs shapes as records, and overrides their properties',
+  needs(released('0.9')),
+  async (t) => {
+    for (const build of [released('0.9'), projectRoot]) {
+      const application = createApplication(t, build);
+      writeFileSync(join(application, 'shapes.ts'), SHAPES);
+      assert.deepEqual(await compile(application, ['--noEmit', 'shapes.ts']), [], build);
+    }
+  },
+);
+
+test(`every declaration file of ${LAST_RELEASE} is still built`, needs(released(LAST_RELEASE)), () => {
+  const current = declarationsOf(projectRoot);
+  assert.deepEqual(
+    [...declarationsOf(released(LAST_RELEASE)).keys()].filter((path) => !current.has(path)),
+    [],
+  );
+});
 
 const LIBRARY = readFileSync(join(projectRoot, 'test/src/compatibility/library.ts.txt'), 'utf8');
 /** Their declarations need paths inside the package, which a project may use if it ignores `exports`. */

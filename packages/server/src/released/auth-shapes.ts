@@ -26,12 +26,16 @@ export declare class Authenticator {
   preparePassword(given: PasswordFields): Promise<PasswordFields>;
 }
 
-export declare class AccessControl {
+/** A subclass may override the property of an interface with a getter, but not that of a class. */
+export interface AccessControl extends AccessChecks {
+  readonly authenticator: Authenticator;
+}
+
+export declare class AccessChecks {
   readonly store: Pick<
     { user(name: string): User; role(name: string): Role; userNames(): string[]; roleNames(): string[] },
     'user' | 'role' | 'userNames' | 'roleNames'
   >;
-  readonly authenticator: Authenticator;
   readonly passwords: Passwords;
   get enabled(): boolean;
   get revision(): number;

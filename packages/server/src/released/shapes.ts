@@ -99,13 +99,13 @@ export interface PeerReceiver {
   /** A peer's process has exited: a connection broke, and its port refuses new ones. */
   peerGone(id: bigint): void;
   /** Everything that makes up a snapshot, as of now. */
-  appliedState(): {
+  appliedState(): Readonly<{
     readonly backend: Backend;
     readonly v2: V2Store;
     readonly index: number;
     readonly term: number;
     readonly confState: ConfState;
-  };
+  }>;
   /** Reports that the member cannot continue. */
   reportFailure(cause: unknown): void;
 }
@@ -119,24 +119,30 @@ export interface Agreement {
   onDigestMismatch(listener: () => void): () => void;
 }
 
-export interface GoComparisons {
-  agreed: number;
-  differed: number;
-  inconclusive: number;
-  revision: number;
-  newRevisions?: number;
-  sinceMs: number;
-}
+// These two have only the properties of a mapped type, which lets a program pass them as a `Record<string, unknown>`.
+export interface GoComparisons
+  extends Omit<
+    {
+      agreed: number;
+      differed: number;
+      inconclusive: number;
+      revision: number;
+      newRevisions?: number;
+      sinceMs: number;
+    },
+    never
+  > {}
 
-export interface Sickness {
-  readonly reason: SickReason;
-  /** Whether the other members can serve. It is `doubtful` if too many of them refuse connections. */
-  readonly othersServe: 'likely' | 'doubtful' | 'no';
-  /** It has lasted much longer than an election, and nothing suggests that it is about to end. */
-  readonly isLasting: boolean;
-  /** The stall is over and only still reported, or enough peers respond for an election. */
-  readonly isEnding?: boolean;
-}
+export interface Sickness
+  extends Readonly<{
+    readonly reason: SickReason;
+    /** Whether the other members can serve. It is `doubtful` if too many of them refuse connections. */
+    readonly othersServe: 'likely' | 'doubtful' | 'no';
+    /** It has lasted much longer than an election, and nothing suggests that it is about to end. */
+    readonly isLasting: boolean;
+    /** The stall is over and only still reported, or enough peers respond for an election. */
+    readonly isEnding?: boolean;
+  }> {}
 
 /** Receives the result of a write. */
 export interface ResultSink {
