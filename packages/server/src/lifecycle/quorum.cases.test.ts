@@ -14,7 +14,7 @@ import { standingOf } from './testing/fixtures.ts';
 
 const STATES = ['running', 'silent', 'unstarted', 'in another cluster', 'learner'] as const;
 /** The causes for which a running voter may be sick. */
-const SICK = ['files-lost', 'disk-stalled', 'disk-full', 'no-leader'] as const;
+const SICK = ['files-lost', 'disk-stalled', 'apply-stalled', 'disk-full', 'no-leader'] as const;
 
 function clusterOf(peers: readonly string[]) {
   const states = ['own', ...peers];
@@ -38,7 +38,7 @@ function clusterOf(peers: readonly string[]) {
 
 const peerLists = [0, 1, 2, 3, 4].flatMap((length) => sequences(STATES, length));
 
-test('a recovery is refused exactly if the voters that can append entries outnumber the rest', async () => {
+test('a recovery is refused exactly if the running voters that have their files outnumber the rest', async () => {
   const withSick = [0, 1, 2, 3, 4].flatMap((length) => sequences([...STATES, ...SICK], length));
   for (const { states, members, inquirer, count } of withSick.map(clusterOf)) {
     const found = await runningQuorum(
@@ -48,8 +48,8 @@ test('a recovery is refused exactly if the voters that can append entries outnum
       async (url) =>
         standingOf(members, { sickCauses: SICK.filter((cause) => cause === states[Number(url)]) }),
     );
-    const appending = count('running', 'disk-full', 'no-leader');
-    assert.equal(found.length > 0, appending > states.length - count('learner') - appending, String(states));
+    const withFiles = count('running', ...SICK) - count('files-lost');
+    assert.equal(found.length > 0, withFiles > states.length - count('learner') - withFiles, String(states));
   }
 });
 
