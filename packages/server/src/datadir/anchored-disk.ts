@@ -40,6 +40,35 @@ function anchorAt(path: string): Anchor {
 const holds = ({ path, identity }: Anchor): boolean =>
   identity !== undefined && anchorAt(path).identity === identity;
 
+/** Keeps a file or directory open, because its link count tells a deletion from an absent volume. */
+class DeletionCheck {
+  #descriptor: number | undefined;
+
+  get isOpen(): boolean {
+    return this.#descriptor !== undefined;
+  }
+
+  get isDeleted(): boolean {
+    try {
+      return this.#descriptor !== undefined && fstatSync(this.#descriptor).nlink === 0;
+    } catch {
+      return false;
+    }
+  }
+
+  /** Closes the previous path. */
+  follow(path: string | undefined): void {
+    const previous = this.#descriptor;
+    this.#descriptor = undefined;
+    try {
+      if (previous !== undefined) closeSync(previous);
+      if (path !== undefined) this.#descriptor = openSync(path, 'r');
+    } catch {
+      // A deletion then counts as an absence.
+    }
+  }
+}
+
 const absence = (path: string): DiskError =>
   new DiskError('ENOENT', 'access', path, { detail: 'the files of this member are missing' });
 
@@ -78,8 +107,8 @@ export class AnchoredDisk implements Disk {
 
   /** Set between `expectFiles` and `anchor`. */
   #restart: { hasMissedFiles: boolean } | undefined;
-  /** The descriptor of the anchored segment, open until the member stops. Its link count tells a deletion from an absent volume. */
-  #descriptor: number | undefined;
+  /** For the anchored segment and the store's directory. They are open until the member stops. */
+  readonly #deletions = { segment: new DeletionCheck(), snapDir: new DeletionCheck() };
   #wasDeleted = false;
 
   constructor(paths: DataPaths) {
@@ -91,11 +120,13 @@ export class AnchoredDisk implements Disk {
 
   /** Whether the WAL's last segment has no name left, so that no remount brings it back. */
   get isWalDeleted(): boolean {
-    try {
-      return this.#descriptor === undefined ? this.#wasDeleted : fstatSync(this.#descriptor).nlink === 0;
-    } catch {
-      return false;
-    }
+    const { segment } = this.#deletions;
+    return segment.isOpen ? segment.isDeleted : this.#wasDeleted;
+  }
+
+  /** Whether the directory of the running member's store has no name left. */
+  get isStoreDeleted(): boolean {
+    return this.#deletions.snapDir.isDeleted;
   }
 
   /** Whether the directory of the store is the one that the member has opened. */
@@ -139,7 +170,7 @@ export class AnchoredDisk implements Disk {
     if (anchors.segment.identity === undefined) anchors.segment = anchorAt(anchors.segment.path);
     if (!holds(anchors.segment)) return false;
     anchors.snapDir = snapDir;
-    if (this.#descriptor === undefined) this.#hold(anchors.segment.path);
+    this.#hold(anchors.segment.path);
     for (const attempt of this.#waiting?.splice(0) ?? []) attempt();
     return this.#waiting?.length === 0;
   }
@@ -237,14 +268,9 @@ export class AnchoredDisk implements Disk {
   }
 
   #hold(segment: string | undefined): void {
-    const previous = this.#descriptor;
-    this.#descriptor = undefined;
-    try {
-      if (previous !== undefined) closeSync(previous);
-      if (segment !== undefined && this.#waiting !== undefined) this.#descriptor = openSync(segment, 'r');
-    } catch {
-      // A deletion then counts as an absence.
-    }
+    const isRunning = segment !== undefined && this.#waiting !== undefined;
+    this.#deletions.segment.follow(isRunning ? segment : undefined);
+    this.#deletions.snapDir.follow(isRunning ? this.#snapDir : undefined);
   }
 
   /** Only an operation that did not find its path is repeated, never a write or a sync that the disk has failed. */

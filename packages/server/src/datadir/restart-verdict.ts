@@ -29,6 +29,8 @@ export interface RestartFacts {
   readonly contents: PathContents;
   /** No remount brings its WAL back. */
   readonly isWalDeleted: boolean;
+  /** No remount brings its store back, so the open file may be the last copy. */
+  readonly isStoreDeleted: boolean;
   /** It is the only voter, and has its store open. */
   readonly mayHoldLastCopy: boolean;
   /** Its cluster has a quorum of working voters without it, which would tell an empty member that the cluster exists. */
@@ -43,10 +45,11 @@ export interface RestartFacts {
  * an empty cluster, so they wait. If they cannot write to those mount points, no restart can found one, so they offer it.
  */
 export function judgeRestart(facts: RestartFacts): 'exit' | 'offer' | 'wait' {
-  const { contents, isWalDeleted, mayHoldLastCopy, othersServe } = facts;
-  if (mayHoldLastCopy) return contents === 'unwritable' && !isWalDeleted ? 'offer' : 'wait';
+  const { contents, isWalDeleted, isStoreDeleted, mayHoldLastCopy, othersServe } = facts;
+  if (mayHoldLastCopy)
+    return contents === 'unwritable' && !isWalDeleted && !isStoreDeleted ? 'offer' : 'wait';
   if (othersServe || isWalDeleted || contents === 'complete') return 'exit';
-  return contents === 'no store' ? 'wait' : 'offer';
+  return contents === 'no store' || isStoreDeleted ? 'wait' : 'offer';
 }
 
 /** Never rejects. @param hasOwnSnapDir the store's volume is there, even if the store was deleted */

@@ -78,7 +78,12 @@ async function followVerdict({ paths, logger, state, probes, othersServe }: Rest
   const facts = { othersServe: await othersServe(), contents: await contentsAt(paths) };
   if (facts.contents === 'complete' || hasFiles(paths)) return;
   // The member has closed its files.
-  const verdict = judgeRestart({ ...facts, isWalDeleted: false, mayHoldLastCopy: false });
+  const verdict = judgeRestart({
+    ...facts,
+    isWalDeleted: false,
+    isStoreDeleted: false,
+    mayHoldLastCopy: false,
+  });
   if (verdict === 'exit') throw new FilesLostError(lostFilesText(paths.dataDir));
   if (verdict === 'offer' && !probes.needsRestart) logger.error(NEEDS_RESTART);
   probes.needsRestart = verdict === 'offer';

@@ -57,6 +57,22 @@ const LOSSES: Record<string, Loss> = {
     voters: [1n],
     outcome: 'goes on waiting',
   },
+  'its store was deleted, but not its WAL, and its path cannot be written': {
+    lose: unwritable(remove),
+    hasWalDir: true,
+    outcome: 'goes on waiting',
+  },
+  'the store of the only voter was deleted, but not its WAL, and its path cannot be written': {
+    lose: unwritable(remove),
+    hasWalDir: true,
+    voters: [1n],
+    outcome: 'goes on waiting',
+  },
+  'only the volume of its store is absent, and that path cannot be written': {
+    lose: unwritable(detach),
+    hasWalDir: true,
+    outcome: 'fails its liveness probe',
+  },
   'a copy has taken the place of its files': {
     lose(paths) {
       detach(paths);

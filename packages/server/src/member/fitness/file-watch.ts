@@ -175,6 +175,7 @@ export class FileWatch {
     return judgeRestart({
       contents: await contentsAt(paths, { hasOwnSnapDir: anchoredDisk?.hasOwnSnapDir }),
       isWalDeleted: anchoredDisk?.isWalDeleted === true,
+      isStoreDeleted: anchoredDisk?.isStoreDeleted === true,
       mayHoldLastCopy: this.#mayHoldLastCopy,
       othersServe: this.#hooks.othersServe(),
     });
