@@ -50,6 +50,29 @@ test('a member that has only expired a lease rejoins a recovery, and doctor repo
   assert.ok(stdout.includes(`CRITICAL: The former member at ${b.peerURL} may have applied writes`), stdout);
 });
 
+test('a recovered member reports a survivor that it knows only from rejecting it', async (t) => {
+  const { cluster, start } = await setUp(t, ['ours', 'ours']);
+  const [a, b] = cluster.members as Three;
+  for (const member of [a, b]) start(member);
+  await cluster.healthy();
+  await a.put('older', 'value');
+  await a.end('SIGTERM');
+  cpSync(a.dataDir, `${a.dataDir}-before`, { recursive: true });
+  start(a);
+  await cluster.healthy();
+  const c = await cluster.add('ours');
+  await c.put('newer', 'value');
+  for (const member of [c, b, a]) await member.end('SIGTERM');
+  cluster.wipe(a);
+  renameSync(`${a.dataDir}-before`, a.dataDir);
+
+  await recover(a);
+  cluster.startMember(a, 'new', [a, b]);
+  await cluster.healthy([a]);
+  cluster.startMember(c, 'existing');
+  await logs(a, `recovered without ${c.peerURL}`);
+});
+
 test('a member that is added again on its old data takes the place that the quorum needs', async (t) => {
   const { cluster, start } = await setUp(t, ['ours', 'ours']);
   const [a, b] = cluster.members as Three;

@@ -13,11 +13,11 @@ const RESTORED = { index: 1, term: 1 };
 const SNAPSHOT = { index: 9, term: 2, confState: ConfState.create({ voters: [1n] }) };
 
 /** A restore without --wal-dir, whose WAL is then moved or copied there. An earlier restore's WAL would have the same records. */
-function restored(t: TestContext, transfer: 'moved' | 'copied') {
+function restored(t: TestContext, transfer: 'moved' | 'copied', token = 'token') {
   const { disk, clock, paths } = testProcess(t, { hasSeparateWal: true });
   const target = dataPaths(paths.dataDir, undefined);
   const options = { clock, segmentBytes: 4096 };
-  const cluster = foundCluster(new Map([['m1', peerUrlsOf(1)]]), 'token', 'm1');
+  const cluster = foundCluster(new Map([['m1', peerUrlsOf(1)]]), token, 'm1');
   writeRestoredLog(
     disk,
     target,
@@ -84,4 +84,12 @@ test('a WAL with a snapshot that this member never had is foreign, also if it wa
   assert.throws(check, /belongs to another store/);
   for (const name of readdirSync(paths.walDir).sort().slice(0, 3)) rmSync(join(paths.walDir, name));
   assert.throws(check, /belongs to another store/);
+});
+
+test('the WAL of another restored member is foreign, although it began at the same index', (t) => {
+  const [own, other] = [restored(t, 'moved'), restored(t, 'moved', 'another token')];
+  other.append(9);
+  rmSync(own.paths.walDir, { recursive: true });
+  renameSync(other.paths.walDir, own.paths.walDir);
+  assert.throws(own.check, /belongs to another store/);
 });
