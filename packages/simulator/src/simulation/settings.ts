@@ -177,7 +177,7 @@ export interface RunSettings {
   /** Mean time between a client's requests. */
   readonly thinkMeanMs: number;
   readonly keys: number;
-  /** The share of requests that are drawn from the whole API instead of `operations`. With 0, the model does not run. */
+  /** The share of requests that are drawn from the whole API instead of `operations`. With 0, `ModelChecker` does not run. */
   readonly drawnShare: number;
   readonly watchers: number;
   readonly v2Watchers: number;

@@ -40,7 +40,7 @@ export async function shrink(
     result = outcome;
     return true;
   };
-  /** Nothing that comes after the failure is needed. */
+  /** Tries to end the run just after the time of the failure. */
   const cut = async (): Promise<void> => {
     const endMs = Math.ceil(result.violation?.atMs ?? settings.durationMs) + 1;
     if (endMs < settings.durationMs) await attempt({ durationMs: endMs });

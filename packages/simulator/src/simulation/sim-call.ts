@@ -13,7 +13,7 @@ import {
 /** Stands for the status OK at the end of a stream. */
 export const streamEnded: EtcdError = new EtcdError(GrpcCode.Unavailable, 'the stream ended');
 
-/** Clients and checkers compare errors by identity. */
+/** The shared error objects by message, because clients and checkers compare errors by identity. */
 const ERRORS = new Map(
   [...Object.values<EtcdError>(errors), tryElsewhere, streamEnded].map((error) => [error.message, error]),
 );

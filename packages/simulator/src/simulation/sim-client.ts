@@ -17,7 +17,7 @@ export const LOGIN_ERRORS: readonly EtcdError[] = [
 ];
 
 const GO_HEADERS = { 'client-api-version': '3.7', 'user-agent': 'grpc-go/1.75.0' };
-/** A sick member treats each of these differently. */
+/** The user agents of other gRPC libraries. A member's load shedding treats each of them differently. */
 const OTHER_AGENTS = ['grpc-python/1.51.1', 'grpc-node-js/1.14.0', 'grpc-java-netty/1.70.0'];
 const MAX_ATTEMPTS = 100;
 const BACKOFF_MS = 25;
@@ -26,7 +26,7 @@ const RECONNECT_MS = 500;
 export interface ClientKind {
   /** Where a failed call is sent again: nowhere, to the same member, or to each member in turn. */
   readonly retries: 'never' | 'same' | 'next';
-  /** The name in its certificate, if that is not root. A password is always root's. */
+  /** The common name in the client's certificate; root by default. A client with a password always logs in as root. */
   readonly user?: string;
   readonly credentials: 'certificate' | 'password' | { readonly token: string };
 }
@@ -41,7 +41,7 @@ export function drawClientKind(draw: Draw): ClientKind {
 export interface RequestOptions<Response> {
   /** The member of the first attempt. */
   readonly node: SimNode;
-  /** World time. The caller cancels the request then. */
+  /** The world time at which the caller cancels the request. */
   readonly deadlineMs?: number | undefined;
   readonly requiresLeader?: boolean;
   /** Whether it is safe to repeat when its outcome is unknown. */

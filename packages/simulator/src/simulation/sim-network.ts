@@ -1,5 +1,5 @@
 // The network between simulated machines. Raft messages travel as bytes, and are delayed, lost, duplicated, reordered or
-// partitioned, for each link and direction. Forwarded proposals are never duplicated, because Raft relies on streams for that. A
+// partitioned, for each link and direction. Forwarded proposals are never duplicated, because Raft would append each copy. A
 // partition drops its messages, or holds them for as long as a connection survives, as TCP retransmits them.
 import { MessageType } from '@quorate/raft';
 import type { Draw } from './draw.ts';
@@ -32,7 +32,7 @@ export class SimNetwork {
   cutOff = 0;
   late = 0;
   duplicated = 0;
-  /** Until then, the vote requests of all other machines are lost. */
+  /** The machine that should win an election: until `untilMs`, the vote requests of all other machines are lost. */
   favourite: { readonly machine: number; readonly untilMs: number } | undefined;
   /** A scenario's extra delay for a message, which is lost if that is infinite. Requests outside Raft have a negative type. */
   delayMs: ((from: number, to: number, type: number, bytes: number) => number) | undefined;

@@ -121,13 +121,13 @@ export class SimNode {
   receiver: PeerReceiver | undefined;
   /** The members from which the current member has received a message. It can respond to them before its log names them. */
   readonly heard = new Set<bigint>();
-  /** Of the current process. */
+  /** The heartbeat interval and election timeout of the current process. */
   timing = { heartbeatIntervalMs: 0, electionTimeoutMs: 0 };
-  /** What its metrics say about the fair queues. */
+  /** The statistics of the requests that its fair queues hold back, as given to its metrics. */
   heldBack: Parameters<ReturnType<typeof createMetrics>['bindQueues']>[0] | undefined;
-  /** The peer URLs that its metrics name as survivors of an earlier history. */
+  /** The peer URLs of the members that still have the data from before a restore or a recovery, as given to its metrics. */
   survivors: Parameters<ReturnType<typeof createMetrics>['survivorsFound']>[0] | undefined;
-  /** Changes when its member ends: with the process, or to install a snapshot. */
+  /** A counter that increases whenever its member stops: with the process, or to install a snapshot. */
   life = 0;
   /** Starts of the process so far. */
   starts = 0;
@@ -147,7 +147,7 @@ export class SimNode {
   flags: Partial<ServerConfig> = {};
   /** World time until which no sync ends. */
   hungUntilMs = 0;
-  /** Asked for every operation of the disk. */
+  /** Called for every disk operation. Returns the error to inject, if any. */
   diskFault: ((operation: SimOperation) => 'EIO' | 'ENOSPC' | undefined) | undefined;
   readonly logger: MemberLogger;
   readonly #world: NodeWorld;
@@ -540,7 +540,7 @@ function limitRemovals(backend: Backend, clock: SimClock, draw: Draw): void {
   backend.prepareRemovals = (done) => clock.setTimer(draw.exponential(MEAN_FETCH_MS), done);
 }
 
-/** Longer than a slice of the apply loop. */
+/** The virtual time that a write applied in several steps takes. It is longer than a time slice of the apply loop. */
 const SLICED_WRITE_MS = 20;
 
 /** Makes a write that is applied in several steps take time. Work takes no virtual time by itself, so it would never be interrupted. */

@@ -45,7 +45,10 @@ export class SimTransport implements PeerTransport {
   readonly #life: number;
   readonly #peers = new Set<bigint>();
   readonly #admittedBy = new WeakSet<PeerReceiver>();
-  /** The members that are dialled even without messages to send: before the log names any, and by a removed member. */
+  /**
+   * The members that are dialled even without messages to send: the initial remotes until the log names a peer, and all peers
+   * once this member has been removed.
+   */
   #remotes: readonly bigint[];
 
   /** @param remotes members that can be reached before the log names them */

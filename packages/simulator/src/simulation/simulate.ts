@@ -10,7 +10,7 @@ import { drawSettings, type GivenSettings, type SimSettings } from './settings.t
 import { type SimResult, World } from './world.ts';
 
 export interface SimulateOptions {
-  /** In place of what the seed draws. */
+  /** Overrides the settings that the seed draws. */
   readonly settings?: GivenSettings;
   /** Told every line of the timeline as it happens. */
   readonly onTrace?: (line: string) => void;

@@ -20,7 +20,7 @@ const REQUESTS_PER_TENANT = 30;
 const REQUEST_MEAN_MS = 40;
 const PASSWORD_FIELDS = { password: '', hashedPassword: btoa(hashOf(PASSWORD)) };
 
-/** Undefined if the member was down or did not respond in time. */
+/** The result of a request; undefined if the member was down or did not respond in time. */
 type Outcome<Result> = Result | EtcdError | undefined;
 
 export class Tenants {

@@ -12,7 +12,7 @@ export class V2Client {
   readonly #calls: ClientCalls;
   /** Last value known of a v2 key. */
   readonly #v2Known = new Map<string, string>();
-  /** v2 values of in-order creations that were acknowledged. */
+  /** The values of the acknowledged v2 POST requests, which create in-order keys. */
   readonly posted: string[] = [];
 
   constructor(world: World, calls: ClientCalls) {

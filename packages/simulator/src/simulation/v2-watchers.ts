@@ -9,7 +9,7 @@ import type { World } from './world.ts';
 
 const RETRY_MS = 300;
 const NANOS_PER_MS = 1_000_000n;
-/** The leader lets keys expire within this time. */
+/** How long a v2 key may outlive its expiration before the leader must have deleted it. */
 const EXPIRY_MS = 3000;
 
 class V2Follower {
