@@ -9,7 +9,7 @@ import type { BucketName } from './types.ts';
 export type AuthRecordBucket = 'authUsers' | 'authRoles';
 type StoredRecord = readonly [key: Uint8Array, value: Uint8Array];
 
-/** No UTF-8 name starts with this byte, so a digest key cannot collide with a name. */
+/** The first byte of a digest key. No UTF-8 name starts with it, so a digest key cannot collide with a name. */
 const DIGEST_MARK = Uint8Array.of(0xff);
 
 export function isAuthRecordBucket(bucket: BucketName): bucket is AuthRecordBucket {

@@ -8,7 +8,7 @@ export interface ColdReadsOptions {
   readonly clock: Pick<Clock, 'nowMs'>;
   /** A counter of page faults, which tells a wait for the disk from one for a CPU or the garbage collector. */
   faults(): number;
-  /** This revision and all later ones are in memory. */
+  /** The first revision that needs no fetch, because it and all later ones are still in memory. */
   firstPendingRevision(): number;
   fetch(request: FetchRequest, done: (hasMissed: boolean) => void): void;
 }

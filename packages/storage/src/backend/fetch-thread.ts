@@ -8,7 +8,10 @@ import type { FetchRequest } from './types.ts';
 export class FetchThread {
   /** A failed thread is kept until it is idle, so that it is not restarted for each fetch. */
   #thread: TaskThread<FetchTasks> | undefined;
-  /** Loading needs the thread pool, which an application may have filled, so fetches are skipped until then. */
+  /**
+   * Whether the thread has loaded. Until then fetches are skipped, because loading needs the thread pool, which an application
+   * may have filled.
+   */
   #isLoaded = false;
   /**
    * Set only when Quorate runs as a command, with no application to fill the pool. Fetches then wait briefly for the thread to

@@ -8,7 +8,7 @@ export class FileGrowth {
   strandedBytes = 0;
   #neededBytes = 0;
   readonly #openedBytes: number;
-  /** The sizes before the commits whose freed pages cannot be reused yet, oldest first. */
+  /** The store's size before each of the recent commits whose freed pages cannot be reused yet, oldest first. */
   readonly #recent: BackendSize[];
 
   constructor(size: BackendSize) {

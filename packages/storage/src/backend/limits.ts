@@ -45,11 +45,11 @@ export const delayedCommitMemoryShare = 1 / 64;
 export const commitsBeforeReuse = 3;
 /** If the file grows by this share more than it needs, the pages that were free when it was opened count as not reusable. */
 export const strandingGrowthShare = 0.05;
-/** A leaf that removals leave at most this full is merged with a neighbour that has room, even if they do not touch that one. */
+/** A leaf that is at most this full after removals is merged with a neighbour that has room, even one without removals. */
 export const neighbourFillShare = 0.7;
-/** Small records cost time to move. If more than this many survive for each page that a merge saves, */
+/** Moving many small records is slow. If a merge of leaves would keep more than this many records for each page that it saves, */
 export const maxSurvivorsPerSavedLeaf = 8;
-/** it happens only once a leaf is less full than this, as in Go etcd. */
+/** the merge happens only once a leaf is less full than this, as in Go etcd. */
 export const sparseLeafShare = 0.25;
 /** Bytes that the writer hashes before it looks at its messages again. */
 export let hashSliceBytes = 2 ** 20;
@@ -83,7 +83,10 @@ export let checksumChainBytes = 32 * 1024;
 export let maxChainedRecordBytes = checksumChainBytes / 4;
 /** The pages that uncommitted removals copy may take this share of the free disk space. Three commits pass before any is reused. */
 export let removalSpaceShare = 1 / 16;
-/** The store's free pages count too, up to this multiple of the disk space, so that three commits fit even without them. */
+/**
+ * The store's free pages count as space for removals, up to this multiple of the free disk space, so that three commits fit even
+ * without them.
+ */
 export const maxFreePagesFactor = 3;
 /** A removal copies its leaf page, and perhaps a neighbour or a branch. */
 export const pagesPerRemoval = 2;

@@ -56,7 +56,10 @@ class Touched {
   }
 }
 
-/** Both figures must come from the same commit: a compaction that runs meanwhile frees pages that were counted as slack. */
+/**
+ * The store's used bytes, and the pages that repacking would save (its slack). Both must come from the same commit, because a
+ * concurrent compaction frees pages that were counted as slack.
+ */
 interface PageUsage {
   readonly bytesInUse: number;
   readonly slackPages: number;

@@ -18,7 +18,7 @@ let writer: LmdbWriter | undefined;
 const ABSENCE_POLL_MS = 100;
 const MAX_ABSENCE_MS = 30_000;
 
-/** The first has been handled in this turn of the event loop, and the others wait. */
+/** The queue of requests. The first has been handled in this turn of the event loop, and the others wait. */
 const requests: WriterRequest[] = [];
 
 /** One request a turn. Node.js delivers up to 1,000 messages in a row, so slow commits would starve hashes and defragmentation. */

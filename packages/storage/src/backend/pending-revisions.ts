@@ -3,7 +3,7 @@
 
 export class PendingRevisions {
   count = 0;
-  /** Of the records. */
+  /** The total size of the records. */
   bytes = 0;
   private mains = new Float64Array(1024);
   private subMarks = new Int32Array(1024);

@@ -27,7 +27,7 @@ export function openSameFile(path: string, inode: bigint): number {
 export class WrittenFile {
   readonly path: string;
   readonly descriptor: number;
-  /** Some file systems give an open file another inode number than its path. */
+  /** Whether the inode number can identify the file. Some file systems report different ones for an open file and its path. */
   readonly #hasIdentity: boolean;
   #transaction = 0;
 

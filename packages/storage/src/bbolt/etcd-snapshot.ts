@@ -15,7 +15,7 @@ export const ETCD_BUCKETS = bucketNames;
 export type EtcdBucket = BucketName;
 
 export const SNAPSHOT_HASH_BYTES = 32;
-/** The database is a multiple of this, so the hash shows in the file's length. */
+/** The database's size is a multiple of this, so the file's length shows whether a hash is appended. */
 const HASH_DETECTION_UNIT = 512;
 
 /** Entries by ascending key, one by one or in runs. */

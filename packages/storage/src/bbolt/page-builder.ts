@@ -99,7 +99,7 @@ interface Child {
   readonly page: number;
 }
 
-/** One level of branch pages: children of the page before the last, and of the last. */
+/** One level of branch pages: the children of its last page (`current`), and of the unwritten page before it (`held`). */
 interface BranchLevel {
   held: Child[] | undefined;
   current: Child[];

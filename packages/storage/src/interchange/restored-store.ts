@@ -7,7 +7,7 @@ import { bumpRevision } from './bump-revision.ts';
 import type { LoadedFile } from './load-file.ts';
 import type { StoreBuilder } from './store-builder.ts';
 
-/** The buckets that describe the members of the old cluster. Nobody would clear those members' alarms. */
+/** The buckets that a restore skips, because they describe the old cluster's members. Nobody would clear those members' alarms. */
 export const foreignBuckets: readonly BucketName[] = ['members', 'members_removed', 'alarm'];
 
 /**

@@ -15,7 +15,10 @@ import { type History, parseHistory } from './history.ts';
 const FORMAT = 1;
 
 export interface StoredHistory {
-  /** The WAL that it describes. Go etcd and earlier releases leave the file behind when they create another. */
+  /**
+   * With `clusterId`, identifies the WAL that this file describes. Go etcd and earlier releases leave the file behind when they
+   * create a new WAL.
+   */
   readonly memberId: bigint;
   readonly clusterId: bigint;
   readonly history: History;

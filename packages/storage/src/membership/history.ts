@@ -19,8 +19,8 @@ export interface History {
   /** The IDs of the histories that this one replaced, newest first. */
   readonly ancestors: readonly string[];
   /**
-   * Parallel to the newest `ancestors` that recoveries have replaced: a hash of the recovered member's peer URLs in each.
-   * Quorate 0.5 and earlier do not record them.
+   * For each of the newest `ancestors` that a recovery replaced, in the same order: a hash of the peer URLs that the recovered
+   * member had in that history. Quorate 0.5 and earlier do not record them.
    */
   readonly survivors?: readonly string[];
   /** The wall-clock time at which it got its ID; 0 before that. */

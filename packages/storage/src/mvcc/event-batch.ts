@@ -9,7 +9,7 @@ export class EventBatch {
   readonly events: readonly WatchEvent[];
   /** The batch holds the group's events up to this revision. */
   readonly through: number;
-  /** By the watchers' filters and first revision. */
+  /** The cached selections of events, keyed by the watchers' filters and first revision. */
   #selections: Map<string, readonly WatchEvent[]> | undefined;
 
   /** The batch that starts at index `from` of `all`, which is complete up to the revision `through`. */

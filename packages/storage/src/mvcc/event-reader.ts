@@ -19,7 +19,7 @@ export class EventReader {
   readonly #source: WatchSource;
   readonly #reader = new KeyValueReader();
   readonly #resume: () => void;
-  /** The history from `main` on is cached for this many further reads, if they are consecutive. */
+  /** The prefetched history: the revision at which it continues, and how many more consecutive reads it covers. */
   #fetched = { main: 0, reads: 0 };
   /** The next step should wait for `resume`. */
   isFetching = false;

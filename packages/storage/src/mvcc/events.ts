@@ -21,7 +21,7 @@ export type PreviousReader = (
 
 export class StoredEvent implements WatchEvent {
   readonly type: EventType;
-  /** In Latin-1, as watchers are matched. */
+  /** The key as a Latin-1 string, the form in which it is matched against watchers. */
   readonly key: string;
   readonly modRevision: number;
   readonly version: number;
@@ -29,7 +29,7 @@ export class StoredEvent implements WatchEvent {
   private record: Uint8Array | undefined;
   /** Null until it is read. */
   private previousRecord: Uint8Array | undefined | null = null;
-  /** Set while both records are borrowed. The previous one is read into it. */
+  /** The allocator for the previous record. It is set only while both records are borrowed. */
   private memory: Allocator | undefined = undefined;
   private readonly previous: PreviousReader;
   private plain: Uint8Array | undefined;

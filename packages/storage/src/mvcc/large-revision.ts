@@ -74,7 +74,7 @@ export function listOf<K, V>(lists: Map<K, V[]>, key: K): V[] {
   return list;
 }
 
-/** By their first event. */
+/** The runs that were already packed, keyed by their first event. */
 type PackedRuns = Map<
   StoredEvent,
   { events: readonly StoredEvent[]; withPrev: boolean; runs: WatchEvent[] }[]

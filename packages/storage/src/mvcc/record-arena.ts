@@ -36,7 +36,7 @@ export class RecordArena {
   private readonly pool: BufferPool;
   private newest = new Segment(Buffer.alloc(0), -1);
   private readonly segments: Segment[] = [];
-  /** Evicted, but still borrowed. Held weakly, because nothing checks them once the writes stop. */
+  /** The evicted segments that are still borrowed. They are held weakly, because nothing checks them once the writes stop. */
   private evicted: { readonly buffer: WeakRef<Buffer>; readonly lastRevision: number }[] = [];
   private firstSegment = 0;
   private bytes = 0;

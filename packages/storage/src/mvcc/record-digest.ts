@@ -6,7 +6,7 @@ import { crc32c, tunable } from '@quorate/base';
 /** From this size on, the processor's CRC instruction is worth the cost of the call. */
 const CRC_FROM_BYTES = 2048;
 const MULTIPLIER = 0x9e3779b1 | 0;
-/** Records mostly come from one buffer, so its view is kept, unless that would retain much memory. */
+/** The largest buffer whose DataView is cached. Records mostly come from one buffer, but a cached view keeps it in memory. */
 let MAX_KEPT_BYTES = 8 * 2 ** 20;
 tunable({ MAX_KEPT_BYTES }, (value) => (MAX_KEPT_BYTES = value));
 let keptBytes: Uint8Array | undefined;

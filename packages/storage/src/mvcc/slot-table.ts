@@ -32,9 +32,12 @@ export class SlotTable {
   private readonly doubles: Float64Array[] = [];
   private readonly ints: Int32Array[] = [];
   private readonly longs: BigInt64Array[] = [];
-  /** Stored separately, because the 64-byte records have no space left. */
+  /** Each slot's `recordDigest`. It is stored separately, because the 64-byte records have no space left. */
   private readonly checksums: Int32Array[] = [];
-  /** Filled during a rebuild. Afterwards they are kept only if prefixes are counted, and updated only under those. */
+  /**
+   * Each slot's value length, filled during a rebuild. Afterwards the lengths are kept only if prefix usage is counted, and are
+   * updated only for keys under those prefixes.
+   */
   private valueLengths: Int32Array[] | undefined = [];
   /** The sum of all checksums, modulo 2^32. */
   digest = 0;

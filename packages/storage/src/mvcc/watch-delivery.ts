@@ -8,7 +8,7 @@ import type { WatchEvent, WatchSink } from './types.ts';
 import type { WatcherGroup } from './watcher-set.ts';
 
 interface Receivers {
-  /** Whether the watcher still takes part. That may change during any call of a sink, and between turns. */
+  /** Whether the watcher still takes part in the delivery. That may change during any call of a sink, and between turns. */
   includes(watcher: HubWatcher): boolean;
   pause(watchers: readonly HubWatcher[]): void;
 }

@@ -46,13 +46,13 @@ export class StoreWatchHub implements WatchHub {
   private readonly random: Random;
   private readonly onError: (error: Error) => void;
   private readonly syncedSet: WatcherSet<HubWatcher>;
-  /** In the order in which they are synced. */
+  /** The unsynced watchers, in the order in which they will catch up. */
   private readonly unsynced = new Set<HubWatcher>();
   private paused = 0;
   private readonly liveDelivery: WatchDelivery;
   /**
-   * This delivery does not share the short slices of `historyBudget`: under constant writes, watchers become synced only if a
-   * delivery fits one turn.
+   * Delivers past events to unsynced watchers. It does not share the short slices of `historyBudget`, because under constant
+   * writes, watchers become synced only if a delivery fits one turn.
    */
   private readonly historyDelivery: WatchDelivery;
   private readonly historyBudget: TurnBudget;

@@ -5,7 +5,7 @@ import type { WatchEvent, WatchSink } from './types.ts';
 
 /** What a member of the set watches; `rangeEnd` null: the one key, undefined: everything from `key` on. */
 export interface Watching {
-  /** The set may replace these two by equal strings, so that its members share them. */
+  /** The watched key and range end. The set may replace them with equal strings, so that watchers share one copy. */
   watchedKey: string;
   watchedEnd: string | undefined | null;
   readonly prevKv: boolean;
@@ -16,13 +16,16 @@ export interface Watching {
 
 /** Watchers of the same keys. */
 export class WatcherGroup<W extends Watching> {
-  /** Most groups only ever have one sink, and a map takes more memory than a watcher. */
+  /**
+   * The watchers: a list while they have one sink, as in most groups, or else a map by sink, which takes more memory than a
+   * watcher.
+   */
   #members: W[] | Map<WatchSink, W[]> | undefined;
   /** How many of them want previous values. */
   wantPrevious = 0;
   /** The undelivered events, in revision order. */
   gathered: WatchEvent[] = [];
-  /** The events before those, while some of the watchers have yet to receive them. */
+  /** The events that precede `gathered`, while some of the watchers have yet to receive them. */
   delivering: WatchEvent[] | undefined = undefined;
 
   get isEmpty(): boolean {

@@ -82,13 +82,13 @@ export function* bucketRuns(
 /** Gathers the records of the leaves that are read into `page`. */
 class RunBuilder {
   readonly page: Buffer;
-  /** Of the gathered nodes, as they were stored. Neither the run nor its chain is longer. */
+  /** The stored size of the gathered nodes, which is an upper bound on the size of the run and of its checksum chain. */
   bytes = 0;
   readonly #pages: PageFile;
   readonly #options: BucketRunOptions;
   readonly #storeBytes: number;
   readonly #trailerBytes: number;
-  /** The leaf, the run and its checksum chain. Within one array, a copy needs no view of its source. */
+  /** One buffer for the leaf, the run and its checksum chain, because copying within an array needs no view of the source. */
   readonly #memory: Buffer;
   readonly #chainStart: number;
   readonly #sizes: Uint32Array;

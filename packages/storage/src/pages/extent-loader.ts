@@ -13,7 +13,7 @@ export function fitsPageCache(fileBytes: number, memoryBytes = memoryLimitBytes(
 
 export class ExtentLoader {
   readonly #file: number;
-  /** Each extent is loaded at most once, which bounds the cost of a wrong guess. */
+  /** The extents that were loaded. Each is loaded at most once, which bounds the cost of mistaking a slow read for a cache miss. */
   readonly #loaded = new Set<number>();
   #memory: Buffer | undefined;
 

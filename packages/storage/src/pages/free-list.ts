@@ -40,7 +40,7 @@ export class FreeListChecker {
   readonly #meta: Meta;
   readonly #used: Uint8Array;
   readonly #records: Buffer[] = [];
-  /** Key of the last record. */
+  /** The key of the last record, which is the transaction that freed its pages. */
   #freedBy = 0;
 
   /** @param used has an element for each page of the file: DATA_PAGE if it holds data */

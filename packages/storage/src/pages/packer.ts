@@ -52,7 +52,7 @@ export function readNewestMeta(file: number): Meta {
   return other.transaction > one.transaction ? other : one;
 }
 
-/** A state that a reader holds: nothing in it changes meanwhile. */
+/** A committed state that a read transaction pins, so that none of its pages change. */
 export type PinnedState = Meta;
 
 /**
@@ -86,7 +86,7 @@ interface Long {
 }
 
 interface Bucket {
-  /** Of the LMDB database. */
+  /** The name of the bucket's LMDB database. */
   readonly name: string;
   readonly tree: Tree;
   /** The offset of the bucket's root page number in the leaf of the main tree. */

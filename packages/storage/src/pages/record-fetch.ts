@@ -22,7 +22,7 @@ import {
 import { fetchAroundBytes, maxDepth, maxFetchRestarts, uncachedReadMs } from './limits.ts';
 import { bucketsOf, nodeOf, readNewestMeta } from './packer.ts';
 
-/** In a revision key. */
+/** The offset of the sub revision in a revision key. */
 const SUB_OFFSET = 9;
 
 let discarded: Buffer | undefined;

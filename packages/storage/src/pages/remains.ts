@@ -29,7 +29,7 @@ import { FreeListChecker } from './free-list.ts';
 import { bucketsOf, nodeOf } from './packer.ts';
 import { isDamage } from './scan.ts';
 
-/** Older commits have mostly been overwritten. */
+/** How many of the newest commits are considered. Older ones have mostly been overwritten. */
 const MAX_COMMITS = 4;
 const PROBED_PAGES = 256;
 

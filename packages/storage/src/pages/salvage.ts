@@ -35,11 +35,14 @@ export interface Salvage {
   readonly lostRevisions: number | undefined;
   /** The last compaction. Its revision is 1 if there was none, and Infinity if it is unknown. */
   readonly compaction: { readonly revision: number; readonly isFinished: boolean };
-  /** Where the tree of the bucket `key` was unreadable, in ascending order. Other pages may have filled them. */
+  /**
+   * The revision ranges in which the tree of the bucket `key` was unreadable, ascending. Their records may have been found in
+   * other pages.
+   */
   readonly holes: readonly RevisionRange[];
   /** Whether that key of the bucket `key` would be in a hole, and was not found elsewhere. */
   lacks(key: Buffer): boolean;
-  /** Ascending. Outside of these, the bucket `key` is exact. */
+  /** The revision ranges in which the bucket `key` may differ from the commit, ascending. Outside of them it is exact. */
   readonly doubtful: readonly RevisionRange[];
   /** The keys that damaged records appear to have. */
   readonly damagedKeys: readonly Buffer[];
@@ -65,7 +68,10 @@ interface BucketRead {
   readonly holes: Hole[];
   readonly damaged: LeafRecord[];
   found: number;
-  /** A page is free, or also belongs to another tree. */
+  /**
+   * Whether the records may be from an earlier commit, for example because one of the pages is free or also belongs to another
+   * tree.
+   */
   mayBeOutdated: boolean;
 }
 
@@ -136,7 +142,7 @@ interface Walk {
   readonly commit: StoreCommit;
   /** The bucket whose tree has reached each page. */
   readonly owners: Map<number, BucketRead>;
-  /** The revisions after this one are consecutive. */
+  /** The compact revision. The revisions after it are consecutive. */
   readonly compacted: number;
 }
 

@@ -12,7 +12,7 @@ export class StoreRecords {
   readonly #meta = new Map<string, Uint8Array>();
   /** Portions that the receiver has returned for reuse. */
   readonly #spare: IndexPortion[] = [];
-  /** Not allocated before the first revision, because it has room for thousands. */
+  /** The portion that is being filled. It is not allocated before the first revision, because it has room for thousands. */
   #portion: IndexPortionWriter | undefined;
   #revisions = 0;
 

@@ -8,7 +8,7 @@ import { checkStoreFile } from '../pages/scan.ts';
 export interface PageCensus {
   /** Pages that are neither used nor listed as free. */
   readonly lost: number;
-  /** Surplus mentions in the list of free pages. */
+  /** The number of duplicate entries in the list of free pages. */
   readonly listedAgain: number;
 }
 

@@ -7,10 +7,10 @@ import type { Wal } from './wal.ts';
 
 /** A sample covers a record's length field and running checksum. No record is shorter than this. */
 const SAMPLE_BYTES = 16;
-/** How much of what was written since the previous check is searched for a gap. */
+/** How many of the bytes written since the previous check are searched for a gap between records. */
 const SEARCH_BYTES = 64 * 1024;
 
-/** The start of a record, as one check has found it. */
+/** The first bytes of a record, as a check read them from the file. */
 interface Sample {
   readonly path: string;
   readonly offset: number;

@@ -40,7 +40,7 @@ export class WalRemains {
   readonly #directory: string;
   /** By index, with gaps where entries are purged or unreadable. */
   readonly #runs: Run[] = [];
-  /** The last run, unless it was truncated. */
+  /** The run that the next entry may extend: the last one, unless it was truncated. */
   #growing: Run | undefined;
   /** The offset after the last readable record of the current segment. */
   #recordsEnd = 0;
