@@ -13,7 +13,7 @@ const DISCONNECT_NOTICE_MS = 50;
 
 export interface TestClusterMember {
   readonly name: string;
-  /** The same after a restart. */
+  /** The member's client URLs, which stay the same after a restart. */
   readonly endpoints: readonly string[];
   /** A client of this member alone. */
   readonly client: EtcdClient;

@@ -8,7 +8,10 @@ import { hostProcess, parkWorkers, rm, spawnUnmocked } from '@quorate/host';
 // Take the real functions from the host process, because the test may mock `node:fs` for its application.
 const { mkdtempSync, rmSync } = hostProcess().getBuiltinModule('node:fs');
 
-/** The cleaner ignores signals, because supervisors such as systemd signal every process of a job. */
+/**
+ * A script that deletes the directory when its input ends. It ignores signals, because supervisors such as systemd signal every
+ * process of a job.
+ */
 const SHELL_CLEANER = 'trap "" HUP INT TERM; read line; command -p rm -rf -- "$0"';
 const NODE_CLEANER = `process.stdin.resume().on('close', () =>
   require('node:fs').rmSync(process.argv[1], { recursive: true, force: true, maxRetries: 10 }))`;
