@@ -15,7 +15,7 @@ const NOT_TLS =
 /** Node.js's message for a server that closes the connection instead of answering the first handshake message. */
 const CLOSED_IN_HANDSHAKE = 'Client network socket disconnected before secure TLS connection was established';
 
-/** Go's wording, which operators search for, by OpenSSL's reason. */
+/** Maps OpenSSL's error reasons to Go's wording, which operators search for. */
 const REASONS: ReadonlyMap<string, string> = new Map([
   ['wrong version number', NOT_TLS],
   ['packet length too long', NOT_TLS],
