@@ -17,7 +17,7 @@ export class EventHistory {
   /** The size of the event in each slot, and their sum. */
   readonly #slotBytes: number[];
   #bytes = 0;
-  /** A restored ring is measured on first use, so a clone that is only saved is never measured. */
+  /** Whether the events' sizes are known. A restored history is measured on first use, so a clone that is only saved never is. */
   #isMeasured = false;
   #size = 0;
   #front = 0;
