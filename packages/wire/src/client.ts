@@ -46,7 +46,7 @@ export function connectGrpc(target: Target, options: ConnectOptions = {}): GrpcC
   return new Channel(target, options);
 }
 
-/** One wheel for all channels of a clock. */
+/** The deadline wheel of each clock, shared by all channels that use the clock. */
 const wheels = new WeakMap<Clock, DeadlineWheel>();
 
 function wheelOf(clock: Clock): DeadlineWheel {

@@ -7,7 +7,7 @@ import { LOOKUP_QUEUE_TIMEOUT_MS, LOOKUP_RETRY_MS, LOOKUP_TURN_MS, SLOW_LOOKUP_M
 import { setPausableTimeout } from '../pausable-timeout.ts';
 import { lookupDirectly } from './direct-lookup.ts';
 
-/** Both are keyed by name and options. A call of the system resolver may outlast the lookup that began it. */
+/** The pending lookups and system resolver calls, both keyed by name and options. A call may outlast the lookup that began it. */
 const lookups = new Map<string, Promise<LookupAddress[]>>();
 const systemCalls = new Map<string, Promise<LookupAddress[]>>();
 /** The lookups that wait until the system resolver is idle. */

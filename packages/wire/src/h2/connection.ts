@@ -39,7 +39,7 @@ export abstract class Http2Connection implements FrameRole, HeaderBlockSink, Str
   readonly #headerBlocks: HeaderBlocks;
   readonly #reader: FrameReader;
   readonly #unfinished = new StallTimer();
-  /** Set by every read, and cleared by `keepalive`. */
+  /** Whether data has arrived since the last `keepalive` check. */
   #heard = true;
   #lastHeardMs = 0;
   /** When the keepalive ping that awaits its ACK was sent; -1 if there is none. */

@@ -23,7 +23,7 @@ export interface Header {
   readonly lines: string;
 }
 
-/** The last header of each name, because most repeat from response to response. */
+/** The last formatted header of each name, cached because most headers repeat from response to response. */
 const recent = new Map<string, Header>();
 
 /** @throws TypeError for an invalid name or value */

@@ -74,7 +74,8 @@ export class NodeHttp {
   /** The pending responses of each socket, in request order. */
   readonly #answers = new Map<Socket, Set<NodeResponse>>();
   /**
-   * node:http does not report the size of an incomplete head, so each sweep charges the bytes read since the socket became idle.
+   * The memory charged for each idle socket's next request head. node:http does not report the size of an incomplete head, so
+   * each sweep charges the bytes read since the socket became idle.
    */
   readonly #nextHeads = new Map<Socket, { startBytes: number; readonly share: MemoryShare }>();
   readonly #memory: RequestMemory;

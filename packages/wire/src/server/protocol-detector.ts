@@ -16,7 +16,10 @@ const TLS_HANDSHAKE_RECORD = 22;
 export class ProtocolDetector {
   readonly #sockets: AcceptedSockets;
   readonly #connections: Connections;
-  /** Each server has its own queue, so that a storm of clients does not keep the peers from connecting. */
+  /**
+   * The queued TLS handshakes. Each server has its own queue, so that a storm of clients does not keep the peers from
+   * connecting.
+   */
   readonly #handshakes = new PacedWork(systemClock);
 
   constructor(sockets: AcceptedSockets, connections: Connections) {

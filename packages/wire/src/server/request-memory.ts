@@ -12,7 +12,7 @@ interface Holding {
 
 export class HttpRequestMemory implements RequestMemory {
   readonly #budget: SharedBudget;
-  /** In the order of their last progress. */
+  /** The requests that hold memory, starting with the one that has made no progress for longest. */
   readonly #holdings = new Set<Holding>();
   #heldBytes = 0;
 

@@ -2,7 +2,7 @@
 
 import { PREFACE } from '../h2/frame.ts';
 
-/** Three bytes are enough, because no registered HTTP/1.1 method begins with "PRI". */
+/** The number of bytes that identify the protocol. Three are enough, because no registered HTTP/1.1 method begins with "PRI". */
 const DECIDING_BYTES = 3;
 
 export type Protocol = 'http2' | 'http1' | 'undecided';
