@@ -4,7 +4,7 @@ import { type Entry, EntryType } from '@quorate/proto';
 import type { Log } from './log.ts';
 
 export class Delivery {
-  /** applied <= delivered <= the log's committed and durable indexes */
+  /** The last applied index. applied <= delivered <= the log's committed and durable indexes. */
   applied: number;
   #delivered: number;
   readonly #log: Log;

@@ -9,7 +9,7 @@ export const DEFAULT_LIMITS = {
   /** Unacknowledged appends to one follower. */
   windowAppends: 512,
   windowBytes: 32 * MIB,
-  /** Entries that one turn delivers for applying. */
+  /** The total size of the committed entries that one turn delivers to the state machine. */
   applyBytes: 64 * MIB,
   /** A leader refuses proposals while this much of their payload is uncommitted. */
   backlogBytes: 1024 * MIB,

@@ -6,10 +6,10 @@ import { committedByChanges } from './entries.ts';
 import { entryBytes } from './limits.ts';
 
 export class Log implements LogView {
-  /** durable <= handed <= last */
+  /** The last index that has been handed to the caller for writing. durable <= handed <= last. */
   handed: number;
   durable: number;
-  /** At most `last`. It can exceed `durable`, because the quorum need not include this member. */
+  /** The commit index, at most `last`. It can exceed `durable`, because the quorum need not include this member. */
   committed: number;
   /** The indexes of the membership changes that are not applied yet, in order. */
   changes: number[] = [];
