@@ -41,7 +41,7 @@ interface Stretch {
 
 /** Consecutive revisions that a search has read. */
 export interface Searched {
-  /** The first span that contains them; undefined if only the cluster has them. */
+  /** The first archive span that contains these revisions; undefined if only the running cluster has them. */
   readonly span: ReadSpan | undefined;
   readonly first: number;
   last: number;

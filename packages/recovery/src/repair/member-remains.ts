@@ -46,7 +46,10 @@ export interface MemberRemains {
   readonly history: History | undefined;
   /** Every possible member, according to the snapshot, the later entries and the store. */
   readonly members: readonly ClusterMember[];
-  /** The last entry that a restore wrote, and the last that a restore or a recovery wrote; 0 if the WAL shows none. */
+  /**
+   * The index of the last entry that a restore wrote, and of the last that a restore or a recovery wrote; 0 if the WAL shows
+   * none.
+   */
   readonly restoredAt: number;
   readonly offlineChangeAt: number;
   readonly wal: WalRemains;

@@ -51,7 +51,10 @@ export interface Rebuilt {
   readonly revision: number;
   readonly position: StorePosition;
   readonly v2: Uint8Array;
-  /** The `contentsOf` value of the result. A survivor later uses it to tell whether it has writes of its own. */
+  /**
+   * A fingerprint of the rebuilt data (`contentsOf`). The recovered member later uses it to tell whether it has accepted writes
+   * since.
+   */
   readonly contents: string;
   /** The members before the repair, which removes all but this one. */
   readonly members: ReturnType<ReplayState['members']>;
@@ -233,7 +236,7 @@ function highestRevision(
 }
 
 interface V2Start {
-  /** Undefined if there is none at or before the base. */
+  /** The serialized v2 store to replay onto. Undefined if no v2 state is available at or before the base's index. */
   readonly v2: Uint8Array | undefined;
   /** The replay begins after this index. */
   readonly index: number;

@@ -61,7 +61,7 @@ interface Rewound {
   readonly keptRecords: number;
   /** The requests that lead from `revision` to the store's last revision. */
   readonly requests: Iterable<Uint8Array>;
-  /** Puts back everything but the revisions. */
+  /** After the replay, restores the leases, alarms and consistent index that the store had before it was rewound. */
   restore(backend: Backend): void;
 }
 

@@ -9,13 +9,13 @@ import { HISTORY, stateAfter, writeBackup } from './member-files.ts';
 
 export interface SpanPlan {
   readonly log: readonly Entry[];
-  /** The indexes of its bases. */
+  /** The log indexes at which the archive span has a base snapshot. */
   readonly bases: readonly number[];
-  /** What the bases after the first hold, if that is not the log's state. */
+  /** A diverging log. If set, every base snapshot except the first is built from it instead of from `log`. */
   readonly forked?: readonly Entry[];
   readonly history?: string;
   readonly startMs?: number;
-  /** The indexes of the entries that a restart has replayed. */
+  /** The indexes of entries archived with revision 0 (unknown), as happens to entries replayed after a restart. */
   readonly undated?: readonly number[];
   readonly failure?: { readonly index: number; readonly error: Error };
 }

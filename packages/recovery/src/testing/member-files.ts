@@ -138,12 +138,12 @@ export interface MemberFiles {
   readonly log: readonly Entry[];
   /** What the store has applied: by default the log. Without entries there is no store. */
   readonly stored?: readonly Entry[];
-  /** The index of the `.snap` file, and the last one that the WAL no longer has. */
+  /** `snapshotAt` is the index of the `.snap` file. `purgedTo` is the last index that has been purged from the WAL. */
   readonly snapshotAt?: number;
   readonly purgedTo?: number;
   readonly history?: History;
   readonly memberId?: bigint;
-  /** The records with these texts are damaged. */
+  /** Texts that select the records to corrupt, in the store and in the WAL. */
   readonly inStore?: readonly string[];
   readonly inWal?: readonly string[];
 }
