@@ -12,7 +12,7 @@ export const REJECTIONS = [
   'forked',
   /** It has no entries, although it has run before. */
   'data-lost',
-  /** Its data predates history IDs, but it has never run in this history. */
+  /** It has run before, on data without a history ID, but never as a member of this history. */
   'stranger',
   /** Another process responds at its peer URL. */
   'duplicate',

@@ -1,10 +1,10 @@
-// What a member reveals about its automatic actions.
+// How a member reports which of its automatic actions are being delayed, and why.
 
 export type AutomaticAction = 'automatic defragmentation' | 'leadership transfer';
 
 export interface LastingWait {
   readonly action: AutomaticAction;
-  /** It names members as `member HEX_ID`, because metrics need no login. */
+  /** Why the action is delayed. The text refers to members only as `member HEX_ID`, because metrics need no login. */
   readonly reason: string;
   readonly seconds: number;
 }

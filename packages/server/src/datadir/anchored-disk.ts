@@ -81,7 +81,7 @@ export function hasFiles(paths: DataPaths): boolean {
   }
 }
 
-/** Any other disk than the real one is returned as it is. */
+/** Wraps the real disk in an `AnchoredDisk`. Any other disk is returned unchanged. */
 export function anchorable(disk: Disk, paths: DataPaths): Disk {
   return disk === nodeDisk ? new AnchoredDisk(paths) : disk;
 }
@@ -100,9 +100,9 @@ export class AnchoredDisk implements Disk {
   readonly #directories: readonly string[];
   /** Until this is set, the object behaves as the plain disk. */
   #anchors: { segment: Anchor; snapDir: Anchor; readonly onAbsent: (path: string) => void } | undefined;
-  /** Undefined once the member stops. */
+  /** The operations that wait for the files to return. Undefined once the member stops. */
   #waiting: (() => void)[] | undefined = [];
-  /** Locks the new segment. That needs its path, so it is put off until just before the rename, which can wait. */
+  /** Locks the new segment. Locking needs the path, so it is deferred until the rename, which waits for absent files. */
   #lockSegment: (() => void) | undefined;
 
   /** Set between `expectFiles` and `anchor`. */
@@ -230,7 +230,7 @@ export class AnchoredDisk implements Disk {
   }
 
   syncDirectoryAsync(path: string, done: DiskCallback, priority?: DiskPriority): void {
-    // The sync of an empty mount point succeeds too.
+    // Check the files again after the sync, because syncing an empty mount point succeeds too.
     const start = (ended: DiskCallback): void =>
       real.syncDirectoryAsync(
         path,
@@ -260,7 +260,7 @@ export class AnchoredDisk implements Disk {
     return source;
   }
 
-  /** Some file systems derive an inode number from the name. */
+  /** Anchors the renamed segment. Its inode number is read again, because some file systems derive it from the name. */
   #renamed(source: Anchor | undefined, path: string): void {
     if (source === undefined || this.#anchors === undefined) return;
     this.#anchors.segment = { path, identity: anchorAt(path).identity ?? source.identity };
@@ -286,7 +286,7 @@ export class AnchoredDisk implements Disk {
     };
     const ended: typeof done = (error, result) => {
       if (isGone(error) && this.#isAbsent(path)) wait();
-      // The files may have been away for only as long as the operation took.
+      // Retry once, because the files may have been absent only while the operation ran.
       else if (isGone(error) && !isRepeat && this.#anchors !== undefined)
         this.#whenPresent(path, start, done, true);
       else done(error, result);

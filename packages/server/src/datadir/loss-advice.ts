@@ -11,7 +11,7 @@ const REPLACE =
 export const REPLACE_ADVICE: string = `If ${REPLACE}`;
 const RESTORE_ADVICE = 'otherwise run "etcdutl snapshot restore" on a backup';
 
-/** `etcdutl recover` needs a WAL, so this does not name it. */
+/** The advice for a lost WAL. It does not suggest `etcdutl recover`, because that command needs a WAL. */
 export const LOST_WAL_ADVICE: string = `Check --wal-dir, and that its disk is mounted; if the WAL is lost and ${REPLACE}; ${RESTORE_ADVICE}`;
 
 export function repairAdvice(paths: DataPaths): string {

@@ -19,15 +19,15 @@ export const NEEDS_RESTART =
 export const lostFilesText = (detail: string): string =>
   `${FILES_LOST} (${detail}). If they were moved or unmounted, put them back before this member restarts, or it may start empty. ${REPLACE_ADVICE}`;
 
-/** The verdict was `exit`. */
+/** The member's files are lost, and `judgeRestart` has decided that the process must exit. */
 export class FilesLostError extends FatalError {}
 
-/** What a start would find at a member's paths. `no store`: it would write a new one, even if it has a separate WAL. */
+/** What a start would find at a member's paths. With `no store`, the start would create a store, even if --wal-dir holds a WAL. */
 export type PathContents = 'complete' | 'unwritable' | 'no WAL' | 'no store';
 
 export interface RestartFacts {
   readonly contents: PathContents;
-  /** No remount brings its WAL back. */
+  /** The member's WAL was deleted, so no remount brings it back. */
   readonly isWalDeleted: boolean;
   /** No remount brings its store back, so the open file may be the last copy. */
   readonly isStoreDeleted: boolean;
@@ -42,7 +42,7 @@ export interface RestartFacts {
  * liveness probe and keeps running, so it also recovers without a supervisor. `wait`: a restart could do harm.
  *
  * For example, three supervised members lose a shared volume. If they exited, they would restart on the bare mount points and found
- * an empty cluster, so they wait. If they cannot write to those mount points, no restart can found one, so they offer it.
+ * an empty cluster, so they wait. If they cannot write to those mount points, no restart can found one, so the verdict is `offer`.
  */
 export function judgeRestart(facts: RestartFacts): 'exit' | 'offer' | 'wait' {
   const { contents, isWalDeleted, isStoreDeleted, mayHoldLastCopy, othersServe } = facts;
@@ -65,7 +65,7 @@ export async function contentsAt(
   return hasStore ? 'no WAL' : 'no store';
 }
 
-/** Whether this process can neither create the directory nor write to it. An error that may pass proves nothing. */
+/** Whether this process can neither create the directory nor write to it. An error that may be transient proves nothing. */
 function isUnwritable(directory: string): boolean {
   try {
     accessSync(directory, constants.W_OK);

@@ -13,11 +13,11 @@ export interface LogFacts {
   readonly snapshotIndex: number;
   /** The last entry, or else that snapshot. */
   readonly end: WalPosition;
-  /** A restore that the replay would cross, because its `.snap` file is gone. */
+  /** The index of a restore whose `.snap` file is gone, so that the replay would begin before the restore. */
   readonly restoreIndex: number;
   /** That file held v2 data, which is in neither the store nor the log. */
   readonly hadRestoredV2: boolean;
-  /** The last recovery that the replay would cross, likewise. */
+  /** The index of the last recovery whose `.snap` file is gone, so that the replay would begin before the recovery. */
   readonly recoveryIndex: number;
   /**
    * A `.snap` file after `end` that this member took as the sole voter. It proves a loss, because a crash can leave only a

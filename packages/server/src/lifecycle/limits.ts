@@ -20,7 +20,10 @@ export const MAX_LEARNED_PEERS = 32;
 export const START_WATCH_INTERVAL_MS = 3000;
 /** Failed starts in a row after which the process exits. A disk that damages every copy would otherwise fill up. */
 export const MAX_ATTEMPTS = 4;
-/** Senders of streams that are remembered for the promotion. */
+/**
+ * How many IDs of members that opened a Raft stream to this one are remembered. A learner's promotion waits for most voters to do
+ * so.
+ */
 export const MAX_CALLERS = 1000;
 /** A member whose listed peer URL is not its own asks at this interval what responds there. */
 export const MOVE_WATCH_INTERVAL_MS = 2000;
@@ -38,7 +41,7 @@ export const MAX_HANDOVER_MS = 30_000;
 /** A call that its client would send to another member waits for the installation only this long. */
 export const HANDOVER_REFUSAL_MS = 250;
 
-/** Where the client ports apply flow control and backpressure. */
+/** The flow control windows and backpressure thresholds of the client ports. */
 export let streamWindowBytes = DEFAULT_LIMITS.streamWindowBytes;
 export let connectionWindowBytes = DEFAULT_LIMITS.connectionWindowBytes;
 export let outputHighWaterBytes = DEFAULT_LIMITS.outputHighWaterBytes;

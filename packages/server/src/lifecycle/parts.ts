@@ -18,7 +18,7 @@ export interface Seeds {
   readonly plan: FoundedCluster | string;
 }
 
-/** How a member that is waiting responds on its peer port. */
+/** How a process responds on its peer port while it has no member yet, and waits to found or join a cluster. */
 export interface Reception {
   standing(): WaitingStanding;
   /** A member of a cluster has sent a Raft request. */
@@ -42,7 +42,7 @@ export interface HealParts {
   readonly name: string;
   /** --initial-advertise-peer-urls */
   readonly peerURLs: readonly string[];
-  /** The peer URLs of --initial-cluster, even if its entry for this member is outdated. */
+  /** All peer URLs in --initial-cluster. The flag is not validated, so it may still have this member's former URL. */
   readonly listed?: readonly string[];
   /** False with --initial-cluster-state existing. */
   readonly mayFound: boolean;
@@ -54,7 +54,7 @@ export interface HealParts {
   readonly logger: Logger;
   readonly state: LifecycleState;
   readonly network: HealNetwork;
-  /** A value that a directory keeps for life, and that a copy of it does not get. */
+  /** Returns a directory's file system identity (inode number and birth time), used to detect a copied data directory. */
   readonly identifyDirectory?: (path: string) => string;
   /** Undefined without an archive. @throws Error (rejects) if the archive cannot be listed */
   readonly archiveHoldsData: ((signal: AbortSignal) => Promise<boolean>) | undefined;

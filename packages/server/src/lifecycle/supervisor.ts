@@ -13,7 +13,7 @@ export interface SupervisorOptions<I extends Instance> {
   onFatal(error: FatalError): void;
 }
 
-/** The instances that run one identity, one after the other. */
+/** The successive instances that run under one member ID. A restart on a new store begins the next instance. */
 interface Tenure<I> {
   readonly settings: StartSettings;
   /** Aborted when the member is to stop for good. */

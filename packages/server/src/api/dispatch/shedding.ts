@@ -24,7 +24,9 @@ import {
 import { methods } from './methods.ts';
 import { RefusalHistory } from './refusal-history.ts';
 
-/** etcd's Go client retries a write only after this text, which otherwise comes from its own balancer. */
+/**
+ * The error for a shed call. etcd's Go client retries a write only after this text, which otherwise comes from its own balancer.
+ */
 export const tryElsewhere = new EtcdError(GrpcCode.Unavailable, 'there is no connection available');
 
 const WATCH = methods.Watch.Watch.codec.path;
@@ -81,7 +83,10 @@ export class Shedding {
   readonly #history: RefusalHistory;
   /** The connections with a watch that could not be resumed elsewhere, as of the last review. */
   readonly #anchored = new Set<PeerInfo>();
-  /** The calls in `unlessShed`. Their number needs no limit here, because the work that they wait for is in bounded queues. */
+  /**
+   * The calls that wait for a login (see `unlessShed`). Their number needs no limit here, because the work that they wait for is
+   * in bounded queues.
+   */
   readonly #logins = new WaitingRoom<Waiter & { readonly call: CallContext }>(Number.POSITIVE_INFINITY);
   readonly #paused = new WaitingRoom();
   #reviewTimer: Timer | undefined;

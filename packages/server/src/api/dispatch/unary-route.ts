@@ -16,7 +16,7 @@ import { type Endpoint, PendingCall } from './pending-call.ts';
 import { failWith } from './status.ts';
 import { reportRefusal, unreadable } from './undecoded-call.ts';
 
-/** A call is paused only once. */
+/** Whether a call has already had the pause that precedes a sick member's refusal. It is paused only once. */
 type Turn = 'first' | 'paused';
 
 /** What a route needs of the dispatcher. */

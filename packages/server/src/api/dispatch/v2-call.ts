@@ -39,7 +39,7 @@ export class V2Call implements Caller {
   login: Caller['login'];
   /** The size of the body that was read. */
   bodyBytes = 0;
-  /** Whether the policy has counted it as waiting. */
+  /** Whether the request has been charged to the memory limit for waiting requests, so that it is not charged twice. */
   isWaiting = false;
   /** The parsed request on /v2/keys. */
   keyRequest: V2Request | undefined;

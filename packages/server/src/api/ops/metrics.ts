@@ -57,7 +57,7 @@ export interface Metrics {
   bindSettings(config: ServerConfig): void;
   /** Shows the calls of all methods registered by now. `extensive`: with their durations. */
   bindGrpc(router: GrpcRouter, extensive: boolean): void;
-  /** Shows the peer URLs of the members that still run on the data from before this cluster's restore. */
+  /** Shows the peer URLs of former members that still run on the data from before this cluster's restore or recovery. */
   survivorsFound(urls: Readonly<Record<'restored' | 'recovered', readonly string[]>>): void;
   render(): Promise<{ readonly contentType: string; readonly body: string }>;
 }

@@ -59,7 +59,10 @@ export const writeResponsesShare = 2;
 export const responseMemoryRetryMs = 10;
 /** How long it waits before it fails. Clients that read nothing have been disconnected by then. */
 export const responseMemoryTimeoutMs = 90_000;
-/** Its minimum wait at the head of the queue, because its predecessor's memory has only just been released. */
+/**
+ * A large range waits at least this long at the head of the queue before it fails, because the previous range has only just
+ * released its memory.
+ */
 export const responseMemoryGraceMs = 5_000;
 
 /** First chunk of a RangeStream; later chunks double while they stay below the byte goal. */

@@ -9,7 +9,7 @@ import { comparePositions } from './log-position.ts';
 /** A member that has moved with its own data directory waits this long for a process at its old peer URL, in case the disk is a clone. */
 export const MOVE_SILENCE_MS = 10_000;
 
-/** Why a process takes a member for its own former identity. */
+/** The evidence that a listed member is this process's own former identity, which the process wants to remove. */
 export type Claim =
   | { readonly by: 'own addition'; readonly isLearner: boolean }
   /** `leadsHere`: this process has responded at the URL, or the cluster has dialled it. */
@@ -19,16 +19,18 @@ export type Claim =
   /** Never enough: that member may be restarting, however long it takes. */
   | { readonly by: 'name' };
 
-/** What a recovered member has observed before it rejoins another survivor, which sets its own data aside. */
+/**
+ * What a recovered member has observed before it sets its own data aside and joins another member that was recovered separately.
+ */
 export interface ComparedLogs {
   readonly lastWrite: LogPosition;
   /** This member has taken no write since its recovery. */
   readonly isUnchanged: boolean;
-  /** Where the other survivor's log ended at its recovery, if it has reported that. */
+  /** Where the other member's log ended at its recovery, if it has reported that. */
   readonly otherLast: LogPosition | undefined;
 }
 
-/** What a recovered member has observed before it stops for another survivor, and keeps its data. */
+/** What a recovered member has observed before it stops, keeping its data, because a separately recovered member is serving. */
 export interface ServingSurvivor {
   /** Both were recovered from the same history. */
   readonly isSibling: boolean;
@@ -43,7 +45,7 @@ export type Step =
       readonly wasDialled: boolean;
       /** The flags have changed since they last agreed with the cluster. Otherwise an operator has changed the cluster's list. */
       readonly hasMoved: boolean;
-      /** The settings name another member of the cluster, or it has none. */
+      /** This member's settings name another member of the cluster, or the cluster has no other member. */
       readonly isConfigured: boolean;
       readonly leadsHere: boolean;
     }
@@ -51,7 +53,7 @@ export type Step =
       readonly step: 'set data aside';
       /** How the running cluster's history relates to the data's. */
       readonly relation: HistoryRelation | 'sibling';
-      /** The data is intact, so only a newer history justifies it. */
+      /** The data is intact, so it may be set aside only if the running cluster has a newer history. */
       readonly needsNewerHistory: boolean;
       readonly hasQuorum: boolean;
       /**

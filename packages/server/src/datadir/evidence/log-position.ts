@@ -2,7 +2,10 @@
 import { crc32c } from '@quorate/base';
 import type { LogPosition } from '../../contracts/peer-report.ts';
 
-/** A request's ID is at one end of its entry, depending on who encoded it. */
+/**
+ * A fingerprint covers this many bytes at each end of an entry, because the request ID is at either end, depending on the
+ * encoder.
+ */
 const FINGERPRINT_BYTES = 64;
 
 /** False if a log that ends at `last` certainly lacks the entry at `position`. */

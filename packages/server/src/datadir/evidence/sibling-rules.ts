@@ -1,4 +1,5 @@
-// Decides which of two survivors continues if each was recovered, and both serve. No I/O and no state.
+// Decides which of two members continues if each was recovered separately after a loss of quorum, and both serve. No I/O and no
+// state.
 import type { Backend } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
 import type { SurvivorPosition } from '../../contracts/healing.ts';

@@ -35,7 +35,7 @@ export interface AuthOptions {
   readonly cluster: Pick<Cluster, 'clusterId' | 'version'>;
   readonly log: AuthLog;
   readonly applyRules: () => ApplyRules;
-  /** The versions that members are known to run or to be limited to. They count until the cluster has decided on one. */
+  /** The versions that members are known to run or to be limited to. They are used until the cluster version has been decided. */
   readonly memberVersions: () => readonly (string | undefined)[];
 }
 

@@ -13,7 +13,7 @@ export interface Startup {
   readonly paths: DataPaths;
   /** Run in reverse order if the start fails. */
   readonly cleanups: (() => unknown)[];
-  /** Created last; the callbacks of earlier parts find them here. */
+  /** The member and its transport are created last, so the callbacks of components created earlier read them from here. */
   member?: Member;
   transport?: PeerTransport;
 }

@@ -52,7 +52,7 @@ export async function reopenWithFiles(
     try {
       return await open(isFirst);
     } catch (error) {
-      // The store's own calls do not pass through the disk, and the files may be back already.
+      // `hasMissedFiles` is not enough: the store's I/O bypasses `AnchoredDisk`, and the files may be back already.
       const mayHaveMissed = attempt.hasMissedFiles || !hasFiles(parts.paths) || (isFirst && isGone(error));
       if (!mayHaveMissed) throw error;
       parts.signal.throwIfAborted();

@@ -29,7 +29,10 @@ const CLIENT_CONNECTION_LIMIT = Math.floor(
 const PROBE_PATH =
   /^\/(health$|livez|readyz|metrics$|version$|grpc\.health\.|etcdserverpb\.(KV\/Range|Cluster\/MemberList|Maintenance\/(Status|Alarm|HashKV)|Auth\/(Authenticate|AuthStatus))$)/;
 
-/** Probes beyond the limit get less than half of the descriptors that clients leave to peers. */
+/**
+ * Extra connections for probes (`PROBE_PATH`) once the client limit is reached. They get less than half of the descriptors that
+ * remain for peers.
+ */
 export const PROBE_ROOM = {
   connections: Math.min(
     MAX_PROBE_CONNECTIONS,

@@ -19,7 +19,7 @@ import type { InstanceParts } from './shared.ts';
 export interface MemberWiring extends Pick<MemberOptions, 'onApplied' | 'onFatal'> {
   readonly network: InstanceNetwork;
   readonly damage: DamageResponse;
-  /** The index of a store that the previous instance has received. */
+  /** The key index of the store that the previous instance received in a snapshot. */
   readonly received: StagedIndex | undefined;
   readonly signal: AbortSignal;
   onReplaced(): void;

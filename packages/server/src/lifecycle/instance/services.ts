@@ -1,5 +1,5 @@
 // The background work beside a running member: backups, compaction, defragmentation, corruption checks, the quarantine, and the
-// search for the survivors of a recovery or a restore.
+// search for former members that still run on the data from before a recovery or a restore.
 
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { sideFile } from '../../datadir/side-files.ts';

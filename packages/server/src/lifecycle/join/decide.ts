@@ -63,7 +63,8 @@ export function decide(seen: Observation): Decision {
   const vacancy = vacancyWithoutQuorum(seen, eligible);
   if (vacancy !== undefined) return vacancy;
   const { unusable } = seen;
-  // If a majority was reverted, nobody can replace them. The member with the lost entries can still be elected.
+  // Restart on the reverted data: a reverted majority cannot be replaced, and the member that has the lost entries can still be
+  // elected.
   if (unusable?.trouble === 'reverted') return seen.hasListened ? { action: 'restart' } : AGAIN;
   if (unusable?.trouble === 'no store') {
     if (!seen.hasListened) return AGAIN;
@@ -75,7 +76,8 @@ export function decide(seen: Observation): Decision {
   // Nobody can replace a lone member, and the next start may be able to resync a damaged store.
   if (unusable !== undefined && (others.length === 0 || unusable.trouble === 'damaged store'))
     return seen.hasListened ? { action: 'exit', reason: unusable.message } : AGAIN;
-  // If the flags are wrong instead, this is a voter's only disk, and the quorum that this member waits for is waiting for it.
+  // Exit instead of waiting forever. If the data is not a copy and the flags are wrong, this is a voter's only disk, and the
+  // quorum needs this member.
   if (unusable?.trouble === 'copied' && seen.hasWaited === true)
     return {
       action: 'exit',
@@ -99,7 +101,7 @@ function sortOut(seen: Observation, others: readonly Peer[]) {
   // A cluster that is overruled is about to stop.
   const lasts = (peer: RunningPeer) => !running.some(({ standing }) => overrules(standing, peer.standing));
   const lasting = running.filter(lasts);
-  // A member that reboots or misses a survey still has its data.
+  // Use a silent peer's last response, because a member that reboots or misses a survey still has its data.
   const witnesses = trusted
     .map((peer): Peer => ({ ...peer, standing: peer.lastResponse ?? peer.standing }))
     .filter(isRunning)

@@ -86,7 +86,7 @@ class Search {
   readonly #permitted = new Set<bigint>();
   #attempts = 0;
   #keepsWritesBeyond: string | undefined;
-  /** Read once, and only after a recovery. */
+  /** The last writes in this member's WAL. They are read once, and only if a peer has reported a recovery. */
   #log: Pick<Observation, 'writes'> | undefined;
 
   constructor(parts: HealParts, unusable: UnusableData | undefined) {

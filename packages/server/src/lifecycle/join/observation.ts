@@ -33,7 +33,7 @@ export interface Observation {
   readonly formerId?: bigint | undefined;
   /** What its WAL holds, if a peer has reported a recovery and the WAL can be read. */
   readonly writes?: (LastWrites & { readonly memberId: bigint }) | undefined;
-  /** How a person keeps or gives up those writes. */
+  /** Advice that tells the operator how to keep or discard `writes`. */
   readonly choice?: string;
   /** This member's --max-learners. */
   readonly maxLearners?: number | undefined;
@@ -43,7 +43,7 @@ export interface Observation {
   readonly wasAdded?: boolean;
   /** The member that last served in that directory. Undefined for a copy. */
   readonly diskOwner?: bigint | undefined;
-  /** The file that shows that data to be a copy. */
+  /** The path of `member/home`, the file that reveals whether the data directory is a copy. */
   readonly homePath?: string;
   /** The clusters whose members have dialled this process. */
   readonly dialledBy?: readonly bigint[];

@@ -1,4 +1,4 @@
-// The members of an old history give way to a recovered or restored one, even if they have a quorum, and the writes that only
+// The members of an old history stop in favor of a recovered or restored one, even if they have a quorum, and the writes that only
 // they acknowledged would vanish. So the new history must not begin while that quorum runs. See ../../member/history/DESIGN.md.
 
 import { type Ability, countVoters } from '@quorate/admin/voters';
@@ -32,7 +32,7 @@ export const urlsOf = (members: readonly ClusterMember[]): string[] =>
 
 /**
  * Looks for a cluster that lists one of `ownURLs`, and whose voters run as a majority without them. It asks for member lists,
- * which Go etcd also serves. A running voter counts unless its standing says that it has lost its files. A stall
+ * which Go etcd also serves. A running voter counts unless its `Standing` says that it has lost its files. A stall
  * is only a timeout: that majority commits again as soon as its disks respond.
  * @returns the peer URLs of that majority; empty if there is none
  */
@@ -56,7 +56,7 @@ export async function runningQuorum(
     const cluster = await ask(candidate);
     const judged = (cluster?.members ?? []).map(async ({ isLearner, peerURLs }): Promise<Voter> => {
       if (isLearner) return { isLearner, urls: [], ability: 'failed' };
-      // Part of that cluster is running, so one lost request must not pass for a lost member.
+      // Ask twice: part of that cluster is running, so one lost request must not be taken for a lost member.
       const clusters = await Promise.all(peerURLs.map(async (url) => (await ask(url)) ?? ask(url, 2)));
       const url = peerURLs.find((_url, at) => clusters[at]?.clusterId === cluster?.clusterId);
       if (url === undefined) return { isLearner, urls: [], ability: 'failed' };
@@ -111,7 +111,7 @@ export async function expectNoQuorum(
   );
 }
 
-/** A recovery that continues keeps the first list, because it may have removed members since. @throws DiskError */
+/** A resumed recovery keeps the list of its first run, because it may have removed members since. @throws DiskError */
 export function recordFormerPeers(disk: Disk, paths: DataPaths, members: readonly ClusterMember[]): void {
   const file = sideFile(disk, paths, 'former-peers');
   if (!file.exists()) file.write(urlsOf(members).join('\n'));

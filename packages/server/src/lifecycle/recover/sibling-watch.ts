@@ -1,5 +1,6 @@
-// Survivors that could not reach each other at their first starts both serve. Neither lists the other, so Raft never brings
-// them together. A recovered member therefore keeps asking its former peers for as long as it is the only voter.
+// Two members that were recovered separately both serve if they could not reach each other at their first starts. Neither lists
+// the other, so Raft never brings them together. A recovered member therefore keeps asking its former peers for as long as it is
+// the only voter.
 
 import { DiskError, type Timer } from '@quorate/base';
 import type { MemberApi } from '../../contracts/member-api.ts';

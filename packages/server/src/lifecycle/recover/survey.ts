@@ -1,4 +1,4 @@
-// What a stopped member holds, read without changing its files, and which of several survivors to recover.
+// What a stopped member holds, read without changing its files, and which of several surviving members to recover.
 import { type Disk, FatalError } from '@quorate/base';
 import { AlarmAction, WalMetadata } from '@quorate/proto';
 import { type Entry, EntryType } from '@quorate/raft';
@@ -49,7 +49,7 @@ export function surveyMember(disk: Disk, dataDir: string, walDir?: string): Surv
   };
 }
 
-/** What members publish at each start, upkeep that a leader proposes even without clients, logins, and reads in the log. */
+/** Requests that do not count as writes: attributes published at each start, a leader's own maintenance, logins and auth reads. */
 const NOT_WRITES = [
   'clusterMemberAttrSet',
   'clusterVersionSet',

@@ -10,7 +10,7 @@ import { sideFile } from '../../datadir/side-files.ts';
 export interface StoredPosition extends SurvivorPosition {
   /** The peer URLs of the cluster before the recovery. */
   readonly peers: readonly string[];
-  /** What `contentsOf` gave at the end of the recovery. */
+  /** A fingerprint of the keys, users and roles at the end of the recovery (`contentsOf`). */
   readonly contents: string | undefined;
 }
 

@@ -18,7 +18,10 @@ interface Parts extends Omit<FirstStartParts, 'inquirer' | 'signal' | 'disk'> {
   readonly selfHeals: boolean;
 }
 
-/** The peer URLs of the former members that may have newer writes, by what has replaced their history. */
+/**
+ * The peer URLs of the former members that may have newer writes, grouped by whether a restore or a recovery replaced their
+ * history.
+ */
 export type Survivors = Readonly<Record<'restored' | 'recovered', readonly string[]>>;
 const NONE: Survivors = { restored: [], recovered: [] };
 

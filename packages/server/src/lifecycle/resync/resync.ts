@@ -27,7 +27,7 @@ import {
 import { resyncShortage } from '../local-data.ts';
 import { orderPath, type ResyncOrder, readOrder, removeOrder } from './resync-order.ts';
 
-/** Another source would not help. */
+/** The local disk has no room for the new store, so trying another source member would not help. */
 class NoRoom extends Error {}
 
 /** Points at which tests crash the process. */

@@ -21,7 +21,7 @@ export const BUFFER_BYTES = 64 * MIB;
 export const SEGMENT_BYTES = 256 * 1024;
 /** The size of a full log object or base part. A single entry may exceed it. */
 export let OBJECT_BYTES = 4 * MIB;
-/** Released segments that are kept for reuse. */
+/** How many freed segments of the upload buffer are kept for reuse. */
 export let SPARE_SEGMENTS = (2 * OBJECT_BYTES) / SEGMENT_BYTES;
 /** The ages of pending entries are tracked in at most this many groups. */
 export let MAX_AGE_GROUPS = 1000;

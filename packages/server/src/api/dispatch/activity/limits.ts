@@ -13,7 +13,10 @@ export const maxReportedRows = 100;
 export let maxWorkingRows = 4096;
 export let maxSlowestRequests = 20;
 
-/** The maximum length of a space scan's prefix, and of the part of a child's name that follows the prefix. */
+/**
+ * For the report of space usage by prefix (`SpaceRequest`): the maximum length of the requested prefix, and of the name of a key
+ * or directory directly below it.
+ */
 export const maxSpaceNameBytes = 1024;
 export const maxPrefixDepth = 6;
 /** The maximum number of prefixes under which one txn is counted. */

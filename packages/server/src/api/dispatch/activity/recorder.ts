@@ -38,7 +38,7 @@ export interface RequestDetails extends Origin {
 
 export interface MeteredRequest {
   readonly startedMs: number;
-  /** From `ActivityRecorder.weigh`. */
+  /** How many requests this one represents in the sample, or 0 if it is not sampled. From `ActivityRecorder.weigh`. */
   readonly weight: number;
   readonly bytesIn: number;
   readonly bytesOut: number;

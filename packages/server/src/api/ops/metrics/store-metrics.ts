@@ -12,7 +12,7 @@ export class StoreTimes implements BackendObserver, MvccObserver {
   readonly snapshots = new Histogram(exponentialBounds(0.01, 2, 17));
   readonly hashes = new Histogram(exponentialBounds(0.01, 2, 15));
   readonly revisionHashes = new Histogram(exponentialBounds(0.01, 2, 15));
-  /** These three in milliseconds. */
+  /** These three compaction histograms are in milliseconds instead of seconds. */
   readonly indexPauses = new Histogram(exponentialBounds(0.5, 2, 14));
   readonly removalPauses = new Histogram(exponentialBounds(1, 2, 13));
   readonly compactions = new Histogram(exponentialBounds(100, 2, 14));

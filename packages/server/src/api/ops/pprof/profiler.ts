@@ -7,7 +7,7 @@ const CPU_INTERVAL_MS = 10;
 const HEAP_INTERVAL_BYTES = 512 * 1024;
 /** CPU time per MiB of heap. Heaps of 150 and 400 MiB of small objects took up to 4.4 ms per MiB. */
 const PAUSE_MS_PER_MIB = 5;
-/** The default period of a cgroup's CPU quota. */
+/** How long `measureSlowdown` spins. It is the default period of a cgroup's CPU quota. */
 const SLOWDOWN_PROBE_MS = 100;
 
 export interface Profiler {

@@ -16,7 +16,7 @@ const kept = [
   'X-Etcd-Cluster-Id',
   'X-Etcd-Index',
 ];
-/** Present or not; their values depend on the log. */
+/** Headers that are compared only by their presence, because their values depend on the log. */
 const present = ['X-Raft-Index', 'X-Raft-Term'];
 
 /** `names`: texts of this member (ids, URLs) and what they are replaced by. */

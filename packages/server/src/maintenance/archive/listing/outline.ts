@@ -106,7 +106,7 @@ class SpanListing {
   #isUnordered = false;
   #lookbackEntries: number;
   #hasSkippedLogs = false;
-  /** The highest first index in the first listing. */
+  /** The highest `firstIndex` of the log objects seen in the first listing. A second listing ignores newer objects. */
   #newestFirstIndex = 0;
 
   constructor(name: SpanName, options: OutlineOptions) {
