@@ -41,7 +41,7 @@ export interface MemberParts {
   readonly snapshotter: Snapshotter;
   /** Whether its files are on this process's file system, where something else may delete them. */
   readonly hasRealFiles?: boolean;
-  /** The disk of its WAL and snapshots, if that waits for absent files. */
+  /** The disk of its WAL and snapshots, if it is an `AnchoredDisk`, which waits for missing files to return. */
   readonly anchoredDisk?: AnchoredDisk | undefined;
   readonly reserves: readonly SpaceReserve[];
   readonly backend: Backend;

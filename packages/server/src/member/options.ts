@@ -67,7 +67,10 @@ export interface CommonOptions extends Partial<MemberFields>, RenamedOptions {
   readonly compactsForSpace?: boolean;
   /** Watch the free disk space and keep a reserve, so that a full disk is not fatal. Default false. */
   readonly reservesSpace?: boolean;
-  /** Do not wait for the WAL even at the start. By default, a sole voter has synced its vote and leads when it is returned. */
+  /**
+   * Start without blocking on WAL syncs. By default, the start blocks, so a sole voter has synced its vote and is the leader when
+   * `createMember` returns it.
+   */
   readonly boundsSyncs?: boolean;
   /**
    * Allow for a disk that loses synced records. After truncating a torn tail, a member waits for the other voters before it

@@ -48,7 +48,7 @@ export const MAX_ANSWER_BYTES = 4 * 1024 * 1024;
 export const MAX_LEASE_ANSWER_BYTES = MAX_MESSAGE_BYTES;
 /** Largest body of a lease or hash request. */
 export const MAX_LEASE_REQUEST_BYTES = 64 * 1024;
-/** Forwarded renewals wait this long for the previous batch, or the maximum while many are in flight. */
+/** How long forwarded renewals wait for the previous batch. The maximum applies while many batches are in flight. */
 export const RENEWAL_BATCH_WAIT_MS = 10;
 export const MAX_RENEWAL_BATCH_WAIT_MS = 100;
 export let MANY_RENEWAL_BATCHES = 32;

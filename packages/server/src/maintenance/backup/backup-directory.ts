@@ -26,8 +26,8 @@ export interface Backup {
 export class BackupDirectory {
   readonly #pinnedPath: string;
   /**
-   * The directory's path by name, as of the start of the current backup. A backup
-   * may outlast the member, and with it `#pinnedPath`.
+   * `#pinnedPath` resolved to an ordinary path at the start of the current backup. A backup may outlast the member, and
+   * `#pinnedPath` is valid only while the member runs.
    */
   #path: string;
   readonly #prefix: string;

@@ -45,7 +45,7 @@ export interface AutoDefragOptions {
   readonly logger: Logger;
   /** Whether `--auto-defrag` is off. */
   readonly isLastResortOnly?: boolean;
-  /** Never rejects. */
+  /** Requests a peer's state (`Standing`). Never rejects. */
   ask(peerURLs: readonly string[]): Promise<Standing>;
 }
 

@@ -12,13 +12,13 @@ export const samplesPerInterval = 10;
 
 /** --auto-defrag looks at the store after this long, plus a random time of up to the same. */
 export const DEFRAG_CHECK_MS = 2000;
-/** Less free space is not worth a defragmentation. */
+/** The least gain in bytes for which a defragmentation is worthwhile. */
 export let DEFRAG_MIN_FREE_BYTES = 2 ** 20;
 /** The delay before a failed defragmentation is retried. */
 export const DEFRAG_RETRY_MS = 60 * 60_000;
 /** The same while writes are refused. It doubles with each failure, up to `DEFRAG_RETRY_MS`. */
 export const DEFRAG_URGENT_RETRY_MS = 10_000;
-/** On a full disk, this share of the file is worth a defragmentation. */
+/** On a full disk, the least gain for which a defragmentation is worthwhile, as a share of the file's size. */
 export const DEFRAG_MIN_GAIN_SHARE = 0.1;
 /** Even without the flag, a member defragments when its file grows while this share of it cannot be reused, */
 export const DEFRAG_STRANDED_SHARE = 0.2;

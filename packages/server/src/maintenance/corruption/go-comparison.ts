@@ -28,7 +28,7 @@ export class GoComparison {
   /** Each peer's last finding, and since when it has been the same. */
   readonly #previous = new Map<bigint, { readonly finding: Finding; readonly sinceMs: number }>();
   readonly #persist: Persist;
-  /** The revision at which this member had caught up. */
+  /** The store's revision when this member became ready; Infinity until then. */
   #startRevision = Number.POSITIVE_INFINITY;
   #timer: Timer | undefined;
   #stopped = false;

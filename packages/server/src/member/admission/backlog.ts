@@ -57,7 +57,10 @@ export class Backlog {
   /** Clients' writes that found no room, or that a check told to wait. */
   readonly #queue: RequestQueue<Ticket>;
   readonly #lanes = new WeakMap<object, Lane>();
-  /** A sink may submit another write, so it is not called while the backlog changes. */
+  /**
+   * Rejections that wait for `deliverRejections`. They are deferred because a sink may submit another write, which must not
+   * happen while the backlog is being changed.
+   */
   readonly #rejections: (() => void)[] = [];
   /** Writes are numbered as they arrive. This is the latest number. */
   #order = 0;

@@ -42,9 +42,9 @@ export interface Conditions extends RefusalState {
   isPassive(): boolean;
   checkPrefixQuota(ticket: Ticket): WriteDecision;
   checkV2Support(request: V2Request): WriteDecision;
-  /** Whether the disk has room for an entry that adds this much data, or for one that adds none. */
+  /** Whether the disk has room for an entry that adds `costBytes` of data, which may be 0. If so, the room is reserved. */
   claimDisk(costBytes: number): boolean;
-  /** True if compaction may still make room for a write. */
+  /** Asks for a compaction to make room for a write. False if compaction cannot help. */
   requestSpace(costBytes: number): boolean;
   /** Raises the NOSPACE alarm, then fails `sink` with noSpace. */
   outOfSpace(sink: ResultSink | undefined): void;

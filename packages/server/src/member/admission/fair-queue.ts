@@ -65,7 +65,10 @@ interface Share {
 class Rotation<Member extends Share> {
   readonly #fresh = new Deque<Member>();
   readonly #backlogged = new Deque<Member>();
-  /** The lists alternate, so that a stream of new connections cannot starve the others. */
+  /**
+   * Whether the last turn went to `#fresh`. It alternates with `#backlogged`, so that a stream of new connections cannot starve
+   * the others.
+   */
   #wasFresh = false;
 
   add(member: Member): void {

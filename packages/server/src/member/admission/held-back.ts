@@ -13,7 +13,7 @@ export interface QueuedCaller {
   readonly identity: Identity | undefined;
   /** One object for each connection. */
   readonly peer: PeerInfo;
-  /** The `order` that `Backlog.keepPlace` holds for its write. */
+  /** The position in its connection's write order that `Backlog.keepPlace` has reserved for this call. */
   place?: number | undefined;
   /** Default v3. */
   readonly api?: 'v2' | 'v3';
@@ -21,7 +21,7 @@ export interface QueuedCaller {
 
 export interface HeldBackCounts {
   readonly queue: QueueName;
-  /** `other` stands for all callers beyond the limit. */
+  /** The client's host, or `other` for all hosts beyond `maxHeldBackSeries`. */
   readonly client: string;
   /** Requests that wait now. */
   waiting: number;

@@ -5,10 +5,10 @@ import { memoryShare } from '../../contracts/memory.ts';
 /** Election timeouts after the loss of a leader during which new `hasleader` calls wait for the next one. */
 export const electionWaitTimeouts = 2;
 
-/** The calls in one waiting room, and their requests. */
+/** The most calls that one waiting room holds, and the most memory that their requests may take. */
 export const maxWaitingCalls = 20_000;
 export let maxWaitingRequestBytes = memoryShare(1 / 8, 256 * 1024 * 1024);
-/** Requests up to this size are not counted. */
+/** Requests up to this size do not count against `maxWaitingRequestBytes`. */
 export let usualRequestBytes = 512;
 
 /** Requests that may wait in the write queue, and in the read queue, and the memory that they may take in each. */

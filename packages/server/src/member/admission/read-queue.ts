@@ -5,7 +5,7 @@ import type { HeldBack, QueuedCaller } from './held-back.ts';
 import { freeReadsPerTurn, maxQueuedRequests, maxReadUnits, readUnitMs, streamTurnMs } from './limits.ts';
 import { RequestQueue } from './request-queue.ts';
 
-/** Exactly one of its methods is called, once. Neither may throw. */
+/** A read that waits in the queue. Exactly one of its methods is called, once. Neither may throw. */
 export interface WaitingRead {
   takeTurn(): void;
   failed(error: EtcdError): void;

@@ -12,7 +12,10 @@ import type { Sickness } from '../../contracts/fitness.ts';
  */
 export type ClientKind = 'go' | 'quorate' | 'grpc-js' | 'grpc-java' | 'other';
 
-/** Here, a request is a call that needs the cluster and has certainly not been proposed. */
+/**
+ * The type of a call, and whether it is new or already in progress. `request` means a call that needs the cluster and has
+ * certainly not been proposed.
+ */
 export type CallKind =
   | 'new-request'
   | 'waiting-request'

@@ -7,7 +7,7 @@ import type { Pool } from './write-window.ts';
 
 export class Ticket {
   op: RaftOp | InternalOp;
-  /** Undefined once it has failed. */
+  /** Receives the write's result. Undefined once the write has failed. */
   sink: ResultSink | undefined;
   /** Its position among all arrivals at this member. */
   readonly order: number;
@@ -52,7 +52,7 @@ export class Ticket {
 
 /** The writes of one connection. */
 export class Lane {
-  /** The calls that are still in the dispatcher, by ascending order. */
+  /** The positions that `Backlog.keepPlace` has reserved for calls that are still in the dispatcher, in ascending order. */
   places: Map<number, { readonly cancelled: boolean }> | undefined = undefined;
   /** The number of proposed writes, and their lowest auth revision since that number was last 0. */
   proposed = 0;

@@ -28,7 +28,10 @@ export class Digests {
   /** A ring of pairs, v3 and v2. */
   readonly #ring = new Int32Array(2 * DIGEST_ENTRIES);
   readonly #peers = new Map<bigint, Peer>();
-  /** Both are 0 until the replay has reached the store. */
+  /**
+   * The first and last log index whose digests were recorded. Both are 0 until the replay has reached the store's consistent
+   * index.
+   */
   #firstIndex = 0;
   #lastIndex = 0;
 

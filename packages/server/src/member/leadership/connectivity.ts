@@ -26,7 +26,10 @@ export class Connectivity {
   /** The number of leadership offers made. Each doubles the delay before the next. */
   #offers = 0;
   #lastGainMs = 0;
-  /** The target of the last offer, if this member has a higher priority. The offer is removed from `#offers` if it succeeds. */
+  /**
+   * The target of the last offer, if this member has a higher priority than that target. If the target becomes the leader, the
+   * offer does not count in `#offers`.
+   */
   #exempt: bigint | undefined;
 
   constructor(context: MemberContext, reports: PeerReports) {

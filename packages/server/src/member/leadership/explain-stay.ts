@@ -1,4 +1,4 @@
-// Says why a leader stays although another voter reaches more members or has a higher priority.
+// Explains why a leader keeps its leadership although another voter reaches more members or has a higher priority.
 import { hex64 } from '@quorate/base';
 import type { Situation, Voter } from './choose-leader.ts';
 import type { Connectivity } from './connectivity.ts';

@@ -89,8 +89,8 @@ export class StateMachine {
   readonly #applier: Applier;
   readonly #v2: V2Store;
   /**
-   * Membership updates from v2 entries. The first also writes to the backend; the
-   * second is for replayed entries that it already has.
+   * Apply the membership updates of v2 entries. `#newMembership` also writes them to the backend. `#seenMembership` is for
+   * replayed entries, which the backend already has.
    */
   readonly #newMembership: V2Membership;
   readonly #seenMembership: V2Membership;

@@ -58,7 +58,7 @@ export class PrefixQuotas {
   /** Made from the writes in flight when they are needed, and kept for at most one turn. */
   readonly #projections = new Map<Quota, Projection>();
   #writtenKeys: KeySet | undefined;
-  /** The store's revision when the first of those caches was filled; 0 if they are empty. */
+  /** The store's revision when `#projections` or `#writtenKeys` was first filled; 0 while both are empty. */
   #cachedRevision = 0;
 
   constructor(options: PrefixQuotasOptions) {

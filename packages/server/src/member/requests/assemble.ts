@@ -26,7 +26,7 @@ export interface Queues {
   /** Undefined if no prefix has a quota. */
   readonly prefixQuotas: PrefixQuotas | undefined;
   start(): void;
-  /** Lets the owners of unproposed requests refuse them. */
+  /** Passes on that this member is sick, so that the queues can refuse requests that have not been proposed. */
   shed(sickness: Sickness): void;
   /** Expires and retries what is waiting. */
   tick(nowMs: number): void;

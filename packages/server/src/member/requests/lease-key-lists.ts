@@ -24,7 +24,7 @@ export interface KeyListRequest {
   /** The lease was revoked while it was listed. */
   notFound(): void;
   failed(error: EtcdError): void;
-  /** It had to wait for another list, and must be evaluated again. */
+  /** Called when the list that this request waited for is finished. The request must then be evaluated again. */
   resume(): void;
 }
 

@@ -19,7 +19,10 @@ import type { ReadSink } from '../../contracts/member-api.ts';
 import { MAX_QUEUED_READS, MAX_ROUNDS_IN_FLIGHT, READ_INDEX_RETRY_MS } from '../limits.ts';
 import { RoundPacer, type RoundStart } from './round-pacer.ts';
 
-/** Fewer requests than this are made per millisecond, so a restarted member's counter starts above its old values. */
+/**
+ * The request counter starts at the wall time in milliseconds times this. Fewer requests are made per millisecond, so a restarted
+ * member's counter starts above its old values.
+ */
 const COUNTS_PER_MS = 1000;
 
 export interface ReadBarrierHooks {
@@ -93,7 +96,7 @@ export class ReadBarriers {
   /** The last round whose read index is applied. */
   #lastApplied = NO_ROUND;
   roundsStarted = 0;
-  /** For metrics. */
+  /** For metrics: the read index rounds that timed out, and those that a leader change interrupted. */
   slow = 0;
   failed = 0;
 

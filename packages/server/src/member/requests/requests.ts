@@ -39,7 +39,7 @@ export interface RequestsOptions extends RefusalState {
   readonly backlog: Backlog;
 }
 
-/** Stands for all connections that an embedding program names. */
+/** The one caller to which all writes of an embedding program are attributed if they name a connection. */
 const EMBEDDER: QueuedCaller = {
   identity: undefined,
   peer: { remoteAddress: '', remotePort: 0, encrypted: false, tlsCommonName: undefined },

@@ -86,7 +86,7 @@ export class TestPlace {
   async crash(member: Member): Promise<void> {
     this.backend = this.backend?.crash();
     member.reportFailure(new FatalError('power failure'));
-    // The crashed backend never responds, but the WAL is released first.
+    // Do not await stop(): it hangs on the crashed backend, which never responds. It releases the WAL before it gets there.
     void member.stop().catch(() => {});
     for (let turn = 0; turn < 10; turn++) await new Promise((resolve) => setImmediate(resolve));
     // The WAL stays locked until a write on another thread has ended.

@@ -6,7 +6,7 @@ import type { MemberContext } from '../member-parts.ts';
 
 /** A compaction that removes nothing for this long may be waiting for disk space itself. */
 const STALLED_AFTER_MS = 3000;
-/** Well within the default timeout of `etcdctl defrag`. */
+/** How long a defragmentation first waits for a running compaction. It is well within the default timeout of `etcdctl defrag`. */
 const FIRST_WAIT_MS = 2000;
 const POLL_MS = 100;
 
@@ -29,13 +29,16 @@ async function compactionEnds(
 }
 
 export interface Defragmentation {
-  /** The compaction that had finished before it, or 0. */
+  /** The revision of the compaction that had finished before the defragmentation, or 0. */
   readonly compactRevision: number;
   /** Whether pages were merged unconditionally. Otherwise they were merged only if that saved much space. */
   readonly mergesPages: boolean;
 }
 
-/** While writes are refused, a few percent of space may decide whether they resume. */
+/**
+ * Whether the member refuses writes for lack of space. Pages are then always merged, because a few percent of space may decide
+ * whether writes resume.
+ */
 const refusesWrites = ({ alarms, room }: Parts): boolean => alarms.noSpace || room.isFull;
 
 export function mayMergePages(parts: Parts, last: Defragmentation | undefined): boolean {

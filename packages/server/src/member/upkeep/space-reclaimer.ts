@@ -11,7 +11,10 @@ type Parts = Pick<
 >;
 
 const HIGH_SHARE = 0.8;
-/** A follower gives the leader time to act, but does not rely on it: the leader may have other settings. */
+/**
+ * The share of the quota at which a follower compacts. It is above `HIGH_SHARE` to let the leader act first. A follower cannot
+ * rely on the leader, which may have other settings.
+ */
 const FOLLOWER_HIGH_SHARE = 0.9;
 const WARNING_INTERVAL_MS = 10 * 60_000;
 /** After this many compactions in a row that left no room, the current data is what fills the quota. */

@@ -13,7 +13,7 @@ import { QUORUM_WAIT_MS } from '../limits.ts';
 
 export interface HealingService
   extends Pick<MemberStanding, 'foundedWith' | 'acceptsChanges' | 'processToken' | 'maxLearners'> {
-  /** `contents` is the result of `contentsOf` at the end of the recovery. */
+  /** Where this member's recovery started the new history. `contents` is the result of `contentsOf` at the end of the recovery. */
   readonly recovery?: (SurvivorPosition & { readonly contents?: string | undefined }) | undefined;
   readonly member: Pick<
     MemberApi,
@@ -29,7 +29,7 @@ export interface HealingService
   };
 }
 
-/** Responses to a promotion that come from the leader's own check, or from apply. */
+/** The promotion errors that are final, because they come from the leader's own check or from apply. */
 const PROMOTION_VERDICTS: readonly unknown[] = [
   errors.learnerNotReady,
   errors.memberNotLearner,

@@ -62,7 +62,7 @@ class ThreadSource implements StoreSource {
   /** Keeps the store's file open, and its pages from being reused, while the worker reads them. */
   #hold: BackendSnapshot | undefined;
   #ended: Promise<void> | undefined;
-  /** Why the backend has ended it. */
+  /** The error with which the backend ended this snapshot. Later reads fail with it. */
   #reason: Error | undefined;
 
   constructor(backend: LmdbBackend) {

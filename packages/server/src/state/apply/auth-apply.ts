@@ -17,9 +17,9 @@ export interface AuthApplyOptions {
   readonly tokens: SimpleTokens | undefined;
   readonly passwords: EntryPasswords;
   readonly leaseKeys: LeaseKeys;
-  /** Follows the cluster version. */
+  /** The password and token rules for the current cluster version. */
   readonly ruleSet: () => RuleSet;
-  /** Follows the Go members' release. */
+  /** The apply rules of the Go members' release. */
   readonly applyRules: () => ApplyRules;
   readonly kvRevision: () => number;
   readonly onChange: (op: LogOp) => void;

@@ -15,7 +15,7 @@ import { UNFETCHED_PICKED_KEYS } from './limits.ts';
 import { readLimit } from './ranges/range-order.ts';
 import { branchesOf, type Predict } from './txn-forecast.ts';
 
-/** Who may want the records. */
+/** Who needs the records that a request reads: its client, or watchers of previous values. */
 export interface Readers {
   /** A client waits for the result. */
   readonly wantResult: boolean;

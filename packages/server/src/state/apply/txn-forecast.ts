@@ -57,7 +57,7 @@ export function branchesOf(
 
 export interface TxnCosts<Store> {
   ofCompare(compare: Compare, store: Store): number;
-  /** Not called for a nested txn. */
+  /** The cost of one operation. It is not called for a nested txn. */
   ofOp(op: RequestOp, store: Store): number;
 }
 

@@ -100,7 +100,7 @@ export function* encodeResponsesInSteps(
   return bytes;
 }
 
-/** Fields that have yet to be copied into a response. */
+/** Encoded fields that have yet to be copied into a response at `offset`. */
 interface Gap {
   readonly fields: Uint8Array;
   readonly offset: number;

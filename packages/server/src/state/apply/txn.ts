@@ -88,7 +88,7 @@ export function checkRevisionOf(
   if (range.revision < store.compactRevision) throw errors.compacted;
 }
 
-// etcd's metrics count several reads of one txn as a txn of their own, in addition to its writes.
+// If a txn reads more than one range, etcd's txn counter goes up by one for those reads, separately from the txn's writes.
 function countReads(store: MvccStore, rangesBefore: number): void {
   if (store.counters.ranges - rangesBefore > 1) store.counters.txns++;
 }

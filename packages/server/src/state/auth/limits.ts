@@ -11,7 +11,10 @@ export const MAX_AUTH_BYTES = RAM_BYTES / 3;
 export let AUTH_CACHE_BYTES = memoryShare(1 / 128);
 /** The budget for cached key ranges that are kept packed, outside the heap. */
 export let CACHED_RANGES_BYTES = RAM_BYTES / 32;
-/** One user's key ranges have 32-bit offsets. This leaves a margin for the grants that are in flight. */
+/**
+ * The size limit of one user's key ranges. Their offsets have 32 bits, and this leaves a margin for the grants that are in
+ * flight.
+ */
 export const MAX_RANGES_BYTES = 2 ** 31;
 
 /** Estimates of the heap that a record takes while it is encoded and once decoded, and that a user's key ranges take. */
@@ -52,7 +55,7 @@ export const MAX_PENDING_JWTS = 1024;
 /** While tokens are in use, the key files are read again this often. */
 export const JWT_KEY_RELOAD_MS = 1000;
 
-/** From this length on, `Buffer.compare` is worth the cost of its call. */
+/** Keys of at least this length are compared with `Buffer.compare`. For shorter ones, a loop is faster than the call. */
 export let LONG_PERMISSION_KEY_BYTES = 64;
 /** A record up to this length is a latin-1 string, which then takes less of the heap than the header of a buffer. */
 export let MAX_STRING_RECORD_BYTES = 160;

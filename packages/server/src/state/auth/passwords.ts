@@ -29,7 +29,7 @@ const bcryptUnavailable = new EtcdError(
 /** The request on whose behalf work is queued. Work for a cancelled request is skipped. */
 export interface Cancellable {
   readonly cancelled: boolean;
-  /** Without it, checks wait in the order of their arrival. */
+  /** Schedules this request's password checks fairly among callers. Without it, checks wait in the order of their arrival. */
   readonly inTurn?: InTurn | undefined;
 }
 

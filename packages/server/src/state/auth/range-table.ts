@@ -20,7 +20,7 @@ export class RangeTable {
   #usedBytes = 0;
   #count = 0;
 
-  /** A range takes its key and its end, or one byte in place of an empty end. */
+  /** In `maxBytes`, allow for each range's key and its end. An empty end takes one byte. */
   constructor(maxRanges: number, maxBytes: number) {
     this.#bytes = Buffer.alloc(maxBytes);
     this.#rows = new Uint32Array(COLUMNS * maxRanges);

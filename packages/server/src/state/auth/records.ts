@@ -36,7 +36,7 @@ export class Records<T extends { readonly name: Uint8Array }> {
   readonly #itemBytes = new WeakMap<Uint8Array, number>();
   /** The total over all records. */
   encodedBytes = 0;
-  /** Each of a user's roles and of a role's permissions is a field. */
+  /** The number of protobuf fields in all records. Each of a user's roles and of a role's permissions is one field. */
   fields = 0;
   /** The maximums of any single record since startup. */
   maxEncodedBytes = 0;

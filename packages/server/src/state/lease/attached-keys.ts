@@ -23,13 +23,13 @@ interface PassedChecks {
 }
 
 export class AttachedKeys {
-  /** By the lease's row. */
+  /** The slot of each lease's first key, and its number of keys, by the lease's row. */
   readonly #first = new Column(Int32Array, NO_ROW);
   readonly #counts = new Column(Int32Array);
-  /** By the key's slot. They have a meaning only between `attach` and `detach`. */
+  /** The links of the lists, by the key's slot. They have a meaning only between `attach` and `detach`. */
   readonly #next = new Column(Int32Array, NO_ROW);
   readonly #previous = new Column(Int32Array, NO_ROW);
-  /** By the lease's row. */
+  /** The permission checks that each lease's keys have passed, by the lease's row. */
   readonly #checks = new Map<number, PassedChecks>();
   readonly #listings: KeyListing[] = [];
   keyOf: ((slot: number) => string) | undefined;

@@ -6,7 +6,7 @@ import { MAX_COUNTDOWN_STEP_MS } from './limits.ts';
 
 export class Countdown {
   readonly #clock: Clock;
-  /** By the lease's row, on the scale of `elapsedMs`. */
+  /** The deadline of each lease, by its row, on the scale of `elapsedMs`. */
   readonly #deadlines = new Column(Float64Array, Number.POSITIVE_INFINITY);
   #isRunning = false;
   #elapsedMs = 0;

@@ -7,7 +7,7 @@ export class ExpirySpread {
   readonly #counts = new Map<number, number>();
   /** Maps a full second to a later one. All seconds between them are full too. */
   readonly #next = new Map<number, number>();
-  /** The most by which any count is too low. */
+  /** How often `#forgetSparseSeconds` has decremented the counts, and thus the most by which any count is too low. */
   #uncounted = 0;
 
   constructor(perSecond: number) {

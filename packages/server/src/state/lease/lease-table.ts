@@ -23,8 +23,8 @@ function idAt(keys: Column, row: number): bigint {
 /** Lease state for one period as the primary lessor (the leader). A demotion discards it. `Lease` explains the fields. */
 export class Epoch {
   /**
-   * NEVER until the lease has been given its deadline in this epoch. For an
-   * overdue lease, the time at which it is reported again.
+   * Each lease's deadline, or NEVER until it has been given one in this epoch. For an overdue lease, the time at which it is
+   * reported again.
    */
   readonly expiries = new Deadlines();
   readonly checkpoints = new Deadlines();

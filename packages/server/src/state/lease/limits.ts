@@ -19,7 +19,7 @@ export let LEASE_REVOKES_PER_BATCH = 500;
 /** After a promotion at most this many leases fall due in one second. */
 export let LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION = 10_000;
 
-/** Seconds for which that number is tracked. */
+/** The most distinct seconds for which `ExpirySpread` counts the leases that fall due. */
 export const MAX_COUNTED_SECONDS = 30_000;
 
 /** Leases in one step of a list. */
@@ -57,7 +57,7 @@ export const LEASE_WAITERS_PER_LEASE = 1024;
 
 assert(MAX_COUNTDOWN_STEP_MS > LEASE_TICK_MS, 'a regular tick is no pause');
 
-/** From this length on, `Buffer.compare` is worth the cost of its call. */
+/** Keys of at least this length are compared with `Buffer.compare`. For shorter ones, a loop is faster than the call. */
 export let LONG_LISTED_KEY_BYTES = 128;
 
 tunable({ LEASE_REVOKES_PER_BATCH }, (value) => (LEASE_REVOKES_PER_BATCH = value));

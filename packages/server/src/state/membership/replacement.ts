@@ -15,8 +15,8 @@ export function shellWord(text: string): string {
 }
 
 /**
- * If all members have changed their peer URLs, they dial each other's old ones,
- * so no leader can be elected to record the new ones.
+ * The advice for a cluster whose members have all changed their peer URLs. They dial each other's old ones, so no leader can be
+ * elected to record the new ones.
  */
 export const ALL_MOVED_ADVICE: string =
   'If all members have moved, no quorum can record their new peer URLs. Either start them at their old addresses and move one at a time, or stop them all, ' +

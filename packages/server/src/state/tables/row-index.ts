@@ -5,7 +5,10 @@ import { Column, NO_ROW } from './column.ts';
 
 const ROWS_PER_BUCKET = 2;
 
-/** Keeps clients from choosing keys that collide. Row numbers do not depend on it, so simulations still replay. */
+/**
+ * A random hash seed, which keeps clients from choosing keys that collide. Row numbers do not depend on it, so simulations still
+ * replay.
+ */
 const SEED = systemRandom.nextUint32();
 
 export class RowIndex {

@@ -19,7 +19,7 @@ import type { ObjectStore, Skip } from './object-store.ts';
 import { findCredentials } from './s3-credentials.ts';
 import { WebIdentity } from './web-identity.ts';
 
-/** For a caller that would lose its work if a request failed. */
+/** Extends the retries of S3 requests, for a caller that would lose its work if a request failed. */
 export interface RetryPolicy {
   /** How long to repeat a request. It applies once the server has responded, so that a wrong endpoint fails at once. */
   readonly forMs: number;

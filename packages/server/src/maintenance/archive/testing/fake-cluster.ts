@@ -34,7 +34,7 @@ export class FakeCluster {
   members: FakeMember[] = [];
   /** Entry n has the text `texts[n - 1]` and leads to revision n. */
   texts: string[] = [];
-  /** These three apply to the members that start next. */
+  /** The cluster ID, ancestors and recipients that members get when they start. Running members keep theirs. */
   clusterId = 7n;
   ancestors: readonly string[] | undefined;
   recipients = '';

@@ -1,4 +1,5 @@
-// A store that lists in pages: in order and with skips like a bucket, or shuffled like a directory.
+// An object store for tests that lists names in pages. It either sorts them and honors `Skip`, like an S3 bucket, or shuffles
+// them, like a directory.
 import { emptyBytes, type Random } from '@quorate/base';
 import { MemoryStore } from '../stores/memory-store.ts';
 import type { Skip } from '../stores/object-store.ts';

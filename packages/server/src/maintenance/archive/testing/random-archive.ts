@@ -1,4 +1,5 @@
-// The names of a random archive: several clusters and histories, lost and overlapping objects, pauses, and clocks that jumped.
+// Generates the object names of a random archive, with several clusters and histories, lost and overlapping objects, pauses, and
+// clocks that jumped.
 import type { Random } from '@quorate/base';
 import { headName } from '../format/heads.ts';
 import { baseObjectName, baseStem, logName, type Mark, NO_HISTORY, spanFolder } from '../format/names.ts';

@@ -6,7 +6,7 @@ export interface ArchivedMember {
   readonly memberId: bigint;
   readonly clusterId: bigint;
   readonly settings: ApplySettings;
-  /** Lower-case letters and digits. */
+  /** The ID of the member's history. It consists of lower-case letters and digits. */
   history(): string;
   /** The histories that this one was restored or recovered from. */
   ancestors?(): readonly string[] | undefined;
@@ -15,7 +15,10 @@ export interface ArchivedMember {
   isSuspect(): boolean;
   /** Resolves once everything that is committed now has been applied. */
   catchUp(): Promise<void>;
-  /** The v2 store and the bbolt file at one index. `pinning` is called in the turn of each attempt; the last one counts. */
+  /**
+   * Opens the v2 store and the bbolt file at one log index. Pinning that state may take several attempts. Each calls `pinning` in
+   * the turn in which it reads the applied index, so the last call sees the returned state.
+   */
   openState(pinning: () => void): Promise<{ readonly v2: Uint8Array; readonly store: StoreFile }>;
 }
 

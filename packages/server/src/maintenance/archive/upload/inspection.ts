@@ -20,7 +20,10 @@ import { baseIntervalMs } from './upkeep.ts';
 import type { UploadContext } from './upload-context.ts';
 
 export interface Defect {
-  /** `base` also covers a hole in the log after the newest base. A new base fixes both. */
+  /**
+   * What the archive span lacks: a readable head file, or a base snapshot. `base` also covers a gap in the log after the newest
+   * base snapshot, because a new one fixes that too.
+   */
   readonly lacks: 'head' | 'base';
   /** No member has added anything to the span for a while, so nobody is repairing it. */
   readonly isUnattended: boolean;

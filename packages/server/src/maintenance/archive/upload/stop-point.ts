@@ -1,5 +1,5 @@
-// The log position (`Point`) at which a member last stopped, in its data
-// directory. Without it, a restart may begin a new archive span.
+// Reads and writes the file in the data directory that records the log position (`Point`) at which the member last stopped.
+// Without it, a restart may begin a new archive span.
 import { type Disk, readWholeFile } from '@quorate/base';
 import { replaceSmallFile } from '@quorate/host';
 import { sidePath } from '../../../datadir/side-files.ts';

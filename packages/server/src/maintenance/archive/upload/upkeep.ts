@@ -45,7 +45,7 @@ export class Upkeep {
   /** Since when the span has had no base from which its newest entry can be reached. */
   unrestorableSinceMs: number | undefined;
 
-  /** @param onRepaired called when a span that could not be restored has a base */
+  /** @param onRepaired called after a new base snapshot has made the archive span restorable again */
   constructor(context: UploadContext, onRepaired: () => void) {
     const { clock, retentionMs } = context;
     this.#context = context;

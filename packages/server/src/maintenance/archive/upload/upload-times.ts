@@ -12,7 +12,10 @@ export class UploadTimes {
   readonly #rule: CutoffRule;
   /** The first and last time in each period of `maxGapMs`, counted back from now. No gap within a period exceeds `maxGapMs`. */
   #periods = new Map<number, { firstMs: number; lastMs: number }>();
-  /** Going back two periods with uploads adds at least `maxGapMs`, so the cutoff lies within this many such periods. */
+  /**
+   * How many of the newest `#periods` must be kept to find the cutoff. Every two of them account for at least `maxGapMs` of the
+   * retention.
+   */
   readonly #neededPeriods: number;
 
   constructor(rule: CutoffRule) {

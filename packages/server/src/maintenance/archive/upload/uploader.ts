@@ -23,7 +23,7 @@ import { hasRecipients } from './recipients.ts';
 import { Upkeep } from './upkeep.ts';
 import type { UploadContext } from './upload-context.ts';
 
-/** A span whose log is known to be this member's, up to `archived`. */
+/** The archive span that this member continues. Its log is known to equal this member's up to `archived`. */
 interface OwnSpan {
   readonly folder: string;
   readonly head: HeadFile;

@@ -20,7 +20,7 @@ export interface RangeReadingOptions {
 export class RangeReading {
   /** The encoded `kvs` fields so far. */
   readonly body: RangeBody;
-  /** These two are set by the last step. */
+  /** The `count` and `more` fields of the response. The last step sets them. */
   count = 0;
   more = false;
   readonly #request: RangeRequest;
