@@ -7,7 +7,7 @@ import { without } from './state.ts';
 const MAX_TTL = 9_000_000_000;
 /** The longest election timeout of any test. */
 const ELECTION_SECONDS = 3;
-/** A member raises a short TTL to a minimum, and a new leader extends every lease. */
+/** The minimum to which a member raises a short TTL, and the most by which a new leader extends every lease. */
 const MIN_TTL_SECONDS = Math.ceil(1.5 * ELECTION_SECONDS);
 const EXTENSION_SECONDS = 2 * ELECTION_SECONDS;
 /** No test keeps a lease for longer without renewing it. */

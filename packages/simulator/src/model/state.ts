@@ -59,7 +59,7 @@ export interface State {
   readonly v2: V2State;
 }
 
-/** `state` is the same object as before if the request changed nothing. */
+/** The outcome of one request. `state` is the same object as before if the request changed nothing. */
 export interface Step {
   readonly state: State;
   readonly response: Expected;

@@ -17,7 +17,7 @@ import { FOUNDING_TERM as term } from './checkers/raft/log-tree.ts';
 import type { SimNode } from './sim-node.ts';
 import type { World } from './world.ts';
 
-/** The v2 history must reach as far back as a drawn watch does. */
+/** The number of events in the initial v2 history. It must reach as far back as a drawn watch does. */
 const V2_EVENTS = 20;
 
 /** To be called before the world runs. */

@@ -31,7 +31,7 @@ const REPEATABLE: ReadonlySet<unknown> = new Set([
   services.Lease.LeaseKeepAlive,
 ]);
 
-/** These are checked against the revision log, which costs less than the model. */
+/** The kinds of operation that are checked against the revision log, which costs less than the model. */
 const JUDGED_ELSEWHERE: ReadonlySet<Operation['kind']> = new Set([
   'put',
   'get',

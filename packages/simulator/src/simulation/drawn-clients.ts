@@ -22,7 +22,7 @@ export class DrawnClients {
   readonly #model: ModelChecker;
   readonly #calls: ClientCalls;
   readonly #scope: Scope;
-  /** Root comes first. Each has a certificate. */
+  /** A client and a Watch stream for each user, with root first. Each user has a certificate. */
   readonly #users: { readonly client: SimClient; readonly watches: DrawnWatches }[];
 
   constructor(world: World, model: ModelChecker, calls: ClientCalls) {

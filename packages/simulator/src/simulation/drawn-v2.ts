@@ -14,7 +14,7 @@ const INDEX_CLEARED = 401;
 const WATCH_MS = 3000;
 
 const indexOf = (response: SimResponse): number => Number(response.getHeader('x-etcd-index'));
-/** These depend on the member's health or load. */
+/** Whether a response depends on the member's health or load, which the model does not have. */
 const isUnmodelled = ({ statusCode }: SimResponse): boolean =>
   statusCode >= 500 || statusCode === TOO_MANY_REQUESTS;
 

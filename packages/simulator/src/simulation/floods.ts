@@ -11,7 +11,7 @@ import type { World } from './world.ts';
 
 const { KV, Auth, Watch, Activity } = services;
 const KEYS = 30;
-/** Above the numbers of the other operations. */
+/** The first operation number of the floods. It is above the numbers of all other operations. */
 const FIRST_NUMBER = 1_000_000;
 
 export class Floods {

@@ -10,17 +10,17 @@ import { wrongWithOptions } from './range-options.ts';
 
 export interface RangeQuestion {
   readonly start: string;
-  /** '': the one key. */
+  /** The end of the range, or '' for a single key. */
   readonly end: string;
-  /** 0: the newest. */
+  /** The revision to read at, or 0 for the newest. */
   readonly revision: number;
   readonly linearizable: boolean;
-  /** With filters, order or limit. */
+  /** The whole request, if it has filters, an order or a limit. */
   readonly options?: RangeRequest;
 }
 
 export interface RangeAnswer {
-  /** Of the header. */
+  /** The revision in the response header. */
   readonly revision: number;
   readonly count: number;
   readonly more: boolean;

@@ -13,7 +13,7 @@ interface Write {
 }
 
 export class OrderChecker {
-  /** Acknowledged writes that no later one was allowed to overtake. */
+  /** The number of acknowledged writes whose order was checked, that is, those that no later write was allowed to overtake. */
   checked = 0;
   readonly #reorders: boolean;
   readonly #report: Report;

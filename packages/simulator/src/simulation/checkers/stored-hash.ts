@@ -37,7 +37,10 @@ class Reading {
   readonly compactRevision: number;
   /** The records that survive the compaction, by key, in revision order. */
   readonly #survivors = new Map<string, StoredRecord>();
-  /** Keys of survivors that were written or deleted since: etcd leaves them out, unless no key exists at all. */
+  /**
+   * The keys in `#survivors` that were written or deleted after the compact revision. etcd leaves their surviving records out of
+   * the hash, unless no key exists at all.
+   */
   readonly #superseded = new Set<string>();
   readonly #later: StoredRecord[] = [];
   readonly #existing = new Set<string>();

@@ -18,7 +18,7 @@ interface LoggedV2Event {
 export class V2Log {
   readonly #report: Report;
   readonly #first: number;
-  /** From the index `#first` on, at which the run starts. */
+  /** The events by v2 index, from `#first` on, at which the run starts. */
   readonly #events: (LoggedV2Event | undefined)[] = [undefined];
   /** The latest wall clock that any member can have had. */
   readonly #latestWallMs: () => number;
@@ -107,8 +107,10 @@ export class V2WatchJudge {
     this.nextIndex = index + 1;
   }
 
-  /** The member refused, its newest index being `storeIndex`. */
-  /** @param keptEvents how many events the history must hold */
+  /**
+   * Checks a member's refusal of the watch. `storeIndex` is that member's newest v2 index.
+   * @param keptEvents how many events the history must hold
+   */
   refused(error: V2Error, storeIndex: number, keptEvents: number = HISTORY_EVENTS): void {
     const isGone = this.nextIndex <= storeIndex - keptEvents;
     if (error.errorCode !== V2ErrorCode.eventIndexCleared || !isGone)

@@ -37,7 +37,7 @@ const QUIET: GivenSettings = {
   otherSettings: 0,
   faults: {},
 };
-/** By then the members have been connected for long enough to accept a membership change. */
+/** The delay before the script starts. By then the members have been connected for long enough to accept a membership change. */
 const SETTLE_MS = 6000;
 export const WRITE_BYTES = 1000;
 const ABSENT_KEY = 'x'.repeat(WRITE_BYTES);
@@ -113,7 +113,7 @@ export class Scenario {
 export interface ScenarioOptions {
   readonly seed?: number;
   readonly settings?: GivenSettings;
-  /** By machine. */
+  /** Extra flags for each machine, by its index. */
   readonly flags?: readonly Partial<ServerConfig>[];
 }
 

@@ -14,7 +14,7 @@ import type { SimNode } from '../../sim-node.ts';
 import type { World } from '../../world.ts';
 import { Replay } from './replay.ts';
 
-/** These depend on a member's health, load or tokens, which the model does not have. */
+/** Status codes that depend on a member's health, load or tokens, which the model does not have. */
 const UNMODELLED_CODES: readonly number[] = [
   GrpcCode.Unavailable,
   GrpcCode.DeadlineExceeded,

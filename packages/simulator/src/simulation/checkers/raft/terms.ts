@@ -8,7 +8,7 @@ import type { LogState } from './wal-tail.ts';
 interface Campaign {
   readonly configuration: number;
   readonly votes: Set<bigint>;
-  /** The log that its requests name. A sole voter sends none. */
+  /** The last log position that the campaign's vote requests state. Undefined for a sole voter, which sends none. */
   log: Position | undefined;
 }
 

@@ -29,7 +29,7 @@ export class WalTail {
   readonly #disk: SimDisk;
   readonly #tree: LogTree;
   readonly #unsynced: { readonly state: LogState; isDurable(): boolean }[] = [];
-  /** A snapshot counts once the commit index has reached it. */
+  /** The recorded snapshots that the commit index has not reached yet. A snapshot takes effect only once it has. */
   #snapshots: Position[] = [];
   #name = '';
   #segment: SimContent | undefined;

@@ -5,7 +5,7 @@ import type { OutageSite, Restore } from './site.ts';
 const POLL_MS = 1000;
 /** A cluster rejects changes until its members have been connected for five seconds. */
 const COMMAND_MS = 15_000;
-/** The others are started once a recovered member serves, or after this time. */
+/** How long to wait for a recovered member to serve before the other members are started anyway. */
 const HEAD_START_MS = 15_000;
 /** How long clients wait before they return to the members of a replaced cluster, so that those can learn of the recovery first. */
 export const RECONNECT_MS = 10_000;
@@ -18,7 +18,7 @@ export interface Snapshot {
 export class Cluster {
   readonly site: OutageSite;
   readonly hosts: readonly number[];
-  /** The acknowledged keys that no restore has given up. */
+  /** The acknowledged keys that the cluster must still have. A restore removes the keys that it gives up. */
   readonly owed = new Set<string>();
   /** By host: the keys that its volume was last seen to hold. */
   readonly held: (readonly string[])[];

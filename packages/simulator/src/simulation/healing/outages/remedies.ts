@@ -8,11 +8,11 @@ export interface Situation {
   readonly events: Events;
   readonly backup: Snapshot;
   /**
-   * The hosts that do not serve and whose log matches. If there are none, all that do not serve, provided that doctor's findings
-   * match.
+   * The hosts that do not serve and whose log matches the pattern `words`. If there are none, but the pattern matches doctor's
+   * findings, all hosts that do not serve.
    */
   told(words: RegExp): number[];
-  /** Those findings and logs. */
+  /** The text of doctor's findings and of the logs. */
   readonly words: string;
 }
 
@@ -33,7 +33,7 @@ function moveAside(cluster: Cluster, hosts: readonly number[], options: { readon
   });
 }
 
-/** The first one that applies is used. */
+/** The actions that the operator can take. The first one that applies is used. */
 export const REMEDIES = {
   'give up newer writes': ({ cluster, told }) =>
     moveAside(cluster, told(/stop this member, run \\?"mv /), { keepsWal: true }),

@@ -8,7 +8,7 @@ import { performRunbook } from './perform.ts';
 import { SimSite } from './sim-site.ts';
 import { drawRunbook } from './steps.ts';
 
-/** The two runs are to differ in the flag alone, so no message is lost or late. */
+/** Settings under which no message is lost or late, so that the two runs differ only in --self-heal. */
 export const CALM = {
   loss: 0,
   duplication: 0,

@@ -3,9 +3,9 @@ import type { Outcome } from './judge.ts';
 import type { Backup, Image, Listed, MemberCommand, Site, StartFlags, View } from './site.ts';
 import { NEIGHBOURS, OWN_HOSTS, parseRunbook, type Step, type Verb } from './steps.ts';
 
-/** Between two hosts of a staggered start. A member that is not ready asks its peers after 3 s. */
+/** The pause between two hosts of a staggered start. A member that is not ready asks its peers after 3 s. */
 const STAGGER_MS = 7000;
-/** Longer than a member waits before it changes its own peer URL. */
+/** A pause that is longer than a member waits before it changes its own peer URL. */
 const LINGER_MS = 16_000;
 
 interface Unit extends Omit<StartFlags, 'initialCluster'> {

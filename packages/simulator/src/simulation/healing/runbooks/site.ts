@@ -40,7 +40,7 @@ export interface Site {
   start(host: number, flags: () => StartFlags): void;
   stop(host: number): Promise<void>;
   wipe(host: number): void;
-  /** Of a stopped host. */
+  /** Saves the files of a stopped host. */
   saveImage(host: number): Promise<Image>;
   saveBackup(host: number): Promise<Backup>;
   /** `etcdutl recover`. A refusal changes nothing. */

@@ -23,7 +23,7 @@ const VARIANTS = {
   force: ['once', 'left-in'],
   recover: [''],
   wipe: [''],
-  /** From the first host to the second. */
+  /** Copies the first host's files to the second host. */
   copy: [''],
   revert: [''],
   /** The member starts before its disk is mounted, and again afterwards. */
