@@ -3,7 +3,7 @@ import { formatDuration } from '../format.ts';
 import type { Metrics } from '../metrics.ts';
 import { type ClusterFacts, etcdctl, type Finding, type RespondingMember, responding } from './facts.ts';
 
-/** Assumed for a member that does not publish its interval. */
+/** The backup interval that is assumed for a member that does not publish its own. */
 const BACKUP_INTERVAL_SECONDS = 24 * 3600;
 /** A backup may be late by one interval, but no more than this. */
 const BACKUP_DELAY_SECONDS = 3600;

@@ -5,7 +5,10 @@ import type { MemberFacts } from './facts.ts';
 
 const BUSY_REQUESTS_PER_SECOND = 1000;
 const BUSY_BYTES_PER_SECOND = 10 * 1024 * 1024;
-/** Even a few requests can be expensive, such as counting a large prefix. They show up in the member's busy time. */
+/**
+ * The share of busy time from which a member counts as loaded, even with few requests. Those can be expensive, such as counting a
+ * large prefix.
+ */
 const BUSY_TIME_SHARE = 0.7;
 const SATURATED_SHARE = 0.95;
 /** At least this many requests show that there are clients besides doctor itself. */

@@ -4,7 +4,7 @@ import { checkAgain, topAt } from './commands.ts';
 import { type ClusterFacts, type Finding, responding } from './facts.ts';
 
 const LEASES_WARNING_SHARE = 0.5;
-/** Higher than the threshold for leases, because heap usage includes garbage. */
+/** The share of the heap limit that causes a warning. It is higher than that for leases, because heap usage includes garbage. */
 const HEAP_WARNING_SHARE = 0.85;
 
 export function* checkMemory(facts: ClusterFacts): Generator<Finding> {

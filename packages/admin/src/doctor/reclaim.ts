@@ -4,7 +4,7 @@ import { replicating } from './condition.ts';
 import { type ClusterFacts, isQuorate, type RespondingMember } from './facts.ts';
 
 const MIB = 2 ** 20;
-/** The free space that a member requires in addition to its copy, because it keeps writing during a defragmentation. */
+/** The free disk space that a defragmentation needs besides the new copy of the store, because the member keeps writing. */
 const COPY_SPARE = { share: 0.1, bytes: 4 * MIB };
 /** The store's overhead for each record. Small records fill their pages, and larger ones fill at least half. */
 const RECORD = { overheadBytes: 32, smallBytes: 512, smallPadding: 1.2, largePadding: 2 };

@@ -13,7 +13,7 @@ import {
   scraped,
 } from './facts.ts';
 
-/** Members log a warning from this difference too. */
+/** The smallest difference between members' clocks that is reported. Members log a warning at the same threshold. */
 const CLOCK_DRIFT_MS = 1000;
 const CERTIFICATE_WARNING_MS = 14 * 24 * 3_600_000;
 

@@ -37,11 +37,11 @@ export const QUOTA_CLEAR_SHARE = 0.95;
 const WORTHWHILE_DISK_BYTES = { defragmentation: 2 ** 20, compaction: 8 * 2 ** 20 };
 /** Report a file once this much of it is free pages that could not be reused. That is a little before its member defragments it. */
 const STRANDED = { share: 1 / 6, bytes: 16 * 2 ** 20 };
-/** A history this long has outlived the usual retention periods. */
+/** A store that was never compacted is reported from this revision on, because it has outlived the usual retention periods. */
 const UNCOMPACTED_REVISIONS = 10_000;
 /** How much of the history the suggested compaction keeps, for watchers that lag. */
 const KEPT_REVISIONS = 1000;
-/** A compaction makes undo impossible, so it is not suggested for a smaller share of the data. */
+/** No compaction is suggested if history is a smaller share of the data than this, because a compaction makes undo impossible. */
 const WORTHWHILE_HISTORY_SHARE = 0.01;
 
 export function isNearQuota(member: RespondingMember): boolean {

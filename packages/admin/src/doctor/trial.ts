@@ -16,7 +16,9 @@ import { isNearQuota } from './space.ts';
 export interface Trial {
   readonly member: string;
   readonly comparisons: Readonly<Record<'agreed' | 'differed' | 'inconclusive', number>>;
-  /** Whether a comparison has differed, or a Go member lacks writes and is not catching up. */
+  /**
+   * Whether the learner's keys have differed from Go etcd's in a comparison, or a Go member lacks writes and is not catching up.
+   */
   readonly hasDifference: boolean;
   readonly agreedRevision: number | undefined;
   /** How many revisions were written after the learner had caught up, and matched Go etcd's. Quorate 0.8 does not report this. */

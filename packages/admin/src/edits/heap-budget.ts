@@ -10,10 +10,16 @@ const CARRIAGE_RETURN = 0x0d;
 const JSON_VALUE_BYTES = 500;
 const YAML_LEXEME_BYTES = 200;
 const YAML_COLLECTION_BYTES = 1000;
-/** The YAML library builds a string in double quotes one character at a time, and any other one line at a time. */
+/**
+ * Heap bytes per character of a double-quoted string. The YAML library builds those one character at a time, and other strings
+ * one line at a time.
+ */
 const YAML_QUOTED_CHARACTER_BYTES = 32;
 const YAML_LINE_BYTES = 200;
-/** Needed only while one text is unquoted, decoded or split into the lines of a diff, or while one key is escaped. */
+/**
+ * Temporary heap bytes per character of a text while it is unquoted, decoded or split into the lines of a diff. `KEY_BYTE_BYTES`
+ * is the same per byte of a key while it is escaped.
+ */
 const TEXT_CHARACTER_BYTES = 32;
 const KEY_BYTE_BYTES = 128;
 

@@ -17,7 +17,7 @@ export interface UndoRequest {
   readonly overwrite: boolean;
   /** Limits the undo to some of the prefix's keys. */
   readonly matches?: ((key: Bytes) => boolean) | undefined;
-  /** Single deletes that lie further apart are separate changes. By default they are one. */
+  /** The longest pause between single-key deletes that still count as one change. Default: no limit. */
   readonly maxPauseMs?: number | undefined;
 }
 

@@ -16,7 +16,10 @@ export interface DecodeOptions {
   /** Default: `omit`, as in kubectl. */
   readonly managedFields?: 'omit' | 'fold' | 'show';
   readonly hidesSecrets?: boolean;
-  /** An earlier version. The placeholders of folded and hidden parts then say if they differ from it. */
+  /**
+   * An earlier value of the key. If it is given, the placeholder of each folded or hidden part says whether that part has
+   * changed.
+   */
   readonly previous?: Bytes | undefined;
 }
 

@@ -1,13 +1,13 @@
 // Bounds on decoding. Any client can store any bytes, so a value is not trusted to come from Kubernetes.
 
-/** etcd accepts 1.5 MiB by default. */
+/** The largest value that is decoded. etcd accepts 1.5 MiB by default. */
 export const MAX_VALUE_BYTES = 16 * 1024 * 1024;
-/** The schemas of large custom resources nest about half as deep. */
+/** The nesting limit of an object. The schemas of large custom resources nest about half as deep. */
 export const MAX_DEPTH = 128;
-/** Each level of an unknown field reads its bytes again. Deeper levels are shown as bytes. */
+/** How many levels of an unknown field are decoded, because each level reads the bytes again. Deeper levels are shown as bytes. */
 export const MAX_UNKNOWN_DEPTH = 16;
 export const MAX_FIELDS = 500_000;
-/** Indentation can make the text far longer than the value. */
+/** The length limit of the YAML output, which indentation can make far longer than the value. */
 export const MAX_TEXT_LENGTH = 32 * 1024 * 1024;
 
 /** The message completes "cannot be decoded: ", and contains no stored bytes. */

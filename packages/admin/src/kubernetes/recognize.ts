@@ -9,7 +9,7 @@ export type KubernetesValue =
   | { readonly encoding: 'encrypted'; readonly provider: string; readonly description: string }
   | {
       readonly encoding: 'protobuf' | 'json';
-      /** Both are empty if the envelope is damaged. */
+      /** `apiVersion` and `kind` are empty if the envelope is damaged. */
       readonly apiVersion: Bytes;
       readonly kind: Bytes;
       readonly body: Bytes;

@@ -4,7 +4,10 @@ import { MAX_FIELDS } from './limits.ts';
 
 export interface WireField {
   readonly number: number;
-  /** A fixed-width field, which no known kind has, is read as an integer too. */
+  /**
+   * An integer, or the bytes of a length-delimited field. Fixed-width fields, which no known Kubernetes kind has, are integers
+   * too.
+   */
   readonly value: bigint | Bytes;
 }
 

@@ -75,7 +75,7 @@ export async function findContestAbove(
 export async function scanRecipes(prefix: Bytes, signal: AbortSignal): Promise<Scan> {
   const recipes: Recipe[] = [];
   const schedules: Bytes[] = [];
-  /** One key for each folder. */
+  /** For each folder that may be a lock, an election or a semaphore, one key that is named like a caller's key. */
   const callers = new Map<Bytes, Bytes>();
   let scanned = 0;
   for (let { start, end } of readableParts(prefix)) {

@@ -23,7 +23,7 @@ const AXIS: uPlot.Axis = {
   grid: { stroke: '#7d859722', width: 1 },
 };
 const HEIGHT_PIXELS = 180;
-/** The labels of the time axis have no fractions of a second. */
+/** The possible distances between ticks on the time axis. They are whole seconds, because the labels show no fractions. */
 const TICK_SECONDS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600, 4 * 3600, 86_400];
 
 export function Chart({ title, unit, points, series }: ChartProps): VNode {

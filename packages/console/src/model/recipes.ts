@@ -48,7 +48,7 @@ export interface Contest {
   readonly kind: 'Election' | 'Semaphore' | 'Lock or semaphore';
   /** Each number of permits that a caller has recorded. */
   readonly permits: readonly number[];
-  /** One for each key. */
+  /** For each key, whether its caller holds the lock, leadership or permit, or waits for it. */
   readonly standings: readonly Standing[];
 }
 

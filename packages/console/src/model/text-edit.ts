@@ -57,7 +57,7 @@ export function fromEditedText(text: string, original: Bytes): Bytes {
   return applyHunks(lines, hunks);
 }
 
-/** Lines, and the fields of JSON that is written on one line. */
+/** Splits a value into lines, and JSON also after each comma outside a string. */
 const fieldsOf = (value: Bytes): Bytes[] =>
   value.match(isJson(value) ? /(?:"[^"\\]*(?:\\.[^"\\]*)*"|[^\n,"])*[\n,]?/g : /[^\n]*\n?/g)!.slice(0, -1);
 

@@ -1,4 +1,4 @@
-/** Under nohup, etcdctl ignores SIGHUP, but Node.js restores the default handling in every child process. */
+/** Makes child processes ignore SIGHUP when etcdctl runs under nohup. Node.js would restore the default handling in them. */
 import { spawnSync } from 'node:child_process';
 
 /** Wraps a command so that it ignores SIGHUP if etcdctl does. */

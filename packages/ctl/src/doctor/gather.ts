@@ -44,7 +44,7 @@ const MAX_EXTRA_SCRAPES = 8;
 /** The timeout for scanning a store that is filling up, unless --command-timeout is given. */
 const SCAN_TIMEOUT_MS = 30_000;
 
-/** The second examination multiplies the dial timeout by this factor. */
+/** If a timeout makes `doctor` examine the cluster a second time, it multiplies the dial timeout by this factor. */
 const PATIENCE = 3;
 const TIMED_OUT = /no response within|i\/o timeout|deadline exceeded|no connection/;
 

@@ -35,7 +35,7 @@ export function nextStep(set: StatefulSet, listed: readonly Pod[], nowMs: number
     members.push(pod);
   }
 
-  /** Undefined until the pod's readiness has lasted for minReadySeconds. */
+  /** Whether the pod is ready. Undefined until it has been ready, or not ready, for minReadySeconds. */
   const settledReadiness = (pod: Pod): boolean | undefined => {
     const condition = pod.status.conditions?.find(({ type }) => type === 'Ready');
     const ageMs = nowMs - Date.parse(condition?.lastTransitionTime ?? pod.metadata.creationTimestamp);

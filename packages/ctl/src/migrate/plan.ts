@@ -17,7 +17,10 @@ export interface Plan {
   equal: number;
 }
 
-/** TTLs are whole seconds, leases have a minimum TTL, and the two sides are read at different times. */
+/**
+ * How far the expiry of a copy may differ from that of its v2 key. TTLs are whole seconds, leases have a minimum TTL, and the two
+ * sides are read at different times.
+ */
 const EXPIRY_TOLERANCE_MS = 5_000;
 
 export async function planMigration(

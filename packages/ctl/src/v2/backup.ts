@@ -92,7 +92,7 @@ async function copy(source: Directories, target: Directories, withV3: boolean): 
 
 interface KeptEntries {
   readonly entries: readonly Entry[];
-  /** How many entries up to an old index were left out. */
+  /** How many entries were left out, up to this index of the original log. */
   readonly removedUpTo: (index: number) => number;
 }
 

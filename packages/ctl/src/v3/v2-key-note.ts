@@ -1,4 +1,7 @@
-/** A plain `get` or `watch` runs as v3, so it misses a key that `set` wrote. On a terminal, this says so. */
+/**
+ * Prints a note on a terminal if a key exists in the v2 API. A plain `get` or `watch` runs as v3, so it misses a key that `set`
+ * wrote.
+ */
 import { V2Client } from '@quorate/client';
 import type { Invocation } from '../cli/command.ts';
 import { stderr } from '../cli/output.ts';

@@ -33,7 +33,7 @@ interface EditorProps {
 interface Draft {
   readonly format: 'Text' | 'Hex';
   readonly text: string;
-  /** The value that the text started from, which has the line endings. */
+  /** The value from which the text was made. It supplies the original line endings when the text is saved. */
   readonly source: Bytes;
 }
 

@@ -19,7 +19,10 @@ const PARTS = [
 interface Concealment {
   readonly options: DecodeOptions;
   toggle(kind: 'folded' | 'hidden'): void;
-  /** A button for each part that is open, or has a placeholder among the tokens. */
+  /**
+   * The Show and Hide buttons for secret data and managedFields. Each appears if its part is shown, or has a placeholder in
+   * `tokens`.
+   */
   buttons(tokens: readonly Token[]): VNode;
 }
 
