@@ -31,7 +31,10 @@ export interface ClientOptions {
   /** Called when the client connects or disconnects, and when the health of its member changes. */
   readonly onConnectionEvent?: ((event: ConnectionEvent) => void) | undefined;
   readonly userAgent?: string | undefined;
-  /** Added in parentheses to the message of a `noSpace` error. `member.client` names the option to set. */
+  /**
+   * Added in parentheses to the message of a `noSpace` error. An embedded member's `client` uses it to name the member option to
+   * set.
+   */
   readonly noSpaceAdvice?: string | undefined;
   /** How channels are opened; for tests. */
   readonly dial?: Dial | undefined;

@@ -42,7 +42,10 @@ export class EtcdClient extends Keyspace<string, Bytes> {
   readonly #caller: Caller;
   readonly #background: Background;
   #closing: Promise<void> | undefined;
-  /** Whether a watch requires a leader is a property of its whole stream, so there are two pools. */
+  /**
+   * The watches that do not require a leader. Those that do have their own pool, because the requirement applies to a whole
+   * stream.
+   */
   readonly #watches: WatchPool;
   readonly #leaderWatches: WatchPool;
   #configuredEndpoints: readonly string[];
@@ -162,7 +165,7 @@ export class EtcdClient extends Keyspace<string, Bytes> {
     return this.#end.signal;
   }
 
-  /** Ends everything at once. Idle consumers then leave their queues, which takes at most a second. */
+  /** Ends all requests and watches at once. Idle consumers then leave their work queues, which takes at most a second. */
   close(): void {
     this.#end.abort();
     this.#watches.close();

@@ -85,7 +85,7 @@ export const CONCURRENT_ROLLBACK_CHECKS = 64;
 /** How much of its last value a watch remembers for that check. */
 export const WITNESS_VALUE_BYTES = 128;
 
-/** Watches that need a leader follow the calls to another member at most once in this time. */
+/** The least time between two moves of the watches that need a leader to the member that now serves the client's calls. */
 export const FOLLOWING_PAUSE_MS = 10_000;
 
 /** A lease is renewed after this part of its time-to-live. */
@@ -136,7 +136,7 @@ export const RELIST_PAUSE_MS = 250;
 /** Attempts of a read-modify-write that keeps conflicting, and the longest random pause between them. */
 export const DEFAULT_STM_ATTEMPTS = 100;
 export const STM_BACKOFF_MAX_MS = 250;
-/** How long one update keeps the next update of the same key waiting. */
+/** How long a running update of a key may delay the same client's next update of that key. */
 export const MAX_TURN_MS = 1_000;
 
 /** TTL of the lease of a lock, leadership or registration. */
@@ -202,7 +202,7 @@ export const REFUSED_PAUSE_MS = 1_000;
 /** A handler without a timeout is reported after this time, and sooner if its signal has aborted. */
 export const SLOW_HANDLER_MS = 30_000;
 export const ABORTED_HANDLER_MS = 10_000;
-/** How often a stop or an acquisition checks whether the handler that it waits for is awaiting it. */
+/** How often a stop or an acquisition checks for a circular wait, in which it waits for a handler that is awaiting it. */
 export const AWAITER_CHECK_MS = 1_000;
 /** A clock that is behind by less than this is waited out, and does not count as a jump. */
 export const CLOCK_JUMP_MS = 10_000;
@@ -215,7 +215,7 @@ export const MAX_TICK_GAPS = 4;
 
 /** How long a function may take to return a password or TLS material. */
 export const SECRET_TIMEOUT_MS = 10_000;
-/** How many keys without a lease a client warns of. */
+/** The most distinct warnings of one client about blocked claims, such as a lock that waits for a key without a lease. */
 export const MAX_KEY_WARNINGS = 100;
 /** Different warnings about unknown or invalid options in one process. */
 export const MAX_OPTION_WARNINGS = 100;

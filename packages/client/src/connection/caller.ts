@@ -472,7 +472,7 @@ export class Caller {
   }
 }
 
-/** Reused, like the metadata that they extend. */
+/** Caches the metadata that `offeringRetry` makes from each metadata object, so that it is reused just like the original. */
 const retryOffers = new WeakMap<Route['metadata'], Route['metadata']>();
 
 /**

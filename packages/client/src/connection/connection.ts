@@ -89,7 +89,7 @@ export class Connection {
   readonly #dial: Dial;
   readonly hold = new ProcessHold();
   #book: AddressBook;
-  /** As last read from the options, which happens before any channel is opened. */
+  /** The TLS settings as last read from the options. They are read before any channel is opened. */
   #tls: ClientTlsOptions | undefined;
   #channel: GrpcChannel | undefined;
   /** The address of the current or last channel. */

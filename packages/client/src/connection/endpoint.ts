@@ -7,7 +7,7 @@ import type { Target } from '@quorate/wire';
 
 /** Where an endpoint is, and whether its scheme asks for TLS. */
 export interface Endpoint {
-  /** As given. */
+  /** The endpoint as it was given. */
   readonly text: string;
   readonly target: Target;
   /** Undefined if the endpoint has no scheme. */

@@ -13,14 +13,14 @@ export type ErrorKind =
   /** The member is sick, and asks the client to send the request to another. */
   | 'sentElsewhere'
   | 'learner'
-  /** These two last until someone frees space. */
+  /** This kind and `prefixFull` last until someone frees space. */
   | 'storeFull'
   | 'prefixFull'
   /** A new login may help. */
   | 'staleToken'
   /** The reader must start again from the current state. */
   | 'historyLost'
-  /** A stream that resumes would meet the same message again. */
+  /** A message exceeds a size limit. A stream that resumes would fail on the same message again. */
   | 'tooLarge'
   /** A defect, or a failure of unknown cause. */
   | 'fault'
@@ -143,7 +143,7 @@ export const ERROR_TABLE: readonly TextRow[] = [
   },
 ];
 
-/** The kind applies to texts that the table lacks: those of transports, other servers and later releases. */
+/** The rows by gRPC code. Their kind applies to unknown error texts: those of transports, other servers and later releases. */
 const BY_CODE: Readonly<Record<string, CodeRow>> = {
   Unavailable: { kind: 'outage' },
   DeadlineExceeded: { kind: 'outage' },

@@ -11,7 +11,9 @@ import { type Evict, HealthMonitor } from './health-monitor.ts';
 import { errorReason } from './request-error.ts';
 
 const REQUIRE_LEADER = Object.freeze({ hasleader: 'true' });
-/** Any other status, such as Unimplemented from a proxy, comes from a server that is running. */
+/**
+ * The error reasons that fail a check. Any other status, such as Unimplemented from a proxy, comes from a server that is running.
+ */
 const FAILURES: ReadonlySet<string> = new Set(['noLeader', 'stopped', 'unavailable']);
 
 /** Rejects if the member has no leader or does not respond. */

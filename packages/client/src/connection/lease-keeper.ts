@@ -40,7 +40,7 @@ export class LeaseKeeper {
   #formerLine: Line | undefined;
   /** Waits for the next renewal, for its response, or to open the next stream. */
   #timer: NodeJS.Timeout | undefined;
-  /** Always runs, because a member that has gone silent neither responds nor breaks the stream. */
+  /** Reports the lease as lost when it expires. It always runs, because a silent member neither responds nor breaks the stream. */
   #expiryTimer: NodeJS.Timeout | undefined;
   /**
    * Limits the wait for the first renewal if the TTL is unknown. Process pauses extend it, because they then do not prove that

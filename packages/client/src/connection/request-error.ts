@@ -75,7 +75,7 @@ export function isSentElsewhere(status: GrpcError): boolean {
   return status.code === GrpcCode.Unavailable && classify(status).kind === 'sentElsewhere';
 }
 
-/** What distinguishes a request that is too large from a response that is. */
+/** The facts about a request that show whether a "message larger than max" error refers to it or to its response. */
 interface SentRequest {
   readonly bytes: number;
   readonly returnsValues: boolean;
@@ -94,7 +94,7 @@ export function isRejection(status: GrpcError, request?: SentRequest): boolean {
   return request.returnsValues ? size === request.bytes : request.bytes > limit;
 }
 
-/** A metadata key that the client sets itself. The mark is kept in the metadata, because that is preserved when an error is wrapped. */
+/** The metadata key with which `awaitingRotation` marks an error. Metadata is used because it survives the wrapping of an error. */
 const ROTATING = 'quorate-password-rotates';
 
 /** Marks the failure of a login whose password comes from a function, which may return a better one later. */

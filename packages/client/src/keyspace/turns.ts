@@ -8,7 +8,7 @@ import { MAX_TURN_MS } from '../common/limits.ts';
 import { isTransient } from '../connection/request-error.ts';
 import type { Services } from '../connection/services.ts';
 
-/** By stored key in hex. An entry exists while an update has the turn, and holds the functions that start the others. */
+/** For each client and stored key (in hex) with a running update, the functions that start the waiting updates. */
 const linesByClient = new WeakMap<Services, Map<string, Set<() => void>>>();
 
 export async function inTurn<Result>(

@@ -7,7 +7,9 @@ import type { Services } from '../connection/services.ts';
 import { Waits } from '../connection/waits.ts';
 import type { Claim } from './claim.ts';
 
-/** By the prefix of their queue in hex. Each claim has the value that `claimCount` had before it. */
+/**
+ * Each client's held claims, by the prefix of their lock queue in hex. Each claim maps to its sequence number from `claimCount`.
+ */
 const claimsByClient = new WeakMap<Services, Map<string, Map<Claim, number>>>();
 let claimCount = 0;
 

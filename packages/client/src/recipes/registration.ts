@@ -18,7 +18,10 @@ import { readyOf } from './ready.ts';
 import { RegisteredValue } from './registered-value.ts';
 import { keepHolding, type StandingClaim } from './standing-claim.ts';
 
-/** `keepRegistered` always provides both members. They are optional so that any `StandingClaim` can take its result's place. */
+/**
+ * `keepRegistered` always provides `ready` and `update`. They are optional so that any `StandingClaim` is assignable to this
+ * type.
+ */
 export interface Registration<Input> extends StandingClaim<Input> {
   /** Resolves when the key is first registered, and waits out an outage. Rejects if the task ends before that. */
   readonly ready?: Promise<void>;
@@ -73,7 +76,7 @@ class Registrar<Input> {
   #lease: bigint | undefined;
   /** The key's revision as last seen. */
   #modRevision = 0;
-  /** Set while `storeUpdates` runs. */
+  /** Wakes the loop of `storeUpdates`. Undefined while that is not running. */
   #wake: (() => void) | undefined;
 
   constructor(

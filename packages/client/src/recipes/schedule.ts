@@ -160,7 +160,7 @@ class Runner {
       this.#reporter.obstacle(error),
     );
     let last = await record.read(signal);
-    /** When this leader found its clock well behind the record. */
+    /** When this leader noticed that its clock is more than `CLOCK_JUMP_MS` behind the last recorded tick. */
     let behindSinceMs: number | undefined;
     while (!this.#isDraining) {
       signal.throwIfAborted();

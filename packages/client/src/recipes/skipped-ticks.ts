@@ -8,7 +8,7 @@ export class TicksSkippedError extends Error {
   override readonly name = 'TicksSkippedError';
   readonly first: Date;
   readonly last: Date;
-  /** From 100 on, a lower bound. */
+  /** The number of skipped ticks. From 100 on, it is a lower bound. */
   readonly count: number;
 
   constructor(first: Date, last: Date, count: number, why: string) {

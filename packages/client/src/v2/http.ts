@@ -18,7 +18,7 @@ import { PasswordForms } from '../common/password-forms.ts';
 import { readPassword, readTls, type Secret, type TlsSource } from '../common/secrets.ts';
 import { V2ClusterError, V2UncertainError } from './errors.ts';
 
-/** As in the global agent of Node.js, which plain requests use. */
+/** The idle timeout of TLS connections. It equals that of Node.js's global agent, which requests without TLS use. */
 const IDLE_CONNECTION_MS = 5000;
 
 const lastUses = new WeakMap<object, LastUse>();

@@ -39,7 +39,7 @@ export interface ClaimSettings {
 
 /** The job was not claimed, because it must run alone. */
 export class DeliveryWithheldError extends Error {
-  /** These hold until the job is claimed or removed. */
+  /** Txn conditions that stay true until the job is claimed or removed. */
   readonly #compare: MessageInit<Compare>[];
 
   constructor(job: KeyValue, counter: KeyValue) {

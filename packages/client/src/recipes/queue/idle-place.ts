@@ -33,7 +33,7 @@ export class IdlePlace {
   /** The latest revisions at which a job may have become free, and at which an idle client left. */
   #jobRevision = 0;
   #leaveRevision = 0;
-  /** Set at intervals while the watch is stale. */
+  /** Whether the queue must be read again although no event has arrived. It is set at intervals while the watch is stale. */
   #isSurveyDue = false;
   #failure: { readonly error: unknown } | undefined;
   #wake = (): void => {};

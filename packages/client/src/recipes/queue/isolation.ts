@@ -23,7 +23,7 @@ export interface Turn {
 type IsWaiting = (signal: AbortSignal) => Promise<boolean>;
 
 export class Isolation {
-  /** Each resolves at the end of its turn. */
+  /** One promise for each round that has been admitted. It resolves when that round's `Turn` ends. */
   readonly #turns = new Set<Promise<void>>();
   #yielding = sharedController();
   #request: IsWaiting | undefined;

@@ -14,7 +14,7 @@ const TICK_MS = 1000;
 const FAULTS_END_MS = 90_000;
 const ARRIVALS_END_MS = 150_000;
 const END_MS = 240_000;
-/** Enough for the slowest handler and the longest lease. */
+/** The time that the instances get to stop after a run. It is enough for the slowest handler and the longest lease. */
 const SHUTDOWN_MS = 120_000;
 
 export type Pick = <T>(values: readonly T[]) => T;
