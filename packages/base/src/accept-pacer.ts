@@ -15,9 +15,9 @@ const PAUSE_SHARE = 0.1;
 
 export class AcceptPacer {
   readonly #clock: Pick<Clock, 'nowMs' | 'defer'>;
-  /** Undefined unless this turn or the last has accepted a connection. */
+  /** True if this turn has accepted a connection, false if only the previous turn has, and otherwise undefined. */
   #hasAccepted: boolean | undefined;
-  /** While it is set, no slice begins. The pause ends with the turn that reaches this time. */
+  /** The end of the current pause, during which no time slice begins. The pause ends with the turn that reaches this time. */
   #pausedUntilMs: number | undefined;
   /** When the credit for pauses will be full again. */
   #refilledMs = Number.NEGATIVE_INFINITY;

@@ -48,7 +48,10 @@ const TABLE = /* @__PURE__ */ (() => {
 
 /** From this length on, reading whole words is worth the cost of creating a DataView. */
 const WORDS_FROM_BYTES = 64;
-/** Callers mostly pass one buffer again and again, so its view is kept, unless that would retain much memory. */
+/**
+ * The largest buffer whose DataView is cached. Callers mostly pass the same buffer, but caching a large one would retain its
+ * memory.
+ */
 const MAX_KEPT_BYTES = 8 * 2 ** 20;
 let keptBytes: Uint8Array | undefined;
 let keptView: DataView = new DataView(new ArrayBuffer(0));

@@ -1,6 +1,6 @@
 // Buffers that are used again instead of being left to the garbage collector. The rules are in packages/server/DESIGN.md.
 
-/** Invalid as a protobuf tag, a varint and UTF-8. */
+/** Fills released memory under QUORATE_OVERWRITE_RELEASED=1. It is invalid as a protobuf tag, a varint and UTF-8. */
 const RELEASED_BYTE = 0xff;
 const SCRATCH_CHUNK_BYTES = 64 * 1024;
 

@@ -16,7 +16,10 @@ export let TURN_BUDGET_MS = 10;
  * measured.
  */
 export let MAX_SLICE_STEPS = 1024;
-/** Background work gets this long, or this share of the time for which other work has kept the event loop busy. */
+/**
+ * While there are requests, a slice of background work lasts at most this long or, if that is more, `BACKGROUND_SHARE` of the
+ * time for which other work has kept the event loop busy.
+ */
 export let SHORT_SLICE_MS = 0.25;
 const BACKGROUND_SHARE = 1 / 3;
 /** Maintenance takes long slices once there has been no request for this long. */
@@ -26,7 +29,9 @@ tunable({ TURN_BUDGET_MS }, (value) => (TURN_BUDGET_MS = value));
 tunable({ MAX_SLICE_STEPS }, (value) => (MAX_SLICE_STEPS = value));
 tunable({ SHORT_SLICE_MS }, (value) => (SHORT_SLICE_MS = value));
 
-/** A weight is also the largest part of the budget that a loop gets when it runs alone. */
+/**
+ * The weights by which the kinds of loops divide a turn's budget. Each is also the largest fraction that a loop gets on its own.
+ */
 const WEIGHTS = {
   /** Apply and the delivery of events, whose backlog takes memory and delays every client. */
   committed: 1,

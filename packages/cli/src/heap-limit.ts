@@ -1,12 +1,15 @@
-// The v2 tree lives on the JavaScript heap, which Node.js limits to 4 GiB however large the machine is. V8 takes its limit
-// only at startup, so a member whose data may need more restarts in the same process, with half of the memory.
+// The v2 tree lives on the JavaScript heap, which Node.js limits to 4 GiB however large the machine is. V8 takes its limit only
+// at startup. So if a member's data may need a larger heap, the process re-executes itself with a heap limit of half the memory.
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
 import { memoryLimitBytes, restartProcess } from '@quorate/host';
 import type { Logger, ServerConfig } from '@quorate/server';
 
-/** A tree of short keys takes twice the size of its snapshot, and the collector needs as much again. */
+/**
+ * Heap bytes per stored byte: a v2 tree of short keys takes twice the size of its snapshot, and the collector needs as much
+ * again.
+ */
 const HEAP_PER_STORED_BYTE = 4;
 const MIB = 2 ** 20;
 

@@ -8,7 +8,10 @@ import { fatalLines, isClusterFull, type Member } from '@quorate/server/internal
 import { raiseHeapLimitIfNeeded } from './heap-limit.ts';
 import type { OnFatal, Service } from './service.ts';
 
-/** The scripts in Bitnami's image enable authentication with this variable, so its users expect to be protected. */
+/**
+ * The warning for a member that has ETCD_ROOT_PASSWORD but no authentication. The scripts in Bitnami's image enable
+ * authentication with that variable, so its users expect to be protected.
+ */
 const UNPROTECTED =
   'this member is unprotected: authentication is off, and ETCD_ROOT_PASSWORD does not enable it. Every client can read and ' +
   'change every key. Put the password in a file, and restart with ETCD_ROOT_PASSWORD_FILE=FILE and ETCD_ENABLE_V2=false ' +

@@ -12,7 +12,7 @@ const TMPFS = 0x01021994;
 /** These file systems count blocks in units of `f_bsize`, and report real inode counts. Others may report made-up values. */
 const PLAIN_TYPES = [EXT4, XFS, TMPFS];
 const CAP_SYS_RESOURCE = 1n << 24n;
-/** The size of a buffer that is larger than `struct statvfs`. The struct's second word is `f_frsize`. */
+/** The length, in 64-bit words, of a buffer that is larger than `struct statvfs`. The struct's second word is `f_frsize`. */
 const STATVFS_WORDS = 32;
 const MAX_CACHED_PATHS = 64;
 

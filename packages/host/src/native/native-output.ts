@@ -3,7 +3,7 @@
 import { constants } from 'node:os';
 import { cAddress, cCall, cFunction, isCLibraryLoaded } from './c-library.ts';
 
-/** The C library writes out what exceeds this. Pages that stay unused take no memory. */
+/** The size of the buffer for `stderr`. The C library writes out any output beyond it. Pages that stay unused take no memory. */
 const BUFFER_BYTES = 1024 * 1024;
 const FULLY_BUFFERED = 0;
 const LINE_BUFFERED = 1;

@@ -5,7 +5,7 @@ const RWF_NOWAIT = 8;
 const POSIX_FADV_WILLNEED = 3;
 
 let isSupported = process.platform === 'linux';
-/** A `struct iovec` for one byte, which is never looked at. */
+/** A `struct iovec` that receives the one byte that `isInPageCache` reads and discards. */
 let vector: BigUint64Array | undefined;
 
 /** Whether a read at this position would not wait for the disk. Undefined if the system cannot tell. */

@@ -10,7 +10,7 @@ interface CachedScript {
 
 /** Where a cache's header has the hash of V8's flags. */
 const FLAGS_HASH_OFFSET = 12;
-/** The hash that V8 has accepted in this process. Threads inherit it. */
+/** The environment data key for the flags hash of a cache that V8 has accepted in this process. Threads inherit the value. */
 const INITIAL_FLAGS = 'quorate.initialV8Flags';
 
 const flagsOf = (cache: Buffer | undefined): number =>

@@ -15,7 +15,10 @@ const MIB = 2 ** 20;
 const FULL_SHARE = 0.77;
 /** Usage may exceed FULL_SHARE by this share of the heap, until the next collection shows how much of it is garbage. */
 const UNVERIFIED_SHARE = 0.03;
-/** A full collection of a larger heap could cost a leader its term, so it runs in the background, with more tolerance. */
+/**
+ * The largest heap that is collected synchronously. That pause could cost a leader its term with a larger heap, which is
+ * therefore collected in the background, and may exceed FULL_SHARE by `BACKGROUND_UNVERIFIED_SHARE`.
+ */
 const MAX_PAUSED_HEAP_BYTES = 256 * MIB;
 const BACKGROUND_UNVERIFIED_SHARE = 0.1;
 /** A heap that was full is collected again after this time, and at least this multiple of the collection's duration. */
@@ -24,7 +27,10 @@ const RECHECK_DURATIONS = 10;
 /** By default, the young generation takes up to this share of the limit that V8 reports. */
 const YOUNG_SHARE = 0.09;
 
-/** V8's limit applies to whole pages. Objects that share pages leave up to their own size unused in each, and at most a third. */
+/**
+ * The size of a V8 heap page. V8's limit counts whole pages, and objects that share a page can leave up to the size of one object
+ * unused in it, but at most a third of the page.
+ */
 const PAGE_BYTES = 256 * 1024;
 const MAX_UNUSED_SHARE = 1 / 3;
 
@@ -45,7 +51,7 @@ function oldGenerationLimitBytes(): number {
 
 export class HeapRoom {
   readonly #heapBytes = oldGenerationLimitBytes();
-  /** There is no room beyond this. */
+  /** The usage above which the heap counts as full. */
   readonly limitBytes = Math.floor(FULL_SHARE * this.#heapBytes);
   /** The lowest usage seen since the last full collection. */
   #liveBytes = 0;

@@ -34,7 +34,7 @@ const MIN_RELEASE_BYTES = MIB;
 /** Even a busy member releases free memory after this many checks, because compilers and other threads free memory too. */
 const MAX_CHECKS_PER_RELEASE = 10;
 
-/** A full collection follows a start that ends with this many bytes of buffers. An empty member has 23 MiB. */
+/** A full collection runs after startup if buffers then take at least this many bytes. An empty member has 23 MiB. */
 const MIN_START_BUFFER_BYTES = 64 * MIB;
 /** That collection is skipped for a larger heap, as with a large v2 store, because the pause could cost a leader its term. */
 const MAX_START_HEAP_BYTES = 64 * MIB;

@@ -1,7 +1,10 @@
 // V8's flags for the `etcd` command. They affect the whole process, so an embedded member does not set them.
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
-/** Each version has other compilers, heuristics and flags. V8 reports an unknown flag on standard error. */
+/**
+ * The major versions of V8 that are tuned. Compilers, heuristics and flags differ between versions, and V8 reports an unknown
+ * flag on standard error.
+ */
 const V8_OF_NODE_20 = 11;
 const V8_OF_NODE_26 = 14;
 

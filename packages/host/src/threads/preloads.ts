@@ -1,13 +1,13 @@
 // Keeps an application's preloads out of a member's threads. Each thread would run them again, and an agent that opens a port then fails.
 import { hostProcess } from '../runtime/host-process.ts';
 
-/** Node.js splits the variable at spaces outside double quotes, and a backslash escapes only inside them. */
+/** One word of NODE_OPTIONS. Node.js splits it at spaces outside double quotes, and a backslash escapes only inside them. */
 const WORD = /(?:[^ "]|"(?:\\.|[^"\\])*")+/g;
 const PRELOAD = /^(?:-r|--require|--import|--(?:experimental[-_])?loader)(=|$)/;
-/** Without Yarn's Plug'n'Play, a thread finds neither its own file nor the addons. */
+/** The preloads of Yarn's Plug'n'Play. They are kept, because without them a thread finds neither its own file nor the addons. */
 const PLUG_AND_PLAY = /\.pnp\.(c?js|loader\.mjs)"?$/;
 
-/** A thread copies the real environment, even after a test has assigned another object to `process.env`. */
+/** The process's real environment, which a new thread copies even after a test has assigned another object to `process.env`. */
 const environment = /* @__PURE__ */ (() => hostProcess().env)();
 
 /** Separates the preloads from the other options. */

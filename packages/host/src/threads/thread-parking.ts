@@ -13,7 +13,7 @@ const MAX_WAIT_MS = 1000;
 const Field = { state: 0, isExiting: 1, isCommand: 2 } as const;
 const State = { running: 0, mustPark: 1, safe: 2 } as const;
 
-/** Undefined in the application's own threads. */
+/** The memory that this worker shares with its parent. Undefined in the application's own threads. */
 const own = (workerData as { quorateThread?: Int32Array } | null)?.quorateThread;
 const workers = new Map<Worker, Int32Array>();
 let isCommand = own?.[Field.isCommand] === 1;

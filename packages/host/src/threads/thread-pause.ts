@@ -1,7 +1,10 @@
-// Lets a managed worker hold the application's thread between two turns of its event loop, where it cannot start a child process.
+// Lets one of Quorate's worker threads pause the application's thread between two turns of its event loop, so that the
+// application cannot start a child process meanwhile.
 import { parentPort } from 'node:worker_threads';
 
-/** Neither thread waits longer, so that a busy application or a slow disk does not cause an election. */
+/**
+ * The longest time that either thread waits for the other, so that a busy application or a slow disk does not cause an election.
+ */
 const MAX_WAIT_MS = 250;
 const State = { requested: 0, paused: 1, over: 2 } as const;
 
