@@ -8,7 +8,7 @@ export interface Position {
   readonly term: number;
 }
 
-/** All of this must be durable. */
+/** The stored state from which a core starts. All of it must be durable. */
 export interface Stored {
   readonly hardState: HardState;
   /** Where the state machine starts. Without a snapshot, it has index 0 and no members. */
@@ -132,7 +132,7 @@ export interface LogView {
   readonly durable: number;
   readonly committed: number;
   entryAt(index: number): Entry | undefined;
-  /** Also known for the index before `first`. */
+  /** The term of the entry at `index`. It is also known for the index just before `first`. */
   termAt(index: number): number | undefined;
   /** The entries in (`after`, `through`] that fit into `maxBytes`, but at least one if there is any. */
   read(after: number, through: number, maxBytes?: number): Entry[];

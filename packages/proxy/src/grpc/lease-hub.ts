@@ -14,7 +14,9 @@ interface Client {
   writable: boolean;
 }
 
-/** A client is listed once for each of its requests. */
+/**
+ * The clients that wait for a lease's renewal in flight, and for its next one. A client is listed once for each of its requests.
+ */
 interface Renewal {
   readonly current: readonly Client[];
   readonly next: Client[];

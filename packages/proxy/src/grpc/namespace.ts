@@ -11,7 +11,7 @@ import {
 } from '@quorate/proto';
 
 const KEY_FIELDS: ReadonlySet<string> = new Set(['key', 'name']);
-/** Members reject these without a key, and the prefix must not hide that error. */
+/** The messages that members reject if the key is empty. Their empty key gets no prefix, which would hide that error. */
 const KEY_REQUIRED = new Set<AnyMessageType>([RangeRequest, PutRequest, DeleteRangeRequest, Compare]);
 
 type Rewrite = (message: MessageValue, property: string, type: AnyMessageType) => void;

@@ -32,7 +32,7 @@ export class WatchSession implements WatchClient {
   readonly #stream: ServerStream;
   readonly #hub: SessionHub;
   readonly #watchers = new Map<bigint, Watcher>();
-  /** The stream is paused while a create request is in flight, which keeps responses in request order. */
+  /** The watcher whose create request is in flight. The stream is paused meanwhile, which keeps responses in request order. */
   #creating: Watcher | undefined;
   #writable = true;
   #nextId = 0n;

@@ -2,7 +2,7 @@
 import { Counter, exponentialBuckets, Histogram, Registry } from 'prom-client';
 import type { Outcome } from './forward.ts';
 
-/** Other methods share one label value, so that clients cannot create time series. */
+/** The HTTP methods that have their own label value. All others share one, so that clients cannot create time series. */
 const METHODS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'PUT', 'POST', 'DELETE']);
 
 export class V2Metrics {
