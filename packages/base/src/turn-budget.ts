@@ -17,8 +17,8 @@ export let TURN_BUDGET_MS = 10;
  */
 export let MAX_SLICE_STEPS = 1024;
 /**
- * While there are requests, a slice of background work lasts at most this long or, if that is more, `BACKGROUND_SHARE` of the
- * time for which other work has kept the event loop busy.
+ * While there are requests, a background slice is limited to the larger of this value and `BACKGROUND_SHARE` of the event loop's
+ * busy time minus its idle time, both measured since the previous slice.
  */
 export let SHORT_SLICE_MS = 0.25;
 const BACKGROUND_SHARE = 1 / 3;
@@ -107,7 +107,10 @@ export function schedulerOf(clock: TurnClock): Scheduler {
   return schedulers.get(clock) as Scheduler;
 }
 
-/** One loop's part of each turn. Unlike a queue of tasks, it delays nothing until that part is spent. */
+/**
+ * One loop's time budget in each turn of the event loop. Steps run synchronously while the budget lasts, and then wait for a later
+ * turn.
+ */
 export class TurnBudget {
   readonly #clock: TurnClock;
   readonly #scheduler: Scheduler;

@@ -102,7 +102,10 @@ export class EndpointPool {
     this.#logger.warn('avoiding an endpoint that failed', { endpoint: endpoint.text, error: error.message });
   }
 
-  /** A member that refused a connection comes before one that hangs, because trying it costs no time. */
+  /**
+   * Prefers healthy endpoints. A refused connection does not make an endpoint unhealthy, and retrying it is quick, whereas an
+   * unhealthy endpoint may hang.
+   */
   #candidates(tried: readonly Endpoint[]): readonly Slot[] {
     const nowMs = performance.now();
     const untried = this.#slots.filter(({ endpoint }) => !tried.includes(endpoint));

@@ -16,7 +16,7 @@ export class StorePrefixUsage implements PrefixUsage {
   readonly #sorted: readonly Tally[];
   readonly #index: KeyIndex;
 
-  /** @param index complete, and with its value lengths */
+  /** @param index must be fully built, and `dropValueLengths` must not have been called */
   constructor(index: KeyIndex, prefixes: readonly Uint8Array[]) {
     this.#index = index;
     this.#sorted = prefixes.toSorted(compareBytes).map((prefix) => this.#count(prefix));

@@ -1,5 +1,6 @@
-// Reads the encoded record of a slot or revision, from the cache or else from the backend. Results are the caller's to
-// keep, unless it passes `memory` for them.
+// Reads the encoded record of a slot or revision, from the cache or else from the backend. Returned records stay valid
+// indefinitely, unless the caller passes the allocator `memory`. They may then be placed in its buffers, and are valid only until
+// those are reused.
 
 import { type Allocator, copyBytes } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';

@@ -69,7 +69,11 @@ export class FreeListChecker {
     return freePages;
   }
 
-  /** Instead of `check`. @returns 1 for each free page of the file @throws as `check` does */
+  /**
+   * Call either this method or `check`, because both mark the list's own pages as used.
+   * @returns 1 for each free page of the file
+   * @throws as `check` does
+   */
   freePages(): Uint8Array {
     this.#readRecords();
     const free = new Uint8Array(this.#used.length);

@@ -1,4 +1,5 @@
-// Measures how much of the free list the last commit loaded. lmdb does not report that, but it writes back all that it has loaded.
+// Estimates how many free list entries lmdb read into memory for the last commit. lmdb does not report this number, but it
+// rewrites every record that it reads, so this file counts the entries in the rewritten records.
 import {
   longValue,
   type Meta,
@@ -17,8 +18,8 @@ import { readAt } from './read-at.ts';
 const NUMBER_BYTES = 8;
 
 /**
- * Records within a leaf are too short to matter, and are not counted.
- * @param meta the last commit, which no other may follow meanwhile
+ * Counts only records on overflow pages. Those stored inline in a leaf are too short to matter.
+ * @param meta the newest meta page; no transaction may commit during this call
  * @throws RangeError for an offset outside its page, and what the read throws
  */
 export function rewrittenFreeEntries(file: number, { transaction, pageBytes }: Meta): number {

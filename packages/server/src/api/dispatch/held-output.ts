@@ -14,7 +14,7 @@ export class HeldOutput {
     return this.#last !== undefined;
   }
 
-  /** @param completion the result of a `Complete` */
+  /** @param completion the return value of a request observer's `Complete` callback (see completion.ts) */
   waitFor(completion: unknown): void {
     if (completion instanceof Promise) this.#append(() => completion);
   }

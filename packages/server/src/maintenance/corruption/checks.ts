@@ -33,7 +33,8 @@ export function startChecks(asking: Asking, settings: CheckSettings, clock: Cloc
   start('compaction hash checking', 'failed to check compaction hashes', settings.compactionIntervalMs, () =>
     compactions.run(),
   );
-  // Each member raises the alarm only for itself, so this also covers a corrupt leader, and works under a leader without digests.
+  // Unlike the checks above, which run only on the leader, every member compares its store's digest with its peers', and raises
+  // the alarm if its own data is in doubt. This also detects a corrupt leader, and works if the leader computes no digests.
   const stopDigests = member.agreement.onDigestMismatch(() => {
     if (!member.agreement.digests().isInDoubt) return;
     // Between two members, no majority can ever tell which is wrong.
