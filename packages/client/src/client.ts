@@ -165,7 +165,7 @@ export class EtcdClient extends Keyspace<string, Bytes> {
     return this.#end.signal;
   }
 
-  /** Ends all requests and watches at once. Idle consumers then leave their work queues, which takes at most a second. */
+  /** Ends all of the client's activity at once. Idle consumers then leave their work queues, which takes at most a second. */
   close(): void {
     this.#end.abort();
     this.#watches.close();

@@ -37,7 +37,10 @@ export const QUOTA_CLEAR_SHARE = 0.95;
 const WORTHWHILE_DISK_BYTES = { defragmentation: 2 ** 20, compaction: 8 * 2 ** 20 };
 /** Report a file once this much of it is free pages that could not be reused. That is a little before its member defragments it. */
 const STRANDED = { share: 1 / 6, bytes: 16 * 2 ** 20 };
-/** A store that was never compacted is reported from this revision on, because it has outlived the usual retention periods. */
+/**
+ * A store that was never compacted is not reported below this revision. A longer history has outlived the usual retention
+ * periods.
+ */
 const UNCOMPACTED_REVISIONS = 10_000;
 /** How much of the history the suggested compaction keeps, for watchers that lag. */
 const KEPT_REVISIONS = 1000;

@@ -85,7 +85,7 @@ export const CONCURRENT_ROLLBACK_CHECKS = 64;
 /** How much of its last value a watch remembers for that check. */
 export const WITNESS_VALUE_BYTES = 128;
 
-/** The least time between two moves of the watches that need a leader to the member that now serves the client's calls. */
+/** The least time between two moves of a watch stream to the member that now serves the client's calls. */
 export const FOLLOWING_PAUSE_MS = 10_000;
 
 /** A lease is renewed after this part of its time-to-live. */

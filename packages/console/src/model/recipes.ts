@@ -48,7 +48,10 @@ export interface Contest {
   readonly kind: 'Election' | 'Semaphore' | 'Lock or semaphore';
   /** Each number of permits that a caller has recorded. */
   readonly permits: readonly number[];
-  /** For each key, whether its caller holds the lock, leadership or permit, or waits for it. */
+  /**
+   * For each key, whether its caller holds the lock, leadership or permit, or waits for it; `unknown` if the keys do not show
+   * that.
+   */
   readonly standings: readonly Standing[];
 }
 

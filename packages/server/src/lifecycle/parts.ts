@@ -18,7 +18,7 @@ export interface Seeds {
   readonly plan: FoundedCluster | string;
 }
 
-/** How a process responds on its peer port while it has no member yet, and waits to found or join a cluster. */
+/** How a process responds on its peer port while it runs no member: before it founds or joins a cluster, or after its removal. */
 export interface Reception {
   standing(): WaitingStanding;
   /** A member of a cluster has sent a Raft request. */

@@ -49,7 +49,10 @@ export function surveyMember(disk: Disk, dataDir: string, walDir?: string): Surv
   };
 }
 
-/** Requests that do not count as writes: attributes published at each start, a leader's own maintenance, logins and auth reads. */
+/**
+ * Requests that do not count as writes: attributes published at each start, maintenance that a leader proposes even without
+ * clients, logins and auth reads.
+ */
 const NOT_WRITES = [
   'clusterMemberAttrSet',
   'clusterVersionSet',

@@ -12,7 +12,7 @@ export const samplesPerInterval = 10;
 
 /** --auto-defrag looks at the store after this long, plus a random time of up to the same. */
 export const DEFRAG_CHECK_MS = 2000;
-/** The least gain in bytes for which a defragmentation is worthwhile. */
+/** The least gain in bytes for which a routine defragmentation, or one on a full disk, is worthwhile. */
 export let DEFRAG_MIN_FREE_BYTES = 2 ** 20;
 /** The delay before a failed defragmentation is retried. */
 export const DEFRAG_RETRY_MS = 60 * 60_000;

@@ -106,7 +106,10 @@ class SpanListing {
   #isUnordered = false;
   #lookbackEntries: number;
   #hasSkippedLogs = false;
-  /** The highest `firstIndex` of the log objects seen in the first listing. A second listing ignores newer objects. */
+  /**
+   * The highest `firstIndex` of the log objects in the first listing. Unless that skipped some, later listings ignore newer
+   * objects.
+   */
   #newestFirstIndex = 0;
 
   constructor(name: SpanName, options: OutlineOptions) {
