@@ -1,6 +1,8 @@
 // What a history of appends and removals leaves in a real store. The tests count pages, and none measures time.
 import assert from 'node:assert/strict';
 import { closeSync, existsSync, openSync, readFileSync, statSync, writeSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -8,7 +10,7 @@ import { type Clock, type LimitValues, seededRandom, systemClock, withProbes } f
 import { FakeClock, testDirectory, until } from '@quorate/base/testing';
 import { pageCensus } from '../testing/page-census.ts';
 import { pageBytes } from '../testing/page-size.ts';
-import { maxCommitDelayMs } from './limits.ts';
+import { defaultCommitRecords, maxCommitDelayMs } from './limits.ts';
 import { LmdbBackend } from './lmdb-backend.ts';
 import { copyDirectory, storeFilePath } from './store-directory.ts';
 
@@ -245,6 +247,25 @@ test('a snapshot that stays open costs few pages, and delays no large commit', a
   snapshot.close();
   assert.equal(await writeFor(store, clock, 2000, 10), 20);
   await store.check();
+});
+
+test('no commit is delayed beyond the batch limit, or beyond a share of a small memory', async (t) => {
+  const totalmem = t.mock.method(os, 'totalmem', () => 2 ** 25);
+  syncBuiltinESMExports();
+  t.after(() => {
+    totalmem.mock.restore();
+    syncBuiltinESMExports();
+  });
+  const clock = new FakeClock();
+  const store = openStore(t, {}, clock);
+  const snapshot = await store.backend.snapshot();
+  await clock.advanceTo(60_000, () => nextTurn());
+  await store.backend.forceCommit();
+  const commits = [await writeFor(store, clock, 100, 10), await writeFor(store, clock, 100, 2 ** 19)];
+  store.append(defaultCommitRecords - 1, () => 1);
+  commits.push(await writeFor(store, clock, 100, 1));
+  snapshot.close();
+  assert.deepEqual(commits, [0, 1, 1]);
 });
 
 test('free pages are stranded once the file grows past them, until a defragmentation', async (t) => {

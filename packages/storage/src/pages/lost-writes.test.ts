@@ -6,7 +6,7 @@ import { seededRandom, systemClock } from '@quorate/base';
 import { commitSeed, testDirectory } from '@quorate/base/testing';
 import { LmdbBackend, StoreDamageError, storeFilePath } from '../backend/index.ts';
 import { pageBytes } from '../testing/page-size.ts';
-import { readMeta } from './format.ts';
+import { readFreeTree, readMeta } from './format.ts';
 import { StoreRemains } from './remains.ts';
 import { salvageStore } from './salvage.ts';
 import { scanStoreFile } from './scan.ts';
@@ -130,5 +130,20 @@ test(`the sectors that later commits wrote before a power cut raise no alarm (TE
         if (random.nextBelow(2) === 0) file.copy(copy, at, at, at + pieceBytes);
       assert.equal(await scan(path, copy), records);
     }
+  }
+});
+
+test('a wrong entry in the free list of the previous commit raises no alarm', async (t) => {
+  const path = join(testDirectory(t), 'data.mdb');
+  for await (const [file = assert.fail(), , third] of commits(t)) {
+    if (third === undefined) continue;
+    const records = await scan(path, file);
+    const { root } = readFreeTree(file.subarray(((transactionOf(file) - 1) % 2) * pageBytes));
+    for (let page = 2; page < file.length / pageBytes; page++) {
+      // The leaf ends with an entry of one of its records.
+      file.writeBigUInt64LE(BigInt(page), (root + 1) * pageBytes - 8);
+      assert.equal(await scan(path, file), records, `page ${page}`);
+    }
+    break;
   }
 });
