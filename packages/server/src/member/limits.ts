@@ -117,7 +117,7 @@ export const WAL_ROOM_RESERVES = 1 / 2;
  * growth is attributed to data, not to an open snapshot.
  */
 export const PINNED_PAGES_RESERVES = 1 / 4;
-/** On a nearly full disk, a snapshot transfer that blocks a compaction is canceled at this age. */
+/** On a nearly full disk, a snapshot transfer that blocks an urgent compaction is canceled at this age. */
 export const MAX_BLOCKING_SNAPSHOT_MS = 30_000;
 /** A WAL segment, a snapshot file and a side file may be created at the same time. */
 export const MIN_FREE_INODES = 3;

@@ -394,8 +394,8 @@ export class LmdbBackend implements Backend {
     if (end === undefined) return undefined;
     return {
       ageMs: this.exchange.snapshotAgeMs,
-      hasFileGrown: this.exchange.isGrowingWhilePinned,
-      blocksRemovals: this.freeDiskBytes - this.pendingBytes < minPinnedRemovalSpaceBytes,
+      grownBytes: this.exchange.grownWhilePinnedBytes,
+      blocksRemovals: (freeDiskBytes) => freeDiskBytes - this.pendingBytes < minPinnedRemovalSpaceBytes,
       cancel: (reason) => void end(reason),
     };
   }

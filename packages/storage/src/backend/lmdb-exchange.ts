@@ -50,10 +50,11 @@ export class LmdbExchange {
     return oldest === undefined ? 0 : this.store.clock.nowMs() - oldest.openedMs;
   }
 
-  /** Whether the file has grown, or waits for space to grow, while the oldest snapshot keeps its pages from being reused. */
-  get isGrowingWhilePinned(): boolean {
-    if (this.pins.size === 0) return false;
-    return this.store.size().bytes > this.pinnedFileBytes || this.store.writer.postponedCommit !== undefined;
+  /** See `SnapshotTransfer.grownBytes`. */
+  get grownWhilePinnedBytes(): number {
+    if (this.pins.size === 0) return 0;
+    if (this.store.writer.postponedCommit !== undefined) return Number.POSITIVE_INFINITY;
+    return this.store.size().bytes - this.pinnedFileBytes;
   }
 
   defragment(options: DefragmentOptions): Promise<void> {

@@ -96,10 +96,10 @@ export interface DefragmentOptions {
 /** What an open snapshot costs, because it keeps freed pages from being reused. */
 export interface SnapshotTransfer {
   readonly ageMs: number;
-  /** The file has grown since this snapshot became the oldest, or a commit is waiting for space. */
-  readonly hasFileGrown: boolean;
-  /** The disk has too little room to remove revisions until it is closed. Valid only during a compaction. */
-  readonly blocksRemovals: boolean;
+  /** The growth of the file since this snapshot became the oldest. It is infinite while a commit is waiting for space. */
+  readonly grownBytes: number;
+  /** Whether this much free disk space is too little to remove revisions until the snapshot is closed. */
+  blocksRemovals(freeDiskBytes: number): boolean;
   /** Closes it. Its next read fails with this error. */
   cancel(reason: Error): void;
 }

@@ -90,6 +90,10 @@ export class Compaction {
     this.isUrgent = this.active;
   }
 
+  get isAwaited(): boolean {
+    return this.isUrgent;
+  }
+
   /** Works towards `revision`. Resolves when everything below has been removed and that is committed. */
   request(revision: number, hash?: Promise<unknown>): Promise<void> {
     if (hash !== undefined) {

@@ -335,6 +335,10 @@ class Store implements MvccStore, ScanSource, WatchSource {
     this.compaction.expedite();
   }
 
+  get isCompactionAwaited(): boolean {
+    return this.compaction.isAwaited;
+  }
+
   async hashByRevision(asked: number): Promise<RevisionHash> {
     const { compactRevision, currentRevision } = this;
     const kept = this.compactionHashes?.find(asked);

@@ -28,7 +28,7 @@ function setUp() {
     openAsync() {},
   };
   const backend = new MemoryBackend({ clock, onError: assert.ifError });
-  const kv = { compacting: false };
+  const kv = { compacting: false, isCompactionAwaited: false };
   const room = new DiskRoom({
     reserves: [new SpaceReserve(disk as Disk, 'member')],
     backend,
@@ -94,28 +94,39 @@ test('ample space is measured less often, except after a pause or once writes ha
   assert.equal(pending.length, 1);
 });
 
-const GROWING = { hasFileGrown: true, freePageBytes: 16 * 2 ** 20 };
-const BLOCKING = { compacting: true, blocksRemovals: true, ageMs: MAX_BLOCKING_SNAPSHOT_MS };
+const MIB = 2 ** 20;
+const GROWING = { grownBytes: 100 * MIB, freePageBytes: 16 * MIB };
+const BLOCKING = { compacting: true, isCompactionAwaited: true, ageMs: MAX_BLOCKING_SNAPSHOT_MS };
+const ROUTINE = { ...BLOCKING, isCompactionAwaited: false };
 
 for (const [name, isCanceled, state] of [
   ['the file grows past the pages that it pins', true, GROWING],
   ['the file grows on a disk with room', false, { ...GROWING, freeBytes: 2 * FREE_BYTES }],
+  ['the file grows by less than the disk can spare', false, { ...GROWING, grownBytes: 15 * MIB }],
+  ['the file grows by more than the disk can spare', true, { ...GROWING, grownBytes: 17 * MIB }],
   ['the file grows for new data alone', false, { ...GROWING, freePageBytes: 0 }],
-  ['the disk is full and the file stays the same', false, { ...GROWING, hasFileGrown: false, freeBytes: 0 }],
+  ['the disk is full and the file stays the same', false, { ...GROWING, grownBytes: 0, freeBytes: 0 }],
   ['it is old and blocks a compaction', true, BLOCKING],
+  ['it blocks a compaction that nobody waits for', false, ROUTINE],
+  ['it blocks a compaction on a full disk', true, { ...ROUTINE, freeBytes: 20 * MIB }],
+  ['it blocks a compaction while new data fills the disk', true, { ...ROUTINE, grownBytes: 17 * MIB }],
   ['it is young and blocks a compaction', false, { ...BLOCKING, ageMs: 1000 }],
-  ['a compaction has room beside it', false, { ...BLOCKING, blocksRemovals: false }],
-  ['it is only old', false, { ...BLOCKING, compacting: false }],
+  ['a compaction has room beside it', false, { ...BLOCKING, freeBytes: 200 * MIB }],
+  ['it is only old', false, { ...ROUTINE, compacting: false, freeBytes: 20 * MIB }],
 ] as const) {
   test(`a snapshot transfer ${isCanceled ? 'is canceled' : 'goes on'} if ${name}`, () => {
     const { clock, backend, kv, room, report } = setUp();
-    const given = { compacting: false, freePageBytes: 0, freeBytes: FREE_BYTES, ...state };
+    const given = { grownBytes: 0, freePageBytes: 0, freeBytes: FREE_BYTES, ...state };
     const reasons: Error[] = [];
     Object.assign(backend, {
       size: () => ({ bytes: given.freePageBytes, bytesInUse: 0 }),
-      oldestTransfer: { ...given, cancel: (reason: Error) => reasons.push(reason) },
+      oldestTransfer: {
+        ...given,
+        blocksRemovals: (freeBytes: number) => freeBytes < 128 * MIB,
+        cancel: (reason: Error) => reasons.push(reason),
+      },
     });
-    kv.compacting = given.compacting;
+    Object.assign(kv, state);
     room.check(clock.nowMs());
     report(given.freeBytes);
     assert.equal(reasons.length, Number(isCanceled));

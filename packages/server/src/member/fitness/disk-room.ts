@@ -36,7 +36,7 @@ export interface DiskRoomOptions {
     Backend,
     'pendingBytes' | 'size' | 'isOutOfSpace' | 'setWaitsForSpace' | 'oldestTransfer'
   >;
-  readonly kv: Pick<MvccStore, 'compacting'>;
+  readonly kv: Pick<MvccStore, 'compacting' | 'isCompactionAwaited'>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -183,7 +183,8 @@ export class DiskRoom {
     this.#wasStoreWaiting = isStoreWaiting;
     let isFull = isStoreWaiting;
     let isExhausted = isStoreWaiting;
-    let mustReusePages = false;
+    let allowedGrowthBytes = Number.POSITIVE_INFINITY;
+    let hasFreePages = false;
     this.needsWalSpace = isStoreWaiting;
     this.#unclaimedBytes = Number.POSITIVE_INFINITY;
     for (const [at, reserve] of reserves.entries()) {
@@ -197,9 +198,10 @@ export class DiskRoom {
       const freePageBytes = holdsStore ? bytes - bytesInUse : 0;
       const sizeBytes = reserve.sizeFor(space);
       const isScarce = freeBytes < RECOVERED_ABOVE_RESERVES * sizeBytes;
-      // An open snapshot makes the store file grow, and the file never shrinks. So cancel the
-      // snapshot while there is still space for the WAL and the reserve.
-      mustReusePages ||= isScarce && freePageBytes >= PINNED_PAGES_RESERVES * sizeBytes;
+      // An open snapshot makes the store file grow, and the file never shrinks. Once space is scarce, the file may grow by no more
+      // than remains beyond one reserve. A short transfer then finishes, and a stalled one leaves space for the WAL.
+      if (holdsStore && isScarce) allowedGrowthBytes = Math.max(0, freeBytes - sizeBytes);
+      hasFreePages ||= freePageBytes >= PINNED_PAGES_RESERVES * sizeBytes;
       const reservesNeeded = this.isFull ? RECOVERED_ABOVE_RESERVES : 1;
       if (
         isStoreWaiting ||
@@ -229,7 +231,6 @@ export class DiskRoom {
       isExhausted ||= freeBytes < EXHAUSTED_BELOW_RESERVES * sizeBytes;
       this.#unclaimedBytes = Math.min(this.#unclaimedBytes, freeBytes - claimedBytes);
     }
-    this.#limitSnapshot(mustReusePages, nowMs);
     this.#hasLoggedExhaustion &&= isExhausted;
     if (
       isExhausted &&
@@ -243,20 +244,25 @@ export class DiskRoom {
     const wasFull = this.isFull;
     this.isFull = isFull;
     this.isExhausted = isExhausted;
+    this.#limitSnapshot(allowedGrowthBytes, hasFreePages, nowMs);
     if (isFull && !wasFull) this.filled.notify();
   }
 
   /**
-   * Cancels a snapshot transfer only if it blocks a compaction or makes the store grow. Any other
-   * continues even on a full disk, because an operator's first step there is a backup.
+   * Cancels a snapshot transfer only if it is using up the disk, or blocks a compaction that is needed now. Any other continues
+   * even on a full disk, because an operator's first step there is a backup, and a follower may have no other way to catch up.
    */
-  #limitSnapshot(mustReusePages: boolean, nowMs: number): void {
+  #limitSnapshot(allowedGrowthBytes: number, hasFreePages: boolean, nowMs: number): void {
     const { backend, kv, logger } = this.#options;
     const transfer = backend.oldestTransfer;
-    if (transfer === undefined) return;
+    if (transfer === undefined || this.space === undefined) return;
+    const usesUpDisk = transfer.grownBytes > allowedGrowthBytes;
     const blocksCompaction =
-      kv.compacting && transfer.blocksRemovals && transfer.ageMs >= MAX_BLOCKING_SNAPSHOT_MS;
-    if (!blocksCompaction && !(mustReusePages && transfer.hasFileGrown)) return;
+      kv.compacting &&
+      (usesUpDisk || this.isFull || kv.isCompactionAwaited) &&
+      transfer.blocksRemovals(this.space.freeBytes) &&
+      transfer.ageMs >= MAX_BLOCKING_SNAPSHOT_MS;
+    if (!blocksCompaction && !(usesUpDisk && hasFreePages)) return;
     transfer.cancel(snapshotCanceled);
     if (this.#cancelWarnings.allows(nowMs))
       logger.warn(

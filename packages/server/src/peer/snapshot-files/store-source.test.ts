@@ -60,14 +60,18 @@ test('growth counts against the oldest transfer, which can be canceled alone', a
   writeRevisions(backend, 2, 100, 'old');
   const [older, newer] = [storeSource(backend), storeSource(backend)];
   for (const source of [older, newer]) await source.pin();
-  assert.equal(backend.oldestTransfer?.hasFileGrown, false);
+  assert.equal(backend.oldestTransfer?.grownBytes, 0);
+  // The answer must not depend on a compaction having measured the disk.
+  assert.equal(backend.oldestTransfer?.blocksRemovals(2 ** 30), false);
+  assert.equal(backend.oldestTransfer?.blocksRemovals(2 ** 26), true);
+  const pinnedBytes = backend.size().bytes;
   writeRevisions(backend, 100, 3_000, 'new');
   await backend.forceCommit();
-  assert.equal(backend.oldestTransfer?.hasFileGrown, true);
+  assert.equal(backend.oldestTransfer?.grownBytes, backend.size().bytes - pinnedBytes);
   backend.oldestTransfer?.cancel(reason);
   await assert.rejects(older.plan([]), reason);
   await until(() => backend.openReaders === 1, 60_000);
-  assert.equal(backend.oldestTransfer?.hasFileGrown, false);
+  assert.equal(backend.oldestTransfer?.grownBytes, 0);
   const image = openImage(directory.path('canceled.db'), await readAll(await newer.plan([])));
   assert.equal([...image.entries('key')].length, 98);
   image.close();
