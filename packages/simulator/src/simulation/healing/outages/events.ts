@@ -8,6 +8,7 @@ const BRIEFLY_MS = 5000;
 /** A member waits 30 s for its files, and its liveness probe needs a few more. */
 const LONG_MS = 40_000;
 const LEASE_SECONDS = 5;
+const REPLICATION_MS = 300;
 
 export class Events implements Record<Event, (step: Step<Event>) => Promise<void>> {
   /** The keys whose last volume was lost. */
@@ -55,6 +56,8 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
   async cut({ hosts, variant }: Step<Event>): Promise<void> {
     const cluster = this.#cluster;
     await cluster.site.lease(cluster.endpoint ?? 0, LEASE_SECONDS);
+    // Let the leased key reach every member. Otherwise it would be a newer write on one side, which the search does not track.
+    await cluster.site.pause(REPLICATION_MS);
     cluster.site.partition(hosts);
     this.#cut = hosts;
     if (variant === 'idle') cluster.withoutClients = hosts;
