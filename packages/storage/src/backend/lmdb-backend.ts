@@ -100,9 +100,9 @@ export class LmdbBackend implements Backend {
    */
   readonly readerThreads: Set<(reason?: Error) => Promise<void>> = new Set();
   private lastCutMs = 0;
-  /** By the last commit, unless that removed revisions. */
+  /** How many entries of the free list the last commit loaded; 0 if that commit removed revisions. */
   private loadedFreeEntries = 0;
-  /** As of the last `prepareRemovals`. */
+  /** The free disk space as of the last `prepareRemovals`. */
   private freeDiskBytes = 0;
   private runningHashes = 0;
   private mayPaceHashes = false;

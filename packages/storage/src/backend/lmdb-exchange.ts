@@ -31,7 +31,7 @@ export class LmdbExchange {
   private readonly store: ExchangedStore;
   /** The snapshots that have pinned their pages, oldest first. */
   private readonly pins = new Set<{ readonly openedMs: number }>();
-  /** The size of the file when the oldest of them became the oldest. */
+  /** The size of the file when the oldest open snapshot became the oldest. */
   private pinnedFileBytes = 0;
   /** An exchange of the files under way; no snapshot is opened before it is over. */
   private exchange: Promise<void> | undefined;

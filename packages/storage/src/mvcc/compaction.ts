@@ -37,7 +37,7 @@ interface Waiter {
 }
 
 export class Compaction {
-  /** Hashes share it, because a compaction pauses while they scan the index. */
+  /** The time budget of compaction slices. Hashes share it, because a compaction pauses while they scan the index. */
   readonly budget: TurnBudget;
   private readonly options: CompactionOptions;
   private waiters: Waiter[] = [];
@@ -45,11 +45,14 @@ export class Compaction {
   private working = 0;
   private requested = 0;
   private finished = 0;
-  /** Undefined once the index has none left. */
+  /** Takes the obsolete revisions out of the index. Undefined once the index has none left. */
   private obsolete: ObsoleteRevisions | undefined;
   /** The hashes that are being computed, by compact revision in ascending order. Each resolves when it has ended. */
   private readonly hashing = new Map<number, Promise<unknown>>();
-  /** As of the first removal, with the writes that were not committed yet, which would otherwise hide what it frees. */
+  /**
+   * The store's used bytes at the first removal, including uncommitted writes, which would otherwise hide what the compaction
+   * frees.
+   */
   private bytesInUse = 0;
   private hasRemoved = false;
   private isUrgent = false;
