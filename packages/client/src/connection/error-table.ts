@@ -72,6 +72,7 @@ export const ERROR_TABLE: readonly TextRow[] = [
     kind: 'overload',
     texts: [
       'not enough memory for ', 'too many leases', 'response buffer limit exceeded', 'another space scan is running',
+      'snapshot canceled because the disk is nearly full',
       'stalled snapshot download canceled', /^\S+ password checks are already waiting/,
       'grpc: connection holds too many incomplete messages', 'grpcproxy: response buffer limit exceeded',
     ],
