@@ -14,7 +14,7 @@ import type { SimNode } from './sim-node.ts';
 /** What the transport needs of the world. */
 export interface TransportWorld {
   readonly network: SimNetwork;
-  readonly settings: { readonly snapshotStallMs: number };
+  readonly settings: { readonly snapshotStallMs: number; readonly selfHeal?: boolean };
   readonly scheduler: Scheduler;
   /** The machine of a member. */
   /** @param way `request`: it goes to the listed URL, and never over a stream */
@@ -221,8 +221,9 @@ export class SimTransport implements PeerTransport {
   askReport(id: bigint, timeoutMs: number, done: (report: PeerReport | undefined) => void): void {
     const { network } = this.#world;
     const node = this.#node;
-    // A member polls its peers while it is being created, but the world finds their addresses only through the finished member.
-    if (node.member === undefined && this.#world.nodeOf(id, 'request') === undefined && !this.#isDead) {
+    // A member polls its peers while it is being created, but `HealWorld` finds their addresses only through the finished member.
+    const isEarly = this.#world.settings.selfHeal === true && node.member === undefined;
+    if (isEarly && this.#world.nodeOf(id, 'request') === undefined && !this.#isDead) {
       node.clock.setTimer(1, () => this.askReport(id, timeoutMs, done));
       return;
     }
