@@ -63,6 +63,8 @@ test('a follower that gets heartbeats and no entries is not blamed on its disk',
   assert.equal(judge(20, 500), 'member-stalled');
   assert.equal(judge(500, 1e6), 'member-stalled');
   assert.equal(judge(500, 500, { etcd_server_proposals_applied_total: 9 }), 'member-stalled');
+  for (const reason of ['disk-stalled', 'disk-full', 'files-lost'])
+    assert.doesNotMatch(judge(500, 500, { [`quorate_member_sick{reason="${reason}"}`]: 1 }), /mtu/, reason);
 });
 
 test('a follower that waits for entries on a slow link is not told to stop', () => {

@@ -37,7 +37,7 @@ export function isReceivingEntries(member: RespondingMember, leader: RespondingM
 function getsOnlyHeartbeats(member: RespondingMember, leader: RespondingMember): boolean {
   const { metrics, earlierMetrics } = member;
   if (earlierMetrics === undefined || !hasFailedRead(member)) return false;
-  if (isSick(member, 'disk-stalled') || isSick(member, 'disk-full')) return false;
+  if (['disk-stalled', 'disk-full', 'files-lost'].some((reason) => isSick(member, reason))) return false;
   const snapshots = leader.metrics.sum('etcd_network_snapshot_send_inflights_total');
   return (
     snapshots === 0 &&
