@@ -1,5 +1,5 @@
 // Keeps this member from electing a leader that lacks committed entries. Raft guarantees that by itself as long as no disk loses
-// synced data, and then this guard changes no result. It matters after a disk was reverted or a WAL was truncated.
+// synced data, so this guard is needed only after a disk was reverted or a WAL was truncated.
 import { hex64, Throttle } from '@quorate/base';
 import type { LogPosition, PeerReport } from '../../contracts/peer-report.ts';
 import { comparePositions, mayHold } from '../../datadir/evidence/log-position.ts';
