@@ -9,7 +9,7 @@ import { expectSound } from './expect-sound.ts';
 const FIRST_SEED = seedOr(1);
 const PATHS = [
   'member/admission/',
-  ...['availability', 'caller-screen', 'pending-call', 'shedding'].map((name) => `api/dispatch/${name}.js`),
+  ...['admission', 'caller-screen', 'pending-call', 'shedding'].map((name) => `api/dispatch/${name}.js`),
   'member/fitness/',
   'member/peers/proposal-pacer.js',
   'member/prefix-quota/',
