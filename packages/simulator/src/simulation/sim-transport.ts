@@ -14,7 +14,9 @@ import type { SimNode } from './sim-node.ts';
 /** What the transport needs of the world. */
 export interface TransportWorld {
   readonly network: SimNetwork;
-  readonly settings: { readonly snapshotStallMs: number; readonly selfHeal?: boolean };
+  readonly settings: { readonly snapshotStallMs: number };
+  /** Whether a poll that a starting member sends is delayed until it has a route. Otherwise it times out. */
+  readonly delaysFirstPoll?: boolean;
   readonly scheduler: Scheduler;
   /** The machine of a member. */
   /** @param way `request`: it goes to the listed URL, and never over a stream */
@@ -222,7 +224,7 @@ export class SimTransport implements PeerTransport {
     const { network } = this.#world;
     const node = this.#node;
     // A member polls its peers while it is being created, but `HealWorld` finds their addresses only through the finished member.
-    const isEarly = this.#world.settings.selfHeal === true && node.member === undefined;
+    const isEarly = this.#world.delaysFirstPoll === true && node.member === undefined;
     if (isEarly && this.#world.nodeOf(id, 'request') === undefined && !this.#isDead) {
       node.clock.setTimer(1, () => this.askReport(id, timeoutMs, done));
       return;

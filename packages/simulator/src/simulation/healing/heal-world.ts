@@ -62,6 +62,7 @@ export class HealWorld implements NodeWorld, TransportWorld {
   readonly #onTrace: ((line: string) => void) | undefined;
   #violation: Violation | undefined;
   #isUnsettled = false;
+  delaysFirstPoll = false;
 
   constructor(seed: number, drawn: SimSettings, onTrace?: (line: string) => void) {
     this.seed = seed;

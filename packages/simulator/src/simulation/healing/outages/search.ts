@@ -18,6 +18,7 @@ export function searchOutage(seed: number, drawn: SimSettings, onTrace?: (line: 
   const script = drawn.runbook === 'outage' ? drawOutage(seed) : drawn.runbook;
   const settings = { ...drawn, ...CALM, selfHeal: true, snapshotCount: SNAPSHOT_COUNT };
   const world = new HealWorld(seed, settings, onTrace);
+  world.delaysFirstPoll = true;
   const trace = (line: string): void => world.trace('operator', line);
   const { violation, ...result } = world.run(async () => {
     const { setup, events } = parseOutage(script);
