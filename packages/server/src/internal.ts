@@ -90,6 +90,7 @@ export { BACKUP_SUFFIX, databaseIndex } from './peer/snapshot-files/prepare.ts';
 export { canonicalEntry } from './state/apply/canonical-entry.ts';
 export { concernsBackendOnly, decodeEntry } from './state/apply/entry-decode.ts';
 export { leaseKey } from './state/lease/lessor.ts';
+export { LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION } from './state/lease/limits.ts';
 export {
   CLUSTER_VERSION_PATH,
   Cluster,
