@@ -1,5 +1,4 @@
 // Leases without time. A lease exists until it is revoked, and its expiry reaches the model as a revocation.
-import { LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION } from '@quorate/server/internal';
 import { between, inAnyOrder, refuse } from './expected.ts';
 import { Transaction } from './kv.ts';
 import type { Handlers } from './model.ts';
@@ -47,7 +46,7 @@ export const LEASES: Handlers<'Lease'> = {
     if (ttl === undefined) return { state, response: { ID, TTL: -1 } };
     const attached = state.keys.kvs.filter(({ lease }) => keys && lease === ID).map(({ key }) => key);
     // A new leader also spreads the expiries. That adds time only in runs with a small limit.
-    const spread = Math.floor(state.leases.size / LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION);
+    const spread = Math.floor(state.leases.size / state.expiriesPerSecond);
     const TTL = between(ttl - MAX_AGE_SECONDS, Math.max(ttl, MIN_TTL_SECONDS) + EXTENSION_SECONDS + spread);
     return { state, response: { ID, TTL, grantedTTL: granted(ttl), keys: inAnyOrder(attached) } };
   },

@@ -55,6 +55,8 @@ export interface State {
   readonly leases: ReadonlyMap<bigint, number>;
   /** Whether a NOSPACE alarm is active. */
   readonly isFull: boolean;
+  /** The most leases that a new leader lets expire in one second. */
+  readonly expiriesPerSecond: number;
   readonly auth: AuthState;
   readonly v2: V2State;
 }
@@ -70,6 +72,7 @@ export const EMPTY_STATE: State = {
   compacted: -1,
   leases: new Map(),
   isFull: false,
+  expiriesPerSecond: Number.POSITIVE_INFINITY,
   auth: { enabled: false, revision: 1, users: new Map(), roles: new Map() },
   v2: {
     index: 0,

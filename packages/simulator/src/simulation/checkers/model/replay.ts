@@ -1,8 +1,10 @@
 // Runs the committed log through the model. The log fixes the order of all writes, so the model's state is known at every index,
 // even if no client has learned the outcome. The first member to apply an entry must store what the model does.
+
 import { assert } from '@quorate/base';
 import { AlarmAction, AlarmType, type Entry } from '@quorate/proto';
 import type { Member } from '@quorate/server/internal';
+import { LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION } from '@quorate/server/internal';
 import { V2Error } from '@quorate/v2store';
 import { difference, show } from '../../../model/expected.ts';
 import { type Call, execute } from '../../../model/model.ts';
@@ -31,8 +33,9 @@ export class Replay {
     this.#world = world;
     this.#onChange = onChange;
     const { revision, logIndex, v2Index } = ageOf(world);
-    const aged = { ...EMPTY_STATE, keys: { ...EMPTY_STATE.keys, revision }, compacted: revision };
-    this.states = [logIndex === 0 ? EMPTY_STATE : withV2Index(aged, v2Index)];
+    const empty = { ...EMPTY_STATE, expiriesPerSecond: LEASE_EXPIRIES_PER_SECOND_AFTER_PROMOTION };
+    const aged = { ...empty, keys: { ...empty.keys, revision }, compacted: revision };
+    this.states = [logIndex === 0 ? empty : withV2Index(aged, v2Index)];
     this.#firstIndex = logIndex;
     world.raft.tree.onWritten = (entry) => {
       const index = entry.index - logIndex;
