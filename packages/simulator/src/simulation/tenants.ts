@@ -19,6 +19,8 @@ const TIMEOUT_MS = 3000;
 const REQUESTS_PER_TENANT = 30;
 const REQUEST_MEAN_MS = 40;
 const PASSWORD_FIELDS = { password: '', hashedPassword: btoa(hashOf(PASSWORD)) };
+/** A new password needs another hash, because a member that installs a snapshot detects the change by comparing hashes. */
+const NEW_PASSWORD_FIELDS = { password: '', hashedPassword: btoa(hashOf(PASSWORD.toUpperCase())) };
 
 /** The result of a request; undefined if the member was down or did not respond in time. */
 type Outcome<Result> = Result | EtcdError | undefined;
@@ -77,7 +79,7 @@ export class Tenants {
       op('authUserRevokeRole', { name, role: name }),
       op('authRoleDelete', { role: name }),
       op('authUserDelete', { name }),
-      op('authUserChangePassword', { name, ...PASSWORD_FIELDS }),
+      op('authUserChangePassword', { name, ...NEW_PASSWORD_FIELDS }),
     ]);
     const checker = new RevocationChecker(`${name} (${revocation.kind})`, this.#world.report);
     for (let number = 0; number < REQUESTS_PER_TENANT && !this.#stopped; number++) {
