@@ -82,6 +82,7 @@ const serverLayers = [
     'maintenance/compactor',
     'maintenance/backup',
     'maintenance/archive',
+    'maintenance/witness',
     'lifecycle/tls',
   ],
   ['peer', 'peer/snapshot-files', 'peer/discovery'],
