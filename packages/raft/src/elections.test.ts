@@ -76,6 +76,16 @@ test('a member with a doubtful log judges every candidate, including itself', ()
   assert.deepEqual(node.sent(Type.MsgVoteResp, 'reject'), [false]);
 });
 
+test('a member that may not elect itself sends its commit index in pre-votes, and never counts the responses', () => {
+  const node = new Driver();
+  node.core.setEligibility({ mayElect: () => false });
+  node.wait(15);
+  assert.deepEqual(node.sent(Type.MsgPreVote, 'commit'), [10]);
+  node.core.setEligibility({ mayElect: () => true });
+  for (const from of [2n, 3n]) node.receive(Type.MsgPreVoteResp, { from, term: 3 });
+  assert.deepEqual([node.core.role, node.core.term, node.writes], ['follower', 2, []]);
+});
+
 test("a candidate learns of its committed removal from a non-voter's rejection", () => {
   const entries = [{ ...change(ConfChangeType.ConfChangeRemoveNode, 1n), index: 11, term: 1 }];
   const removed = new Driver({ entries });

@@ -90,10 +90,14 @@ export class Elections {
     this.withdraw('the leader has exited');
   }
 
-  get #mayCampaign(): boolean {
+  get #mayAskForVotes(): boolean {
     const { isVoter, log, journal } = this.#shared;
     if (!isVoter || !this.eligibility.mayLead || journal.incoming !== undefined) return false;
-    return !log.hasCommittedChange() && this.eligibility.mayElect(log.end);
+    return !log.hasCommittedChange();
+  }
+
+  get #mayCampaign(): boolean {
+    return this.#mayAskForVotes && this.eligibility.mayElect(this.#shared.log.end);
   }
 
   /** Starts a ballot, if this member is eligible. */
@@ -211,8 +215,14 @@ export class Elections {
     if (this.role.name === 'candidate' && !this.role.wasRejected && this.#shared.options.preVote)
       this.#unansweredBallots++;
     this.#restartTimer();
-    if (this.stand()) this.#concludeBallots();
-    else if (this.role.leader !== 0n) this.withdraw('the leader is silent');
+    if (this.stand()) {
+      this.#concludeBallots();
+      return;
+    }
+    if (this.role.leader !== 0n) this.withdraw('the leader is silent');
+    // A member whose log is too short to lead may be the only one that knows of a committed membership change. Its pre-vote requests
+    // pass that on; see `#learnCommittedChange`. It does not assume the candidate's role, so it counts no response and cannot win.
+    if (this.#mayAskForVotes) new Candidate(this.#shared, 'pre-vote').plan();
   }
 
   #concludeBallots(): void {

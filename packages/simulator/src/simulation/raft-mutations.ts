@@ -172,8 +172,8 @@ export const RAFT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'thesis 4.1: a member campaigns while a committed membership change is not applied',
     file: 'raft/dist/elections.js',
-    find: '!log.hasCommittedChange() &&',
-    replace: '',
+    find: 'return !log.hasCommittedChange();',
+    replace: 'return true;',
     profile: 'membership',
     provoke: { seeds: 100, settings: { ...INHERITED_CHANGES, networkMeanMs: 5, syncMeanMs: 30 } },
   },

@@ -1,14 +1,26 @@
 // The leader dies for good just after a membership change. Drawn faults always bring it back, which hides a deadlock.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { combinations } from '@quorate/base/testing';
 import { MessageType } from '@quorate/raft';
 import type { RaftOp } from '@quorate/server';
 import { deletion, op } from '../requests.ts';
 import type { SimNode } from '../sim-node.ts';
 import { runScenario, type Scenario } from './scenario.ts';
 
-/** Only `informed` learns that the change is committed, and only `longer` gets the entry after it. */
-async function splitKnowledge(scenario: Scenario, change: RaftOp, informed: SimNode, longer: SimNode) {
+/** Members poll each other's reports every 2 s. */
+const UNTIL_REPORTED_MS = 2300;
+
+/**
+ * Only `informed` learns that the change is committed, and only `longer` gets the entry after it. The leader dies `lastsMs` later.
+ * If it has reported that entry as committed by then, `informed` knows that it must not lead.
+ */
+async function splitKnowledge(
+  scenario: Scenario,
+  change: RaftOp,
+  [informed, longer]: readonly [SimNode, SimNode],
+  lastsMs: number,
+) {
   const { leader, world } = scenario;
   const isWithheld = (to: number, type: number): boolean =>
     to === informed.index && type === MessageType.MsgApp;
@@ -18,7 +30,7 @@ async function splitKnowledge(scenario: Scenario, change: RaftOp, informed: SimN
   scenario.propose(leader, op('deleteRange', deletion('x')));
   await scenario.sleep(5);
   world.network.delayMs = (_from, to, type) => (isWithheld(to, type) || to === longer.index ? Infinity : 0);
-  await scenario.sleep(300);
+  await scenario.sleep(lastsMs);
   for (const node of world.machines) if (node !== informed && node !== longer) scenario.powerOff(node);
   world.network.delayMs = undefined;
   const [first, second] = [informed, longer].map((node) => node.receiver!.report());
@@ -27,18 +39,6 @@ async function splitKnowledge(scenario: Scenario, change: RaftOp, informed: SimN
 }
 
 for (const preVote of [true, false]) {
-  const settings = { preVote, networkMinMs: 20 };
-
-  test(`two survivors elect a leader after a removal (pre-vote: ${preVote})`, () =>
-    runScenario({ settings: { ...settings, members: 4 } }, async (scenario) => {
-      const { world } = scenario;
-      const [informed, longer, removed] = scenario.followers;
-      const id = removed!.memberId;
-      world.operator.removals.add(id);
-      await splitKnowledge(scenario, op('memberRemove', { id }), informed, longer);
-      await scenario.until('a leader', 15_000, () => world.leader() === longer);
-    }));
-
   for (const members of [2, 3, 5]) {
     test(`a removed leader of ${members} is replaced within the election timeout (pre-vote: ${preVote})`, () =>
       runScenario({ settings: { preVote, members } }, async (scenario) => {
@@ -49,8 +49,26 @@ for (const preVote of [true, false]) {
         await scenario.until('a successor', 900, () => followers.some((node) => node === world.leader()));
       }));
   }
+}
 
-  test(`two survivors elect a leader after the promotion of one (pre-vote: ${preVote})`, () =>
+for (const { preVote, lastsMs } of combinations({
+  preVote: [true, false],
+  lastsMs: [300, UNTIL_REPORTED_MS],
+})) {
+  const variant = `pre-vote: ${preVote}, the leader lasts ${lastsMs} ms`;
+  const settings = { preVote, networkMinMs: 20 };
+
+  test(`two survivors elect a leader after a removal (${variant})`, () =>
+    runScenario({ settings: { ...settings, members: 4 } }, async (scenario) => {
+      const { world } = scenario;
+      const [informed, longer, removed] = scenario.followers;
+      const id = removed!.memberId;
+      world.operator.removals.add(id);
+      await splitKnowledge(scenario, op('memberRemove', { id }), [informed, longer], lastsMs);
+      await scenario.until('a leader', 15_000, () => world.leader() === longer);
+    }));
+
+  test(`two survivors elect a leader after the promotion of one (${variant})`, () =>
     runScenario({ settings: { ...settings, members: 2 } }, async (scenario) => {
       const { world, leader, followers } = scenario;
       const learner = world.addMachine()!;
@@ -60,7 +78,12 @@ for (const preVote of [true, false]) {
       world.employ(learner);
       learner.start();
       await scenario.sleep(6000);
-      await splitKnowledge(scenario, op('memberPromote', { id: learner.memberId }), followers[0], learner);
+      await splitKnowledge(
+        scenario,
+        op('memberPromote', { id: learner.memberId }),
+        [followers[0], learner],
+        lastsMs,
+      );
       await scenario.until('a leader', 15_000, () => world.leader() === learner);
     }));
 }
