@@ -1,4 +1,5 @@
 // A member is started with the WAL of another store. It must refuse, change nothing, and serve once its advice is followed.
+// Without such a WAL in the way, a restore that omitted --wal-dir serves at once.
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +9,7 @@ import { runCommand } from '../conformance/run-command.ts';
 import { TestCluster, type TestMember } from '../harness/cluster.ts';
 import { initialCluster } from '../harness/member.ts';
 import { isExhaustive } from '../harness/settings.ts';
-import { command, GO_ETCDCTL, missing, RELEASES, released } from '../harness/tools.ts';
+import { command, GO_ETCD, GO_ETCDCTL, missing, RELEASES, released } from '../harness/tools.ts';
 
 const walOf = ({ dataDir }: TestMember): string => `${dataDir}.wal`;
 const defaultWalOf = ({ dataDir }: TestMember): string => join(dataDir, 'member/wal');
@@ -153,16 +154,72 @@ for (const [name, path] of otherTools) {
   });
 }
 
-test('a restore into another --wal-dir is refused, and an emptied --wal-dir is told where its WAL is', async (t) => {
+test('a restore into another --wal-dir is refused', async (t) => {
   const place = await site(t, 1);
   const { first } = place;
   await place.restore({ flags: () => [`--wal-dir=${scratch(t)}`] });
   assert.match(await place.refusal(first), /belongs to another store.*Set --wal-dir to the directory/);
-  moveSegments(walOf(first), scratch(t));
+});
+
+for (const [name, size, args, program] of [
+  ['etcdutl', 3, ['--self-heal'], undefined],
+  ...otherTools.map(([tool, path]) => [tool, 1, [], path] as const),
+] as const) {
+  const skip = program !== undefined && missing(program);
+  test(`a restore by ${name} without --wal-dir serves if the old WAL was moved aside`, {
+    skip,
+  }, async (t) => {
+    const place = await site(t, size, args);
+    await place.deleteKept();
+    await place.restore(
+      program === undefined ? {} : { program: [program, 'snapshot', 'restore', place.backup] },
+    );
+    for (const member of place.members) {
+      if (member === place.first) renameSync(walOf(member), join(scratch(t), 'old'));
+      else moveSegments(walOf(member), scratch(t));
+    }
+    await place.serve();
+    await place.first.put('later', 'yes');
+    await place.stop();
+    await place.serve();
+    await place.expectBackup();
+    assert.equal(await place.first.get('later'), 'yes');
+  });
+}
+
+test('the old WAL is refused if its volume is mounted only after the restored member has run', async (t) => {
+  const place = await site(t, 1);
+  const { first } = place;
+  const [volume, beneath] = [scratch(t), scratch(t)];
+  await place.deleteKept();
   await place.restore();
-  const log = await place.refusal(first);
-  const [, from = '', to = ''] = /move the \.wal files in (\S+) to (\S+)\. /.exec(log) ?? assert.fail(log);
-  moveSegments(from, to);
+  moveSegments(walOf(first), volume);
+  await place.serve();
+  await first.put('later', 'yes');
+  await place.stop();
+  moveSegments(walOf(first), beneath);
+  moveSegments(volume, walOf(first));
+  assert.match(await place.refusal(first), /belongs to another store.*beneath the mount point/);
+  moveSegments(walOf(first), volume);
+  moveSegments(beneath, walOf(first));
+  await place.serve();
+  await place.expectBackup();
+  assert.equal(await first.get('later'), 'yes');
+});
+
+test('Go etcd may have run on a copy of the restored WAL without writing a key', {
+  skip: missing(GO_ETCD, GO_ETCDCTL),
+}, async (t) => {
+  const place = await site(t, 1);
+  const { first } = place;
+  await place.restore({ program: [GO_ETCDCTL, 'snapshot', 'restore', place.backup] });
+  moveSegments(walOf(first), scratch(t));
+  cpSync(defaultWalOf(first), walOf(first), { recursive: true });
+  first.program = [GO_ETCD];
+  await place.serve();
+  await first.call('lease/grant', { TTL: 600 });
+  await first.end('SIGTERM');
+  first.program = undefined;
   await place.serve();
   await place.expectBackup();
 });
@@ -187,7 +244,7 @@ test('a restored WAL beside the old data directory is refused', async (t) => {
   await place.expectBackup();
 });
 
-test('a WAL that was copied to --wal-dir after the restore is used, also after a crash', async (t) => {
+test('a WAL that was copied to --wal-dir after the restore is used, also after a crash, and is not replaced while it is absent', async (t) => {
   const place = await site(t, 1);
   const { first } = place;
   await place.restore();
@@ -196,6 +253,10 @@ test('a WAL that was copied to --wal-dir after the restore is used, also after a
   await place.serve();
   await first.put('later', 'yes');
   await place.stop();
+  const volume = scratch(t);
+  moveSegments(walOf(first), volume);
+  assert.match(await place.refusal(first), /there is no WAL in/);
+  moveSegments(volume, walOf(first));
   await place.serve();
   await place.expectBackup();
   assert.equal(await first.get('later'), 'yes');

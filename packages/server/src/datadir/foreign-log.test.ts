@@ -1,20 +1,22 @@
 // Which WALs a store that has just been restored accepts. test/src/snapshot/foreign-wal.long.test.ts has whole members.
 import assert from 'node:assert/strict';
-import { cpSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { needsUnix } from '@quorate/base/testing';
 import { ConfState, Entry } from '@quorate/proto';
 import { foundCluster, Snapshotter, Wal, writeRestoredLog } from '@quorate/storage';
 import { historyOf, peerUrlsOf, testProcess } from '../lifecycle/testing/fixtures.ts';
 import { dataPaths } from './data-dir.ts';
 import { expectOwnLog } from './foreign-log.ts';
+import { claimWal } from './restored-wal.ts';
 
 const RESTORED = { index: 1, term: 1 };
 const SNAPSHOT = { index: 9, term: 2, confState: ConfState.create({ voters: [1n] }) };
 
-/** A restore without --wal-dir, whose WAL is then moved or copied there. An earlier restore's WAL would have the same records. */
-function restored(t: TestContext, transfer: 'moved' | 'copied', token = 'token') {
-  const { disk, clock, paths } = testProcess(t, { hasSeparateWal: true });
+/** A restore without --wal-dir, whose WAL may then be moved or copied there. An earlier restore's WAL would have the same records. */
+function restored(t: TestContext, transfer: 'moved' | 'copied' | 'left', token = 'token') {
+  const { disk, clock, paths, logger } = testProcess(t, { hasSeparateWal: true });
   const target = dataPaths(paths.dataDir, undefined);
   const options = { clock, segmentBytes: 4096 };
   const cluster = foundCluster(new Map([['m1', peerUrlsOf(1)]]), token, 'm1');
@@ -25,7 +27,7 @@ function restored(t: TestContext, transfer: 'moved' | 'copied', token = 'token')
     options,
   );
   if (transfer === 'moved') renameSync(target.walDir, paths.walDir);
-  else cpSync(target.walDir, paths.walDir, { recursive: true });
+  if (transfer === 'copied') cpSync(target.walDir, paths.walDir, { recursive: true });
   return {
     paths,
     snapshotter: new Snapshotter(disk, paths.snapDir),
@@ -39,6 +41,10 @@ function restored(t: TestContext, transfer: 'moved' | 'copied', token = 'token')
       }
       if (snapshot !== undefined) wal.saveSnapshot(snapshot);
       wal.close();
+    },
+    claim: (position = RESTORED): boolean => {
+      claimWal(disk, paths, { position, removed: [] }, logger);
+      return Wal.exists(disk, paths.walDir);
     },
     check: (position = RESTORED): void => expectOwnLog(disk, paths, { position, removed: [] }),
   };
@@ -92,4 +98,31 @@ test('the WAL of another restored member is foreign, although it began at the sa
   rmSync(own.paths.walDir, { recursive: true });
   renameSync(other.paths.walDir, own.paths.walDir);
   assert.throws(own.check, /belongs to another store/);
+});
+
+test('a start moves the restored WAL to an empty --wal-dir, unless the store has gone on', (t) => {
+  const { paths, claim, append } = restored(t, 'left');
+  assert.equal(claim({ index: 2, term: 2 }), false);
+  assert.equal(claim(), true);
+  append(1);
+  rmSync(paths.walDir, { recursive: true });
+  assert.equal(claim(), false);
+});
+
+test('the restored WAL stays if --wal-dir cannot be written', needsUnix('symbolic links'), (t) => {
+  const { paths, claim } = restored(t, 'left');
+  rmSync(paths.walDir, { recursive: true, force: true });
+  symlinkSync(join(paths.dataDir, 'not/mounted'), paths.walDir);
+  assert.equal(claim(), false);
+  rmSync(paths.walDir);
+  assert.equal(claim(), true);
+});
+
+test('a member that has started on a copy keeps to it, even if it has applied nothing', (t) => {
+  const { paths, claim, append } = restored(t, 'copied');
+  claim();
+  append(9);
+  assert.equal(claim(), true);
+  renameSync(paths.walDir, `${paths.walDir}.unmounted`);
+  assert.equal(claim(), false);
 });

@@ -4,7 +4,7 @@
 // leaves a store at index 1 and its WAL in `member/wal`. The member's --wal-dir still holds entries 2 to 500 of the old cluster,
 // and a start would apply them to the restored keys. A WAL that is unreadable or merely short proves nothing here.
 import { type Disk, FatalError, hex64 } from '@quorate/base';
-import { EntryType, WalMetadata } from '@quorate/proto';
+import { type Entry, EntryType, InternalRaftRequest, WalMetadata } from '@quorate/proto';
 import {
   readHistory,
   type StoredHistory,
@@ -14,8 +14,10 @@ import {
   WalError,
   type WalSnapshotRecord,
 } from '@quorate/storage';
+import { UnusableData } from '../contracts/healing.ts';
 import { rolesOf } from '../state/membership/roles.ts';
 import { type DataPaths, dataPaths, hasSeparateWal } from './data-dir.ts';
+import { sideFile } from './side-files.ts';
 import type { StoreFacts } from './store-facts.ts';
 
 /** A WAL from its last committed snapshot record on. */
@@ -24,22 +26,21 @@ interface LogEnd extends WalContents {
   readonly last: WalSnapshotRecord;
 }
 
+export type KnownStore = Pick<StoreFacts, 'position' | 'removed'>;
+
 /**
  * @param store undefined if it is damaged or not yet read; only the history file then shows a restore
  * @throws FatalError, DiskError
  */
-export function expectOwnLog(
-  disk: Disk,
-  paths: DataPaths,
-  store: Pick<StoreFacts, 'position' | 'removed'> | undefined,
-): void {
+export function expectOwnLog(disk: Disk, paths: DataPaths, store: KnownStore | undefined): void {
   const stored = readHistory(disk, paths.memberDir);
   const { kind, id } = stored?.history ?? {};
-  // The ID is persisted before the first request is applied.
-  const restoredAt = kind === 'restored' && id === undefined ? stored?.originIndex : undefined;
+  const restoredAt = restoredIndex(stored);
   const applied = store?.position.index ?? restoredAt ?? 0;
   const names = disk.stat(paths.snapDir) === undefined ? [] : disk.list(paths.snapDir);
   const snapIndex = Math.max(0, ...names.map(snapFileIndex));
+  if (kind === 'restored' && id !== undefined && snapIndex === stored?.originIndex && snapIndex > 0)
+    expectRestoreInLog(disk, paths, snapIndex, store?.position.index ?? snapIndex);
   if (applied === 0 || snapIndex > applied || (applied !== snapIndex && applied !== restoredAt)) return;
 
   const unusedDir = unusedWalDir(disk, paths);
@@ -65,9 +66,10 @@ export function expectOwnLog(
   if (applied === restoredAt || (isInUnused && id === undefined && unused.last.term === 1)) {
     if (hasGoneOn && (!isRecorded || log.last.index > applied || isOfOtherMember(log, stored)))
       throw foreign('a restore');
-    // An earlier restore of the same members began its WAL with the same records. So does a copy of the unused WAL, whose member
-    // may have crashed between committing its first request and applying it.
-    if (isInUnused && hasCommittedRequest(log))
+    // An earlier restore of the same members began its WAL with the same records. So does a copy of the unused WAL, but a member
+    // that has run on it has left a trace. Go etcd 3.4 leaves none until it writes a key.
+    const leavesTrace = restoredAt === undefined ? writesKeys : isRequest;
+    if (isInUnused && !hasRun(disk, paths, stored) && committedEntries(log).some(leavesTrace))
       throw foreign(
         'a restore',
         `. If ${paths.walDir} began as a copy of ${unusedDir} and this member has run on it since, delete ${unusedDir} instead`,
@@ -75,6 +77,21 @@ export function expectOwnLog(
   } else if (isInUnused ? !isRecorded : keepsRemovedVoter(log, applied, store?.removed ?? [])) {
     throw foreign(kind === 'recovered' ? 'a recovery' : 'an offline command');
   }
+}
+
+/**
+ * A restored member has run on another WAL, and now finds its old one. That happens if the volume of --wal-dir was mounted only
+ * after the first start. @throws UnusableData
+ */
+function expectRestoreInLog(disk: Disk, paths: DataPaths, restoredAt: number, applied: number): void {
+  const log = hasSeparateWal(paths) ? readEnd(disk, paths.walDir) : undefined;
+  if (log?.snapshots[0]?.index !== 0 || log.last.index + log.entries.length < applied) return;
+  if (log.snapshots.some(({ index, term }) => index === restoredAt && term === 1)) return;
+  throw new UnusableData(
+    'damaged log',
+    `the WAL in ${paths.walDir} belongs to another store: it lacks the restore that wrote the store in ${paths.dataDir}. ` +
+      'Put back the WAL on which this member last ran; if a volume was mounted there since, that WAL is beneath the mount point',
+  );
 }
 
 /**
@@ -96,6 +113,33 @@ export function unusedWalDir(disk: Disk, paths: DataPaths): string | undefined {
   return hasSeparateWal(paths) && Wal.exists(disk, walDir) ? walDir : undefined;
 }
 
+/** `unusedWalDir`, if a restore has written that WAL with this store, and no member has run since. @throws DiskError */
+export function unusedRestoredWal(
+  disk: Disk,
+  paths: DataPaths,
+  store: KnownStore | undefined,
+): string | undefined {
+  const directory = unusedWalDir(disk, paths);
+  if (directory === undefined) return undefined;
+  const stored = readHistory(disk, paths.memberDir);
+  if (hasRun(disk, paths, stored)) return undefined;
+  const log = readEnd(disk, directory);
+  const isUntouched = log?.hardState.term === 1 && log.last.term === 1 && log.entries.length === 0;
+  const applied = store?.position.index ?? restoredIndex(stored);
+  return isUntouched && log.last.index === applied && !isOfOtherMember(log, stored) ? directory : undefined;
+}
+
+/** The index of a restore after which no request has been applied. The history's ID is persisted before the first one is. */
+function restoredIndex(stored: StoredHistory | undefined): number | undefined {
+  return stored?.history.kind === 'restored' && stored.history.id === undefined
+    ? stored.originIndex
+    : undefined;
+}
+
+function hasRun(disk: Disk, paths: DataPaths, stored: StoredHistory | undefined): boolean {
+  return stored?.history.id !== undefined || sideFile(disk, paths, 'terms').exists();
+}
+
 /** Undefined if the WAL is missing or damaged. */
 function readEnd(disk: Disk, directory: string): LogEnd | undefined {
   try {
@@ -113,10 +157,20 @@ function isOfOtherMember({ metadata }: LogEnd, stored: StoredHistory | undefined
   return stored !== undefined && (stored.memberId !== nodeID || stored.clusterId !== clusterID);
 }
 
-function hasCommittedRequest({ entries, hardState }: LogEnd): boolean {
-  return entries.some(
-    ({ index, type, data }) => index <= hardState.commit && type === EntryType.EntryNormal && data.length > 0,
-  );
+const committedEntries = ({ entries, hardState }: LogEnd): Entry[] =>
+  entries.filter(({ index }) => index <= hardState.commit);
+
+const isRequest = ({ type, data }: Entry): boolean => type === EntryType.EntryNormal && data.length > 0;
+
+function writesKeys(entry: Entry): boolean {
+  if (!isRequest(entry)) return false;
+  try {
+    const { header, put, deleteRange, txn } = InternalRaftRequest.decode(entry.data);
+    return header !== undefined && (put ?? deleteRange ?? txn) !== undefined;
+  } catch {
+    // A v2 request has another encoding.
+    return false;
+  }
 }
 
 /** The store has applied a removal that the log, which has committed as far, does not have. */

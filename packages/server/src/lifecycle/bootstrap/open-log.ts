@@ -15,11 +15,11 @@ import {
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { type MemberOrigin, type NewIdentity, UnusableData } from '../../contracts/healing.ts';
 import { type DataPaths, reportingDiskErrors } from '../../datadir/data-dir.ts';
-import { expectOwnLog } from '../../datadir/foreign-log.ts';
 import { expectNoEarlierMember } from '../../datadir/inventory.ts';
 import { LogDoubt } from '../../datadir/log-doubt.ts';
 import { explainUnreadableLog, LOST_WAL_ADVICE } from '../../datadir/loss-advice.ts';
 import { readLog } from '../../datadir/read-log.ts';
+import { claimWal } from '../../datadir/restored-wal.ts';
 import { sideFile, sideFilesOf } from '../../datadir/side-files.ts';
 import type { MemberOptions } from '../../member/options.ts';
 import { parseInitialCluster, parseMemberUrls, verifyInitialCluster } from '../../state/membership/urls.ts';
@@ -67,9 +67,9 @@ export async function openLog(
           onWrite: (bytes: number, durationMs: number) => observer.walWritten(bytes, durationMs),
         }),
   };
+  // The scan that stages an index has done this already.
+  if (options.stagedIndex === undefined) claimWal(disk, paths, undefined, logger);
   if (!Wal.exists(disk, paths.walDir)) return createLog(options, paths, walOptions);
-  // The scan that stages an index has checked this already.
-  if (options.stagedIndex === undefined) reportingDiskErrors(() => expectOwnLog(disk, paths, undefined));
 
   const {
     wal,

@@ -4,9 +4,9 @@
 import { assert } from '@quorate/base';
 import { StoreDamageError, snapFileIndex, storeFilePath, storePlacement, Wal } from '@quorate/storage';
 import { type DataPaths, dataPaths, hasData } from '../../datadir/data-dir.ts';
-import { expectOwnLog } from '../../datadir/foreign-log.ts';
 import { expectNoLoss, takeInventory } from '../../datadir/inventory.ts';
 import { expectNoRecovery } from '../../datadir/recovery-record.ts';
+import { claimWal } from '../../datadir/restored-wal.ts';
 import { rewriteIfNeeded, type VerifiedStore, verifyStore } from '../../datadir/verify-store.ts';
 import { prepareStore, type StagedIndex } from '../../peer/snapshot-files/index.ts';
 import { needsPreparation } from '../../peer/snapshot-files/prepare.ts';
@@ -78,10 +78,10 @@ async function verifyOrResync(
     throw error;
   });
   const isDamaged = store instanceof StoreDamageError;
-  if (!isDamaged && Wal.exists(disk, paths.walDir) && !mayLag(store.position.index)) {
+  if (!isDamaged) {
     // Opening another store's WAL would set this store's `.snap` file aside.
-    expectOwnLog(disk, paths, store);
-    return store;
+    claimWal(disk, paths, store, logger);
+    if (Wal.exists(disk, paths.walDir) && !mayLag(store.position.index)) return store;
   }
   const inventory = takeInventory(disk, paths, store);
   const { log, lostStore, continuesFromStore } = inventory;

@@ -17,8 +17,9 @@ import {
 import { V2Store } from '@quorate/v2store';
 import type { Logger } from '../../contracts/logger.ts';
 import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
-import { expectOwnLog } from '../../datadir/foreign-log.ts';
+import { unusedWalDir } from '../../datadir/foreign-log.ts';
 import { restoredSnapshot } from '../../datadir/restored-snapshot.ts';
+import { claimWal } from '../../datadir/restored-wal.ts';
 import { Cluster } from '../../state/membership/cluster.ts';
 import { EXPORT_MARKER_SUFFIX } from './downgrade-export.ts';
 import {
@@ -115,11 +116,7 @@ async function importDatabase(paths: DataPaths, options: PrepareOptions): Promis
     backUp(boltPath, options);
     return;
   }
-  if (!Wal.exists(disk, paths.walDir)) {
-    throw new FatalError(
-      `${boltPath} is a Go etcd database, but its WAL is not in ${paths.walDir}: set --wal-dir, or if it is a snapshot, run "etcdutl snapshot restore" on it; remove it if it is not needed`,
-    );
-  }
+  if (unusedWalDir(disk, paths) === undefined) expectWal(disk, paths);
   logger.info('importing the Go etcd database', {
     path: boltPath,
     'size-bytes': disk.stat(boltPath)?.size,
@@ -132,7 +129,8 @@ async function importDatabase(paths: DataPaths, options: PrepareOptions): Promis
     if (loaded.foreignBuckets.length > 0) {
       logger.warn('skipped unknown buckets', { buckets: loaded.foreignBuckets });
     }
-    expectOwnLog(disk, paths, { position: loaded.position, removed: [] });
+    claimWal(disk, paths, { position: loaded.position, removed: [] }, logger);
+    expectWal(disk, paths);
     if (hasNoV2Api(boltPath, disk)) supplyMissingSnapFile(disk, paths);
     else supplyRestoredSnapFile(disk, paths);
     const snapshot = newestSnapshot(disk, paths);
@@ -151,6 +149,13 @@ async function importDatabase(paths: DataPaths, options: PrepareOptions): Promis
     throw new FatalError(`cannot import ${boltPath}: ${(cause as Error).message}`, { cause });
   }
   backUp(boltPath, options);
+}
+
+function expectWal(disk: Disk, { boltPath, walDir }: DataPaths): void {
+  if (Wal.exists(disk, walDir)) return;
+  throw new FatalError(
+    `${boltPath} is a Go etcd database, but its WAL is not in ${walDir}: set --wal-dir, or if it is a snapshot, run "etcdutl snapshot restore" on it; remove it if it is not needed`,
+  );
 }
 
 /**

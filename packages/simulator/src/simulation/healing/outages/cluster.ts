@@ -98,14 +98,17 @@ export class Cluster {
     return restore && { restore, keys: this.held[host]! };
   }
 
-  /** @param omitsWalDir the operator neither moves the old WAL aside, nor passes --wal-dir */
+  /**
+   * @param omitsWalDir the operator does not pass --wal-dir
+   * @param keepsWal the operator does not move the old WAL aside
+   */
   restore(
     hosts: readonly number[],
     { restore, keys }: Snapshot,
-    { omitsWalDir = false } = {},
+    { omitsWalDir = false, keepsWal = false } = {},
   ): Promise<void> {
     return this.restart(hosts, (host) => {
-      this.site.moveAside(host, { keepsWal: omitsWalDir });
+      this.site.moveAside(host, { keepsWal });
       this.held[host] = keys;
       return restore(host, this.#listOf(this.hosts), { omitsWalDir });
     });

@@ -74,7 +74,10 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
   async restore({ hosts, variant }: Step<Event>): Promise<void> {
     const [cluster, { keys }] = [this.#cluster, this.#backup];
     await cluster.site.delete(cluster.endpoint ?? 0, keys[0]!);
-    await cluster.restore(hosts, this.#backup, { omitsWalDir: variant === 'without-wal-dir' });
+    await cluster.restore(hosts, this.#backup, {
+      omitsWalDir: variant !== '',
+      keepsWal: variant === 'without-wal-dir',
+    });
     cluster.owed.clear();
     this.destroyed.clear();
     for (const key of keys) cluster.owed.add(key);

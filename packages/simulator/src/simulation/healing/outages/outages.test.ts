@@ -13,7 +13,8 @@ test('the seeds draw one to five members, one to three events, and every variant
   const kinds = drawn.flatMap(({ events }) => events.map(({ verb, variant }) => `${verb} ${variant}`.trim()));
   assert.deepEqual(distinct(kinds), [
     ...['absent briefly', 'absent for-good', 'absent long', 'absent until-restart', 'cut busy', 'cut idle'],
-    ...['readd', 'recover', 'restore', 'restore without-wal-dir', 'return', 'wipe'],
+    ...['readd', 'recover', 'restore', 'restore onto-empty-wal-dir', 'restore without-wal-dir'],
+    ...['return', 'wipe'],
   ]);
 });
 

@@ -24,8 +24,11 @@ const VARIANTS = {
   cut: ['idle', 'busy'],
   /** The operator stops the survivors within reach, recovers this one, and starts them. */
   recover: [''],
-  /** A key is deleted by mistake, and the operator restores the backup. */
-  restore: ['', 'without-wal-dir'],
+  /**
+   * A key is deleted by mistake, and the operator restores the backup. Both variants omit --wal-dir from that command. The first
+   * also leaves the old WAL in place.
+   */
+  restore: ['', 'without-wal-dir', 'onto-empty-wal-dir'],
 } as const;
 
 export type Event = Exclude<keyof typeof VARIANTS, 'cluster'>;
