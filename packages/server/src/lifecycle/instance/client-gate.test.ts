@@ -111,6 +111,17 @@ test('after a snapshot, calls continue in their order, but a write that may have
   assert.deepEqual([await failuresAfter(1), gate.isClosed, gate.isHolding], [[], false, false]);
 });
 
+test('a write that the old member refuses only after the next one serves goes back to its client, but a read is repeated', async () => {
+  const { old, send, failuresAfter, resume } = await setUp();
+  send(KV.Put, 'paused', RETRYING);
+  send(KV.Range, 'paused read', RETRYING);
+  old.halt();
+  send(KV.Put, 'later', RETRYING);
+  const seen = await resume();
+  for (const call of old.calls) refuse(call, tryElsewhere);
+  assert.deepEqual([seen, await failuresAfter(0)], [['later', 'paused read'], ['paused elsewhere']]);
+});
+
 test('a request is kept for a second attempt only if a snapshot is likely, or it waits in a queue', async () => {
   for (const fitness of [{}, { holdsProposals: true }, { sickness: {} }]) {
     const { old, send, resume } = await setUp(false);

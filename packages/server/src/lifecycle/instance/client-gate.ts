@@ -155,8 +155,11 @@ export class ClientGate {
     }
     const { member, router } = this.#current;
     const attempt = new Attempt(call, (message, complete) => {
-      const isSafe =
-        message === tryElsewhere.message || (message === errors.stopped.message && REPEATABLE.has(call.path));
+      // Once the next member serves, later writes of the connection may have gone ahead. So a write that the old member refuses
+      // that late, for example after a pause, goes back to its client.
+      const isSafe = REPEATABLE.has(call.path)
+        ? message === tryElsewhere.message || message === errors.stopped.message
+        : message === tryElsewhere.message && member === this.#current.member;
       const repeats = isSafe && member.isReplaced && !this.isClosed && !call.cancelled;
       if (repeats) this.#attempt(call, request, arrival, complete);
       // A client that is told to retry on another member keeps its key in the queue of the lock or election.
