@@ -241,10 +241,21 @@ export class HistoryWatch {
     if (!peer.isAsking) this.#ask(memberId, peer, nowMs);
   }
 
-  /** A member without a history ID can learn it now, so the peers are asked immediately. */
+  /** A member without a history ID can learn it now, so the peers are asked at the next tick. */
   leaderKnown(): void {
     if (this.#context.history.current?.id !== undefined) return;
     for (const peer of this.#peers.values()) peer.dueMs = 0;
+  }
+
+  /**
+   * From now on, this member's data says that it has run. Without the history ID, it could not recognize a recovery of its
+   * cluster, so it asks for the ID as soon as the apply loop has returned.
+   */
+  published(): void {
+    const { history, clock } = this.#context;
+    if (history.current?.id !== undefined) return;
+    this.leaderKnown();
+    clock.defer(() => this.tick(clock.nowMs()));
   }
 
   /** Sends this member's report ahead of the next poll. */

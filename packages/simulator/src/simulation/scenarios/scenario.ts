@@ -72,11 +72,11 @@ export class Scenario {
   }
 
   /** @returns how long it took */
-  async until(what: string, withinMs: number, holds: () => boolean): Promise<number> {
+  async until(what: string, withinMs: number, holds: () => boolean, stepMs = 50): Promise<number> {
     const startMs = this.nowMs;
     while (!holds()) {
       assert.ok(this.nowMs - startMs < withinMs, `expected ${what} within ${withinMs} ms`);
-      await this.sleep(50);
+      await this.sleep(stepMs);
     }
     return this.nowMs - startMs;
   }
