@@ -68,7 +68,7 @@ test('a slow download is not timed out, and a stalled or cut one is repeated', a
 test('a restore outlasts throttling, but not a refusal or an endpoint that never responded', async (t) => {
   let requests = 0;
   const endpoint = await serve(t, ({ url }, response) => {
-    if (url === '/b/a/denied') return refuse(response, 403, 'AccessDenied');
+    if (url?.endsWith('denied')) return refuse(response, 403, 'AccessDenied');
     return url === '/b/a/busy' && ++requests > 4 ? response.end('ok') : refuse(response, 503, 'SlowDown');
   });
   const reasons: string[] = [];
@@ -83,6 +83,33 @@ test('a restore outlasts throttling, but not a refusal or an endpoint that never
     assert.rejects(storeAt(`http://127.0.0.1:${await freePort()}`, { retry }).get('a/b'), /ECONNREFUSED/),
   ]);
   assert.deepEqual(reasons, [`GET ${endpoint}/b/a/busy: status 503: SlowDown`]);
+});
+
+test('a denied object is missing only if a complete listing lacks it', async (t) => {
+  const listing = (keys: string[], more = '<IsTruncated>false</IsTruncated>'): string =>
+    `<ListBucketResult>${more}${keys.map((key) => `<Key>${key}</Key>`).join('')}</ListBucketResult>`;
+  const listings: Record<string, string> = {
+    missing: listing(['missing.1']),
+    throttled: listing([]),
+    forbidden: listing(['forbidden']),
+    created: listing(['created']),
+    partial: listing([], '<IsTruncated>true</IsTruncated><NextContinuationToken>x</NextContinuationToken>'),
+    truncated: listing([]).slice(0, -1),
+  };
+  const listed = new Set<string>();
+  const endpoint = await serve(t, ({ url = '' }, response) => {
+    const prefix = new URLSearchParams(url.split('?')[1]).get('prefix') ?? '';
+    if (url === '/b/created' && listed.has('created')) return response.end('<Code>NoSuchKey</Code>');
+    if (listings[prefix] === undefined) return refuse(response, 403, 'AccessDenied');
+    const isThrottled = prefix === 'throttled' && !listed.has(prefix);
+    listed.add(prefix);
+    return isThrottled ? refuse(response, 503, 'SlowDown') : response.end(listings[prefix]);
+  });
+  const store = storeAt(endpoint);
+  for (const name of ['missing', 'throttled']) assert.equal(await store.get(name), undefined);
+  assert.equal(String(await store.get('created')), '<Code>NoSuchKey</Code>');
+  for (const name of ['forbidden', 'partial', 'truncated', 'unlistable'])
+    await assert.rejects(store.get(name), /status 403: AccessDenied/);
 });
 
 test("a redirect is not followed, and the error names the bucket's region", async (t) => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bucketUrl } from '../maintenance/archive/stores/s3-store.ts';
+import { bucketUrl } from '../maintenance/archive/stores/s3-bucket.ts';
 import { parseArchiveUrl, type S3Location } from './archive-settings.ts';
 
 test('an archive URL chooses the endpoint and the addressing style', () => {

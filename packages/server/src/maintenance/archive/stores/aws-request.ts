@@ -18,6 +18,10 @@ export interface HttpRequest {
   readonly url: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
+  /** Replaces the signal of the options. */
+  readonly signal?: AbortSignal | undefined;
+  /** A successful response with a larger body is not read to its end, and is returned with an empty body. */
+  readonly maxBytes?: number;
 }
 
 /** A failure that a retry cannot fix. Any other request error is worth a retry. */
@@ -25,15 +29,24 @@ export class PermanentError extends Error {}
 
 /** @throws Error (rejects) unless a whole response arrives */
 export async function awsRequest(request: HttpRequest, options: HttpOptions): Promise<BufferedResponse> {
-  const { environment, signal, stallMs = S3_STALL_MS } = options;
-  const { method, url, body } = request;
+  const { environment, stallMs = S3_STALL_MS } = options;
+  const { method, url, body, signal = options.signal, maxBytes } = request;
   if (!/^https?:\/\//i.test(url) || !URL.canParse(url))
     throw new PermanentError('the endpoint is not an http:// or https:// URL');
   const tls = /^https:/i.test(url) ? { ca: await readCaBundle(environment) } : undefined;
   const headers = { ...request.headers, ...(body && { 'content-length': body.length }) };
+  signal?.throwIfAborted();
   const outgoing = openRequest({ url, method, headers, signal, tls, agent: 'global' });
   const truncatedMessage = 'the connection closed during the response';
-  return exchange(outgoing, { body, stallMs, truncatedMessage }).catch((error: Error) => {
+  const limit = { maxBytes: Number.POSITIVE_INFINITY, message: 'the response is too large' };
+  let withoutBody: BufferedResponse | undefined;
+  outgoing.once('response', ({ statusCode: status = 0, headers }) => {
+    if (maxBytes === undefined || status >= 300) return;
+    limit.maxBytes = maxBytes;
+    withoutBody = { status, headers, body: Buffer.alloc(0) };
+  });
+  return exchange(outgoing, { body, limit, stallMs, truncatedMessage }).catch((error: Error) => {
+    if (withoutBody !== undefined && error.message === limit.message) return withoutBody;
     throw explained(error);
   });
 }
