@@ -77,12 +77,12 @@ const serverLayers = [
   ['api/gateway', 'api/ops'],
   ['api'],
   ['api/dispatch'],
+  ['maintenance/witness'],
   [
     'maintenance/corruption',
     'maintenance/compactor',
     'maintenance/backup',
     'maintenance/archive',
-    'maintenance/witness',
     'lifecycle/tls',
   ],
   ['peer', 'peer/snapshot-files', 'peer/discovery'],

@@ -48,6 +48,11 @@ export function archiveSettings(settings: Settings): ArchiveSettings | undefined
 
 /** @throws SettingsError, without the URL's text, which may contain credentials */
 export function parseArchiveUrl(text: string): ArchiveLocation {
+  return parseStoreUrl(text, 'archive URL');
+}
+
+/** @param setting what the error calls the URL @throws SettingsError */
+export function parseStoreUrl(text: string, setting: string): ArchiveLocation {
   try {
     if (!/^(file:\/\/\/|s3:\/\/[^/?])/.test(text)) {
       throw new Error('expected file:///absolute/path or s3://bucket/prefix');
@@ -58,7 +63,7 @@ export function parseArchiveUrl(text: string): ArchiveLocation {
     }
     return url.protocol === 'file:' ? { kind: 'file', path: fileURLToPath(url) } : s3Location(url);
   } catch (error) {
-    throw new SettingsError(`invalid archive URL: ${(error as Error).message}`);
+    throw new SettingsError(`invalid ${setting}: ${(error as Error).message}`);
   }
 }
 
