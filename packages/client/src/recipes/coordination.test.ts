@@ -274,11 +274,15 @@ test('a refused value falls back to the one that was last accepted, and not to a
       if (given !== 'third') throw refusal('noLeader');
     };
     const publish = () =>
-      value.publish(t.signal, async (given) => {
-        if (given === 'large') throw refusal('requestTooLarge');
-        registered.push(given);
-        return { update } as unknown as Claim<string>;
-      });
+      value.publish(
+        t.signal,
+        (text: string) => text,
+        async (given) => {
+          if (given === 'large') throw refusal('requestTooLarge');
+          registered.push(given);
+          return { update } as unknown as Claim<string>;
+        },
+      );
     await assert.rejects((await publish())!.update('second'));
     const claim = (await publish())!;
     if (acceptsUpdate) await claim.update('third');

@@ -125,12 +125,14 @@ export class RegisteredValue<Input> {
   /**
    * Calls `register` with the newest value, and tracks the updates of its claim. `register` calls `newer` just before its write,
    * and uses the result if there is one.
+   * @param capture converts the values that the application passes to the claim's `update`
    * @returns undefined if the caller should try again
    */
-  async publish(
+  async publish<Update>(
     signal: AbortSignal,
+    capture: (value: Update) => Input,
     register: (value: Input, newer: () => Boxed<Input> | undefined) => Promise<Claim<Input> | undefined>,
-  ): Promise<Claim<Input> | undefined> {
+  ): Promise<Claim<Update> | undefined> {
     let version = this.#newest;
     const newer = (): Boxed<Input> | undefined => {
       if (version === this.#newest) return undefined;
@@ -143,7 +145,7 @@ export class RegisteredValue<Input> {
       this.#markWritten(version);
       // The task must write any values that arrived during the registration, because the lost claim cannot store them.
       this.#transition(this.#versions, 'scheduled');
-      return this.#trackUpdates(claim);
+      return this.#trackUpdates(claim, capture);
     } catch (error) {
       // If the stored value is refused, there is no older one to fall back to, so the error is thrown.
       if (signal.aborted || version.state === 'stored' || !isFinalRefusal(error)) throw error;
@@ -153,11 +155,13 @@ export class RegisteredValue<Input> {
     }
   }
 
-  #trackUpdates(claim: Claim<Input>): Claim<Input> {
+  #trackUpdates<Update>(claim: Claim<Input>, capture: (value: Update) => Input): Claim<Update> {
     const update = claim.update.bind(claim);
     const updates = { started: 0, running: 0 };
     this.#claimUpdates = updates;
-    claim.update = async (value, options) => {
+    const exposed = claim as unknown as Claim<Update>;
+    exposed.update = async (next, options) => {
+      const value = capture(next);
       if (this.#validation !== undefined) await this.#validation;
       const version = this.#append(value, 'unconfirmed');
       updates.started++;
@@ -173,7 +177,7 @@ export class RegisteredValue<Input> {
         if (this.needsWrite) this.#onWriteNeeded();
       }
     };
-    return claim;
+    return exposed;
   }
 
   get #newest(): Version<Input> {

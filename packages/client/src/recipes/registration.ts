@@ -114,7 +114,7 @@ class Registrar<Input> {
     const onObstacle = this.#onObstacle;
     for (;;) {
       const modRevision = this.#lease === undefined ? undefined : await this.#waitUntilFree(signal);
-      const claim = await this.#value.publish(signal, (value, newer) =>
+      const claim = await this.#value.publish(signal, this.#capture, (value, newer) =>
         modRevision === undefined
           ? register(scope, this.#relative, value, options, { onObstacle, newer })
           : registerIfUnchanged(scope, this.#key, value, modRevision, options, { onObstacle, newer }),
@@ -122,16 +122,8 @@ class Registrar<Input> {
       if (claim === undefined) continue;
       this.#lease = claim.lease;
       this.#modRevision = claim.token;
-      return this.#forApplication(claim);
+      return claim;
     }
-  }
-
-  /** Makes the claim's `update` take the application's values. */
-  #forApplication(claim: Claim<CapturedValue>): Claim<Input> {
-    const update = claim.update.bind(claim);
-    const exposed = claim as unknown as Claim<Input>;
-    exposed.update = (value, options) => update(this.#capture(value), options);
-    return exposed;
   }
 
   /**
