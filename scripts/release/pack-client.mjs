@@ -16,10 +16,13 @@ rmSync(staged, { recursive: true, force: true });
 for (const name of LEGAL_FILES) rmSync(join(client, name), { force: true });
 if (!process.argv.includes('--clean')) {
   setUp();
+  // It needs esbuild, which `setUp` installs.
+  const { bindToNodeGlobals } = await import('../build/bundle/node-globals.mjs');
   for (const name of LEGAL_FILES) cpSync(join(root, name), join(client, name));
   for (const name of manifestOf(client).bundleDependencies.map((dependency) => basename(dependency))) {
     const source = join(root, 'packages', name);
     cpSync(join(source, 'dist'), join(staged, name, 'dist'), { recursive: true, filter: isShipped });
+    bindToNodeGlobals(join(staged, name, 'dist'));
     // The client declares the libraries that it really loads; the server's native addons are not among them.
     const manifest = { ...manifestOf(source), dependencies: undefined, peerDependencies: undefined };
     writeFileSync(join(staged, name, 'package.json'), JSON.stringify(manifest, null, 2));

@@ -224,7 +224,7 @@ for (const [name, file, ...args] of [
   });
 }
 
-test('the client packs alone, with its types and no native addon', { skip }, () => {
+test('the client packs alone, with its types and no native addon, and works under a DOM', { skip }, () => {
   run(clone, 'npm', ['pack', '-w', '@quorate/client']);
   const project = install(
     join(scratch, 'client'),
@@ -246,4 +246,12 @@ test('the client packs alone, with its types and no native addon', { skip }, () 
   );
   compile(project, ['main.ts']);
   assert.equal(withMember(project, [binOf(app)], 'node out/main.js'), '1\n');
+
+  cpSync(join(app, 'smoke'), join(project, 'smoke'), { recursive: true });
+  for (const environment of ['jsdom', 'happy-dom']) {
+    for (const pool of ['forks', 'vmForks', 'vmThreads']) {
+      const vitest = `${join(binOf(tools), 'vitest')} run --globals --environment ${environment} --pool ${pool}`;
+      withMember(project, [binOf(app)], `${vitest} client-alone.spec.mjs`, 'quorate --enable-v2');
+    }
+  }
 });

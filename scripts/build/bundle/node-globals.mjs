@@ -2,7 +2,10 @@
 // run the test in a sandbox that has only those of a browser. So the build points the libraries at runtime/node-globals.mjs.
 //
 // `AbortController` stays the environment's, because applications pass the client's signals to its other functions.
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { transformSync } from 'esbuild';
 
 const [GLOBALS, REQUIRE] = ['node-globals', 'node-require'].map((name) =>
   fileURLToPath(new URL(`./runtime/${name}.mjs`, import.meta.url)),
@@ -34,6 +37,19 @@ export const nodeGlobals = {
     ...SANDBOXED.map((name) => [name, `nodeGlobal.${name}`]),
   ]),
 };
+
+/** Does the same to a folder of ES modules that are shipped without bundling. It rewrites them in place. */
+export function bindToNodeGlobals(folder) {
+  const names = ['nodeGlobal', ...REPLACED.map((name) => `Node${name}`)];
+  for (const file of readdirSync(folder, { recursive: true }).filter((name) => name.endsWith('.js'))) {
+    const path = join(folder, file);
+    const { code } = transformSync(readFileSync(path, 'utf8'), { define: nodeGlobals.define });
+    const used = names.filter((name) => code.includes(name));
+    const globals = `./${'../'.repeat(file.split(sep).length - 1)}node-globals.mjs`;
+    if (used.length > 0) writeFileSync(path, `import { ${used.join(', ')} } from '${globals}';\n${code}`);
+  }
+  cpSync(GLOBALS, join(folder, 'node-globals.mjs'));
+}
 
 /** Replaces `node:module` with runtime/node-require.mjs. */
 export const nodeRequire = {

@@ -119,10 +119,14 @@ async function embedded({ EtcdClient, V2Client }, { startMember }, directory) {
   }
 }
 
+exports.useClient = async (client) => {
+  for (const use of [values, signals, recipes]) await use(client);
+};
+
 exports.underDom = async (clientModule, serverModule, { startTestCluster, startTestMember }) => {
   const member = await startTestMember();
   try {
-    for (const use of [values, signals, recipes]) await use(member.client);
+    await exports.useClient(member.client);
   } finally {
     await member.stop();
   }

@@ -10,11 +10,12 @@ export class ProcessHold {
   acquire(): void {
     if (this.#count++ > 0 || this.#isClosed) return;
     this.#timer ??= setInterval(() => {}, MAX_TIMER_MS);
-    this.#timer.ref();
+    // In a sandbox with jsdom's globals, a timer is a number.
+    this.#timer.ref?.();
   }
 
   release(): void {
-    if (--this.#count === 0) this.#timer?.unref();
+    if (--this.#count === 0) this.#timer?.unref?.();
   }
 
   close(): void {

@@ -42,7 +42,9 @@ export class Watchdog {
     if (this.#tasks.add(task).size > 1) return;
     this.#samples = [];
     this.#clockOffsetMs = clockOffsetMs();
-    this.#timer = setInterval(() => this.#review(), WATCHDOG_INTERVAL_MS).unref();
+    this.#timer = setInterval(() => this.#review(), WATCHDOG_INTERVAL_MS);
+    // In a sandbox with jsdom's globals, a timer is a number.
+    this.#timer.unref?.();
   }
 
   remove(task: Watched): void {
