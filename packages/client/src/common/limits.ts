@@ -143,8 +143,6 @@ export const MAX_TURN_MS = 1_000;
 export const DEFAULT_CLAIM_TTL_SECONDS = 10;
 /** How long a release waits for the cluster before it continues in the background. */
 export const RELEASE_TIMEOUT_MS = 5_000;
-/** How long a consumer that was stopped without a drain keeps trying to store the outcome of a job. */
-export const STOPPED_OUTCOME_MS = 10_000;
 /** Pause before an acquisition is attempted again after an outage or a loss. */
 export const REACQUIRE_PAUSE_MS = 250;
 

@@ -4,6 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { isAbortError, linkedController } from '../common/abort.ts';
 import { type Frame, framesOf, startHandler, waitChecking } from '../common/awaiters.ts';
 import type { OptionNames } from '../common/ignored-options.ts';
+import { observedPromise } from '../common/observed-promise.ts';
 import type { Reporter } from '../connection/reporter.ts';
 import { hasKind } from '../connection/request-error.ts';
 import type { Services } from '../connection/services.ts';
@@ -73,7 +74,7 @@ export function isSurvivable(error: unknown): boolean {
   return isRecoverable(error) || error instanceof ClaimLostError || hasKind(error, 'prefixFull');
 }
 
-/** The calls of `stop()` that each handler was last seen to await. */
+/** The waits for a stop that each handler was last seen to await. */
 const awaitedStops = new WeakMap<Frame, Set<symbol>>();
 const awaitsStop = (frame: Frame): boolean => (awaitedStops.get(frame)?.size ?? 0) > 0;
 
@@ -86,20 +87,35 @@ export function waitForStop(
   ended: Promise<unknown>,
   openRounds = (): number => 1,
 ): Promise<void> {
-  const call = Symbol();
+  // An async stack trace ends at a promise that has several consumers, so each consumer gets a wait of its own.
+  return observedPromise(ended.then(ignore, ignore), () => waitUnlessCircular(reporter, ended, openRounds));
+}
+
+function ignore(): void {}
+
+function waitUnlessCircular(
+  reporter: Reporter,
+  ended: Promise<unknown>,
+  openRounds: () => number,
+): Promise<void> {
+  const wait = Symbol();
   let awaiter: Frame | undefined;
   return waitChecking(ended, (isAwaitedBy) => {
     const frames = framesOf(reporter);
-    if (awaiter === undefined || !frames.includes(awaiter) || !isAwaitedBy(awaiter)) {
-      if (awaiter !== undefined) awaitedStops.get(awaiter)?.delete(call);
+    if (awaiter === undefined) {
       // Thousands of handlers may each await a `stop()`, so first check those that are not yet known to await one.
       awaiter = frames.find((frame) => !awaitsStop(frame) && isAwaitedBy(frame)) ?? frames.find(isAwaitedBy);
       if (awaiter === undefined) return false;
-      awaitedStops.set(awaiter, (awaitedStops.get(awaiter) ?? new Set<symbol>()).add(call));
+      awaitedStops.set(awaiter, (awaitedStops.get(awaiter) ?? new Set<symbol>()).add(wait));
+      reporter.noticeOnce(
+        'the handler awaits stop() of its own task, so stop() returns before the task has ended; call it without await',
+      );
+    } else if (!isAwaitedBy(awaiter)) {
+      // The handler has stopped waiting, or a promise between the two now has several consumers. Any other handler may be one of
+      // them, so it is not safe to wait for any.
+      awaitedStops.get(awaiter)?.delete(wait);
+      return true;
     }
-    reporter.noticeOnce(
-      'the handler awaits stop() of its own task, so stop() returns before the task has ended; call it without await',
-    );
     return frames.filter(awaitsStop).length >= openRounds();
   });
 }

@@ -117,6 +117,51 @@ test('a stop gives up on the handlers that await one, and waits until the other 
   await cluster.expectIdle();
 });
 
+test('handlers that share the promise of a stop wait for the other jobs, and other code for the whole task', async (t) => {
+  const { cluster, scope } = setUp(t);
+  const queue = new Keyspace(scope).queue('q');
+  for (const { drain, joinMs } of combinations({ drain: [true, false], joinMs: [200, 2500] })) {
+    for (const ms of [100, joinMs, joinMs, 8000]) await queue.push(String(ms));
+    const events: string[] = [];
+    let shared: Promise<void> | undefined;
+    const stop = (): Promise<void> => (shared ??= task.stop({ drain }));
+    const task: DrainableTask = queue.consume(
+      async ({ value }) => {
+        await sleep(keepAliveTimers, Number(value));
+        if (value === '8000') return events.push('worked');
+        await stop();
+        await sleep(keepAliveTimers, 100);
+        return events.push('inside');
+      },
+      { concurrency: 4 },
+    );
+    await cluster.pass(4000);
+    void stop().then(() => events.push('outside'));
+    await cluster.pass(7000);
+    assert.deepEqual([events, await queue.size()], [['worked', 'inside', 'inside', 'inside', 'outside'], 0]);
+  }
+  await cluster.expectIdle();
+});
+
+test('a stop returns if other code joins a function in which a handler awaits it', async (t) => {
+  const { cluster, scope } = setUp(t);
+  const queue = new Keyspace(scope).queue('q');
+  for (const ms of [100, 2500, 2500]) await queue.push(String(ms));
+  let shared: Promise<void> | undefined;
+  const shutDown = async (): Promise<void> => void (await task.stop({ drain: true }));
+  const task: DrainableTask = queue.consume(
+    async ({ value }) => {
+      await sleep(keepAliveTimers, Number(value));
+      shared ??= shutDown();
+      await shared;
+    },
+    { concurrency: 3 },
+  );
+  await cluster.pass(2500 + 2 * AWAITER_CHECK_MS);
+  assert.equal(await queue.size(), 0);
+  await cluster.expectIdle();
+});
+
 test('a stop waits for a handler that no longer awaits its own call', async (t) => {
   const { cluster, scope } = setUp(t);
   const queue = new Keyspace(scope).queue('q');

@@ -10,7 +10,7 @@ const firstSeed = Number(process.env['TEST_SEED'] || 1);
 for (const [name, application] of Object.entries(APPLICATIONS)) {
   test(`${name} makes progress whenever no fault is in effect`, async () => {
     const build = await loadBuild();
-    const rounds = Number(process.env['TEST_ROUNDS'] || (name === 'consume' ? 16 : 5));
+    const rounds = Number(process.env['TEST_ROUNDS'] || (name === 'consume' ? 20 : 5));
     let work = 0;
     for (let seed = firstSeed; seed < firstSeed + rounds; seed++) {
       const { violation, finishedWork } = await World.run(build, application, seed);

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
+import { Keyspace } from '../keyspace.ts';
+import { refusal, setUp } from '../testing/memory-cluster.ts';
 
 const moduleUrl = (path: string): string => JSON.stringify(new URL(path, import.meta.url));
 
@@ -35,4 +37,17 @@ test('an error that is caught from ready or from done is handled, and any other 
     console.log(JSON.stringify(counts));`;
   const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script]);
   assert.deepEqual(JSON.parse(stdout), Object.values(PROGRAMS));
+});
+
+test('an error is reported even if the race that awaited ready has already settled', async (t) => {
+  const { cluster, scope, onError, reports } = setUp(t);
+  cluster.fail(/grant/, refusal('permissionDenied'));
+  for (const options of [{}, { onError }]) {
+    const task = new Keyspace(scope).keepRegistered('k', '', options);
+    await Promise.race([task.ready, 'the time limit']);
+    await cluster.pass(1000);
+    await assert.rejects(task.done, { reason: 'permissionDenied' });
+  }
+  assert.match(cluster.warnings.join('\n'), /^keepRegistered\("k"\) has stopped: .*permission denied$/);
+  assert.match(reports(), /^.*permission denied$/);
 });

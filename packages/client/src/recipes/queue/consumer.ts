@@ -9,12 +9,10 @@ import {
   MAX_CONCURRENCY,
   MAX_TIMER_MS,
   SLOW_HANDLER_MS,
-  STOPPED_OUTCOME_MS,
 } from '../../common/limits.ts';
 import { labelOf, Reporter } from '../../connection/reporter.ts';
-import { hasKind, isTransient } from '../../connection/request-error.ts';
 import { atMost, duration, positiveInteger, type Scope } from '../../keyspace/scope.ts';
-import { persevere, ttlOf } from '../acquire.ts';
+import { ttlOf } from '../acquire.ts';
 import {
   type DrainableTask,
   isCausedByAbort,
@@ -23,13 +21,13 @@ import {
   type TaskOptions,
   withTimeout,
 } from '../background-task.ts';
-import { type Claim, ClaimLostError } from '../claim.ts';
 import { bury } from './dead-letters.ts';
 import { type Delivery, DeliveryWithheldError, expedite, moveJob } from './delivery.ts';
 import { takeJob } from './dispatcher.ts';
 import { Isolation, type Turn } from './isolation.ts';
 import { type Job, jobOf } from './job.ts';
 import { delayedKey } from './layout.ts';
+import { acknowledge, setAside, type Writer } from './outcome.ts';
 
 /** `signal` aborts when the job's claim is lost, its time is up, or the consumer is stopped without draining. */
 export type JobHandler<T> = (job: Job<T>, signal: AbortSignal) => unknown;
@@ -134,14 +132,14 @@ class Consumer<T> {
       if (turn !== undefined) {
         timer = setTimeout(turn.end, jobTimeoutMs === undefined ? SLOW_HANDLER_MS : jobTimeoutMs / 2);
         // Until the consumer stops, the rounds that wait for this turn have nothing else that keeps the process alive.
-        ignoreDraining = onAbort([draining], () => timer?.unref());
+        ignoreDraining = onAbort([draining], () => timer?.unref?.());
         returned = this.#reporter.expect(
           `no job starts because an interrupted one must run alone, and job ${delivery.id}`,
           SLOW_HANDLER_MS,
           () => turn.isAwaited() && !draining.aborted,
         );
       }
-      await this.#handle(delivery, stopping);
+      await this.#handle(delivery, stopping, draining);
     } finally {
       returned?.();
       ignoreDraining?.();
@@ -174,54 +172,28 @@ class Consumer<T> {
     }
   }
 
-  async #handle(delivery: Delivery, stopping: AbortSignal): Promise<void> {
+  async #handle(delivery: Delivery, stopping: AbortSignal, draining: AbortSignal): Promise<void> {
     const { claim, deliveries } = delivery;
+    const writer: Writer = {
+      client: this.#scope.client,
+      ttlMs: ttlOf(this.#options) * 1000,
+      stopping,
+      draining,
+      onObstacle: (error) => this.#reporter.obstacle(error),
+    };
     if (deliveries > this.#maxDeliveries) {
       const error = new Error(`job ${delivery.id} was not acknowledged in ${deliveries - 1} deliveries`);
-      return this.#fail(delivery, deliveries - 1, error, stopping);
+      return this.#fail(delivery, deliveries - 1, error, writer);
     }
     const job = await jobOf(this.#scope, delivery);
     try {
       await this.#run(job, stopping);
     } catch (error) {
-      if (!stopping.aborted) return this.#fail(delivery, deliveries, error, stopping);
+      if (!stopping.aborted) return this.#fail(delivery, deliveries, error, writer);
       if (!isCausedByAbort(error, stopping)) this.#reporter.failure('a job failed', error);
       return claim.release();
     }
-    await this.#acknowledge(job, stopping);
-  }
-
-  /** Does nothing if the handler has released the job. Throws ClaimLostError if its claim was lost. */
-  async #acknowledge(job: Job<T>, stopping: AbortSignal): Promise<void> {
-    const { signal } = job.claim;
-    try {
-      await this.#storeOutcome(job.claim, stopping, () => job.ack({ signal }));
-    } catch (error) {
-      if (!signal.aborted || error instanceof ClaimLostError) throw error;
-      if (signal.reason instanceof ClaimLostError) throw signal.reason;
-    } finally {
-      await job.release();
-    }
-  }
-
-  /**
-   * Retries the write through an outage while the claim lasts. After a stop it retries only for a limited time, because a claim
-   * can outlast any number of refusals.
-   */
-  #storeOutcome(
-    claim: Claim,
-    stopping: AbortSignal,
-    write: () => Promise<void>,
-    isPassing = isTransient,
-  ): Promise<void> {
-    let deadlineMs = Number.POSITIVE_INFINITY;
-    const unsubscribe = onAbort([stopping], () => {
-      deadlineMs = performance.now() + STOPPED_OUTCOME_MS;
-    });
-    const mayRetry = (error: unknown): boolean => isPassing(error) && performance.now() < deadlineMs;
-    return persevere(this.#scope.client, claim.signal, write, mayRetry, (error) =>
-      this.#reporter.obstacle(error),
-    ).finally(unsubscribe);
+    await acknowledge(job, writer);
   }
 
   /** On a stop, makes the jobs in `#retries` ready at once, so that 0.3 consumers, which ignore delayed jobs, see them too. */
@@ -250,40 +222,36 @@ class Consumer<T> {
     }
   }
 
-  async #fail(delivery: Delivery, deliveries: number, error: unknown, stopping: AbortSignal): Promise<void> {
+  async #fail(delivery: Delivery, deliveries: number, error: unknown, writer: Writer): Promise<void> {
     const { claim } = delivery;
     this.#reporter.failure('a job failed', error);
     const delayMs = backoffMs(this.#retryDelayMs, this.#maxRetryDelayMs, deliveries - 1);
     const key = delayedKey(this.#scope, delivery.id, delayMs);
-    const setAside = (): Promise<void> =>
+    const move = (signal: AbortSignal): Promise<void> =>
       deliveries >= this.#maxDeliveries
-        ? bury(this.#scope, delivery, deliveries, error, claim.signal)
-        : this.#postpone(delivery, key);
+        ? bury(this.#scope, delivery, deliveries, error, signal)
+        : this.#postpone(delivery, key, signal);
     try {
-      await this.#storeOutcome(
-        claim,
-        stopping,
-        setAside,
-        (cause) => isTransient(cause) && !hasKind(cause, 'storeFull'),
-      );
+      await setAside(claim, move, writer);
     } catch (cause) {
       if (claim.held) {
         // The job may be too large to move, or the store full. Hold its claim for the retry delay instead, so that it is not
         // redelivered at once.
         this.#reporter.failure('a failed job could not be set aside', cause);
         const holdMs = Math.min(Math.max(delayMs, JOB_RETRY_DELAY_MS), MAX_TIMER_MS);
-        void delay(holdMs, undefined, { signal: stopping })
+        void delay(holdMs, undefined, { signal: writer.stopping })
           .catch(() => {})
           .then(() => claim.release());
         return;
       }
+      return waitBriefly(claim.release());
     }
     await claim.release();
   }
 
-  async #postpone(delivery: Delivery, key: Uint8Array): Promise<void> {
-    const { id, bytes, claim } = delivery;
-    await moveJob(this.#scope, delivery, [{ requestPut: { key, value: bytes } }], claim.signal);
+  async #postpone(delivery: Delivery, key: Uint8Array, signal: AbortSignal): Promise<void> {
+    const { id, bytes } = delivery;
+    await moveJob(this.#scope, delivery, [{ requestPut: { key, value: bytes } }], signal);
     if (this.#options.retryDelayMs !== undefined || this.#options.maxRetryDelayMs !== undefined) return;
     this.#retries.delete(id);
     this.#retries.set(id, key);

@@ -5,11 +5,13 @@ import { combinations } from '@quorate/base/testing';
 import type { GrpcError } from '@quorate/wire';
 import { abortable, aborted } from '../../common/abort.ts';
 import {
+  CLEANUP_WAIT_MS,
   JOB_CANDIDATES,
   PUSH_MARKER_TTL_SECONDS,
   QUEUE_STANDBY_MS,
+  REFUSED_PAUSE_MS,
+  RELEASE_TIMEOUT_MS,
   SLOW_HANDLER_MS,
-  STOPPED_OUTCOME_MS,
 } from '../../common/limits.ts';
 import { Background } from '../../connection/background.ts';
 import { OutcomeUnknownError } from '../../connection/request-error.ts';
@@ -136,12 +138,17 @@ test('a failed job that cannot be moved stays claimed for a while, and a lost on
   assert.deepEqual([await queue.size(), cluster.leases.size], [0, 2]);
 });
 
-test("a job's outcome is stored after an outage, also during a stop", async (t) => {
+test("a job's outcome is stored after an outage, and an acknowledgment also during a stop", async (t) => {
   const { cluster, queue, consume, handledIn } = queues(t);
-  for (const { value, drain } of combinations({ value: ['good', 'bad'], drain: [undefined, true, false] })) {
+  for (const { value, drain, failures } of [
+    { value: 'good', failures: 20 },
+    { value: 'bad', failures: 20 },
+    { value: 'good', drain: true, failures: 20 },
+    { value: 'good', drain: false, failures: 12 },
+  ]) {
     await queue.push(value);
     await using task = consume('a', { maxDeliveries: 1 }, () => {
-      cluster.fail(/txn/, refusal('noLeader'), 20);
+      cluster.fail(/txn/, refusal('noLeader'), failures);
       if (value === 'bad') fail();
     });
     await cluster.pass();
@@ -151,7 +158,7 @@ test("a job's outcome is stored after an outage, also during a stop", async (t) 
   }
   assert.deepEqual(
     cluster.values('q/dead/').map((letter) => letter.includes('broken')),
-    [true, true, true],
+    [true],
   );
   await cluster.expectIdle();
 });
@@ -163,7 +170,7 @@ test('an acknowledgment that a full store refuses is repeated', async (t) => {
   assert.deepEqual([await handledIn(5000), await queue.size()], ['a:x@0', 0]);
 });
 
-test('refused acknowledgments are repeated until the claim is lost, or for a limited time after a stop', async (t) => {
+test('refused acknowledgments are repeated until the claim is lost, or the consumer is stopped', async (t) => {
   const { cluster, queue, consume, handledIn, reports } = queues(t);
   await queue.push('x');
   const task = consume('a', {}, () => cluster.fail(/txn/, refusal('tooManyRequests')));
@@ -175,26 +182,75 @@ test('refused acknowledgments are repeated until the claim is lost, or for a lim
   }
   assert.match(await handledIn(1000), /^a:x@\d+$/);
   assert.match(reports(), /ClaimLostError/);
-  await Promise.all([task.stop(), cluster.pass(STOPPED_OUTCOME_MS + 1000)]);
+  await Promise.all([task.stop(), cluster.pass(1000)]);
   assert.deepEqual([cluster.values('q/jobs/'), cluster.values('q/claims/')], [['x'], []]);
   await cluster.expectIdle();
 });
 
-test('the time for an acknowledgment counts from the stop, however long an attempt takes to fail', async (t) => {
+test('no stop waits for a refusal that an operator must resolve', async (t) => {
   const { cluster, queue, consume } = queues(t);
   await queue.push('x');
-  const task = consume('a', {}, () => {
-    cluster.intercept = async (request, apply) => {
-      if (request !== 'a txn') return apply();
-      await sleep(systemClock, STOPPED_OUTCOME_MS / 2);
-      throw refusal('noLeader');
-    };
-  });
-  await cluster.pass();
-  void task.stop();
-  await cluster.pass(STOPPED_OUTCOME_MS + 1000);
-  assert.deepEqual([cluster.values('q/jobs/'), cluster.values('q/claims/')], [['x'], []]);
+  for (const { reason, drain, body, afterMs } of combinations({
+    reason: ['corrupt', 'noSpace', 'prefixQuotaExceeded'] as const,
+    drain: [true, false],
+    body: [() => {}, fail],
+    afterMs: [0, 20_000],
+  })) {
+    const task = consume('a', {}, () => {
+      cluster.fail(/txn/, refusal(reason));
+      body();
+    });
+    task.done.catch(() => {});
+    await cluster.pass(afterMs);
+    let hasReturned = false;
+    void task.stop({ drain }).then(() => (hasReturned = true));
+    await cluster.pass(REFUSED_PAUSE_MS);
+    assert.ok(hasReturned, `${reason}, drain ${drain}, after ${afterMs} ms`);
+    await Promise.all([task.stop(), cluster.pass(REFUSED_PAUSE_MS)]);
+    cluster.intercept = (_request, apply) => apply();
+    assert.deepEqual([cluster.values('q/jobs/'), cluster.values('q/claims/')], [['x'], []]);
+  }
   await cluster.expectIdle();
+});
+
+test('a drain waits for one TTL if writes time out while the claim is renewed', async (t) => {
+  const { cluster, queue, consume } = queues(t);
+  await queue.push('x');
+  const task = consume('a', { ttlSeconds: 30 }, () => cluster.fail(/txn/, refusal('timeout')));
+  await cluster.pass();
+  let hasReturned = false;
+  void task.stop({ drain: true }).then(() => (hasReturned = true));
+  await cluster.pass(29_000);
+  assert.equal(hasReturned, false);
+  await cluster.pass(2000);
+  assert.equal(hasReturned, true);
+  await cluster.expectIdle();
+});
+
+test('in an outage, a stop waits for no more than the first attempt and the release of a finished job', async (t) => {
+  const attemptMs = 3000;
+  for (const { value, stopMs } of combinations({ value: ['good', 'bad'], stopMs: [0, 4000, 20_000] })) {
+    await t.test(`${value}, stopped after ${stopMs} ms`, async (t) => {
+      const { cluster, queue, consume } = queues(t);
+      await queue.push(value);
+      const task = consume('a', { ttlSeconds: 60 }, () => {
+        cluster.intercept = async (request) => {
+          await sleep(systemClock, request.includes('txn') ? attemptMs : RELEASE_TIMEOUT_MS);
+          throw refusal('noLeader');
+        };
+        if (value === 'bad') fail();
+      });
+      await cluster.pass();
+      let hasReturned = false;
+      void task.stop({ drain: true });
+      await cluster.pass(stopMs);
+      void task.stop().then(() => (hasReturned = true));
+      const endMs = attemptMs + (value === 'good' ? RELEASE_TIMEOUT_MS : 0);
+      // A timer of 0 ms takes 1 ms.
+      await cluster.pass(Math.max(endMs - stopMs, CLEANUP_WAIT_MS + 1));
+      assert.ok(hasReturned);
+    });
+  }
 });
 
 test('a stop returns a running job, and a drain finishes even one that is just being claimed', async (t) => {

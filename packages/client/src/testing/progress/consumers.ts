@@ -1,6 +1,6 @@
 // Consumers of a queue: a ready job starts if a consumer has a free slot, and a job that has succeeded does not run again.
 
-import { SLOW_HANDLER_MS, STOPPED_OUTCOME_MS } from '../../common/limits.ts';
+import { REFUSED_PAUSE_MS, SLOW_HANDLER_MS } from '../../common/limits.ts';
 import type { Claim } from '../../recipes/claim.ts';
 import { WorkQueue } from '../../recipes/queue/work-queue.ts';
 import type { Instance } from './instance.ts';
@@ -26,6 +26,11 @@ export function consumers(world: World): Application {
   };
   const { concurrency, maxDeliveries, jobTimeoutMs } = options;
   world.note(JSON.stringify(options));
+  const reason = pick([undefined, undefined, 'corrupt', 'noSpace'] as const);
+  if (reason !== undefined)
+    cluster.clock.setTimer(pick([10_000, 40_000]), () =>
+      world.refuse({ reason, endMs: performance.now() + 40_000 }),
+    );
   const producer = new WorkQueue(cluster.connect(), 'q');
   const latest = new Map<string, Delivery>();
   const succeeded = new Set<string>();
@@ -33,9 +38,12 @@ export function consumers(world: World): Application {
     cluster.entries(`q/${folder}/${String(jobKey).split('/').at(-1)}`)[0];
 
   /** Whether the consumer had the time to store the outcome of the delivery. */
-  function isSettled({ outcome, claim, instance: { replica, abortedMs } }: Delivery): boolean {
+  function isSettled({ outcome, claim, instance: { replica, stoppedMs, abortedMs } }: Delivery): boolean {
     const isLost = claim.signal.reason instanceof world.build.ClaimLostError;
-    const isAbandoned = replica.outage.endMs > abortedMs + STOPPED_OUTCOME_MS;
+    // A drain waits only for an acknowledgment, and only through an outage. The next attempt follows a fault after a pause.
+    const isAbandoned =
+      replica.refusal.endMs + REFUSED_PAUSE_MS > stoppedMs ||
+      replica.outage.endMs + REFUSED_PAUSE_MS > (outcome === 'succeeded' ? abortedMs : stoppedMs);
     return outcome !== undefined && !isLost && !replica.hasCrashed && !isAbandoned;
   }
 

@@ -24,12 +24,15 @@ export class Instance {
   readonly etcd: Keyspace<string>;
   task: Task | undefined;
   isStopping = false;
-  /** When it was first stopped without a drain. */
+  /** When it was first stopped, and when that first happened without a drain. */
+  stoppedMs = Infinity;
   abortedMs = Infinity;
   /** The calls of `stop()` that have not returned. */
   pendingStops = 0;
   readonly #world: World;
   readonly #runs = new Set<Run>();
+  /** The promise that every caller awaits, if the application memoizes its drain. */
+  #sharedDrain: Promise<void> | undefined;
 
   constructor(world: World, name: string, replica: Replica) {
     const { Keyspace, Scope, textCodec } = world.build;
@@ -66,9 +69,11 @@ export class Instance {
       const work = sleep(world.cluster.clock, pick([0, 0, 50, 50, 2000, 2000, 8000, 45_000]));
       await abortable(pick([signal, signal, signal, undefined]), work);
       if (pick([true, false, false, false])) throw new Error('the handler failed');
-      if (!mayStop || !world.hasFaults || !pick([true, ...Array<boolean>(9).fill(false)])) return;
+      if (!mayStop || !world.hasFaults) return;
+      const joinsDrain = this.#sharedDrain !== undefined && world.picker(`${name} joins`)([true, false]);
+      if (!joinsDrain && !pick([true, ...Array<boolean>(9).fill(false)])) return;
       run.awaitsStop = true;
-      await this.stop({ drain: pick([true, false]) });
+      await this.stop({ drain: joinsDrain || pick([true, false]) });
     } finally {
       this.#runs.delete(run);
       world.note(`${this.name} ends ${name}`);
@@ -78,9 +83,13 @@ export class Instance {
   async stop({ drain }: { readonly drain: boolean }): Promise<void> {
     this.#world.disturb(`${this.name} ${drain ? 'drains' : 'stops'}`);
     this.isStopping = true;
+    this.stoppedMs = Math.min(this.stoppedMs, performance.now());
     if (!drain) this.abortedMs = Math.min(this.abortedMs, performance.now());
     this.pendingStops++;
-    await this.task?.stop({ drain });
+    if (drain && this.#world.picker('shared drain')([true, false])) {
+      this.#sharedDrain ??= this.task?.stop({ drain });
+      await this.#sharedDrain;
+    } else await this.task?.stop({ drain });
     this.pendingStops--;
     const cutOff = this.running.find(({ awaitsStop }) => !awaitsStop);
     if (cutOff !== undefined) this.#world.fail(`stop() of ${this.name} did not wait for ${cutOff.name}`);

@@ -20,6 +20,12 @@ export interface Outage {
   readonly endMs: number;
 }
 
+/** The cluster refuses transactions until an operator acts. Reads and leases work, so no claim is lost. */
+export interface Refusal {
+  readonly reason: keyof typeof errors;
+  readonly endMs: number;
+}
+
 export interface Link {
   readonly latencyMs: number;
   /** The client's default deadline. */
@@ -42,6 +48,7 @@ interface Lease {
 export class Replica {
   readonly client: Services;
   outage: Outage = { kind: 'silence', endMs: 0 };
+  refusal: Refusal = { reason: 'corrupt', endMs: 0 };
   readonly #build: Build;
   readonly #cluster: MemoryCluster;
   readonly #link: Link;
@@ -65,6 +72,8 @@ export class Replica {
           const operations = [...(request.success ?? []), ...(request.failure ?? [])];
           if (operations.some(({ requestPut }) => String(requestPut?.value).startsWith(OVERSIZED)))
             throw errors.requestTooLarge;
+          if (operations.length > 0 && performance.now() < this.refusal.endMs)
+            throw errors[this.refusal.reason];
           return direct.kv.txn(request);
         }),
     };

@@ -6,7 +6,7 @@ import { seededRandom } from '@quorate/base';
 import { MemoryCluster } from '../memory-cluster.ts';
 import type { Build } from './build.ts';
 import { Instance, type Task } from './instance.ts';
-import { OUTAGE_KINDS, type Outage, Replica } from './replica.ts';
+import { OUTAGE_KINDS, type Outage, type Refusal, Replica } from './replica.ts';
 
 const STALL_LIMIT_MS = 3000;
 const TICK_MS = 1000;
@@ -50,6 +50,7 @@ export class World {
   /** The current instance of each of the application's replicas. */
   readonly #current: Instance[] = [];
   #clusterOutage: Outage = { kind: 'noLeader', endMs: 0 };
+  #refusal: Refusal | undefined;
   #stalledSinceMs = new Map<string, number>();
   #violation: string | undefined;
 
@@ -96,6 +97,13 @@ export class World {
   disturb(event: string): void {
     this.note(event);
     this.disturbedMs = performance.now();
+  }
+
+  /** Work may stall during a refusal, but `stop()` must still return. */
+  refuse(refusal: Refusal): void {
+    this.disturb(`the cluster refuses with ${refusal.reason} until ${refusal.endMs}`);
+    this.#refusal = refusal;
+    for (const { replica } of this.instances) replica.refusal = refusal;
   }
 
   fail(problem: string): void {
@@ -158,6 +166,7 @@ export class World {
     const link = { latencyMs: pick([1, 3, 20]), timeoutMs: pick([undefined, 1000]) };
     const instance = new Instance(this, name, new Replica(this.build, this.cluster, link));
     instance.replica.disconnect(this.#clusterOutage);
+    if (this.#refusal !== undefined) instance.replica.refusal = this.#refusal;
     this.disturb(`${name} is deployed`);
     this.instances.push(instance);
     this.#current[slot] = instance;
@@ -174,7 +183,8 @@ export class World {
       ({ replica }) => nowMs < replica.outage.endMs || replica.hasLostLease,
     );
     if (isFaulty) this.disturbedMs = nowMs;
-    const stalls = [...this.#application.stalls(), ...this.#stalledStops()];
+    const isRefusing = nowMs < (this.#refusal?.endMs ?? 0);
+    const stalls = [...(isRefusing ? [] : this.#application.stalls()), ...this.#stalledStops()];
     this.#stalledSinceMs = new Map(
       isFaulty ? [] : stalls.map((stall) => [stall, this.#stalledSinceMs.get(stall) ?? nowMs]),
     );
