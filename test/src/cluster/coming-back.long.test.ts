@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { cpSync, renameSync } from 'node:fs';
 import { test } from 'node:test';
 import { runCommand } from '../conformance/run-command.ts';
-import { eventually, TestMember } from '../harness/cluster.ts';
+import { eventually, sleep, TestMember } from '../harness/cluster.ts';
 import { command } from '../harness/process.ts';
 import { JOINED, logs, READY, setUp } from './healing-cluster.ts';
 
@@ -71,6 +71,30 @@ test('a recovered member reports a survivor that it knows only from rejecting it
   await cluster.healthy([a]);
   cluster.startMember(c, 'existing');
   await logs(a, `recovered without ${c.peerURL}`);
+});
+
+test("a member without a leader does not give way to a recovered test copy at another member's URL", async (t) => {
+  const { cluster, start } = await setUp(t, ['ours', 'ours', 'ours']);
+  const [a, b, c] = cluster.members as Three;
+  for (const member of [a, b, c]) start(member);
+  await cluster.healthy();
+  for (const member of [c, b]) await member.end('SIGTERM');
+  cluster.wipe(c);
+  cpSync(b.dataDir, c.dataDir, { recursive: true });
+  start(b);
+  await cluster.healthy([a, b]);
+  await a.put('newer', 'value');
+  start(c, '--force-new-cluster');
+  await cluster.healthy([c]);
+
+  b.signal('SIGSTOP');
+  await eventually('the loss of the leader', 30_000, async () => !(await a.isHealthy()) || undefined);
+  // Nothing is logged when the member has looked at its peers, so leave time for a look that waits for b.
+  await sleep(10_000);
+  b.signal('SIGCONT');
+  assert.doesNotMatch(a.log, /needs a new identity/);
+  await cluster.healthy([a, b]);
+  assert.equal(await a.get('newer'), 'value');
 });
 
 test('a member that is added again on its old data takes the place that the quorum needs', async (t) => {

@@ -77,6 +77,12 @@ export interface MemberStanding {
   readonly maxLearners?: number;
 }
 
+/**
+ * The peer URLs of the former members that may have newer writes, grouped by whether a restore or a recovery replaced their
+ * history.
+ */
+export type Survivors = Readonly<Record<'restored' | 'recovered', readonly string[]>>;
+
 export type RosterChange =
   | { readonly kind: 'remove'; readonly id: bigint }
   | { readonly kind: 'addLearner'; readonly peerURLs: readonly string[] }

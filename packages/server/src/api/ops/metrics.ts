@@ -5,6 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { memoryRefusals, QUORATE_VERSION } from '@quorate/base';
 import type { GrpcRouter } from '@quorate/wire';
 import type { ServerConfig } from '../../config/index.ts';
+import type { Survivors } from '../../contracts/healing.ts';
 import { LIFECYCLE_STATES, type LifecycleView } from '../../contracts/lifecycle.ts';
 import type { MemberApi, MemberObserver } from '../../contracts/member-api.ts';
 import type { ArchiveCounters } from '../../maintenance/archive/upload/archived-member.ts';
@@ -58,7 +59,7 @@ export interface Metrics {
   /** Shows the calls of all methods registered by now. `extensive`: with their durations. */
   bindGrpc(router: GrpcRouter, extensive: boolean): void;
   /** Shows the peer URLs of former members that still run on the data from before this cluster's restore or recovery. */
-  survivorsFound(urls: Readonly<Record<'restored' | 'recovered', readonly string[]>>): void;
+  survivorsFound(urls: Survivors): void;
   render(): Promise<{ readonly contentType: string; readonly body: string }>;
 }
 
@@ -138,7 +139,7 @@ export function createMetrics(
   );
   let backups: BackupCounters | undefined;
   let archive: ArchiveCounters | undefined;
-  let survivors: Parameters<Metrics['survivorsFound']>[0] = { restored: [], recovered: [] };
+  let survivors: Survivors = { restored: [], recovered: [] };
   page.gauges('quorate_history_survivor', 'A member that still runs on the data from before a restore.', () =>
     survivors.restored.map((url) => [{ peer_url: url }, 1]),
   );

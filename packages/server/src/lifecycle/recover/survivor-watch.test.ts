@@ -6,6 +6,7 @@ import { inspect } from 'node:util';
 import { combinations } from '@quorate/base/testing';
 import { type ClusterMember, computeClusterId, type History } from '@quorate/storage';
 import type { MemberStanding, Standing } from '../../contracts/healing.ts';
+import { survivorHash } from '../../datadir/evidence/history-rules.ts';
 import { REMINDER_INTERVAL_MS, SIBLING_WATCH_INTERVAL_MS } from '../limits.ts';
 import { historyOf, memberOf, peerUrlsOf, standingOf, testProcess } from '../testing/fixtures.ts';
 import { watchSurvivors } from './survivor-watch.ts';
@@ -139,6 +140,19 @@ test('a self-healing member without a leader gives way to a recovered cluster wh
       Number(selfHeals && leader === 0n && at === 2 && hasQuorum),
       inspect(row),
     );
+  }
+});
+
+test('a recovered test copy at a configured URL does not replace a cluster that has no leader for a while', async (t) => {
+  // The copy responds at the URL of member 3.
+  for (const row of combinations({ copied: [2, 3], isElection: [true, false] })) {
+    const own = watching(t, SURVIVOR, { selfHeals: true });
+    const history = { ...historyOf(2, OLD), survivors: [survivorHash(peerUrlsOf(row.copied))] };
+    own.standings.set(3, standingOf(membersOf(row.copied), { history, hasQuorum: true }));
+    if (row.isElection) own.standings.set(2, SURVIVOR);
+    await own.pass(SIBLING_WATCH_INTERVAL_MS);
+    // A member's own data, recovered at its own URL while the quorum is lost, is a real recovery.
+    assert.equal(own.failures.length, Number(row.copied === 3 && !row.isElection), inspect(row));
   }
 });
 

@@ -1,15 +1,18 @@
 // If a minority of a cluster is restored and empty members join it, it serves separately from the old cluster's survivors. Raft
 // connects neither side to the other, so both look for the other side and report it. Only a person can choose between them. A
 // recovered cluster likewise reports the former members that wait with newer writes, because it no longer lists them.
+import { countVoters } from '@quorate/admin/voters';
 import { Throttle, type Timer } from '@quorate/base';
 import { compareHistories } from '@quorate/storage';
-import { UnusableData } from '../../contracts/healing.ts';
+import { type Standing, type Survivors, UnusableData } from '../../contracts/healing.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import { type DataPaths, hasSeparateWal } from '../../datadir/data-dir.ts';
 import { type ClusterView, isGrownMinority, lists } from '../../datadir/evidence/authority.ts';
+import { isRecoveredCopy } from '../../datadir/evidence/history-rules.ts';
 import { shellWord } from '../../state/membership/replacement.ts';
 import { judgeStart } from '../join/judge-start.ts';
 import { REMINDER_INTERVAL_MS, SIBLING_WATCH_INTERVAL_MS } from '../limits.ts';
+import { abilityIn } from '../working-voters.ts';
 import type { FirstStartParts } from './first-start.ts';
 
 interface Parts extends Omit<FirstStartParts, 'inquirer' | 'signal' | 'disk'> {
@@ -18,11 +21,6 @@ interface Parts extends Omit<FirstStartParts, 'inquirer' | 'signal' | 'disk'> {
   readonly selfHeals: boolean;
 }
 
-/**
- * The peer URLs of the former members that may have newer writes, grouped by whether a restore or a recovery replaced their
- * history.
- */
-export type Survivors = Readonly<Record<'restored' | 'recovered', readonly string[]>>;
 const NONE: Survivors = { restored: [], recovered: [] };
 
 type Watched = Pick<MemberApi, 'memberId' | 'clusterId' | 'membership' | 'leaderId' | 'agreement'> & {
@@ -58,6 +56,28 @@ export function survivorChoice(
   );
 }
 
+/** Whether enough voters of this member's history respond for an election to succeed. */
+function mayElect(
+  own: ClusterView,
+  memberId: bigint,
+  peers: readonly { url: string; other: Standing }[],
+): boolean {
+  return countVoters(own.members, ({ id, peerURLs }) => {
+    if (id === memberId) return 'working';
+    for (const { url, other } of peers) {
+      if (other.kind !== 'member' || other.clusterId !== own.clusterId || !peerURLs.includes(url)) continue;
+      if (['same', 'unknown'].includes(compareHistories(own.history, other.history))) return abilityIn(other);
+    }
+    return 'failed';
+  }).canCommit;
+}
+
+/** Whether a recovered cluster responds at a URL that its survivor never had, as a test copy may. */
+function isCopyAt(url: string, other: Standing, own: ClusterView): boolean {
+  const urls = own.members.find(({ peerURLs }) => peerURLs.includes(url))?.peerURLs ?? [url];
+  return other.kind === 'member' && isRecoveredCopy(own.history, other.history, urls);
+}
+
 /** @returns the function that ends it */
 export function watchSurvivors(
   parts: Parts,
@@ -87,9 +107,11 @@ export function watchSurvivors(
     const peers = await Promise.all(urls.map(async (url) => ({ url, other: await parts.ask([url]) })));
     if (isOver) return;
     // Check with the configured peers whether this member is superseded. The members that it knows may all have been replaced, as
-    // after two recoveries, and then none of them would tell it.
-    if (parts.selfHeals && member.leaderId() === 0n) {
-      const configured = peers.flatMap(({ url, other }) => (parts.listed.includes(url) ? [other] : []));
+    // after two recoveries, and then none of them would tell it. A test copy must not stop it during an election or an outage.
+    if (parts.selfHeals && member.leaderId() === 0n && !mayElect(own, member.memberId, peers)) {
+      const configured = peers.flatMap(({ url, other }) =>
+        parts.listed.includes(url) && !isCopyAt(url, other, own) ? [other] : [],
+      );
       const verdict = judgeStart({ ...own, memberId: member.memberId }, configured);
       if (verdict instanceof UnusableData && verdict.trouble === 'superseded')
         return member.reportFailure(verdict);
