@@ -7,7 +7,7 @@ export * from './bytes.ts';
 export { restorePointAgeSeconds } from './doctor/backups.ts';
 export { checkAgain } from './doctor/commands.ts';
 export { type Condition, conditionOf, toleranceOf } from './doctor/condition.ts';
-export { diagnose } from './doctor/diagnose.ts';
+export { diagnose, isProblem } from './doctor/diagnose.ts';
 export { hasTooFewSlowSyncs } from './doctor/disks.ts';
 export * from './doctor/facts.ts';
 export { roomForCopy } from './doctor/reclaim.ts';

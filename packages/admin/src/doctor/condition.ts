@@ -125,7 +125,7 @@ function conditionOfSilent(facts: ClusterFacts, member: MemberFacts): Condition 
   return url === undefined ? 'unstarted' : 'down';
 }
 
-export function isSick({ metrics }: RespondingMember, reason: string): boolean {
+export function isSick({ metrics }: Pick<RespondingMember, 'metrics'>, reason: string): boolean {
   return metrics.sum('quorate_member_sick', (labels) => labels['reason'] === reason) > 0;
 }
 

@@ -1,7 +1,7 @@
 // Findings about members that disagree: different clusters, histories or data.
 import { alarmed } from './alarms.ts';
 import { AS_TABLE, atCluster, atMembers, checkAgain, LONG_TIMEOUT, statusTable } from './commands.ts';
-import { conditionOf } from './condition.ts';
+import { conditionOf, isSick } from './condition.ts';
 import {
   type ClusterFacts,
   type Finding,
@@ -208,7 +208,7 @@ function* checkAgreement(facts: ClusterFacts): Generator<Finding> {
 function* checkFiles(facts: ClusterFacts): Generator<Finding> {
   for (const member of facts.members) {
     const { name, metrics, hashError = '' } = member;
-    if (metrics?.sum('quorate_member_sick', (labels) => labels['reason'] === 'files-lost')) {
+    if (metrics !== undefined && isSick({ metrics }, 'files-lost')) {
       // The member itself knows whether a restart is harmless.
       const restart = metrics.sum('quorate_member_needs_restart')
         ? 'Restart it if that mounts its volume again: it cannot found an empty cluster. '

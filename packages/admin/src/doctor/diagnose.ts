@@ -83,6 +83,14 @@ function rank({ severity, check }: Finding): number {
   return severity === 'critical' ? at : WORST_FIRST.length + 1 + at;
 }
 
+/**
+ * Whether a finding makes the cluster unhealthy. Postponed work may have been caused by the operator, as with move-leader, and a
+ * fault that causes it is reported separately. A waiting endpoint is a process outside the cluster, such as a removed member.
+ */
+export function isProblem({ check }: Finding): boolean {
+  return check !== 'postponed' && check !== 'endpoint-waiting';
+}
+
 /** A healthy cluster has no findings. */
 export function diagnose(facts: ClusterFacts): Finding[] {
   // Report nothing else if the endpoints belong to different clusters, or the advice for one would use numbers from the other.

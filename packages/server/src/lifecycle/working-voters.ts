@@ -15,6 +15,15 @@ export function abilityIn({ isSick, sickCauses }: MemberStanding): Ability {
   return abilityOfRunning((cause) => sickCauses.includes(cause));
 }
 
+/**
+ * `abilityIn`, for a step that cannot be undone, such as a recovery. A stall is only a timeout: the member commits again as soon as
+ * its disk responds.
+ */
+export function abilityAfterStall(standing: MemberStanding): Ability {
+  const sickCauses = standing.sickCauses?.filter((cause) => !cause.endsWith('-stalled'));
+  return abilityIn({ ...standing, ...(sickCauses && { sickCauses }) });
+}
+
 /** Counts the voters that a member lists. One counts if a member of the same cluster has responded at its peer URL. */
 export function votersOf(
   { clusterId, members }: MemberStanding,

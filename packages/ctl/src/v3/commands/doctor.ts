@@ -6,6 +6,7 @@ import {
   describeSoftware,
   describeTrial,
   diagnose,
+  isProblem,
   namesOf,
   plural,
   responding,
@@ -42,9 +43,7 @@ function report(
   format: 'simple' | 'json',
 ): { text: string; isHealthy: boolean } {
   const findings = diagnose(facts);
-  // Two findings do not count as problems. Postponed work may have been caused by the operator, as with move-leader, and a fault
-  // that causes it is reported separately. A waiting endpoint is a process outside the cluster, such as a removed member.
-  const problems = findings.filter(({ check }) => check !== 'postponed' && check !== 'endpoint-waiting');
+  const problems = findings.filter(isProblem);
   const isHealthy = problems.length === 0;
   const trials = trialsOf(facts);
   const { title, detail } = toleranceOf(facts);

@@ -14,6 +14,7 @@ import { PeerHttpClient } from '../../peer/http/client.ts';
 import { createInquirer } from '../../peer/requests/cluster-inquirer.ts';
 import { askStanding } from '../../peer/requests/healing.ts';
 import { parseMemberContext } from '../../state/membership/cluster-member.ts';
+import { abilityAfterStall } from '../working-voters.ts';
 
 /** A frozen or unreachable member delays the check by this much. */
 const ASK_TIMEOUT_MS = 3000;
@@ -32,8 +33,7 @@ export const urlsOf = (members: readonly ClusterMember[]): string[] =>
 
 /**
  * Looks for a cluster that lists one of `ownURLs`, and whose voters run as a majority without them. It asks for member lists,
- * which Go etcd also serves. A running voter counts unless its `Standing` says that it has lost its files. A stall
- * is only a timeout: that majority commits again as soon as its disks respond.
+ * which Go etcd also serves.
  * @returns the peer URLs of that majority; empty if there is none
  */
 export async function runningQuorum(
@@ -61,8 +61,11 @@ export async function runningQuorum(
       const url = peerURLs.find((_url, at) => clusters[at]?.clusterId === cluster?.clusterId);
       if (url === undefined) return { isLearner, urls: [], ability: 'failed' };
       const standing = await standingAt(url);
-      const hasLostFiles = standing.kind === 'member' && standing.sickCauses?.includes('files-lost') === true;
-      return { isLearner, urls: [url], ability: hasLostFiles ? 'failed' : 'working' };
+      return {
+        isLearner,
+        urls: [url],
+        ability: standing.kind === 'member' ? abilityAfterStall(standing) : 'working',
+      };
     });
     const { canCommit, replicating } = countVoters(await Promise.all(judged), ({ ability }) => ability);
     return canCommit ? replicating.flatMap(({ urls }) => urls) : [];
