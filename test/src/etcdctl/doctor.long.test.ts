@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { Relay } from '@quorate/base/testing';
+import { freePort, Relay } from '@quorate/base/testing';
 import { EtcdClient } from '@quorate/client';
 import { runCommand } from '../conformance/run-command.ts';
 import { falsifyHistory } from '../faults/falsify.ts';
@@ -228,16 +228,30 @@ test('endpoints: members are examined directly behind a load balancer, and a pee
     await expectFindings(`${clientURL},${peerURL}`, []),
     /the endpoint \S+ at which no member responds/,
   );
+  assert.match(
+    await expectFindings(`${clientURL},http://127.0.0.1:${await freePort()}`, []),
+    /whether a process waits at such an endpoint.*--listen-metrics-urls/,
+  );
   assert.match(await expectFindings(peerURL, ['member-unreachable']), /is the peer URL of a running member/);
 });
 
-test('endpoints: a member that waits alone gives its reason at its peer URL', async (t) => {
+test('endpoints: a member that waits alone gives its reason at its peer and metrics URLs', async (t) => {
   const cluster = new TestCluster(FAST);
   t.after(() => cluster.dispose());
   const [member, absent] = [await cluster.make('ours'), await cluster.make('ours')];
-  cluster.startMember(member, 'new', [member, absent], ['--self-heal']);
-  assert.match(await expectFindings(member.peerURL, ['member-waiting']), /whether a cluster exists/);
-  assert.match(await expectFindings(member.clientURL, ['member-down']), /pass its peer URL/);
+  const metricsUrl = `http://127.0.0.1:${await freePort()}`;
+  cluster.startMember(
+    member,
+    'new',
+    [member, absent],
+    ['--self-heal', `--listen-metrics-urls=${metricsUrl}`],
+  );
+  for (const url of [member.peerURL, metricsUrl])
+    assert.match(await expectFindings(url, ['member-waiting']), /whether a cluster exists/);
+  assert.match(
+    await expectFindings(member.clientURL, ['member-down']),
+    /its log, or pass a URL of its --listen-metrics-urls/,
+  );
 });
 
 test('endpoints: a client certificate of another CA is not taken for the connection limit', async (t) => {

@@ -63,7 +63,7 @@ function downAdvice(facts: ClusterFacts, member: MemberFacts): string {
   const { id } = member;
   const start = 'Start or restart it, and read its log.';
   if (id === '')
-    return 'If it is running, it may be waiting with its client port closed: read its log, or pass its peer URL or another member in --endpoints. Otherwise start it.';
+    return 'If it is running, it may be waiting with its client port closed: read its log, or pass a URL of its --listen-metrics-urls, or another member, in --endpoints. Without peer TLS, its peer URL works too. If it is not running, start it.';
   // Without a quorum, it can be neither replaced nor removed.
   if (toleranceOf(facts).tone === 'bad') return start;
   const lostDisk = allHealThemselves(facts)
@@ -352,9 +352,11 @@ function* checkSize(facts: ClusterFacts): Generator<Finding> {
     severity: 'warning',
     members: [],
     problem: `${title}. ${detail}`,
-    advice: isAllQuorate(facts)
-      ? 'Start a third member with --join and a client URL.'
-      : 'Add a third member.',
+    advice: allHealThemselves(facts)
+      ? 'Start a third member with --self-heal and an --initial-cluster that names these two. A former member rejoins in that way too; if it is running already, its log says why it waits.'
+      : isAllQuorate(facts)
+        ? 'Start a third member with --join and a client URL.'
+        : 'Add a third member.',
     command: atCluster(facts, ['member', 'list'], AS_TABLE),
   };
 }

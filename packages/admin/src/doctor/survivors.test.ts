@@ -35,6 +35,21 @@ test('doctor names the survivor that has committed the most', () => {
   assert.match(adviceFor(survivor('a', 5), empty), /data directory of a\./);
 });
 
+test('doctor names the survivors that have committed equally far, and says that their logs may still differ', () => {
+  assert.match(
+    adviceFor(survivor('a', 5), survivor('b', 5), { ...survivor('f', 4), isLearner: true }),
+    /\. a and b have each committed index 5, but a later acknowledged write.*--data-dir for each/,
+  );
+});
+
+test('doctor advises the way of adding a third member that the other two use', () => {
+  const adviceWith = (values: Record<string, number>): string =>
+    report(member('a', values), member('b', values)).find(({ check }) => check === 'failure-tolerance')
+      ?.advice ?? '';
+  assert.match(adviceWith(QUORATE), /with --join/);
+  assert.match(adviceWith({ ...QUORATE, 'quorate_settings_info{self_heal="on"}': 1 }), /with --self-heal/);
+});
+
 test('doctor says how to compare the survivors if it cannot', () => {
   const restarted = waiting('b', 'waiting for a quorum of 3 of the 5 voters');
   assert.match(adviceFor(survivor('a', 5), restarted), COMPARES);

@@ -1,6 +1,6 @@
 // Chooses the survivor to recover after a lost quorum. Any but the most up-to-date one lacks acknowledged writes.
 import { conditionOf } from './condition.ts';
-import { type ClusterFacts, type MemberFacts, type RespondingMember, responding } from './facts.ts';
+import { type ClusterFacts, type MemberFacts, namesOf, type RespondingMember, responding } from './facts.ts';
 
 /** Matches the wait reason of a member with --self-heal that has no usable data. */
 const IS_EMPTY = /^cluster \w+ at \S+ has no quorum/;
@@ -25,6 +25,14 @@ function mostUpToDate(facts: ClusterFacts, candidates: readonly RespondingMember
   return `${best.name}, which has committed the most (index ${commitIndexOf(best)}; ${next.name} has ${commitIndexOf(next)})`;
 }
 
+/** Names the candidates that share the highest commit index. None is the safe choice, because the logs' ends are unknown. */
+function describeTie(candidates: readonly RespondingMember[]): string {
+  const highest = Math.max(...candidates.map(commitIndexOf));
+  const best = candidates.filter((one) => commitIndexOf(one) === highest);
+  if (best.length < 2) return '';
+  return `${namesOf(best).join(' and ')} have each committed index ${highest}, but a later acknowledged write may be in only one log. `;
+}
+
 /** The responding members that still have a data directory to recover. */
 const withFiles = (facts: ClusterFacts): RespondingMember[] =>
   responding(facts).filter((member) => conditionOf(facts, member) !== 'files-lost');
@@ -46,7 +54,7 @@ export function recoverStep(facts: ClusterFacts): string {
   const compare =
     'copy their data directories to one host and pass --data-dir for each: it shows the most up-to-date log before it asks.';
   return best === undefined
-    ? `run etcdutl recover on the one that is most up to date. To compare them, learners included, ${compare}`
+    ? `run etcdutl recover on the one that is most up to date. ${describeTie(withFiles(facts))}To compare them, learners included, ${compare}`
     : `run etcdutl recover on the data directory of ${best}. If other members have data too, ${compare}`;
 }
 

@@ -247,7 +247,12 @@ async function examineCluster(
         `backups: no member ${silent > 0 ? 'that responds ' : ''}has --archive-url or --backup-dir`,
       );
     const space = await scanSpace(facts);
-    return { facts: { ...facts, space, waitingEndpoints: await waiting }, unchecked: [...unchecked] };
+    const waitingEndpoints = await waiting;
+    if (unlisted.filter(({ clientPort }) => clientPort === undefined).length > waitingEndpoints.length)
+      unchecked.add(
+        'whether a process waits at such an endpoint with its client port closed. Read its log, or pass a URL of its --listen-metrics-urls in --endpoints',
+      );
+    return { facts: { ...facts, space, waitingEndpoints }, unchecked: [...unchecked] };
   } finally {
     for (const client of clients.values()) (await client).close();
   }

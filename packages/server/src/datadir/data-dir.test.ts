@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, realpathSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
+import { DiskError } from '@quorate/base';
 import { testDirectory } from '@quorate/base/testing';
 import { holdDirectory, nodeDisk } from '@quorate/host';
 import { dataPaths, hasSeparateWal, makeDataDirs } from './data-dir.ts';
@@ -16,6 +17,15 @@ for (const part of ['dataDir', 'memberDir', 'snapDir'] as const) {
     assert.equal(existsSync(target), false);
   });
 }
+
+test('a read-only path is refused with a question about its volume', (t) => {
+  const paths = dataPaths(join(testDirectory(t), 'data'), undefined);
+  const makeDirectory = (path: string): never => {
+    throw new DiskError('EROFS', 'mkdir', path);
+  };
+  const disk = Object.create(nodeDisk, { makeDirectory: { value: makeDirectory } });
+  assert.throws(() => makeDataDirs(disk, paths), /check that the volume is mounted/);
+});
 
 test('the usual WAL directory is not separate when only one path leads through a descriptor', (t) => {
   const directory = realpathSync(testDirectory(t));

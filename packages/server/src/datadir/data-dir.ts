@@ -76,7 +76,9 @@ export function makeDataDirs(disk: Disk, paths: DataPaths): void {
     const advice =
       error.code === 'EEXIST'
         ? '. If it is a symbolic link, check that the disk of its target is mounted'
-        : '';
+        : error.code === 'EROFS'
+          ? '. If it is on a volume, check that the volume is mounted and writable'
+          : '';
     throw new FatalError(`cannot access data directory: ${error.message}${advice}`, { cause: error });
   }
 }

@@ -22,7 +22,8 @@ import { type Response, votersOf } from '../working-voters.ts';
 
 const POLL_MS = 100;
 const WAITING =
-  'the files of this member are missing, so it waits for them. Put them back before you restart it, or it may start empty';
+  'the files of this member are missing, so it waits for them. If they were moved or unmounted, put them back before you restart it, or it may start empty. ' +
+  `If they are lost, it exits after ${RESTART_AFTER_MS / 1000} s once its cluster has a quorum without it, also after a recovery`;
 
 export interface RestartParts {
   readonly disk: AnchoredDisk;
