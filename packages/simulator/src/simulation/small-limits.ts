@@ -99,7 +99,6 @@ export const UNSIMULATED_LIMITS: Choices = {
     [200, 2000],
   ),
   maxLoadedFreeEntries: [10, 50],
-  cheapFreeEntries: [300],
   delayedCommitBytes: [200, 2000],
   defaultMapSizeBytes: [2 ** 20],
   removalSpaceShare: [2 ** -22],

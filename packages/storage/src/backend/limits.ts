@@ -30,17 +30,13 @@ export const maxLmdbReaders = 254;
 /** Named databases in the environment: the buckets and some room. */
 export const maxLmdbDatabases = 32;
 /** lmdb loads no more of its list of free pages than this, plus one record. A commit's time is quadratic in what is loaded. */
-export let maxLoadedFreeEntries = 30_000;
-/** This many loaded entries cost a commit a few milliseconds. A commit that loads more delays the next scheduled one. */
-export let cheapFreeEntries = 5000;
-/** An open snapshot also delays commits, by this share of its age. */
+export let maxLoadedFreeEntries = 5000;
+/** An open snapshot delays scheduled commits by this share of its age, */
 export const snapshotAgeDelayShare = 0.1;
-/** No scheduled commit is delayed for longer, */
+/** but not for longer than this, */
 export const maxCommitDelayMs = 5000;
-/** or once this many bytes wait, which grows with the cost of a search, */
+/** and only while fewer bytes than this wait. */
 export let delayedCommitBytes = 2 ** 20;
-/** or this share of the memory, which is well below what makes a member hold writes back. */
-export const delayedCommitMemoryShare = 1 / 64;
 /** The commits that pass before a freed page can be reused. */
 export const commitsBeforeReuse = 3;
 /** If the file grows by this share more than it needs, the pages that were free when it was opened count as not reusable. */
@@ -132,7 +128,6 @@ tunable({ maxReusedCommitBytes }, (value) => (maxReusedCommitBytes = value));
 tunable({ maxFreeCommitBuffers }, (value) => (maxFreeCommitBuffers = value));
 tunable({ defaultMapSizeBytes }, (value) => (defaultMapSizeBytes = value));
 tunable({ maxLoadedFreeEntries }, (value) => (maxLoadedFreeEntries = value));
-tunable({ cheapFreeEntries }, (value) => (cheapFreeEntries = value));
 tunable({ delayedCommitBytes }, (value) => (delayedCommitBytes = value));
 tunable({ hashSliceBytes }, (value) => (hashSliceBytes = value));
 tunable({ pacedHashSliceBytes }, (value) => (pacedHashSliceBytes = value));

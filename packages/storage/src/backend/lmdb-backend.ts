@@ -9,7 +9,6 @@ import { majorPageFaults, makeMappingPrivate, memoryLimitBytes, nodeDisk } from 
 import { fitsPageCache } from '../pages/extent-loader.ts';
 import { checkStoreFile } from '../pages/scan.ts';
 import { ColdReads } from './cold-reads.ts';
-import { commitDelayMs } from './commit-delay.ts';
 import { CommitMemory } from './commit-memory.ts';
 import { CommitScheduler } from './commit-scheduler.ts';
 import { removalsPerCommit, removalsThatFit } from './disk-full.ts';
@@ -20,10 +19,12 @@ import {
   defaultCommitIntervalMs,
   defaultCommitRecords,
   defaultMapSizeBytes,
-  delayedCommitMemoryShare,
+  delayedCommitBytes,
   indexPortionsAhead,
+  maxCommitDelayMs,
   maxKeyBytes,
   minPinnedRemovalSpaceBytes,
+  snapshotAgeDelayShare,
 } from './limits.ts';
 import { LmdbEnvironment, type OpenStoreFile } from './lmdb-environment.ts';
 import { LmdbExchange } from './lmdb-exchange.ts';
@@ -100,8 +101,6 @@ export class LmdbBackend implements Backend {
    */
   readonly readerThreads: Set<(reason?: Error) => Promise<void>> = new Set();
   private lastCutMs = 0;
-  /** How many entries of the free list the last commit loaded; 0 if that commit removed revisions. */
-  private loadedFreeEntries = 0;
   /** The free disk space as of the last `prepareRemovals`. */
   private freeDiskBytes = 0;
   private runningHashes = 0;
@@ -484,14 +483,15 @@ export class LmdbBackend implements Backend {
     this.scheduler.noteWrite();
   }
 
+  /**
+   * Whether a scheduled commit waits for another interval. While a snapshot is open, every page that a commit copies enlarges the
+   * file. The WAL makes writes durable, so a delay costs only memory.
+   */
   private delaysCommit(): boolean {
-    const { pendingBytes, loadedFreeEntries } = this;
-    const { snapshotAgeMs } = this.exchange;
-    if (this.layers.current.records >= (this.options.commitRecords ?? defaultCommitRecords)) return false;
-    const delayMs = commitDelayMs({ pendingBytes, loadedFreeEntries, snapshotAgeMs });
-    if (this.clock.nowMs() - this.lastCutMs >= delayMs) return false;
-    this.memoryBytes ??= memoryLimitBytes();
-    return pendingBytes < delayedCommitMemoryShare * this.memoryBytes;
+    const { commitIntervalMs = defaultCommitIntervalMs, commitRecords = defaultCommitRecords } = this.options;
+    if (this.layers.current.records >= commitRecords || this.pendingBytes >= delayedCommitBytes) return false;
+    const delayMs = Math.min(maxCommitDelayMs, snapshotAgeDelayShare * this.exchange.snapshotAgeMs);
+    return this.clock.nowMs() + commitIntervalMs <= this.lastCutMs + delayMs;
   }
 
   /**
@@ -536,8 +536,6 @@ export class LmdbBackend implements Backend {
     this.counters.lastCommitDurationMs = reply.durationMs;
     this.observer?.committed(reply.durationMs);
     if (reply.size !== undefined) this.lastSize = reply.size;
-    // Removed values can be overwritten only after one more commit, so that one must not gather a burst that needs their pages.
-    this.loadedFreeEntries = batch.removed.size > 0 ? 0 : reply.hash;
     this.growth.committed(this.lastSize, this.longReaders);
     // From here on these records are read from LMDB, by a read transaction that sees the commit.
     this.layers.environment.refresh();

@@ -1,26 +1,26 @@
 // What a history of appends and removals leaves in a real store. The tests count pages, and none measures time.
 import assert from 'node:assert/strict';
 import { closeSync, existsSync, openSync, readFileSync, statSync, writeSync } from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
-import os from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type Clock, type LimitValues, seededRandom, systemClock, withProbes } from '@quorate/base';
+import { type LimitValues, seededRandom, systemClock, withProbes } from '@quorate/base';
 import { FakeClock, testDirectory, until } from '@quorate/base/testing';
 import { pageCensus } from '../testing/page-census.ts';
 import { pageBytes } from '../testing/page-size.ts';
 import { defaultCommitRecords, maxCommitDelayMs } from './limits.ts';
 import { LmdbBackend } from './lmdb-backend.ts';
 import { copyDirectory, storeFilePath } from './store-directory.ts';
+import type { BackendOptions } from './types.ts';
 
 const ALL = Number.POSITIVE_INFINITY;
 const TINY_FREE_LIST = { maxLoadedFreeEntries: 20 };
 
-/** Without a clock, only `forceCommit` commits. */
-function openStore(t: TestContext, limits: LimitValues = {}, clock?: Clock) {
+type Schedule = Pick<BackendOptions, 'clock' | 'commitIntervalMs'>;
+const ONLY_FORCED: Schedule = { clock: systemClock, commitIntervalMs: 3_600_000 };
+
+function openStore(t: TestContext, limits: LimitValues = {}, schedule: Schedule = ONLY_FORCED) {
   const directory = join(testDirectory(t), 'db.lmdb');
-  const schedule = clock ? { clock } : { clock: systemClock, commitIntervalMs: 3_600_000 };
   const options = { ...schedule, directory, onError: assert.ifError };
   const backend = withProbes({ limits, marks: new Set() }, () => new LmdbBackend(options));
   t.after(() => backend.close());
@@ -165,39 +165,6 @@ test('large values reuse their own pages beside many small free ones', async (t)
   await store.check();
 });
 
-// The limits are the real ones, and a compaction frees 9000 single pages after the large values.
-for (const [name, { isFirst, everyRounds }] of Object.entries({
-  'follows each compaction': { isFirst: true, everyRounds: 1 },
-  'follows every other compaction': { isFirst: true, everyRounds: 2 },
-  'precedes each compaction': { isFirst: false, everyRounds: 1 },
-})) {
-  test(`the file stays the same size if a burst of large values ${name}`, async (t) => {
-    const store = openStore(t);
-    const { backend, append, remove, check } = store;
-    const [largeValues, largePages] = [20, 50];
-    const appendLarge = (): number[] => append(largeValues, () => largePages * pageBytes);
-    let large = appendLarge();
-    await scatter(store, 9000);
-    const sizes: number[] = [];
-    for (let round = 0; round < 4; round++) {
-      const hasBurst = round % everyRounds === 0;
-      const obsolete = hasBurst ? large : [];
-      if (hasBurst && isFirst) large = appendLarge();
-      await backend.forceCommit();
-      obsolete.push(...append(9000, () => 0.6 * pageBytes));
-      if (hasBurst && !isFirst) large = appendLarge();
-      await backend.forceCommit();
-      while (obsolete.length > 0) {
-        remove(obsolete.splice(0, 1000));
-        await backend.forceCommit();
-      }
-      sizes.push(backend.size().bytes / pageBytes);
-    }
-    assert.ok(sizes[3]! - sizes[1]! < (largeValues * largePages) / 2, `${sizes}`);
-    await check();
-  });
-}
-
 /** Writes every 100 ms of the fake clock, as often as commits are normally due. @returns the number of commits */
 async function writeFor(
   { backend, append }: ReturnType<typeof openStore>,
@@ -217,26 +184,9 @@ async function writeFor(
   return commits;
 }
 
-test('commits are rarer while each searches a long free list, and only then', async (t) => {
-  const clock = new FakeClock();
-  const store = openStore(t, {}, clock);
-  await scatter(store, 7000);
-  assert.equal(await writeFor(store, clock, 2000, 100), 20);
-  // No free run fits these values, so each commit loads the whole list.
-  const commits = await writeFor(store, clock, 6000, 20 * pageBytes);
-  assert.ok(commits >= 2 && commits <= 30, `${commits} commits`);
-  store.append(1, () => 20 * pageBytes);
-  store.remove(store.ids().slice(0, 1));
-  await store.backend.forceCommit();
-  assert.equal(await writeFor(store, clock, 100, 100), 1, 'the commit that makes removed pages reusable');
-  await writeFor(store, clock, 2 * maxCommitDelayMs, 100);
-  assert.equal(await writeFor(store, clock, 2000, 100), 20);
-  await store.check();
-});
-
 test('a snapshot that stays open costs few pages, and delays no large commit', async (t) => {
   const clock = new FakeClock();
-  const store = openStore(t, {}, clock);
+  const store = openStore(t, {}, { clock });
   const snapshot = await store.backend.snapshot();
   await writeFor(store, clock, 50_000, 10);
   const before = store.backend.size().bytes;
@@ -249,24 +199,36 @@ test('a snapshot that stays open costs few pages, and delays no large commit', a
   await store.check();
 });
 
-test('no commit is delayed beyond the batch limit, or beyond a share of a small memory', async (t) => {
-  const totalmem = t.mock.method(os, 'totalmem', () => 2 ** 25);
-  syncBuiltinESMExports();
-  t.after(() => {
-    totalmem.mock.restore();
-    syncBuiltinESMExports();
-  });
+test('no commit is delayed beyond the batch limit', async (t) => {
   const clock = new FakeClock();
-  const store = openStore(t, {}, clock);
+  const store = openStore(t, {}, { clock });
   const snapshot = await store.backend.snapshot();
   await clock.advanceTo(60_000, () => nextTurn());
   await store.backend.forceCommit();
-  const commits = [await writeFor(store, clock, 100, 10), await writeFor(store, clock, 100, 2 ** 19)];
-  store.append(defaultCommitRecords - 1, () => 1);
+  const commits = [await writeFor(store, clock, 100, 10)];
+  store.append(defaultCommitRecords - 2, () => 1);
   commits.push(await writeFor(store, clock, 100, 1));
   snapshot.close();
-  assert.deepEqual(commits, [0, 1, 1]);
+  assert.deepEqual(commits, [0, 1]);
 });
+
+for (const [commitIntervalMs, gapMs] of [
+  [2000, 4000],
+  [3000, 3000],
+  [4000, 4000],
+  [6000, 6000],
+] as const) {
+  test(`a snapshot stretches a batch interval of ${commitIntervalMs} ms to ${gapMs} ms`, async (t) => {
+    const clock = new FakeClock();
+    const store = openStore(t, {}, { clock, commitIntervalMs });
+    const snapshot = await store.backend.snapshot();
+    await clock.advanceTo(clock.nowMs() + 60_000, () => nextTurn());
+    await store.backend.forceCommit();
+    const commits = await writeFor(store, clock, 24_000, 10);
+    snapshot.close();
+    assert.equal(commits, 24_000 / gapMs);
+  });
+}
 
 test('free pages are stranded once the file grows past them, until a defragmentation', async (t) => {
   const store = openStore(t, TINY_FREE_LIST);

@@ -62,10 +62,7 @@ export type WriterReply =
   | {
       readonly kind: 'done';
       readonly id: number;
-      /**
-       * The numeric result, which depends on the request: a hash, the slack in bytes, the number of free list entries that a
-       * commit loaded, or 1 if the store's file is lost.
-       */
+      /** The numeric result, which depends on the request: a hash, the slack in bytes, or 1 if the store's file is lost. */
       readonly hash: number;
       readonly durationMs: number;
       readonly size: BackendSize | undefined;

@@ -6,7 +6,6 @@ import { assert, coverageMark, FatalError } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { bucketRuns } from '../pages/bucket-runs.ts';
 import { readNewestMeta } from '../pages/packer.ts';
-import { rewrittenFreeEntries } from '../pages/rewritten-free-list.ts';
 import { checkPinnedPages, isDamage } from '../pages/scan.ts';
 import { freeDiskBytes, isDiskFull } from './disk-full.ts';
 import { type BucketReader, hashAllSteps, hashRevisionsSteps } from './hash.ts';
@@ -105,7 +104,7 @@ export class LmdbWriter {
     try {
       switch (request.kind) {
         case 'commit':
-          if (this.commit(request)) done(this.loadedFreeEntries(), this.environment.size());
+          if (this.commit(request)) done(0, this.environment.size());
           else this.postpone(request);
           break;
         case 'waitForSpace':
@@ -230,17 +229,6 @@ export class LmdbWriter {
     this.committedBytes += request.bytes.length;
     this.copy?.note(request);
     return true;
-  }
-
-  /** Of the last commit. */
-  private loadedFreeEntries(): number {
-    const { descriptor } = this.file;
-    try {
-      return rewrittenFreeEntries(descriptor, readNewestMeta(descriptor));
-    } catch {
-      // The commit has succeeded, and this figure only paces the next one.
-      return 0;
-    }
   }
 
   /**

@@ -63,7 +63,7 @@ export const memberFlags = [
   flag.duration(
     'backend-batch-interval',
     '100ms',
-    'Time between database commits; 0 means 100ms. A member stretches it to at most 5s while commits are costly.',
+    'Time between database commits; 0 means 100ms. While a snapshot is being read, a shorter one may stretch to 5s.',
     {
       memberField: 'backendBatchIntervalMs',
       zeroIsDefault: true,
