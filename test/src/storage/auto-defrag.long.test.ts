@@ -57,13 +57,15 @@ test('--auto-defrag clears a NOSPACE alarm that partly empty pages keep raised, 
   await eventually('a write', 60_000, () => member.put('after', 'yes').then(() => true));
 });
 
-test('without the flag, a member whose file grows past its free pages defragments', async (t) => {
+test('without the flag, members whose files grow past their free pages defragment, although a voter is down', async (t) => {
   const cluster = await TestCluster.start({
-    kinds: ['ours', 'ours'],
+    kinds: ['ours', 'ours', 'ours'],
     args: ['--max-txn-ops=500', '--election-timeout=5000'],
   });
   t.after(() => cluster.dispose());
   const member = await cluster.leader();
+  const [survivor, down] = cluster.members.filter((one) => one !== member) as [TestMember, TestMember];
+  await down.end('SIGKILL');
   const put = (keys: string[], bytes: number) =>
     member.call('kv/txn', {
       success: keys.map((key) => ({ request_put: { key: base64(key), value: base64('x'.repeat(bytes)) } })),
@@ -76,9 +78,16 @@ test('without the flag, a member whose file grows past its free pages defragment
     );
   await dropJobs(member);
   const hasDefragmented = () =>
-    cluster.members.every(({ log }) => log.includes('finished automatic defragmentation'));
+    [member, survivor].every(({ log }) => log.includes('finished automatic defragmentation'));
   for (let at = 0; at < 250; at++) await put([`large/${at}`], 100_000);
   await eventually('both to defragment', 60_000, async () => hasDefragmented() || undefined);
   assert.match(member.log, /the file grows although it has free pages/);
-  assert.deepEqual([await member.count('kept/'), await member.count('large/')], [6250, 250]);
+  await member.put('after', 'yes');
+  cluster.startMember(down, 'existing');
+  await cluster.healthy();
+  for (const one of cluster.members)
+    assert.deepEqual(
+      [await one.count('kept/'), await one.count('large/'), await one.get('after')],
+      [6250, 250, 'yes'],
+    );
 });
