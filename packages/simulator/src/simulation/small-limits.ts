@@ -31,7 +31,7 @@ export const SIMULATED_LIMITS: Choices = {
     indexStepKeys releaseMemoryRevisions maxWatchersPerSync maxMatchesPerStep watchSyncRecords eventStepCount minEventRunLength
     fetchStepKeys sampledOneIn fetchedWatchSlices keysHashedTogether leavesPerStep
     usageStepKeys scanStepKeys countStepKeys SPARE_SEGMENTS MAX_AGE_GROUPS MAX_HEAD_WRITES READ_AHEAD_OBJECTS LOOKBACK_ENTRIES
-    LOG_WINDOW_OBJECTS SMALL_GROUP longPrefixChars PASSED_ON`,
+    LOG_WINDOW_OBJECTS SMALL_GROUP longPrefixChars PASSED_ON nominalPageBytes minBurstPages`,
     [1, 2, 5],
   ),
   // Bytes in a step, a batch or a cache. One item always fits.

@@ -1,24 +1,25 @@
 // What a compaction does to the size of a real store's file.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { test } from 'node:test';
-import { systemClock as clock, seededRandom } from '@quorate/base';
+import { type TestContext, test } from 'node:test';
+import { systemClock as clock, type LimitValues, seededRandom, withProbes } from '@quorate/base';
 import { testDirectory } from '@quorate/base/testing';
 import { LmdbBackend } from '../backend/index.ts';
+import { pageBytes } from '../testing/page-size.ts';
 import { openMvccStore } from './store.ts';
 import { bytes, noLeases, throwError as onError } from './testing/fixtures.ts';
 
 const WRITES = 24_000;
-const VALUE = new Uint8Array(1024);
 
-for (const [share, keys] of [
-  ['most', WRITES / 5],
-  ['a third', WRITES],
-] as const) {
-  test(`a compaction that removes ${share} of the revisions enlarges the file by less than a sixth`, async (t) => {
-    const backend = new LmdbBackend({ clock, directory: join(testDirectory(t), 'db.lmdb'), onError });
-    const random = seededRandom(1);
-    const store = await openMvccStore({
+async function openStore(t: TestContext, limits: LimitValues = {}) {
+  const directory = join(testDirectory(t), 'db.lmdb');
+  const backend = withProbes(
+    { limits, marks: new Set() },
+    () => new LmdbBackend({ clock, directory, onError }),
+  );
+  const random = seededRandom(1);
+  const open = () =>
+    openMvccStore({
       backend,
       clock,
       random,
@@ -28,25 +29,82 @@ for (const [share, keys] of [
       compactionBatchLimit: 250,
       compactionSleepIntervalMs: 1,
     });
-    // The store's timers do not keep the process alive.
-    const keepAlive = setInterval(() => {}, 1000);
-    try {
-      for (let n = 0; n < WRITES; n++) {
-        const write = store.beginWrite();
-        write.put(bytes(`${random.nextBelow(keys)}`), VALUE, 0n, false);
+  // The store's timers do not keep the process alive.
+  const keepAlive = setInterval(() => {}, 1000);
+  const opened = {
+    backend,
+    random,
+    store: await open(),
+    put(key: string, valueBytes: number): void {
+      const write = opened.store.beginWrite();
+      write.put(bytes(key), Buffer.allocUnsafe(valueBytes).fill(1), 0n, false);
+      write.end();
+    },
+    async rebuildIndex(): Promise<void> {
+      await backend.forceCommit();
+      opened.store.close();
+      opened.store = await open();
+    },
+  };
+  t.after(() => {
+    clearInterval(keepAlive);
+    opened.store.close();
+    return backend.close();
+  });
+  return opened;
+}
+
+for (const [share, keys] of [
+  ['most', WRITES / 5],
+  ['a third', WRITES],
+] as const) {
+  test(`a compaction that removes ${share} of the revisions enlarges the file by less than a sixth`, async (t) => {
+    const { backend, store, random, put } = await openStore(t);
+    for (let n = 0; n < WRITES; n++) put(`${random.nextBelow(keys)}`, 1024);
+    const { hash } = await store.hashByRevision(0);
+    const before = backend.size().bytes;
+    await store.compact(store.revision);
+    const growth = backend.size().bytes / before - 1;
+    assert.ok(growth < 1 / 6, `it grew by ${Math.round(100 * growth)}%`);
+    assert.equal(store.counters.compactedRevisions, WRITES - store.keyCount);
+    assert.equal((await store.hashByRevision(store.revision)).hash, hash);
+  });
+}
+
+const [SMALL_KEYS, BURST_PAGES] = [2000, 1200];
+
+// Each compaction frees several times as many single pages as a commit searches.
+for (const { pages, smallBefore = 0, deletes = false, restarts = false } of [
+  { pages: 60 },
+  { pages: 6 },
+  { pages: 60, smallBefore: SMALL_KEYS / 2 },
+  { pages: 60, deletes: true, restarts: true },
+]) {
+  const history = JSON.stringify({ pages, smallBefore, deletes, restarts });
+  test(`a burst of large values reuses the pages of an earlier one: ${history}`, async (t) => {
+    const opened = await openStore(t, { maxLoadedFreeEntries: 200 });
+    const { backend, random, put } = opened;
+    const putSmall = async (count: number): Promise<void> => {
+      for (let n = 0; n < count; n++) put(`${random.nextBelow(SMALL_KEYS)}`, Math.round(0.6 * pageBytes));
+      if (count > 0) await backend.forceCommit();
+    };
+    await putSmall(2 * SMALL_KEYS);
+    const filePages: number[] = [];
+    for (let round = 0; round < 6; round++) {
+      await putSmall(smallBefore);
+      if (deletes) {
+        const write = opened.store.beginWrite();
+        write.deleteRange(bytes('large/'), bytes('large0'), false);
         write.end();
       }
-      const { hash } = await store.hashByRevision(0);
-      const before = backend.size().bytes;
-      await store.compact(store.revision);
-      const growth = backend.size().bytes / before - 1;
-      assert.ok(growth < 1 / 6, `it grew by ${Math.round(100 * growth)}%`);
-      assert.equal(store.counters.compactedRevisions, WRITES - store.keyCount);
-      assert.equal((await store.hashByRevision(store.revision)).hash, hash);
-    } finally {
-      clearInterval(keepAlive);
-      store.close();
-      await backend.close();
+      for (let n = 0; n < BURST_PAGES / pages; n++)
+        put(`large/${deletes ? round : 0}/${n}`, pages * pageBytes - 200);
+      await backend.forceCommit();
+      await putSmall(SMALL_KEYS - smallBefore);
+      if (restarts) await opened.rebuildIndex();
+      await opened.store.compact(opened.store.revision);
+      filePages.push(backend.size().bytes / pageBytes);
     }
+    assert.ok(filePages[5]! - filePages[2]! < BURST_PAGES / 2, `${filePages}`);
   });
 }

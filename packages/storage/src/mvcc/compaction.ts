@@ -1,5 +1,5 @@
 // Physical compaction: deletes obsolete revisions from the backend, in batches with pauses. They go in revision order,
-// which is the order of the backend's pages, so that each page is rewritten about once.
+// which is the order of the backend's pages, so that each page is rewritten about once. Only bursts of large values go last.
 //
 // Invariant: in every commit, the stored revisions of each key are a suffix of its history. `scheduledCompactRev` is
 // committed no later than the first deletion, and `finishedCompactRev` no earlier than the last. Recovery depends on
@@ -39,6 +39,8 @@ interface Waiter {
 export class Compaction {
   /** The time budget of compaction slices. Hashes share it, because a compaction pauses while they scan the index. */
   readonly budget: TurnBudget;
+  /** Whether `expedite` was called for the compactions that are still to complete. */
+  isUrgent = false;
   private readonly options: CompactionOptions;
   private waiters: Waiter[] = [];
   /** The revision being worked on; 0: none. */
@@ -55,7 +57,6 @@ export class Compaction {
    */
   private bytesInUse = 0;
   private hasRemoved = false;
-  private isUrgent = false;
   private dropped = new DroppedRevisions();
   private droppedAt = 0;
   private timer: Timer | undefined;
@@ -91,10 +92,6 @@ export class Compaction {
   /** Until all requested compactions are complete, a hash that delays one runs at full speed. */
   expedite(): void {
     this.isUrgent = this.active;
-  }
-
-  get isAwaited(): boolean {
-    return this.isUrgent;
   }
 
   /** Works towards `revision`. Resolves when everything below has been removed and that is committed. */
@@ -253,17 +250,18 @@ export class Compaction {
    * A compaction of one batch can end before its hash, which keeps the freed pages from being reused. A request waits for that
    * too if it has freed much, or if the hashes of frequent compactions begin to pile up.
    */
-  private hashToAwait(revision: number, bytesInUseBefore: number): Promise<unknown> | undefined {
+  private hashToAwait(revision: number, hasFreedMuch: boolean): Promise<unknown> | undefined {
     const [oldest = revision] = this.hashing.keys();
-    const freedBytes = bytesInUseBefore - this.options.backend.size().bytesInUse;
-    return oldest < revision || freedBytes >= minAwaitedFreedBytes ? this.hashing.get(revision) : undefined;
+    return oldest < revision || hasFreedMuch ? this.hashing.get(revision) : undefined;
   }
 
-  /** Resolves when the next commit can reuse the freed pages. That also takes one commit after their own, which must not be empty. */
-  private async releasePages(hash: Promise<unknown>): Promise<void> {
+  /** Freed pages can be reused only after one more commit, which must not be empty. Otherwise the next write would extend the file. */
+  private async releasePages(hash: Promise<unknown> | undefined): Promise<void> {
     const { backend } = this.options;
-    backend.expediteHashes();
-    await hash;
+    if (hash !== undefined) {
+      backend.expediteHashes();
+      await hash;
+    }
     if (this.closed) return;
     writeFinishedCompact(backend, this.finished);
     await backend.forceCommit();
@@ -290,9 +288,10 @@ export class Compaction {
     };
     backend.forceCommit().then(
       () => {
-        const hash = isUrgent ? this.hashToAwait(revision, bytesInUse) : undefined;
-        if (hash === undefined) resolve();
-        else this.releasePages(hash).then(resolve, reject);
+        const hasFreedMuch = bytesInUse - backend.size().bytesInUse >= minAwaitedFreedBytes;
+        const hash = isUrgent ? this.hashToAwait(revision, hasFreedMuch) : undefined;
+        if (hasFreedMuch || hash !== undefined) this.releasePages(hash).then(resolve, reject);
+        else resolve();
       },
       (error: Error) => {
         reject(error);

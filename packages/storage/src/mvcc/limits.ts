@@ -22,6 +22,12 @@ export let defaultCompactionBatchLimit = 1_000;
 export const defaultCompactionSleepIntervalMs = 10;
 /** Keys whose obsolete revisions a compaction merges in one pass over the store. Each takes 16 bytes meanwhile. */
 export let maxCompactionPassKeys = 2 ** 21;
+/** A compaction estimates the pages of a value with this page size. */
+export let nominalPageBytes = 4096;
+/** Consecutive revisions form a burst if they take more than this multiple of the average number of pages, */
+export const burstAllowanceFactor = 1.25;
+/** by this many pages in total. */
+export let minBurstPages = 32;
 /** Keys or revisions in one step of a compaction or a hash. */
 export let indexStepKeys = 32;
 /** Hashes of compactions that are kept, as in etcd. */
@@ -86,7 +92,7 @@ export let usageStepKeys = 256;
 export let scanStepKeys = 64;
 /** Keys that a scan counts at a time. */
 export let countStepKeys = 65_536;
-/** A physical compaction that frees this much returns only when its pages can be reused. */
+/** A compaction that frees this much ends with one more commit, after which its pages can be reused. */
 export let minAwaitedFreedBytes = 2 ** 20;
 
 tunable({ minAwaitedFreedBytes }, (value) => (minAwaitedFreedBytes = value));
@@ -95,6 +101,8 @@ tunable({ recordSegmentBytes }, (value) => (recordSegmentBytes = value));
 tunable({ maxCachedRangeKeys }, (value) => (maxCachedRangeKeys = value));
 tunable({ defaultCompactionBatchLimit }, (value) => (defaultCompactionBatchLimit = value));
 tunable({ maxCompactionPassKeys }, (value) => (maxCompactionPassKeys = value));
+tunable({ nominalPageBytes }, (value) => (nominalPageBytes = value));
+tunable({ minBurstPages }, (value) => (minBurstPages = value));
 tunable({ indexStepKeys }, (value) => (indexStepKeys = value));
 tunable({ releaseMemoryRevisions }, (value) => (releaseMemoryRevisions = value));
 tunable({ maxWatchersPerSync }, (value) => (maxWatchersPerSync = value));

@@ -2,10 +2,14 @@
 //
 // Each key's history is sorted, so this is a k-way merge: a scan of the index puts the oldest obsolete revision of every key
 // into a min-heap, and a revision that is taken is replaced by its key's next one. If the heap is full, the scan continues
-// once it has drained, and the order starts again. All revisions of a key are in the same pass.
+// once it has drained, and the order starts again.
+//
+// A key whose revision belongs to a burst of large values is postponed, with all its later revisions, to a last pass. The index
+// knows only the length of a key's latest value, which stands in for the lengths of its older ones.
 //
 // Writes may happen between steps. They add only revisions above the compact revision, and never free a slot.
-import { assert } from '@quorate/base';
+import { assert, coverageMark } from '@quorate/base';
+import { BurstDetector } from './burst-detector.ts';
 import type { DroppedRevisions, KeyIndex } from './key-index.ts';
 
 export class ObsoleteRevisions {
@@ -16,6 +20,10 @@ export class ObsoleteRevisions {
   readonly #mains: Float64Array;
   readonly #subMarks: Int32Array;
   readonly #slots: Int32Array;
+  readonly #bursts = new BurstDetector();
+  /** The slots that the last pass has yet to scan. */
+  readonly #postponed: number[] = [];
+  #isLastPass = false;
   #size = 0;
   #nextSlot = 0;
   #isDraining = false;
@@ -31,10 +39,10 @@ export class ObsoleteRevisions {
   }
 
   get isDone(): boolean {
-    return this.#size === 0 && this.#nextSlot === this.#endSlot;
+    return this.#size === 0 && this.#nextSlot === this.#endSlot && this.#postponed.length === 0;
   }
 
-  /** Scans one key, or moves one revision from the index to `dropped`. */
+  /** Scans or postpones one key, or moves one revision from the index to `dropped`. */
   step(dropped: DroppedRevisions): void {
     assert(!this.isDone, 'keys or revisions remain');
     if (this.#isDraining) this.#take(dropped);
@@ -44,26 +52,39 @@ export class ObsoleteRevisions {
 
   #scan(): void {
     const index = this.#index;
-    const slot = this.#nextSlot++;
-    if (!index.slots.isFree(slot) && index.locateObsolete(slot, this.#revision))
+    this.#isLastPass = this.#nextSlot === this.#endSlot;
+    const slot = this.#isLastPass ? (this.#postponed.pop() as number) : this.#nextSlot++;
+    if (!index.slots.isFree(slot) && index.locateObsolete(slot, this.#revision)) {
       this.#siftUp(this.#size++, index.foundMain, index.foundSubMark, slot);
-    this.#isDraining = this.#nextSlot === this.#endSlot || this.#size === this.#slots.length;
+      this.#bursts.sample(index.slots.valueLength(slot));
+    }
+    const isScanned = this.#isLastPass ? this.#postponed.length === 0 : this.#nextSlot === this.#endSlot;
+    this.#isDraining = isScanned || this.#size === this.#slots.length;
   }
 
   #take(dropped: DroppedRevisions): void {
     const index = this.#index;
     const slot = this.#slots[0] as number;
+    if (!this.#isLastPass && this.#bursts.next(index.slots.valueLength(slot))) {
+      coverageMark('a compaction postpones a burst of large values');
+      this.#postponed.push(slot);
+      this.#removeRoot();
+      return;
+    }
     const count = dropped.mains.length;
     const isLast = index.compact(slot, this.#revision, 1, dropped);
     assert(dropped.mains[count] === this.#mains[0], 'the revision at the root is the one that was dropped');
-    if (isLast) {
-      const at = --this.#size;
-      this.#replaceRoot(this.#mains[at] as number, this.#subMarks[at] as number, this.#slots[at] as number);
-    } else {
+    if (isLast) this.#removeRoot();
+    else {
       const isFound = index.locateObsolete(slot, this.#revision);
       assert(isFound, 'the key has another obsolete revision');
       this.#replaceRoot(index.foundMain, index.foundSubMark, slot);
     }
+  }
+
+  #removeRoot(): void {
+    const at = --this.#size;
+    this.#replaceRoot(this.#mains[at] as number, this.#subMarks[at] as number, this.#slots[at] as number);
   }
 
   /** Moves the gap down to a leaf first, because the new entry usually belongs near the bottom. */

@@ -16,7 +16,7 @@ export class StorePrefixUsage implements PrefixUsage {
   readonly #sorted: readonly Tally[];
   readonly #index: KeyIndex;
 
-  /** @param index must be fully built, and `dropValueLengths` must not have been called */
+  /** @param index must be fully built */
   constructor(index: KeyIndex, prefixes: readonly Uint8Array[]) {
     this.#index = index;
     this.#sorted = prefixes.toSorted(compareBytes).map((prefix) => this.#count(prefix));
@@ -58,7 +58,7 @@ export class StorePrefixUsage implements PrefixUsage {
     }
   }
 
-  /** The index has recorded a put of this slot's key. */
+  /** The index has recorded a put of this slot's key, but still has the length of its previous value. */
   put(slot: number, key: Uint8Array, valueLength: number): void {
     const tally = this.find(key);
     if (tally === undefined) return;
@@ -66,7 +66,6 @@ export class StorePrefixUsage implements PrefixUsage {
     const isNew = slots.version(slot) === 1;
     if (isNew) tally.keys++;
     tally.bytes += key.length + valueLength - (isNew ? 0 : this.#sizeAt(slot));
-    slots.setValueLength(slot, valueLength);
   }
 
   deleted(slot: number, key: Uint8Array): void {

@@ -34,11 +34,8 @@ export class SlotTable {
   private readonly longs: BigInt64Array[] = [];
   /** Each slot's `recordDigest`. It is stored separately, because the 64-byte records have no space left. */
   private readonly checksums: Int32Array[] = [];
-  /**
-   * Each slot's value length, filled during a rebuild. Afterwards the lengths are kept only if prefix usage is counted, and are
-   * updated only for keys under those prefixes.
-   */
-  private valueLengths: Int32Array[] | undefined = [];
+  /** The length of each slot's latest value. A dead key keeps that of its last put. */
+  private readonly valueLengths: Int32Array[] = [];
   /** The sum of all checksums, modulo 2^32. */
   digest = 0;
   private used = 0;
@@ -53,7 +50,7 @@ export class SlotTable {
     return this.used - this.freeCount;
   }
   get bytes(): number {
-    const sidePages = this.checksums.length + (this.valueLengths?.length ?? 0);
+    const sidePages = this.checksums.length + this.valueLengths.length;
     return PAGE_SLOTS * (this.doubles.length * RECORD_BYTES + sidePages * Int32Array.BYTES_PER_ELEMENT);
   }
 
@@ -74,7 +71,7 @@ export class SlotTable {
         this.ints.push(new Int32Array(memory));
         this.longs.push(new BigInt64Array(memory));
         this.checksums.push(new Int32Array(PAGE_SLOTS));
-        this.valueLengths?.push(new Int32Array(PAGE_SLOTS));
+        this.valueLengths.push(new Int32Array(PAGE_SLOTS));
       }
     }
     const ints = this.ints[slot >>> PAGE_BITS] as Int32Array;
@@ -141,18 +138,13 @@ export class SlotTable {
   }
 
   valueLength(slot: number): number {
-    return this.valueLengthPage(slot)[slot & PAGE_MASK] as number;
+    return (this.valueLengths[slot >>> PAGE_BITS] as Int32Array)[slot & PAGE_MASK] as number;
   }
   setValueLength(slot: number, length: number): void {
-    this.valueLengthPage(slot)[slot & PAGE_MASK] = length;
+    (this.valueLengths[slot >>> PAGE_BITS] as Int32Array)[slot & PAGE_MASK] = length;
   }
-  dropValueLengths(): void {
-    this.valueLengths = undefined;
-  }
-  private valueLengthPage(slot: number): Int32Array {
-    assert(this.valueLengths !== undefined, 'value lengths are kept');
-    return this.valueLengths[slot >>> PAGE_BITS] as Int32Array;
-  }
+  /** @deprecated Does nothing, because compactions need the lengths. */
+  dropValueLengths(): void {}
 
   hasLease(slot: number): boolean {
     const ints = this.ints[slot >>> PAGE_BITS] as Int32Array;

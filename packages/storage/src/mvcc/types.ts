@@ -457,7 +457,7 @@ export interface MvccStore {
   /** Tells a running compaction that a request waits for it, so that its hash stops pausing. */
   expediteCompaction(): void;
   /** Whether a compaction is running that has been expedited. */
-  readonly isCompactionAwaited: boolean;
+  readonly isCompactionUrgent: boolean;
   /**
    * HashKV at a revision (0: current). With `hashCompactions`, the revision of a recent compaction yields the hash from
    * before that compaction, as in etcd.

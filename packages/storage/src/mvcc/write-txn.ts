@@ -116,6 +116,7 @@ export class StoreWriteTxn implements SlicedWriteTxn {
     }
     const slot = index.put(key, main, sub);
     this.prefixUsage?.put(slot, key, value.length);
+    slots.setValueLength(slot, value.length);
     const version = slots.version(slot);
     const start = arena.begin(keyValueSizeBound(key.length, value.length));
     const bytes = arena.buffer;

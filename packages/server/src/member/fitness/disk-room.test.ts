@@ -28,7 +28,7 @@ function setUp() {
     openAsync() {},
   };
   const backend = new MemoryBackend({ clock, onError: assert.ifError });
-  const kv = { compacting: false, isCompactionAwaited: false };
+  const kv = { compacting: false, isCompactionUrgent: false };
   const room = new DiskRoom({
     reserves: [new SpaceReserve(disk as Disk, 'member')],
     backend,
@@ -96,8 +96,8 @@ test('ample space is measured less often, except after a pause or once writes ha
 
 const MIB = 2 ** 20;
 const GROWING = { grownBytes: 100 * MIB, freePageBytes: 16 * MIB };
-const BLOCKING = { compacting: true, isCompactionAwaited: true, ageMs: MAX_BLOCKING_SNAPSHOT_MS };
-const ROUTINE = { ...BLOCKING, isCompactionAwaited: false };
+const BLOCKING = { compacting: true, isCompactionUrgent: true, ageMs: MAX_BLOCKING_SNAPSHOT_MS };
+const ROUTINE = { ...BLOCKING, isCompactionUrgent: false };
 
 for (const [name, isCanceled, state] of [
   ['the file grows past the pages that it pins', true, GROWING],

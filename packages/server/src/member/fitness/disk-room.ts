@@ -36,7 +36,7 @@ export interface DiskRoomOptions {
     Backend,
     'pendingBytes' | 'size' | 'isOutOfSpace' | 'setWaitsForSpace' | 'oldestTransfer'
   >;
-  readonly kv: Pick<MvccStore, 'compacting' | 'isCompactionAwaited'>;
+  readonly kv: Pick<MvccStore, 'compacting' | 'isCompactionUrgent'>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -259,7 +259,7 @@ export class DiskRoom {
     const usesUpDisk = transfer.grownBytes > allowedGrowthBytes;
     const blocksCompaction =
       kv.compacting &&
-      (usesUpDisk || this.isFull || kv.isCompactionAwaited) &&
+      (usesUpDisk || this.isFull || kv.isCompactionUrgent) &&
       transfer.blocksRemovals(this.space.freeBytes) &&
       transfer.ageMs >= MAX_BLOCKING_SNAPSHOT_MS;
     if (!blocksCompaction && !(usesUpDisk && hasFreePages)) return;
