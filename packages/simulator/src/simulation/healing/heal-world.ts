@@ -240,6 +240,7 @@ export class HealWorld implements NodeWorld, TransportWorld {
     const others = remotes.flatMap(({ id }) => (id === memberId ? [] : [id]));
     if (this.incidents !== undefined) return new SimTransport(this, node, receiver, others);
     const view: TransportWorld = {
+      delaysFirstPoll: this.delaysFirstPoll,
       settings: this.settings,
       scheduler: this.scheduler,
       network: this.network,
