@@ -61,9 +61,12 @@ conda_tools() {
 }
 
 s3_server() {
-  command -v micromamba >/dev/null || skip 'micromamba is needed to install SeaweedFS and MinIO'
+  # conda-forge's MinIO is too old for a witness: it ignores If-Match if the object is missing. This build takes four minutes of CPU time.
+  local minio=v0.0.0-20260212201848-7aac2a2c5b7c
+  go version -m "$tools/minio/bin/minio" 2>/dev/null | grep -F "$minio" ||
+    GOBIN=$tools/minio/bin GOTOOLCHAIN=local GOFLAGS='-modcacherw -buildvcs=false' go install -ldflags=-s "github.com/minio/minio@$minio"
+  command -v micromamba >/dev/null || skip 'micromamba is needed to install SeaweedFS'
   micromamba create -y -q -p "$tools/seaweedfs" --override-channels -c conda-forge seaweedfs=4.18
-  micromamba create -y -q -p "$tools/minio" --override-channels -c conda-forge minio-server=2025.01.20
 }
 
 # Enterprise Linux 8's versions of the C and C++ libraries.

@@ -21,6 +21,11 @@ export const MINIO_MAX_VERSIONS = 5;
 
 export type Fault = 'reset' | 'status 503' | 'slow' | undefined;
 
+/** Only for MinIO. */
+interface BucketOptions {
+  readonly isVersioned: boolean;
+}
+
 export interface S3Server {
   /** The URL of an archive, reached through the proxy or directly. */
   url(prefix: string, via: 'proxy' | 'direct'): string;
@@ -68,8 +73,8 @@ function spawnMinio(directory: string, port: number): Child {
   return new Child(['env', '-i', ...variables, MINIO, ...args]);
 }
 
-/** A versioned bucket whose objects are locked for a day. */
-function createLockedBucket(port: number): void {
+/** The objects of a versioned bucket are locked for a day. */
+function createBucket(port: number, { isVersioned }: BucketOptions): void {
   const user = `${CREDENTIALS.AWS_ACCESS_KEY_ID}:${CREDENTIALS.AWS_SECRET_ACCESS_KEY}`;
   const signed = [
     '--aws-sigv4',
@@ -85,7 +90,8 @@ function createLockedBucket(port: number): void {
       ['-sS', '--noproxy', '*', '-X', 'PUT', ...signed, ...args, `http://127.0.0.1:${port}/bucket${query}`],
       { stdio: 'pipe' },
     );
-  put('', '-H', 'x-amz-bucket-object-lock-enabled: true');
+  put('', '-H', `x-amz-bucket-object-lock-enabled: ${isVersioned}`);
+  if (!isVersioned) return;
   const rule = '<Rule><DefaultRetention><Mode>GOVERNANCE</Mode><Days>1</Days></DefaultRetention></Rule>';
   const enabled = '<ObjectLockEnabled>Enabled</ObjectLockEnabled>';
   put(
@@ -96,7 +102,10 @@ function createLockedBucket(port: number): void {
   );
 }
 
-export async function startS3(kind: 'SeaweedFS' | 'MinIO'): Promise<S3Server> {
+export async function startS3(
+  kind: 'SeaweedFS' | 'MinIO',
+  bucket: BucketOptions = { isVersioned: true },
+): Promise<S3Server> {
   const directory = temporaryDirectory();
   const [port, proxyPort] = [await freePort(), await freePort()];
   const child = await (kind === 'MinIO' ? spawnMinio : spawnWeed)(directory.path, port);
@@ -125,7 +134,7 @@ export async function startS3(kind: 'SeaweedFS' | 'MinIO'): Promise<S3Server> {
   };
   const probe = openObjectStore(server.url('probe', 'direct'));
   await eventually(`${kind} to start`, 120_000, async () => {
-    if (kind === 'MinIO') createLockedBucket(port);
+    if (kind === 'MinIO') createBucket(port, bucket);
     await probe.put('a/b', new Uint8Array(1));
     return true;
   }).catch((error: unknown) => server.stop().then(() => Promise.reject(error)));

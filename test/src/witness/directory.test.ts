@@ -13,6 +13,9 @@ import { checkWitnessStore, textOf } from './store-suite.ts';
 
 type Intercept = (operation: string, args: unknown[], run: () => Promise<unknown>) => Promise<unknown>;
 
+/** For `holdAt`: a replacement has four operations before its rename, with two points each. */
+const BEFORE_RENAME = 8;
+
 const open = (root: string): WitnessStore => openWitnessStore(parseWitnessUrl(pathToFileURL(root).href));
 const write = (root: string, text: string, version?: string): Promise<string | undefined> =>
   open(root).write('record', Buffer.from(text), version);
@@ -20,13 +23,15 @@ const read = (root: string): ReturnType<typeof textOf> => textOf(open(root), 're
 const outcomeOf = (call: Promise<string | undefined>): Promise<string | undefined> =>
   call.catch(() => undefined);
 
-/** Routes the store's file operations through `intercept`, which the test may replace. Directory syncs are not carried out. */
+/** Routes the store's file operations through `intercept`, which the test may replace. Nothing is really synced. */
 function interceptFiles(t: TestContext): { intercept: Intercept | undefined } {
   const hook: { intercept: Intercept | undefined } = { intercept: undefined };
   const route: Intercept = (operation, args, run) => hook.intercept?.(operation, args, run) ?? run();
   for (const name of ['mkdir', 'readdir', 'rename', 'rm', 'rmdir', 'unlink', 'writeFile'] as const) {
     const original = files[name] as (...args: unknown[]) => Promise<unknown>;
-    t.mock.method(files, name, (...args: unknown[]) => route(name, args, () => original(...args)));
+    t.mock.method(files, name, (...args: unknown[]) =>
+      route(name, args, () => original(...(name === 'writeFile' ? args.slice(0, 2) : args))),
+    );
   }
   t.mock.method(nodeDisk, 'syncDirectoryAsync', (path: string, done: (error?: unknown) => void) =>
     route('sync', [path], async () => {}).then(() => done(), done),
@@ -125,10 +130,23 @@ test('a writer that crashes or stalls at any point blocks nobody, and cannot und
   }
 });
 
+test("a writer's cleanup spares the write that follows it", async (t) => {
+  const hook = interceptFiles(t);
+  const root = testDirectory(t);
+  const first = await write(root, 'first');
+  const finishSecond = await holdAt(hook, BEFORE_RENAME + 1, () => write(root, 'second', first));
+  const second = await read(root);
+  assert.equal(second?.text, 'second');
+  const finishThird = await holdAt(hook, BEFORE_RENAME, () => write(root, 'third', second.version));
+  assert.equal(await finishSecond?.(), second.version);
+  const version = await finishThird?.();
+  assert.deepEqual(await read(root), { text: 'third', version });
+});
+
 test('a read that a write overtakes starts over, and never finds the object missing', async (t) => {
   const hook = interceptFiles(t);
   const seen = new Set<string | undefined>();
-  for (const writerPoint of [0, 8]) {
+  for (const writerPoint of [0, BEFORE_RENAME]) {
     for (let point = 0; ; point++) {
       const root = testDirectory(t);
       const first = await write(root, 'first');

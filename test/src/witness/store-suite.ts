@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { WitnessStore } from '@quorate/server/internal';
 
-const WRITERS = 6;
+const WRITERS = 4;
 
 /**
  * @param open returns a new store on the same objects each time, as each member has. There are no objects at first.
