@@ -78,6 +78,16 @@ export class Consensus {
     return this.#shared.journal.incoming !== undefined;
   }
 
+  /** Whether this member is a quorum by itself in a pair; see `countAloneWhile`. */
+  get isQuorumAlone(): boolean {
+    return this.#shared.members.holder() !== undefined;
+  }
+
+  /** What `Eligibility.mayElect` says of this member's own log. */
+  get mayElectItself(): boolean {
+    return this.#elections.eligibility.mayElect(this.log.end);
+  }
+
   /** Every member's replication status on a leader, and nothing on other members. */
   replication(): MemberStatus[] {
     return this.#elections.leading?.status() ?? [];
@@ -187,6 +197,16 @@ export class Consensus {
     Object.assign(this.#elections.eligibility, change);
     if (change.mayLead === false && this.role !== 'follower')
       this.#elections.withdraw('not eligible to lead');
+  }
+
+  /**
+   * While `holdsRecord` is true and this member is one of two voters, it is a quorum by itself. The caller guarantees that the
+   * other voter is not, and that this log has every entry which the other has committed.
+   */
+  countAloneWhile(holdsRecord: () => boolean): void {
+    const { id, members } = this.#shared;
+    members.holder = () =>
+      holdsRecord() && members.voters.size === 2 && members.voters.has(id) ? id : undefined;
   }
 
   /** The last write has finished. */

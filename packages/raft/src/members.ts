@@ -11,6 +11,9 @@ export class Members {
   /** The voters and the learners. */
   readonly all: Set<bigint>;
 
+  /** The voter of a pair that is a quorum by itself, because it holds the witness's record. */
+  holder: () => bigint | undefined = () => undefined;
+
   constructor(stored: ConfState) {
     if (isJoint(stored))
       throw new FatalError('the snapshot has a joint configuration, which is not supported');
@@ -20,11 +23,15 @@ export class Members {
 
   /** The highest value that a majority of the voters has reached. */
   reachedByQuorum(valueFor: (id: bigint) => number): number {
+    const holder = this.holder();
+    if (holder !== undefined) return valueFor(holder);
     const descending = Array.from(this.voters, valueFor).sort((a, b) => b - a);
     return descending[descending.length >> 1] ?? 0;
   }
 
   isQuorum(includes: (id: bigint) => boolean): boolean {
+    const holder = this.holder();
+    if (holder !== undefined) return includes(holder);
     let count = 0;
     for (const id of this.voters) if (includes(id)) count++;
     return 2 * count > this.voters.size;
