@@ -18,11 +18,11 @@ export function seedOffset(source, period) {
 }
 
 /**
- * The marks in the source that runs with these settings must reach. A mark that starts with `self-heal: ` belongs to the runs
+ * The marks in the source that runs with these settings must reach. A mark that starts with `self-heal: ` or `witness: ` belongs to the runs
  * with that setting, one with `real member: ` to the robustness run with small limits, and one that a regression names to that regression.
  */
-export function requiredMarks({ selfHeal = false, isReal = false }) {
-  const prefix = isReal ? 'real member: ' : selfHeal ? 'self-heal: ' : '';
+export function requiredMarks({ selfHeal = false, witness = false, isReal = false }) {
+  const prefix = isReal ? 'real member: ' : selfHeal ? 'self-heal: ' : witness ? 'witness: ' : '';
   const read = (file) => readFileSync(file, 'utf8');
   const ofRegressions = filesUnder(join(root, 'test', 'simulation', 'regressions')).map(
     (file) => JSON.parse(read(file)).mark,
@@ -33,6 +33,7 @@ export function requiredMarks({ selfHeal = false, isReal = false }) {
     .flatMap((file) => [...read(file).matchAll(/coverageMark\(\s*(['"])(.+?)\1/g)].map((match) => match[2]))
     .filter(
       (mark) =>
-        (/^(self-heal|real member): /.exec(mark)?.[0] ?? '') === prefix && !ofRegressions.includes(mark),
+        (/^(self-heal|witness|real member): /.exec(mark)?.[0] ?? '') === prefix &&
+        !ofRegressions.includes(mark),
     );
 }

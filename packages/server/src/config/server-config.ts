@@ -33,6 +33,7 @@ import {
   routableAddress,
   urlsOf,
 } from './url-settings.ts';
+import { parseWitnessUrl } from './witness-url.ts';
 
 /** How much history automatic compaction keeps. */
 export type AutoCompaction =
@@ -137,6 +138,8 @@ export interface ServerConfig extends Partial<FlagFields> {
   readonly backup?: BackupSettings | undefined;
   /** Undefined if nothing is archived. */
   readonly archive?: ArchiveSettings | undefined;
+  /** `--witness-url`; undefined if there is no witness. */
+  readonly witnessUrl?: string | undefined;
   readonly auth?: AuthSettings;
   readonly unsafeNoFsync: boolean;
   readonly initialCorruptCheck: boolean;
@@ -268,6 +271,9 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     logFormat: settings.names().length > 0 ? (settings.text('log-format') as 'json' | 'console') : undefined,
     backup: backupSettings(settings),
     archive: archiveSettings(settings),
+    ...(settings.text('witness-url') !== '' && {
+      witnessUrl: parseWitnessUrl(settings.text('witness-url')).url,
+    }),
     auth: authSettings(settings),
     logRotation: logRotation(settings),
     audit: auditSettings(settings),

@@ -48,6 +48,7 @@ import type { InternalErrors } from './internal-errors.ts';
 import type { PrefixQuotaReport } from './prefix-quota.ts';
 import type { Waits } from './upkeep.ts';
 import type { V2Applied } from './v2-applied.ts';
+import type { WitnessStatus } from './witness.ts';
 
 // ---------------------------------------------------------------------------------------------------- writes
 
@@ -420,6 +421,8 @@ export interface MemberApi {
   isLearner(): boolean;
   /** Whether this is a learner in a Go etcd cluster. Such a learner never changes the cluster on its own initiative. */
   isPassive(): boolean;
+  /** Undefined without --witness-url. */
+  witnessStatus?(): WitnessStatus | undefined;
   isStopping(): boolean;
 
   /** Adds a write to the backlog. Writes with the same `connection` keep their order. */

@@ -1,5 +1,6 @@
 // What Quorate members tell each other about themselves, outside Raft. See member/history/DESIGN.md.
 import { type History, MAX_ANCESTORS } from '@quorate/storage';
+import type { WitnessReport } from './witness.ts';
 
 /** Why a member exchanges no Raft messages with a peer. All but the first describe the peer. */
 export const REJECTIONS = [
@@ -108,6 +109,8 @@ export interface PeerReport {
   readonly compactRevision?: number;
   /** Quorate 0.5 does not send it. */
   readonly candidacy?: Candidacy;
+  /** Only with --witness-url. */
+  readonly witness?: WitnessReport | undefined;
   /** In a response: why it rejects the member that asked. */
   readonly rejection?: Rejection | undefined;
 }

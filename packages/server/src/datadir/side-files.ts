@@ -23,6 +23,7 @@ export const SIDE_FILES = {
   'recovery-points': 'log',
   'former-peers': 'log',
   'go-disputes': 'log',
+  witness: 'log',
   // Binary, so the archive reads and writes it.
   'archive-point': 'log',
   recovering: 'work',

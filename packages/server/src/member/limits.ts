@@ -94,6 +94,24 @@ export const SICK_AFTER = {
   peerSilent: 3,
 } as const;
 
+/** The witness's timers, in election timeouts. A leader takes the record when its peer has been silent for one. */
+export const WITNESS_AFTER = {
+  /** A follower tries later, so that a partition does not move leadership, but before it would count as sick. */
+  leaderSilent: 1.5,
+  /** The same if the leader's port refuses connections, in which case a leader tries at once. */
+  leaderGone: 0.5,
+  /** The follower responds, but stores no entries. */
+  followerStalled: 2,
+  /** A peer has caught up once it stores within this time what the holder had when that time began. */
+  lastRound: 0.5,
+  /** A stopping member waits this long to give the record back. */
+  leaving: 2,
+  /** A status is logged once it has lasted this long. */
+  logging: 2,
+} as const;
+/** How often a member calls the witness while it waits for nothing. Two healthy members make at most four calls in any minute. */
+export const WITNESS_POLL_MS = { healthy: 40_000, problem: 5000 } as const;
+
 /** Free disk space is measured before a batch is proposed, but at most this often. */
 export const SPACE_CHECK_MS = 5;
 /** Each measurement wakes two threads. With this much free space, a member that writes and one that idles measure less often. */

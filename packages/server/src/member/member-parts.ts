@@ -1,7 +1,7 @@
 // What bootstrap hands to a member, and what the member's components share.
 
 import type { Clock, FatalError, Random } from '@quorate/base';
-import type { Consensus } from '@quorate/raft';
+import type { ConfChange, Consensus, Entry } from '@quorate/raft';
 import type { Backend, MvccStore, Snapshotter, Wal } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
 import type { InternalErrors } from '../contracts/internal-errors.ts';
@@ -9,6 +9,7 @@ import type { Logger } from '../contracts/logger.ts';
 import type { MemberObserver } from '../contracts/member-api.ts';
 import type { PeerReceiver, PeerTransport } from '../contracts/transport.ts';
 import type { Waits } from '../contracts/upkeep.ts';
+import type { WitnessReport } from '../contracts/witness.ts';
 import type { AnchoredDisk } from '../datadir/anchored-disk.ts';
 import type { SpaceReserve } from '../datadir/space-reserve.ts';
 import type { Alarms } from '../state/apply/alarms.ts';
@@ -25,7 +26,7 @@ import type { LeaderContact } from './fitness/leader-contact.ts';
 import type { Digests } from './history/digests.ts';
 import type { OwnHistory } from './history/own-history.ts';
 import type { Lifecycle } from './lifecycle.ts';
-import type { MemberOptions } from './options.ts';
+import type { MemberOptions, WitnessAccess } from './options.ts';
 import type { MemberSettings } from './settings.ts';
 import type { Counters, Statistics } from './statistics.ts';
 import type { V2Memory } from './upkeep/v2-memory.ts';
@@ -58,12 +59,24 @@ export interface MemberParts {
   readonly auth: AccessControl;
   readonly entryPasswords: EntryPasswords;
   readonly createTransport: ((receiver: PeerReceiver) => PeerTransport) | undefined;
+  readonly witnessAccess?: WitnessAccess | undefined;
   readonly onApplied: MemberOptions['onApplied'];
   readonly onReplaced: (() => void) | undefined;
   readonly onFatal: (error: FatalError) => void;
   /** Position of the snapshot that was loaded; 0 without one. */
   readonly snapshotIndex: number;
   readonly snapshotTerm: number;
+}
+
+/** What the other components need of the witness; see `witness/witness.ts`. */
+export interface WitnessHooks {
+  readonly report: WitnessReport;
+  readonly isPeerHolder: boolean;
+  wouldLoseQuorum(change: ConfChange): boolean;
+  applied(entry: Entry): void;
+  saveRegistration(): Promise<void>;
+  leave(): boolean;
+  close(): Promise<void>;
 }
 
 /** The parts, and what the replica adds before it assembles its components. */
@@ -76,6 +89,8 @@ export interface MemberContext extends MemberParts {
   readonly features: FeatureGate;
   /** Whether this is a learner in a Go etcd cluster. Such a learner never changes the cluster on its own initiative. */
   readonly isPassive: () => boolean;
+  /** Undefined without --witness-url. It is assembled last, so read it on use. */
+  readonly witness: () => WitnessHooks | undefined;
   readonly digests: Digests;
   readonly contact: LeaderContact;
   readonly waits: Waits;

@@ -24,6 +24,7 @@ import type {
 import type { PrefixQuotaReport } from '../contracts/prefix-quota.ts';
 import type { PeerReceiver } from '../contracts/transport.ts';
 import type { Waits } from '../contracts/upkeep.ts';
+import type { WitnessStatus } from '../contracts/witness.ts';
 import type { WriteProgress } from '../contracts/write-progress.ts';
 import { alarmName } from '../state/apply/applier.ts';
 import { runRange, toEtcdError } from '../state/apply/range.ts';
@@ -172,6 +173,10 @@ export class Member implements MemberApi {
 
   isPassive(): boolean {
     return this.#replica.context.isPassive();
+  }
+
+  witnessStatus(): WitnessStatus | undefined {
+    return this.#replica.witness?.status;
   }
 
   /** Whether it holds only the founding entries, and has not seen an election. A restored member starts from a snapshot. */

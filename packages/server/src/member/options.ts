@@ -11,6 +11,7 @@ import type { RaftConfig } from '../contracts/raft-config.ts';
 import type { ClusterInquirer } from '../contracts/remote-cluster.ts';
 import type { Discover, StartingMember } from '../contracts/startup.ts';
 import type { PeerReceiver, PeerTransport, TransportCluster } from '../contracts/transport.ts';
+import type { WitnessStore } from '../contracts/witness-store.ts';
 import type { AuthApplier } from '../state/apply/applier.ts';
 
 /** Earlier names of settings. Each overrides the field that replaced it. */
@@ -116,7 +117,19 @@ export interface CommonOptions extends Partial<MemberFields>, RenamedOptions {
   readonly onFatal: (error: FatalError) => void;
 }
 
+/** `--witness-url`. */
+export interface WitnessAccess {
+  /** The member closes it when it stops. */
+  readonly store: WitnessStore;
+  readonly urlHash: string;
+  /** The disk of the data directory, and how its file system identifies that directory. */
+  readonly disk: Disk;
+  readonly directory: string;
+}
+
 export interface MemberOptions extends CommonOptions {
+  /** Called once the data directory exists. */
+  readonly openWitness?: (memberDir: string) => Promise<Omit<WitnessAccess, 'disk'>>;
   /** Opens the backend; `path` is a directory of its own. Default: LMDB. */
   readonly openBackend?: (path: string, options: BackendOptions) => Backend | Promise<Backend>;
   /** Connections to peers; needed as soon as the cluster has any. */

@@ -25,6 +25,7 @@ import { Shutdown } from './shutdown.ts';
 import { Counters, Statistics } from './statistics.ts';
 import { assembleUpkeep, type Upkeep } from './upkeep/assemble.ts';
 import { WaitLog } from './upkeep/wait-log.ts';
+import { Witness } from './witness/witness.ts';
 
 export class Replica {
   readonly lifecycle = new Lifecycle();
@@ -39,6 +40,8 @@ export class Replica {
   readonly queues: Queues;
   readonly upkeep: Upkeep;
   readonly shutdown: Shutdown;
+  /** Undefined without --witness-url. */
+  readonly witness: Witness | undefined;
   readonly #roster: PeerRoster;
   readonly #files: FileWatch;
   #ticker: Timer | undefined;
@@ -77,6 +80,7 @@ export class Replica {
       transport,
       features,
       isPassive: (): boolean => isPassive(this.context, this.log.snapshots.confState.voters),
+      witness: () => this.witness,
       digests,
       contact: new LeaderContact(parts),
       files: this.#files,
@@ -114,6 +118,10 @@ export class Replica {
       halt: () => this.#halt(),
     });
     this.#roster = new PeerRoster({ ...context, elections, shutdown: this.shutdown });
+    const { witnessAccess: access } = parts;
+    this.witness =
+      access &&
+      new Witness(context, { access, log: this.log, fitness: this.fitness, reports: this.historyWatch });
   }
 
   /** Replays the committed entries, campaigns if this is the only voter, and publishes the member. */
@@ -214,6 +222,7 @@ export class Replica {
   #tick(nowMs: number): void {
     this.#files.tick(nowMs);
     this.fitness.tick(nowMs);
+    this.witness?.tick();
     this.leading.tick(nowMs);
     this.log.driver.pump();
     if (this.queues.proposals.pending === 0) this.log.driver.flushCommit();

@@ -10,15 +10,15 @@ import type { Backlog } from './admission/backlog.ts';
 import type { Elections } from './leadership/elections.ts';
 import type { Succession } from './leadership/succession.ts';
 import type { Lifecycle } from './lifecycle.ts';
-import { STOP_DRAIN_MS, STOP_POLL_MS } from './limits.ts';
+import { STOP_DRAIN_MS, STOP_POLL_MS, WITNESS_AFTER } from './limits.ts';
 import type { ApplyLoop } from './log/apply-loop.ts';
 import type { LogDriver } from './log/log-driver.ts';
 import type { SnapshotKeeper } from './log/snapshot-keeper.ts';
-import type { MemberParts } from './member-parts.ts';
+import type { MemberContext } from './member-parts.ts';
 import type { Proposals } from './requests/proposals.ts';
 import type { Requests } from './requests/requests.ts';
 
-export interface ShutdownOptions extends Pick<MemberParts, 'cluster' | 'settings' | 'history'> {
+export interface ShutdownOptions extends Pick<MemberContext, 'cluster' | 'settings' | 'history' | 'witness'> {
   readonly lifecycle: Lifecycle;
   readonly succession: Succession;
   readonly elections: Elections;
@@ -99,6 +99,7 @@ export class Shutdown {
         await elections.transferLeadership(transferee);
         await this.#passOnProposals();
       }
+      if (this.#options.witness()?.leave() === true) await this.#giveRecordBack();
       lifecycle.beginStopping();
       requests.flush();
       const deadlineMs = clock.nowMs() + STOP_DRAIN_MS;
@@ -112,6 +113,14 @@ export class Shutdown {
       if (this.#options.isDowngrading()) await this.#snapshotForDowngrade();
     }
     await this.#close();
+  }
+
+  /** The peer cannot serve alone while the witness's record names this member. */
+  async #giveRecordBack(): Promise<void> {
+    const { witness, lifecycle, clock, settings } = this.#options;
+    const deadlineMs = clock.nowMs() + WITNESS_AFTER.leaving * settings.electionTimeoutMs;
+    while (lifecycle.isRunning && witness()?.leave() === true && clock.nowMs() < deadlineMs)
+      await sleep(clock, STOP_POLL_MS);
   }
 
   /** A Go member does not retry what it forwarded during the handover, so this member stays to pass that on to the new leader. */
@@ -157,6 +166,8 @@ export class Shutdown {
     await transport?.stop();
     await snapshots.stop();
     await this.#options.history.settled();
+    const witness = this.#options.witness();
+    if (witness !== undefined) await witness.close();
     try {
       kv.close();
     } catch (error) {

@@ -10,6 +10,7 @@ import { RAFT_MUTATIONS } from './raft-mutations.ts';
 import type { GivenSettings } from './settings.ts';
 import { STEP_MUTATIONS } from './step-mutations.ts';
 import { THRESHOLD_MUTATIONS } from './threshold-mutations.ts';
+import { WITNESS_MUTATIONS } from './witness-mutations.ts';
 
 export interface Mutation {
   readonly name: string;
@@ -32,6 +33,7 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   ...STEP_MUTATIONS,
   ...THRESHOLD_MUTATIONS,
   ...HEAL_MUTATIONS,
+  ...WITNESS_MUTATIONS,
   {
     name: 'a watch ignores prev_kv',
     file: 'server/dist/api/v3/watch/watch-stream.js',

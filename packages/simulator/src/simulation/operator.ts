@@ -66,7 +66,8 @@ export class Operator {
 
   /** Adds a machine, as a voter or as a learner that is then promoted. */
   grow(draw: Draw): void {
-    if (this.#members().length >= MAX_MEMBERS) return;
+    // With a witness, the cluster stays close to being a pair.
+    if (this.#members().length >= (this.#world.settings.witness ? 3 : MAX_MEMBERS)) return;
     this.#run('growing', async () => {
       const node = this.#world.addMachine();
       if (node !== undefined) await this.#join(node, draw);

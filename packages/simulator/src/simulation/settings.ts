@@ -192,6 +192,8 @@ export interface RunSettings {
   readonly corruptCheckMs: number;
   /** Whether members upload to an archive, which is then restored and compared. */
   readonly archive: boolean;
+  /** Whether the members have --witness-url. Such a run is mostly a pair, which grows and shrinks; see `pair-run.ts`. */
+  readonly witness: boolean;
   /** Whether the members run --self-heal. Such a run has incidents in place of the faults and operations. */
   readonly selfHeal: boolean;
   /** The incidents in order, on `members` founders. If there are none, the seed draws both. */
@@ -370,6 +372,7 @@ function drawMixed(seed: number): SimSettings {
     faultLengthMs: 5000,
     restartMeanMs: draw.pick([30, 300, 2000, 5000]),
     archive: false,
+    witness: false,
     selfHeal: false,
     incidents: [],
     runbook: '',
@@ -414,6 +417,29 @@ function focused<K extends string>(
   return Object.fromEntries(weights) as Record<K, number>;
 }
 
+/** Adds partitions, changes of voters and long absences to a profile's faults, in proportion to their total weight. */
+function pairFaults(seed: number, faults: FaultWeights): Partial<FaultWeights> {
+  const draw = new Draw(seed, 'pair faults');
+  const total = Math.max(
+    1,
+    Object.values(faults).reduce((sum, weight) => sum + weight, 0),
+  );
+  const shares = {
+    isolateLeader: 0.15,
+    oneWay: 0.05,
+    kill: 0.1,
+    growCluster: 0.04,
+    shrinkCluster: 0.3,
+    replaceMember: 0.04,
+  };
+  return Object.fromEntries(
+    Object.entries(shares).map(([kind, share]) => [
+      kind,
+      faults[kind as FaultKind] + total * share * draw.pick([0.2, 1, 2]),
+    ]),
+  );
+}
+
 /**
  * One seed in this many starts an aged cluster (see `age.ts`). The number is coprime with `PROFILE_PERIOD`, so every profile gets
  * such seeds.
@@ -429,7 +455,12 @@ export function drawSettings(seed: number, given: GivenSettings = {}): SimSettin
   const focus = drawProfile(profile, draw);
   const faults = focused(draw, mixed.faults, focus.faults);
   const operations = focused(draw, mixed.operations, focus.operations);
-  const drawn = { ...mixed, ...focus, profile };
+  const drawn = {
+    ...mixed,
+    ...focus,
+    profile,
+    ...(given.witness === true && { members: new Draw(seed, 'pair').pick([1, 2, 2, 2, 2, 2, 3]) }),
+  };
   // A run with a quota gets no tenants: compaction cannot reclaim the space of users and roles, so they would fill a tiny quota
   // for good.
   const hasQuota = (given.quotaBytes ?? drawn.quotaBytes) > 0;
@@ -444,7 +475,10 @@ export function drawSettings(seed: number, given: GivenSettings = {}): SimSettin
     ...(isScripted || hasQuota ? { tenants: 0 } : {}),
     ...(isScripted ? { drawnShare: 0 } : {}),
     ...given,
-    faults: given.faults === undefined ? faults : named(faults, given.faults),
+    faults:
+      given.faults === undefined
+        ? { ...faults, ...(given.witness === true && pairFaults(seed, faults)) }
+        : named(faults, given.faults),
     operations: given.operations === undefined ? operations : named(operations, given.operations),
   };
 }

@@ -46,6 +46,7 @@ import type { SimSettings } from './settings.ts';
 import { SimClock } from './sim-clock.ts';
 import type { InquirerWorld } from './sim-inquirer.ts';
 import { type AskStanding, simPlatform } from './sim-platform.ts';
+import type { SimWitness } from './sim-witness.ts';
 import { keepFigures } from './store-figures.ts';
 
 /** On this share of the machines, the first read of each stored record needs the disk. */
@@ -60,6 +61,7 @@ export interface NodeWorld extends InquirerWorld {
   readonly log: Pick<RevisionLog, 'attach'>;
   readonly initialCluster: string;
   readonly archive: { openStore(clock: SimClock): MemoryStore } | undefined;
+  readonly witness?: SimWitness | undefined;
   inquirer(node: SimNode): ClusterInquirer;
   createTransport(node: SimNode, receiver: PeerReceiver, cluster: TransportCluster): PeerTransport;
   trace(who: string, text: string): void;
@@ -250,6 +252,7 @@ export class SimNode {
     const { config: flags, sizes } = processSettings(seed, settings, this.index, this.starts);
     const config = withFlagDefaults<ServerConfig>({
       ...flags,
+      witnessUrl: this.#world.witness?.urlFor(this),
       ...this.flags,
       name: this.name,
       initialAdvertisePeerUrls: [this.url],

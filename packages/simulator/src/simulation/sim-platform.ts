@@ -33,6 +33,10 @@ export function simPlatform(
     createPorts: () => simPorts(node),
     createNetwork: () => simPeers(world, node, askStanding),
     openObjectStore: () => world.archive?.openStore(clock) ?? notSimulated('an archive')(),
+    openWitness: async (url) => {
+      const witness = world.witness ?? notSimulated('a witness')();
+      return { store: witness.open(node, url), directory: witness.directoryOf(node) };
+    },
     sizes: {
       member: sizes,
       archiveBuffer: ARCHIVE_BUFFER,

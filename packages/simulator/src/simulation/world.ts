@@ -27,6 +27,7 @@ import { Faults } from './faults.ts';
 import { History } from './history.ts';
 import { drainMicrotasks } from './microtasks.ts';
 import { Operator } from './operator.ts';
+import { PairRun } from './pair-run.ts';
 import { RevisionLog } from './revision-log.ts';
 import { Scheduler } from './scheduler.ts';
 import type { SimSettings } from './settings.ts';
@@ -35,6 +36,7 @@ import { type InquirerWorld, SimInquirer } from './sim-inquirer.ts';
 import { SimNetwork } from './sim-network.ts';
 import { type NodeWorld, SimNode } from './sim-node.ts';
 import { SimTransport, type TransportWorld } from './sim-transport.ts';
+import type { SimWitness } from './sim-witness.ts';
 import { Tenants } from './tenants.ts';
 import { V2Watchers } from './v2-watchers.ts';
 import type { Report, Violation } from './violation.ts';
@@ -42,6 +44,8 @@ import { Watcher } from './watchers.ts';
 
 /** The virtual time within which a cluster must recover once the faults have stopped. */
 const RECOVERY_MS = 60_000;
+/** The same for the survivor of a pair. The longest drawn election timeout is 3 s. */
+const SURVIVAL_MS = 8000;
 /** How often recovery is checked. The interval is chosen not to coincide with the members' periodic proposals. */
 const RECOVERY_LOOK_MS = 470;
 /** The maximum factor by which a supervisor's restart delay grows. */
@@ -84,6 +88,8 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   readonly compaction = { asked: 0 };
   readonly initialCluster: string;
   readonly archive: ArchiveChecker | undefined;
+  /** Undefined unless the members have `--witness-url`. */
+  readonly pair: PairRun | undefined;
   readonly counts = new Map<string, number>();
   /** Set by a scenario to begin the recovery before `durationMs`. */
   isScriptOver = false;
@@ -132,6 +138,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     this.model = settings.drawnShare > 0 ? new ModelChecker(this) : undefined;
     this.#states.onIndex = (node) => this.model?.replay.applied(node);
     this.archive = settings.archive ? new ArchiveChecker(seed, this.#states, this.report) : undefined;
+    this.pair = settings.witness ? new PairRun(this) : undefined;
     this.#restarts = new Draw(seed, 'restarts');
     this.initialCluster = Array.from(
       { length: settings.members },
@@ -149,6 +156,10 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
   readonly report: Report = (checker, message) => {
     this.#violation ??= { checker, message, atMs: this.scheduler.nowMs };
   };
+
+  get witness(): SimWitness | undefined {
+    return this.pair?.witness;
+  }
 
   /** Adds an empty machine; undefined if the run has had too many. */
   addMachine(): SimNode | undefined {
@@ -195,12 +206,14 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     this.#clients.start();
     this.#tenants.start();
     this.faults.start();
+    this.witness?.startIncidents(this.nodes);
     this.operator.watchSpace(new Draw(this.seed, 'space'));
     this.#watchers = Array.from({ length: this.settings.watchers }, (_, number) => new Watcher(this, number));
     this.#v2Watchers = new V2Watchers(this);
     this.#advance(this.settings.durationMs, () => this.isScriptOver);
     if (this.#violation === undefined) this.#recover();
     if (this.#violation === undefined) this.#judge();
+    if (this.#violation === undefined) this.#surviveLoss();
     const { sent, lost, cutOff, late, duplicated } = this.network;
     for (const [name, count] of Object.entries({ sent, lost, cutOff, late, duplicated })) {
       this.counts.set(`messages ${name}`, count);
@@ -256,6 +269,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
       appliedState: () => receiver.appliedState(),
       onMoment: (moment) => this.faults.reached(node, moment),
     });
+    this.pair?.started(node);
     const remotes = cluster.remotes.filter(({ id }) => id !== cluster.memberId);
     return new SimTransport(
       this,
@@ -465,6 +479,7 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     this.#tenants.stop();
     this.faults.stop();
     this.operator.calm();
+    this.witness?.calm();
     for (const node of this.nodes) if (node.state === 'down') this.wentDown(node);
     const deadlineMs = this.scheduler.nowMs + RECOVERY_MS;
     const served = new Set<SimNode>();
@@ -509,7 +524,29 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     if (drawn !== undefined) return drawn;
     const leases = this.leader()?.member?.lease.leases() ?? [];
     if (leases.length > 0) return `leases that nobody keeps alive live on: ${leases.join()}`;
-    return undefined;
+    return this.pair?.disorder();
+  }
+
+  /** A pair that calls itself protected must go on after it loses either member. */
+  #surviveLoss(): void {
+    if (this.pair === undefined || this.pair.disorder() !== undefined) return;
+    const survivor = this.pair.loseOne();
+    if (survivor === undefined) return;
+    let isServed = false;
+    const deadlineMs = this.scheduler.nowMs + SURVIVAL_MS;
+    const probes = new Clients(this);
+    while (!isServed && this.#violation === undefined) {
+      probes.probe(survivor, 0, () => {
+        isServed = true;
+      });
+      this.#advance(this.scheduler.nowMs + RECOVERY_LOOK_MS);
+      if (!isServed && this.scheduler.nowMs > deadlineMs)
+        this.report(
+          'liveness',
+          `${survivor.name} does not go on alone: ${survivor.member?.witnessStatus()?.text}`,
+        );
+    }
+    this.count('pairs that survived a last loss');
   }
 
   #judge(): void {

@@ -75,7 +75,19 @@ export function readyzChecks(member: MemberApi): readonly Check[] {
       name: 'non_learner',
       run: async () => (member.isLearner() ? 'member is a learner' : undefined),
     },
+    ...(member.witnessStatus?.() === undefined ? [] : [witnessCheck(member)]),
   ];
+}
+
+/** Keeps a rolling restart from stopping the holder of the witness's record before it has given the record back. */
+function witnessCheck(member: MemberApi): Check {
+  return {
+    name: 'witness',
+    run: async () => {
+      const status = member.witnessStatus?.();
+      return status?.state === 'peer-is-holder' ? status.text : undefined;
+    },
+  };
 }
 
 function serializableRead(member: MemberApi): Check {

@@ -35,6 +35,11 @@ export const clusteringFlags = [
     'From -1000 to 1000. A healthy member takes over from a leader with a lower priority.',
     { min: -1000, max: 1000, memberField: 'leaderPriority' },
   ),
+  flag.text(
+    'witness-url',
+    '',
+    'Lets either of two voters go on alone: s3://bucket/prefix, or file:///path on a shared file system. Empty disables it.',
+  ),
   flag.text('auto-compaction-retention', '0', 'History that automatic compaction keeps; 0 disables it.'),
   flag.choice(
     'auto-compaction-mode',

@@ -90,6 +90,8 @@ async function assemble(startup: Startup): Promise<Member> {
   startup.cleanups.push(() =>
     options.disk instanceof AnchoredDisk ? options.disk.stopWaiting() : undefined,
   );
+  const witness = options.openWitness && (await options.openWitness(paths.memberDir));
+  startup.cleanups.push(() => witness?.store.close());
   const v2QuotaBytes = settings.quotaV2Bytes || DEFAULT_V2_QUOTA_BYTES;
   const member = new Member({
     ...state,
@@ -109,6 +111,7 @@ async function assemble(startup: Startup): Promise<Member> {
     history,
     v2Memory: new V2Memory(v2, clock, v2QuotaBytes < 0 ? Number.POSITIVE_INFINITY : v2QuotaBytes),
     createTransport: transportFactory(startup, { memberId, clusterId, remotes }),
+    witnessAccess: witness && { ...witness, disk: options.disk },
     onApplied: options.onApplied,
     onReplaced,
     onFatal,

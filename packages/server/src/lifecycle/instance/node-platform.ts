@@ -2,7 +2,10 @@
 import { systemClock, systemRandom } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { LmdbBackend } from '@quorate/storage';
+import { parseWitnessUrl } from '../../config/witness-url.ts';
+import { identifyDirectory } from '../../datadir/directory-identity.ts';
 import { openObjectStore } from '../../maintenance/archive/stores/open-store.ts';
+import { openWitnessStore } from '../../maintenance/witness/open-witness-store.ts';
 import { bcryptHasher } from '../../state/auth/passwords.ts';
 import { readyStore } from '../resync/ready-store.ts';
 import { writeOrder } from '../resync/resync-order.ts';
@@ -26,5 +29,9 @@ export function nodePlatform(tls: MemberTls): Platform {
     createPorts: (config, logger, state) => new Ports({ config, tls, logger, state }),
     createNetwork: (config, logger) => new PeerNetwork(config, tls.toPeers, systemClock, logger),
     openObjectStore,
+    openWitness: async (url, memberDir) => ({
+      store: openWitnessStore(parseWitnessUrl(url)),
+      directory: identifyDirectory(memberDir),
+    }),
   };
 }

@@ -1,5 +1,6 @@
 // Verifies or resyncs the store, and starts the member.
 
+import { historyHash } from '@quorate/storage';
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { checkInitially } from '../../maintenance/corruption/initial-check.ts';
 import type { Member } from '../../member/member.ts';
@@ -53,12 +54,19 @@ export async function openMember(
     received,
   );
   const discover = createDiscovery(config, { clock, logger: logger.named('server/discovery') });
+  const { witnessUrl } = config;
   const options: StartupOptions = {
     ...memberOptions(config),
     ...(discover === undefined ? {} : { discover }),
     ...callbacks,
     ...sizes?.member,
     ...(stagedIndex === undefined ? {} : { stagedIndex }),
+    ...(witnessUrl !== undefined && {
+      openWitness: async (memberDir) => ({
+        ...(await platform.openWitness(witnessUrl, memberDir)),
+        urlHash: historyHash(witnessUrl),
+      }),
+    }),
     passwordHasher,
     distrustsWal: true,
     clock,

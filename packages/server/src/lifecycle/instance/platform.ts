@@ -5,7 +5,7 @@ import type { ServerConfig } from '../../config/index.ts';
 import type { LifecycleView } from '../../contracts/lifecycle.ts';
 import type { Logger } from '../../logging/logger.ts';
 import type { ObjectStore } from '../../maintenance/archive/stores/object-store.ts';
-import type { MemberOptions } from '../../member/options.ts';
+import type { MemberOptions, WitnessAccess } from '../../member/options.ts';
 import type { StagedIndex } from '../../peer/snapshot-files/index.ts';
 import type { PasswordHasher } from '../../state/auth/passwords.ts';
 import type { ReadyStoreOptions } from '../resync/ready-store.ts';
@@ -34,6 +34,8 @@ export interface Platform {
   createPorts(config: ServerConfig, logger: Logger, state: LifecycleView): InstancePorts;
   createNetwork(config: ServerConfig, logger: Logger): InstanceNetwork;
   openObjectStore(url: string, signal: AbortSignal): ObjectStore;
+  /** @returns the store at `--witness-url`, and how the file system identifies the member's directory */
+  openWitness(url: string, memberDir: string): Promise<Pick<WitnessAccess, 'store' | 'directory'>>;
   /** Sizes that have no flag. A server uses their defaults. */
   readonly sizes?: {
     readonly member: Pick<MemberOptions, 'deleteStepKeys' | 'walSegmentBytes' | 'leaseCheckpointIntervalMs'>;

@@ -7,7 +7,8 @@ import { needsUnix, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { silentLogger } from '../../contracts/logger.ts';
 import { dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
-import { homeUrls, identifyDirectory, isCopy, recordHome } from './home.ts';
+import { identifyDirectory } from '../../datadir/directory-identity.ts';
+import { homeUrls, isCopy, recordHome } from './home.ts';
 import { knownPeers, rememberPeers } from './known-peers.ts';
 
 function setUp(t: TestContext) {

@@ -1,41 +1,21 @@
 // The file `member/home`: where this member last served. Its first line is how the file system identifies the directory. One that
 // was renamed, or mounted on another host, keeps that identity. A copy does not, and its original may still be in use. The second
 // line has the peer URLs on which the flags and the cluster last agreed.
-import { type BigIntStats, statSync } from 'node:fs';
-import { DiskError, FatalError, joinPath } from '@quorate/base';
+import { DiskError, FatalError } from '@quorate/base';
+import { isSameDirectory } from '../../datadir/directory-identity.ts';
 import { sideFile } from '../../datadir/side-files.ts';
 import type { HealParts } from '../parts.ts';
 
 type Parts = Pick<HealParts, 'disk' | 'paths' | 'logger' | 'identifyDirectory'>;
-type Stat = (path: string) => Pick<BigIntStats, 'ino' | 'birthtimeNs' | 'ctimeNs'> | undefined;
 
-const UNKNOWN = '0';
-
-/**
- * The inode number and the birth time. Where there is no birth time, Node.js reports zero or the change time, so the inode number
- * of `snap` is included as a substitute. The device number is left out, because it changes when a disk is attached elsewhere.
- */
-export function identifyDirectory(
-  memberDir: string,
-  stat: Stat = (path) => statSync(path, { bigint: true, throwIfNoEntry: false }),
-): string {
-  const { ino = 0n, birthtimeNs = 0n, ctimeNs } = stat(memberDir) ?? {};
-  const birth = birthtimeNs > 0n && birthtimeNs !== ctimeNs ? birthtimeNs : UNKNOWN;
-  return `${ino} ${birth} ${stat(joinPath(memberDir, 'snap'))?.ino ?? UNKNOWN}`;
-}
-
-/** Compares the numbers that are known on both sides. False for data of 0.3 or earlier, which has no record. @throws FatalError */
+/** False for data of 0.3 or earlier, which has no record. @throws FatalError */
 export function isCopy(parts: Parts): boolean {
-  const recorded = recordedIdentity(parts);
-  const present = parts.identifyDirectory?.(parts.paths.memberDir).split(' ') ?? [];
-  return recorded.some(
-    (value, at) => value !== UNKNOWN && ![value, UNKNOWN].includes(present[at] ?? UNKNOWN),
-  );
+  return !isSameDirectory(recordedIdentity(parts), parts.identifyDirectory?.(parts.paths.memberDir) ?? '');
 }
 
-function recordedIdentity(parts: Parts): string[] {
+function recordedIdentity(parts: Parts): string {
   try {
-    return fileOf(parts).lines()[0]?.split(' ') ?? [];
+    return fileOf(parts).lines()[0] ?? '';
   } catch (cause) {
     if (!(cause instanceof DiskError)) throw cause;
     throw new FatalError(`cannot access data directory: ${cause.message}`, { cause });

@@ -91,7 +91,9 @@ async function outcomeAfter(t: TestContext, loss: Loss): Promise<Outcome> {
   const wal = Wal.create(disk, paths.walDir, new Uint8Array(1), { clock, segmentBytes: 4096 });
   const cluster = { localId: 1n, votingMembers: () => (loss.voters ?? [1n, 2n, 3n]).map((id) => ({ id })) };
   const snapshotter = new Snapshotter(disk, paths.snapDir);
-  const parts = { wal, snapshotter, cluster, lifecycle, clock, logger: silentLogger, anchoredDisk: disk };
+  const node = { isQuorumAlone: false };
+  const logger = silentLogger;
+  const parts = { wal, snapshotter, cluster, node, lifecycle, clock, logger, anchoredDisk: disk };
   const seen = { overdueChecks: 0, hasExited: false };
   const watch = new FileWatch(
     { ...parts, hasRealFiles: true } as unknown as ConstructorParameters<typeof FileWatch>[0],

@@ -26,6 +26,7 @@ type Parts = Pick<
   | 'backend'
   | 'snapshotter'
   | 'cluster'
+  | 'node'
   | 'lifecycle'
   | 'logger'
   | 'hasRealFiles'
@@ -129,8 +130,9 @@ export class FileWatch {
   }
 
   get #mayHoldLastCopy(): boolean {
-    const { cluster, lifecycle } = this.#parts;
-    return lifecycle.isReady && cluster.votingMembers().every(({ id }) => id === cluster.localId);
+    const { cluster, lifecycle, node } = this.#parts;
+    const isAlone = node.isQuorumAlone || cluster.votingMembers().every(({ id }) => id === cluster.localId);
+    return lifecycle.isReady && isAlone;
   }
 
   #hasLasted(durationMs: number): boolean {

@@ -105,9 +105,9 @@ export class FitnessWatch implements Fitness {
 
   /** Whether so many disks are full that a write which adds data would use up the reserve of a member that the quorum needs. */
   get isQuorumFull(): boolean {
-    return (
-      this.fullVoters.length > 0 && 2 * this.fullVoters.length >= this.#context.cluster.votingMembers().length
-    );
+    const { cluster, node } = this.#context;
+    if (this.fullVoters.length === 0 || node.isQuorumAlone) return false;
+    return 2 * this.fullVoters.length >= cluster.votingMembers().length;
   }
 
   /** Whether another member leads, and it and a quorum without this member are known to be healthy. */
@@ -316,7 +316,9 @@ export class FitnessWatch implements Fitness {
   }
 
   #othersAreQuorum(counts: (id: bigint) => boolean): boolean {
-    const { cluster } = this.#context;
+    const { cluster, witness } = this.#context;
+    if (witness()?.isPeerHolder === true)
+      return cluster.votingMembers().some(({ id }) => id !== cluster.localId && counts(id));
     return countVoters(cluster.votingMembers(), ({ id }) =>
       id !== cluster.localId && counts(id) ? 'working' : 'failed',
     ).hasQuorum;

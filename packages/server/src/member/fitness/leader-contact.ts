@@ -54,6 +54,7 @@ export class LeaderContact {
 
   #quorumTick(): number | undefined {
     const { node, cluster } = this.#parts;
+    if (node.isQuorumAlone) return this.#ticks;
     const ticks = cluster
       .votingMembers()
       .map(({ id }) => (id === node.id ? this.#ticks : (this.#heard.get(id) ?? 0)))

@@ -209,11 +209,7 @@ export class HistoryWatch {
         this.#copies.heardOriginal(sender.memberId);
       if (peer !== undefined) this.#vet(peer, sender);
       // The report in a request may be older than the peer's last response, so poll the peer again instead of trusting it.
-      if (
-        sender.isDiskFull === true &&
-        peer?.response !== undefined &&
-        peer.response.report.isDiskFull !== true
-      )
+      if (peer?.response !== undefined && hasNews(sender, peer.response.report))
         this.#askSoon(sender.memberId, peer);
       return undefined;
     }
@@ -497,6 +493,12 @@ export class HistoryWatch {
       'local-history-id': own.history?.id,
     });
   }
+}
+
+/** Whether a peer's report says something that should not wait for the next poll. */
+function hasNews(report: PeerReport, known: PeerReport): boolean {
+  if (report.isDiskFull === true && known.isDiskFull !== true) return true;
+  return (report.witness?.serial ?? 0) > (known.witness?.serial ?? 0);
 }
 
 const READ_FIRST = 'It may hold the only copy of newer writes, so read its log first, and keep its data';

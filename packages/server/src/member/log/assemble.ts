@@ -35,6 +35,8 @@ export function assembleLog(context: MemberContext, hooks: LogHooks): Log {
     ...context,
     record: async (mark) => {
       await context.history.saveTerms();
+      const witness = context.witness();
+      if (witness !== undefined) await witness.saveRegistration();
       return new Promise((resolve) => driver.recordSnapshot(mark, resolve));
     },
     confState: node.confState,
@@ -94,6 +96,7 @@ function createApplyLoop(context: MemberContext, hooks: LogHooks, snapshots: Sna
       },
       applied: (entry) => {
         context.digests.applied(entry.index);
+        context.witness()?.applied(entry);
         context.onApplied?.(entry, entry.index < kv.consistentIndex ? 0 : kv.revision);
       },
       failed: (error) => {

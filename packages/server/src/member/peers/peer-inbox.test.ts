@@ -9,6 +9,7 @@ import { testCore } from '../testing/test-core.ts';
 import { type InboxTarget, PeerInbox } from './peer-inbox.ts';
 
 const context = {
+  witness: () => undefined,
   features: { check: () => ({ state: 'supported' }) },
   contact: { heard() {} },
   room: { isExhausted: false },

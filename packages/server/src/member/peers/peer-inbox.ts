@@ -1,6 +1,7 @@
 // Receives Raft messages and the transport's reports about peers.
 import { coverageMark, hex64 } from '@quorate/base';
-import { type Consensus, type Message, MessageType } from '@quorate/raft';
+import { ConfChange } from '@quorate/proto';
+import { type Consensus, type Entry, EntryType, type Message, MessageType } from '@quorate/raft';
 import { UnusableData } from '../../contracts/healing.ts';
 import type { PeerReport, Rejection } from '../../contracts/peer-report.ts';
 import type { PeerReceiver } from '../../contracts/transport.ts';
@@ -47,6 +48,7 @@ export interface InboxTarget {
     | 'kv'
     | 'room'
     | 'isPassive'
+    | 'witness'
   >;
   readonly log: Log;
   readonly historyWatch: HistoryWatch;
@@ -130,10 +132,25 @@ export class PeerInbox implements PeerReceiver {
   #mustWait({ from, entries }: Message): boolean {
     if (this.#waiting.some(({ message }) => message.from === from)) return true;
     if (this.#replica.context.files.isLost && this.#node.isLeader) return true;
+    if (this.#wouldLoseQuorum(entries)) return true;
     const obstacle = this.#node.obstacle('change');
     const isBusy = obstacle === 'change-pending' || this.#replica.log.loop.isMidEntry;
     if (obstacle === 'transferring' || (isBusy && changesMembership(entries))) return true;
     return this.#node.leader === 0n && this.#replica.context.transport?.softwareOf(from)?.isOurs === false;
+  }
+
+  /** A change of voters must wait until the peer of a member that goes on alone is back. */
+  #wouldLoseQuorum(entries: readonly Entry[]): boolean {
+    const witness = this.#replica.context.witness();
+    if (witness === undefined || !this.#node.isLeader) return false;
+    return entries.some(({ type, data }) => {
+      try {
+        return type === EntryType.EntryConfChange && witness.wouldLoseQuorum(ConfChange.decode(data));
+      } catch {
+        // Raft rejects the malformed proposal.
+        return false;
+      }
+    });
   }
 
   /**
@@ -208,12 +225,14 @@ export class PeerInbox implements PeerReceiver {
     const { candidacy } = leading.succession;
     // A passive learner sends no digest, because a difference would make a Quorate voter without a majority raise an alarm.
     const digest = context.isPassive() ? undefined : report.digest;
+    const witness = context.witness()?.report;
     return {
       ...report,
       digest,
       compactRevision,
       candidacy,
       ...(context.room.isFull ? { isDiskFull: true } : {}),
+      ...(witness && { witness }),
     };
   }
 

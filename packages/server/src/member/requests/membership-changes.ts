@@ -9,6 +9,7 @@ import { encodeMember, encodePromotion, newMember } from '../../state/membership
 import { parseMemberUrls } from '../../state/membership/urls.ts';
 import { parseVersion } from '../../state/membership/version.ts';
 import { HEALTHY_SINCE_MS, LEARNER_READY_SHARE } from '../limits.ts';
+import type { MemberContext } from '../member-parts.ts';
 import type { MemberSettings } from '../settings.ts';
 
 export type MembershipOp = Extract<RaftOp, { kind: `member${string}` }>;
@@ -17,7 +18,7 @@ export function isMembershipOp(op: { readonly kind: string }): op is MembershipO
   return op.kind.startsWith('member');
 }
 
-export interface MembershipChangesOptions {
+export interface MembershipChangesOptions extends Pick<MemberContext, 'witness'> {
   readonly cluster: Cluster;
   readonly node: Consensus;
   readonly transport: PeerTransport | undefined;
@@ -31,6 +32,7 @@ export class MembershipChanges {
   readonly #transport: PeerTransport | undefined;
   readonly #clock: Clock;
   readonly #strict: boolean;
+  readonly #witness: MemberContext['witness'];
 
   constructor(options: MembershipChangesOptions) {
     this.#cluster = options.cluster;
@@ -38,6 +40,7 @@ export class MembershipChanges {
     this.#transport = options.transport;
     this.#clock = options.clock;
     this.#strict = options.settings.strictReconfigCheck;
+    this.#witness = options.witness;
   }
 
   /**
@@ -45,6 +48,12 @@ export class MembershipChanges {
    * @throws EtcdError memberBadUrls, memberNotFound, memberNotEnoughStarted, unhealthy, notLeader, learnerNotReady
    */
   prepare(op: MembershipOp, requestId: bigint): ConfChange {
+    const change = this.#changeOf(op, requestId);
+    if (this.#node.isLeader && this.#witness()?.wouldLoseQuorum(change) === true) throw errors.unhealthy;
+    return change;
+  }
+
+  #changeOf(op: MembershipOp, requestId: bigint): ConfChange {
     switch (op.kind) {
       case 'memberAdd': {
         const { isLearner } = op.request;

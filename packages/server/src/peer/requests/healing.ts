@@ -13,6 +13,7 @@ import type {
   WaitingStanding,
 } from '../../contracts/healing.ts';
 import { parseSurvivorPosition } from '../../contracts/healing.ts';
+import { toPeerJson } from '../../contracts/peer-json.ts';
 import { parsePosition, parseRecoveryPoints } from '../../contracts/peer-report.ts';
 import type { PeerAnswer, PeerHttpClient } from '../http/client.ts';
 import { headerText } from '../http/headers.ts';
@@ -24,7 +25,6 @@ import type { PeerPortParts } from '../port-parts.ts';
 import { fetchMembers } from './cluster-inquirer.ts';
 import { createHashAsker } from './hash.ts';
 import { changeRoster, standingOf } from './healing-service.ts';
-import { toPeerJson } from './peer-json.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 

@@ -1,6 +1,7 @@
 // Peer reports on the wire: JSON, in a header of every Raft request and as the body of `GET /members/history`.
 import { parseHex64 } from '@quorate/base';
 import { parseHistory } from '@quorate/storage';
+import { toPeerJson } from '../../contracts/peer-json.ts';
 import {
   type Candidacy,
   type DigestReport,
@@ -11,8 +12,9 @@ import {
   parseTermStarts,
   REJECTIONS,
 } from '../../contracts/peer-report.ts';
+import { WITNESS_PROBLEMS, type WitnessReport } from '../../contracts/witness.ts';
+import { parseRegistration } from '../../datadir/witness-file.ts';
 import type { PeerAnswer } from '../http/client.ts';
-import { toPeerJson } from './peer-json.ts';
 
 export function encodeReport(report: PeerReport): string {
   return toPeerJson(report);
@@ -52,6 +54,7 @@ export function parseReport(text: string): PeerReport | undefined {
         ? {}
         : { recoveryPoints: parseRecoveryPoints(fields.recoveryPoints) }),
       ...(fields.candidacy === undefined ? {} : { candidacy: parseCandidacy(fields.candidacy) }),
+      ...(fields.witness === undefined ? {} : { witness: parseWitness(fields.witness) }),
       rejection: REJECTIONS.find((one) => one === fields.rejection),
     };
   } catch {
@@ -87,6 +90,25 @@ function parseCandidacy(value: unknown): Candidacy {
   if (pin === undefined) return candidacy;
   const fields = pin as Record<'id' | 'remainingMs', unknown>;
   return { ...candidacy, pin: { id: id(fields.id), remainingMs: count(fields.remainingMs) } };
+}
+
+function parseWitness(value: unknown): WitnessReport {
+  const fields = value as Record<keyof WitnessReport, unknown>;
+  const text = (one: unknown): string | undefined => (typeof one === 'string' ? one : undefined);
+  return {
+    serial: count(fields.serial),
+    probe: text(fields.probe),
+    peerProbe: text(fields.peerProbe),
+    registration: parseRegistration(fields.registration),
+    appliedIndex: count(fields.appliedIndex),
+    mayHold: fields.mayHold === true,
+    isCopy: fields.isCopy === true,
+    // A later release may know more problems.
+    problem:
+      fields.problem === undefined
+        ? undefined
+        : (WITNESS_PROBLEMS.find((one) => one === fields.problem) ?? 'sick'),
+  };
 }
 
 function parseEntryIdentity(value: unknown): EntryIdentity {

@@ -28,6 +28,9 @@ export class MemberView {
   applied = EMPTY_LOG;
   /** The voters of each configuration that this process has applied, oldest first. */
   readonly configurations: (readonly bigint[])[] = [];
+  /** The sets of which a majority has been a quorum, oldest first: the voters, or this member alone while it holds the witness's record. */
+  readonly quorums: (readonly bigint[])[] = [];
+  isAlone = false;
   /** The indexes of the membership changes in its WAL that it has not applied. */
   changes: number[] = [];
   /** The last term in which this process has acted as the leader, or 0. */
@@ -68,7 +71,7 @@ export class MemberView {
 
   /** The number of the current configuration, for `isQuorum`. */
   get configuration(): number {
-    return Math.max(0, this.configurations.length - 1);
+    return Math.max(0, this.quorums.length - 1);
   }
 
   /**
@@ -76,9 +79,7 @@ export class MemberView {
    * it is made, so each of them may have been in force.
    */
   isQuorum(since: number, counts: (id: bigint) => boolean): boolean {
-    return this.configurations
-      .slice(since)
-      .some((voters) => 2 * voters.filter(counts).length > voters.length);
+    return this.quorums.slice(since).some((voters) => 2 * voters.filter(counts).length > voters.length);
   }
 
   /**

@@ -27,6 +27,8 @@ export class ProcessChecker {
   readonly #terms: TermChecker;
   readonly #replication: ReplicationChecker;
   readonly #hooks: ProcessHooks;
+  /** Set while the member holds a witness's record. It tells whether that record is current. */
+  #isCurrent: (() => boolean) | undefined;
 
   constructor(view: MemberView, hooks: ProcessHooks) {
     this.view = view;
@@ -35,6 +37,23 @@ export class ProcessChecker {
     this.#terms = new TermChecker(view);
     this.#replication = new ReplicationChecker(view);
     this.#hooks = hooks;
+  }
+
+  /** The member has taken the witness's record, or with undefined, sends the write that frees it. */
+  holdWhile(isCurrent: (() => boolean) | undefined): void {
+    this.#isCurrent = isCurrent;
+    this.#reviewQuorum();
+  }
+
+  #reviewQuorum(hasNewVoters = false): void {
+    const { view } = this;
+    if (view.isAlone) this.#replication.announcing(view.host.member?.committedIndex() ?? 0);
+    const isAlone = view.voters.length === 2 && this.#isCurrent?.() === true;
+    if (isAlone === view.isAlone && !hasNewVoters) return;
+    view.isAlone = isAlone;
+    view.quorums.push(isAlone ? [view.id] : view.voters);
+    this.#replication.countReplicas();
+    this.stability.excuse();
   }
 
   /** `deliver` hands the message to the member. */
@@ -57,6 +76,7 @@ export class ProcessChecker {
 
   sending(message: Message): void {
     const { type, term } = message;
+    if (this.view.isAlone) this.#reviewQuorum();
     if (term > this.view.ledTerm && LEADERS_MESSAGES.has(type)) this.#elected(term);
     checkPromise(this.view, message);
     this.#terms.sending(message);
@@ -78,6 +98,7 @@ export class ProcessChecker {
       this.#replication.countReplicas();
     }
     if (wal.written === before) return;
+    if (this.#isCurrent !== undefined) this.#reviewQuorum();
     // A process that starts from a snapshot has applied nothing yet.
     if (view.configurations.length === 0) this.applied();
     checkWrite(view, before);
@@ -98,9 +119,8 @@ export class ProcessChecker {
       if (view.voters.length === 2 && confState.voters.length === 1)
         coverageMark('one of two voters is removed');
       view.configurations.push(confState.voters);
-      this.#replication.countReplicas();
-      this.stability.excuse();
-    }
+      this.#reviewQuorum(true);
+    } else if (view.isAlone) this.#reviewQuorum();
     checkApplied(view);
     this.#replication.announcing(index);
     if (view.changes.some((change) => change <= index)) {

@@ -14,6 +14,7 @@ export class ReplicationChecker {
   readonly #accepted = new Map<number, Position>();
   /** The highest commit index for which this member has evidence. */
   #provenCommit: number;
+  #provenAlone: Position = { index: 0, term: 0 };
 
   constructor(view: MemberView) {
     this.#view = view;
@@ -52,6 +53,9 @@ export class ReplicationChecker {
     const own = host.isRotten ? Math.max(synced, ...this.#acknowledged.values()) : synced;
     const indexes = voters.map((voter) => (voter === id ? own : this.#acknowledgedBy(voter)));
     const index = indexes.sort((a, b) => b - a)[voters.length >> 1] ?? 0;
+    // The holder of a witness's record may commit what it has synced. It need not, because it stops counting alone before it frees
+    // the record, so such an entry counts as committed only once the member shows that.
+    if (this.#view.isAlone && own > 0) this.#provenAlone = { index: own, term };
     if (tree.termAt(term, index) !== term) return;
     this.#provenCommit = Math.max(this.#provenCommit, index);
     if (tree.contains({ index, term }, tree.committed)) tree.committed = { index, term };
@@ -60,6 +64,15 @@ export class ReplicationChecker {
   /** The member shows a commit index: in a message, its WAL or its status. */
   announcing(commit: number): void {
     const view = this.#view;
+    const alone = { index: commit, term: this.#provenAlone.term };
+    if (
+      commit > this.#provenCommit &&
+      commit <= this.#provenAlone.index &&
+      view.tree.termAt(alone.term, commit) === alone.term
+    ) {
+      this.#provenCommit = commit;
+      if (view.tree.contains(alone, view.tree.committed)) view.tree.committed = alone;
+    }
     if (commit > this.#provenCommit)
       view.reportOfWal(
         'commit',

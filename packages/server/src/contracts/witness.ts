@@ -1,0 +1,77 @@
+// What a member with --witness-url tells its peer and its operator. See member/witness/DESIGN.md.
+import type { LogPosition } from './peer-report.ts';
+
+/** A log entry that entitles two voters to use a record with its ID. */
+export interface Registration {
+  readonly id: string;
+  readonly index: number;
+  readonly pair: readonly bigint[];
+}
+
+/** A committed position, with the store's revision there. */
+export interface Floor extends LogPosition {
+  readonly revision: number;
+}
+
+export interface Holder {
+  readonly id: bigint;
+  /** When it took the record, on its own wall clock. It is only shown to people. */
+  readonly sinceMs: number;
+}
+
+/** Why a member could not go on alone. */
+export const WITNESS_PROBLEMS = [
+  'unreachable',
+  'ignores-conditions',
+  'damaged',
+  'foreign',
+  'not-shared',
+  'copy',
+  'peer-without-witness',
+  'unregistered',
+  'unverified',
+  'behind',
+  'sick',
+] as const;
+export type WitnessProblem = (typeof WITNESS_PROBLEMS)[number];
+
+/**
+ * - `not-a-pair`: the cluster does not have exactly two voters, or this member is not one of them.
+ * - `protected`: either member would go on if the other failed now.
+ * - `unprotected`: nobody holds the record, and at least one member could not take it.
+ * - `holder`: this member holds the record, or is taking it or giving it back.
+ * - `peer-is-holder`: the same is true of the peer, so this member cannot serve without it.
+ */
+export const WITNESS_STATES = ['not-a-pair', 'protected', 'unprotected', 'holder', 'peer-is-holder'] as const;
+export type WitnessState = (typeof WITNESS_STATES)[number];
+
+export interface WitnessStatus {
+  readonly state: WitnessState;
+  /** Whether this member is a quorum by itself right now. */
+  readonly isAlone: boolean;
+  /** According to the current record, as this member last saw it. */
+  readonly holder: Holder | undefined;
+  readonly floor: Floor | undefined;
+  readonly problem: WitnessProblem | undefined;
+  /** The peer's own problem, as it last reported it. */
+  readonly peerProblem: WitnessProblem | undefined;
+  /** One or two sentences for an operator, with the cure if there is one. */
+  readonly text: string;
+}
+
+/** The witness's part of a `PeerReport`. */
+export interface WitnessReport {
+  /** Increases when a field other than `appliedIndex` changes, so that the peer asks for a new report. */
+  readonly serial: number;
+  /** The contents of this member's probe object, once it has shown that the store honors conditions. */
+  readonly probe: string | undefined;
+  /** The peer's `probe`, once this member has read it from the store. */
+  readonly peerProbe: string | undefined;
+  /** The registration that was in force at `appliedIndex`. */
+  readonly registration: Registration | undefined;
+  readonly appliedIndex: number;
+  /** Whether the record names this member, or a write that names it may still be applied. */
+  readonly mayHold: boolean;
+  readonly isCopy: boolean;
+  readonly problem: WitnessProblem | undefined;
+}

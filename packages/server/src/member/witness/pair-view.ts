@@ -1,0 +1,145 @@
+// What a member knows about its pair and its record, from its log, its files, its peer's reports and its calls to the store.
+import { coverageMark } from '@quorate/base';
+import type { Fitness } from '../../contracts/fitness.ts';
+import type { Registration, WitnessProblem, WitnessReport } from '../../contracts/witness.ts';
+import { mayHold } from '../../datadir/evidence/log-position.ts';
+import { type PeerReports, sendsNoReports } from '../leadership/peer-reports.ts';
+import type { Log } from '../log/assemble.ts';
+import type { MemberContext } from '../member-parts.ts';
+import type { WitnessAccess } from '../options.ts';
+import { LocalFacts } from './local-facts.ts';
+import { PeerWatch } from './peer-watch.ts';
+import type { WitnessRecord } from './record.ts';
+import { RecordClient } from './record-client.ts';
+import { Registrations } from './registrations.ts';
+
+export interface WitnessParts {
+  readonly access: WitnessAccess;
+  readonly log: Log;
+  readonly fitness: Fitness;
+  readonly reports: PeerReports;
+}
+
+export class PairView {
+  readonly registrations: Registrations;
+  readonly facts: LocalFacts;
+  readonly watch: PeerWatch;
+  readonly client: RecordClient;
+  /** The other voter; undefined unless this member is one of exactly two. */
+  peer: bigint | undefined;
+  readonly #context: MemberContext;
+  readonly #parts: WitnessParts;
+  /** Whatever suggests that the record has changed, when it differs from before. */
+  #news = '';
+
+  /** @throws FatalError */
+  constructor(context: MemberContext, parts: WitnessParts) {
+    const { node, snapshotIndex } = context;
+    this.#context = context;
+    this.#parts = parts;
+    this.registrations = new Registrations(node.log, node.id, snapshotIndex);
+    this.facts = new LocalFacts(context, parts.access, this.registrations);
+    this.watch = new PeerWatch(context, parts.log.driver);
+    this.client = new RecordClient(context, parts.access.store);
+  }
+
+  tick(): void {
+    const { node } = this.#context;
+    const { access, log } = this.#parts;
+    const { voters } = log.snapshots.confState;
+    const isPair = voters.length === 2 && voters.includes(node.id);
+    this.peer = isPair ? voters.find((id) => id !== node.id) : undefined;
+    if (this.peer === undefined) return;
+    this.watch.tick(this.peer);
+    const report = this.peerReport;
+    if (report !== undefined && this.registrations.learn(report)) {
+      coverageMark('witness: a member learns the registration in its snapshot from its peer');
+      void this.facts.save();
+    }
+    // A peer that works with this copy has accepted it in place of the original.
+    if (this.facts.isCopy && report?.isCopy === false && node.leader !== 0n && !this.watch.isAway)
+      this.facts.update({ directory: access.directory });
+    if (this.isShared) this.facts.update({ verifiedUrl: access.urlHash });
+    const { holder, floor } = this.current ?? {};
+    if (floor !== undefined)
+      this.facts.update({ peerAlone: holder?.id === this.peer ? { holder, floor } : undefined });
+    const news = `${this.registration?.id} ${report?.mayHold} ${report?.problem === 'unregistered'}`;
+    if (news !== this.#news) this.client.isStale = true;
+    this.#news = news;
+  }
+
+  /** Undefined unless the peer has responded to the last poll, with this member's history and with the flag. */
+  get peerReport(): WitnessReport | undefined {
+    const { reports } = this.#parts;
+    const report = this.peer === undefined ? undefined : reports.reportOf(this.peer);
+    if (report === undefined || report.memberId !== this.peer || reports.isForeign(this.peer))
+      return undefined;
+    const historyId = report.history?.id;
+    return historyId !== undefined && historyId === this.#context.history.current?.id
+      ? report.witness
+      : undefined;
+  }
+
+  /** Whether the peer is known to run Go etcd, an earlier release, or this one without the flag. */
+  get isPeerPlain(): boolean {
+    if (this.peer === undefined) return false;
+    const report = this.#parts.reports.reportOf(this.peer);
+    if (report === undefined) return sendsNoReports(this.#context, this.peer);
+    return report.instance !== '' && report.witness === undefined;
+  }
+
+  /** Whether this member has found the peer's present probe in the store. */
+  get isShared(): boolean {
+    const { sought } = this.client;
+    return sought?.isFound === true && sought.probe === this.peerReport?.probe;
+  }
+
+  /** The registration in force, if it is that of the present pair. */
+  get registration(): Registration | undefined {
+    const registration = this.registrations.current;
+    const isOfPair = registration?.pair.every((id) => id === this.#context.node.id || id === this.peer);
+    return isOfPair === true ? registration : undefined;
+  }
+
+  /** The record as last seen, if it is current (rule 4). */
+  get current(): WitnessRecord | undefined {
+    const record = this.client.seen?.record;
+    const { registration } = this;
+    if (record === undefined || registration === undefined || this.recordProblem !== undefined)
+      return undefined;
+    return record.registration.id === registration.id ? record : undefined;
+  }
+
+  /** Why the record must be neither taken nor overwritten. */
+  get recordProblem(): 'damaged' | 'foreign' | undefined {
+    const { history, node } = this.#context;
+    const { record, version } = this.client.seen ?? {};
+    if (record === undefined) return version === undefined ? undefined : 'damaged';
+    const isOurs = record.history === history.current?.id && record.registration.index <= node.log.last;
+    return isOurs ? undefined : 'foreign';
+  }
+
+  /** Why this member must not take a current record that is free or names it (rule 7). */
+  obstacleToTaking({ floor, holder }: WitnessRecord): WitnessProblem | undefined {
+    const { node } = this.#context;
+    if (this.facts.isCopy) return 'copy';
+    if (!this.facts.isUrlVerified) return 'unverified';
+    // A sick member leaves a free record to its peer. Nobody else could take one that names it.
+    const isSick = this.#parts.fitness.causes.some((cause) => cause !== 'no-leader');
+    if (isSick && holder === undefined) return 'sick';
+    return mayHold(node.log.end, floor) && node.mayElectItself ? undefined : 'behind';
+  }
+
+  /** The most fundamental reason, apart from the record's holder, why this member could not go on alone. */
+  get problem(): WitnessProblem | undefined {
+    const { client, current, recordProblem } = this;
+    if (this.peer === undefined) return undefined;
+    if (client.ignoresConditions) return 'ignores-conditions';
+    if (client.error !== undefined) return 'unreachable';
+    if (recordProblem !== undefined) return recordProblem;
+    if (this.isPeerPlain) return 'peer-without-witness';
+    if (client.sought?.isFound === false) return 'not-shared';
+    if (current === undefined) return this.facts.isCopy ? 'copy' : 'unregistered';
+    return current.holder?.id === this.peer ? undefined : this.obstacleToTaking(current);
+  }
+}

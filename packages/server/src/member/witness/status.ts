@@ -1,0 +1,98 @@
+// The witness's state in words, for the log, `/readyz` and `doctor`.
+import { hex64 } from '@quorate/base';
+import type { WitnessProblem, WitnessState, WitnessStatus } from '../../contracts/witness.ts';
+import { WITNESS_AFTER } from '../limits.ts';
+import type { MemberContext } from '../member-parts.ts';
+import type { PairView } from './pair-view.ts';
+
+interface Details {
+  readonly peer: bigint;
+  readonly recordName: string;
+  /** Why the last call to the store failed. */
+  readonly error: string | undefined;
+}
+
+const PROBLEMS: Readonly<Record<WitnessProblem, (details: Details) => string>> = {
+  unreachable: ({ error }) => `the witness cannot be used: ${error}`,
+  'ignores-conditions': () =>
+    'the witness accepts a write whose condition does not hold; use a server that supports conditional writes',
+  damaged: ({ recordName }) =>
+    `the witness's record ${recordName} is damaged or has a newer format; delete it while both members run`,
+  foreign: ({ recordName }) =>
+    `the witness's record ${recordName} does not belong to this cluster's log; if no other cluster uses it, delete it while both members run`,
+  'not-shared': () =>
+    'the two members do not see the same objects; give both the same bucket and prefix, or a directory on a shared file system',
+  copy: ({ recordName }) =>
+    `this data directory is a copy, and its original may use the witness's record. That ends once it runs with a peer that is not a copy. If both are, give them a --witness-url of their own, or delete ${recordName} if the originals are gone`,
+  'peer-without-witness': ({ peer }) => `member ${hex64(peer)} runs without --witness-url`,
+  unregistered: () => 'the pair has no current record; it registers once both members run',
+  unverified: () =>
+    "this member has not yet found its peer's probe at this --witness-url; it does once both members run",
+  behind: () =>
+    'this member may lack acknowledged writes, because its disk went back in time or its WAL was truncated',
+  sick: () => 'this member is sick',
+};
+
+export function statusOf(
+  view: PairView,
+  { isAlone, mayHold, isPeerHolder }: Readonly<Record<'isAlone' | 'mayHold' | 'isPeerHolder', boolean>>,
+): WitnessStatus {
+  const { peer, problem, peerReport, current, client, watch } = view;
+  const peerProblem = peerReport?.problem;
+  const isProtected = peerReport !== undefined && !watch.isAway && (problem ?? peerProblem) === undefined;
+  let state: WitnessState = isProtected ? 'protected' : 'unprotected';
+  if (peer === undefined) state = 'not-a-pair';
+  else if (isPeerHolder) state = 'peer-is-holder';
+  else if (mayHold) state = 'holder';
+  const status = { state, isAlone, holder: current?.holder, floor: current?.floor, problem, peerProblem };
+  const details = { peer: peer ?? 0n, recordName: client.recordName, error: client.error };
+  return { ...status, text: explain(status, details) };
+}
+
+/** Logs each status that lasts. Brief ones are normal while members start and stop. */
+export class StatusLog {
+  readonly #context: Pick<MemberContext, 'logger' | 'settings'>;
+  #logged = '';
+  #last = { key: '', ticks: 0 };
+
+  constructor(context: Pick<MemberContext, 'logger' | 'settings'>) {
+    this.#context = context;
+  }
+
+  note({ state, isAlone, problem, peerProblem, text }: WitnessStatus): void {
+    const { logger, settings } = this.#context;
+    const key = `${state} ${isAlone} ${problem ?? peerProblem}`;
+    this.#last = { key, ticks: key === this.#last.key ? this.#last.ticks + 1 : 0 };
+    if (key === this.#logged || this.#last.ticks < WITNESS_AFTER.logging * settings.electionTicks) return;
+    this.#logged = key;
+    logger[state === 'protected' || state === 'not-a-pair' ? 'info' : 'warn'](`witness: ${text}`, {
+      state,
+      problem,
+    });
+  }
+}
+
+function explain(status: Omit<WitnessStatus, 'text'>, details: Details): string {
+  const { state, problem, peerProblem, holder, isAlone } = status;
+  const peer = `member ${hex64(details.peer)}`;
+  const since = holder === undefined ? '' : ` since ${new Date(holder.sinceMs).toISOString()}`;
+  const reason = problem && PROBLEMS[problem](details);
+  const also = reason === undefined ? '' : `. Also, ${reason}`;
+  switch (state) {
+    case 'not-a-pair':
+      return 'the witness is not used, because this member is not one of exactly two voters';
+    case 'protected':
+      return 'either member would go on if the other failed';
+    case 'unprotected':
+      if (reason !== undefined) return `the pair would not survive a failure: ${reason}`;
+      return peerProblem === undefined
+        ? `${peer} does not respond`
+        : `the pair would not survive a failure: ${peer} could not go on alone (${peerProblem}); see its log`;
+    case 'holder':
+      return isAlone
+        ? `this member has served alone${since}, so new writes are on its disk only until ${peer} has caught up${also}`
+        : `this member is taking the witness's record or giving it back${also}`;
+    case 'peer-is-holder':
+      return `${peer} has held the witness's record${since}, and may have newer writes. This member cannot serve without it until it has caught up${also}`;
+  }
+}

@@ -1,0 +1,56 @@
+// Each of these drops one of the witness's rules (server/src/member/witness/DESIGN.md).
+import type { Mutation } from './mutations.ts';
+import type { Profile } from './profiles.ts';
+
+const WITNESS = 'server/dist/member/witness/witness.js';
+
+const inPair = (profile: Profile): Pick<Mutation, 'profile' | 'provoke'> => ({
+  profile,
+  provoke: { seeds: 100, settings: { profile, witness: true } },
+});
+
+export const WITNESS_MUTATIONS: readonly Mutation[] = [
+  {
+    name: 'witness: the record is written before the peer has acknowledged its registration',
+    file: WITNESS,
+    find: 'node.log.committed < registration.index',
+    replace: 'false',
+    ...inPair('membership'),
+  },
+  {
+    name: 'witness: the record of an earlier registration is current',
+    file: 'server/dist/member/witness/pair-view.js',
+    find: 'record.registration.id === registration.id ? record : undefined',
+    replace: 'record',
+    ...inPair('membership'),
+  },
+  {
+    name: 'witness: a record stays current while a change of voters is pending',
+    file: 'server/dist/member/witness/registrations.js',
+    find: 'found = after(found, log.entryAt(index), this.#self);',
+    replace: 'found = registrationIn(log.entryAt(index)) ?? found;',
+    ...inPair('membership'),
+  },
+  {
+    name: 'witness: a member that reads its own name holds the record',
+    file: WITNESS,
+    find: 'const isTaken = await this.#write(',
+    replace: 'const isTaken = record.holder !== undefined || await this.#write(',
+    ...inPair('elections'),
+  },
+  {
+    name: 'witness: the holder counts alone until it has freed the record',
+    file: WITNESS,
+    find: 'this.#heldId !== undefined && this.#heldId === this.#view.registration?.id',
+    replace:
+      'this.#heldId === undefined ? this.#takenFrom !== undefined && this.#takenFrom !== this.#view.client.seen?.version && this.#view.current?.holder?.id === node.id : this.#heldId === this.#view.registration?.id',
+    ...inPair('replication'),
+  },
+  {
+    name: 'witness: the holder frees the record before its peer has caught up',
+    file: WITNESS,
+    find: '(hasAll || this.#followsPeer)',
+    replace: 'true',
+    ...inPair('replication'),
+  },
+];
