@@ -9,7 +9,7 @@ export type Ability = 'working' | 'degraded' | 'failed';
 
 export interface VoterCount<T> {
   readonly voters: readonly T[];
-  /** How many voters a quorum needs. */
+  /** How many voters a quorum needs: a majority, or 1 if the holder of a witness's record replicates. */
   readonly quorum: number;
   readonly working: readonly T[];
   /** The working and the degraded voters. */
@@ -26,21 +26,25 @@ export function abilityOfRunning(isSick: (reason: string) => boolean): Ability {
   return isSick('disk-full') ? 'degraded' : 'working';
 }
 
+/** @param isHolder whether a voter holds the witness's record, which makes it a quorum by itself if there are two voters */
 export function countVoters<T extends { readonly isLearner: boolean }>(
   members: readonly T[],
   abilityOf: (voter: T) => Ability,
+  isHolder: (voter: T) => boolean = () => false,
 ): VoterCount<T> {
   const voters = members.filter(({ isLearner }) => !isLearner);
   const abilities = voters.map((voter) => abilityOf(voter));
   const working = voters.filter((_voter, at) => abilities[at] === 'working');
   const replicating = voters.filter((_voter, at) => abilities[at] !== 'failed');
-  const quorum = (voters.length >> 1) + 1;
+  const quorumAmong = (some: readonly T[]): number =>
+    voters.length === 2 && some.some(isHolder) ? 1 : (voters.length >> 1) + 1;
+  const quorum = quorumAmong(replicating);
   return {
     voters,
     quorum,
     working,
     replicating,
-    hasQuorum: working.length >= quorum,
+    hasQuorum: working.length >= quorumAmong(working),
     canCommit: replicating.length >= quorum,
   };
 }

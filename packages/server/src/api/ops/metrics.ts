@@ -30,6 +30,7 @@ import { addQueueMetrics } from './metrics/queue-metrics.ts';
 import { addSettingsMetrics } from './metrics/settings-metrics.ts';
 import { addStoreMetrics, StoreTimes, type WatchNumbers } from './metrics/store-metrics.ts';
 import { addV2HttpMetrics } from './metrics/v2-http-metrics.ts';
+import { addWitnessMetrics } from './metrics/witness-metrics.ts';
 
 /** The metrics of one member. The observers record the events that cannot be read from the member during a scrape. */
 export interface Metrics {
@@ -190,6 +191,7 @@ export function createMetrics(
       addGoComparisonMetrics(memberPart, member.goComparisons);
       addFitnessMetrics(memberPart, member.fitness);
       addPrefixQuotaMetrics(memberPart, member);
+      addWitnessMetrics(memberPart, () => member.witnessStatus?.());
       member.onStopping(() => memberPart.clear());
     },
     bindBackups: (intervalMs) => {
