@@ -11,7 +11,7 @@ const LEASE_SECONDS = 5;
 const REPLICATION_MS = 300;
 
 export class Events implements Record<Event, (step: Step<Event>) => Promise<void>> {
-  /** The keys whose last volume was lost. */
+  /** The keys whose last volume was lost, or that a restore gave up although they were written after it. */
   readonly destroyed = new Set<string>();
   /** The hosts whose volumes a restart would bring back. */
   readonly unmounted = new Set<number>();
@@ -19,6 +19,8 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
   readonly #backup: Snapshot;
   readonly #oldVolumes = new Map<number, () => void>();
   #cut: readonly number[] = [];
+  /** What the operator has done with the backup during the partition. A recovery makes even a restored minority prevail. */
+  #rollback: 'none' | 'restored' | 'recovered' = 'none';
 
   constructor(cluster: Cluster, backup: Snapshot) {
     this.#cluster = cluster;
@@ -68,6 +70,7 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
 
   recover({ hosts: [host] }: Step<Event>): Promise<void> {
     const survivors = this.reachable.filter((one) => this.#cluster.held[one]!.length > 0);
+    if (this.#rollback === 'restored') this.#rollback = 'recovered';
     return this.#cluster.recover(host, survivors);
   }
 
@@ -78,15 +81,22 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
       omitsWalDir: variant !== '',
       keepsWal: variant === 'without-wal-dir',
     });
+    if (this.#cut.length > 0) this.#rollback = 'restored';
     cluster.owed.clear();
     this.destroyed.clear();
     for (const key of keys) cluster.owed.add(key);
   }
 
   async stopFaults(): Promise<void> {
-    const { site, withoutClients } = this.#cluster;
+    const { site, withoutClients, held } = this.#cluster;
+    const isRolledBack = this.#rollback === 'recovered';
+    if (isRolledBack) {
+      // The restore gives up what the old cluster has written since the backup, also behind the partition.
+      const kept = new Set(this.reachable.flatMap((host) => held[host]!));
+      for (const key of held.flat()) if (!kept.has(key)) this.destroyed.add(key);
+    }
     site.partition([]);
-    if (withoutClients.length > 0) await site.pause(RECONNECT_MS);
+    if (withoutClients.length > 0 || isRolledBack) await site.pause(RECONNECT_MS);
     this.#cluster.withoutClients = this.#cut = [];
   }
 
