@@ -39,7 +39,7 @@ export type WitnessProblem = (typeof WITNESS_PROBLEMS)[number];
  * - `not-a-pair`: the cluster does not have exactly two voters, or this member is not one of them.
  * - `protected`: either member would go on if the other failed now.
  * - `unprotected`: nobody holds the record, and at least one member could not take it.
- * - `holder`: this member holds the record, or is taking it or giving it back.
+ * - `holder`: this member holds the record, or the record names it until it is taken again or given back.
  * - `peer-is-holder`: the same is true of the peer, so this member cannot serve without it.
  */
 export const WITNESS_STATES = ['not-a-pair', 'protected', 'unprotected', 'holder', 'peer-is-holder'] as const;
@@ -70,8 +70,8 @@ export interface WitnessReport {
   /** The registration that was in force at `appliedIndex`. */
   readonly registration: Registration | undefined;
   readonly appliedIndex: number;
-  /** Whether the record names this member, or a write that names it may still be applied. */
-  readonly mayHold: boolean;
+  /** Whether the record names this member. Undefined if it has no current record, or cannot read it. */
+  readonly isHolder: boolean | undefined;
   readonly isCopy: boolean;
   readonly problem: WitnessProblem | undefined;
 }

@@ -11,7 +11,7 @@ export interface WitnessFacts {
   readonly history: string;
   /** How the file system identifies the directory that may use the record. A copy has another identity. */
   readonly directory: string;
-  /** A hash of the witness URL at which this member last found its peer's probe. */
+  /** A hash of the witness URL at which both members found each other's probes, unless one has since looked in vain. */
   readonly verifiedUrl: string | undefined;
   /**
    * The registration that was in force at `appliedIndex`. If the WAL starts after that index, because a snapshot was received
@@ -70,7 +70,9 @@ export function parseRegistration(value: unknown): Registration | undefined {
 export function parseHolder(value: unknown): Holder | undefined {
   const { id: text, sinceMs } = fieldsOf<Holder>(value);
   const id = parseHex64(text);
-  return id !== undefined && isCount(sinceMs) ? { id, sinceMs } : undefined;
+  return id !== undefined && typeof sinceMs === 'number' && !Number.isNaN(new Date(sinceMs).getTime())
+    ? { id, sinceMs }
+    : undefined;
 }
 
 export function parseFloor(value: unknown): Floor | undefined {

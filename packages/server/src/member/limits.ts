@@ -104,6 +104,8 @@ export const WITNESS_AFTER = {
   followerStalled: 2,
   /** A peer has caught up once it stores within this time what the holder had when that time began. */
   lastRound: 0.5,
+  /** The same if it is no faster than in the round before. A follower that is not stalled needs at most two syncs. */
+  steadyRound: 4,
   /** A stopping member waits this long to give the record back. */
   leaving: 2,
   /** A status is logged once it has lasted this long. */

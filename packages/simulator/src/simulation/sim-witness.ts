@@ -58,6 +58,8 @@ export class SimWitness {
   faults: WitnessFaults;
   /** The machines whose calls get no response. */
   readonly cutOff = new Set<SimNode>();
+  /** The identity of the data directory on each disk. */
+  readonly volumes = new Map<object, string>();
   calls = 0;
   readonly #world: WitnessWorld;
   readonly #observer: WitnessObserver | undefined;
@@ -65,7 +67,6 @@ export class SimWitness {
   readonly #buckets = new Map<string, Map<string, StoredObject>>();
   /** The URL with which each machine has last started. */
   readonly #urls = new Map<SimNode, string | undefined>();
-  readonly #volumes = new Map<object, number>();
 
   constructor(world: WitnessWorld, observer?: WitnessObserver) {
     const draw = new Draw(world.seed, 'witness');
@@ -109,8 +110,8 @@ export class SimWitness {
 
   /** How a machine's file system identifies its data directory. */
   directoryOf({ disk }: SimNode): string {
-    if (!this.#volumes.has(disk)) this.#volumes.set(disk, this.#volumes.size + 1);
-    return String(this.#volumes.get(disk));
+    if (!this.volumes.has(disk)) this.volumes.set(disk, String(this.volumes.size + 1));
+    return this.volumes.get(disk)!;
   }
 
   startIncidents(nodes: readonly SimNode[]): void {

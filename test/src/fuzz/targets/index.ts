@@ -17,7 +17,7 @@ const FILES: Readonly<Record<string, readonly string[]>> = {
   kubernetes: ['kubernetes'],
   archive: ['archive'],
   tls: ['tls'],
-  peer: ['peer', 'peer-answers', 'peer-response', 'peer-snapshot'],
+  peer: ['peer', 'peer-answers', 'peer-response', 'peer-snapshot', 'peer-witness'],
   storage: ['storage', 'storage-pages'],
   raft: ['raft'],
 };

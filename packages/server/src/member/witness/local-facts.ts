@@ -41,7 +41,7 @@ export class LocalFacts {
     return !isSameDirectory(this.#facts.directory, this.#access.directory);
   }
 
-  /** Whether this member has ever found its peer's probe at its present URL. */
+  /** Whether both members were last seen to share the store at this member's present URL. */
   get isUrlVerified(): boolean {
     return this.#facts.verifiedUrl === this.#access.urlHash;
   }

@@ -60,10 +60,11 @@ export class PairView {
     if (this.facts.isCopy && report?.isCopy === false && node.leader !== 0n && !this.watch.isAway)
       this.facts.update({ directory: access.directory });
     if (this.isShared) this.facts.update({ verifiedUrl: access.urlHash });
+    else if (this.#isApart) this.facts.update({ verifiedUrl: undefined });
     const { holder, floor } = this.current ?? {};
     if (floor !== undefined)
       this.facts.update({ peerAlone: holder?.id === this.peer ? { holder, floor } : undefined });
-    const news = `${this.registration?.id} ${report?.mayHold} ${report?.problem === 'unregistered'}`;
+    const news = `${this.registration?.id} ${report?.isHolder} ${report?.problem === 'unregistered'}`;
     if (news !== this.#news) this.client.isStale = true;
     this.#news = news;
   }
@@ -88,10 +89,17 @@ export class PairView {
     return report.instance !== '' && report.witness === undefined;
   }
 
-  /** Whether this member has found the peer's present probe in the store. */
+  /** Whether each member has found the other's present probe. One way is not enough, because a copy of the store has probes too. */
   get isShared(): boolean {
-    const { sought } = this.client;
-    return sought?.isFound === true && sought.probe === this.peerReport?.probe;
+    const { sought, probe } = this.client;
+    const report = this.peerReport;
+    const hasFound = sought?.isFound === true && sought.probe === report?.probe;
+    return hasFound && probe !== undefined && report?.peerProbe === probe;
+  }
+
+  /** Whether either member has looked for the other's probe in vain. */
+  get #isApart(): boolean {
+    return this.client.sought?.isFound === false || this.peerReport?.problem === 'not-shared';
   }
 
   /** The registration in force, if it is that of the present pair. */

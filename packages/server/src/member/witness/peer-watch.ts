@@ -8,47 +8,56 @@ import type { MemberContext } from '../member-parts.ts';
 type Context = Pick<MemberContext, 'node' | 'contact' | 'settings'>;
 
 export class PeerWatch {
-  /** Whether this member makes no progress together with its peer. */
-  isAway = false;
   /** Whether the peer follows this leader so closely that waiting for it would hardly delay a write. */
   hasCaughtUp = false;
   readonly #context: Context;
   readonly #driver: Pick<LogDriver, 'usualSyncMs'>;
+  #peer = 0n;
   #acknowledged = 0;
   /** For how long the peer has acknowledged nothing new, although this leader has stored more. */
   #stalledTicks = 0;
   /** The end of the log when this round of catching up began (Raft thesis, 4.2.1). */
-  #round = { index: Number.POSITIVE_INFINITY, ticks: 0 };
+  #round = { index: Number.POSITIVE_INFINITY, ticks: 0, earlierTicks: 0 };
 
   constructor(context: Context, driver: Pick<LogDriver, 'usualSyncMs'>) {
     this.#context = context;
     this.#driver = driver;
   }
 
-  /** What this leader knows about the peer's log; undefined on a follower. */
-  statusOf(peer: bigint): MemberStatus | undefined {
-    return this.#context.node.replication().find(({ id }) => id === peer);
+  /** How far the peer has this leader's log; 0 on a follower. */
+  get acknowledged(): number {
+    return this.#status?.acknowledged ?? 0;
+  }
+
+  /** Whether this member makes no progress together with its peer. */
+  get isAway(): boolean {
+    const { contact, settings } = this.#context;
+    const [status, isGone] = [this.#status, contact.isGone(this.#peer)];
+    if (status !== undefined)
+      return (
+        isGone || !status.isResponding || this.#exceeds(this.#stalledTicks, WITNESS_AFTER.followerStalled)
+      );
+    const timeouts = isGone ? WITNESS_AFTER.leaderGone : WITNESS_AFTER.leaderSilent;
+    return contact.silentTicks >= timeouts * settings.electionTicks;
+  }
+
+  get #status(): MemberStatus | undefined {
+    return this.#context.node.replication().find(({ id }) => id === this.#peer);
   }
 
   tick(peer: bigint): void {
-    const { node, contact, settings } = this.#context;
-    const status = this.statusOf(peer);
-    const { acknowledged = 0 } = status ?? {};
-    const isStalled =
-      status !== undefined && acknowledged === this.#acknowledged && acknowledged < node.log.durable;
+    const { node } = this.#context;
+    this.#peer = peer;
+    const { acknowledged } = this;
+    const isStalled = node.isLeader && acknowledged === this.#acknowledged && acknowledged < node.log.durable;
     this.#acknowledged = acknowledged;
     this.#stalledTicks = isStalled ? this.#stalledTicks + 1 : 0;
-    if (status === undefined) {
-      const timeouts = contact.isGone(peer) ? WITNESS_AFTER.leaderGone : WITNESS_AFTER.leaderSilent;
-      this.isAway = contact.silentTicks >= timeouts * settings.electionTicks;
-    } else {
-      const hasStalled = this.#exceeds(this.#stalledTicks, WITNESS_AFTER.followerStalled);
-      this.isAway = contact.isGone(peer) || !status.isResponding || hasStalled;
-    }
     const hasEndedRound = acknowledged >= Math.min(this.#round.index, node.log.last);
-    this.hasCaughtUp =
-      hasEndedRound && !this.isAway && !this.#exceeds(this.#round.ticks, WITNESS_AFTER.lastRound);
-    if (hasEndedRound) this.#round = { index: node.log.last, ticks: 0 };
+    const { ticks, earlierTicks } = this.#round;
+    // A peer with a slow disk never gets closer. Waiting for that would leave every write on one disk.
+    const limit = ticks >= earlierTicks ? WITNESS_AFTER.steadyRound : WITNESS_AFTER.lastRound;
+    this.hasCaughtUp = hasEndedRound && !this.isAway && !this.#exceeds(ticks, limit);
+    if (hasEndedRound) this.#round = { index: node.log.last, ticks: 0, earlierTicks: ticks };
     else this.#round.ticks++;
   }
 

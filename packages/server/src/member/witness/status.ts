@@ -27,7 +27,7 @@ const PROBLEMS: Readonly<Record<WitnessProblem, (details: Details) => string>> =
   'peer-without-witness': ({ peer }) => `member ${hex64(peer)} runs without --witness-url`,
   unregistered: () => 'the pair has no current record; it registers once both members run',
   unverified: () =>
-    "this member has not yet found its peer's probe at this --witness-url; it does once both members run",
+    'this member has not yet confirmed that its peer uses the same witness; it does once both members run',
   behind: () =>
     'this member may lack acknowledged writes, because its disk went back in time or its WAL was truncated',
   sick: () => 'this member is sick',
@@ -35,7 +35,7 @@ const PROBLEMS: Readonly<Record<WitnessProblem, (details: Details) => string>> =
 
 export function statusOf(
   view: PairView,
-  { isAlone, mayHold, isPeerHolder }: Readonly<Record<'isAlone' | 'mayHold' | 'isPeerHolder', boolean>>,
+  { isAlone, isHolder, isPeerHolder }: Readonly<Record<'isAlone' | 'isHolder' | 'isPeerHolder', boolean>>,
 ): WitnessStatus {
   const { peer, problem, peerReport, current, client, watch } = view;
   const peerProblem = peerReport?.problem;
@@ -43,7 +43,7 @@ export function statusOf(
   let state: WitnessState = isProtected ? 'protected' : 'unprotected';
   if (peer === undefined) state = 'not-a-pair';
   else if (isPeerHolder) state = 'peer-is-holder';
-  else if (mayHold) state = 'holder';
+  else if (isHolder) state = 'holder';
   const status = { state, isAlone, holder: current?.holder, floor: current?.floor, problem, peerProblem };
   const details = { peer: peer ?? 0n, recordName: client.recordName, error: client.error };
   return { ...status, text: explain(status, details) };
@@ -91,7 +91,7 @@ function explain(status: Omit<WitnessStatus, 'text'>, details: Details): string 
     case 'holder':
       return isAlone
         ? `this member has served alone${since}, so new writes are on its disk only until ${peer} has caught up${also}`
-        : `this member is taking the witness's record or giving it back${also}`;
+        : `the witness's record names this member, which has yet to take it again or give it back${also}`;
     case 'peer-is-holder':
       return `${peer} has held the witness's record${since}, and may have newer writes. This member cannot serve without it until it has caught up${also}`;
   }

@@ -52,7 +52,7 @@ export class Witness {
     const isPeerHolder = this.isPeerHolder;
     return statusOf(this.#view, {
       isAlone: this.#context.node.isQuorumAlone,
-      mayHold: this.#mayHold,
+      isHolder: this.#isHolder === true,
       isPeerHolder,
     });
   }
@@ -61,7 +61,13 @@ export class Witness {
     const { client, facts, registrations, problem } = this.#view;
     const { applied: registration, appliedIndex } = registrations;
     const peerProbe = client.sought?.isFound === true ? client.sought.probe : undefined;
-    const fields = { probe: client.probe, peerProbe, mayHold: this.#mayHold, isCopy: facts.isCopy, problem };
+    const fields = {
+      probe: client.probe,
+      peerProbe,
+      isHolder: this.#isHolder,
+      isCopy: facts.isCopy,
+      problem,
+    };
     const text = JSON.stringify([fields, registration?.id]);
     if (text !== this.#reported.text) this.#reported = { serial: this.#reported.serial + 1, text };
     return { ...fields, registration, appliedIndex, serial: this.#reported.serial };
@@ -71,7 +77,7 @@ export class Witness {
   get isPeerHolder(): boolean {
     const { peer, peerReport, current, isPeerPlain } = this.#view;
     if (peer === undefined || this.#heldId !== undefined || isPeerPlain) return false;
-    return peerReport?.mayHold ?? current?.holder?.id === peer;
+    return peerReport?.isHolder ?? current?.holder?.id === peer;
   }
 
   /** Whether a membership change would end the registration that this member needs for its quorum. */
@@ -94,7 +100,7 @@ export class Witness {
   leave(): boolean {
     const { watch, client } = this.#view;
     this.#isLeaving = true;
-    return this.#mayHold && !watch.isAway && client.error === undefined;
+    return this.#mayHold && this.#view.peer !== undefined && !watch.isAway && client.error === undefined;
   }
 
   close(): Promise<void> {
@@ -106,6 +112,13 @@ export class Witness {
     this.#view.tick();
     this.#step();
     this.#statusLog.note(this.status);
+  }
+
+  get #isHolder(): boolean | undefined {
+    const { current, client } = this.#view;
+    if (this.#heldId !== undefined) return true;
+    if (current === undefined || client.error !== undefined) return undefined;
+    return current.holder?.id === this.#context.node.id;
   }
 
   /** Whether the record names this member, or a write that names it may still be applied. */
@@ -172,7 +185,11 @@ export class Witness {
       due.proof = peerReport?.problem === 'not-shared';
     }
     // The write that raises the floor also shows whether the record has changed.
-    due.floor &&= current !== undefined && this.#mayWrite && this.#floorOver(current) !== current.floor;
+    due.floor &&=
+      current !== undefined &&
+      current.holder?.id !== peer &&
+      this.#mayWrite &&
+      this.#floorOver(current) !== current.floor;
     client.isStale ||= isDue && !due.floor;
     if (client.probe === undefined || due.proof) {
       due.proof = false;
@@ -205,7 +222,7 @@ export class Witness {
     if (this.#heldId === undefined && record.holder?.id !== peer && this.#mayWrite) {
       if (watch.isAway && !this.#isLeaving && this.#view.obstacleToTaking(record) === undefined)
         return this.#take(record);
-      const hasAll = (watch.statusOf(peer)?.acknowledged ?? 0) >= Math.min(this.#aloneThrough, node.log.last);
+      const hasAll = watch.acknowledged >= Math.min(this.#aloneThrough, node.log.last);
       if (this.#mayHold && !watch.isAway && (hasAll || this.#followsPeer))
         return this.#giveBack(record, peer);
     }
@@ -240,7 +257,7 @@ export class Witness {
   /** Rule 3. Each registration gets one write, so a record that has been deleted is never created again. */
   #register(peer: bigint): Call {
     const { node, history } = this.#context;
-    const { client, watch, registration, facts, recordProblem, peerReport, isShared } = this.#view;
+    const { client, watch, registration, facts, recordProblem, isShared } = this.#view;
     const mayOverwrite = recordProblem === undefined && (!facts.isCopy || client.seen?.record === undefined);
     if (!node.isLeader || this.#heldId !== undefined || !mayOverwrite) return undefined;
     if (
@@ -258,8 +275,7 @@ export class Witness {
         undefined,
       );
     }
-    const isAgreed = isShared && peerReport?.peerProbe === client.probe;
-    if (!isAgreed || watch.isAway || this.#isLeaving || node.obstacle('change') !== undefined)
+    if (!isShared || watch.isAway || this.#isLeaving || node.obstacle('change') !== undefined)
       return undefined;
     const id = client.randomId();
     const data = encodeRegistration({ id, pair: [node.id, peer] });

@@ -101,7 +101,7 @@ function parseWitness(value: unknown): WitnessReport {
     peerProbe: text(fields.peerProbe),
     registration: parseRegistration(fields.registration),
     appliedIndex: count(fields.appliedIndex),
-    mayHold: fields.mayHold === true,
+    isHolder: typeof fields.isHolder === 'boolean' ? fields.isHolder : undefined,
     isCopy: fields.isCopy === true,
     // A later release may know more problems.
     problem:

@@ -126,6 +126,7 @@ export async function runScenario(
   const { violation, timeline } = await simulate(seed, {
     settings: { ...QUIET, ...settings },
     script(world) {
+      world.witness?.calm();
       for (const node of world.nodes) node.flags = flags[node.index] ?? {};
       world.after(SETTLE_MS, () => {
         script(new Scenario(world)).then(
