@@ -162,6 +162,8 @@ archive_simulation() { simulate --jobs 1 --seeds 12 --fresh --settings '{"archiv
 
 heal_simulation() { simulate --jobs 1 --seeds 25 --fresh --marks --settings '{"selfHeal":true}'; }
 
+witness_simulation() { simulate --jobs 1 --seeds 72 --fresh --marks --settings '{"witness":true}'; }
+
 # Simulated runbooks, and ten of them on real processes beside Go etcd.
 runbooks() {
   offline npm run --silent simulate -- --seeds 100 --settings '{"runbook":"drawn"}' &&

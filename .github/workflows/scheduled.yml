@@ -18,7 +18,7 @@ jobs:
       - uses: ./.github/actions/setup
       - run: .ci/run
       # New simulator seeds every day, also when the commit is the same.
-      - run: TEST_SEED=$(date -u +%Y%m%d) .ci/run simulation archive_simulation heal_simulation
+      - run: TEST_SEED=$(date -u +%Y%m%d) .ci/run simulation archive_simulation heal_simulation witness_simulation
       - run: .ci/run release
   audit:
     runs-on: ubuntu-24.04

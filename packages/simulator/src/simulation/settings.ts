@@ -417,6 +417,20 @@ function focused<K extends string>(
   return Object.fromEntries(weights) as Record<K, number>;
 }
 
+/** Longer than the interval at which a healthy pair polls its witness. */
+const PAIR_REST_MS = 60_000;
+
+/** Mostly two founders. Rests are shortened, because an idle pair only repeats its polls. */
+function drawPair(
+  seed: number,
+  { durationMs, burstMs, restMs }: Pick<RunSettings, 'durationMs' | 'burstMs' | 'restMs'>,
+): Partial<RunSettings> {
+  const members = new Draw(seed, 'pair').pick([1, 2, 2, 2, 2, 2, 3]);
+  if (restMs === 0) return { members };
+  const bursts = durationMs / (burstMs + restMs);
+  return { members, restMs: PAIR_REST_MS, durationMs: bursts * (burstMs + PAIR_REST_MS) };
+}
+
 /** Adds partitions, changes of voters and long absences to a profile's faults, in proportion to their total weight. */
 function pairFaults(seed: number, faults: FaultWeights): Partial<FaultWeights> {
   const draw = new Draw(seed, 'pair faults');
@@ -459,7 +473,7 @@ export function drawSettings(seed: number, given: GivenSettings = {}): SimSettin
     ...mixed,
     ...focus,
     profile,
-    ...(given.witness === true && { members: new Draw(seed, 'pair').pick([1, 2, 2, 2, 2, 2, 3]) }),
+    ...(given.witness === true && drawPair(seed, { ...mixed, ...focus })),
   };
   // A run with a quota gets no tenants: compaction cannot reclaim the space of users and roles, so they would fill a tiny quota
   // for good.
