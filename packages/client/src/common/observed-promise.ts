@@ -1,6 +1,9 @@
+/** An application may have replaced the global `Promise` with one that cannot be subclassed, such as Bluebird. */
+const NativePromise = (async () => {})().constructor as PromiseConstructor;
+
 /** A promise that notices each of its consumers. This needs a subclass, because `await` does not call `then` on a native promise. */
-class ObservedPromise<T> extends Promise<T> {
-  static override readonly [Symbol.species] = Promise;
+class ObservedPromise<T> extends NativePromise<T> {
+  static override readonly [Symbol.species] = NativePromise;
   #subscribe: (() => Promise<T>) | undefined;
 
   static observing<T>(source: Promise<T>, subscribe: () => Promise<T>): Promise<T> {
