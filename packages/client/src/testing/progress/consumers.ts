@@ -1,6 +1,11 @@
 // Consumers of a queue: a ready job starts if a consumer has a free slot, and a job that has succeeded does not run again.
 
-import { REFUSED_PAUSE_MS, SLOW_HANDLER_MS } from '../../common/limits.ts';
+import {
+  CLEANUP_WAIT_MS,
+  REFUSED_PAUSE_MS,
+  RELEASE_TIMEOUT_MS,
+  SLOW_HANDLER_MS,
+} from '../../common/limits.ts';
 import type { Claim } from '../../recipes/claim.ts';
 import { WorkQueue } from '../../recipes/queue/work-queue.ts';
 import type { Instance } from './instance.ts';
@@ -13,6 +18,7 @@ interface Delivery {
   readonly claim: Claim;
   readonly followsInterruption: boolean;
   outcome?: 'succeeded' | 'failed';
+  succeededMs?: number;
 }
 
 export function consumers(world: World): Application {
@@ -38,12 +44,18 @@ export function consumers(world: World): Application {
     cluster.entries(`q/${folder}/${String(jobKey).split('/').at(-1)}`)[0];
 
   /** Whether the consumer had the time to store the outcome of the delivery. */
-  function isSettled({ outcome, claim, instance: { replica, stoppedMs, abortedMs } }: Delivery): boolean {
+  function isSettled({ outcome, succeededMs, claim, instance }: Delivery): boolean {
+    const { replica, stoppedMs, abortedMs } = instance;
     const isLost = claim.signal.reason instanceof world.build.ClaimLostError;
-    // A drain waits only for an acknowledgment, and only through an outage. The next attempt follows a fault after a pause.
+    // A stop waits only for an acknowledgment, and only through an outage. Without a drain, that outage must be short.
+    const patientUntilMs =
+      succeededMs === undefined
+        ? stoppedMs
+        : Math.max(abortedMs, succeededMs + RELEASE_TIMEOUT_MS - CLEANUP_WAIT_MS);
+    // The next attempt follows a fault after a pause.
     const isAbandoned =
       replica.refusal.endMs + REFUSED_PAUSE_MS > stoppedMs ||
-      replica.outage.endMs + REFUSED_PAUSE_MS > (outcome === 'succeeded' ? abortedMs : stoppedMs);
+      replica.outage.endMs + REFUSED_PAUSE_MS > patientUntilMs;
     return outcome !== undefined && !isLost && !replica.hasCrashed && !isAbandoned;
   }
 
@@ -85,6 +97,7 @@ export function consumers(world: World): Application {
           }
           if (performance.now() >= timeoutAtMs || instance.replica.hasCrashed) return;
           delivery.outcome = 'succeeded';
+          delivery.succeededMs = performance.now();
           succeeded.add(job);
         },
         { ...options, ...world.options },
