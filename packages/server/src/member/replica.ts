@@ -94,8 +94,8 @@ export class Replica {
       reportOf: (id) => this.historyWatch.reportOf(id),
       readBarrier: (sink) => this.queues.requests.readBarrier(sink),
     });
-    // Tell the peers at once that the disk is full. Before their next poll, the writes that they admit could use up the reserve.
     context.lifecycle.onReady(() => this.historyWatch.published());
+    // Tell the peers at once that the disk is full. Before their next poll, the writes that they admit could use up the reserve.
     context.room.filled.add(() => this.historyWatch.announce());
     this.historyWatch.peerDiskFilled.add(() => this.fitness.findFullVoters());
     this.leading = assembleLeadership(context, this.log, this.fitness, this.historyWatch);
