@@ -77,6 +77,11 @@ export function isSurvivable(error: unknown): boolean {
 /** The waits for a stop that each handler was last seen to await. */
 const awaitedStops = new WeakMap<Frame, Set<symbol>>();
 const awaitsStop = (frame: Frame): boolean => (awaitedStops.get(frame)?.size ?? 0) > 0;
+/**
+ * The handler of a wait that has just returned because the trace no longer showed it. A shared shutdown function often goes on to
+ * call `stop()` again, after its drain. That wait is in no trace either, so it takes over the handler.
+ */
+const lostAwaiters = new WeakMap<Reporter, Frame>();
 
 /**
  * Waits for `ended`. If one of the task's own handlers awaits this call, that would deadlock, so it waits only until every
@@ -99,14 +104,13 @@ function waitUnlessCircular(
   openRounds: () => number,
 ): Promise<void> {
   const wait = Symbol();
-  let awaiter: Frame | undefined;
+  let awaiter = lostAwaiters.get(reporter);
   return waitChecking(ended, (isAwaitedBy) => {
     const frames = framesOf(reporter);
     if (awaiter === undefined) {
       // Thousands of handlers may each await a `stop()`, so first check those that are not yet known to await one.
       awaiter = frames.find((frame) => !awaitsStop(frame) && isAwaitedBy(frame)) ?? frames.find(isAwaitedBy);
       if (awaiter === undefined) return false;
-      awaitedStops.set(awaiter, (awaitedStops.get(awaiter) ?? new Set<symbol>()).add(wait));
       reporter.noticeOnce(
         'the handler awaits stop() of its own task, so stop() returns before the task has ended; call it without await',
       );
@@ -114,8 +118,12 @@ function waitUnlessCircular(
       // The handler has stopped waiting, or a promise between the two now has several consumers. Any other handler may be one of
       // them, so it is not safe to wait for any.
       awaitedStops.get(awaiter)?.delete(wait);
+      lostAwaiters.set(reporter, awaiter);
+      // The tick follows the promise callbacks that this return sets off, and precedes any other event.
+      process.nextTick(() => lostAwaiters.delete(reporter));
       return true;
     }
+    awaitedStops.set(awaiter, (awaitedStops.get(awaiter) ?? new Set<symbol>()).add(wait));
     return frames.filter(awaitsStop).length >= openRounds();
   });
 }

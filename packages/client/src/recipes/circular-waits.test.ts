@@ -146,19 +146,23 @@ test('handlers that share the promise of a stop wait for the other jobs, and oth
 test('a stop returns if other code joins a function in which a handler awaits it', async (t) => {
   const { cluster, scope } = setUp(t);
   const queue = new Keyspace(scope).queue('q');
-  for (const ms of [100, 2500, 2500]) await queue.push(String(ms));
-  let shared: Promise<void> | undefined;
-  const shutDown = async (): Promise<void> => void (await task.stop({ drain: true }));
-  const task: DrainableTask = queue.consume(
-    async ({ value }) => {
-      await sleep(keepAliveTimers, Number(value));
-      shared ??= shutDown();
-      await shared;
-    },
-    { concurrency: 3 },
-  );
-  await cluster.pass(2500 + 2 * AWAITER_CHECK_MS);
-  assert.equal(await queue.size(), 0);
+  for (const drains of [[true], [true, false], [true, false, false]]) {
+    for (const ms of [100, 3500, 3500]) await queue.push(String(ms));
+    let shared: Promise<void> | undefined;
+    const shutDown = async (): Promise<void> => {
+      for (const drain of drains) await Promise.race([task.stop({ drain }), new Promise(() => {})]);
+    };
+    const task: DrainableTask = queue.consume(
+      async ({ value }) => {
+        await sleep(keepAliveTimers, Number(value));
+        shared ??= shutDown();
+        await shared;
+      },
+      { concurrency: 3 },
+    );
+    await cluster.pass(3500 + (drains.length + 1) * AWAITER_CHECK_MS);
+    assert.equal(await queue.size(), 0, `${drains.length} stops`);
+  }
   await cluster.expectIdle();
 });
 
@@ -180,8 +184,10 @@ test('a stop waits for a handler that no longer awaits its own call', async (t) 
     },
     { concurrency: 2 },
   );
-  await cluster.pass(12_000);
-  assert.deepEqual(events, ['impatient', 'patient']);
+  await cluster.pass(2500);
+  void task.stop({ drain: true }).then(() => events.push('outside'));
+  await cluster.pass(9500);
+  assert.deepEqual(events, ['impatient', 'patient', 'outside']);
   await cluster.expectIdle();
 });
 
