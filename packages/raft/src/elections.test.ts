@@ -86,6 +86,13 @@ test('a member that may not elect itself sends its commit index in pre-votes, an
   assert.deepEqual([node.core.role, node.core.term, node.writes], ['follower', 2, []]);
 });
 
+test('a member that may not lead sends no pre-votes, even if it may not elect itself', () => {
+  const node = new Driver();
+  node.core.setEligibility({ mayLead: false, mayElect: () => false });
+  node.wait(15);
+  assert.deepEqual(node.sent(Type.MsgPreVote, 'commit'), []);
+});
+
 test("a candidate learns of its committed removal from a non-voter's rejection", () => {
   const entries = [{ ...change(ConfChangeType.ConfChangeRemoveNode, 1n), index: 11, term: 1 }];
   const removed = new Driver({ entries });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { sleep, systemClock } from '@quorate/base';
+import { GrpcCode, sleep, systemClock } from '@quorate/base';
 import { combinations } from '@quorate/base/testing';
-import type { GrpcError } from '@quorate/wire';
+import { GrpcError } from '@quorate/wire';
 import { abortable, aborted } from '../../common/abort.ts';
 import {
   CLEANUP_WAIT_MS,
@@ -14,7 +14,7 @@ import {
   SLOW_HANDLER_MS,
 } from '../../common/limits.ts';
 import { Background } from '../../connection/background.ts';
-import { OutcomeUnknownError } from '../../connection/request-error.ts';
+import { NotAppliedError, OutcomeUnknownError } from '../../connection/request-error.ts';
 import { refusal, setUp } from '../../testing/memory-cluster.ts';
 import type { ConsumeOptions, JobHandler } from './consumer.ts';
 import { WorkQueue } from './work-queue.ts';
@@ -160,6 +160,35 @@ test("a job's outcome is stored after an outage, and an acknowledgment also duri
     cluster.values('q/dead/').map((letter) => letter.includes('broken')),
     [true],
   );
+  await cluster.expectIdle();
+});
+
+test('a drain repeats an acknowledgment after every kind of passing refusal', async (t) => {
+  const { cluster, queue, consume } = queues(t);
+  const shed = new NotAppliedError(new GrpcError(GrpcCode.Unavailable, 'there is no connection available'));
+  for (const error of [shed, refusal('tooManyRequests'), refusal('timeout')]) {
+    await queue.push('x');
+    const task = consume('a', {}, () => cluster.fail(/txn/, error, 20));
+    await cluster.pass();
+    await Promise.all([task.stop({ drain: true }), cluster.pass(6000)]);
+    assert.equal(await queue.size(), 0, error.message);
+  }
+  await cluster.expectIdle();
+});
+
+test('a stop during an outage leaves a failed job in the queue, and reports both errors', async (t) => {
+  const { cluster, queue, consume, reports } = queues(t);
+  await queue.push('x');
+  for (const drain of [true, false]) {
+    const task = consume('a', {}, () => {
+      cluster.fail(/delayed/, refusal('noLeader'));
+      fail();
+    });
+    await cluster.pass();
+    await Promise.all([task.stop({ drain }), cluster.pass(CLEANUP_WAIT_MS)]);
+    assert.match(reports(), /broken\n.*no leader$/);
+    assert.deepEqual([cluster.values('q/jobs/'), cluster.values('q/claims/')], [['x'], []]);
+  }
   await cluster.expectIdle();
 });
 
