@@ -121,6 +121,7 @@ export interface CommonOptions extends Partial<MemberFields>, RenamedOptions {
 export interface WitnessAccess {
   /** The member closes it when it stops. */
   readonly store: WitnessStore;
+  /** Changes with the URL, and with an S3 endpoint from the environment. */
   readonly urlHash: string;
   /** The disk of the data directory, and how its file system identifies that directory. */
   readonly disk: Disk;

@@ -35,7 +35,7 @@ export function simPlatform(
     openObjectStore: () => world.archive?.openStore(clock) ?? notSimulated('an archive')(),
     openWitness: async (url) => {
       const witness = world.witness ?? notSimulated('a witness')();
-      return { store: witness.open(node, url), directory: witness.directoryOf(node) };
+      return { store: witness.open(node, url), urlHash: url, directory: witness.directoryOf(node) };
     },
     sizes: {
       member: sizes,

@@ -1,10 +1,11 @@
 // The platform of a server: the system's clock and disk, sockets, LMDB and bcrypt's threads.
 import { systemClock, systemRandom } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
-import { LmdbBackend } from '@quorate/storage';
+import { historyHash, LmdbBackend } from '@quorate/storage';
 import { parseWitnessUrl } from '../../config/witness-url.ts';
 import { identifyDirectory } from '../../datadir/directory-identity.ts';
 import { openObjectStore } from '../../maintenance/archive/stores/open-store.ts';
+import { bucketUrl } from '../../maintenance/archive/stores/s3-bucket.ts';
 import { openWitnessStore } from '../../maintenance/witness/open-witness-store.ts';
 import { bcryptHasher } from '../../state/auth/passwords.ts';
 import { readyStore } from '../resync/ready-store.ts';
@@ -29,9 +30,14 @@ export function nodePlatform(tls: MemberTls): Platform {
     createPorts: (config, logger, state) => new Ports({ config, tls, logger, state }),
     createNetwork: (config, logger) => new PeerNetwork(config, tls.toPeers, systemClock, logger),
     openObjectStore,
-    openWitness: async (url, memberDir) => ({
-      store: openWitnessStore(parseWitnessUrl(url)),
-      directory: identifyDirectory(memberDir),
-    }),
+    openWitness: async (url, memberDir) => {
+      const settings = parseWitnessUrl(url);
+      const { location } = settings;
+      return {
+        store: openWitnessStore(settings),
+        urlHash: historyHash(url, location.kind === 's3' ? bucketUrl(location, '', process.env) : ''),
+        directory: identifyDirectory(memberDir),
+      };
+    },
   };
 }

@@ -1,6 +1,5 @@
 // Verifies or resyncs the store, and starts the member.
 
-import { historyHash } from '@quorate/storage';
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { checkInitially } from '../../maintenance/corruption/initial-check.ts';
 import type { Member } from '../../member/member.ts';
@@ -62,10 +61,7 @@ export async function openMember(
     ...sizes?.member,
     ...(stagedIndex === undefined ? {} : { stagedIndex }),
     ...(witnessUrl !== undefined && {
-      openWitness: async (memberDir) => ({
-        ...(await platform.openWitness(witnessUrl, memberDir)),
-        urlHash: historyHash(witnessUrl),
-      }),
+      openWitness: (memberDir) => platform.openWitness(witnessUrl, memberDir),
     }),
     passwordHasher,
     distrustsWal: true,

@@ -34,8 +34,7 @@ export interface Platform {
   createPorts(config: ServerConfig, logger: Logger, state: LifecycleView): InstancePorts;
   createNetwork(config: ServerConfig, logger: Logger): InstanceNetwork;
   openObjectStore(url: string, signal: AbortSignal): ObjectStore;
-  /** @returns the store at `--witness-url`, and how the file system identifies the member's directory */
-  openWitness(url: string, memberDir: string): Promise<Pick<WitnessAccess, 'store' | 'directory'>>;
+  openWitness(url: string, memberDir: string): Promise<Omit<WitnessAccess, 'disk'>>;
   /** Sizes that have no flag. A server uses their defaults. */
   readonly sizes?: {
     readonly member: Pick<MemberOptions, 'deleteStepKeys' | 'walSegmentBytes' | 'leaseCheckpointIntervalMs'>;

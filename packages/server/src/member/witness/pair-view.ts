@@ -45,7 +45,7 @@ export class PairView {
 
   tick(): void {
     const { node } = this.#context;
-    const { access, log } = this.#parts;
+    const { access, log, reports } = this.#parts;
     const { voters } = log.snapshots.confState;
     const isPair = voters.length === 2 && voters.includes(node.id);
     this.peer = isPair ? voters.find((id) => id !== node.id) : undefined;
@@ -59,7 +59,10 @@ export class PairView {
     // A peer that works with this copy has accepted it in place of the original.
     if (this.facts.isCopy && report?.isCopy === false && node.leader !== 0n && !this.watch.isAway)
       this.facts.update({ directory: access.directory });
-    if (this.isShared) this.facts.update({ verifiedUrl: access.urlHash });
+    // A store that both have moved to may be a copy from before the peer served alone, so this member must also have its log.
+    const peerLast = reports.reportOf(this.peer)?.last;
+    if (this.isShared && peerLast !== undefined && mayHold(node.log.end, peerLast))
+      this.facts.update({ verifiedUrl: access.urlHash });
     else if (this.#isApart) this.facts.update({ verifiedUrl: undefined });
     const { holder, floor } = this.current ?? {};
     if (floor !== undefined)

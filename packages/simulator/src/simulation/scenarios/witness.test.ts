@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errors, utf8Bytes } from '@quorate/base';
 import { combinations } from '@quorate/base/testing';
+import { MessageType } from '@quorate/raft';
 import type { RaftOp } from '@quorate/server';
 import { copyImage } from '../healing/copy-image.ts';
 import { op } from '../requests.ts';
@@ -228,6 +229,27 @@ for (const isSameUrl of [false, true]) {
       pair.start(second);
     }));
 }
+
+test('after both members move to an outdated copy of the store, one that lags does not take its record', () =>
+  runPair({}, async (pair) => {
+    const { first, second, witness, scenario } = pair;
+    const witnessUrl = 'file:///copy';
+    for (const [name, object] of witness.objects()) witness.objects(witnessUrl).set(name, object);
+    pair.kill(second);
+    await pair.expectWrite(first);
+    pair.kill(first);
+    scenario.world.network.delayMs = (_from, _to, type) => (type === MessageType.MsgApp ? Infinity : 0);
+    first.flags = second.flags = { witnessUrl };
+    for (const node of [first, second]) pair.start(node);
+    await scenario.sleep(1000);
+    for (const node of [first, second]) pair.kill(node);
+    scenario.world.network.delayMs = undefined;
+    pair.start(second);
+    await pair.expectWaiting(second, { problem: 'unverified' });
+    pair.kill(second);
+    first.flags = second.flags = {};
+    for (const node of [first, second]) pair.start(node);
+  }));
 
 test('a damaged record is neither taken nor overwritten, and the pair registers again once it is deleted', () =>
   runPair({}, async (pair) => {
