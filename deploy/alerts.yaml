@@ -8,10 +8,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot be scraped."
-          description: Restart or replace the member before another one fails.
+          description: Restart or replace the member before another one fails. If it holds the witness's record, restart it and keep its data.
 
+      # A member that holds the witness's record is a quorum by itself.
       - alert: QuorateMajorityDown
-        expr: avg by (job) (up{job=~"quorate.*"}) <= 0.5
+        expr: avg by (job) (up{job=~"quorate.*"}) <= 0.5 unless on (job) quorate_witness_alone == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -43,7 +44,23 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has no leader."
-          description: Check that it can reach the peer URLs of a majority.
+          description: Check that it can reach the peer URLs of a majority. In a pair with a witness, it may be waiting for the holder, which etcdctl doctor names.
+
+      - alert: QuoratePairUnprotected
+        expr: max by (job) (quorate_witness_state{job=~"quorate.*", state=~"unprotected|holder|peer-is-holder"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The pair {{ $labels.job }} cannot survive a member failure."
+          description: A member is away, or the witness cannot be used. Run etcdctl doctor, which says why.
+
+      - alert: QuorateServingAlone
+        expr: quorate_witness_alone{job=~"quorate.*"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} serves alone, so new writes are on one disk."
+          description: Bring the other member back. Do not stop or replace this one until the other has caught up.
 
       - alert: QuorateFrequentElections
         expr: increase(etcd_server_leader_changes_seen_total{job=~"quorate.*"}[15m]) > 4

@@ -10,6 +10,7 @@ export { type Condition, conditionOf, toleranceOf } from './doctor/condition.ts'
 export { diagnose, isProblem } from './doctor/diagnose.ts';
 export { hasTooFewSlowSyncs } from './doctor/disks.ts';
 export * from './doctor/facts.ts';
+export { unusedWitnessNote, witnessProblemOf } from './doctor/pair.ts';
 export { roomForCopy } from './doctor/reclaim.ts';
 export { settingsOf } from './doctor/settings.ts';
 export { isFillingUp, QUOTA_CLEAR_SHARE } from './doctor/space.ts';

@@ -8,11 +8,16 @@ export interface Verdict {
   readonly detail: string;
 }
 
+/** A member that `servesAlone` holds the witness's record. */
 export function assessQuorum(
-  members: readonly { readonly isLearner: boolean; readonly isUp: boolean }[],
+  members: readonly { readonly isLearner: boolean; readonly isUp: boolean; readonly servesAlone?: boolean }[],
   { hasLeader }: { readonly hasLeader: boolean },
 ): Verdict {
-  const { voters, quorum, working } = countVoters(members, ({ isUp }) => (isUp ? 'working' : 'failed'));
+  const { voters, quorum, working } = countVoters(
+    members,
+    ({ isUp }) => (isUp ? 'working' : 'failed'),
+    ({ servesAlone = false }) => servesAlone,
+  );
   const up = working.length;
   const detail = `${up} of ${plural(voters.length, 'voting member')} ${up === 1 ? 'is' : 'are'} up, and a quorum needs ${quorum}.`;
   if (up < quorum) {

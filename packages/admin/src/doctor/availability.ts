@@ -26,10 +26,12 @@ import {
 } from './facts.ts';
 import { isReceivingEntries, MTU_ADVICE } from './large-packets.ts';
 import { isSaturated, loadOf, travelMs } from './load.ts';
+import { pairOf, servesAlone } from './pair.ts';
 import { moveToConnected, oneWayLink } from './peer-links.ts';
 import { settingsOf } from './settings.ts';
 import { forceStep, recoverStep, snapshotStep } from './survivors.ts';
 import { mayPromote } from './trial.ts';
+import { absentHolderAdvice, keepHolderAdvice, waitingForHolderAdvice } from './witness.ts';
 
 /** A member lags if it has not applied this many entries that were committed at the earlier scrape. */
 const LAG_ENTRIES = 1000;
@@ -106,12 +108,15 @@ function stall(facts: ClusterFacts, member: RespondingMember): Description {
     : reason.endsWith('-stalled')
       ? 'it does not apply committed writes'
       : `it has a leader, but a linearizable read fails${failure}`;
+  const otherwise =
+    pairOf(facts)?.hold?.holder === member
+      ? keepHolderAdvice(facts)
+      : 'If it does not recover, stop it, so that its clients move to the other members.';
   return {
     check: 'member-stalled',
     severity: 'critical',
     problem: `${name} is stalled: ${cause}.`,
-    advice:
-      'Check its disk with iostat and dmesg, and read its log. If it does not recover, stop it, so that its clients move to the other members.',
+    advice: `Check its disk with iostat and dmesg, and read its log. ${otherwise}`,
   };
 }
 
@@ -128,10 +133,11 @@ function wait(facts: ClusterFacts, member: MemberFacts): Description {
     check: 'member-waiting',
     problem: `${name} is running, but ${what} ${why}.`,
     advice:
-      waiting?.state === 'resyncing' && hasOnlyGoPeers
+      waitingForHolderAdvice(facts, member) ??
+      (waiting?.state === 'resyncing' && hasOnlyGoPeers
         ? 'Its store is damaged, and Go etcd cannot send it a new one. Remove the member, and add it again with an empty directory.'
         : // With peer TLS, the member's own reason may be unreadable.
-          `Its log has the details, and says so if a restart helps.${waiting ? '' : learnerPlaceAdvice(facts, member)}`,
+          `Its log has the details, and says so if a restart helps.${waiting ? '' : learnerPlaceAdvice(facts, member)}`),
   };
 }
 
@@ -317,7 +323,10 @@ function recoveryAdvice(facts: ClusterFacts): string {
   const onlyIf = 'Only if their disks are lost, stop the survivors and';
   if (!isAllQuorate(facts)) return `${onlyIf} ${forceStep(facts)}`;
   const others = allHealThemselves(facts) ? 'the others' : 'the others with --self-heal';
-  return `${onlyIf} ${recoverStep(facts)} Then start the recovered member, and ${others}. Their --initial-cluster must name it.`;
+  const loss = pairOf(facts)
+    ? ' A recovery gives up any writes that the other member has acknowledged alone.'
+    : '';
+  return `${onlyIf} ${recoverStep(facts)} Then start the recovered member, and ${others}. Their --initial-cluster must name it.${loss}`;
 }
 
 /** One finding for the outage and the absent members that cause it. */
@@ -326,7 +335,11 @@ function outage(facts: ClusterFacts, absent: readonly MemberFacts[]): Finding {
   const causes = absent.flatMap(
     (member) => describe(facts, member, conditionOf(facts, member))?.problem ?? [],
   );
-  const others = countVoters(facts.members, (member) => (absent.includes(member) ? 'failed' : 'working'));
+  const others = countVoters(
+    facts.members,
+    (member) => (absent.includes(member) ? 'failed' : 'working'),
+    servesAlone,
+  );
   const otherwise = others.hasQuorum
     ? 'The others are enough for a quorum once they work and reach each other.'
     : recoveryAdvice(facts);
@@ -337,7 +350,7 @@ function outage(facts: ClusterFacts, absent: readonly MemberFacts[]): Finding {
     problem: [`${title}.`, detail, ...causes].join(' '),
     advice:
       absent.length > 0
-        ? `Bring these members back, and read their logs. ${otherwise}`
+        ? (absentHolderAdvice(facts) ?? `Bring these members back, and read their logs. ${otherwise}`)
         : "No member is known to be down, so check the members' logs, and the network and certificates between their peer URLs.",
     command: checkAgain(facts),
   };
@@ -345,7 +358,7 @@ function outage(facts: ClusterFacts, absent: readonly MemberFacts[]): Finding {
 
 function* checkSize(facts: ClusterFacts): Generator<Finding> {
   // A single member is a deliberate choice; two members double the risk of an outage.
-  if (facts.members.length !== 2 || votersOf(facts).working.length !== 2) return;
+  if (facts.members.length !== 2 || votersOf(facts).working.length !== 2 || pairOf(facts)) return;
   const { title, detail } = toleranceOf(facts);
   yield {
     check: 'failure-tolerance',

@@ -11,6 +11,7 @@ import {
   scraped,
 } from './facts.ts';
 import { loadOf } from './load.ts';
+import { assessPair, pairOf, servesAlone, unusedWitnessNote } from './pair.ts';
 
 export type Condition =
   | 'working'
@@ -204,15 +205,22 @@ function abilityOf(facts: ClusterFacts, member: MemberFacts): Ability {
 }
 
 export function votersOf(facts: ClusterFacts): VoterCount<MemberFacts> {
-  return countVoters(facts.members, (member) => abilityOf(facts, member));
+  return countVoters(facts.members, (member) => abilityOf(facts, member), servesAlone);
 }
 
 /** The first sentence of a verdict's detail, which counts the members, without the advice that follows. */
 const countOf = ({ detail }: Verdict): string => detail.split(/(?<=\.) /)[0] ?? '';
 
 function assess(facts: ClusterFacts, up: readonly MemberFacts[]): Verdict {
-  const members = facts.members.map((member) => ({ isLearner: member.isLearner, isUp: up.includes(member) }));
-  return assessQuorum(members, { hasLeader: hasLeader(facts) });
+  const members = facts.members.map((member) => ({
+    isLearner: member.isLearner,
+    isUp: up.includes(member),
+    servesAlone: servesAlone(member),
+  }));
+  const verdict = assessQuorum(members, { hasLeader: hasLeader(facts) });
+  const pair = pairOf(facts);
+  if (pair !== undefined) return assessPair(pair, verdict, up);
+  return { ...verdict, detail: verdict.detail + unusedWitnessNote(facts) };
 }
 
 /** The verdict on a cluster that has a quorum only with the members whose disks are full. Otherwise undefined. */
@@ -247,7 +255,9 @@ export function toleranceOf(facts: ClusterFacts): Verdict {
   if (verdict.tone !== 'bad') {
     const title = 'The cluster may not survive a member failure while a link is broken';
     const hasBrokenLink = hasSeparatedVoters(facts) || hasVotersWithoutLargePackets(facts);
-    return hasBrokenLink ? { tone: 'warn', title, detail: count } : verdict;
+    return hasBrokenLink && pairOf(facts)?.hold === undefined
+      ? { tone: 'warn', title, detail: count }
+      : verdict;
   }
   const shortage = spaceShortageOf(facts);
   if (shortage !== undefined) return shortage;

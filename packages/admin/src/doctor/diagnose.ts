@@ -12,6 +12,7 @@ import { checkPostponed } from './postponed.ts';
 import { checkPrefixQuotas } from './prefixes.ts';
 import { checkSetup } from './setup.ts';
 import { checkFileGrowth, checkSpace } from './space.ts';
+import { checkWitness, keepHolderAdvice } from './witness.ts';
 
 /** Within a severity, these checks come first and in this order: lost data, then outages, then their precursors. */
 const WORST_FIRST = [
@@ -25,6 +26,7 @@ const WORST_FIRST = [
   'member-down',
   'member-waiting',
   'member-cut-off',
+  'witness',
   'disk-space',
   'connection-limit',
   'quota',
@@ -78,6 +80,12 @@ function merge(findings: readonly Finding[]): Finding[] {
   }));
 }
 
+/** These findings may advise replacing a member. */
+function withHolderWarning(facts: ClusterFacts, finding: Finding): Finding {
+  const warning = ['members-differ', 'alarm'].includes(finding.check) && keepHolderAdvice(facts);
+  return warning ? { ...finding, advice: `${finding.advice} ${warning}` } : finding;
+}
+
 function rank({ severity, check }: Finding): number {
   const at = WORST_FIRST.includes(check) ? WORST_FIRST.indexOf(check) : WORST_FIRST.length;
   return severity === 'critical' ? at : WORST_FIRST.length + 1 + at;
@@ -101,7 +109,8 @@ export function diagnose(facts: ClusterFacts): Finding[] {
   const findings = [
     ...links,
     ...withoutMtuSymptoms(facts, [...checkAvailability(facts), ...checkPeerLinks(facts)], links),
-    ...checkData(facts),
+    ...checkWitness(facts),
+    ...[...checkData(facts)].map((finding) => withHolderWarning(facts, finding)),
     ...(witness === undefined ? [] : checkSpace(facts, witness)),
     ...checkFileGrowth(facts),
     ...checkPrefixQuotas(facts),

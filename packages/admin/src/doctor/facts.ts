@@ -42,6 +42,8 @@ export interface MemberFacts {
   readonly peerPort?: 'responds' | 'serving' | undefined;
   /** The member's lifecycle state, unless it is serving. */
   readonly waiting?: { readonly state: string; readonly reason: string } | undefined;
+  /** The member's own words for its `quorate_witness_problem`, with the store's error. */
+  readonly witnessReason?: string | undefined;
   /** The outcome of a linearizable read at the member. Undefined if none was tried. */
   readonly read?: { readonly ms: number } | { readonly error: string } | undefined;
   /** From /debug/vars, for a member whose metrics lack its settings. */

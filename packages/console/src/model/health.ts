@@ -10,6 +10,7 @@ import {
   type OpenPort,
   responding,
   toleranceOf,
+  unusedWitnessNote,
   type Verdict,
 } from '@quorate/admin';
 
@@ -61,7 +62,8 @@ export function assessHealth(facts: ClusterFacts, { neverReached, isStalled }: O
   const isCritical = findings.some(({ severity }) => severity === 'critical');
   const tone = isCritical ? 'bad' : findings.length > 0 ? 'warn' : 'good';
   const isHealthyAlone = tone === 'good' && facts.members.length === 1;
-  return { tolerance: isHealthyAlone ? SINGLE_MEMBER : toleranceOf(facts), findings, conditions, tone };
+  const single = { ...SINGLE_MEMBER, detail: SINGLE_MEMBER.detail + unusedWitnessNote(facts) };
+  return { tolerance: isHealthyAlone ? single : toleranceOf(facts), findings, conditions, tone };
 }
 
 /** Whether each API requires a login. Undefined if that is unknown or the API is off. */

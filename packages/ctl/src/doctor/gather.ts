@@ -13,6 +13,7 @@ import {
   responding,
   type Space,
   scraped,
+  witnessProblemOf,
 } from '@quorate/admin';
 import { describeError, type EtcdClient, parseEndpoint } from '@quorate/client';
 import { SpaceResponse, toJson } from '@quorate/proto';
@@ -30,6 +31,7 @@ import {
   probeSilentPort,
   probeUsualPorts,
   readCommandLine,
+  readWitnessReason,
 } from './probes.ts';
 import { type Scrape, scrapeMember } from './scrape.ts';
 import { scrapeStatus } from './status.ts';
@@ -217,13 +219,14 @@ async function examineCluster(
     const examine = async (member: FoundMember): Promise<MemberFacts> => {
       const { url, metrics } = member;
       if (url === undefined || metrics === undefined) return examineAbsent(member);
-      const [status, hash, openPorts, commandLine] = await Promise.all([
+      const [status, hash, openPorts, commandLine, witnessReason] = await Promise.all([
         statusAt(url),
         revisions.length > 1 && isComparable(member) ? hashAt(url, Math.min(...revisions)) : undefined,
         findOpenPorts(context, member, settings.timeoutMs),
         member.isStatusOnly ? undefined : readCommandLine(member.httpUrl ?? url, metrics, settings),
+        witnessProblemOf(member) && readWitnessReason(member.httpUrl ?? url, settings),
       ]);
-      return { ...member, ...hash, openPorts, commandLine, ...status };
+      return { ...member, ...hash, openPorts, commandLine, witnessReason, ...status };
     };
     const examined = await Promise.all(observed.map(examine));
     const members = await withLackingFlags(examined, settings, (text) => unchecked.add(text));

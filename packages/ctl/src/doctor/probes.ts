@@ -131,6 +131,13 @@ export async function findWaiting(
   return found.flat();
 }
 
+/** The `witness problem` line of /readyz. The checks that may fail are excluded, because the member would log the failure. */
+export async function readWitnessReason(url: string, settings: GetSettings): Promise<string | undefined> {
+  const path = '/readyz?verbose&exclude=linearizable_read&exclude=witness';
+  const page = await httpGet(url, path, settings).catch(() => undefined);
+  return /^witness problem: (.*)$/m.exec(page?.text ?? '')?.[1];
+}
+
 /** The command line from /debug/vars, unless the metrics have the settings already. */
 export async function readCommandLine(
   url: string,

@@ -26,6 +26,8 @@ export interface Report {
   readonly state: 'ok' | 'unsupported' | 'failed' | 'waiting';
   readonly error?: string;
   readonly activity?: Activity;
+  /** The state of the witness in the member's words. Undefined without --witness-url. */
+  readonly witness?: string | undefined;
   /** The member ID, used to detect two endpoints that belong to the same member. */
   readonly id?: bigint | undefined;
 }
@@ -68,7 +70,13 @@ async function ask(client: EtcdClient, { name, urls }: Target, settings: CallSet
     try {
       const response = await client.maintenance.top(url, settings);
       const activity = readActivity(JSON.parse(toJson(TopResponse, response)), name);
-      return { name, state: 'ok', activity, id: response.header?.memberId };
+      return {
+        name,
+        state: 'ok',
+        activity,
+        witness: response.witness || undefined,
+        id: response.header?.memberId,
+      };
     } catch (error) {
       report = failureOf(name, error);
     }

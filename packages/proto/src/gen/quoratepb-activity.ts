@@ -1453,6 +1453,7 @@ export interface TopResponse {
   leaseCount: number;
   quotas: ActivityQuota[];
   heldBack: ActivityHeldBack[];
+  witness?: string;
 }
 
 export function emptyTopResponse(): TopResponse {
@@ -1472,6 +1473,7 @@ export function emptyTopResponse(): TopResponse {
     leaseCount: 0,
     quotas: [],
     heldBack: [],
+    witness: '',
   };
 }
 
@@ -1491,6 +1493,7 @@ function assignTopResponse(m: TopResponse, init: Partial<TopResponse>): void {
   if (init.leaseCount !== undefined) m.leaseCount = init.leaseCount;
   if (init.quotas !== undefined) m.quotas = init.quotas;
   if (init.heldBack !== undefined) m.heldBack = init.heldBack;
+  if (init.witness !== undefined) m.witness = init.witness;
 }
 
 export function sizeTopResponse(m: TopResponse): number {
@@ -1594,6 +1597,11 @@ export function sizeTopResponse(m: TopResponse): number {
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
+  if (typeof (m.witness ?? '') !== 'string') throw wrongType('TopResponse.witness', 'a string', (m.witness ?? ''));
+  if ((m.witness ?? '').length !== 0) {
+    const length = stringSize((m.witness ?? ''));
+    n += 2 + varintSize(length) + length;
+  }
   return n;
 }
 
@@ -1668,6 +1676,11 @@ export function writeTopResponse(m: TopResponse, b: Buffer, start: number): numb
     b[p++] = 122;
     p = writeVarint(b, p, lengths.slots[lengths.next++] as number);
     p = writeActivityHeldBack(item, b, p);
+  }
+  if ((m.witness ?? '').length !== 0) {
+    b[p++] = 130;
+    b[p++] = 1;
+    p = writeString(b, p, (m.witness ?? ''));
   }
   return p;
 }
@@ -1867,8 +1880,19 @@ export function readTopResponse(m: TopResponse, b: Uint8Array, start: number, en
         p += l;
         break;
       }
+      case 130: {
+        let l = b[p] as number;
+        if (l < 128 && l < end - p) p++;
+        else {
+          l = readLength(b, p, end);
+          p = cursor.pos;
+        }
+        m.witness = readString(b, p, l);
+        p += l;
+        break;
+      }
       default: {
-        if (tag >>> 3 !== 0 && tag >>> 3 <= 15) throw wrongWireType(tag, 'quoratepb.TopResponse');
+        if (tag >>> 3 !== 0 && tag >>> 3 <= 16) throw wrongWireType(tag, 'quoratepb.TopResponse');
         p = skipField(b, p, end, tag);
       }
     }
@@ -1898,6 +1922,7 @@ export const TopResponse: MessageType<TopResponse> = /*#__PURE__*/ new MessageTy
     fieldInfo('lease_count', 'leaseCount', 13, 'int64'),
     fieldInfo('quotas', 'quotas', 14, 'message', 1, () => ActivityQuota),
     fieldInfo('held_back', 'heldBack', 15, 'message', 1, () => ActivityHeldBack),
+    fieldInfo('witness', 'witness', 16, 'string'),
   ],
 });
 

@@ -53,6 +53,8 @@ export interface WitnessStatus {
   readonly holder: Holder | undefined;
   readonly floor: Floor | undefined;
   readonly problem: WitnessProblem | undefined;
+  /** `problem` in one line of text, with the store's error or the cure. */
+  readonly reason: string | undefined;
   /** The peer's own problem, as it last reported it. */
   readonly peerProblem: WitnessProblem | undefined;
   /** One or two sentences for an operator, with the cure if there is one. */

@@ -36,6 +36,22 @@ test('a member that has moved, and reaches no quorum, says what works if all hav
   assert.doesNotMatch(reasonAt(1, false) + reasonAt(11, true), /moved/);
 });
 
+test('a member of a pair says why it does not go on alone', () => {
+  const reasonIn = (status: object): string => {
+    const member = {
+      memberId: 1n,
+      leaderId: () => 0n,
+      membership: { members: () => [memberOf(1), memberOf(2)] },
+      agreement: agreementOf(),
+      witnessStatus: () => ({ ...status, text: 'the reason' }),
+    };
+    return describeWait(member as never, { remotes: [], isConnected: () => false }, peerUrlsOf(1));
+  };
+  assert.match(reasonIn({ state: 'peer-is-holder' }), /is not connected; the reason$/);
+  assert.match(reasonIn({ state: 'unprotected', problem: 'unreachable' }), /; the reason$/);
+  assert.match(reasonIn({ state: 'not-a-pair' }), /is not connected$/);
+});
+
 test('a waiting member names whom it waits for, and logs that only when it lasts', async (t) => {
   const own = testProcess(t);
   const [stored, remotes, connected]: [ClusterMember[], ClusterMember[], bigint[]] = [[], [], []];

@@ -9,7 +9,7 @@ import { ALL_MOVED_ADVICE } from '../state/membership/replacement.ts';
 import { EXPLAIN_INTERVAL_MS, QUIET_WAIT_MS, REMINDER_INTERVAL_MS } from './limits.ts';
 import type { HealParts } from './parts.ts';
 
-type Waiter = Pick<MemberApi, 'memberId' | 'membership' | 'leaderId' | 'agreement'>;
+type Waiter = Pick<MemberApi, 'memberId' | 'membership' | 'leaderId' | 'agreement' | 'witnessStatus'>;
 
 export interface PeerLinks {
   /** The members that a joining member was told of, before its log names any. */
@@ -51,7 +51,10 @@ export function describeWait(
   const foreign = voters.filter(({ id }) => member.agreement.isForeign(id)).length;
   // The advice is for a member that was just restored, whose history has no ID yet. A history with an ID has had a quorum.
   const isOutvoted = voters.length - foreign < quorum && member.agreement.history()?.id === undefined;
-  const reason = [`waiting for ${what}`, ...absent].join('; ');
+  const witness = member.witnessStatus?.();
+  const whyNotAlone =
+    witness && (witness.state === 'peer-is-holder' || witness.problem) ? [witness.text] : [];
+  const reason = [`waiting for ${what}`, ...absent, ...whyNotAlone].join('; ');
   if (isOutvoted) return reason + OUTVOTED_ADVICE;
   const listed = members.find(({ id }) => id === member.memberId)?.peerURLs ?? peerURLs;
   if (hasQuorum || sharesUrl(listed, peerURLs)) return reason;

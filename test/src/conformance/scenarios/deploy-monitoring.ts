@@ -34,6 +34,12 @@ const CASES: Readonly<Record<string, readonly Series[]>> = {
     ['up', ENDS, ENDS, 'instance="b"'],
   ],
   QuorateNoLeader: [['etcd_server_has_leader', '1', '0']],
+  QuoratePairUnprotected: [
+    ['quorate_witness_state', '1', '0', 'state="protected"'],
+    ['quorate_witness_state', '1', '0', 'state="not-a-pair"'],
+    ['quorate_witness_state', '0', '1', 'state="unprotected"'],
+  ],
+  QuorateServingAlone: [['quorate_witness_alone', '0', '1']],
   QuorateFrequentElections: [['etcd_server_leader_changes_seen_total', '9', '0+1']],
   QuorateAlarm: [['etcd_debugging_server_alarms', '0', '1']],
   QuorateMembersDiffer: [
@@ -109,6 +115,37 @@ const NO_SERIES_TEST = {
   ],
 };
 
+/** One member of a pair is down. Only the alerts named may fire. */
+function pairTest(survivor: 'holder' | 'peer-is-holder', alerts: readonly string[]): object {
+  const isHolder = Number(survivor === 'holder');
+  const values = {
+    'up{instance="a",': 1,
+    'up{instance="b",': 0,
+    'etcd_server_has_leader{instance="a",': isHolder,
+    'quorate_witness_alone{instance="a",': isHolder,
+    [`quorate_witness_state{instance="a",state="${survivor}",`]: 1,
+  };
+  return {
+    interval: '1m',
+    input_series: Object.entries(values).map(([start, value]) => ({
+      series: `${start}job="quorate"}`,
+      values: `${value}+0x20`,
+    })),
+    promql_expr_test: [
+      {
+        expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: '20m',
+        exp_samples: alerts.map((alert) => ({ labels: `{alertname="Quorate${alert}"}`, value: 1 })),
+      },
+    ],
+  };
+}
+
+const PAIR_TESTS = [
+  pairTest('holder', ['MemberDown', 'PairUnprotected', 'ServingAlone']),
+  pairTest('peer-is-holder', ['MemberDown', 'PairUnprotected', 'MajorityDown', 'NoLeader']),
+];
+
 /** What remains of a query without its labels, ranges, operators and function names. */
 function metricsOf(query: string): string[] {
   return (
@@ -117,7 +154,7 @@ function metricsOf(query: string): string[] {
   );
 }
 
-/** Scrapes a member that has a certificate, backups, an archive, a quota, a peer, an alarm and a v2 key, since some metrics need them. */
+/** Scrapes a member that has a certificate, backups, an archive, a witness, a quota, a peer, an alarm and a v2 key, since some metrics need them. */
 async function scrape(): Promise<string> {
   const names = { commonName: 'member', alternativeNames: ['IP:127.0.0.1'] };
   const { cert, key } = new CertificateAuthority('.', 'ca').issue('member', names);
@@ -125,6 +162,7 @@ async function scrape(): Promise<string> {
     '--backup-dir=backups',
     '--prefix-quota=/a/=1MiB',
     `--archive-url=file://${resolve('archive')}`,
+    `--witness-url=file://${resolve('.')}`,
     `--cert-file=${cert}`,
     `--key-file=${key}`,
     '--listen-metrics-urls=https://127.0.0.1:2381',
@@ -173,7 +211,7 @@ export const monitoring: Scenario = {
     ]);
 
     check('each alert fires for a faulty cluster and not for a healthy one');
-    const tests = [...alerts.map(({ alert }) => ruleTest(alert)), NO_SERIES_TEST];
+    const tests = [...alerts.map(({ alert }) => ruleTest(alert)), NO_SERIES_TEST, ...PAIR_TESTS];
     await run('promtool', ['test', 'rules', writeDocuments('tests.yaml', { rule_files: [ALERTS], tests })]);
 
     check('a member exports every metric that they use');

@@ -33,6 +33,8 @@ function allowedMember(member: MemberFacts, filter: (page: string) => string): M
     hashError: hashError && allowedError(hashError),
     statusErrors: member.statusErrors?.map(allowedError),
     waiting: waiting && { state: waiting.state, reason: 'see its log' },
+    // It may name a bucket or a path. The report then gives the problem's name from the metrics.
+    witnessReason: undefined,
     read: read && 'error' in read ? { error: allowedError(read.error) } : read,
     commandLine: commandLine && allowedFlags(commandLine),
     // Needs no filtering: the names come from the flag table, and the values have been parsed.

@@ -88,13 +88,16 @@ function combine(reports: readonly Report[]) {
   const distinct = reports.filter(({ id }, at) => reports.findIndex((other) => other.id === id) === at);
   const activity = mergeActivity(distinct.flatMap((report) => report.activity ?? []));
   const problems = reports.filter(({ state }) => state !== 'ok').map(problemOf);
-  return { activity, notes: [...problems, ...notesOn(activity)] };
+  const witness = distinct.flatMap(({ name, witness }) =>
+    witness ? printable(`${name}: witness: ${witness}`) : [],
+  );
+  return { activity, notes: [...problems, ...witness, ...notesOn(activity)] };
 }
 
 function print(reports: readonly Report[], { isJson, sortBy, maxRows }: TopOptions): void {
   const { activity, notes } = combine(reports);
   if (isJson) {
-    const members = reports.map(({ name, state, error }) => ({ name, state, error }));
+    const members = reports.map(({ name, state, error, witness }) => ({ name, state, error, witness }));
     const ranked = (['prefixes', 'users', 'clients', 'methods'] as const).map((table) => [
       table,
       rank(activity[table], sortBy),

@@ -46,7 +46,8 @@ export function statusOf(
   else if (isHolder) state = 'holder';
   const status = { state, isAlone, holder: current?.holder, floor: current?.floor, problem, peerProblem };
   const details = { peer: peer ?? 0n, recordName: client.recordName, error: client.error };
-  return { ...status, text: explain(status, details) };
+  const reason = problem && PROBLEMS[problem](details).replace(/\s+/g, ' ');
+  return { ...status, reason, text: explain({ ...status, reason }, details) };
 }
 
 /** Logs each status that lasts. Brief ones are normal while members start and stop. */
@@ -73,10 +74,9 @@ export class StatusLog {
 }
 
 function explain(status: Omit<WitnessStatus, 'text'>, details: Details): string {
-  const { state, problem, peerProblem, holder, isAlone } = status;
+  const { state, peerProblem, holder, isAlone, reason } = status;
   const peer = `member ${hex64(details.peer)}`;
   const since = holder === undefined ? '' : ` since ${new Date(holder.sinceMs).toISOString()}`;
-  const reason = problem && PROBLEMS[problem](details);
   const also = reason === undefined ? '' : `. Also, ${reason}`;
   switch (state) {
     case 'not-a-pair':

@@ -16,7 +16,7 @@ import { reportRequests } from './requests.ts';
 import { reportSpace } from './space.ts';
 import { reportWatchers } from './watchers.ts';
 
-type ActivityContext = V3Context<'kv' | 'lease' | 'revision' | 'v2' | 'prefixQuotas'>;
+type ActivityContext = V3Context<'kv' | 'lease' | 'revision' | 'v2' | 'prefixQuotas' | 'witnessStatus'>;
 
 const scanRunning = new EtcdError(
   GrpcCode.ResourceExhausted,
@@ -34,6 +34,7 @@ export function registerActivity(dispatcher: Dispatcher, context: ActivityContex
       ...reportHeldBack(context.queues.heldBack, { showsV2 }),
       ...(yield* reportLeases(member.lease.owned())),
       quotas: reportQuotas(member),
+      witness: member.witnessStatus?.()?.text ?? '',
     });
     return TopResponse.encode(report);
   }
