@@ -1,0 +1,43 @@
+// Observes a pair with a witness from outside: through its members' peer ports, and in its bucket.
+import assert from 'node:assert/strict';
+import { eventually } from '@quorate/base/testing';
+import type { TestMember } from './member.ts';
+
+type Peer = Pick<TestMember, 'peerURL'>;
+
+interface WitnessReport {
+  readonly mayHold: boolean;
+  readonly problem?: string;
+  readonly registration?: { readonly id: string };
+}
+
+/** The fields of the record that tests need. IDs are hexadecimal. */
+export interface WitnessRecord {
+  readonly registration: { readonly id: string };
+  readonly holder?: { readonly id: string };
+}
+
+/** The witness's part of a plaintext member's peer report. */
+export async function witnessReportOf({ peerURL }: Peer): Promise<WitnessReport | undefined> {
+  const response = await fetch(`${peerURL}/members/history`, { signal: AbortSignal.timeout(5000) });
+  assert.equal(response.status, 200);
+  return ((await response.json()) as { witness?: WitnessReport }).witness;
+}
+
+/** Waits until each member reports that it could go on alone, and that it does not hold the record. */
+export async function untilProtected(pair: readonly Peer[]): Promise<void> {
+  await eventually('the pair to be protected', 60_000, async () => {
+    const reports = await Promise.all(pair.map(witnessReportOf));
+    const isProtected = reports.every(
+      (report) => report?.registration !== undefined && !report.mayHold && report.problem === undefined,
+    );
+    assert.ok(isProtected, JSON.stringify(reports));
+    return true;
+  });
+}
+
+/** @param objects those of a bucket that one cluster uses */
+export function recordIn(objects: ReadonlyMap<string, Uint8Array>): WitnessRecord | undefined {
+  const bytes = [...objects].find(([key]) => key.endsWith('.record'))?.[1];
+  return bytes && (JSON.parse(Buffer.from(bytes).toString().split('\n')[1] ?? '') as WitnessRecord);
+}
