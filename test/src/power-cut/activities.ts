@@ -109,6 +109,26 @@ export const ACTIVITIES = {
       return () => hasFile(joiner, '.', /^joining-/);
     },
   },
+
+  /** Needs a witness. A cut after it falls among writes that were committed alone. */
+  'taking the record': {
+    windowMs: 2 * DELAY_MS,
+    async provoke({ site, member }) {
+      await site.leaveAlone(member);
+      return () => site.isRecordChanging;
+    },
+  },
+
+  /** Needs a witness. */
+  'giving the record back': {
+    windowMs: 2 * DELAY_MS,
+    async provoke({ site, member, writes }) {
+      const peer = await site.leaveAlone(member);
+      await writes(100);
+      site.start(peer);
+      return () => site.isRecordChanging;
+    },
+  },
 } satisfies Record<string, Activity>;
 
 export type ActivityName = keyof typeof ACTIVITIES;

@@ -1,9 +1,9 @@
-// A short selection of the cuts that main.ts makes, and two controls, in which writes must be lost.
+// A short selection of the cuts that main.ts makes, and three controls, in which writes must be lost.
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { test } from 'node:test';
-import { temporaryDirectory } from '../harness/process.ts';
+import { type TestContext, test } from 'node:test';
+import { scratch } from '../archive/tools.ts';
 import { projectRoot } from '../harness/tools.ts';
 import type { ActivityName } from './activities.ts';
 import type { Cut } from './cut.ts';
@@ -22,6 +22,16 @@ const RUNS: readonly PowerCuts[] = [
   { members: 1, speed: 'slow writes and syncs', cuts: during('writes', 'writes') },
   { members: 3, speed: 'fast syncs', cuts: during('snapshot installation') },
   { members: 3, speed: 'slow syncs', cuts: during('writes') },
+  {
+    members: 2,
+    hasWitness: true,
+    speed: 'fast syncs',
+    cuts: [
+      ...during('writes', 'taking the record'),
+      ['after', 'taking the record'],
+      ['after', 'giving the record back'],
+    ],
+  },
 ];
 
 for (const run of RUNS) {
@@ -42,17 +52,20 @@ test('the settings for small devices lose no acknowledged write', options, async
 
 const SYNC = 'files.fdatasyncSync(descriptor);';
 
-/** Copies the build, and makes the sync of the WAL's thread depend on a condition. @returns its `bin/etcd` */
-function buildThatSyncsIf(condition: string, directory: string): string {
+const WITNESS_SYNC = 'sync=directory=>syncDirectoryAsync(nodeDisk,directory)';
+const LOSS = /^AssertionError.*(revision went back|is lost|which nobody just wrote)/m;
+
+/** Copies the build, and replaces a piece of its code. @returns its `bin/etcd` */
+function changedBuild(t: TestContext, code: string, replacement: string): string {
+  const directory = scratch(t);
   for (const path of ['bin', 'dist', 'package.json'])
     cpSync(join(projectRoot, path), join(directory, path), { recursive: true });
   symlinkSync(join(projectRoot, 'node_modules'), join(directory, 'node_modules'));
   const files = readdirSync(join(directory, 'dist', 'commands'))
     .map((name) => join(directory, 'dist', 'commands', name))
-    .filter((file) => file.endsWith('.js') && readFileSync(file, 'utf8').includes(SYNC));
-  assert.notEqual(files.length, 0, 'sync-server.ts has changed; update SYNC in this test');
-  for (const file of files)
-    writeFileSync(file, readFileSync(file, 'utf8').replace(SYNC, `if (${condition}) ${SYNC}`));
+    .filter((file) => file.endsWith('.js') && readFileSync(file, 'utf8').includes(code));
+  assert.notEqual(files.length, 0, `the build no longer has ${code}; update this test`);
+  for (const file of files) writeFileSync(file, readFileSync(file, 'utf8').replace(code, replacement));
   return join(directory, 'bin', 'etcd');
 }
 
@@ -67,14 +80,25 @@ const CONTROLS = [
 
 for (const { fault, speed, condition } of CONTROLS) {
   test(`control: writes are lost if the WAL's thread ${fault}`, options, async (t) => {
-    const directory = temporaryDirectory();
-    t.after(directory.dispose);
-    const etcd = buildThatSyncsIf(condition, directory.path);
+    const etcd = changedBuild(t, SYNC, `if (${condition}) ${SYNC}`);
     // The run ends at the first loss.
     const cuts = Array<Cut>(10).fill(['during', 'writes']);
     await assert.rejects(runPowerCuts({ members: 1, speed, cuts, etcd }), ({ message }: Error) => {
       t.diagnostic(message.match(/^(cut|missed|AssertionError).*/gm)?.join('; ') ?? '');
-      return /^AssertionError.*(revision went back|is lost|which nobody just wrote)/m.test(message);
+      return LOSS.test(message);
     });
   });
 }
+
+test(
+  "control: writes that were committed alone are lost if the witness's directory is not synced",
+  options,
+  async (t) => {
+    const etcd = changedBuild(t, WITNESS_SYNC, 'sync=async()=>{}');
+    const cuts = Array<Cut>(3).fill(['after', 'taking the record']);
+    await assert.rejects(
+      runPowerCuts({ members: 2, hasWitness: true, speed: 'fast syncs', cuts, etcd }),
+      ({ message }: Error) => LOSS.test(message),
+    );
+  },
+);

@@ -24,6 +24,8 @@ export interface PowerCuts {
   readonly cuts: readonly Cut[];
   /** Whether the cuts begin on a store with thousands of scattered free pages. */
   readonly isFragmented?: boolean;
+  /** Whether the members are a pair with a directory as its witness. */
+  readonly hasWitness?: boolean;
   /** More flags for every member. */
   readonly flags?: readonly string[];
   /** The `bin/etcd` of another build. */
