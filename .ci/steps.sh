@@ -192,6 +192,7 @@ mutations() { simulate --mutations; }
 robustness() {
   offline npm run --silent robustness -- --minutes 1 --members 3 --features all
   offline npm run --silent robustness -- --minutes 0.25 --members 3 --go 1 --newer-go
+  offline npm run --silent robustness -- --minutes 0.75 --witness
 }
 
 # Real members whose limits are small, for the code that the simulator does not run.
@@ -206,6 +207,7 @@ more_robustness() {
   offline npm run --silent robustness -- --minutes 0.5 --members 5 --network loopback
   offline npm run --silent robustness -- --minutes 0.25 --members 3 --go 2
   offline npm run --silent robustness -- --minutes 0.25 --members 3 --go 1
+  offline npm run --silent robustness -- --minutes 4 --witness --features all
 }
 
 conformance() {

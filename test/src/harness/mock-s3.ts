@@ -10,6 +10,13 @@ const HANG_POLL_MS = 10;
 
 const etagOf = (bytes: Uint8Array): string => createHash('md5').update(bytes).digest('hex');
 
+export interface MockS3Options {
+  /** A local address, if not loopback. */
+  readonly host?: string;
+  /** Those of another server, to serve the same bucket. */
+  readonly objects?: Map<string, Uint8Array>;
+}
+
 export class MockS3 {
   /** The variables that a client needs. */
   readonly environment = {
@@ -18,7 +25,7 @@ export class MockS3 {
     AWS_SESSION_TOKEN: '',
   };
   /** By key, which includes the prefix. */
-  readonly objects = new Map<string, Uint8Array>();
+  readonly objects: Map<string, Uint8Array>;
   /** Every request that has arrived, also during an outage. */
   requests = 0;
   ignoresConditions = false;
@@ -34,10 +41,17 @@ export class MockS3 {
     this.#serve(request, response).catch(() => response.destroy());
   });
 
+  private constructor(objects: Map<string, Uint8Array>) {
+    this.objects = objects;
+  }
+
   /** @param scope a test's context, which stops the server at its end */
-  static async start(scope?: { after(hook: () => void): void }): Promise<MockS3> {
-    const mock = new MockS3();
-    await once(mock.#server.listen(0, '127.0.0.1'), 'listening');
+  static async start(
+    scope?: { after(hook: () => void): void },
+    { host = '127.0.0.1', objects = new Map() }: MockS3Options = {},
+  ): Promise<MockS3> {
+    const mock = new MockS3(objects);
+    await once(mock.#server.listen(0, host), 'listening');
     scope?.after(() => mock.stop());
     return mock;
   }
@@ -48,7 +62,7 @@ export class MockS3 {
 
   /** @param port that of a `Relay` to this server, to cut off one client */
   url(prefix: string, port: number = this.port): string {
-    return `s3://${BUCKET}/${prefix}?endpoint=http://127.0.0.1:${port}`;
+    return `s3://${BUCKET}/${prefix}?endpoint=http://${(this.#server.address() as AddressInfo).address}:${port}`;
   }
 
   stop(): void {

@@ -72,3 +72,18 @@ test('time in which the machine was busy is not held against the cluster', () =>
   availability.ticked(50, 3);
   assert.equal(availability.waitingMs, 50);
 });
+
+test('one member of a pair owes a write only while its witness is available to it', () => {
+  const { availability, at } = setUp();
+  availability.changed([a], 2, FAIR, false);
+  at(1000);
+  assert.equal(availability.waitingMs, 0);
+  const partition = { cuts: new Set([linkName('a', 'b')]), impaired: new Map() };
+  availability.changed([a, b], 2, partition, false, [b]);
+  at(1500);
+  availability.changed([b], 2, FAIR, false, [b]);
+  at(3000);
+  assert.equal(availability.waitingMs, 2000);
+  availability.changed([b], 2, FAIR, false);
+  assert.equal(availability.acknowledged(), undefined);
+});

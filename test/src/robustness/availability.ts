@@ -1,6 +1,6 @@
 // Measures how long a cluster that has a quorum accepts no writes. It picks a majority of members that are running, listening,
 // not paused and connected to each other. While that majority stays intact, a write must be acknowledged soon. Nothing is
-// measured while links or disks are deliberately slow.
+// measured while links or disks are deliberately slow. One member of a pair is a quorum while its witness is available to it.
 
 import { type Conditions, linkName } from './network.ts';
 
@@ -33,16 +33,27 @@ export class Availability {
     this.#nowMs = nowMs;
   }
 
-  /** Something about members or links has changed. */
-  changed(up: readonly Voter[], size: number, conditions: Conditions, isSlow: boolean): void {
+  /**
+   * Something about members or links has changed.
+   * @param witnessed those of `up` that must be able to go on alone
+   */
+  changed(
+    up: readonly Voter[],
+    size: number,
+    conditions: Conditions,
+    isSlow: boolean,
+    witnessed: readonly Voter[] = [],
+  ): void {
+    const isQuorum = (members: readonly Voter[]): boolean =>
+      members.length > size / 2 || members.some((member) => witnessed.includes(member));
     const hears: Hears = (a, b) =>
       !conditions.cuts.has(linkName(a.name, b.name)) && !conditions.cuts.has(linkName(b.name, a.name));
-    const now = largestClique(up, hears);
+    const clique = largestClique(up, hears);
+    const now = isQuorum(clique) ? clique : witnessed.slice(0, 1);
     const before = up.filter((member) => this.#majority.get(member.name) === member.life);
-    const isWhole =
-      this.#majority.size > size / 2 && before.length === this.#majority.size && isClique(before, hears);
+    const isWhole = isQuorum(before) && before.length === this.#majority.size && isClique(before, hears);
     const picked = isWhole && now.length <= before.length ? before : now;
-    const isMeasured = picked.length > size / 2 && !isSlow;
+    const isMeasured = isQuorum(picked) && !isSlow;
     this.#majority = new Map(picked.map((member) => [member.name, member.life]));
     if (isWhole && isMeasured && this.#isMeasured) return;
     this.#isMeasured = isMeasured;
@@ -73,6 +84,11 @@ export class Availability {
     if (gap !== undefined) this.gaps.push(gap);
     this.#restart();
     return gap;
+  }
+
+  /** Whether a write is expected. */
+  get isMeasured(): boolean {
+    return this.#isMeasured;
   }
 
   /** The time without a write so far, minus the time in which the machine was too busy for a verdict; 0 if no write is expected. */

@@ -3,6 +3,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
+import { until } from '@quorate/base/testing';
 import type { EtcdClient } from '@quorate/client';
 import type { StatusResponse } from '@quorate/proto';
 import { eventually, type MemberKind, sleep } from '../harness/cluster.ts';
@@ -10,6 +11,7 @@ import { initialCluster } from '../harness/member.ts';
 import { ignoresRequest } from '../harness/member-checks.ts';
 import type { SmallBuild } from '../harness/small-build.ts';
 import { Availability } from './availability.ts';
+import { Bucket } from './bucket.ts';
 import { clockEnvironment, clockFile } from './clock-trouble.ts';
 import { RobustMember } from './member.ts';
 import { type Conditions, FAIR, type Impairment, type Network } from './network.ts';
@@ -19,6 +21,7 @@ import type { World } from './world.ts';
 
 const HANG_MS = 30_000;
 const CALL_TIMEOUT_MS = 2000;
+const PROTECTION_MS = 60_000;
 /** Go etcd 3.4 keeps a fixed number of entries for slow followers. Quorate members keep few, so that followers need snapshots. */
 const CATCH_UP_ENTRIES = '50';
 
@@ -37,6 +40,8 @@ export class RobustCluster {
   readonly members: RobustMember[] = [];
   readonly network: Network;
   readonly availability: Availability;
+  /** The witness, if the members are a pair that has one. */
+  readonly bucket: Bucket | undefined;
   readonly hasClocks: boolean;
   readonly hasSlowWrites: boolean;
   readonly #world: World;
@@ -59,6 +64,7 @@ export class RobustCluster {
       readonly hasClocks: boolean;
       readonly hasVolumes: boolean;
       readonly hasSlowWrites: boolean;
+      readonly hasWitness: boolean;
     },
   ) {
     this.#world = world;
@@ -68,6 +74,7 @@ export class RobustCluster {
     this.hasClocks = options.hasClocks;
     this.hasSlowWrites = options.hasSlowWrites;
     this.#hasVolumes = options.hasVolumes;
+    this.bucket = options.hasWitness ? new Bucket() : undefined;
     this.availability = new Availability(() => world.nowMs());
   }
 
@@ -94,6 +101,7 @@ export class RobustCluster {
         environment['LD_PRELOAD'] = `${environment['LD_PRELOAD'] ?? ''} ${library}`;
         environment['SLOW_WRITES_FILE'] = slowWrites.file;
       }
+      const s3 = await this.bucket?.serve(name, this.network.ownHost);
       const member = new RobustMember({
         name,
         kind,
@@ -102,10 +110,13 @@ export class RobustCluster {
         volume,
         network: this.network,
         logDirectory: join(this.#directory, 'logs'),
-        environment,
+        environment: { ...environment, ...s3?.environment },
         slowWrites,
       });
-      member.featureFlags = deployment.configure(member);
+      member.featureFlags = [
+        ...deployment.configure(member),
+        ...(s3 ? [`--witness-url=${s3.url('pair')}`] : []),
+      ];
       member.onExit = (reason) => this.#exited(member, reason);
       this.members.push(member);
     }
@@ -215,7 +226,27 @@ export class RobustCluster {
       this.#listening.get(member) === member.life &&
       !troubles.some(({ ill }) => ill.has(member));
     const isSlow = troubles.some((trouble) => trouble.isSlow);
-    this.availability.changed(this.members.filter(isUp), this.members.length, this.#conditions(), isSlow);
+    const up = this.members.filter(isUp);
+    const witnessed = up.filter((member) => this.bucket?.isAvailableTo(member));
+    this.availability.changed(up, this.members.length, this.#conditions(), isSlow, witnessed);
+  }
+
+  /** Waits for a write that is sent from now on, for as long as one is expected. @returns whether one was acknowledged */
+  async writes(): Promise<boolean> {
+    const { availability } = this;
+    // Each member's probe may still get the response to an earlier write.
+    const goal = availability.gaps.length + this.members.length + 1;
+    while (availability.gaps.length < goal) {
+      if (!availability.isMeasured || this.#world.violation !== undefined) return false;
+      await sleep(20);
+    }
+    return true;
+  }
+
+  /** Waits until a pair has registered, and nobody holds its record. @throws Error when that takes too long */
+  async protected(): Promise<void> {
+    await until(() => this.bucket?.isFree !== false || this.#world.violation !== undefined, PROTECTION_MS);
+    this.changed();
   }
 
   /** Starts every member that is down. */
@@ -276,13 +307,18 @@ export class RobustCluster {
   #serves(member: RobustMember, timeoutMs: number): Promise<boolean> {
     return eventually(`${member.name} to serve`, timeoutMs, async () => {
       if (this.#world.violation !== undefined) return true;
-      await this.call([member], (client) => client.kv.get('health', { timeoutMs: CALL_TIMEOUT_MS }));
+      const { header } = await this.call([member], (client, timeoutMs) =>
+        client.kv.range({ key: Buffer.from('health') }, { timeoutMs }),
+      );
+      this.bucket?.identify(member, header?.memberId ?? 0n);
       return true;
     });
   }
 
   /** Removes a member from the cluster and adds it again without its data. */
   async replace(member: RobustMember): Promise<void> {
+    await this.protected();
+    this.bucket?.endRegistration();
     const others = this.members.filter((one) => one !== member && one.running && !one.isPaused);
     const id = await eventually(`${member.name} to tell its ID`, 120_000, async () => {
       const { header } = await this.status(member);
@@ -320,6 +356,8 @@ export class RobustCluster {
   /** Restarts a member without its data. With --self-heal, it replaces itself. */
   async wipe(member: RobustMember): Promise<void> {
     await this.healthy();
+    await this.protected();
+    this.bucket?.endRegistration();
     await this.kill(member);
     member.volume.wipe();
     this.startMember(member);
@@ -335,6 +373,7 @@ export class RobustCluster {
     await Promise.all(this.members.map((member) => member.dispose()));
     for (const member of this.members)
       this.#world.count('snapshots installed', member.countInLog('applying snapshot'));
+    this.bucket?.dispose();
     await sleep(10);
     for (const { volume } of this.members) await volume.dispose(keep);
     await this.network.dispose();

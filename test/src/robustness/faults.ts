@@ -30,9 +30,12 @@ const needs =
   (trouble: LinkTrouble) =>
   ({ network }: RobustCluster): boolean =>
     network.can.has(trouble);
+const hasWitness = ({ bucket }: RobustCluster): boolean => bucket !== undefined;
 const hasVolumes = ({ members }: RobustCluster): boolean => members.every(({ volume }) => volume.isOwn);
 /** The failed syncs that are tolerated from a member that is about to exit. */
 const FORGIVEN_SYNCS = 3;
+/** Long enough for a member without its peer to try to take the record. */
+const TAKING_MS = 2000;
 const NOTHING: Heal = async () => {};
 
 function cutsBetween(
@@ -124,6 +127,44 @@ async function slowWrites(
     for (const victim of victims) world.count(`slow writes: ${kind}`, victim.slowWrites?.stop() ?? 0);
     return heal();
   };
+}
+
+/** Cuts off one member or both from the witness. Requests that hang are applied when the outage ends. */
+function bucketOutage(cluster: RobustCluster, { draw, victim }: Strike): Heal {
+  const kind = draw.pick(['hang', 'refuse'] as const);
+  const victims = draw.chance(0.5) ? [victim] : cluster.members;
+  const ends = victims.map((member) => cluster.bucket?.cutOff(member, kind));
+  cluster.changed();
+  return async () => {
+    for (const end of ends) end?.();
+    cluster.changed();
+  };
+}
+
+/** Kills, stops, freezes or isolates a member. */
+async function takeAway(
+  cluster: RobustCluster,
+  victim: RobustMember,
+  draw: Draw,
+  world: World,
+): Promise<Heal> {
+  const way = draw.pick(['killed', 'stopped', 'frozen', 'isolated'] as const);
+  world.trace('fault', `${victim.name} is ${way}`);
+  if (way === 'isolated') return cut(cluster, (from, to) => from === victim || to === victim);
+  if (way === 'frozen') {
+    cluster.pause(victim);
+    return async () => cluster.resume(victim);
+  }
+  await (way === 'killed' ? cluster.kill(victim) : cluster.stop(victim));
+  return async () => cluster.startMember(victim);
+}
+
+/** Takes a member of a protected pair away, until writes go on. */
+async function failOver(cluster: RobustCluster, { draw, victim }: Strike, world: World): Promise<Heal> {
+  await cluster.protected();
+  const heal = await takeAway(cluster, victim, draw, world);
+  if (await cluster.writes()) world.count('failovers');
+  return heal;
 }
 
 export const FAULTS = {
@@ -370,12 +411,57 @@ export const FAULTS = {
       return async () => cluster.setClock(victim, 0);
     },
   },
+  failover: { weight: 8, possible: hasWitness, strike: failOver },
+  /** The first member to fail returns while the other is down. It lacks writes, so it must not serve. */
+  holderKilled: {
+    weight: 5,
+    possible: hasWitness,
+    strike: async (cluster, strike, world) => {
+      const heal = await failOver(cluster, strike, world);
+      const restart = await killAll(cluster, others(cluster, strike.victim));
+      await heal();
+      await sleep(TAKING_MS);
+      return restart;
+    },
+  },
+  bucket: {
+    weight: 3,
+    possible: hasWitness,
+    strike: async (cluster, strike) => bucketOutage(cluster, strike),
+  },
+  /** The outage ends first or last, so a late write may meet a member that is alone, or a pair that is whole again. */
+  bucketAndMember: {
+    weight: 6,
+    possible: hasWitness,
+    strike: async (cluster, strike, world) => {
+      const { draw } = strike;
+      const heals = [
+        bucketOutage(cluster, strike),
+        await takeAway(cluster, draw.pick(cluster.members), draw, world),
+      ];
+      await sleep(TAKING_MS);
+      return async () => {
+        for (const heal of draw.chance(0.5) ? heals : heals.reverse()) {
+          await heal();
+          await cluster.writes();
+        }
+      };
+    },
+  },
 } as const satisfies Record<string, Fault>;
 
 export type FaultKind = keyof typeof FAULTS;
 export const FAULT_KINDS = Object.keys(FAULTS) as FaultKind[];
 
-const ALONGSIDE: readonly FaultKind[] = ['isolateLeader', 'oneWay', 'oneLink', 'delay', 'loss', 'compaction'];
+const ALONGSIDE: readonly FaultKind[] = [
+  'isolateLeader',
+  'oneWay',
+  'oneLink',
+  'delay',
+  'loss',
+  'compaction',
+  'bucket',
+];
 
 export interface FaultTimes {
   readonly meanDurationMs: number;
@@ -437,6 +523,8 @@ export class Faults {
       const heals = [await this.#strike(number++, durationMs, this.#weights)];
       if (times.chance(0.2)) heals.push(await this.#strike(number++, durationMs, this.#alongside));
       await this.#wait(durationMs);
+      // Most faults are shorter than the limit for liveness, so half of a pair's last until it has served during them.
+      if (hasWitness(this.#cluster) && times.chance(0.5)) await this.#cluster.writes();
       await this.#heal(heals.reverse());
     }
   }

@@ -12,6 +12,7 @@ const TIMELINE_LINES = 60;
 const HELP = `npm run robustness -- [options]
   --minutes M     duration (default 1)
   --members N     cluster size (default 3)
+  --witness       run a pair whose witness is a bucket
   --seed S        seed of the features, faults and operations
   --features a,b  turn on only these: ${SWITCHES.join(' ')} audit=LEVEL;
                   or all, none, or pairs for ${EVERY_PAIR.length} runs that cover every pair
@@ -29,6 +30,7 @@ const { values } = parseArgs({
   options: {
     minutes: { type: 'string', default: '1' },
     members: { type: 'string', default: '3' },
+    witness: { type: 'boolean', default: false },
     seed: { type: 'string' },
     go: { type: 'string' },
     mixed: { type: 'boolean', default: false },
@@ -56,13 +58,14 @@ if (values.help) {
   process.stdout.write(HELP);
   process.exit(0);
 }
-const count = Number(values.members);
+const count = values.witness ? 2 : Number(values.members);
 const goCount = values.go !== undefined ? Number(values.go) : values.mixed ? Math.ceil(count / 3) : 0;
 const seed = values.seed !== undefined ? Number(values.seed) : randomInt(1e9);
 const faults = values.faults?.split(',') ?? FAULT_KINDS;
 const { network } = values;
 if (!(count >= 1 && count <= 9) || !(goCount >= 0 && goCount <= count))
   fail('--members must be from 1 to 9, and --go at most that');
+if (values.witness && goCount > 0) fail('--witness excludes Go members');
 if (!Number.isSafeInteger(seed)) fail('--seed must be an integer');
 if (!faults.every(isFault)) fail(`unknown fault in ${faults.join()}`);
 if (network !== 'auto' && network !== 'namespaces' && network !== 'loopback')
@@ -93,6 +96,7 @@ for (const [at, features] of runs.entries()) {
     faults,
     network,
     smallLimits: values['small-limits'],
+    witness: values.witness,
     keep: values.keep,
     signal: interrupted.signal,
     ...(values.trace ? { onTrace: (line: string) => process.stdout.write(`${line}\n`) } : {}),

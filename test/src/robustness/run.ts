@@ -56,6 +56,8 @@ export interface RunOptions {
   readonly network?: 'auto' | 'namespaces' | 'loopback';
   /** Whether each Quorate member runs a build with small limits of its own. Snapshots and defragmentations then precede the run. */
   readonly smallLimits?: boolean;
+  /** Whether the members, which must be two of Quorate, have a bucket as their witness. */
+  readonly witness?: boolean;
   readonly v3Clients?: number;
   readonly v2Clients?: number;
   /** Keeps timeline, logs and data of a run that passes, too. */
@@ -108,6 +110,7 @@ export async function runRobustness(options: RunOptions): Promise<RunResult> {
     snapshotCount: draw.pick([100, 300, 1000]),
     hasVolumes: DISK_FAULTS.some((kind) => (options.faults ?? FAULT_KINDS).includes(kind)),
     hasClocks: canStepClocks && (options.faults ?? FAULT_KINDS).includes('clock'),
+    hasWitness: options.witness === true,
     hasSlowWrites:
       canSlowWrites &&
       (options.faults ?? FAULT_KINDS).some((kind) => kind === 'slowWrites' || kind === 'snapshots'),
@@ -218,6 +221,7 @@ class Run {
       const load = [...this.#v3, ...this.#v2].map((client) => this.#watched(client.run()));
       if (this.#durationMs >= LONG_RUN_MS || this.#hasSmallLimits)
         await this.#watched(this.#faults.once('snapshots', LONG_RUN_MS));
+      await this.#watched(this.#faults.once('holderKilled', 0));
       if (this.#hasSmallLimits) await this.#maintainers[0]?.visitAll();
       load.push(...this.#maintainers.map((maintainer) => this.#watched(maintainer.run())));
       const troubled = this.#watched(this.#faults.run());
@@ -255,6 +259,8 @@ class Run {
   }
 
   #tend(): void {
+    // The record's holder may have changed.
+    if (this.#cluster.bucket !== undefined) this.#cluster.changed();
     for (const follower of this.#followers) follower.tend();
     const { waitingMs } = this.#cluster.availability;
     if (waitingMs > LIVENESS_LIMIT_MS)
@@ -282,6 +288,7 @@ class Run {
     await order('every member to take writes', async () =>
       this.#probes.every((probe, at) => probe.acknowledged > (before[at] ?? 0)) ? true : undefined,
     );
+    await this.#watched(this.#cluster.protected());
     await order('every stream to deliver', async () => this.#streams.assertProgress(healedMs));
     await this.#streams.stop();
     const key = Buffer.from(QUEUE_PREFIX);
