@@ -18,7 +18,7 @@ export {
   inspectMember,
   surveyInspected,
 } from './repair/inspect.ts';
-export { checkSurvivor, recoverSurvivor } from './repair/lost-quorum.ts';
+export { aloneWritesOf, checkSurvivor, recoverSurvivor } from './repair/lost-quorum.ts';
 export type { QuorumRecovery, RepairReport } from './repair/repair.ts';
 export { repairMember } from './repair/repair.ts';
 export { restoreSnapshot } from './restore/restore-snapshot.ts';

@@ -18,6 +18,7 @@ export type { PeerReceiver, PeerTransport } from './contracts/transport.ts';
 export type { StoredObject, WitnessStore } from './contracts/witness-store.ts';
 export { copyMember } from './datadir/copy-member.ts';
 export { type DataPaths, dataPaths, lockDataDir } from './datadir/data-dir.ts';
+export { describeAloneWrites } from './datadir/evidence/lost-holder.ts';
 export { contentsOf } from './datadir/evidence/sibling-rules.ts';
 export { expectNoLoss, takeInventory } from './datadir/inventory.ts';
 export { LogDoubt } from './datadir/log-doubt.ts';

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { hex64 } from '@quorate/base';
 import {
+  aloneWritesOf,
   checkSurvivor,
   chooseCandidate,
   holdDirectory,
@@ -81,9 +82,10 @@ async function recoverHeld(
   const unseen = chosen.others.filter(
     (id) => !peers.some(({ memberId, damage }) => memberId === id && damage?.log === undefined),
   );
+  const aloneWrites = isRecovering ? undefined : aloneWritesOf(chosen.paths, chosen, unseen);
   const plan = isRecovering
     ? [`The recovery of ${dataDir} was interrupted, and continues.`]
-    : planOf({ ...chosen, unseen, unchecked });
+    : planOf({ ...chosen, unseen, unchecked, aloneWrites });
   stdout.write(`${choice}${plan.join('\n')}\n`);
   if (!flags.bool('yes')) {
     if (!isRecovering)
@@ -93,8 +95,12 @@ async function recoverHeld(
     confirm(recoveryQuestion(dataDir));
   }
   const recovery = await recoverSurvivor(chosen, member, flags.int('bump-revision'));
+  const loss =
+    recovery && aloneWrites
+      ? `It has the writes up to its revision ${recovery.revision - flags.int('bump-revision')}, and any later ones are given up. ${aloneWrites}.\n`
+      : '';
   stdout.write(
-    `Recovered ${dataDir} at revision ${recovery?.revision}. Its earlier files are in ${recovery?.copy}.\n${AFTER_RECOVERY}\n`,
+    `Recovered ${dataDir} at revision ${recovery?.revision}. Its earlier files are in ${recovery?.copy}.\n${loss}${AFTER_RECOVERY}\n`,
   );
 }
 

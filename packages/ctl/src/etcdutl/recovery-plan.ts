@@ -5,7 +5,8 @@ import type { QuorumRecovery } from '@quorate/recovery';
 export const AFTER_RECOVERY =
   'Start it with its usual flags. The other members rejoin with --self-heal, or empty with --join.';
 
-export function planOf({ others, unseen, unchecked, lastIndex, committedIndex }: QuorumRecovery): string[] {
+export function planOf(recovery: QuorumRecovery): string[] {
+  const { others, unseen, unchecked, lastIndex, committedIndex, aloneWrites } = recovery;
   return [
     `It becomes the only member, and these are removed: ${others.map(hex64).join(', ')}.`,
     lastIndex > committedIndex
@@ -14,6 +15,7 @@ export function planOf({ others, unseen, unchecked, lastIndex, committedIndex }:
     unseen.length > 0
       ? `Writes after index ${lastIndex} that only ${unseen.map(hex64).join(', ')} had are lost.`
       : '',
+    aloneWrites === undefined ? '' : `${aloneWrites}.`,
     unseen.length > 0
       ? 'If one of them still has its data, copy it here and pass --data-dir for each, to find the most up-to-date one.'
       : '',

@@ -3,7 +3,14 @@
 import { systemClock, systemRandom } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { silentLogger } from '@quorate/server';
-import { checkQuorumIsLost, type Recovery, recoverMember, type Survivor } from '@quorate/server/internal';
+import {
+  checkQuorumIsLost,
+  type DataPaths,
+  describeAloneWrites,
+  type Recovery,
+  recoverMember,
+  type Survivor,
+} from '@quorate/server/internal';
 import { StoreView } from '@quorate/storage';
 import type { StoppedMember } from '../stopped-member.ts';
 
@@ -14,6 +21,15 @@ import type { StoppedMember } from '../stopped-member.ts';
  */
 export async function checkSurvivor(survivor: Survivor, member: StoppedMember): Promise<readonly string[]> {
   return survivor.isRecovering ? [] : checkQuorumIsLost(survivor.memberId, await memberRecords(member));
+}
+
+/** What the survivor of a pair knows of the writes that the `unseen` members made alone. @throws DiskError */
+export function aloneWritesOf(
+  paths: DataPaths,
+  { history, lastIndex: index, lastTerm: term }: Pick<Survivor, 'history' | 'lastIndex' | 'lastTerm'>,
+  unseen: readonly bigint[],
+): string | undefined {
+  return describeAloneWrites(nodeDisk, paths, { historyId: history?.id, last: { index, term }, unseen });
 }
 
 export function recoverSurvivor(

@@ -17,6 +17,7 @@ import { firstDifference, storeCopy } from './copies.ts';
 import { RESYNC_ADVICE } from './doubts.ts';
 import type { Candidate, Inspection } from './inspect.ts';
 import { install } from './install.ts';
+import { aloneWritesOf } from './lost-quorum.ts';
 import { type MemberRemains, Refusal, readRemains } from './member-remains.ts';
 import { type Rebuilt, rebuild } from './rebuild.ts';
 
@@ -51,6 +52,8 @@ export interface QuorumRecovery extends Pick<Candidate, 'others' | 'lastIndex' |
   readonly unseen: readonly bigint[];
   /** The members that may be running but could not be asked. */
   readonly unchecked: readonly string[];
+  /** For a pair with a witness: what is known of the writes that the peer made alone. */
+  readonly aloneWrites?: string | undefined;
 }
 
 export interface Repaired {
@@ -98,7 +101,7 @@ export async function repairMember(
     });
     const hasLeftCluster = rebuilt.members.length > 1;
     const recovery = hasLeftCluster
-      ? await planRecovery(remains, rebuilt, options.peers, { isInterrupted })
+      ? await planRecovery(remains, rebuilt, options.peers, { paths, isInterrupted })
       : undefined;
     options.approve({
       recovery,
@@ -117,20 +120,24 @@ export async function repairMember(
 
 /** @throws FatalError (rejects) if a majority is running */
 async function planRecovery(
-  { memberId, lastIndex, wal }: MemberRemains,
+  remains: MemberRemains,
   { members }: Rebuilt,
   peers: readonly Candidate[],
-  { isInterrupted }: Pick<Inspection, 'isInterrupted'>,
+  { paths, isInterrupted }: Pick<Inspection, 'paths' | 'isInterrupted'>,
 ): Promise<QuorumRecovery> {
+  const { memberId, lastIndex, wal } = remains;
   const others = members.filter(({ id }) => id !== memberId);
   // Learners can be ignored, because every acknowledged write is in the log of a voter.
-  const unseen = others.filter(
-    ({ id, isLearner }) =>
-      !isLearner && !peers.some((peer) => peer.memberId === id && peer.damage?.log === undefined),
-  );
+  const unseen = others
+    .filter(
+      ({ id, isLearner }) =>
+        !isLearner && !peers.some((peer) => peer.memberId === id && peer.damage?.log === undefined),
+    )
+    .map(({ id }) => id);
   return {
     others: others.map(({ id }) => id),
-    unseen: unseen.map(({ id }) => id),
+    unseen,
+    aloneWrites: aloneWritesOf(paths, remains, unseen),
     lastIndex,
     committedIndex: wal.hardState.commit,
     unchecked: isInterrupted ? [] : await expectNoQuorum(memberId, members, RESYNC_ADVICE),

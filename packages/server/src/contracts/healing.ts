@@ -75,6 +75,10 @@ export interface MemberStanding {
   /** The recoveries that led to its history, and its --max-learners. Quorate 0.8 and earlier report neither. */
   readonly recoveryPoints?: readonly RecoveryPoint[];
   readonly maxLearners?: number;
+  /** With --witness-url: it holds the record, and so is a quorum by itself. */
+  readonly isAlone?: boolean;
+  /** With --witness-url: the ID of its peer, if that holds the record. */
+  readonly waitsForHolder?: bigint;
 }
 
 /**

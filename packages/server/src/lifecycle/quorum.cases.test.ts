@@ -9,6 +9,7 @@ import type { DataPaths } from '../datadir/data-dir.ts';
 import { checkForceIsNew, forcesNewCluster, recordForce } from './bootstrap/forgotten-force.ts';
 import type { OpenedLog } from './bootstrap/open-log.ts';
 import type { Startup } from './bootstrap/startup.ts';
+import { hasHealthyQuorum } from './instance/await-files.ts';
 import { runningQuorum } from './recover/running-quorum.ts';
 import { standingOf } from './testing/fixtures.ts';
 
@@ -75,5 +76,19 @@ test('a left-in --force-new-cluster removes no running member, and no quorum tha
       count('running', 'learner') === 0 && count('silent', 'in another cluster') <= count('own', 'unstarted');
     await (isSafe ? check() : assert.rejects(check, /has already acted/, String(states)));
     assert.equal(forcesNewCluster(disk, paths, silentLogger, settings), isSafe, String(states));
+  }
+});
+
+test('the holder of a pair is a quorum while it serves alone and has its files', async () => {
+  const { members, inquirer } = clusterOf(['running']);
+  for (const [fields, isQuorum] of [
+    [{ isAlone: true }, true],
+    [{ isAlone: true, sickCauses: ['files-lost'] }, false],
+    [{ waitsForHolder: 0n }, false],
+  ] as const) {
+    const standing = standingOf(members, fields);
+    const own = { memberId: 0n, clusterId: 9n, membership: { members: () => members } };
+    assert.equal((await runningQuorum(inquirer, ['0'], ['1'], async () => standing)).length > 0, isQuorum);
+    assert.equal(await hasHealthyQuorum(own as never, async () => standing), isQuorum);
   }
 });

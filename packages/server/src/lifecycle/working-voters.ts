@@ -29,11 +29,18 @@ export function votersOf(
   { clusterId, members }: MemberStanding,
   responses: readonly Response[],
 ): VoterCount<ClusterMember> {
-  return countVoters(members, ({ peerURLs }) => {
+  const standingOf = ({ peerURLs }: ClusterMember): MemberStanding | undefined => {
     for (const { urls, standing } of responses) {
       if (standing.kind === 'member' && standing.clusterId === clusterId && sharesUrl(urls, peerURLs))
-        return abilityIn(standing);
+        return standing;
     }
-    return 'failed';
-  });
+    return undefined;
+  };
+  const abilityOf = (standing: MemberStanding | undefined): Ability =>
+    standing ? abilityIn(standing) : 'failed';
+  return countVoters(
+    members,
+    (voter) => abilityOf(standingOf(voter)),
+    (voter) => standingOf(voter)?.isAlone === true,
+  );
 }

@@ -3,6 +3,8 @@
 import { SnapshotMetadata } from '@quorate/proto';
 import { Consensus, committedByChanges, type Options, type Stored } from '@quorate/raft';
 import { foundingEntries } from '@quorate/storage';
+import { reportingDiskErrors } from '../../datadir/data-dir.ts';
+import { describeAloneWrites } from '../../datadir/evidence/lost-holder.ts';
 import { withholdV2Entries } from '../../member/features/v2-support.ts';
 import { COMMIT_NOTIFY_DELAY_MS, RAFT_LIMITS } from '../../member/limits.ts';
 import type { MemberParts } from '../../member/member-parts.ts';
@@ -28,9 +30,16 @@ export function startRaft(
   );
   const isForced = settings.forceNewCluster && opened.founding === undefined && opened.remotes.length === 0;
   const log = isForced
-    ? forceNewCluster(options, opened, committed, cluster.isRemoved(opened.memberId), (last) =>
-        history.recover(storedMembers(backend), last),
-      )
+    ? forceNewCluster(options, opened, committed, cluster.isRemoved(opened.memberId), (last) => {
+        const members = storedMembers(backend);
+        const unseen = members.flatMap(({ id }) => (id === opened.memberId ? [] : [id]));
+        const loss = reportingDiskErrors(() =>
+          describeAloneWrites(options.disk, startup.paths, { historyId: history.current?.id, last, unseen }),
+        );
+        if (loss !== undefined)
+          options.logger.warn(`--force-new-cluster gives up the peer's newer writes. ${loss}`);
+        history.recover(members, last);
+      })
     : opened;
   const core: Options = {
     id: log.memberId,

@@ -12,6 +12,7 @@ import { GoDisputes } from '../../maintenance/corruption/go-disputes.ts';
 import type { Member } from '../../member/member.ts';
 import { requestTimeoutMs } from '../../member/settings.ts';
 import { ownFormerPeers } from '../recover/first-start.ts';
+import { retireFormerRecord } from '../recover/retire-record.ts';
 import { watchSiblings } from '../recover/sibling-watch.ts';
 import { survivorPosition } from '../recover/survivor-position.ts';
 import { watchSurvivors } from '../recover/survivor-watch.ts';
@@ -92,11 +93,24 @@ export function startServices(
     member,
     metrics.survivorsFound,
   );
+  const { witnessUrl } = config;
+  const stopRetiring =
+    witnessUrl === undefined
+      ? undefined
+      : retireFormerRecord(
+          {
+            ...watching,
+            random,
+            openStore: async () => (await platform.openWitness(witnessUrl, paths.memberDir)).store,
+          },
+          member.agreement.history(),
+        );
   const stopWarnings = warnAboutMemoryLimits(clock, logger.named('server/memory'));
   return () => {
     stopWarnings();
     stopSiblingWatch();
     stopSurvivorWatch();
+    stopRetiring?.();
     compactor?.stop();
     defrag?.stop();
     stopChecks();

@@ -12,6 +12,7 @@ import {
   sharesUrl,
 } from '../../datadir/evidence/authority.ts';
 import { type Claim, objectionTo, type Step } from '../../datadir/evidence/gate.ts';
+import { lostHolderAdvice } from '../../datadir/evidence/lost-holder.ts';
 import { acknowledgedBeyond } from '../../datadir/evidence/unrecovered-writes.ts';
 import { ALL_MOVED_ADVICE, shellWord } from '../../state/membership/replacement.ts';
 import { setUrlBack } from '../../state/membership/wrong-history.ts';
@@ -87,7 +88,7 @@ export function decide(seen: Observation): Decision {
     return wait(`${restoredMinorityAdvice(stray.urls)}. If they are gone for good, restart this member`);
   const established = running.find(({ standing }) => !isFounding(seen, standing));
   if (established !== undefined)
-    return wait(established.role === 'hearsay' ? notConfigured(established) : noQuorum(established));
+    return wait(established.role === 'hearsay' ? notConfigured(established) : noQuorum(seen, established));
   if (unusable === undefined) return found(seen, others);
   // If no peer returns with a cluster, the operator must repair this member's own files.
   const repair = unusable.trouble === 'damaged log' ? `. This member cannot start: ${unusable.message}` : '';
@@ -318,9 +319,13 @@ function isUnchanged({ urls, standing }: Peer, previous: readonly Peer[]): boole
   return before?.kind === 'member' && before.isPristine;
 }
 
-function noQuorum({ urls, standing }: RunningPeer): string {
+function noQuorum(seen: Observation, { urls, standing }: RunningPeer): string {
+  const problem = `cluster ${hex64(standing.clusterId)} at ${urls} has no quorum`;
+  const holder = formerIdentities(seen, standing.members).find(({ id }) => id === standing.waitsForHolder);
+  if (holder !== undefined && seen.unusable === undefined)
+    return `${problem}, and this member has no data. ${lostHolderAdvice(holder, `the member at ${urls}`)}`;
   return (
-    `cluster ${hex64(standing.clusterId)} at ${urls} has no quorum. Start its other members; ` +
+    `${problem}. Start its other members; ` +
     'if their data is lost, run "etcdutl recover" on the most up-to-date survivor. Given a --data-dir for each, it compares them'
   );
 }

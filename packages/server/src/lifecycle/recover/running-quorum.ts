@@ -26,6 +26,7 @@ interface Voter {
   /** The URL at which it has responded, if it has. */
   readonly urls: readonly string[];
   readonly ability: Ability;
+  readonly isAlone?: boolean;
 }
 
 export const urlsOf = (members: readonly ClusterMember[]): string[] =>
@@ -33,8 +34,8 @@ export const urlsOf = (members: readonly ClusterMember[]): string[] =>
 
 /**
  * Looks for a cluster that lists one of `ownURLs`, and whose voters run as a majority without them. It asks for member lists,
- * which Go etcd also serves.
- * @returns the peer URLs of that majority; empty if there is none
+ * which Go etcd also serves. A member of a pair that holds the witness's record is such a majority.
+ * @returns the peer URLs of that majority, for a message; empty if there is none
  */
 export async function runningQuorum(
   inquirer: Inquirer,
@@ -65,10 +66,18 @@ export async function runningQuorum(
         isLearner,
         urls: [url],
         ability: standing.kind === 'member' ? abilityAfterStall(standing) : 'working',
+        isAlone: standing.kind === 'member' && standing.isAlone === true,
       };
     });
-    const { canCommit, replicating } = countVoters(await Promise.all(judged), ({ ability }) => ability);
-    return canCommit ? replicating.flatMap(({ urls }) => urls) : [];
+    const { canCommit, replicating } = countVoters(
+      await Promise.all(judged),
+      ({ ability }) => ability,
+      ({ isAlone }) => isAlone === true,
+    );
+    const running = canCommit ? replicating : [];
+    return running.flatMap(({ urls, isAlone }) =>
+      isAlone ? `${urls}, which serves alone with the witness` : urls,
+    );
   });
   return (await Promise.all(majorities)).find((running) => running.length > 0) ?? [];
 }

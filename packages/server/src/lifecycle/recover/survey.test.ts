@@ -21,6 +21,7 @@ import {
 import { Wal } from '@quorate/storage';
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { acknowledgedBeyond } from '../../datadir/evidence/unrecovered-writes.ts';
+import { encodeRegistration } from '../../member/witness/registrations.ts';
 import { attributesPath } from '../../state/membership/cluster.ts';
 import { surveyWrites } from './survey.ts';
 
@@ -71,6 +72,10 @@ test('lease checkpoints and compactions do not count as writes', (t) => {
     v3({ compaction: { revision: 2, physical: false } }),
   ];
   assert.deepEqual(lastWrites(t, payloads), [0, 0]);
+});
+
+test("a witness's registration does not count as a write", (t) => {
+  assert.deepEqual(lastWrites(t, [encodeRegistration({ id: 'a', pair: [1n, 2n] })]), [0, 0]);
 });
 
 test('an expiry does not count as a write', (t) => {

@@ -9,6 +9,7 @@ import type { MemberApi } from '../../contracts/member-api.ts';
 import { type DataPaths, hasSeparateWal } from '../../datadir/data-dir.ts';
 import { type ClusterView, isGrownMinority, lists } from '../../datadir/evidence/authority.ts';
 import { isRecoveredCopy } from '../../datadir/evidence/history-rules.ts';
+import { lostHolderAdvice } from '../../datadir/evidence/lost-holder.ts';
 import { shellWord } from '../../state/membership/replacement.ts';
 import { judgeStart } from '../join/judge-start.ts';
 import { REMINDER_INTERVAL_MS, SIBLING_WATCH_INTERVAL_MS } from '../limits.ts';
@@ -23,7 +24,10 @@ interface Parts extends Omit<FirstStartParts, 'inquirer' | 'signal' | 'disk'> {
 
 const NONE: Survivors = { restored: [], recovered: [] };
 
-type Watched = Pick<MemberApi, 'memberId' | 'clusterId' | 'membership' | 'leaderId' | 'agreement'> & {
+type Watched = Pick<
+  MemberApi,
+  'memberId' | 'clusterId' | 'membership' | 'leaderId' | 'agreement' | 'witnessStatus'
+> & {
   reportFailure(cause: unknown): void;
 };
 
@@ -117,7 +121,10 @@ export function watchSurvivors(
         return member.reportFailure(verdict);
     }
     const found = { restored: [] as string[], recovered: [] as string[] };
+    const holder = own.members.find(({ id }) => id === member.witnessStatus?.()?.holder?.id);
     for (const { url, other } of peers) {
+      if (other.kind === 'waiting' && holder?.peerURLs.includes(url))
+        warn(`the process at ${url} has no usable data. ${lostHolderAdvice(holder, 'this member')}`);
       if (other.kind === 'waiting' && lineage.includes(other.keepsWritesBeyond ?? ''))
         found.recovered.push(url);
       if (other.kind !== 'member') continue;

@@ -3,7 +3,7 @@ import { hex64, utf8Bytes, utf8Text } from '@quorate/base';
 import { historyHash } from '@quorate/storage';
 import type { WitnessStore } from '../../contracts/witness-store.ts';
 import type { MemberContext } from '../member-parts.ts';
-import { encodeRecord, parseRecord, type WitnessRecord } from './record.ts';
+import { encodeRecord, parseRecord, recordNameOf, type WitnessRecord } from './record.ts';
 
 type Context = Pick<MemberContext, 'clock' | 'random' | 'history' | 'node' | 'settings'>;
 
@@ -38,9 +38,8 @@ export class RecordClient {
     this.#store = store;
   }
 
-  /** Each history has its own objects, so a restored or recovered cluster can keep its URL. */
   get recordName(): string {
-    return `${this.#context.history.current?.id}.record`;
+    return recordNameOf(this.#context.history.current?.id);
   }
 
   randomId(): string {

@@ -12,6 +12,9 @@ export interface WitnessRecord {
   readonly floor: Floor;
 }
 
+/** Each history has its own objects, so a restored or recovered cluster can keep its URL. */
+export const recordNameOf = (historyId: string | undefined): string => `${historyId}.record`;
+
 const headerOf = (json: string): string => `quorate-witness 1 ${crc32c(utf8Bytes(json)).toString(16)}`;
 
 /** @param nonce makes the bytes unique, because S3 derives an object's version from its bytes */

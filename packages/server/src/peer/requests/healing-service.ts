@@ -17,7 +17,7 @@ export interface HealingService
   readonly recovery?: (SurvivorPosition & { readonly contents?: string | undefined }) | undefined;
   readonly member: Pick<
     MemberApi,
-    'memberId' | 'clusterId' | 'membership' | 'leaderId' | 'readBarrier' | 'v2' | 'backend'
+    'memberId' | 'clusterId' | 'membership' | 'leaderId' | 'readBarrier' | 'v2' | 'backend' | 'witnessStatus'
   > & {
     readonly kv: { readonly revision: number };
     readonly agreement: Pick<MemberApi['agreement'], 'history' | 'recoveryPoints'> & {
@@ -44,6 +44,7 @@ export async function standingOf(
   const { clusterId, membership } = member;
   const { sickness, causes } = member.fitness;
   const recoveryPoints = member.agreement.recoveryPoints();
+  const { state, isAlone, holder } = member.witnessStatus?.() ?? {};
   return {
     kind: 'member',
     clusterId,
@@ -64,6 +65,8 @@ export async function standingOf(
     ...(recoveryPoints.length > 0 && { recoveryPoints }),
     ...(sickness !== undefined && { isSick: true, ...(causes && { sickCauses: causes }) }),
     ...(member.defragmentations > 0 && { isDefragmenting: true }),
+    ...(isAlone === true && { isAlone }),
+    ...(state === 'peer-is-holder' && holder !== undefined && { waitsForHolder: holder.id }),
     ...settings,
   };
 }

@@ -148,7 +148,7 @@ function jsonOf({ status, body }: PeerAnswer): unknown {
 
 function parseStanding(value: Fields): Standing {
   const { kind, token, founds, memberId, removed, processToken, recoveryPoints, maxLearners } = value;
-  const { keepsWritesBeyond } = value;
+  const { keepsWritesBeyond, waitsForHolder } = value;
   const recovery = parseSurvivorPosition(value['recovery']);
   if (kind === 'waiting' && typeof token === 'string')
     return {
@@ -178,6 +178,8 @@ function parseStanding(value: Fields): Standing {
     ...(value['isSick'] === true && { isSick: true }),
     ...(value['sickCauses'] !== undefined && { sickCauses: stringsOf(value['sickCauses']) }),
     ...(value['isDefragmenting'] === true && { isDefragmenting: true }),
+    ...(value['isAlone'] === true && { isAlone: true }),
+    ...(waitsForHolder !== undefined && { waitsForHolder: idOf(waitsForHolder) }),
   };
 }
 

@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { StoredObject } from '../../contracts/witness-store.ts';
+import { survivorHash } from '../../datadir/evidence/history-rules.ts';
+import { MemoryWitness } from '../../maintenance/witness/memory-witness.ts';
+import { encodeRecord, parseRecord, recordNameOf } from '../../member/witness/record.ts';
+import { historyOf, peerUrlsOf, testProcess } from '../testing/fixtures.ts';
+import { retireFormerRecord } from './retire-record.ts';
+
+const OLD = historyOf(1);
+const RECOVERED = { ...historyOf(2, OLD), survivors: [survivorHash(peerUrlsOf(1))] };
+const RECORD = {
+  history: OLD.id,
+  registration: { id: 'a', index: 5, pair: [1n, 2n] },
+  holder: { id: 2n, sinceMs: 1 },
+  floor: { index: 6, term: 2, revision: 1 },
+};
+
+test('only a recovered member at its own address retires the former record, and never a damaged or foreign one', async (t) => {
+  const valid = encodeRecord(RECORD, '');
+  for (const [history, bytes, retires] of [
+    [RECOVERED, valid, true],
+    [{ ...RECOVERED, survivors: [survivorHash(peerUrlsOf(2))] }, valid, false],
+    [{ ...RECOVERED, kind: 'restored' }, valid, false],
+    [RECOVERED, valid.subarray(1), false],
+    [RECOVERED, encodeRecord({ ...RECORD, history: 'other' }, ''), false],
+  ] as const) {
+    const own = testProcess(t);
+    const objects = new Map<string, StoredObject>([[recordNameOf(OLD.id), { bytes, version: 'first' }]]);
+    // The second start finds nothing left to do.
+    for (let starts = 0; starts < 2; starts++) {
+      retireFormerRecord({ ...own, openStore: async () => new MemoryWitness(objects) }, history);
+      await own.pass(1);
+    }
+    const stored = objects.get(recordNameOf(OLD.id))!;
+    if (retires)
+      assert.deepEqual(parseRecord(stored.bytes), {
+        ...RECORD,
+        registration: { ...RECORD.registration, id: RECOVERED.id },
+      });
+    else assert.equal(stored.version, 'first');
+    assert.deepEqual([own.logged(/retired/), own.clock.pendingTimers], [Number(retires), 0]);
+  }
+});

@@ -1,0 +1,63 @@
+// A recovery removes the other member of a pair without its knowledge. If that member returned and could not reach the recovered
+// one, it would take the old history's record and serve alone. So the recovered member gives that record another registration ID.
+// It is then current for nobody, like a deleted one, which is safe at any time. If the recovery is undone, the pair registers again.
+import { type Clock, type Random, Throttle } from '@quorate/base';
+import { type History, historyHash } from '@quorate/storage';
+import type { Logger } from '../../contracts/logger.ts';
+import type { WitnessStore } from '../../contracts/witness-store.ts';
+import { survivorHash } from '../../datadir/evidence/history-rules.ts';
+import { encodeRecord, parseRecord, recordNameOf } from '../../member/witness/record.ts';
+import { REMINDER_INTERVAL_MS, SIBLING_WATCH_INTERVAL_MS } from '../limits.ts';
+
+interface Parts {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** --initial-advertise-peer-urls */
+  readonly peerURLs: readonly string[];
+  openStore(): Promise<WitnessStore>;
+}
+
+/** Tries in the background until it succeeds. @returns the function that ends it */
+export function retireFormerRecord(parts: Parts, history: History | undefined): () => void {
+  const { clock, random, logger, peerURLs } = parts;
+  const { kind, id, ancestors: [predecessor] = [], survivors = [] } = history ?? {};
+  // At another address, this may be a test copy of a pair that still needs its record.
+  if (kind !== 'recovered' || !id || !predecessor || survivors[0] !== survivorHash(peerURLs)) return () => {};
+  const name = recordNameOf(predecessor);
+  const opened = parts.openStore();
+  const warnings = new Throttle(REMINDER_INTERVAL_MS);
+  let failure = 'no response';
+
+  const retire = async (store: WitnessStore): Promise<void> => {
+    const stored = await store.read(name);
+    const record = stored && parseRecord(stored.bytes);
+    if (record?.history !== predecessor || record.registration.id === id) return end();
+    const nonce = historyHash(random.nextUint32(), random.nextUint32(), clock.wallMs());
+    const bytes = encodeRecord({ ...record, registration: { ...record.registration, id } }, nonce);
+    if ((await store.write(name, bytes, stored?.version)) === undefined) throw new Error('it has changed');
+    logger.info('witness: retired the record from before the recovery', { name });
+    end();
+  };
+  // A call may never return, so the next attempt does not wait for it.
+  const attempt = (): void => {
+    opened.then(retire).catch((error: Error) => (failure = error.message));
+    timer = clock.setTimer(SIBLING_WATCH_INTERVAL_MS, () => {
+      if (warnings.allows(clock.nowMs()))
+        logger.warn(
+          'witness: cannot retire the record from before the recovery yet, so keep the former peer stopped',
+          { name, error: failure },
+        );
+      attempt();
+    });
+  };
+  const end = (): void => {
+    timer.cancel();
+    opened.then(
+      (store) => store.close(),
+      () => {},
+    );
+  };
+  let timer = clock.setTimer(0, attempt);
+  return end;
+}

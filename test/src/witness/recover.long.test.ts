@@ -1,0 +1,63 @@
+// `etcdutl recover` and --force-new-cluster on the member of a pair that lacks the holder's writes.
+import assert from 'node:assert/strict';
+import { cpSync, readFileSync, renameSync } from 'node:fs';
+import { test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { logs, READY, setUp } from '../cluster/healing-cluster.ts';
+import { runCommand } from '../conformance/run-command.ts';
+import { eventually, type TestMember } from '../harness/cluster.ts';
+import { command, temporaryDirectory } from '../harness/process.ts';
+
+test('a recovery is refused while the holder serves, names its writes, and keeps it from serving again', async (t) => {
+  const { cluster, start: startWith } = await setUp(t, ['ours', 'ours']);
+  const witness = temporaryDirectory();
+  t.after(witness.dispose);
+  const [holder, other] = cluster.members as [TestMember, TestMember];
+  const start = (member: TestMember, ...more: string[]): void =>
+    startWith(member, `--witness-url=${pathToFileURL(witness.path)}`, ...more);
+  const recover = () =>
+    runCommand(process.execPath, [command('etcdutl'), 'recover', `--data-dir=${other.dataDir}`, '--yes']);
+  for (const member of cluster.members) start(member);
+  for (const member of cluster.members) await logs(member, 'either member would go on');
+  await other.put('both', 'value');
+  await other.end('SIGTERM');
+  await logs(holder, 'took the record');
+  await eventually('a write', 30_000, () => holder.put('alone', 'value').then(() => true));
+  assert.match((await recover()).stderr, /quorum is not lost.*serves alone.*nothing was changed/);
+
+  // The floor rises when the holder takes the record again.
+  await holder.end('SIGTERM');
+  start(holder);
+  await logs(holder, READY);
+  const { revision } = await holder.status();
+  await holder.end('SIGKILL');
+  start(other);
+  await eventually('a note of the holder', 30_000, async () =>
+    readFileSync(`${other.dataDir}/member/witness`, 'utf8').includes('peerAlone') ? true : undefined,
+  );
+  await other.end('SIGKILL');
+  cpSync(other.dataDir, `${other.dataDir}-before`, { recursive: true });
+  const loss = `had held it since .* only on its disk. It had reached at least revision ${revision} `;
+  const { stdout } = await recover();
+  assert.match(stdout, new RegExp(`${loss}.*Recovered .*up to its revision 2,.*${loss}`, 's'));
+
+  start(holder);
+  await logs(holder, READY);
+  start(other);
+  await logs(other, 'which serves alone with the witness');
+  await other.end('SIGKILL');
+  await holder.put('still', 'value');
+  await holder.end('SIGKILL');
+
+  cluster.wipe(other);
+  renameSync(`${other.dataDir}-before`, other.dataDir);
+  start(other, '--force-new-cluster');
+  await logs(other, 'retired the record');
+  assert.match(other.log, new RegExp(`--force-new-cluster gives up.*${loss}`));
+  await other.end('SIGKILL');
+  start(holder);
+  await logs(holder, 'the pair has no current record');
+  assert.doesNotMatch(holder.log, /took the record/);
+  start(other);
+  await logs(holder, 'It keeps its data');
+});
