@@ -170,11 +170,15 @@ runbooks() {
     TEST_EXHAUSTIVE=1 TEST_TIMEOUT_SECONDS=1200 npm test -- cluster/runbooks.long
 }
 
-outage_simulation() { simulate --jobs 1 --seeds 40 --settings '{"runbook":"outage"}'; }
+outage_simulation() {
+  simulate --jobs 1 --seeds 40 --settings '{"runbook":"outage"}' &&
+    simulate --jobs 1 --seeds 20 --settings '{"runbook":"pair-outage"}'
+}
 
-# Simulated outages, and thirty of them on real processes beside the last releases and Go etcd.
+# Simulated outages, and 36 of them on real processes beside the last releases and Go etcd.
 outages() {
   offline npm run --silent simulate -- --seeds 600 --settings '{"runbook":"outage"}' &&
+    offline npm run --silent simulate -- --seeds 150 --settings '{"runbook":"pair-outage"}' &&
     TEST_ROUNDS=30 TEST_TIMEOUT_SECONDS=5400 npm test -- cluster/outages.long
 }
 

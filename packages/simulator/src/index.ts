@@ -17,13 +17,19 @@ export { checkWrites } from './simulation/checkers/writes.ts';
 export { Draw } from './simulation/draw.ts';
 export {
   compareEndings,
+  comparePairs,
   describeEnding,
   type Ending,
   isWhole,
   judgeOutage,
 } from './simulation/healing/outages/judge.ts';
 export { performOutage } from './simulation/healing/outages/perform.ts';
-export { drawOutage, parseOutage } from './simulation/healing/outages/script.ts';
+export {
+  drawOutage,
+  drawPairOutage,
+  parseOutage,
+  withoutWitness,
+} from './simulation/healing/outages/script.ts';
 export type { OutageSite, Restore, Setup } from './simulation/healing/outages/site.ts';
 export { judgeRunbook } from './simulation/healing/runbooks/judge.ts';
 export { performRunbook } from './simulation/healing/runbooks/perform.ts';

@@ -200,7 +200,7 @@ export interface RunSettings {
   readonly incidents: readonly Incident[];
   /**
    * An operator's steps, or `drawn`, to be compared with and without --self-heal; see `healing/runbooks`.
-   * Or the events of an outage, or `outage` to draw them; see `healing/outages`. Empty for any other run.
+   * Or the events of an outage, or `outage` or `pair-outage` to draw them; see `healing/outages`. Empty for any other run.
    */
   readonly runbook: string;
   /** `--quota-backend-bytes`; 0: etcd's default, which is never reached. */

@@ -2,8 +2,7 @@
 import { type LimitValues, withProbes } from '@quorate/base';
 import { ageCluster } from './aged-cluster.ts';
 import { HealWorld } from './healing/heal-world.ts';
-import { isOutage } from './healing/outages/script.ts';
-import { searchOutage } from './healing/outages/search.ts';
+import { isOutageSearch, searchOutage } from './healing/outages/search.ts';
 import { compareRunbook } from './healing/runbooks/compare.ts';
 import { inMacrotask } from './microtasks.ts';
 import { drawSettings, type GivenSettings, type SimSettings } from './settings.ts';
@@ -47,8 +46,7 @@ export async function simulate(
   try {
     const run = await inMacrotask(() =>
       withProbes(probes, () => {
-        if (settings.runbook === 'outage' || isOutage(settings.runbook))
-          return searchOutage(seed, settings, options.onTrace);
+        if (isOutageSearch(settings.runbook)) return searchOutage(seed, settings, options.onTrace);
         if (settings.runbook !== '') return compareRunbook(seed, settings, options.onTrace);
         if (settings.selfHeal) return new HealWorld(seed, settings, options.onTrace).run();
         const world = new World(seed, settings, options.onTrace);

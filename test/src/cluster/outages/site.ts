@@ -1,5 +1,5 @@
 // Real processes as a site for an outage: this build or a release with --self-heal, or Go etcd.
-import { existsSync, mkdtempSync, renameSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import type { OutageSite, Setup } from '@quorate/simulator';
 import { runCommand } from '../../conformance/run-command.ts';
 import { CertificateAuthority } from '../../harness/certificates.ts';
@@ -46,6 +46,16 @@ export function realOutageSite(build: Build, setup: Setup, trace: (line: string)
   const memberAt = (host: number) => hosts[host]!.member;
   const walDirOf = (host: number): string => `${hosts[host]!.mountPoint}/wal`;
   const walFlags = (host: number): string[] => (setup.hasWalDir ? [`--wal-dir=${walDirOf(host)}`] : []);
+  /** Each host reaches the witness through a link of its own. */
+  const witnessOf = (host: number): string => `${ROOT}/witness-${host}`;
+  const cutOffWitness = (cutOff: readonly number[]): void => {
+    mkdirSync(`${ROOT}/witness`, { recursive: true });
+    for (const host of hosts.keys()) {
+      if (cutOff.includes(host)) rmSync(witnessOf(host), { force: true });
+      else if (!existsSync(witnessOf(host))) symlinkSync(`${ROOT}/witness`, witnessOf(host));
+    }
+  };
+  cutOffWitness([]);
   /** The Go members whose next start has --force-new-cluster, which stands in for `recover`. */
   const forced = new Set<number>();
   let serial = 0;
@@ -71,6 +81,7 @@ export function realOutageSite(build: Build, setup: Setup, trace: (line: string)
   };
 
   return {
+    cutOffWitness,
     peerUrl: (host) => memberAt(host).peerURL,
     exitedAtMs: (host) => hosts[host]!.exitedAtMs,
     nowMs: () => performance.now(),
@@ -87,6 +98,7 @@ export function realOutageSite(build: Build, setup: Setup, trace: (line: string)
         `--initial-cluster-state=${flags().state}`,
         `--force-new-cluster=${forced.delete(host)}`,
         ...walFlags(host),
+        ...(setup.hasWitness ? [`--witness-url=file://${witnessOf(host)}`] : []),
         ...common,
       ]);
     },
@@ -134,6 +146,11 @@ export function realOutageSite(build: Build, setup: Setup, trace: (line: string)
     partition(site) {
       for (const [index, host] of hosts.entries())
         host.dropPacketsTo(hosts.filter((_, other) => site.includes(other) !== site.includes(index)));
+    },
+
+    async isProtected(host) {
+      const response = await fetch(`${memberAt(host).clientURL}/metrics`).catch(() => undefined);
+      return (await response?.text())?.includes('quorate_witness_state{state="protected"} 1') === true;
     },
 
     async lease(host, TTL) {

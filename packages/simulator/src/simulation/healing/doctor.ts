@@ -6,6 +6,7 @@ import type { Machine } from './machine.ts';
 function metricsOf({ node }: Machine, peers: readonly Machine[]): Metrics {
   const member = node.member!;
   const { restored = [], recovered = [] } = node.survivors ?? {};
+  const { state, problem, isAlone, holder } = member.witnessStatus() ?? {};
   return new Metrics(
     [
       'etcd_server_go_version{server_go_version="node"} 1',
@@ -17,6 +18,9 @@ function metricsOf({ node }: Machine, peers: readonly Machine[]): Metrics {
       ...peers.map((peer) => `etcd_network_active_peers{Remote="${hex64(peer.node.memberId)}"} 1`),
       ...restored.map((url) => `quorate_history_survivor{peer_url="${url}"} 1`),
       ...recovered.map((url) => `quorate_history_recovery_survivor{peer_url="${url}"} 1`),
+      state ? `quorate_witness_state{state="${state}"} 1\nquorate_witness_alone ${Number(isAlone)}` : '',
+      problem ? `quorate_witness_problem{reason="${problem}"} 1` : '',
+      holder ? `quorate_witness_holder_since_timestamp_seconds{member="${hex64(holder.id)}"} 1` : '',
     ].join('\n'),
   );
 }

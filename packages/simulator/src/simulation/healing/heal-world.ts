@@ -17,6 +17,7 @@ import { SimInquirer } from '../sim-inquirer.ts';
 import { SimNetwork } from '../sim-network.ts';
 import type { NodeWorld, SimNode } from '../sim-node.ts';
 import { SimTransport, type TransportWorld } from '../sim-transport.ts';
+import type { SimWitness } from '../sim-witness.ts';
 import type { Report, Violation } from '../violation.ts';
 import type { SimResult } from '../world.ts';
 import { Incidents } from './incidents.ts';
@@ -63,6 +64,8 @@ export class HealWorld implements NodeWorld, TransportWorld {
   #violation: Violation | undefined;
   #isUnsettled = false;
   delaysFirstPoll = false;
+  /** If set, the members start with --witness-url. */
+  witness: SimWitness | undefined;
 
   constructor(seed: number, drawn: SimSettings, onTrace?: (line: string) => void) {
     this.seed = seed;

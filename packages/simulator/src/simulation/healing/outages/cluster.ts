@@ -20,6 +20,8 @@ export class Cluster {
   readonly hosts: readonly number[];
   /** The acknowledged keys that the cluster must still have. A restore removes the keys that it gives up. */
   readonly owed = new Set<string>();
+  /** The acknowledged keys that no second host had right afterwards. */
+  readonly writtenAlone = new Set<string>();
   /** By host: the keys that its volume was last seen to hold. */
   readonly held: (readonly string[])[];
   /** The hosts that no client writes to. */
@@ -60,14 +62,15 @@ export class Cluster {
   async write(): Promise<void> {
     const round = this.#writes++;
     const hosts = this.hosts.filter((host) => !this.withoutClients.includes(host));
-    const puts = hosts.map(async (host) => {
-      const key = `key-${round}-${host}`;
-      return (await this.site.put(host, key)) && this.owed.add(key);
-    });
-    const acknowledged = await Promise.all(puts);
+    const keyOf = (host: number): string => `key-${round}-${host}`;
+    const acknowledged = await Promise.all(hosts.map((host) => this.site.put(host, keyOf(host))));
+    const written = hosts.filter((_, at) => acknowledged[at]).map(keyOf);
+    for (const key of written) this.owed.add(key);
     const views = await Promise.all(hosts.map((host, at) => acknowledged[at] && this.site.read(host)));
     this.views = new Map(views.flatMap((view, at) => (view ? [[hosts[at]!, view] as const] : [])));
     for (const [host, { keys }] of this.views) this.held[host] = keys;
+    for (const key of written)
+      if (this.held.filter((keys) => keys.includes(key)).length < 2) this.writtenAlone.add(key);
   }
 
   /** A host of the largest cluster that took the last write. */
@@ -91,6 +94,13 @@ export class Cluster {
       await this.write();
       return !this.idle.some((host) => hosts.includes(host));
     });
+  }
+
+  /** Waits until both members of a pair report that either would go on alone. @returns whether they do */
+  isProtected(withinMs: number): Promise<boolean> {
+    return this.#repeat(withinMs, async () =>
+      (await Promise.all(this.hosts.map((host) => this.site.isProtected(host)))).every(Boolean),
+    );
   }
 
   async saveSnapshot(host: number): Promise<Snapshot | undefined> {

@@ -15,6 +15,8 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
   readonly destroyed = new Set<string>();
   /** The hosts whose volumes a restart would bring back. */
   readonly unmounted = new Set<number>();
+  /** The hosts that never reach the witness again. */
+  withoutWitness: readonly number[] = [];
   readonly #cluster: Cluster;
   readonly #backup: Snapshot;
   readonly #oldVolumes = new Map<number, () => void>();
@@ -76,7 +78,9 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
 
   async restore({ hosts, variant }: Step<Event>): Promise<void> {
     const [cluster, { keys }] = [this.#cluster, this.#backup];
-    await cluster.site.delete(cluster.endpoint ?? 0, keys[0]!);
+    const isDeleted = await cluster.site.delete(cluster.endpoint ?? 0, keys[0]!);
+    // Behind a partition, the deletion is a write that only a member with a witness accepts, and the restore may not undo it.
+    if (isDeleted && this.#cut.length > 0) cluster.writtenAlone.add(keys[0]!);
     await cluster.restore(hosts, this.#backup, {
       omitsWalDir: variant !== '',
       keepsWal: variant === 'without-wal-dir',
@@ -85,6 +89,11 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
     cluster.owed.clear();
     this.destroyed.clear();
     for (const key of keys) cluster.owed.add(key);
+  }
+
+  async unreachable({ hosts, variant }: Step<Event>): Promise<void> {
+    this.#cluster.site.cutOffWitness(hosts);
+    this.withoutWitness = variant === 'for-good' ? hosts : [];
   }
 
   async stopFaults(): Promise<void> {
@@ -96,6 +105,7 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
       for (const key of held.flat()) if (!kept.has(key)) this.destroyed.add(key);
     }
     site.partition([]);
+    site.cutOffWitness(this.withoutWitness);
     if (withoutClients.length > 0 || isRolledBack) await site.pause(RECONNECT_MS);
     this.#cluster.withoutClients = this.#cut = [];
   }

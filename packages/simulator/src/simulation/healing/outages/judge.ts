@@ -13,6 +13,10 @@ export interface Ending {
   readonly lost: readonly string[];
   /** Of those, the keys that were still on a volume. */
   readonly discarded: readonly string[];
+  /** With a witness: the lost keys that one member acknowledged alone. */
+  readonly writtenAlone?: readonly string[];
+  /** With a witness that both members reach: they serve, but would not survive a failure. */
+  readonly staysUnprotected?: boolean;
   /** What doctor and the logs said last. */
   readonly words: string;
 }
@@ -33,6 +37,7 @@ export function judgeOutage(ending: Ending, report: Report): void {
   else if (discarded.length > 0 && !isWarned) fail('outage-loses-write', `${discarded[0]} is gone`);
   else if (discarded.length === 0 && hasGivenUp)
     fail('outage-needless-wait', 'a member has waited to keep writes, but had none to lose');
+  if (ending.staysUnprotected) fail('outage-unprotected', 'the pair does not use its witness again');
   if (unreported.length > 0) fail('outage-unreported', `doctor does not name m${unreported[0]}`);
 }
 
@@ -42,4 +47,14 @@ export const isWhole = ({ idle, lost }: Ending): boolean => idle.length + lost.l
 export function compareEndings(own: Ending, other: Ending, name: string, report: Report): void {
   if (isWhole(other) && (!isWhole(own) || own.help.length > other.help.length))
     report('outage-regresses', `${describeEnding(own)}; but on ${name}: ${describeEnding(other)}`);
+}
+
+/**
+ * Compares a pair with a witness to one without. The latter refuses the writes that the former acknowledges alone, so their loss
+ * does not count, and neither does the operator's decision to give them up.
+ */
+export function comparePairs(own: Ending, plain: Ending, report: Report): void {
+  const lost = own.lost.filter((key) => !own.writtenAlone?.includes(key));
+  const help = own.help.filter((remedy) => remedy !== 'give up newer writes' || !own.writtenAlone?.length);
+  compareEndings({ ...own, lost, help }, plain, 'a pair without a witness', report);
 }

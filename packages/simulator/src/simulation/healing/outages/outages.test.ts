@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compareEndings, type Ending, judgeOutage } from './judge.ts';
-import { drawOutage, parseOutage } from './script.ts';
+import { compareEndings, comparePairs, type Ending, judgeOutage } from './judge.ts';
+import { drawOutage, drawPairOutage, parseOutage, withoutWitness } from './script.ts';
 
 const WHOLE: Ending = { idle: [], help: [], unreported: [], lost: [], discarded: [], words: '' };
 
@@ -26,6 +26,7 @@ test('each bad ending fails its checker', () => {
   const cases: [Partial<Ending>, string[]][] = [
     [{ help: ['recover'], lost: ['key'] }, []],
     [{ idle: [1] }, ['outage-stays']],
+    [{ staysUnprotected: true }, ['outage-unprotected']],
     [{ unreported: [1] }, ['outage-unreported']],
     [{ discarded: ['key'] }, ['outage-loses-write']],
     [{ discarded: ['key'], help: ['give up newer writes'] }, []],
@@ -53,5 +54,32 @@ test('only a build that ends whole sets a standard, in service, keys and help', 
       hasFailed = true;
     });
     assert.equal(hasFailed, regresses, JSON.stringify([own, other]));
+  }
+});
+
+test('a drawn pair has a witness, and its counterpart has the other events without one', () => {
+  const scripts = Array.from({ length: 50 }, (_, seed) => drawPairOutage(seed));
+  assert.ok(scripts.some((script) => script.includes('unreachable')));
+  for (const script of scripts) {
+    const { setup, events } = parseOutage(script);
+    assert.deepEqual([setup.size, setup.hasWitness], [2, true]);
+    assert.deepEqual(parseOutage(withoutWitness(script)), {
+      setup: { ...setup, hasWitness: false },
+      events: events.filter(({ verb }) => verb !== 'unreachable'),
+    });
+  }
+});
+
+test('a pair with a witness may lose only what one member acknowledged alone', () => {
+  const cases: [Partial<Ending>, regresses: boolean][] = [
+    [{ lost: ['a'], writtenAlone: ['a'], help: ['give up newer writes'] }, false],
+    [{ lost: ['a', 'b'], writtenAlone: ['a'] }, true],
+    [{ lost: ['a'], writtenAlone: ['a'], help: ['recover'] }, true],
+    [{ writtenAlone: [], help: ['give up newer writes'] }, true],
+  ];
+  for (const [own, regresses] of cases) {
+    const failed: string[] = [];
+    comparePairs({ ...WHOLE, ...own }, WHOLE, (checker) => void failed.push(checker));
+    assert.equal(failed.length > 0, regresses, JSON.stringify(own));
   }
 });

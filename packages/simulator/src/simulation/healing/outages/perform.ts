@@ -26,6 +26,8 @@ export async function performOutage(
   cluster.start(cluster.hosts);
   const backup = (await cluster.serves(cluster.hosts, PATIENCE_MS)) && (await cluster.saveSnapshot(0));
   if (!backup) throw new Error(`the cluster does not start: ${cluster.idle.map((host) => site.log(host))}`);
+  if (setup.hasWitness && !(await cluster.isProtected(PATIENCE_MS)))
+    throw new Error('the pair does not register');
   await cluster.write();
 
   const events = new Events(cluster, backup);
@@ -64,7 +66,14 @@ export async function performOutage(
   const views = [...cluster.views.values()].map(({ keys }) => new Set(keys));
   const lost = [...cluster.owed].filter((key) => views.some((keys) => !keys.has(key)));
   const discarded = lost.filter((key) => !events.destroyed.has(key));
-  return { idle: cluster.idle, help, unreported: [...unreported], lost, discarded, words };
+  const ending = { idle: cluster.idle, help, unreported: [...unreported], lost, discarded, words };
+  if (!setup.hasWitness) return ending;
+  const mayRegister = ending.idle.length === 0 && events.withoutWitness.length === 0;
+  return {
+    ...ending,
+    writtenAlone: lost.filter((key) => cluster.writtenAlone.has(key)),
+    staysUnprotected: mayRegister && !(await cluster.isProtected(PATIENCE_MS)),
+  };
 }
 
 const names = (findings: string, host: number, peerUrl: string): boolean =>

@@ -1,12 +1,15 @@
-// An outage: a cluster, and up to three events that befall it. It is written like a runbook, as in
+// An outage: a cluster, and a few events that befall it. It is written like a runbook, as in
 // `cluster 0,1,2 tls; cut 1,2 idle; recover 0`.
 import { Draw } from '../../draw.ts';
 import { parseSteps, type Step } from '../runbooks/steps.ts';
 import type { Setup } from './site.ts';
 
+const PLAIN_SETUPS = ['', 'tls', 'wal-dir', 'tls+wal-dir'];
+const PAIR_SETUPS = ['witness', 'tls+witness', 'wal-dir+witness', 'tls+wal-dir+witness'];
+
 const VARIANTS = {
   /** The first step, which also takes the backup. Its hosts are numbered from 0. */
-  cluster: ['', 'tls', 'wal-dir', 'tls+wal-dir'],
+  cluster: [...PLAIN_SETUPS, ...PAIR_SETUPS],
   /**
    * The volumes disappear under the running members: for less or more time than a member waits for its files, until the member
    * restarts, or for good.
@@ -29,6 +32,8 @@ const VARIANTS = {
    * also leaves the old WAL in place.
    */
   restore: ['', 'without-wal-dir', 'onto-empty-wal-dir'],
+  /** These hosts cannot reach the witness, until the faults stop or for good. */
+  unreachable: ['', 'for-good'],
 } as const;
 
 export type Event = Exclude<keyof typeof VARIANTS, 'cluster'>;
@@ -43,15 +48,35 @@ export function parseOutage(text: string): { setup: Setup; events: Step<Event>[]
   if ([first!, ...events].some((step) => step.hosts.some((host) => host >= size)))
     throw new SyntaxError(`the hosts of this cluster are 0 to ${size - 1}: ${text}`);
   return {
-    setup: { size, hasWalDir: variant.includes('wal-dir'), hasPeerTls: variant.includes('tls') },
+    setup: {
+      size,
+      hasWalDir: variant.includes('wal-dir'),
+      hasPeerTls: variant.includes('tls'),
+      hasWitness: variant.includes('witness'),
+    },
     events: events as Step<Event>[],
   };
 }
 
+/** The same outage for a cluster without a witness. */
+export function withoutWitness(text: string): string {
+  return text.replace(/[ +]witness|; *unreachable [^;]*/g, '');
+}
+
 export function drawOutage(seed: number): string {
   const draw = new Draw(seed, 'outage');
-  const hosts = Array.from({ length: draw.pick([1, 2, 2, 3, 3, 3, 3, 4, 5]) }, (_, host) => host);
-  const setup = draw.pick<string>(VARIANTS.cluster);
+  return drawEvents(draw, draw.pick([1, 2, 2, 3, 3, 3, 3, 4, 5]), draw.pick(PLAIN_SETUPS));
+}
+
+/** An outage of two members with a witness. */
+export function drawPairOutage(seed: number): string {
+  const draw = new Draw(seed, 'pair outage');
+  return drawEvents(draw, 2, draw.pick(PAIR_SETUPS));
+}
+
+function drawEvents(draw: Draw, size: number, setup: string): string {
+  const hosts = Array.from({ length: size }, (_, host) => host);
+  const hasWitness = setup.includes('witness');
   const steps = [`cluster ${hosts} ${setup}`];
   const some = (from: readonly number[], most = from.length): number[] => {
     const left = [...from];
@@ -59,7 +84,7 @@ export function drawOutage(seed: number): string {
     return Array.from({ length: draw.whole(1, most) }, take).sort();
   };
   let [cut, emptied]: [number[], number[]] = [[], []];
-  for (let left = draw.pick([1, 2, 2, 3, 3]); left > 0; left--) {
+  for (let left = draw.pick([1, 2, 2, 3, 3]) + Number(hasWitness); left > 0; left--) {
     const reachable = hosts.filter((host) => !cut.includes(host));
     const survivors = reachable.filter((host) => !emptied.includes(host));
     const isWhole = hosts.length > 1 && cut.length === 0;
@@ -70,8 +95,9 @@ export function drawOutage(seed: number): string {
       return: emptied.length > 0 ? 4 : 0,
       readd: isWhole ? 1 : 0,
       cut: isWhole ? 4 : 0,
-      recover: survivors.length === 0 ? 0 : seemsLost ? 20 : 1,
+      recover: survivors.length === 0 ? 0 : seemsLost ? (hasWitness ? 4 : 20) : 1,
       restore: 2,
+      unreachable: hasWitness ? 3 : 0,
     })!;
     const variant = event === 'restore' && !setup.includes('wal-dir') ? '' : draw.pick(VARIANTS[event]);
     const chosen = {
@@ -82,9 +108,11 @@ export function drawOutage(seed: number): string {
       cut: () => some(hosts, hosts.length - 1),
       recover: () => some(survivors, 1),
       restore: () => reachable,
+      unreachable: () => some(hosts),
     }[event]();
     if (event === 'cut') cut = chosen;
-    if (event === 'wipe' || variant === 'for-good') emptied = [...new Set([...emptied, ...chosen])];
+    if (event === 'wipe' || (event === 'absent' && variant === 'for-good'))
+      emptied = [...new Set([...emptied, ...chosen])];
     if (event === 'return') emptied = emptied.filter((host) => !chosen.includes(host));
     steps.push(`${event} ${chosen} ${variant}`);
   }

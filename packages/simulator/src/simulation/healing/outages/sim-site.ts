@@ -4,6 +4,7 @@ import { LeaseGrantRequest } from '@quorate/proto';
 import { dataPaths } from '@quorate/server/internal';
 import { deletion, op, put } from '../../requests.ts';
 import type { DiskImage } from '../../sim-node.ts';
+import { SimWitness } from '../../sim-witness.ts';
 import { runDoctor } from '../doctor.ts';
 import type { HealWorld } from '../heal-world.ts';
 import { saveBackup } from '../runbooks/sim-backup.ts';
@@ -12,10 +13,17 @@ import type { OutageSite, Restore, Setup } from './site.ts';
 
 const DEFAULT_PATHS = dataPaths('/data', undefined);
 
-export function simOutageSite(world: HealWorld, { size, hasWalDir, hasPeerTls }: Setup): OutageSite {
+export function simOutageSite(
+  world: HealWorld,
+  { size, hasWalDir, hasPeerTls, hasWitness }: Setup,
+): OutageSite {
   const site = new SimSite(world);
   const machines = world.machines.slice(0, size);
   if (hasWalDir) for (const { node } of machines) node.flags = { walDir: '/wal' };
+  if (hasWitness) {
+    world.witness = new SimWitness(world);
+    world.witness.calm();
+  }
   const detached = new Map<number, DiskImage>();
   let cut: (readonly [number, number])[] = [];
   let serial = 0;
@@ -39,7 +47,6 @@ export function simOutageSite(world: HealWorld, { size, hasWalDir, hasPeerTls }:
     peerUrl: (host) => site.peerUrl(host),
     start: (host, flags) => site.start(host, flags),
     stop: (host) => site.stop(host),
-    recover: (host) => site.recover(host),
     command: (host, command) => site.command(host, command),
     put: (host, key) => site.put(host, key),
     read: (host) => site.read(host),
@@ -49,6 +56,11 @@ export function simOutageSite(world: HealWorld, { size, hasWalDir, hasPeerTls }:
     nowMs: () => world.scheduler.nowMs,
     doctor: async () => runDoctor(machines, !hasPeerTls),
     delete: (host, key) => site.propose(host, op('deleteRange', deletion(key))),
+
+    async recover(host) {
+      // `etcdutl recover` refuses such a WAL in a check of real files, before it runs the code that is simulated.
+      if (!machines[host]!.lastWords.includes('belongs to another store')) await site.recover(host);
+    },
 
     detach(host, { isRenewedAtStart }) {
       if (isRenewedAtStart) return machines[host]!.kill();
@@ -82,6 +94,13 @@ export function simOutageSite(world: HealWorld, { size, hasWalDir, hasPeerTls }:
       cut = hosts.flatMap((a) => others.flatMap((b) => [[a, b] as const, [b, a] as const]));
       for (const link of cut) world.network.cut(...link);
     },
+
+    cutOffWitness(hosts) {
+      world.witness?.cutOff.clear();
+      for (const host of hosts) world.witness?.cutOff.add(machines[host]!.node);
+    },
+
+    isProtected: async (host) => machines[host]!.node.member?.witnessStatus()?.state === 'protected',
 
     async lease(host, TTL) {
       const ID = BigInt(++serial);

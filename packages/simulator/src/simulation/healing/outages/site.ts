@@ -8,6 +8,7 @@ export interface Setup {
   readonly hasWalDir: boolean;
   /** The peer ports require a certificate that the operator lacks. */
   readonly hasPeerTls: boolean;
+  readonly hasWitness: boolean;
 }
 
 /** Runs `snapshot restore` on a stopped host whose data was moved aside. */
@@ -31,6 +32,10 @@ export interface OutageSite
   useRestoredWal(host: number): void;
   /** Drops the packets between these hosts and the others, until the next call. */
   partition(hosts: readonly number[]): void;
+  /** Makes the witness unreachable for these hosts, until the next call. */
+  cutOffWitness(hosts: readonly number[]): void;
+  /** Whether the host reports that either member of its pair would go on without the other. */
+  isProtected(host: number): Promise<boolean>;
   /** Writes a key outside the range that `read` returns, with a lease that nobody renews. */
   lease(host: number, ttlSeconds: number): Promise<void>;
   delete(host: number, key: string): Promise<boolean>;

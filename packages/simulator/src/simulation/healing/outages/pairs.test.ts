@@ -1,0 +1,35 @@
+// Outages of a pair with a witness whose course matters, and not only their end. `unreachable 1; cut 1` makes m0 the holder.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { simulate } from '../../simulate.ts';
+
+async function perform(events: string) {
+  const lines: string[] = [];
+  const settings = { runbook: `cluster 0,1 witness; ${events}` };
+  const { violation, counts } = await simulate(1, { settings, onTrace: (line) => lines.push(line) });
+  assert.equal(violation, undefined);
+  return { trace: lines.join('\n'), help: [...counts.keys()].filter((name) => name.startsWith('remedy')) };
+}
+
+test('either member rejoins without help after it was wiped, and the pair is protected again', async () => {
+  assert.deepEqual((await perform('wipe 0; wipe 1')).help, []);
+});
+
+test('a wiped holder is left to a person, and both logs say what to do', async () => {
+  const { trace, help } = await perform('unreachable 1; cut 1 idle; wipe 0');
+  assert.deepEqual(help, ['remedy: recover']);
+  assert.match(trace, /m0 .*this member has no data.*only copy.*stop the member at.*etcdutl recover/);
+  assert.match(trace, /m1 .*has no usable data.*only copy.*stop this member.*etcdutl recover/);
+});
+
+test('a holder that restarts after a recovery does not serve, even if it cannot reach the recovered member', async () => {
+  const recovery = 'unreachable 1; cut 0 busy; recover 1; unreachable 0';
+  const { trace, help } = await perform(
+    `${recovery}; absent 1 briefly; unreachable 1; absent 0 briefly; absent 1 briefly`,
+  );
+  const [before = '', after = ''] = trace.split(/operator +absent 0/);
+  assert.match(before, /m0 .*took the record.*m1 .*cannot retire the record.*m1 .*retired the record/s);
+  assert.doesNotMatch(after.split('the faults have stopped')[0]!, /took the record/);
+  assert.match(after, /m0 .*It keeps its data/);
+  assert.deepEqual(help, ['remedy: give up newer writes']);
+});
