@@ -31,6 +31,7 @@ export const WITNESS_PROBLEMS = [
   'unregistered',
   'unverified',
   'behind',
+  'two-histories',
   'sick',
 ] as const;
 export type WitnessProblem = (typeof WITNESS_PROBLEMS)[number];

@@ -1,5 +1,6 @@
 // What a member knows about its pair and its record, from its log, its files, its peer's reports and its calls to the store.
 import { coverageMark } from '@quorate/base';
+import { compareHistories } from '@quorate/storage';
 import type { Fitness } from '../../contracts/fitness.ts';
 import type { Registration, WitnessProblem, WitnessReport } from '../../contracts/witness.ts';
 import { mayHold } from '../../datadir/evidence/log-position.ts';
@@ -135,6 +136,10 @@ export class PairView {
     const { node } = this.#context;
     if (this.facts.isCopy) return 'copy';
     if (!this.facts.isUrlVerified) return 'unverified';
+    // Each history has its own record, so both members would go on alone.
+    const theirs = this.#parts.reports.reportOf(this.peer ?? 0n)?.history;
+    if (theirs?.id !== undefined && compareHistories(this.#context.history.current, theirs) === 'unrelated')
+      return 'two-histories';
     // A sick member leaves a free record to its peer. Nobody else could take one that names it.
     const isSick = this.#parts.fitness.causes.some((cause) => cause !== 'no-leader');
     if (isSick && holder === undefined) return 'sick';

@@ -30,6 +30,8 @@ const PROBLEMS: Readonly<Record<WitnessProblem, (details: Details) => string>> =
     'this member has not yet confirmed that its peer uses the same witness; it does once both members run',
   behind: () =>
     'this member may lack acknowledged writes, because its disk went back in time or its WAL was truncated',
+  'two-histories': ({ peer }) =>
+    `member ${hex64(peer)} has data of another cluster. Stop the member whose data you do not want, and move that data aside`,
   sick: () => 'this member is sick',
 };
 

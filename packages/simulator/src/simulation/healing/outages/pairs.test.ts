@@ -33,3 +33,8 @@ test('a holder that restarts after a recovery does not serve, even if it cannot 
   assert.match(after, /m0 .*It keeps its data/);
   assert.deepEqual(help, ['remedy: give up newer writes']);
 });
+
+test('two members with unrelated histories do not both go on, each with its own record', async () => {
+  const { trace } = await perform('restore 0,1; wipe 0,1; return 0');
+  assert.match(trace, /has data of another cluster/);
+});
