@@ -1,5 +1,4 @@
 // What a run with a witness adds to the world: it connects the witness to the checkers, and ends with a test of progress.
-import { coverageMark } from '@quorate/base';
 import { WitnessChecker } from './checkers/raft/witness.ts';
 import { Draw } from './draw.ts';
 import type { SimNode } from './sim-node.ts';
@@ -37,7 +36,7 @@ export class PairRun {
         if (rival !== undefined && process.view.isAlone)
           world.report('witness', `${node.name} and ${rival.name} both hold a current record`);
         if (process.view.changes.length > 0 && process.view.isAlone)
-          coverageMark('witness: a member takes the record while a membership change is pending');
+          world.count('witness records taken during a membership change');
       },
     });
   }

@@ -425,7 +425,7 @@ function drawPair(
   seed: number,
   { durationMs, burstMs, restMs }: Pick<RunSettings, 'durationMs' | 'burstMs' | 'restMs'>,
 ): Partial<RunSettings> {
-  const members = new Draw(seed, 'pair').pick([1, 2, 2, 2, 2, 2, 3]);
+  const members = new Draw(seed, 'pair').pick([2, 2, 2, 2, 2, 3]);
   if (restMs === 0) return { members };
   const bursts = durationMs / (burstMs + restMs);
   return { members, restMs: PAIR_REST_MS, durationMs: bursts * (burstMs + PAIR_REST_MS) };
@@ -439,7 +439,7 @@ function pairFaults(seed: number, faults: FaultWeights): Partial<FaultWeights> {
     Object.values(faults).reduce((sum, weight) => sum + weight, 0),
   );
   const shares = {
-    isolateLeader: 0.15,
+    isolateLeader: 0.3,
     oneWay: 0.05,
     kill: 0.1,
     growCluster: 0.04,

@@ -37,7 +37,7 @@ export interface WitnessFaults {
   meanMs: number;
   lostRequests: number;
   lostResponses: number;
-  /** The call fails at once, or times out, and is applied later. */
+  /** The call fails at once, or times out, and is applied later. This is more likely for a write of the record. */
   late: number;
   /** The share of starts with a missing or different flag. */
   otherFlags: number;
@@ -120,14 +120,7 @@ export class SimWitness {
     if (this.faults.incidentMeanMs === 0) return;
     scheduler.after(draw.exponential(this.faults.incidentMeanMs), () => {
       if (this.faults.incidentMeanMs === 0) return;
-      const kind = draw.pick([
-        'outage',
-        'outage',
-        'one cut off',
-        'one cut off',
-        'deletion',
-        'damage',
-      ] as const);
+      const kind = draw.weighted({ outage: 4, 'one cut off': 6, deletion: 1, damage: 1 })!;
       const affected = kind === 'outage' ? [...nodes] : kind === 'one cut off' ? [draw.pick(nodes)] : [];
       const name = this.recordName;
       this.#world.trace('witness', kind);
@@ -156,10 +149,14 @@ export class SimWitness {
     const store = new MemoryWitness(objects);
     let isClosed = false;
     let lastWritten: PlainRecord | undefined;
-    const call = <T>(apply: () => Promise<T>, onResult?: (result: T) => void): Promise<T> =>
+    const call = <T>(
+      apply: () => Promise<T>,
+      onResult?: (result: T) => void,
+      lateFactor = 0.25,
+    ): Promise<T> =>
       isClosed
         ? Promise.reject(new Error('closed'))
-        : this.#call(node, apply, (result) => isClosed || onResult?.(result));
+        : this.#call(node, apply, (result) => isClosed || onResult?.(result), lateFactor);
     return {
       read: (name) => call(() => store.read(name)),
       write: (name, bytes, version) => {
@@ -181,6 +178,7 @@ export class SimWitness {
             record === lastWritten &&
             result !== undefined &&
             this.#observer?.written(node, record),
+          record === undefined ? undefined : 2,
         );
       },
       close: () => {
@@ -189,7 +187,12 @@ export class SimWitness {
     };
   }
 
-  #call<T>(node: SimNode, apply: () => Promise<T>, onResult: (result: T) => void): Promise<T> {
+  #call<T>(
+    node: SimNode,
+    apply: () => Promise<T>,
+    onResult: (result: T) => void,
+    lateFactor: number,
+  ): Promise<T> {
     const { scheduler } = this.#world;
     const { meanMs, lostRequests, lostResponses, late } = this.faults;
     const draw = this.#draw;
@@ -201,8 +204,11 @@ export class SimWitness {
         if (clock.life === life)
           scheduler.at(Math.max(scheduler.nowMs + draw.exponential(meanMs), clock.busyUntilMs), clock, run);
       };
-      if (this.cutOff.has(node) || draw.chance(lostRequests)) return;
-      const isLate = draw.chance(late);
+      if (this.cutOff.has(node) || draw.chance(lostRequests)) {
+        if (late > 0 && draw.chance(0.7)) respond(() => reject(new Error('connection refused')));
+        return;
+      }
+      const isLate = draw.chance(late * lateFactor);
       const hasFailed = isLate && draw.chance(0.8);
       if (hasFailed) respond(() => reject(new Error('connection reset')));
       const delayMs = isLate ? draw.exponential(draw.pick([500, 3000, LATE_MS])) : draw.exponential(meanMs);

@@ -46,6 +46,7 @@ import { Watcher } from './watchers.ts';
 const RECOVERY_MS = 60_000;
 /** The same for the survivor of a pair. The longest drawn election timeout is 3 s. */
 const SURVIVAL_MS = 8000;
+const REGISTRATION_MS = 2500;
 /** How often recovery is checked. The interval is chosen not to coincide with the members' periodic proposals. */
 const RECOVERY_LOOK_MS = 470;
 /** The maximum factor by which a supervisor's restart delay grows. */
@@ -205,7 +206,9 @@ export class World implements NodeWorld, TransportWorld, InquirerWorld {
     for (const node of this.nodes) this.scheduler.after(0, () => node.start());
     this.#clients.start();
     this.#tenants.start();
-    this.faults.start();
+    // Most pairs get the time to register first, because one that has no record is plain Raft.
+    if (this.pair === undefined || this.seed % 7 === 0) this.faults.start();
+    else this.after(REGISTRATION_MS, () => this.faults.start());
     this.witness?.startIncidents(this.nodes);
     this.operator.watchSpace(new Draw(this.seed, 'space'));
     this.#watchers = Array.from({ length: this.settings.watchers }, (_, number) => new Watcher(this, number));

@@ -249,7 +249,6 @@ export class Witness {
 
   /** Rule 6. This write also keeps an earlier one to take the record from being applied. */
   async #giveBack(record: WitnessRecord, peer: bigint): Promise<void> {
-    if (record.holder === undefined) coverageMark('witness: a member cancels a write that has timed out');
     if (await this.#write(record, undefined))
       this.#context.logger.info('witness: gave the record back', { 'remote-peer-id': hex64(peer) });
   }

@@ -292,6 +292,21 @@ test('neither member counts as the holder after both have failed to take the rec
     await pair.expectWrite(pair.second);
   }));
 
+test('a write to take the record that has failed cannot be applied once the peer is back', () =>
+  runPair({}, async (pair) => {
+    const { first, second, scenario, witness } = pair;
+    const name = witness.recordName!;
+    const { version } = witness.objects().get(name)!;
+    witness.cutOff.add(first);
+    pair.kill(second);
+    await scenario.sleep(300);
+    pair.start(second);
+    await pair.expectWrite(first);
+    witness.cutOff.clear();
+    await scenario.until('another version', 15_000, () => witness.objects().get(name)?.version !== version);
+    assert.equal(witness.record?.holder, undefined);
+  }));
+
 test('a member knows that its peer is the holder, even if that peer has restarted and cannot read the record', () =>
   runPair({}, async (pair) => {
     const { first, second, scenario, witness } = pair;
