@@ -1,13 +1,16 @@
 /** One member of a test cluster. Clients and each of its peers reach it through links of their own. */
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
 import { EtcdClient } from '@quorate/client';
 import { type RunningMember, type ServerConfig, startMember } from '@quorate/server';
 import { Link } from './link.ts';
 import { startOptions, type TestOptions } from './test-member.ts';
+import type { WitnessLink } from './witness-link.ts';
 
 /** How long a start, or the wait for a leader, may take. */
 export const QUORUM_TIMEOUT_MS = 30_000;
+export const LEADER_POLL_MS = 10;
 /** Time for a leader to notice closed peer connections. Otherwise it spends seconds on a futile leadership transfer. */
 const DISCONNECT_NOTICE_MS = 50;
 
@@ -25,7 +28,10 @@ export interface TestClusterMember {
   pause(): void;
   /** Ends a pause, as stopping or restarting the member does. */
   resume(): void;
-  /** Stops the member if it is running, and starts it again. Resolves once it serves clients, which takes a quorum. */
+  /**
+   * Stops the member if it is running, and starts it again. Resolves once it serves clients, which takes a quorum. If it
+   * completes a pair with a witness, it also waits until the pair would survive a failure.
+   */
   restart(): Promise<void>;
 }
 
@@ -37,6 +43,7 @@ export class ClusterMember implements TestClusterMember {
   readonly #clientLink = new Link();
   /** The links to this member, keyed by the member that dials. This member's link to itself is its advertised peer URL. */
   readonly #peerLinks = new Map<ClusterMember, Link>();
+  readonly #witness: WitnessLink | undefined;
   #running: RunningMember | undefined;
   #starting = new AbortController();
   /** Starts and stops run one at a time. */
@@ -44,11 +51,13 @@ export class ClusterMember implements TestClusterMember {
   #isDisposed = false;
   #fault: 'crashed' | 'paused' | undefined;
   #isolatedFrom: ReadonlySet<ClusterMember> = new Set();
+  #isCutOffFromWitness = false;
 
-  constructor(name: string, directory: string, options: TestOptions) {
+  constructor(name: string, directory: string, options: TestOptions, witness: WitnessLink | undefined) {
     this.name = name;
     this.#dataDir = join(directory, name);
     this.#options = options;
+    this.#witness = witness;
   }
 
   get endpoints(): readonly string[] {
@@ -59,10 +68,32 @@ export class ClusterMember implements TestClusterMember {
     return this.#fault === undefined && this.#running?.isLeader === true;
   }
 
+  /** Whether this member has a quorum as it is connected now. With a witness, one member of two can be a quorum. */
+  get hasQuorum(): boolean {
+    const members = [...this.#peerLinks.keys()];
+    const state = this.#running?.pairState;
+    if (state === undefined) return members.length > 2 * this.#isolatedFrom.size;
+    return !this.#awaitsProtection && (state === 'alone' || this.#reachesAll);
+  }
+
+  get #reachesAll(): boolean {
+    const isUp = (member: ClusterMember): boolean =>
+      member.#running !== undefined && member.#fault === undefined;
+    return this.#isolatedFrom.size === 0 && [...this.#peerLinks.keys()].every(isUp);
+  }
+
+  /** Whether a pair has both members and its witness, but would not survive a failure yet. */
+  get #awaitsProtection(): boolean {
+    if (this.#witness?.isOpen !== true || !this.#reachesAll) return false;
+    const states = [...this.#peerLinks.keys()].map((member) => member.#running?.pairState);
+    return states.some((state) => state !== undefined) && states.some((state) => state !== 'protected');
+  }
+
   async openLinks(members: readonly ClusterMember[]): Promise<void> {
     for (const member of members) this.#peerLinks.set(member, new Link());
     for (const link of this.#links) await link.listen();
     this.client.setEndpoints(this.endpoints);
+    this.#updateLinks();
   }
 
   linkFrom(peer: ClusterMember): Link {
@@ -70,8 +101,9 @@ export class ClusterMember implements TestClusterMember {
   }
 
   /** Blocks the connections that these peers open to this member, and unblocks the others. */
-  isolateFrom(peers: readonly ClusterMember[]): void {
+  isolateFrom(peers: readonly ClusterMember[], { witness }: { readonly witness: boolean }): void {
     this.#isolatedFrom = new Set(peers);
+    this.#isCutOffFromWitness = witness;
     this.#updateLinks();
   }
 
@@ -126,6 +158,9 @@ export class ClusterMember implements TestClusterMember {
 
   #updateLinks(): void {
     if (this.#isDisposed) return;
+    // A crashed or paused member still runs. It would take the witness's record, and so keep its peer from going on.
+    if (this.#witness !== undefined)
+      this.#witness.isOpen = this.#fault === undefined && !this.#isCutOffFromWitness;
     for (const [peer, link] of [[this, this.#clientLink] as const, ...this.#peerLinks]) {
       const faults = [this.#fault, peer.#fault];
       if (faults.includes('crashed') || this.#isolatedFrom.has(peer)) link.block();
@@ -159,11 +194,11 @@ export class ClusterMember implements TestClusterMember {
     };
     const options = startOptions(this.#dataDir, this.#options);
     const timer = setTimeout(() => {
-      starting.abort(
-        new Error(
-          `member ${this.name} found no quorum in ${QUORUM_TIMEOUT_MS} ms; heal the partition or restart a majority together`,
-        ),
-      );
+      const message =
+        this.#running === undefined
+          ? `member ${this.name} found no quorum in ${QUORUM_TIMEOUT_MS} ms; heal the partition or restart a majority together`
+          : `the pair would still not survive a failure after ${QUORUM_TIMEOUT_MS} ms; a "logger" shows why`;
+      starting.abort(new Error(message));
     }, QUORUM_TIMEOUT_MS);
     try {
       this.#running = await startMember(
@@ -171,6 +206,7 @@ export class ClusterMember implements TestClusterMember {
           ...options,
           name: this.name,
           initialCluster: Object.fromEntries(members.map((member) => [member.name, member.#peerUrl])),
+          witnessUrl: this.#witness && pathToFileURL(this.#witness.path).href,
           flags: {
             ...options.flags,
             'advertise-client-urls': this.endpoints,
@@ -180,6 +216,10 @@ export class ClusterMember implements TestClusterMember {
         },
         connectLinks,
       );
+      while (this.#awaitsProtection) {
+        starting.signal.throwIfAborted();
+        await delay(LEADER_POLL_MS);
+      }
     } finally {
       clearTimeout(timer);
     }

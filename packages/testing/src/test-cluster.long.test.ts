@@ -116,3 +116,43 @@ test('a paused leader is silent and a crashed one is gone, and both return with 
   await crashed.restart();
   assert.equal(await crashed.client.count('', { timeoutMs: 60_000 }), 3);
 });
+
+for (const fault of ['stop', 'crash', 'pause', 'partition'] as const) {
+  test(`a pair with a witness survives the ${fault} of its leader, and then of the other member`, async () => {
+    await using cluster = await startTestCluster({ witness: true });
+    let victim = await cluster.leader();
+    for (const key of ['first', 'second']) {
+      if (fault === 'partition') cluster.partition(victim);
+      else await victim[fault]();
+      const holder = await cluster.leader();
+      assert.notEqual(holder, victim);
+      await create(holder.client, key);
+      cluster.heal();
+      if (fault === 'stop' || fault === 'crash') await victim.restart();
+      else {
+        victim.resume();
+        await cluster.leader();
+      }
+      victim = holder;
+    }
+    for (const { client } of cluster.members) assert.equal(await client.count('', { timeoutMs: 60_000 }), 2);
+  });
+}
+
+test('the holder of a pair restarts alone, and its peer waits for it', async () => {
+  await assert.rejects(startTestCluster({ witness: true, size: 3 }), /size of 2/);
+  await using cluster = await startTestCluster({ witness: true });
+  await cluster.members[0]?.crash();
+  const holder = await cluster.leader();
+  await holder.restart();
+  await create(holder.client, 'alone');
+  await holder.crash();
+  const peer = cluster.members.find((member) => member !== holder);
+  assert.ok(peer);
+  const restarted = peer.restart();
+  await assert.rejects(peer.client.get('alone', { timeoutMs: 2000 }));
+  await Promise.all([restarted, holder.restart()]);
+  await cluster.restart();
+  await holder.crash();
+  assert.equal(await peer.client.get('alone', { timeoutMs: 60_000 }), 'x');
+});

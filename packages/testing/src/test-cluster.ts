@@ -1,16 +1,23 @@
 /** A cluster in this process whose members can be stopped, crashed, paused, restarted and partitioned. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { EtcdClient } from '@quorate/client';
-import { ClusterMember, QUORUM_TIMEOUT_MS, type TestClusterMember } from './cluster-member.ts';
+import {
+  ClusterMember,
+  LEADER_POLL_MS,
+  QUORUM_TIMEOUT_MS,
+  type TestClusterMember,
+} from './cluster-member.ts';
 import { createDirectory, removeDirectory } from './temporary-directory.ts';
 import type { TestOptions } from './test-member.ts';
+import { WitnessLink } from './witness-link.ts';
 
 const MAX_MEMBERS = 9;
-const LEADER_POLL_MS = 10;
 
 export interface TestClusterOptions extends TestOptions {
-  /** The number of members, from 1 to 9. Default: 3. */
+  /** The number of members, from 1 to 9. Default: 3, or 2 with a witness. */
   readonly size?: number | undefined;
+  /** Starts two members with a witness in a temporary directory, so that either can go on alone. Default: false. */
+  readonly witness?: boolean | undefined;
 }
 
 export interface TestCluster extends AsyncDisposable {
@@ -18,9 +25,12 @@ export interface TestCluster extends AsyncDisposable {
   readonly endpoints: readonly string[];
   /** A client of all members. Closed by `stop()`. */
   readonly client: EtcdClient;
-  /** Waits for a leader. During a partition, only the majority side counts. */
+  /**
+   * Waits for a leader. During a partition, only the majority side counts. With a witness, it waits until one member serves
+   * alone or, if both run and are connected, until the pair would survive a failure.
+   */
   leader(): Promise<TestClusterMember>;
-  /** Separates these members from the rest, replacing any earlier partition. Clients still reach every member. */
+  /** Separates these members from the rest and from a witness, replacing any earlier partition. Clients still reach every member. */
   partition(...members: TestClusterMember[]): void;
   /** Ends the partition. */
   heal(): void;
@@ -32,12 +42,14 @@ export interface TestCluster extends AsyncDisposable {
 
 /** Starts an empty cluster and resolves once every member accepts writes. */
 export async function startTestCluster({
-  size = 3,
+  witness = false,
+  size = witness ? 2 : 3,
   ...options
 }: TestClusterOptions = {}): Promise<TestCluster> {
   if (!Number.isInteger(size) || size < 1 || size > MAX_MEMBERS)
     throw new RangeError(`size must be an integer from 1 to ${MAX_MEMBERS}, got ${size}`);
-  const cluster = new LocalCluster(size, createDirectory(), options);
+  if (witness && size !== 2) throw new RangeError(`a witness needs a size of 2, got ${size}`);
+  const cluster = new LocalCluster(createDirectory(), { ...options, size, witness });
   try {
     for (const member of cluster.members) await member.openLinks(cluster.members);
     cluster.client.setEndpoints(cluster.endpoints);
@@ -53,14 +65,13 @@ class LocalCluster implements TestCluster {
   readonly members: readonly ClusterMember[];
   readonly client = new EtcdClient({ endpoints: [] });
   readonly #directory: string;
-  #isolated = new Set<TestClusterMember>();
   #stopped: Promise<void> | undefined;
 
-  constructor(size: number, directory: string, options: TestOptions) {
+  constructor(directory: string, { size, witness, ...options }: TestClusterOptions & { size: number }) {
     this.#directory = directory;
-    this.members = Array.from(
-      { length: size },
-      (_, index) => new ClusterMember(`m${index}`, directory, options),
+    this.members = Array.from({ length: size }, (_, index) => `m${index}`).map(
+      (name) =>
+        new ClusterMember(name, directory, options, witness ? new WitnessLink(directory, name) : undefined),
     );
   }
 
@@ -71,9 +82,7 @@ class LocalCluster implements TestCluster {
   async leader(): Promise<TestClusterMember> {
     const deadlineMs = performance.now() + QUORUM_TIMEOUT_MS;
     while (this.#stopped === undefined && performance.now() < deadlineMs) {
-      const [leader, rival] = this.members.filter(
-        (member) => member.isLeader && this.#sideOf(member).length > this.members.length / 2,
-      );
+      const [leader, rival] = this.members.filter((member) => member.isLeader && member.hasQuorum);
       if (leader !== undefined && rival === undefined) return leader;
       await delay(LEADER_POLL_MS);
     }
@@ -84,9 +93,10 @@ class LocalCluster implements TestCluster {
     if (!members.every((member) => this.members.some((own) => own === member))) {
       throw new TypeError('partition() takes members of this cluster, as in partition(cluster.members[0])');
     }
-    this.#isolated = new Set(members);
     for (const member of this.members) {
-      member.isolateFrom(this.members.filter((peer) => !this.#sideOf(member).includes(peer)));
+      const isIsolated = members.includes(member);
+      const otherSide = this.members.filter((peer) => members.includes(peer) !== isIsolated);
+      member.isolateFrom(otherSide, { witness: isIsolated });
     }
   }
 
@@ -108,10 +118,6 @@ class LocalCluster implements TestCluster {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
-  }
-
-  #sideOf(member: ClusterMember): ClusterMember[] {
-    return this.members.filter((peer) => this.#isolated.has(peer) === this.#isolated.has(member));
   }
 
   async #stop(): Promise<void> {

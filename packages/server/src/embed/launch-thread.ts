@@ -2,7 +2,7 @@
 import { addAbortListener, FatalError, removeAbortListener } from '@quorate/base';
 import { addAdvice, ManagedWorker, skippedPreloads, workerUrl } from '@quorate/host';
 import type { LaunchedServer, LaunchOptions } from './launch.ts';
-import { type ThreadData, type ThreadMessage, unpackError } from './thread-messages.ts';
+import { PAIR_STATES, type ThreadData, type ThreadMessage, unpackError } from './thread-messages.ts';
 
 export async function launchThread({
   config,
@@ -12,7 +12,8 @@ export async function launchThread({
 }: LaunchOptions): Promise<LaunchedServer> {
   signal?.throwIfAborted();
   const leadership = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-  const workerData: ThreadData = { config, hasLogger: logger !== undefined, leadership };
+  const pairState = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  const workerData: ThreadData = { config, hasLogger: logger !== undefined, leadership, pairState };
   const worker = new ManagedWorker(workerUrl('member-worker', import.meta.url), {
     workerData,
     name: 'member',
@@ -51,6 +52,7 @@ export async function launchThread({
   void exited.then(() => hasEnded || onFatal(crash()));
   return {
     isLeader: () => Atomics.load(leadership, 0) === 1,
+    pairState: () => PAIR_STATES[Atomics.load(pairState, 0)],
     async stop() {
       requestStop();
       await exited;

@@ -16,6 +16,7 @@ export interface LaunchOptions {
 
 export interface LaunchedServer {
   isLeader(): boolean;
+  pairState(): 'protected' | 'alone' | 'unprotected' | undefined;
   stop(): Promise<void>;
 }
 
@@ -33,6 +34,12 @@ function handleOf(started: EmbeddedServer): LaunchedServer {
   let server: EmbeddedServer | undefined = started;
   return {
     isLeader: () => server?.isBetweenMembers === false && server.member.leaderId() === server.member.memberId,
+    pairState() {
+      const status = server?.isBetweenMembers === false ? server.member.witnessStatus?.() : undefined;
+      if (status === undefined || status.state === 'not-a-pair') return undefined;
+      if (status.isAlone) return 'alone';
+      return status.state === 'protected' ? 'protected' : 'unprotected';
+    },
     async stop() {
       try {
         await server?.stop();

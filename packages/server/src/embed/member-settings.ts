@@ -41,6 +41,8 @@ export interface StartOptions {
   readonly initialClusterState?: 'new' | 'existing' | undefined;
   /** Found, join or rejoin the cluster as the data directory and the peers require, like `--self-heal`. */
   readonly selfHeal?: boolean | undefined;
+  /** Lets either of two members go on alone, like `--witness-url`: `s3://bucket/prefix` or `file:///path`. */
+  readonly witnessUrl?: string | undefined;
   readonly heartbeatIntervalMs?: number | undefined;
   readonly electionTimeoutMs?: number | undefined;
   /** From -1000 to 1000, like `--leader-priority`. A healthy member takes over from a leader with a lower one. Default: 0. */
@@ -114,6 +116,7 @@ const OPTION_NAMES: Readonly<Record<keyof StartOptions, true>> = {
   initialCluster: true,
   initialClusterState: true,
   selfHeal: true,
+  witnessUrl: true,
   heartbeatIntervalMs: true,
   electionTimeoutMs: true,
   leaderPriority: true,
@@ -141,6 +144,7 @@ function toFlags(options: StartOptions): Map<string, string> {
     initialCluster,
     initialClusterState,
     selfHeal,
+    witnessUrl,
     heartbeatIntervalMs,
     electionTimeoutMs,
     leaderPriority,
@@ -181,6 +185,7 @@ function toFlags(options: StartOptions): Map<string, string> {
     'initial-cluster': initialCluster && Object.entries(initialCluster).map((member) => member.join('=')),
     'initial-cluster-state': initialClusterState,
     'self-heal': selfHeal,
+    'witness-url': witnessUrl,
     'heartbeat-interval': heartbeatIntervalMs,
     'election-timeout': electionTimeoutMs,
     'leader-priority': leaderPriority,

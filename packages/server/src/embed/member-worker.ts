@@ -4,9 +4,9 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { parkIfAsked } from '@quorate/host';
 import type { Logger } from '../contracts/logger.ts';
 import { launch } from './launch.ts';
-import { packError, type ThreadData, type ThreadMessage } from './thread-messages.ts';
+import { PAIR_STATES, packError, type ThreadData, type ThreadMessage } from './thread-messages.ts';
 
-const { config, hasLogger, leadership } = workerData as ThreadData;
+const { config, hasLogger, leadership, pairState } = workerData as ThreadData;
 const post = (message: ThreadMessage): void => parentPort?.postMessage(message);
 
 const at =
@@ -34,7 +34,10 @@ async function serve(): Promise<void> {
     signal: stopping.signal,
   });
   // Polled, because the server replaces its member after a snapshot or a rejoin.
-  const publish = (): number => Atomics.store(leadership, 0, Number(server.isLeader()));
+  const publish = (): void => {
+    Atomics.store(leadership, 0, Number(server.isLeader()));
+    Atomics.store(pairState, 0, PAIR_STATES.indexOf(server.pairState()));
+  };
   const timer = setInterval(publish, config.heartbeatIntervalMs);
   publish();
   post({ kind: 'started' });

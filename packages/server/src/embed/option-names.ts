@@ -14,6 +14,7 @@ const OPTION_BY_FLAG: Readonly<Record<string, string>> = {
   'initial-cluster': '"initialCluster"',
   'initial-cluster-state': '"initialClusterState"',
   'self-heal': '"selfHeal"',
+  'witness-url': '"witnessUrl"',
   'heartbeat-interval': '"heartbeatIntervalMs"',
   'leader-priority': '"leaderPriority"',
   'election-timeout': '"electionTimeoutMs"',

@@ -88,6 +88,7 @@ test('invalid options are rejected by name before anything is written', async ()
     [{ compaction: { keepMs: 0 } }, /"compaction"/],
     [{ compaction: '1h' }, /"compaction"/],
     [{ leaderPriority: 1001 }, /"leaderPriority".* maximum is 1000/],
+    [{ witnessUrl: '/mnt/witness' }, /^invalid "witnessUrl": expected file/],
     [{ heartbeatIntervalMs: 900 }, /^"electionTimeoutMs".* "heartbeatIntervalMs"/],
     [{ flags: { 'backup-keep': 1 } }, /^flags\["backup-keep"\] requires flags\["backup-dir"\]/],
     [{ flags: { typo: 1 } }, /typo/],

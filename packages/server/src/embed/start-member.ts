@@ -22,6 +22,11 @@ export interface RunningMember extends AsyncDisposable {
   readonly endpoints: readonly string[];
   readonly peerUrls: readonly string[];
   readonly isLeader: boolean;
+  /**
+   * Undefined unless this member is one of two voters and has a witness. It is `'protected'` if either member would go on
+   * without the other, and `'alone'` while this member does.
+   */
+  readonly pairState?: 'protected' | 'alone' | 'unprotected' | undefined;
   /** A client of this member, created on first use. It closes when the member stops. */
   readonly client: EtcdClient;
   /** Resolves after `stop()`. Rejects if the member stopped itself, for example after a disk failure. */
@@ -114,6 +119,9 @@ async function run(
     peerUrls: config.initialAdvertisePeerUrls,
     get isLeader() {
       return isRunning && server.isLeader();
+    },
+    get pairState() {
+      return isRunning ? server.pairState() : undefined;
     },
     get client() {
       client ??= createClient();

@@ -4,11 +4,15 @@ import { type ServerConfig, SettingsError } from '../config/index.ts';
 import type { LogFields, Logger } from '../contracts/logger.ts';
 import { WrongHistoryError, type WrongHistoryReason } from '../state/membership/wrong-history.ts';
 
+export const PAIR_STATES = [undefined, 'protected', 'alone', 'unprotected'] as const;
+
 export interface ThreadData {
   readonly config: ServerConfig;
   readonly hasLogger: boolean;
   /** Shared memory, so that it is current even in a blocked application. Its one element is 1 on the leader. */
   readonly leadership: Int32Array;
+  /** Shared too. Its one element is an index into `PAIR_STATES`. */
+  readonly pairState: Int32Array;
 }
 
 export type ThreadMessage =
