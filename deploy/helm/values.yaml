@@ -8,7 +8,7 @@ enabled: true
 nameOverride: ""
 fullnameOverride: ""
 
-# 1, 3, 5 or 7. Change it with `helm upgrade`; `kubectl scale` does not change the membership.
+# 1, 3, 5 or 7, or 2 with a witness. Change it with `helm upgrade`; `kubectl scale` does not change the membership.
 replicas: 3
 
 image:
@@ -48,6 +48,13 @@ archive:
   retention: 72h
   # age public keys.
   recipients: []
+
+# Lets either of two replicas go on alone. See docs/TWO-MEMBERS.md. Other numbers of replicas do not use it.
+witness:
+  # s3://bucket/prefix, or the file:///path of a shared volume in extraVolumeMounts. It must not depend on either member's node.
+  url: ""
+  # As for the archive. If both have a Secret, it must be the same one.
+  secretName: ""
 
 # Limits on key prefixes, as in --prefix-quota: for example [/registry/events/=512MiB, /jobs/=100000keys].
 prefixQuota: []

@@ -20,6 +20,21 @@
 {{- fail "archive.recipients needs archive.url or archive.claimName" }}
 {{- end }}
 {{- end }}
+{{- $witness := .Values.witness | default dict }}
+{{- $hasTwo := eq (int .Values.replicas) 2 }}
+{{- if and $hasTwo (not $witness.url) }}
+{{- fail "replicas=2 needs witness.url: without a witness, two members survive no failure" }}
+{{- end }}
+{{- $isBucket := hasPrefix "s3:" ($witness.url | default "") }}
+{{- if and $witness.secretName (not $isBucket) }}
+{{- fail "witness.secretName needs an s3:// URL in witness.url" }}
+{{- end }}
+{{- if and $isBucket (not (or $witness.secretName .Values.archive.secretName (include "quorate.serviceAccount" .) .Values.extraEnv .Values.extraEnvFrom)) }}
+{{- fail "witness.url needs credentials: set witness.secretName, or a serviceAccount that provides them" }}
+{{- end }}
+{{- if and $witness.secretName .Values.archive.secretName (ne $witness.secretName .Values.archive.secretName) }}
+{{- fail "witness.secretName must equal archive.secretName, because a member has one set of credentials" }}
+{{- end }}
 {{- if regexMatch ":[^/]*$" .Values.image.repository }}
 {{- fail "image.repository cannot hold a tag: set image.tag" }}
 {{- end }}
@@ -60,6 +75,9 @@
 {{- if and (lt $ready (int .spec.replicas)) (gt (mul 2 $ready) (int .spec.replicas)) }}
 {{- fail "a member is down, and the running pods have no preStop hook that would keep the quorum in a RollingUpdate: repair the member first, or set updateStrategy=OnDelete" }}
 {{- end }}
+{{- end }}
+{{- if and $hasTwo (ne (int .spec.replicas) 2) (not (contains "--witness-url=" (toJson (first .spec.template.spec.containers).command))) }}
+{{- fail "the running pods have no witness, so two of them could not be replaced in turn: set witness.url first, and replicas=2 after that rollout" }}
 {{- end }}
 {{- $flag := printf "--listen-peer-urls=%s://0.0.0.0:2380" (include "quorate.scheme" $) }}
 {{- if not (has $flag ((first .spec.template.spec.containers).command | default list)) }}

@@ -2,6 +2,7 @@
 {{- $scheme := include "quorate.scheme" . }}
 {{- $tlsSecret := include "quorate.tlsSecret" . }}
 {{- $archive := .Values.archive }}
+{{- $awsSecret := $archive.secretName | default (.Values.witness).secretName }}
 {{- $members := list }}
 {{- range until (int .Values.replicas) }}
 {{- $members = append $members (printf "%s-%d=%s://%s-%d.$(DOMAIN):2380" $name . $scheme $name .) }}
@@ -121,6 +122,9 @@ spec:
             - --archive-recipient={{ join "," . }}
             {{- end }}
             {{- end }}
+            {{- with (.Values.witness).url }}
+            - {{ include "quorate.literal" (print "--witness-url=" .) }}
+            {{- end }}
             {{- with .Values.prefixQuota }}
             - {{ include "quorate.literal" (print "--prefix-quota=" (join "," .)) }}
             - --prefix-quota-mode={{ $.Values.prefixQuotaMode | default "enforce" }}
@@ -146,9 +150,9 @@ spec:
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
-          {{- if or $archive.secretName .Values.extraEnvFrom }}
+          {{- if or $awsSecret .Values.extraEnvFrom }}
           envFrom:
-            {{- with $archive.secretName }}
+            {{- with $awsSecret }}
             - secretRef: {name: {{ quote . }}}
             {{- end }}
             {{- range .Values.extraEnvFrom }}

@@ -34,6 +34,13 @@ export function isLiveAt(address: string): Promise<boolean> {
   return responds(`http://${joinHostPort(address, PROBE_PORT)}`, '/livez');
 }
 
+/** Undefined if the member has no witness. */
+export async function witnessStateAt(address: string): Promise<string | undefined> {
+  const url = `http://${joinHostPort(address, PROBE_PORT)}`;
+  const { text } = await httpGet(url, '/metrics', { tls: undefined, timeoutMs: PROBE_TIMEOUT_MS });
+  return /^quorate_witness_state\{state="(.+)"\} 1$/m.exec(text)?.[1];
+}
+
 export const peerHostOf = ({ peerURLs: [url = ''] }: ListedMember): string => new URL(url).hostname;
 
 export async function listVoters(peerUrl: string, tls: Tls): Promise<ListedMember[]> {

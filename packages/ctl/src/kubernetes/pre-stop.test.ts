@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { decideStop } from './pre-stop.ts';
 
 /** Each member is `up`, `down` or `stopping`. @returns the ordinals of the stopping members that may stop now */
-function leaving(states: readonly string[]): number[] {
+function leaving(states: readonly string[], witnessState?: string): number[] {
   const voters = states.map((state, at) => ({
     name: `q-${at}`,
     isReady: state !== 'down',
@@ -11,7 +11,7 @@ function leaving(states: readonly string[]): number[] {
   }));
   return voters.flatMap((self, at) => {
     const others = voters.filter((voter) => voter !== self);
-    return self.isStopping && decideStop(self.name, others).mayStop ? [at] : [];
+    return self.isStopping && decideStop(self.name, others, witnessState).mayStop ? [at] : [];
   });
 }
 
@@ -33,6 +33,15 @@ test('a single member, or a cluster whose running members are all deleted, stops
   assert.deepEqual(leaving(['stopping']), [0]);
   assert.deepEqual(leaving(['stopping', 'stopping', 'stopping']), [0, 1, 2]);
   assert.deepEqual(leaving(['down', 'stopping', 'stopping']), [1, 2]);
+});
+
+test('one of two members stops only if the witness lets the other go on', () => {
+  assert.deepEqual(leaving(['up', 'stopping'], 'protected'), [1]);
+  assert.deepEqual(leaving(['down', 'stopping'], 'protected'), []);
+  for (const state of ['holder', 'peer-is-holder', 'unprotected']) {
+    assert.deepEqual(leaving(['up', 'stopping'], state), []);
+    assert.deepEqual(leaving(['stopping', 'stopping'], state), [0, 1]);
+  }
 });
 
 test('members that do not respond are not taken for a cluster that shuts down', () => {

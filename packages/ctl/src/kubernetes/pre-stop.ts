@@ -14,7 +14,8 @@ export interface StopDecision {
   readonly reason: string;
 }
 
-export function decideStop(self: string, others: readonly Voter[]): StopDecision {
+/** @param witnessState this member's `quorate_witness_state`, if it has a witness */
+export function decideStop(self: string, others: readonly Voter[], witnessState?: string): StopDecision {
   if (others.length === 0) return { mayStop: true, reason: 'no other member votes' };
   const quorum = Math.floor((others.length + 1) / 2) + 1;
   const ready = others.filter(({ isReady }) => isReady);
@@ -24,6 +25,10 @@ export function decideStop(self: string, others: readonly Voter[]): StopDecision
   if (staying.length >= quorum) return { mayStop: true, reason: 'the other members have a quorum' };
   if (ready.length + 1 >= quorum && ready.every(({ isStopping }) => isStopping))
     return { mayStop: true, reason: 'the whole cluster is shutting down' };
+  if (others.length === 1 && witnessState !== undefined)
+    return witnessState === 'protected' && ready.length === 1
+      ? { mayStop: true, reason: 'the other member can go on alone' }
+      : { mayStop: false, reason: 'the other member could not go on alone; etcdctl doctor says why' };
   const missing = others.filter((voter) => !staying.includes(voter)).map(({ name }) => name);
   const awaited = others.length === 1 ? 'a third member votes' : `${missing.join(' or ')} is ready`;
   return { mayStop: false, reason: `the quorum needs this member until ${awaited}` };

@@ -15,6 +15,7 @@ import {
   observeVoter,
   peerHostOf,
   STOPPING_PORT,
+  witnessStateAt,
 } from '../../kubernetes/observe.ts';
 import { endHungMember, hasLostName } from '../../kubernetes/own-member.ts';
 import { decideStop, type StopDecision } from '../../kubernetes/pre-stop.ts';
@@ -127,7 +128,10 @@ export async function preStop(invocation: Invocation): Promise<void> {
     if (self === undefined) return { mayStop: true, reason: `${name} does not vote` };
     ownHost = peerHostOf(self);
     const others = voters.filter((member) => member !== self);
-    return decideStop(name, await Promise.all(others.map((member) => observeVoter(member, tls))));
+    const observed = await Promise.all(others.map((member) => observeVoter(member, tls)));
+    const witnessState =
+      others.length === 1 ? await witnessStateAt('127.0.0.1').catch(() => undefined) : undefined;
+    return decideStop(name, observed, witnessState);
   };
   /**
    * Whether this member is ready and still has its DNS name. Uninstalling the chart deletes the Service first, after which the

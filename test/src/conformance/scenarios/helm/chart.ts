@@ -21,7 +21,15 @@ async function render(values: object, release = 'db'): Promise<(object: string, 
 const MEMBER = 'spec.template.spec.containers.0';
 
 const REFUSED: readonly (readonly [values: object, message: RegExp])[] = [
-  [{ replicas: 2 }, /replicas/],
+  [{ replicas: 2 }, /replicas=2 needs witness.url/],
+  [{ replicas: 4, witness: { url: 's3://b', secretName: 'a' } }, /replicas/],
+  [{ witness: { url: '/mnt/witness' } }, /url/],
+  [{ witness: { url: 's3://b' } }, /witness.url needs credentials/],
+  [{ witness: { secretName: 'a' } }, /witness.secretName needs/],
+  [
+    { witness: { url: 's3://b/w', secretName: 'a' }, archive: { url: 's3://b/a', secretName: 'b' } },
+    /must equal/,
+  ],
   [{ replicas: 0 }, /replicas/],
   [{ replicaCount: 3 }, /replicaCount/],
   [{ tls: { enabled: true } }, /enabled/],
@@ -78,6 +86,7 @@ export const chart: Scenario = {
       tls: { secretName: null, issuerRef: null },
       auth: { secretName: null },
       archive: { url: null, secretName: null, claimName: null, recipients: null },
+      witness: { url: null, secretName: null },
     });
     assert.deepEqual(blank('StatefulSet', 'spec'), (await render({}))('StatefulSet', 'spec'));
 
@@ -88,6 +97,15 @@ export const chart: Scenario = {
       extraArgs: ['--join-timeout=1m', '--enable-pprof'],
       archive: { claimName: 'a', retention: 0 },
     });
+
+    check('a witness becomes a flag and a Secret, and one of two pods may be evicted');
+    const pair = await render({ replicas: 2, witness: { url: 's3://b/$(POD)?region=a', secretName: '010' } });
+    assert.equal(
+      (pair('StatefulSet', `${MEMBER}.command`) as string[]).at(-1),
+      '--witness-url=s3://b/$$(POD)?region=a',
+    );
+    assert.deepEqual(pair('StatefulSet', `${MEMBER}.envFrom`), [{ secretRef: { name: '010' } }]);
+    assert.equal(pair('PodDisruptionBudget', 'spec.maxUnavailable'), 1);
 
     check('prefix quotas become flags');
     const limited = await render(

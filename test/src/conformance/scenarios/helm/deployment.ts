@@ -172,6 +172,12 @@ export class Deployment {
     });
   }
 
+  /** Whether this member of a pair says that either would go on alone. */
+  async isProtected(pod: string): Promise<boolean> {
+    const response = await fetch(`http://${pod}.${this.#name}-peers.${NAMESPACE}.svc:2381/metrics`);
+    return (await response.text()).includes('quorate_witness_state{state="protected"} 1');
+  }
+
   async memberPods(): Promise<Pod[]> {
     return (await listPods()).filter(isMember);
   }
@@ -181,6 +187,11 @@ export class Deployment {
     const { metadata } = pod;
     const voters = (await this.members()).filter(({ isLearner }) => !isLearner).map(({ name }) => name);
     const serving = voters.filter((name) => this.kubelet.isVoting(name));
+    if (voters.length === 2) {
+      // A member of a pair may be restarting when the pod of a removed member stops.
+      if (!voters.includes(metadata.name)) return;
+      if (serving.length === 1 && (await this.isProtected(serving[0] as string))) return;
+    }
     assert.ok(2 * serving.length > voters.length, `stopping ${metadata.name} leaves ${serving} of ${voters}`);
   }
 

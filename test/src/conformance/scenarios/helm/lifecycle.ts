@@ -209,6 +209,55 @@ const shrinking: Scenario = {
   },
 };
 
+const pair: Scenario = {
+  title: 'deploy/helm: two replicas and a witness, with TLS and authentication',
+  programs,
+  async run() {
+    const { deployment } = await startWithTls();
+    const { kubelet } = deployment;
+    const settlePair = async (): Promise<void> => {
+      await deployment.settle(2);
+      for (const pod of podNames(2)) await retry(async () => assert.ok(await deployment.isProtected(pod)));
+    };
+    const spec = { accessModes: ['ReadWriteMany'], resources: { requests: { storage: '1Gi' } } };
+    await api('POST', 'persistentvolumeclaims', { metadata: { name: 'witness' }, spec });
+    await install({
+      replicas: 2,
+      witness: { url: 'file:///var/lib/witness' },
+      extraVolumes: [{ name: 'witness', persistentVolumeClaim: { claimName: 'witness' } }],
+      extraVolumeMounts: [{ name: 'witness', mountPath: '/var/lib/witness' }],
+      tls: { secretName: 'certificates' },
+      auth: await createPassword(),
+    });
+    await settlePair();
+
+    check('writes go on while either node is down');
+    for (const pod of podNames(2)) {
+      kubelet.failNode(pod);
+      await deployment.progress();
+      kubelet.failedNodes.clear();
+      await settlePair();
+    }
+
+    check('a rollout keeps the holder running until the other member is back');
+    kubelet.failNode('quorate-0');
+    await upgrade('extraArgs={--snapshot-count=5000}');
+    await retry(() => assert.match(readFileSync('quorate-1.log', 'utf8'), /could not go on alone/));
+    await deployment.progress();
+    kubelet.failedNodes.clear();
+    await settlePair();
+
+    check('it grows to three members, which need the witness before they shrink to two');
+    await upgrade('replicas=3', 'witness.url=');
+    await deployment.settle(3);
+    await assert.rejects(upgrade('replicas=2', 'witness.url=file:///var/lib/witness'), /witness.url first/);
+    await upgrade('witness.url=file:///var/lib/witness');
+    await deployment.settle(3);
+    await upgrade('replicas=2');
+    await settlePair();
+  },
+};
+
 const recovery: Scenario = {
   title: 'deploy/helm: a lost quorum',
   programs,
@@ -319,6 +368,7 @@ export const helmLifecycle: readonly Scenario[] = [
   frozen,
   scaling,
   shrinking,
+  pair,
   recovery,
   restore,
   manifest,
