@@ -20,6 +20,7 @@ import { allIncidents, shortIncidents } from './incidents/comparison.ts';
 import { kubernetes } from './kubernetes.ts';
 import { kubernetesFlood } from './kubernetes-flood.ts';
 import { kubernetesObjects } from './kubernetes-objects.ts';
+import { kubernetesPair } from './kubernetes-pair.ts';
 import { kubernetesQuota } from './kubernetes-quota.ts';
 import { patroni } from './patroni.ts';
 import { CHECK_PREFIX, type Scenario } from './scenario.ts';
@@ -43,7 +44,14 @@ export const SCENARIO_SUITES: Readonly<Record<string, readonly Scenario[]>> = {
     ...standardTools,
     ...helmLifecycle,
   ],
-  kubernetes: [kubernetes, kubernetesObjects, kubernetesFlood, kubernetesQuota, apiServerIncidents],
+  kubernetes: [
+    kubernetes,
+    kubernetesObjects,
+    kubernetesFlood,
+    kubernetesQuota,
+    kubernetesPair,
+    apiServerIncidents,
+  ],
   shedding: [clientLibraries, shortIncidents],
   incidents: allIncidents,
   trial: [trial],
