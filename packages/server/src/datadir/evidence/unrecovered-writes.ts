@@ -15,6 +15,9 @@ export interface LastWrites {
 
 const describe = ({ index, term }: LogPosition): string => `index ${index} of term ${term}`;
 
+const describeEnd = (last: LogPosition): string =>
+  `the recovery knew of none after ${last.index === 0 ? 'the backup that was restored' : describe(last)}`;
+
 /** @param historyId of the member's data; undefined if that has none */
 export function pointFor(
   historyId: string | undefined,
@@ -26,7 +29,7 @@ export function pointFor(
 /** Names the applied writes that the recovery lacks. Undefined if there are none. */
 export function appliedBeyond({ last }: RecoveryPoint, applied: LogPosition): string | undefined {
   if (mayHold(last, applied)) return undefined;
-  return `has applied writes up to ${describe(applied)}, but the recovery knew of none after ${describe(last)}`;
+  return `has applied writes up to ${describe(applied)}, but ${describeEnd(last)}`;
 }
 
 /**
@@ -44,12 +47,12 @@ export function acknowledgedBeyond(
   if (mayHold(point.last, last) && terms.has(point.last.term)) return undefined;
   return (
     appliedBeyond(point, applied) ??
-    `may have applied writes up to ${describe(last)}: its log is committed up to ${describe(committed)}, but the recovery knew of none after ${describe(point.last)}`
+    `may have applied writes up to ${describe(last)}: its log is committed up to ${describe(committed)}, but ${describeEnd(point.last)}`
   );
 }
 
 /** Names the entries that the recovery lacks, and that a lost leader may have committed. Undefined if there are none. */
 export function storedBeyond({ last }: RecoveryPoint, stored: LogPosition): string | undefined {
   if (comparePositions(stored, last) <= 0) return undefined;
-  return `holds writes up to ${describe(stored)} that may have been acknowledged, but the recovery knew of none after ${describe(last)}`;
+  return `holds writes up to ${describe(stored)} that may have been acknowledged, but ${describeEnd(last)}`;
 }

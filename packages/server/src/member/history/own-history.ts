@@ -147,9 +147,14 @@ export class OwnHistory {
     const listed = members.find((member) => member.id === this.#options.memberId);
     const earlier = this.#current?.survivors ?? [];
     const survivors = listed && [survivorHash(listed.peerURLs), ...earlier].slice(0, MAX_ANCESTORS);
-    const predecessor = this.#current?.id ?? '';
-    if (last !== undefined)
-      reportingDiskErrors(() => this.#points.record({ historyId: id, predecessor, last }));
+    // A restore without an ID has never had a quorum, so it has replaced nothing. The recovery replaces the history of the backup,
+    // and does not know where in that log the backup was taken.
+    const source = this.#current?.id === undefined ? ancestors[0] : undefined;
+    const predecessor = source ?? this.#current?.id ?? '';
+    if (last !== undefined) {
+      const known = source === undefined ? last : { index: 0, term: 0 };
+      reportingDiskErrors(() => this.#points.record({ historyId: id, predecessor, last: known }));
+    }
     this.#save({ kind: 'recovered', origin: id, id, ancestors, beganMs, ...(survivors && { survivors }) });
   }
 

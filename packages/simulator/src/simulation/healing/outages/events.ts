@@ -11,7 +11,7 @@ const LEASE_SECONDS = 5;
 const REPLICATION_MS = 300;
 
 export class Events implements Record<Event, (step: Step<Event>) => Promise<void>> {
-  /** The keys whose last volume was lost, or that a restore gave up although they were written after it. */
+  /** The keys whose last volume was lost. */
   readonly destroyed = new Set<string>();
   /** The hosts whose volumes a restart would bring back. */
   readonly unmounted = new Set<number>();
@@ -21,8 +21,8 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
   readonly #backup: Snapshot;
   readonly #oldVolumes = new Map<number, () => void>();
   #cut: readonly number[] = [];
-  /** What the operator has done with the backup during the partition. A recovery makes even a restored minority prevail. */
-  #rollback: 'none' | 'restored' | 'recovered' = 'none';
+  /** The keys from before a restore of too few members. A recovery of one of those must not discard them in silence. */
+  #unrestored: readonly string[] = [];
 
   constructor(cluster: Cluster, backup: Snapshot) {
     this.#cluster = cluster;
@@ -72,7 +72,7 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
 
   recover({ hosts: [host] }: Step<Event>): Promise<void> {
     const survivors = this.reachable.filter((one) => this.#cluster.held[one]!.length > 0);
-    if (this.#rollback === 'restored') this.#rollback = 'recovered';
+    for (const key of this.#unrestored) this.#cluster.owed.add(key);
     return this.#cluster.recover(host, survivors);
   }
 
@@ -85,7 +85,8 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
       omitsWalDir: variant !== '',
       keepsWal: variant === 'without-wal-dir',
     });
-    if (this.#cut.length > 0) this.#rollback = 'restored';
+    const isMinority = 2 * hosts.length <= cluster.hosts.length;
+    this.#unrestored = isMinority ? cluster.held.flat().filter((key) => cluster.owed.has(key)) : [];
     cluster.owed.clear();
     this.destroyed.clear();
     for (const key of keys) cluster.owed.add(key);
@@ -97,16 +98,10 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
   }
 
   async stopFaults(): Promise<void> {
-    const { site, withoutClients, held } = this.#cluster;
-    const isRolledBack = this.#rollback === 'recovered';
-    if (isRolledBack) {
-      // The restore gives up what the old cluster has written since the backup, also behind the partition.
-      const kept = new Set(this.reachable.flatMap((host) => held[host]!));
-      for (const key of held.flat()) if (!kept.has(key)) this.destroyed.add(key);
-    }
+    const { site, withoutClients } = this.#cluster;
     site.partition([]);
     site.cutOffWitness(this.withoutWitness);
-    if (withoutClients.length > 0 || isRolledBack) await site.pause(RECONNECT_MS);
+    if (withoutClients.length > 0) await site.pause(RECONNECT_MS);
     this.#cluster.withoutClients = this.#cut = [];
   }
 
