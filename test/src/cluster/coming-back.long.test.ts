@@ -97,6 +97,26 @@ test("a member without a leader does not give way to a recovered test copy at an
   assert.equal(await a.get('newer'), 'value');
 });
 
+test('a running member rejoins after two recoveries, although the first survivor is gone', async (t) => {
+  const { cluster, start, wipe } = await setUp(t, ['ours', 'ours', 'ours']);
+  const [a, b, c] = cluster.members as Three;
+  for (const member of [a, b, c]) start(member);
+  await cluster.healthy();
+  c.signal('SIGSTOP');
+  await wipe(b);
+  await a.end('SIGTERM');
+  await recover(a);
+  for (const member of [a, b]) start(member);
+  await logs(b, JOINED);
+  await wipe(a);
+  await b.end('SIGTERM');
+  await recover(b);
+  start(b);
+  await logs(b, READY);
+  c.signal('SIGCONT');
+  await logs(c, JOINED);
+});
+
 test('a member that is added again on its old data takes the place that the quorum needs', async (t) => {
   const { cluster, start } = await setUp(t, ['ours', 'ours']);
   const [a, b] = cluster.members as Three;

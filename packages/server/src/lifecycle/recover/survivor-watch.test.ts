@@ -36,7 +36,7 @@ function watching(
     memberId: 1n,
     reportFailure: (error: Error) => failures.push(error),
     clusterId: view.clusterId,
-    membership: { members: () => view.members },
+    membership: { members: () => view.members, isRemoved: (id: bigint) => id === 5n },
     agreement: { history: () => view.history },
     leaderId: () => leader,
   };
@@ -145,15 +145,23 @@ test('a self-healing member without a leader gives way to a recovered cluster wh
 
 test('a recovered test copy at a configured URL does not replace a cluster that has no leader for a while', async (t) => {
   // The copy responds at the URL of member 3.
-  for (const row of combinations({ copied: [2, 3], isElection: [true, false] })) {
+  for (const row of combinations({ copied: [2, 3, 5], isElection: [true, false] })) {
     const own = watching(t, SURVIVOR, { selfHeals: true });
     const history = { ...historyOf(2, OLD), survivors: [survivorHash(peerUrlsOf(row.copied))] };
-    own.standings.set(3, standingOf(membersOf(row.copied), { history, hasQuorum: true }));
+    own.standings.set(3, standingOf(membersOf(row.copied), { history, memberId: BigInt(row.copied) }));
     if (row.isElection) own.standings.set(2, SURVIVOR);
     await own.pass(SIBLING_WATCH_INTERVAL_MS);
     // A member's own data, recovered at its own URL while the quorum is lost, is a real recovery.
     assert.equal(own.failures.length, Number(row.copied === 3 && !row.isElection), inspect(row));
   }
+});
+
+test('a member gives way to one that has joined a recovered cluster, although the survivor is gone', async (t) => {
+  const own = watching(t, SURVIVOR, { selfHeals: true });
+  const history = { ...historyOf(2, OLD), survivors: [survivorHash(peerUrlsOf(2))] };
+  own.standings.set(3, standingOf([memberOf(7, { peerURLs: peerUrlsOf(3) })], { history, memberId: 7n }));
+  await own.pass(SIBLING_WATCH_INTERVAL_MS);
+  assert.equal(own.failures.length, 1);
 });
 
 test('the warning is repeated at an interval, and the report is withdrawn once the survivor has gone', async (t) => {

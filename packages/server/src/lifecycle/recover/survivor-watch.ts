@@ -76,10 +76,16 @@ function mayElect(
   }).canCommit;
 }
 
-/** Whether a recovered cluster responds at a URL that its survivor never had, as a test copy may. */
-function isCopyAt(url: string, other: Standing, own: ClusterView): boolean {
+/**
+ * Whether a recovered member of this cluster responds at a URL that it never had, as a test copy may. A member with a new ID is no
+ * copy: it has joined the recovered cluster, whose survivor may be gone by now.
+ */
+function isCopyAt(url: string, other: Standing, own: ClusterView, { membership }: Watched): boolean {
+  if (other.kind !== 'member' || other.memberId === undefined) return false;
+  if (!own.members.some(({ id }) => id === other.memberId) && !membership.isRemoved(other.memberId))
+    return false;
   const urls = own.members.find(({ peerURLs }) => peerURLs.includes(url))?.peerURLs ?? [url];
-  return other.kind === 'member' && isRecoveredCopy(own.history, other.history, urls);
+  return isRecoveredCopy(own.history, other.history, urls);
 }
 
 /** @returns the function that ends it */
@@ -114,7 +120,7 @@ export function watchSurvivors(
     // after two recoveries, and then none of them would tell it. A test copy must not stop it during an election or an outage.
     if (parts.selfHeals && member.leaderId() === 0n && !mayElect(own, member.memberId, peers)) {
       const configured = peers.flatMap(({ url, other }) =>
-        parts.listed.includes(url) && !isCopyAt(url, other, own) ? [other] : [],
+        parts.listed.includes(url) && !isCopyAt(url, other, own, member) ? [other] : [],
       );
       const verdict = judgeStart({ ...own, memberId: member.memberId }, configured);
       if (verdict instanceof UnusableData && verdict.trouble === 'superseded')
