@@ -187,6 +187,21 @@ for (const [name, size, args, program] of [
   });
 }
 
+test('members that were each restored as a cluster of one do not serve apart from an empty --wal-dir', async (t) => {
+  const place = await site(t, 2);
+  await place.restore({ flags: ({ name, peerURL }) => [`--initial-cluster=${name}=${peerURL}`] });
+  for (const member of place.members) {
+    moveSegments(walOf(member), scratch(t));
+    assert.match(
+      await place.refusal(member),
+      /restore it again with --wal-dir and the full --initial-cluster/,
+    );
+  }
+  await place.restore({ flags: (member) => [`--wal-dir=${walOf(member)}`] });
+  await place.serve();
+  await place.expectBackup();
+});
+
 test('the old WAL is refused if its volume is mounted only after the restored member has run', async (t) => {
   const place = await site(t, 1);
   const { first } = place;
@@ -207,22 +222,24 @@ test('the old WAL is refused if its volume is mounted only after the restored me
   assert.equal(await first.get('later'), 'yes');
 });
 
-test('Go etcd may have run on a copy of the restored WAL without writing a key', {
-  skip: missing(GO_ETCD, GO_ETCDCTL),
-}, async (t) => {
-  const place = await site(t, 1);
-  const { first } = place;
-  await place.restore({ program: [GO_ETCDCTL, 'snapshot', 'restore', place.backup] });
-  moveSegments(walOf(first), scratch(t));
-  cpSync(defaultWalOf(first), walOf(first), { recursive: true });
-  first.program = [GO_ETCD];
-  await place.serve();
-  await first.call('lease/grant', { TTL: 600 });
-  await first.end('SIGTERM');
-  first.program = undefined;
-  await place.serve();
-  await place.expectBackup();
-});
+for (const wal of ['a copy of the restored WAL', 'a WAL that it began in the empty --wal-dir']) {
+  test(`Go etcd may have run on ${wal} without writing a key`, {
+    skip: missing(GO_ETCD, GO_ETCDCTL),
+  }, async (t) => {
+    const place = await site(t, 1);
+    const { first } = place;
+    await place.restore({ program: [GO_ETCDCTL, 'snapshot', 'restore', place.backup] });
+    moveSegments(walOf(first), scratch(t));
+    if (wal.includes('copy')) cpSync(defaultWalOf(first), walOf(first), { recursive: true });
+    first.program = [GO_ETCD];
+    await place.serve();
+    await first.call('lease/grant', { TTL: 600 });
+    await first.end('SIGTERM');
+    first.program = undefined;
+    await place.serve();
+    await place.expectBackup();
+  });
+}
 
 test('a restored WAL beside the old data directory is refused', async (t) => {
   const place = await site(t, 1, ['--self-heal']);

@@ -1,6 +1,6 @@
 // Which WALs a store that has just been restored accepts. test/src/snapshot/foreign-wal.long.test.ts has whole members.
 import assert from 'node:assert/strict';
-import { cpSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { needsUnix } from '@quorate/base/testing';
@@ -43,7 +43,7 @@ function restored(t: TestContext, transfer: 'moved' | 'copied' | 'left', token =
       wal.close();
     },
     claim: (position = RESTORED): boolean => {
-      claimWal(disk, paths, { position, removed: [] }, logger);
+      claimWal(disk, paths, { position, removed: [] }, { logger });
       return Wal.exists(disk, paths.walDir);
     },
     check: (position = RESTORED): void => expectOwnLog(disk, paths, { position, removed: [] }),
@@ -125,4 +125,12 @@ test('a member that has started on a copy keeps to it, even if it has applied no
   assert.equal(claim(), true);
   renameSync(paths.walDir, `${paths.walDir}.unmounted`);
   assert.equal(claim(), false);
+});
+
+test('a start that fails on a damaged old WAL does not count as a run', (t) => {
+  const { paths, claim } = restored(t, 'copied');
+  for (const name of readdirSync(paths.walDir)) writeFileSync(join(paths.walDir, name), 'x'.repeat(100));
+  claim();
+  rmSync(paths.walDir, { recursive: true });
+  assert.equal(claim(), true);
 });

@@ -21,7 +21,7 @@ import { sideFile } from './side-files.ts';
 import type { StoreFacts } from './store-facts.ts';
 
 /** A WAL from its last committed snapshot record on. */
-interface LogEnd extends WalContents {
+export interface LogEnd extends WalContents {
   readonly snapshots: readonly WalSnapshotRecord[];
   readonly last: WalSnapshotRecord;
 }
@@ -64,12 +64,15 @@ export function expectOwnLog(disk: Disk, paths: DataPaths, store: KnownStore | u
   );
   const hasGoneOn = log.last.index + log.entries.length > applied;
   if (applied === restoredAt || (isInUnused && id === undefined && unused.last.term === 1)) {
+    // Go etcd 3.4 leaves no trace in the store until it writes a key. It may have begun this WAL in an empty --wal-dir.
+    const leavesTrace = restoredAt === undefined ? writesKeys : isRequest;
+    const hasRequests = committedEntries(log).some(leavesTrace);
+    if (restoredAt === undefined && log.last.index === 0 && !hasRequests) return;
     if (hasGoneOn && (!isRecorded || log.last.index > applied || isOfOtherMember(log, stored)))
       throw foreign('a restore');
     // An earlier restore of the same members began its WAL with the same records. So does a copy of the unused WAL, but a member
-    // that has run on it has left a trace. Go etcd 3.4 leaves none until it writes a key.
-    const leavesTrace = restoredAt === undefined ? writesKeys : isRequest;
-    if (isInUnused && !hasRun(disk, paths, stored) && committedEntries(log).some(leavesTrace))
+    // that has run on it has left a trace.
+    if (isInUnused && !hasRun(disk, paths, stored) && hasRequests)
       throw foreign(
         'a restore',
         `. If ${paths.walDir} began as a copy of ${unusedDir} and this member has run on it since, delete ${unusedDir} instead`,
@@ -141,7 +144,7 @@ function hasRun(disk: Disk, paths: DataPaths, stored: StoredHistory | undefined)
 }
 
 /** Undefined if the WAL is missing or damaged. */
-function readEnd(disk: Disk, directory: string): LogEnd | undefined {
+export function readEnd(disk: Disk, directory: string): LogEnd | undefined {
   try {
     const snapshots = Wal.exists(disk, directory) ? Wal.validSnapshotEntries(disk, directory) : [];
     const last = snapshots.at(-1);

@@ -68,7 +68,7 @@ export async function openLog(
         }),
   };
   // The scan that stages an index has done this already.
-  if (options.stagedIndex === undefined) claimWal(disk, paths, undefined, logger);
+  if (options.stagedIndex === undefined) claimWal(disk, paths, undefined, options);
   if (!Wal.exists(disk, paths.walDir)) return createLog(options, paths, walOptions);
 
   const {

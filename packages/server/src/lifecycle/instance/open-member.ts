@@ -42,6 +42,7 @@ export async function openMember(
       attempts: resyncs,
       dataDir: config.dataDir,
       walDir: config.walDir,
+      initialCluster: config.initialCluster,
       disk,
       clock,
       logger: logger.named('server/store'),

@@ -19,6 +19,7 @@ export interface ReadyStoreOptions extends Omit<ResyncOptions, 'step'> {
   readonly resyncs: boolean;
   /** See `MemberOrigin`. Such a member needs a new identity, not a resync. */
   readonly lacksStore: boolean;
+  readonly initialCluster?: string;
   readonly defragThresholdBytes: number;
   readonly onProgress: (revisions: number) => void;
 }
@@ -80,7 +81,7 @@ async function verifyOrResync(
   const isDamaged = store instanceof StoreDamageError;
   if (!isDamaged) {
     // Opening another store's WAL would set this store's `.snap` file aside.
-    claimWal(disk, paths, store, logger);
+    claimWal(disk, paths, store, options);
     if (Wal.exists(disk, paths.walDir) && !mayLag(store.position.index)) return store;
   }
   const inventory = takeInventory(disk, paths, store);

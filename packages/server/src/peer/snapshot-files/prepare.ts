@@ -35,6 +35,7 @@ import {
 export interface PrepareOptions extends InstallHooks {
   readonly dataDir: string;
   readonly walDir?: string;
+  readonly initialCluster?: string;
   /** Must be the real disk, because the store is LMDB, which a simulated disk cannot hold. */
   readonly disk: Disk;
   readonly logger: Logger;
@@ -129,7 +130,7 @@ async function importDatabase(paths: DataPaths, options: PrepareOptions): Promis
     if (loaded.foreignBuckets.length > 0) {
       logger.warn('skipped unknown buckets', { buckets: loaded.foreignBuckets });
     }
-    claimWal(disk, paths, { position: loaded.position, removed: [] }, logger);
+    claimWal(disk, paths, { position: loaded.position, removed: [] }, options);
     expectWal(disk, paths);
     if (hasNoV2Api(boltPath, disk)) supplyMissingSnapFile(disk, paths);
     else supplyRestoredSnapFile(disk, paths);
