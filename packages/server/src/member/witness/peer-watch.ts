@@ -33,10 +33,10 @@ export class PeerWatch {
   get isAway(): boolean {
     const { contact, settings } = this.#context;
     const [status, isGone] = [this.#status, contact.isGone(this.#peer)];
-    if (status !== undefined)
-      return (
-        isGone || !status.isResponding || this.#exceeds(this.#stalledTicks, WITNESS_AFTER.followerStalled)
-      );
+    if (status !== undefined) {
+      const isStalled = this.#exceeds(this.#stalledTicks, WITNESS_AFTER.followerStalled);
+      return isGone || !status.isResponding || status.awaitsSnapshot || isStalled;
+    }
     const timeouts = isGone ? WITNESS_AFTER.leaderGone : WITNESS_AFTER.leaderSilent;
     return contact.silentTicks >= timeouts * settings.electionTicks;
   }

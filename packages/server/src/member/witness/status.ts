@@ -24,7 +24,8 @@ const PROBLEMS: Readonly<Record<WitnessProblem, (details: Details) => string>> =
     'the two members do not see the same objects; give both the same bucket and prefix, or a directory on a shared file system',
   copy: ({ recordName }) =>
     `this data directory is a copy, and its original may use the witness's record. That ends once it runs with a peer that is not a copy. If both are, give them a --witness-url of their own, or delete ${recordName} if the originals are gone`,
-  'peer-without-witness': ({ peer }) => `member ${hex64(peer)} runs without --witness-url`,
+  'peer-without-witness': ({ peer }) =>
+    `member ${hex64(peer)} runs without --witness-url, or on a release that lacks that flag`,
   unregistered: () => 'the pair has no current record; it registers once both members run',
   unverified: () =>
     'this member has not yet confirmed that its peer uses the same witness; it does once both members run',

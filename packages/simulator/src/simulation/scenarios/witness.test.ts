@@ -101,6 +101,18 @@ test('a member waits for a holder that is down, and may go on alone only once it
     pair.start(first);
   }));
 
+test('a holder that restarts takes the record again, so that writes do not wait for a snapshot', () =>
+  runPair({ settings: { ...SNAPSHOTS.settings, snapshotStallMs: 20_000 } }, async (pair) => {
+    const { first, second, scenario } = pair;
+    pair.kill(second);
+    await writeMany(pair, first);
+    await scenario.sleep(1000);
+    pair.kill(first);
+    for (const node of [first, second]) pair.start(node);
+    await scenario.until('a leader', 3000, () => first.member?.isLeader() === true);
+    await pair.expectWrite(first, 500);
+  }));
+
 test('a member that took a snapshot without the flag cannot tell whether the record is current', () =>
   runPair(SNAPSHOTS, async (pair) => {
     const { first, second } = pair;
