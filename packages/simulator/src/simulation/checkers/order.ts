@@ -34,7 +34,9 @@ export class OrderChecker {
     writes.push(write);
     return () => {
       write.isAcknowledged = true;
-      write.mayBeOvertaken = this.#reorders && member?.term() !== ledTerm;
+      // A write that was held while a snapshot was installed is served by the next instance, which forwards it.
+      const isForwarded = member !== connection.node.member || member?.term() !== ledTerm;
+      write.mayBeOvertaken = this.#reorders && isForwarded;
     };
   }
 
