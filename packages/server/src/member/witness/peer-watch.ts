@@ -8,12 +8,11 @@ import type { MemberContext } from '../member-parts.ts';
 type Context = Pick<MemberContext, 'node' | 'contact' | 'settings'>;
 
 export class PeerWatch {
-  /** Whether the peer follows this leader so closely that waiting for it would hardly delay a write. */
-  hasCaughtUp = false;
   readonly #context: Context;
   readonly #driver: Pick<LogDriver, 'usualSyncMs'>;
   #peer = 0n;
   #acknowledged = 0;
+  #isLastRound = false;
   /** For how long the peer has acknowledged nothing new, although this leader has stored more. */
   #stalledTicks = 0;
   /** The end of the log when this round of catching up began (Raft thesis, 4.2.1). */
@@ -41,6 +40,11 @@ export class PeerWatch {
     return contact.silentTicks >= timeouts * settings.electionTicks;
   }
 
+  /** Whether the peer follows this leader so closely that waiting for it would hardly delay a write. */
+  get hasCaughtUp(): boolean {
+    return this.#isLastRound && !this.isAway;
+  }
+
   get #status(): MemberStatus | undefined {
     return this.#context.node.replication().find(({ id }) => id === this.#peer);
   }
@@ -56,7 +60,7 @@ export class PeerWatch {
     const { ticks, earlierTicks } = this.#round;
     // A peer with a slow disk never gets closer. Waiting for that would leave every write on one disk.
     const limit = ticks >= earlierTicks ? WITNESS_AFTER.steadyRound : WITNESS_AFTER.lastRound;
-    this.hasCaughtUp = hasEndedRound && !this.isAway && !this.#exceeds(ticks, limit);
+    this.#isLastRound = hasEndedRound && !this.#exceeds(ticks, limit);
     if (hasEndedRound) this.#round = { index: node.log.last, ticks: 0, earlierTicks: ticks };
     else this.#round.ticks++;
   }
