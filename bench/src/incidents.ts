@@ -61,7 +61,7 @@ function freeze({ volume }: RunningServer): Repair {
   return () => volume.thaw();
 }
 
-function suspend(member: RunningServer): Repair {
+export function suspend(member: RunningServer): Repair {
   member.signal('SIGSTOP');
   return () => member.signal('SIGCONT');
 }

@@ -81,6 +81,17 @@ aborted if a read is stale, or a put is lost or applied twice. A frozen process 
     ]),
   },
   {
+    title: 'Two members and a witness',
+    text: `Two plaintext Quorate members with the default timers use a mock S3 server that is 50 ms away. Go etcd has three members. During a fault, a client of a
+surviving member starts 50 puts a second, and keeps five leases of 5 s alive. A member that is cut off reaches neither its peers nor the bucket. If only the link
+between the two fails, the leader goes on, and the follower's clients must move to it. The rolling restart stops each member twice with SIGTERM, as soon as \`/readyz\` succeeds on the previous one.
+Its clients have all endpoints and a 5 s deadline; Go's send 100 requests a second, and Quorate's 50. For the throughput, 64 Go clients put 256 bytes.
+Three pairs take six turns of 0.7 s each, and a relative figure is the median of the turns' ratios. CPU time is the sum over the members.`,
+    layout: 'figures',
+    ratios: 'none',
+    figures: [['witness', /./]],
+  },
+  {
     title: 'A failover with many clients',
     text: `5000 Go clients each have one connection with mutual TLS and one watch, and a follower of three members is killed. Its clients connect to the other two
 at once. Each has resumed when its watch delivers its own next put. Meanwhile, clients of the other two send 500 puts and 500 gets a second.

@@ -31,6 +31,7 @@ import { start } from './workloads/start.ts';
 import { v2Get, v2Put } from './workloads/v2.ts';
 import { watch } from './workloads/watch.ts';
 import { wear } from './workloads/wear.ts';
+import { witness } from './workloads/witness.ts';
 
 export interface Section {
   /** The name on the command line. */
@@ -67,6 +68,7 @@ export const sections: readonly Section[] = [
   { id: 'kubernetes', baseline, needs: 'kube-apiserver', workloads: [kubernetes] },
   { id: 'memory', baseline, needs: 'go', onDemand: true, workloads: [memory] },
   { id: 'failover', baseline, workloads: [failover] },
+  { id: 'witness', baseline, needs: 'go', onDemand: true, workloads: [witness] },
   { id: 'crowd', baseline, needs: 'go', onDemand: true, workloads: [crowd] },
   { id: 'large-store', baseline, workloads: largeStores },
   { id: 'histories', baseline, releases: ['0.8', '0.9'], onDemand: true, workloads: histories },
