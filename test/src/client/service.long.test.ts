@@ -78,6 +78,9 @@ test('the example service runs no tick twice and loses no job under kills, freez
   await Promise.all(NAMES.map(start));
   for (const fault of ['kill', 'freeze', 'wipe']) {
     const [name, replica] = await nextOrder();
+    // A freeze between a claim's last check and the handler's first line would print that line late, which looks like a second run.
+    const isStarted = ({ period }: Line): boolean => period === linesOf('ordered').at(-1)?.period;
+    if (fault === 'freeze') await until('the start of the order', () => linesOf('started').some(isStarted));
     replica.signal(fault === 'freeze' ? 'SIGSTOP' : 'SIGKILL');
     await nextOrder(name);
     if (fault === 'wipe') rmSync(join(directory.path, `${name}.service.etcd`), { recursive: true });
