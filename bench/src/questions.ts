@@ -171,7 +171,9 @@ A follower restarts, and a leader change lasts from the leader's SIGKILL until b
     text: `One client fills a member with live data of the given size. Six times, it then rewrites a part of that data and compacts. A history has
 values of 100 B to 100 KiB, and may have busy keys, leases, deleted prefixes, bursts of larger values and a stalled snapshot download; \`bench/results.json\` describes each. The quota counts Go etcd's whole file.
 The longest commit is the upper bound of its histogram bucket. "Growing" can start a defragmentation, whose CPU time is included.
-A run fails unless all systems end with the same hash, and every page of Quorate's file is either used or free.`,
+A run fails unless all systems end with the same hash, and every page of Quorate's file is either used or free.
+Each history was run by itself, once or twice, with Quorate first. Other work kept both cores busy, so the longest commit says little, and CPU times vary by a tenth.
+The size of 1000 MB was last measured on 0.9: there, "growing" reached 3285 MiB and took 88 % of a core at 50 writes/s, against Go etcd's 2545 MiB and 14 %.`,
     layout: 'workloads',
     ratios: 'none',
     figures: [['histories', /./]],
