@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { inspect, types } from 'node:util';
 import fc from 'fast-check';
 import { StringMap, StringSet } from './string-map.ts';
-import { longKey, unhashedInsertions } from './testing/long-keys.ts';
+import { longKey, unhashedUses } from './testing/long-keys.ts';
 
 const keys = [
   '',
@@ -38,8 +38,15 @@ test('StringMap and StringSet behave like Map and Set, in insertion order', () =
 });
 
 test('no long key is left to V8 to hash', async () => {
-  assert.equal((await unhashedInsertions(() => new Set(keys))).length, 1);
-  assert.deepEqual(await unhashedInsertions(() => new StringMap(new StringSet(keys).entries())), []);
+  assert.equal((await unhashedUses(() => new Set(keys))).length, 1);
+  assert.deepEqual(await unhashedUses(() => new StringMap(new StringSet(keys).entries())), []);
+  const lookUpAbsent = (): void => {
+    const map = new StringMap([[longKey(0), 0]]);
+    for (const one of [new StringMap(), map, new StringSet(), new StringSet(map.keys())])
+      assert.deepEqual([one.has(longKey(1)), one.delete(longKey(1))], [false, false]);
+    assert.equal(map.get(longKey(1)), undefined);
+  };
+  assert.deepEqual(await unhashedUses(lookUpAbsent), []);
 });
 
 test('their iterators print, resume and see later keys as those of Map and Set do', () => {

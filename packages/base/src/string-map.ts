@@ -87,6 +87,16 @@ class LongKeys {
   }
 }
 
+const ABSENT = {} as string;
+
+/**
+ * What to look up in the native collection. An absent long key must not reach it, because on Node.js 26 the lookups of such keys
+ * take quadratic time even in a collection that holds none.
+ */
+function lookupKey(key: string, substitute: string | undefined): string {
+  return substitute ?? (key.length > MAX_HASHED_LENGTH ? ABSENT : key);
+}
+
 export class StringMap<V> extends Map<string, V> {
   #long: LongKeys | undefined;
 
@@ -96,11 +106,11 @@ export class StringMap<V> extends Map<string, V> {
   }
 
   override get(key: string): V | undefined {
-    return super.get(this.#long?.find(key) ?? key);
+    return super.get(lookupKey(key, this.#long?.find(key)));
   }
 
   override has(key: string): boolean {
-    return super.has(this.#long?.find(key) ?? key);
+    return super.has(lookupKey(key, this.#long?.find(key)));
   }
 
   override set(key: string, value: V): this {
@@ -110,7 +120,7 @@ export class StringMap<V> extends Map<string, V> {
   }
 
   override delete(key: string): boolean {
-    return super.delete(this.#long?.remove(key) ?? key);
+    return super.delete(lookupKey(key, this.#long?.remove(key)));
   }
 
   override clear(): void {
@@ -144,7 +154,7 @@ export class StringSet extends Set<string> {
   }
 
   override has(key: string): boolean {
-    return super.has(this.#long?.find(key) ?? key);
+    return super.has(lookupKey(key, this.#long?.find(key)));
   }
 
   override add(key: string): this {
@@ -154,7 +164,7 @@ export class StringSet extends Set<string> {
   }
 
   override delete(key: string): boolean {
-    return super.delete(this.#long?.remove(key) ?? key);
+    return super.delete(lookupKey(key, this.#long?.remove(key)));
   }
 
   override clear(): void {

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MAX_HASHED_LENGTH } from '@quorate/base';
-import { longKey, unhashedInsertions } from '@quorate/base/testing';
+import { longKey, unhashedUses } from '@quorate/base/testing';
 import { permanent, V2Store } from './index.ts';
 import { jsonPartBytes } from './limits.ts';
 
 test('long names are stored, watched and recovered without leaving their hashes to V8', async (t) => {
   const [store, recovered] = [new V2Store(), new V2Store()];
   const { mock } = t.mock.method(Object, 'keys');
-  const places = await unhashedInsertions(() => {
+  const places = await unhashedUses(() => {
     const paths = ['a', '"', 'é', `b/${longKey('a')}`, `b/${longKey('b')}`].map(
       (end) => `/1/${longKey('')}${end}`,
     );

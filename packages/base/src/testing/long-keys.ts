@@ -6,28 +6,27 @@ export function longKey(suffix: number | string): string {
   return String(suffix).padStart(MAX_HASHED_LENGTH + 1, 'k');
 }
 
-/** The places at which `work` puts a long string into a plain Map or Set. */
-export async function unhashedInsertions(work: () => unknown): Promise<string[]> {
+const KEYED_METHODS = [
+  ...['set', 'get', 'has', 'delete'].map((name) => [Map.prototype, name] as const),
+  ...['add', 'has', 'delete'].map((name) => [Set.prototype, name] as const),
+];
+
+/** The places at which `work` passes a long key to a plain Map or Set. */
+export async function unhashedUses(work: () => unknown): Promise<string[]> {
   const places: string[] = [];
-  const check = (key: unknown): void => {
-    if (typeof key === 'string' && key.length > MAX_HASHED_LENGTH)
-      places.push(String(new Error().stack?.split('\n').slice(3, 5)));
-  };
-  const { set } = Map.prototype;
-  const { add } = Set.prototype;
-  Map.prototype.set = function (key, value) {
-    check(key);
-    return set.call(this, key, value);
-  };
-  Set.prototype.add = function (key) {
-    check(key);
-    return add.call(this, key);
-  };
+  const restores = KEYED_METHODS.map(([prototype, name]) => {
+    const native = Reflect.get(prototype, name);
+    Reflect.set(prototype, name, function (this: unknown, key: unknown, value: unknown) {
+      if (typeof key === 'string' && key.length > MAX_HASHED_LENGTH)
+        places.push(String(new Error().stack?.split('\n').slice(2, 4)));
+      return native.call(this, key, value);
+    });
+    return () => Reflect.set(prototype, name, native);
+  });
   try {
     await work();
   } finally {
-    Map.prototype.set = set;
-    Set.prototype.add = add;
+    for (const restore of restores) restore();
   }
   return [...new Set(places)];
 }

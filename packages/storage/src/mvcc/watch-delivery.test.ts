@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededRandom } from '@quorate/base';
-import { longKey, unhashedInsertions } from '@quorate/base/testing';
+import { longKey, unhashedUses } from '@quorate/base/testing';
 import { KeyValue } from '@quorate/proto';
 import { bytes, noEnd } from './testing/fixtures.ts';
 import { smallStore } from './testing/small-store.ts';
@@ -165,7 +165,7 @@ test('whatever happens between the turns of a delivery, revisions arrive whole, 
 
 test('watches on long keys are found by their contents', async () => {
   const { hub, put, turn } = await watchedBy(0, 0);
-  const places = await unhashedInsertions(() => {
+  const places = await unhashedUses(() => {
     for (const key of [1, 2].map(longKey))
       hub.watch({ ...ALL, key: bytes(key), rangeEnd: noEnd }, { events: () => true, compacted() {} });
     put([2, 3].map(longKey));
