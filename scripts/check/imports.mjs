@@ -55,7 +55,7 @@ const libraries = {
   aws4fetch: ['server'],
   croner: ['client'],
   diff: ['console'],
-  'fflate/browser': ['ctl'],
+  'fflate/browser': ['ctl', 'admin'],
   jose: ['server'],
   '@node-rs/crc32': ['base', 'storage'],
   koffi: ['host', 'storage'],

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 /** Newest first. The older releases add the kinds and fields that have since been removed. */
-const RELEASES = ['v0.37.4', 'v0.34.3', 'v0.24.17'];
+const RELEASES = ['v0.38.0', 'v0.37.4', 'v0.34.3', 'v0.24.17'];
 const MODULES = ['k8s.io/api', 'k8s.io/apimachinery', 'k8s.io/kube-aggregator'];
 const SCALARS = { string: 'string', bytes: 'bytes', bool: 'bool', int32: 'int', int64: 'int' };
 /** Messages that are not objects in JSON. */
@@ -93,6 +93,8 @@ function download(module) {
   });
   const result = JSON.parse(stdout || '{}');
   if (status === 0) return result.Dir;
+  // Go names no directory for a module that only a newer Go can compile, although it has unpacked it.
+  if (/ requires go >= /.test(result.Error)) return join(result.Zip.split(/.cache.download.k8s/)[0], module);
   const [reason] = (error ? 'it needs go on the PATH' : (result.Error ?? stderr)).split('\n');
   console.error(`skipped the Kubernetes table: ${reason}`);
   process.exit(process.argv.includes('--check') ? 1 : 0);

@@ -18,7 +18,10 @@ export function toArray(bytes: Bytes): Uint8Array<ArrayBuffer> {
 }
 
 export function fromText(text: string): Bytes {
-  const array = new TextEncoder().encode(text);
+  return fromArray(new TextEncoder().encode(text));
+}
+
+export function fromArray(array: Uint8Array): Bytes {
   const pieces: Bytes[] = [];
   for (let at = 0; at < array.length; at += PIECE_BYTES)
     pieces.push(Reflect.apply(String.fromCharCode, undefined, array.subarray(at, at + PIECE_BYTES)));

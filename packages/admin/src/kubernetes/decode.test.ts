@@ -1,11 +1,13 @@
 // Values that no API server writes. test/src/console/kubernetes.test.ts has real ones.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { deflateRawSync } from 'node:zlib';
 import fc from 'fast-check';
 import { parse } from 'yaml';
 import { fromText } from '../bytes.ts';
 import { decodeKubernetes } from './decode.ts';
-import { MAX_FIELDS, MAX_VALUE_BYTES } from './limits.ts';
+import { crc32c } from './decompress.ts';
+import { MAX_DECOMPRESSED_BYTES, MAX_FIELDS, MAX_VALUE_BYTES } from './limits.ts';
 import { kubernetesKind } from './recognize.ts';
 
 function varint(value: bigint): string {
@@ -47,6 +49,43 @@ test('a value names its kind or its encryption provider, and other values are le
   );
   for (const value of ['', 'k8s', '{"apiVersion":"v1","kind":1}', '{"apiVersion"'])
     assert.equal(decodeKubernetes(value), undefined);
+});
+
+function frame(algorithm: string, contents: string): string {
+  const checksum = Buffer.alloc(4);
+  checksum.writeUInt32LE(crc32c(`\0k8s${algorithm}${contents}`));
+  return `\0k8s${algorithm}${checksum.toString('latin1')}${contents}`;
+}
+
+const deflated = (value: string, length = value.length): string =>
+  varint(BigInt(length)) + deflateRawSync(Buffer.from(value, 'latin1')).toString('latin1');
+
+test('a compressed object is decoded like the plain one, and its secrets are hidden', () => {
+  assert.equal(crc32c('123456789'), 0xe306_9283);
+  const secret = envelope('Secret', field(2, field(1, 'a') + field(2, 'text')));
+  const large = custom(`"${Array.from({ length: 200_000 }, (_, at) => at * 7919).join('')}"`);
+  for (const value of [secret, large, custom('1'.padEnd(MAX_DECOMPRESSED_BYTES - custom('').length))]) {
+    const expected = decodeKubernetes(value, { hidesSecrets: true });
+    assert.equal(expected?.problem, undefined);
+    for (const stored of [frame('\0', value), frame('\x01', deflated(value))])
+      assert.deepEqual(decodeKubernetes(stored, { hidesSecrets: true, previous: stored }), expected);
+  }
+  assert.equal(kubernetesKind(frame('\0', secret)), 'Compressed');
+});
+
+test('a compressed object that is damaged or beyond the limit gets a reason', () => {
+  const [value, bomb] = [custom('1'), custom('1'.padEnd(MAX_DECOMPRESSED_BYTES))];
+  for (const [stored, reason] of [
+    ['\0k8s\x01', /damaged/],
+    [frame('\0', value).replace('Widget', 'Gadget'), /damaged/],
+    [frame('\x01', deflated(value).slice(0, -3)), /damaged/],
+    [frame('\x01', deflated(value, value.length + 1)), /damaged/],
+    [frame('\x01', deflated(bomb, 100)), /damaged/],
+    [frame('\x01', deflated(bomb)), /larger than 2097152 bytes when decompressed/],
+    [frame('\x02', value), /algorithm 2 is unknown/],
+    [frame('\0', frame('\0', value)), /contains no object/],
+  ] as const)
+    assert.match(decodeKubernetes(stored)?.problem ?? '', reason);
 });
 
 test('hidden data says which entries have changed', () => {

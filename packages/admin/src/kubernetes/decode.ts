@@ -1,6 +1,7 @@
 // Decodes a value that Kubernetes stored, as `kubectl get -o yaml` prints it. This module loads the large schema table, so import
 // it on demand.
 import type { Bytes } from '../bytes.ts';
+import { decompress } from './decompress.ts';
 import { Budget, DecodeError, MAX_VALUE_BYTES } from './limits.ts';
 import { MessageReader } from './protobuf.ts';
 import { type KubernetesValue, recognizeKubernetes } from './recognize.ts';
@@ -33,6 +34,11 @@ export interface Decoded {
 
 function readObject(found: KubernetesValue | undefined): Mapping {
   if (found === undefined || found.encoding === 'encrypted') return new Map();
+  if (found.encoding === 'compressed') {
+    const inner = recognizeKubernetes(decompress(found.frame));
+    if (inner?.encoding === 'protobuf' || inner?.encoding === 'json') return readObject(inner);
+    throw new DecodeError('it contains no object in Protocol Buffers or JSON');
+  }
   const { encoding, apiVersion, kind, body } = found;
   if (body.length > MAX_VALUE_BYTES) throw new DecodeError(`it is larger than ${MAX_VALUE_BYTES} bytes`);
   const object =

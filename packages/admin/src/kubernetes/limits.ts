@@ -2,6 +2,8 @@
 
 /** The largest value that is decoded. etcd accepts 1.5 MiB by default. */
 export const MAX_VALUE_BYTES = 16 * 1024 * 1024;
+/** The largest object that is decompressed. Kubernetes compresses none of over 1472 KiB. */
+export const MAX_DECOMPRESSED_BYTES = 2 * 1024 * 1024;
 /** The nesting limit of an object. The schemas of large custom resources nest about half as deep. */
 export const MAX_DEPTH = 128;
 /** How many levels of an unknown field are decoded, because each level reads the bytes again. Deeper levels are shown as bytes. */

@@ -4,9 +4,11 @@ import { MAX_VALUE_BYTES } from './limits.ts';
 import { bytesAt, readFields } from './wire.ts';
 
 const MAGIC = 'k8s\0';
+const COMPRESSED_MAGIC = '\0k8s';
 
 export type KubernetesValue =
   | { readonly encoding: 'encrypted'; readonly provider: string; readonly description: string }
+  | { readonly encoding: 'compressed'; readonly frame: Bytes }
   | {
       readonly encoding: 'protobuf' | 'json';
       /** `apiVersion` and `kind` are empty if the envelope is damaged. */
@@ -22,6 +24,7 @@ export function recognizeKubernetes(value: Bytes): KubernetesValue | undefined {
     const description = `Encrypted by Kubernetes with the provider ${provider} ${version} and the ${source}.`;
     return { encoding: 'encrypted', provider, description };
   }
+  if (value.startsWith(COMPRESSED_MAGIC)) return { encoding: 'compressed', frame: value };
   if (!value.startsWith(MAGIC)) return recognizeJson(value);
   const envelope = readFields(value.slice(MAGIC.length));
   const type = readFields(bytesAt(envelope, 1));
@@ -51,5 +54,6 @@ export function kubernetesKind(value: Bytes): string | undefined {
   const found = recognizeKubernetes(value);
   if (found === undefined) return undefined;
   if (found.encoding === 'encrypted') return `Encrypted (${found.provider})`;
+  if (found.encoding === 'compressed') return 'Compressed';
   return found.kind === '' ? 'Unknown' : preview(`${found.kind} (${found.apiVersion})`);
 }

@@ -28,7 +28,8 @@ function warningOf(format: string, error: string | undefined): Warning | undefin
 }
 
 async function checkEdit(before: Bytes, after: Bytes): Promise<Warning | undefined> {
-  if (recognizeKubernetes(before)?.encoding === 'protobuf') {
+  const encoding = recognizeKubernetes(before)?.encoding;
+  if (encoding === 'protobuf' || encoding === 'compressed') {
     const decoder = await import('@quorate/admin/kubernetes').catch(() => undefined);
     if (decoder === undefined) return UNCHECKED;
     if (decoder.decodeKubernetes(before)?.problem) return undefined;
