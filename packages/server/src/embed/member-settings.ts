@@ -6,8 +6,9 @@ import { type AddressInfo, createServer, type Server } from 'node:net';
 import { joinHostPort, nearestName } from '@quorate/base';
 import type { ClientOptions } from '@quorate/client';
 import { defaultHost } from '../config/default-host.ts';
+import type { EmbeddedConfig } from '../config/embedded-config.ts';
 import { splitList } from '../config/flag-values.ts';
-import { loadCommand, type ServerConfig, SettingsError } from '../config/index.ts';
+import { loadCommand, SettingsError } from '../config/index.ts';
 import { parsePrefixQuotas } from '../config/prefix-quota.ts';
 import type { Logger } from '../contracts/logger.ts';
 
@@ -73,7 +74,7 @@ export interface StartOptions {
 const COMMAND_FLAG = /^(config-file|log-.*|enable-log-rotation|debug)$/;
 
 export interface ResolvedSettings {
-  readonly config: ServerConfig;
+  readonly config: EmbeddedConfig;
   readonly warnings: readonly string[];
   /** The ports chosen in place of 0. They are free, but not reserved. */
   readonly pickedPorts: readonly number[];
@@ -104,7 +105,10 @@ export async function resolveSettings(
   );
   if (command.kind !== 'serve')
     throw new SettingsError(`the flags ask for "${command.kind}" instead of a member`);
-  return { config: command.config, warnings: command.warnings, pickedPorts };
+  const isPeerPortPicked = command.config.initialAdvertisePeerUrls.some((url) =>
+    pickedPorts.some((port) => url.endsWith(`:${port}`)),
+  );
+  return { config: { ...command.config, isPeerPortPicked }, warnings: command.warnings, pickedPorts };
 }
 
 const OPTION_NAMES: Readonly<Record<keyof StartOptions, true>> = {

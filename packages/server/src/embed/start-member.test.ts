@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { testDirectory } from '@quorate/base/testing';
+import { freePort, testDirectory } from '@quorate/base/testing';
 import { selfSignedFiles } from '@quorate/tls';
 import { dataPaths } from '../datadir/data-dir.ts';
 import { readJoinRecord, writeJoinRecord } from '../lifecycle/join/join-record.ts';
@@ -27,6 +27,24 @@ test('a member on port 0 advertises its real endpoint, and keeps its data across
   assert.match(await (await fetch(`${endpoint}/v2/keys/a`)).text(), /"kept"/);
   assert.equal(await (await fetch(`${endpoint}/v2/machines`)).text(), endpoint);
   assert.deepEqual([first.isLeader, second.isLeader], [false, true]);
+});
+
+test('a restart on another picked peer port advises no repair, unlike one on another given port', async () => {
+  const advice: string[] = [];
+  const warn = (message: string): unknown => /restore again/.test(message) && advice.push(message);
+  const logger = { debug() {}, info() {}, warn, error: warn };
+  const counts: number[] = [];
+  for (const peerPort of [0, 0, await freePort()]) {
+    await using member = await startMember({
+      dataDir: join(directory, 'ports'),
+      clientPort: 0,
+      peerPort,
+      logger,
+    });
+    await member.client.put('a', '1');
+    counts.push(advice.length);
+  }
+  assert.deepEqual(counts, [0, 0, 2]);
 });
 
 test('a picked port that is taken before the member binds it is replaced', async (t) => {

@@ -2,7 +2,7 @@
 // that was given other flags.
 import { emptyBytes } from '@quorate/base';
 import type { Backend } from '@quorate/storage';
-import type { ServerConfig } from '../../config/index.ts';
+import type { EmbeddedConfig } from '../../config/embedded-config.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import { storedMembers } from '../../state/membership/cluster.ts';
 import { type InitialCluster, parseInitialCluster } from '../../state/membership/urls.ts';
@@ -10,7 +10,10 @@ import { sameAddresses } from '../bootstrap/resolve.ts';
 
 /** Reads the store before it returns, and resolves names afterwards. Never rejects. */
 export async function warnAboutMembership(
-  config: Pick<ServerConfig, 'initialAdvertisePeerUrls' | 'initialCluster' | 'selfHeal'>,
+  config: Pick<
+    EmbeddedConfig,
+    'initialAdvertisePeerUrls' | 'initialCluster' | 'selfHeal' | 'isPeerPortPicked'
+  >,
   { memberId, backend }: { readonly memberId: bigint; readonly backend: Backend },
   logger: Logger,
 ): Promise<void> {
@@ -19,6 +22,8 @@ export async function warnAboutMembership(
   const hasChanged = backend.range('members_removed', emptyBytes, undefined, 1).length > 0;
   const own = members.find(({ id }) => id === memberId);
   if (own === undefined) return;
+  // The port differs at each start, and there is no peer that would dial the stored one.
+  if (config.isPeerPortPicked === true && members.length === 1) return;
   // --self-heal updates the URL itself.
   if (
     config.selfHeal === undefined &&
