@@ -82,6 +82,11 @@ lint() { npm run --silent check; }
 
 quick_tests() { npm test; }
 
+quick_tests_on_archive_runtime() {
+  use_archive_runtime
+  npm test
+}
+
 api_report() { node scripts/check/api-report.mjs --check; }
 
 # Builds each release from this repository's history, for the tests of upgrades and of old archives.
@@ -130,9 +135,8 @@ release_tests() { npm run --silent test:release; }
 
 cluster_tests() {
   use_archive_runtime
-  # node:http differs between releases of Node.js, so its tests run here again.
   # The long simulations run here because this Node.js is faster at them.
-  npm test -- wire/src/{http,server/node-http}.test test/src/cluster/ storage/upgrade "${slow_cluster_files[@]/#/--except=}" \
+  npm test -- test/src/cluster/ storage/upgrade "${slow_cluster_files[@]/#/--except=}" \
     {packages/simulator/src/simulation/scenarios,test/src/simulation}/*.long.test.ts
 }
 

@@ -23,6 +23,10 @@ const SCRIPT = `
   console.log([store.hasRoom(), read.has(key), read.has(key + 'x'), write.has(key)].join());
 `;
 
+/** 29 MiB more than Node.js itself takes, which is 3 MiB in version 20 and 4 MiB in version 26. */
+const EMPTY_HEAP = 'gc(), Math.round(v8.getHeapStatistics().used_heap_size / 2 ** 20)';
+const heapMib = 29 + Number(execFileSync(process.execPath, ['--expose-gc', '--print', EMPTY_HEAP]));
+
 for (const [name, shape] of Object.entries({
   'many roles': [2500, 50, 0],
   'one large role': [1, 80_000, 0],
@@ -32,7 +36,7 @@ for (const [name, shape] of Object.entries({
     // As in a member, the collector tells garbage from a full heap.
     const flags = [
       '--expose-gc',
-      '--max-old-space-size=32',
+      `--max-old-space-size=${heapMib}`,
       '--input-type=module',
       '--eval',
       SCRIPT,
