@@ -28,6 +28,7 @@ export { setV8Flags } from './runtime/v8-tuning.ts';
 export * from './system/host-facts.ts';
 export { memoryLimitBytes } from './system/memory-limit.ts';
 export { skippedPreloads } from './threads/preloads.ts';
+export { withSemaphoreSlot } from './threads/semaphore-slots.ts';
 export { exemptFromWatchdog, type SpinOrder, watchForSpin } from './threads/spin-watchdog.ts';
 export * from './threads/task-thread.ts';
 export * from './threads/thread-parking.ts';

@@ -4,6 +4,7 @@ export { tryElsewhere } from './api/dispatch/shedding.ts';
 export { createGuard, restrictsOrigins } from './api/ops/http-guard.ts';
 export { createMetrics } from './api/ops/metrics.ts';
 export { notifySystemd } from './api/ops/systemd-notify.ts';
+export type { EmbeddedConfig } from './config/embedded-config.ts';
 export { withFlagDefaults } from './config/flag-fields.ts';
 export { flagTable } from './config/flag-table.ts';
 export { helpText, usage } from './config/help.ts';

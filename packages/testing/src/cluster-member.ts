@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { EtcdClient } from '@quorate/client';
 import { type RunningMember, type ServerConfig, startMember } from '@quorate/server';
 import { Link } from './link.ts';
-import { startOptions, type TestOptions } from './test-member.ts';
+import { startOptions, type TestOptions, withoutStoreSync } from './test-member.ts';
 import type { WitnessLink } from './witness-link.ts';
 
 /** How long a start, or the wait for a leader, may take. */
@@ -190,7 +190,7 @@ export class ClusterMember implements TestClusterMember {
     const connectLinks = (config: ServerConfig): ServerConfig => {
       this.#clientLink.targetPort = config.listenClientUrls[0]?.port;
       for (const link of this.#peerLinks.values()) link.targetPort = config.listenPeerUrls[0]?.port;
-      return { ...config, peerRoutes: routes };
+      return { ...withoutStoreSync(config), peerRoutes: routes };
     };
     const options = startOptions(this.#dataDir, this.#options);
     const timer = setTimeout(() => {

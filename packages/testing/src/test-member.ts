@@ -1,6 +1,7 @@
 /** A single member on free loopback ports, with a temporary data directory. */
 import { EtcdClient } from '@quorate/client';
-import { type StartOptions, startMember } from '@quorate/server';
+import { type ServerConfig, type StartOptions, startMember } from '@quorate/server';
+import type { EmbeddedConfig } from '@quorate/server/internal';
 import { createDirectory, removeDirectory } from './temporary-directory.ts';
 
 export type TestOptions = Pick<
@@ -20,7 +21,7 @@ export interface TestMember extends AsyncDisposable {
 export async function startTestMember(options: TestOptions = {}): Promise<TestMember> {
   const directory = createDirectory();
   try {
-    const member = await startMember(startOptions(directory, options));
+    const member = await startMember(startOptions(directory, options), withoutStoreSync);
     const { endpoints } = member;
     const client = new EtcdClient({ endpoints });
     const stop = (): Promise<void> => {
@@ -32,6 +33,12 @@ export async function startTestMember(options: TestOptions = {}): Promise<TestMe
     await removeDirectory(directory);
     throw error;
   }
+}
+
+/** The store is flushed only if the test has asked for a flushed WAL. */
+export function withoutStoreSync(config: ServerConfig): ServerConfig {
+  const adjusted: EmbeddedConfig = { ...config, unsafeNoStoreSync: config.unsafeNoFsync };
+  return adjusted;
 }
 
 /** Short timeouts make failovers quick and allow 1 s leases. The data need not survive a power loss. */

@@ -3,6 +3,7 @@
 import { parentPort, Worker, type WorkerOptions, workerData } from 'node:worker_threads';
 import { hostProcess } from '../runtime/host-process.ts';
 import { hidePreloads } from './preloads.ts';
+import { shareSemaphoreSlots } from './semaphore-slots.ts';
 import { isPauseRequest, pauseFor } from './thread-pause.ts';
 import { deletedDirectoryFlags } from './working-directory.ts';
 
@@ -23,6 +24,7 @@ let requiredWaitMs = Number.POSITIVE_INFINITY;
 export class ManagedWorker extends Worker {
   constructor(url: URL, options: Omit<WorkerOptions, 'workerData'> & { readonly workerData?: object }) {
     requireParking();
+    shareSemaphoreSlots();
     const shared = new Int32Array(
       new SharedArrayBuffer(Object.keys(Field).length * Int32Array.BYTES_PER_ELEMENT),
     );

@@ -54,7 +54,7 @@ export async function assembleServer(
     config,
     createShared({
       logger,
-      platform: nodePlatform(tls),
+      platform: nodePlatform(tls, config),
       metrics,
       state,
       requestObserver: observers.observer,

@@ -63,6 +63,8 @@ export interface LmdbBackendOptions extends BackendOptions {
   readonly defragmentSpareBytes?: number;
   /** The caller has just scanned the file, so it is not scanned again before LMDB maps it. */
   readonly isVerified?: boolean;
+  /** Commits are not flushed, so a machine crash can corrupt the store. Only for data that is thrown away. */
+  readonly unsafeNoSync?: boolean | undefined;
   /** Called once, inside the read that first finds damage. */
   readonly onDamage?: (error: StoreDamageError) => void;
 }
@@ -121,6 +123,7 @@ export class LmdbBackend implements Backend {
     this.settings = {
       directory: options.directory,
       mapSizeBytes: options.mapSizeBytes ?? defaultMapSizeBytes,
+      unsafeNoSync: options.unsafeNoSync,
     };
     clearDefragmentation(options.directory);
     if (options.isVerified !== true) checkStoreFile(storeFilePath(options.directory));
@@ -438,6 +441,7 @@ export class LmdbBackend implements Backend {
     if (existing !== undefined) accessSync(storeFilePath(existing));
     const environment = new LmdbEnvironment(existing ?? this.directory, this.settings.mapSizeBytes, {
       damaged: (detail) => this.reportDamage(detail),
+      unsafeNoSync: this.settings.unsafeNoSync,
     });
     // Every read transaction writes to LMDB's reader table. No other process needs it: the owner has locked the data directory.
     try {

@@ -104,7 +104,10 @@ export class LmdbCopy {
         roomForCopy(bytesInUse, spareBytes) > nodeDisk.space(this.directory).freeBytes;
       if (!repacks) await this.copyPages();
       accessSync(this.directory);
-      this.to = new LmdbEnvironment(this.directory, this.mapSizeBytes, { format: from.format });
+      this.to = new LmdbEnvironment(this.directory, this.mapSizeBytes, {
+        ...from.options,
+        format: from.format,
+      });
       if (repacks) for (const name of bucketNames) await this.carryRecords(name, undefined);
       this.to.beginFreePages();
       for (let round = 0; round < maxDefragmentRounds && this.touched.isMuch; round++) {

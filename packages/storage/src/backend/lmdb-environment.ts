@@ -23,8 +23,10 @@ import {
   type LmdbRoot,
   type LmdbTransaction,
   type LmdbTreeStats,
+  locking,
   openLmdb,
   putBytes,
+  transact,
   unloadFreeList,
 } from './lmdb-module.ts';
 import { checkAddressSpace, initialMapBytes } from './map-size.ts';
@@ -165,6 +167,8 @@ export interface OpenStoreFile {
 export interface EnvironmentOptions {
   /** For a new store; an existing one keeps its format. */
   readonly format?: StoreFormat;
+  /** Commits are not flushed, so a machine crash can corrupt the store. The first thread to open the store decides. */
+  readonly unsafeNoSync?: boolean | undefined;
   /** Called on damage. Returns the error that the read throws. */
   readonly damaged?: (detail: string) => StoreDamageError;
 }
@@ -174,7 +178,7 @@ export class LmdbEnvironment {
   readonly format: StoreFormat;
   readonly openFile: OpenStoreFile;
   private readonly file: string;
-  private readonly options: EnvironmentOptions;
+  readonly options: EnvironmentOptions;
   readonly root: LmdbRoot;
   private readonly databases: Record<BucketName, LmdbDatabase>;
   private readonly scanner: RevisionScanner;
@@ -201,6 +205,7 @@ export class LmdbEnvironment {
       // that page's own flush is left to the next commit. A crash may lose the last commit, never tear one: see DESIGN.md.
       // On Windows LMDB writes data pages through and flushes nothing, so no later commit would persist that page.
       noMetaSync: process.platform !== 'win32',
+      noSync: options.unsafeNoSync === true,
       overlappingSync: false,
       maxFreeSpaceToLoad: maxLoadedFreeEntries,
     });
@@ -209,12 +214,14 @@ export class LmdbEnvironment {
       this.format = this.settleFormat();
       const databases: Partial<Record<BucketName, LmdbDatabase>> = {};
       for (const name of bucketNames) {
-        databases[name] = this.root.openDB(databaseName(name, this.format), {
-          encoding: 'binary',
-          keyEncoding: 'binary',
-          useVersions: false,
-          cache: false,
-        });
+        databases[name] = locking(() =>
+          this.root.openDB(databaseName(name, this.format), {
+            encoding: 'binary',
+            keyEncoding: 'binary',
+            useVersions: false,
+            cache: false,
+          }),
+        );
       }
       this.databases = databases as Record<BucketName, LmdbDatabase>;
       this.scanner = new RevisionScanner(this);
@@ -235,7 +242,7 @@ export class LmdbEnvironment {
     if (marker !== undefined) return decodeMarker(marker, this.file);
     if (this.root.getStats().entryCount > 0) return 1;
     const format = this.options.format ?? currentStoreFormat;
-    if (format > 1) this.root.transactionSync(() => putBytes(this.root, markerKey, encodeMarker(format)));
+    if (format > 1) transact(this.root, () => putBytes(this.root, markerKey, encodeMarker(format)));
     return format;
   }
 
@@ -250,7 +257,7 @@ export class LmdbEnvironment {
     const reach = lastPageNumber * pageSize + 2 * bytes + mapHeadroomBytes / 2;
     if (reach > mapSize) checkAddressSpace(this.file, 2 * reach);
     unloadFreeList(this.root);
-    this.root.transactionSync(action);
+    transact(this.root, action);
   }
 
   /** The length of a stored value without its checksum. @throws StoreDamageError */
@@ -277,7 +284,7 @@ export class LmdbEnvironment {
   beginFreePages(): void {
     const { meta } = this.databases;
     if (meta.getStats().free.entryCount > 0) return;
-    this.root.transactionSync(() => {
+    transact(this.root, () => {
       putBytes(meta, firstKey, firstKey);
       meta.removeSync(firstKey);
     });

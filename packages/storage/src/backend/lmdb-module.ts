@@ -1,6 +1,8 @@
 // The part of the npm package `lmdb` that is used here. Its own declarations do not pass the strict compiler (an
 // `export =` in a module), so it is loaded by name and described here.
-import { loadAddon, openCloseOnExec } from '@quorate/host';
+import { constants } from 'node:os';
+import { FatalError } from '@quorate/base';
+import { loadAddon, openCloseOnExec, withSemaphoreSlot } from '@quorate/host';
 
 /** A pinned snapshot. */
 export interface LmdbTransaction {
@@ -77,10 +79,42 @@ export function loadLmdb(): LmdbModule {
   return loaded;
 }
 
+/** LMDB passes on the errors of macOS's semaphores without saying where they come from. */
+function semaphoreAdvice({ code, message }: { code?: unknown; message?: unknown }): string | undefined {
+  const { EINVAL, ENOSYS, EPERM } = constants.errno;
+  if (code === EINVAL)
+    return 'the process may hold too many; run fewer members in it, or raise kern.sysv.semume';
+  if ((code === EPERM || code === ENOSYS) && String(message).includes('setup locks'))
+    return 'a sandbox may forbid them; allow them, or run outside the sandbox';
+  return undefined;
+}
+
+/**
+ * Every call that takes LMDB's write lock goes through here: `open`, `openDB` and `transactionSync`. Calls must not be nested.
+ * @throws what `action` throws, and FatalError if macOS refuses the lock
+ */
+export function locking<T>(action: () => T): T {
+  try {
+    return withSemaphoreSlot(action);
+  } catch (cause) {
+    const advice = process.platform === 'darwin' ? semaphoreAdvice(cause as Error) : undefined;
+    if (advice === undefined) throw cause;
+    throw new FatalError(
+      `cannot lock the store: ${(cause as Error).message}; on macOS it uses System V semaphores, and ${advice}`,
+      { cause },
+    );
+  }
+}
+
+/** Runs `action` in a write transaction. @throws as `locking` does */
+export function transact(root: LmdbRoot, action: () => unknown): void {
+  locking(() => root.transactionSync(action));
+}
+
 /** Opens an environment. @throws what LMDB reports, and FatalError if its addon cannot be loaded */
 export function openLmdb(dataFile: string, options: Record<string, unknown>): LmdbRoot {
   const { open } = loadLmdb();
-  return openCloseOnExec(dataFile, () => open(options));
+  return openCloseOnExec(dataFile, () => locking(() => open(options)));
 }
 
 /** `putSync` for any bytes. lmdb takes only instances of the global Uint8Array, which jsdom replaces in an application's tests. */
@@ -99,7 +133,7 @@ export function putBytes(
  * aborted. It checks that whole list at each commit, loads no newly freed pages once it is full, and does not save every change to it.
  */
 export function unloadFreeList(root: LmdbRoot): void {
-  root.transactionSync(() => loadLmdb().ABORT);
+  transact(root, () => loadLmdb().ABORT);
 }
 
 /** Closes an environment and unregisters its databases, whose callbacks would keep its owner in memory. */

@@ -7,6 +7,7 @@ import type { BackendSize, HashRevisionsQuery } from './types.ts';
 export interface WriterSettings {
   readonly directory: string;
   readonly mapSizeBytes: number;
+  readonly unsafeNoSync?: boolean | undefined;
   /** The inode of the file that the main thread has opened. */
   readonly ownerInode?: bigint;
 }

@@ -66,7 +66,7 @@ export class LmdbWriter {
     // The writer starts a moment after the store is opened, and must not create or write to another one.
     if (settings.ownerInode !== undefined)
       closeSync(openSameFile(storeFilePath(settings.directory), settings.ownerInode));
-    this.environment = new LmdbEnvironment(settings.directory, settings.mapSizeBytes);
+    this.environment = this.openEnvironment();
     try {
       if (settings.ownerInode !== undefined && this.environment.openFile.inode !== settings.ownerInode)
         throw new Error(`${settings.directory} was deleted or replaced while it was being opened`);
@@ -181,6 +181,11 @@ export class LmdbWriter {
     }
   }
 
+  private openEnvironment(): LmdbEnvironment {
+    const { directory, mapSizeBytes, unsafeNoSync } = this.settings;
+    return new LmdbEnvironment(directory, mapSizeBytes, { unsafeNoSync });
+  }
+
   private openFile(): WrittenFile {
     this.isDurable = false;
     return new WrittenFile(storeFilePath(this.settings.directory), this.environment.openFile.descriptor);
@@ -212,7 +217,7 @@ export class LmdbWriter {
       this.file.expectOwnContents();
       this.environment.write(request.bytes.length, () => this.write(request));
       this.file.committed();
-      if (request.flush || !this.isDurable) {
+      if ((request.flush || !this.isDurable) && this.settings.unsafeNoSync !== true) {
         fdatasyncSync(this.file.descriptor);
         this.isDurable = true;
       }
@@ -418,7 +423,7 @@ export class LmdbWriter {
     this.copy = undefined;
     if (!this.released) return;
     accessSync(storeFilePath(this.settings.directory));
-    this.environment = new LmdbEnvironment(this.settings.directory, this.settings.mapSizeBytes);
+    this.environment = this.openEnvironment();
     this.environment.beginFreePages();
     this.file = this.openFile();
     this.released = false;

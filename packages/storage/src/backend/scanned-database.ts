@@ -1,6 +1,6 @@
 // Opens a bucket with zero-copy codecs: a scan gets keys and values in the buffers of LMDB's binding.
 import { crc32c } from '@quorate/base';
-import type { LmdbDatabase, LmdbRoot } from './lmdb-module.ts';
+import { type LmdbDatabase, type LmdbRoot, locking } from './lmdb-module.ts';
 import { checksumBytes, databaseName, hasValidChecksum, type StoreFormat } from './store-format.ts';
 import type { BucketName } from './types.ts';
 
@@ -38,25 +38,27 @@ export function openScanned(store: ScannedStore, bucket: BucketName, taker: Reco
 
 /** Like `openScanned`, but values still end in their checksums, which the taker must verify. */
 export function openUnverified(store: ScannedStore, bucket: BucketName, taker: RecordTaker): LmdbDatabase {
-  return store.root.openDB(databaseName(bucket, store.format), {
-    useVersions: false,
-    cache: false,
-    keyEncoder: {
-      writeKey: (key: Uint8Array, target: Uint8Array, start: number): number => {
-        target.set(key, start);
-        return start + key.length;
+  return locking(() =>
+    store.root.openDB(databaseName(bucket, store.format), {
+      useVersions: false,
+      cache: false,
+      keyEncoder: {
+        writeKey: (key: Uint8Array, target: Uint8Array, start: number): number => {
+          target.set(key, start);
+          return start + key.length;
+        },
+        readKey: (source: Uint8Array, start: number, end: number): number => {
+          taker.key(source, start, end);
+          return 0;
+        },
       },
-      readKey: (source: Uint8Array, start: number, end: number): number => {
-        taker.key(source, start, end);
-        return 0;
+      encoder: {
+        encode: (value: Uint8Array): Uint8Array => value,
+        decode: (value: Uint8Array, length: number): number => {
+          taker.value(value, length);
+          return 0;
+        },
       },
-    },
-    encoder: {
-      encode: (value: Uint8Array): Uint8Array => value,
-      decode: (value: Uint8Array, length: number): number => {
-        taker.value(value, length);
-        return 0;
-      },
-    },
-  });
+    }),
+  );
 }

@@ -7,7 +7,12 @@ export const unsafeFlags = [
   flag.bool('force-new-cluster', false, "Start a new one-member cluster from this member's data.", {
     memberField: 'forceNewCluster',
   }),
-  flag.bool('unsafe-no-fsync', false, 'Disable fsync. A machine crash then loses acknowledged writes.', {
-    memberField: 'unsafeNoFsync',
-  }),
+  flag.bool(
+    'unsafe-no-fsync',
+    false,
+    'Disable fsync of the WAL. A machine crash then loses acknowledged writes. The store, snapshots and directories are still flushed.',
+    {
+      memberField: 'unsafeNoFsync',
+    },
+  ),
 ];
