@@ -495,7 +495,8 @@ export class LmdbBackend implements Backend {
     const { commitIntervalMs = defaultCommitIntervalMs, commitRecords = defaultCommitRecords } = this.options;
     if (this.layers.current.records >= commitRecords || this.pendingBytes >= delayedCommitBytes) return false;
     const delayMs = Math.min(maxCommitDelayMs, snapshotAgeDelayShare * this.exchange.snapshotAgeMs);
-    return this.clock.nowMs() + commitIntervalMs <= this.lastCutMs + delayMs;
+    // The interval may be negative, as in etcd. Its timer then fires after 1 ms.
+    return this.clock.nowMs() + Math.max(1, commitIntervalMs) <= this.lastCutMs + delayMs;
   }
 
   /**

@@ -230,6 +230,13 @@ for (const [commitIntervalMs, gapMs] of [
   });
 }
 
+test('a negative batch interval delays no commit', async (t) => {
+  const store = openStore(t, {}, { clock: systemClock, commitIntervalMs: -3_600_000 });
+  await store.backend.forceCommit();
+  store.append(1, () => 10);
+  await until(() => store.backend.pendingBytes === 0);
+});
+
 test('free pages are stranded once the file grows past them, until a defragmentation', async (t) => {
   const store = openStore(t, TINY_FREE_LIST);
   const { backend, append } = store;
