@@ -2,6 +2,7 @@
 //
 // lmdb searches only the pages that were freed last. A burst's long runs of pages must therefore be freed last, or the next burst
 // extends the file. Large values that are spread evenly keep their place: freed together, their runs would be split by small values.
+// However, one value that exceeds its allowance by `minBurstPages` is a burst by itself, whatever its neighbours are.
 //
 // Example: values average two pages, so each revision is allowed 2.5. A value of 20 pages raises the excess to 17.5, and twelve
 // single pages bring it back to 0. Two such values in a row raise it beyond 32, so a burst begins with the second.

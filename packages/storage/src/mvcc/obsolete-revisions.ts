@@ -21,7 +21,7 @@ export class ObsoleteRevisions {
   readonly #subMarks: Int32Array;
   readonly #slots: Int32Array;
   readonly #bursts = new BurstDetector();
-  /** The slots that the last pass has yet to scan. */
+  /** The slots that the last pass has yet to scan. The list has no limit, but each entry stands for a value of a page or more. */
   readonly #postponed: number[] = [];
   #isLastPass = false;
   #size = 0;
