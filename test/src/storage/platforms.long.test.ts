@@ -1,4 +1,4 @@
-// A member's life on other platforms, emulated on Linux: Windows' file rules, which is not Windows itself, and arm64.
+// A member's life on other platforms, emulated on Linux: Windows' file rules and macOS, which are not those systems, and arm64.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -65,6 +65,12 @@ test(
       process.execPath,
       `--require=${join(projectRoot, 'scripts', 'test', 'emulate', 'windows.cjs')}`,
     ]),
+);
+
+test(
+  "with macOS's page size and without /proc",
+  { skip: process.platform !== 'linux' && 'the emulation needs Linux' },
+  (t) => exercise(t, [process.execPath, `--require=${join(projectRoot, 'scripts/test/emulate/macos.cjs')}`]),
 );
 
 const arm64Modules = tool('arm64/node_modules');
