@@ -182,7 +182,7 @@ The size of 1000 MB was last measured on 0.9: there, "growing" reached 3285 MiB 
     title: 'Disk wear',
     text: `One member, alone on ext4, takes 20 puts a second of 256 bytes to 1000 keys. The loop device's own
 counter is read around a window of 20 s (\`--seconds 4\`), and scaled to a day. The store has been compacted three times, but not during the window.
-[Small devices](../operations/SMALL-DEVICES.md) explains the second row. The last two rows are of 20 000 keys of 1 KiB, which are updated in random order
+[Small devices](../DEPLOYMENT.md#small-devices) explains the second row. The last two rows are of 20 000 keys of 1 KiB, which are updated in random order
 and compacted 60 000 revisions behind. The section needs root.`,
     layout: 'figures',
     figures: [['wear', /: (written|database)$/]],

@@ -30,6 +30,6 @@ const rendered = execFileSync('helm', ['template', 'quorate', join(root, 'deploy
 update(
   'kubernetes.yaml',
   `${NOTICE} deploy/helm.
-# Three members in any namespace, without TLS or authentication. See docs/DEPLOYMENT.md.
+# Three members in any namespace, without TLS or authentication. See docs/KUBERNETES.md.
 ${rendered.replace(/^(# Source: .*)?\n/gm, '').replace(/^---\n/, '')}`,
 );

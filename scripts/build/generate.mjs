@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { root, setUp } from '../setup.mjs';
 import { apiReference } from './api-reference.mjs';
+import { metricsReference } from './metrics-reference.mjs';
 
 function run(script, { needs } = {}) {
   if (needs !== undefined && spawnSync(needs, ['version']).error !== undefined) {
@@ -25,6 +26,7 @@ const page = join(root, 'docs', 'reference', 'SETTINGS.md');
 const [introduction] = readFileSync(page, 'utf8').split(/^## Flags$/m);
 writeFileSync(page, introduction + flagsPage());
 writeFileSync(join(root, 'docs', 'reference', 'API.md'), apiReference());
+writeFileSync(join(root, 'docs', 'reference', 'METRICS.md'), metricsReference());
 process.env.QUORATE_BUILT = root;
 run('scripts/check/api-report.mjs');
 run('scripts/build/generate-deploy.mjs', { needs: 'helm' });

@@ -136,7 +136,7 @@ test('the slim image holds the runtime once, and a copy chooses its command by i
 });
 
 test("the Bitnami guide's service takes over Go etcd's volume, with its passwords", async () => {
-  const service = parse(documented('services:', 'BITNAMI.md')).services.etcd;
+  const service = parse(documented('services:')).services.etcd;
   const cwd = newFolder();
   const ETCD_ROOT_PASSWORD = 'a "b" $c';
   const underBitnami = `/usr/bin/etcd --data-dir volume/data & member=$!
@@ -144,7 +144,7 @@ test("the Bitnami guide's service takes over Go etcd's volume, with its password
     etcdctl role add app; etcdctl role grant-permission app --prefix read /app/
     etcdctl user add app:secret; etcdctl user grant-role app app
     etcdctl user add "root:$ETCD_ROOT_PASSWORD"; etcdctl user grant-role root root; etcdctl auth enable
-    ${documented('before-quorate.db', 'BITNAMI.md')}
+    ${documented('before-quorate.db')}
     kill $member; wait; chown -R 1001:0 volume`;
   const PATH = `${imageRoot}/usr/local/bin:${process.env.PATH}`;
   await run(...isolated('sh', ['-ec', underBitnami]), { cwd, env: { PATH, ETCD_ROOT_PASSWORD } });
@@ -156,7 +156,7 @@ test("the Bitnami guide's service takes over Go etcd's volume, with its password
   ];
   const underQuorate = `"$@" & member=$!
     until curl -sf -o /dev/null http://127.0.0.1:2379/livez; do kill -0 $member; sleep 0.2; done
-    ${documented('user list', 'BITNAMI.md')}
+    ${documented('user list')}
     etcdctl --user app:secret get /app/color; etcdctl get /app/color 2>&1 || true
     curl -s -o /dev/null -w %{http_code} http://127.0.0.1:2379/v2/keys`;
   const member = ['buildah', ...STORAGE, 'run', ...flags, container, '--', ...service.command];

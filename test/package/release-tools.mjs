@@ -27,11 +27,13 @@ export async function run(file, args, { cwd = scratch, env } = {}) {
   return (await promisify(execFile)(file, args, options)).stdout;
 }
 
-/** The first code block of a guide that contains `text`. */
-export function documented(text, page = 'DEPLOYMENT.md') {
-  const blocks = readFileSync(join(root, 'docs', page), 'utf8').match(/(?<=^```\w+\n).*?(?=\n```)/gms);
+/** The first code block of the installation guide that contains `text`. */
+export function documented(text) {
+  const blocks = readFileSync(join(root, 'docs/DEPLOYMENT.md'), 'utf8').match(
+    /(?<=^```\w+\n).*?(?=\n```)/gms,
+  );
   const block = blocks.find((one) => one.includes(text));
-  assert.ok(block, `${page} has no block with "${text}"`);
+  assert.ok(block, `DEPLOYMENT.md has no block with "${text}"`);
   return block;
 }
 

@@ -1,4 +1,4 @@
-// A path that a release has shipped stays, unless it has a hash in its name.
+// A path that a release has shipped stays, unless it has a hash in its name, or is in docs/ and no released message or file names it.
 // To keep the declarations of a module that moves, add it to scripts/build/bundle/moved-declarations.json.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -11,7 +11,11 @@ const { needs, released, releasesSince } = await import('../dist/harness/tools.j
 
 const HASHED = /-[A-Z0-9]{8}[-.][^/]*$/;
 /** 0.6 was released without these. No program runs or imports them. */
-const GONE_IN_0_6 = ['bin/nohup.js', 'dist/types/wire/resolve-srv.d.ts', 'docs/reference/soak.svg'];
+const GONE_IN_0_6 = ['bin/nohup.js', 'dist/types/wire/resolve-srv.d.ts'];
+/** The pages that released messages and deployment files name. */
+const NAMED_PAGES = ['AUTH', 'DEPLOYMENT', 'MIGRATION', 'TRIAL', 'reference/SETTINGS'].map(
+  (page) => `docs/${page}.md`,
+);
 const ONLY_IN_ARCHIVE = [
   ...COMMANDS.flatMap((name) => [name, `bin/${name}`]),
   'lib/node',
@@ -27,6 +31,7 @@ function packagedPaths(checkout) {
         ? filesUnder(join(checkout, entry)).map((file) => relative(checkout, file))
         : entry,
     )
+    .filter((path) => !path.startsWith('docs/') || NAMED_PAGES.includes(path))
     .filter(
       (path) => !HASHED.test(path) && ![...excluded, ...GONE_IN_0_6].some((one) => path.startsWith(one)),
     );

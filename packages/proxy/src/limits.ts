@@ -1,4 +1,4 @@
-// Size and time limits of the proxies. docs/reference/PROXY-RULES.md lists those that users can reach.
+// Size and time limits of the proxies. docs/PROXIES.md lists those that users act on.
 const KIB = 1024;
 const MIB = 1024 * KIB;
 

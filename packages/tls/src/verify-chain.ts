@@ -3,7 +3,8 @@
 // OpenSSL takes a leaf that has its CA's subject and no key identifier for self-signed, does not honour
 // anyExtendedKeyUsage, applies name constraints to a client's common name, and cannot pin a leaf. It reports only the last
 // of a chain's errors, so none may be waived: the whole path is validated again here, and any constraint that is not
-// implemented refuses the chain.
+// implemented refuses the chain. Unlike Go, it accepts explicit curve parameters, a malformed URI constraint and a reissued copy of
+// a trusted self-signed certificate. OpenSSL itself also accepts the Server Gated Crypto usage, and more algorithms than Go.
 import type { X509Certificate } from 'node:crypto';
 import { type Element, INTEGER, signedFields } from './der.ts';
 import { MIN_RSA_BITS } from './limits.ts';

@@ -1,4 +1,4 @@
-// CONTRIBUTING.md lists exactly the environment variables that the tests, the benchmarks and the scripts read.
+// test/DESIGN.md lists exactly the environment variables that the tests, the benchmarks and the scripts read.
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ test('every variable is listed, and every listed variable is read', () => {
       .filter((path) => /\.test\.ts$|testing|simulator/.test(path)),
   ];
   const used = files.flatMap((path) => read(path).match(READS)?.join().match(NAME) ?? []);
-  const listed = read('CONTRIBUTING.md')
+  const listed = read('test/DESIGN.md')
     .match(/^\| `[A-Z_`, ]+\|/gm)
     ?.join()
     .match(NAME);

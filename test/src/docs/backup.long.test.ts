@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { freePort, projectRoot, temporaryDirectory } from '../harness/process.ts';
 import { GO_ETCD, hasGoEtcd } from '../harness/tools.ts';
-import { consoleExamples } from './console-blocks.ts';
+import { consoleExamples, type Example, sectionOf } from './console-blocks.ts';
 import { quote, Shell } from './shell.ts';
 
 /** Where the pages say that they run. */
@@ -34,35 +34,118 @@ const USE_TEST_PORTS =
 /** What a page leaves out or says in words, by the start of the command that follows it, in the page's order. */
 type Omitted = readonly (readonly [command: string, steps: string])[];
 
-const PAGES: Record<string, Omitted> = {
-  'BACKUP.md': [
-    ['etcd --data-dir live', USE_TEST_PORTS],
-    ['etcdutl snapshot status backups/', 'until ls backups/*.db; do sleep 0.1; done'],
-  ],
-  'UNDO.md': [
-    ['etcdctl put /app/color', 'cluster; archived 1'],
-    ['etcdctl del --prefix', 'archived 3'],
-    ['etcdctl undo', 'archived 5'],
-    ['before=', 'archived 6'],
-    ['etcdctl undo', 'archived 8'],
-  ],
-  'RESTORE.md': [
-    ['etcdctl put /app/color', 'cluster; archived 1'],
-    ['etcdutl archive restore', 'archived 3; kill -9 $(jobs -p); wait; rm -r m?.etcd'],
-    ['etcdctl get', 'cluster'],
-    ['etcdutl archive restore', `archived 1000000003; kill $(jobs -p); wait; ${USE_TEST_PORTS}`],
-    [
-      'etcdutl archive restore',
-      `kill $(jobs -p); wait; archive=file://$PWD/other-archive
-      solo; archived 1; etcdctl put /app/color red; archived 2; kill -9 $!; wait; rm -r solo.etcd
-      solo; archived 1; kill $!; wait`,
+/** Commands whose output is checked like a page's, although the page only describes them. */
+function unlisted(transcript: string): Example[] {
+  return consoleExamples(`\`\`\`console${transcript}\`\`\``);
+}
+
+const UNDO_BY_TIME = unlisted(`
+$ before=$(date -u +%FT%T.%3NZ)
+$ etcdctl put /app/size 14
+OK
+$ etcdctl del /app/color
+1
+$ etcdctl undo /app/ --archive-url $archive --time $before --yes
+At 2026-12-25T14:03:00.000Z the revision was 6.
+2 changes followed.
+To undo only revision 7, which overwrote "/app/size":
+  $ ETCDCTL_ENDPOINTS=http://127.0.0.1:2379 etcdctl undo --archive-url file:///srv/quorate/archive --rev 6 /app/
+To undo only revision 8, which deleted "/app/color":
+  $ ETCDCTL_ENDPOINTS=http://127.0.0.1:2379 etcdctl undo --archive-url file:///srv/quorate/archive --rev 7 /app/
+To take 2 keys back to revision 6, and lose the good writes since then too:
+  $ ETCDCTL_ENDPOINTS=http://127.0.0.1:2379 etcdctl undo --archive-url file:///srv/quorate/archive --rev 6 --overwrite /app/
+Error: nothing was changed, because undo cannot tell which change was the mistake
+$ etcdctl undo /app/ --archive-url $archive --rev 7 --yes
+Undoing revision 8.
++ /app/color
+    + blue
+1 to create, 0 to update, 0 to delete.
+Wrote 1 change, up to revision 9.
+`);
+
+const RESTORE_THE_OTHERS = unlisted(`
+$ etcdutl snapshot restore newest.db --name m2 --data-dir m2.etcd \\
+    --initial-advertise-peer-urls http://127.0.0.1:22380 --initial-cluster $peers 2>>restore.log
+$ etcdutl snapshot restore newest.db --name m3 --data-dir m3.etcd \\
+    --initial-advertise-peer-urls http://127.0.0.1:32380 --initial-cluster $peers 2>>restore.log
+$ etcdctl get --prefix /app/ -w fields | grep -E '"(Revision|Value)"'
+"Revision" : 1000000009
+"Value" : "blue"
+"Value" : "14"
+`);
+
+const READ_FROM_GO_ETCD = unlisted(`
+$ /usr/bin/etcd --data-dir go.etcd 2>go.log &
+$ /usr/bin/etcdctl get /app/color --print-value-only
+blue
+`);
+
+const BUMP_AND_COPY = unlisted(`
+$ etcdutl snapshot restore backup.db --data-dir restored --bump-revision 1000000000 --mark-compacted 2>restore.log
+$ etcd --data-dir restored 2>etcd.log &
+$ etcdctl get planet -w fields | grep -E '"(Revision|Value)"'
+"Revision" : 1000000002
+"Value" : "mars"
+$ ETCDCTL_API=2 etcdctl get /moon
+luna
+$ kill $!; wait
+$ ETCDCTL_API=2 etcdctl backup --with-v3 --data-dir restored --backup-dir copy 2>/dev/null
+$ etcd --data-dir copy --force-new-cluster 2>etcd.log &
+$ etcdctl get planet --print-value-only
+mars
+$ ETCDCTL_API=2 etcdctl get /moon
+luna
+`);
+
+/** The page's commands, and after each section those given for it. runbooks.long.test.ts runs the commands that name a host. */
+function examplesOf(page: string, after: Record<string, readonly Example[]>): Example[] {
+  const text = readFileSync(join(projectRoot, 'docs', page), 'utf8');
+  for (const heading of Object.keys(after)) assert.notEqual(sectionOf(text, heading), '', heading);
+  return text
+    .split(/^## /m)
+    .flatMap((section) => [...consoleExamples(section), ...(after[section.split('\n')[0] ?? ''] ?? [])])
+    .filter(({ host }) => host === undefined);
+}
+
+interface Page {
+  readonly examples: readonly Example[];
+  readonly omitted: Omitted;
+}
+
+const PAGES: Record<string, Page> = {
+  'BACKUP.md': {
+    examples: examplesOf('BACKUP.md', { Snapshots: BUMP_AND_COPY }),
+    omitted: [
+      ['etcd --data-dir live', USE_TEST_PORTS],
+      ['etcdutl snapshot status backups/', 'until ls backups/*.db; do sleep 0.1; done'],
+      ['etcdutl snapshot restore', 'kill $!; wait'],
     ],
-    [
-      'etcdutl snapshot restore backup.db',
-      `etcd --data-dir live 2>etcd.log & healthy
-      etcdctl put planet mars; etcdctl set /moon luna; etcdctl snapshot save backup.db; kill $!; wait`,
+  },
+  'RESTORE.md': {
+    examples: examplesOf('RESTORE.md', {
+      'Undo a bad write': UNDO_BY_TIME,
+      'Restore a snapshot': RESTORE_THE_OTHERS,
+      'Move to Go etcd': READ_FROM_GO_ETCD,
+    }),
+    omitted: [
+      [
+        'etcdctl undo',
+        `cluster; archived 1; etcdctl put /app/color blue; etcdctl put /app/size 10; archived 3
+        etcdctl del --prefix /app/; etcdctl put /app/size 12; etcdctl compact 5 || exit; archived 5`,
+      ],
+      ['before=', 'archived 6'],
+      ['etcdctl undo', 'archived 8'],
+      ['etcdutl archive restore', 'archived 9; kill -9 $(jobs -p); wait; rm -r m?.etcd'],
+      ['etcdctl get', 'cluster'],
+      ['etcdutl archive restore', `archived 1000000009; kill $(jobs -p); wait; ${USE_TEST_PORTS}`],
+      [
+        'etcdutl archive restore',
+        `kill $(jobs -p); wait; archive=file://$PWD/other-archive
+        solo; archived 1; etcdctl put /app/color red; archived 2; kill -9 $!; wait; rm -r solo.etcd
+        solo; archived 1; kill $!; wait`,
+      ],
     ],
-  ],
+  },
 };
 
 /** The archive's commands print times, log positions and random IDs. */
@@ -75,8 +158,7 @@ function comparable(text: string): string {
     .trim();
 }
 
-async function checkPage(t: TestContext, page: string, omitted: Omitted): Promise<void> {
-  const examples = consoleExamples(readFileSync(join(projectRoot, 'docs', page), 'utf8'));
+async function checkPage(t: TestContext, { examples, omitted }: Page): Promise<void> {
   const directory = temporaryDirectory();
   const replacements: [shown: string, real: string][] = [[SHOWN_DIRECTORY, realpathSync(directory.path)]];
   for (const port of [2379, 2380, 12380, 22379, 22380, 32379, 32380])
@@ -112,7 +194,5 @@ async function checkPage(t: TestContext, page: string, omitted: Omitted): Promis
   assert.deepEqual(pending, []);
 }
 
-for (const [page, omitted] of Object.entries(PAGES))
-  test(`the commands of ${page} print what it shows`, { timeout: 180_000 }, (t) =>
-    checkPage(t, page, omitted),
-  );
+for (const [name, page] of Object.entries(PAGES))
+  test(`the commands of ${name} print what it shows`, { timeout: 180_000 }, (t) => checkPage(t, page));

@@ -19,7 +19,7 @@ test('every source path that a design page names exists', () => {
   const paths = ['.ci', 'bench', 'bin', 'deploy', 'docs', 'examples', 'packages', 'scripts', 'test'].flatMap(
     (name) => pathsIn(`/${name}/`),
   );
-  const pages = paths.filter((path) => /\/(DESIGN|ARCHITECTURE)\.md$/.test(path));
+  const pages = ['/ARCHITECTURE.md', ...paths.filter((path) => path.endsWith('/DESIGN.md'))];
   const named = pages.flatMap((page) =>
     (readFileSync(join(projectRoot, page), 'utf8').match(SOURCE_PATH) ?? []).map((name) => ({ page, name })),
   );

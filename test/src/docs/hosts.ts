@@ -6,19 +6,27 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { QUORATE_VERSION } from '@quorate/base';
 import { isolated, noIsolation } from '../harness/isolation.ts';
 import { projectRoot } from '../harness/process.ts';
-import { consoleExamples, type Example, patternOf } from './console-blocks.ts';
+import { consoleExamples, type Example, patternOf, sectionOf } from './console-blocks.ts';
 import { answering, quote, Shell } from './shell.ts';
 
 export const skip =
   noIsolation || (process.getuid?.() !== 0 && 'needs root, to give each host its own users and files');
-export const GUIDES = join(projectRoot, 'docs', 'operations');
+export const DOCS = join(projectRoot, 'docs');
 /** Commands that only look. A person repeats them until the cluster has got there, and so does the test. */
 const LOOKS =
   /^(ETCDCTL_\S+ )?(etcdctl (member list|endpoint|get|doctor|alarm list)|etcdutl archive list|journalctl|curl)/;
 const LOOK_TIMEOUT_MS = 45_000;
 
-export const examplesOf = (guide: string): Example[] =>
-  consoleExamples(readFileSync(join(GUIDES, guide), 'utf8'));
+/** @param guide a page under docs/, or `PAGE#Heading` for one of its second-level sections */
+export function textOf(guide: string): string {
+  const [path = '', heading] = guide.split('#');
+  const page = readFileSync(join(DOCS, path), 'utf8');
+  const text = heading === undefined ? page : sectionOf(page, heading);
+  assert.notEqual(text, '', `there is no ${guide}`);
+  return text;
+}
+
+export const examplesOf = (guide: string): Example[] => consoleExamples(textOf(guide));
 
 /** Hides what differs between runs, which includes the order in which members are listed. */
 function comparable(text: string, command: string): string {

@@ -62,3 +62,12 @@ test('all relative Markdown links resolve', () => {
     [],
   );
 });
+
+test('the headings that the messages of doctor name exist', () => {
+  for (const [page, heading] of [
+    ['AUTH.md', 'The v2 API'],
+    ['MIGRATION.md', 'If members differ'],
+    ['TRIAL.md', 'Read the verdict'],
+  ] as const)
+    assert.match(readFileSync(join(projectRoot, 'docs', page), 'utf8'), new RegExp(`^#+ .*${heading}$`, 'm'));
+});

@@ -31,13 +31,33 @@ const PAGES: readonly Page[] = [
       untilHealthy('127.0.0.1:2379'),
     ],
   },
-  { path: 'docs/TUTORIAL.md', needs: ['dnsmasq'], setUp: startNameServer },
-  { path: 'docs/PROXIES.md' },
-  { path: 'docs/SECURITY.md' },
-  { path: 'docs/AUTH.md' },
-  { path: 'docs/operations/SMALL-DEVICES.md' },
+  { path: 'docs/TUTORIAL.md' },
+  { path: 'test/src/docs/further-commands.md', needs: ['dnsmasq'], setUp: startNameServer },
+  { path: 'docs/PROXIES.md', setUp: () => ['etcd 2>etcd.log &'] },
   {
-    path: 'docs/PREFIX-QUOTAS.md',
+    path: 'docs/SECURITY.md',
+    setUp: () => [
+      'etcd 2>etcd.log &',
+      'etcdctl put /billing/rate 7',
+      'etcdutl certs --dir pki --member m1=m1.example.com,127.0.0.1 --client root >issued',
+      // It prints the flags that the page passes to the member.
+      ...[
+        '--cert-file pki/m1.crt --key-file pki/m1.key --trusted-ca-file pki/ca.crt --client-cert-auth',
+        '--peer-cert-file pki/m1.crt --peer-key-file pki/m1.key --peer-trusted-ca-file pki/ca.crt --peer-client-cert-auth',
+        '--peer-cert-allowed-cn etcd-member',
+      ].map((flags) => `grep -qF -e '${flags}' issued || exit`),
+    ],
+  },
+  {
+    path: 'docs/AUTH.md',
+    setUp: () => [
+      'etcd --audit-log audit.log 2>etcd.log &',
+      'etcdctl user add root:change-me && etcdctl user grant-role root root && etcdctl auth enable || exit',
+    ],
+  },
+  { path: 'docs/DEPLOYMENT.md' },
+  {
+    path: 'docs/ISOLATION.md',
     setUp: () => [
       'etcd --quota-backend-bytes 2000000 2>etcd.log &',
       'for n in 1 2 3 4; do head -c 400000 /dev/zero | etcdctl put /reports/$n; done',
@@ -53,7 +73,8 @@ const PAGES: readonly Page[] = [
     ],
   },
   {
-    path: 'docs/REPAIR.md',
+    path: 'docs/emergencies/LOST-CLUSTER.md',
+    section: 'Repair damaged files',
     needs: ['script'],
     setUp: () => [
       START_MEMBER,
@@ -62,7 +83,7 @@ const PAGES: readonly Page[] = [
       'truncate -s 5000 data/member/snap/db.lmdb/data.mdb',
     ],
   },
-  { path: 'docs/reference/LIFECYCLE.md' },
+  { path: 'docs/MEMBERS.md', section: 'Add a member without self-healing' },
   {
     path: 'docs/reference/STORAGE.md',
     setUp: () => [START_MEMBER, 'etcdctl put planet mars', 'kill $!; wait'],

@@ -1,25 +1,23 @@
-// Runs the guides in docs/operations as written, one after the other, on one cluster with mutual TLS and authentication.
+// Runs the operations guides as written, one after the other, on one cluster with mutual TLS and authentication.
 // Each host of the guides has its own network and files (hosts/network.sh). This file causes each guide's incident.
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
-import { projectRoot } from '../harness/process.ts';
-import { examplesOf, GUIDES, Hosts, skip } from './hosts.ts';
+import { DOCS, examplesOf, Hosts, skip, textOf } from './hosts.ts';
 import { quote } from './shell.ts';
 
 const MEMBERS = ['m1', 'm2', 'm3'];
 
 /** Follows the steps of the first guide to which the guide for a new member refers. */
 async function install(hosts: Hosts, host: string): Promise<void> {
-  for (const example of examplesOf('TLS-CLUSTER.md'))
+  for (const example of examplesOf('CLUSTER.md'))
     if (example.host === 'all' && !example.command.startsWith('systemctl'))
       await hosts.type({ ...example, host });
 }
 
 /** Runs two instances of the guide's program, which is also valid JavaScript. test/package checks its types. */
 async function runScheduledJob(hosts: Hosts): Promise<void> {
-  const page = readFileSync(join(projectRoot, 'docs', 'SCHEDULED-JOB.md'), 'utf8');
+  const page = textOf('RECIPES.md#Run a scheduled job');
   const [, program = ''] = /^```ts\n(.*?)^```/ms.exec(page) ?? [];
   const script = `mkdir -p job/node_modules && cp pki/{ca.crt,app.crt,app.key} job && cd job &&
     ln -s /run/checkout node_modules/quorate && printf %s ${quote(program)} >job.mjs || exit
@@ -38,19 +36,19 @@ const UNTIL_PROMOTED = 'until members=$(etcdctl member list) && ! grep true$ <<<
 
 /** What happens before each guide begins, in the order in which they run. */
 const INCIDENTS: Record<string, (hosts: Hosts) => Promise<void>> = {
-  'TLS-CLUSTER.md': async () => {},
-  'ARCHIVE.md': async () => {},
-  'REPLACE-MEMBER.md': (hosts) => hosts.run(['m3'], LOSE_DISK),
-  'LOST-CLUSTER.md': async (hosts) => {
+  'CLUSTER.md': async () => {},
+  'BACKUP.md#Back up a cluster continuously': async () => {},
+  'emergencies/LOST-MEMBER.md#Replace the member': (hosts) => hosts.run(['m3'], LOSE_DISK),
+  'emergencies/LOST-CLUSTER.md#Restore from the archive': async (hosts) => {
     await hosts.run(['admin'], 'etcdctl put /app/color green');
     const archived = `until etcdutl archive list file:///mnt/archive/prod -w json | grep '"lastRevision":3}'; do sleep 0.5; done`;
     await hosts.run(['m1'], archived);
     await hosts.run(MEMBERS, LOSE_DISK);
   },
-  'LOST-QUORUM.md': (hosts) => hosts.run(['m2', 'm3'], LOSE_DISK),
-  'ADD-MEMBER.md': async () => {},
-  'RETIRE-MEMBER.md': async () => {},
-  'FORKED-MEMBER.md': async (hosts) => {
+  'emergencies/LOST-QUORUM.md': (hosts) => hosts.run(['m2', 'm3'], LOSE_DISK),
+  'MEMBERS.md#Add a member': async () => {},
+  'MEMBERS.md#Retire a member': async () => {},
+  'emergencies/LOST-MEMBER.md#If members were reverted': async (hosts) => {
     // Stopping the members would add entries and take longer. A copy of an idle member is as good as a VM snapshot.
     await hosts.run(['m2', 'm3'], 'cp -a /var/lib/quorate /var/lib/earlier');
     await hosts.run(['admin'], 'ETCDCTL_ENDPOINTS=https://10.0.0.1:2379 etcdctl put /app/order-17 paid');
@@ -65,23 +63,27 @@ const INCIDENTS: Record<string, (hosts: Hosts) => Promise<void>> = {
   },
   // The small quota is for the next guide, and takes effect when this one restarts m1.
   'UPGRADE.md': (hosts) => hosts.run(['m1'], 'echo ETCD_QUOTA_BACKEND_BYTES=8000000 >>/etc/default/quorate'),
-  'FULL-STORE.md': (hosts) =>
+  'emergencies/FULL.md': (hosts) =>
     hosts.run(
       ['admin'],
       `for n in $(seq 20); do
         printed=$(yes | head -c 1000000 | ETCDCTL_ENDPOINTS=https://10.0.0.1:2379 etcdctl put /jobs/$n 2>&1) || break
       done; echo "$printed"; [[ $printed = *'database space exceeded'* ]]`,
     ),
-  'MOVE-MEMBER.md': async () => {},
-  'DIAGNOSE.md': (hosts) => hosts.run(['m2'], 'systemctl crash'),
+  'MEMBERS.md#Move a member': async () => {},
+  'emergencies/DIAGNOSE.md': (hosts) => hosts.run(['m2'], 'systemctl crash'),
 };
 
-/** It needs no cluster, so pages.long.test.ts runs it. */
-const ONE_MEMBER_GUIDE = 'SMALL-DEVICES.md';
+/** These need other hosts, and have their own tests. */
+const OTHER_CLUSTERS = ['TRIAL.md', 'TWO-MEMBERS.md'];
 
-test('every guide with commands is run', () => {
-  const guides = readdirSync(GUIDES).filter((guide) => examplesOf(guide).length > 0);
-  assert.deepEqual(guides.sort(), [...Object.keys(INCIDENTS), ONE_MEMBER_GUIDE].sort());
+test('every command whose prompt names a host is run', () => {
+  const pages = readdirSync(DOCS, { recursive: true, encoding: 'utf8' }).filter(
+    (page) => page.endsWith('.md') && !OTHER_CLUSTERS.includes(page),
+  );
+  const shown = pages.flatMap(examplesOf).filter(({ host }) => host !== undefined);
+  const run = Object.keys(INCIDENTS).flatMap(examplesOf);
+  assert.deepEqual(run.map(({ command }) => command).sort(), shown.map(({ command }) => command).sort());
 });
 
 test('the commands of the operations guides print what they show', { skip, timeout: 600_000 }, async (t) => {
@@ -94,7 +96,7 @@ test('the commands of the operations guides print what they show', { skip, timeo
     for (const example of examplesOf(guide)) {
       await hosts.type(example);
       if (example.host === 'm4' && example.command.startsWith('name=')) await install(hosts, 'm4');
-      if (guide === 'MOVE-MEMBER.md' && example.command === 'systemctl stop quorate')
+      if (guide === 'MEMBERS.md#Move a member' && example.command === 'systemctl stop quorate')
         await hosts.run(['m3'], 'ip address flush dev eth0 && ip address add 10.0.0.13/24 dev eth0');
     }
     await hosts.run(['admin'], UNTIL_PROMOTED);

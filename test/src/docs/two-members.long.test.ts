@@ -8,11 +8,11 @@ import { isolated, noIsolation } from '../harness/isolation.ts';
 import { projectRoot, temporaryDirectory } from '../harness/process.ts';
 import { needs, released } from '../harness/tools.ts';
 import { consoleExamples, type Example, sectionOf } from './console-blocks.ts';
-import { GUIDES, Hosts, skip } from './hosts.ts';
+import { Hosts, skip, textOf } from './hosts.ts';
 import { quote, Shell } from './shell.ts';
 
 const PAIR = ['m1', 'm2'];
-const guide = readFileSync(join(projectRoot, 'docs/TWO-MEMBERS.md'), 'utf8');
+const guide = textOf('TWO-MEMBERS.md');
 
 /** The mock listens on loopback, so a relay puts it on its host's address. */
 const BUCKET_SERVER = `
@@ -30,7 +30,7 @@ const withOwnValues = (command: string): string =>
     .replace('YOUR_SECRET', 'test-secret');
 
 function setupWithoutM3(...steps: number[]): Example[] {
-  const sections = readFileSync(join(GUIDES, 'TLS-CLUSTER.md'), 'utf8').split(/^## /m);
+  const sections = textOf('CLUSTER.md').split(/^## /m);
   return steps
     .flatMap((step) => consoleExamples(sections.find((section) => section.startsWith(`${step}. `)) ?? ''))
     .filter(({ host, command }) => host !== 'm3' && !command.includes('root@10.0.0.3'))

@@ -1,4 +1,4 @@
-// The environment variables that choose what a test runs. CONTRIBUTING.md describes them.
+// The environment variables that choose what a test runs. test/DESIGN.md describes them.
 import assert from 'node:assert/strict';
 
 function integer(name: string, text: string | undefined, min: number): number | undefined {

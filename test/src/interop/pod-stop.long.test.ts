@@ -43,7 +43,7 @@ describe('a deleted pod', { skip, concurrency: true }, () => {
     const { container, exec, hook } = await startPod(t);
     assert.equal(await hook('q-0').ended, 0);
     assert.doesNotMatch(container.output, /received signal/);
-    const guide = readFileSync(join(projectRoot, 'docs/DEPLOYMENT.md'), 'utf8');
+    const guide = readFileSync(join(projectRoot, 'docs/KUBERNETES.md'), 'utf8');
     exec('sh', '-c', /`kubectl exec NAME -- (.*?)`/.exec(guide)?.[1] as string);
     assert.equal(await container.ended, 0);
   });

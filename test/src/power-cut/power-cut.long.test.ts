@@ -41,7 +41,7 @@ for (const run of RUNS) {
 }
 
 test('the settings for small devices lose no acknowledged write', options, async (t) => {
-  const guide = readFileSync(join(projectRoot, 'docs/operations/SMALL-DEVICES.md'), 'utf8');
+  const guide = readFileSync(join(projectRoot, 'docs/DEPLOYMENT.md'), 'utf8');
   const flags: string[] = /^\$ etcd [^&]+/m.exec(guide)?.[0].match(/--\S+/g) ?? [];
   assert.ok(flags.includes('--backend-batch-interval=5s'));
   // The default, because each of the site's frequent snapshots would commit the store.

@@ -1,5 +1,5 @@
 // What a member's files hold and what they lack. A start, a resync and the offline tools all get their verdict here, and it
-// changes no file. verdict.ts decides. docs/reference/STORAGE.md lists the verdicts, and the losses that no file can reveal.
+// changes no file. verdict.ts decides. docs/reference/STORAGE.md lists the losses that no file can reveal.
 
 import { assert, type Disk, FatalError, hex64, joinPath } from '@quorate/base';
 import { ConfChange, EntryType, WalMetadata } from '@quorate/proto';

@@ -67,7 +67,7 @@ async function checkCustomResource(): Promise<void> {
   await checkLifeCycle('/apis/quorate.test/v1/notes', { apiVersion: 'quorate.test/v1', kind: 'Note' });
 }
 
-/** Runs the command of docs/UNDO.md, with the time just before the deletion. */
+/** Runs the command of docs/RESTORE.md, with the time just before the deletion. */
 async function checkNamespaceUndo(archiveUrl: string): Promise<void> {
   const [shop, neighbour] = ['/api/v1/namespaces/shop', '/api/v1/namespaces/shop2'];
   const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
@@ -85,7 +85,7 @@ async function checkNamespaceUndo(archiveUrl: string): Promise<void> {
   await assert.rejects(request('GET', shop), /status 404/);
   await create('/api/v1/namespaces', 'shop2');
 
-  const page = readFileSync(join(projectRoot, 'docs/UNDO.md'), 'utf8');
+  const page = readFileSync(join(projectRoot, 'docs/RESTORE.md'), 'utf8');
   const documented = /^etcdctl (undo \/registry\/ .*)$/m.exec(page)?.[1]?.replace('10m ago', time);
   const env = {
     archive: archiveUrl,

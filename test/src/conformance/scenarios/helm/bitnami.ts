@@ -1,4 +1,4 @@
-// The Helm procedure of docs/BITNAMI.md. Go etcd on the forwarded port, and a Secret, stand in for Bitnami's release.
+// "Replace Bitnami's chart" in docs/KUBERNETES.md. Go etcd on the forwarded port, and a Secret, stand in for Bitnami's release.
 import assert from 'node:assert/strict';
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,8 +20,6 @@ const FILL = `etcdctl put /app/color red; etcdctl put /app/color blue
   etcdctl role add app; etcdctl role grant-permission app --prefix read /app/
   etcdctl user add app:secret; etcdctl user grant-role app app
   etcdctl user add root --new-user-password "$1"; etcdctl user grant-role root root; etcdctl auth enable`;
-
-const block = (text: string): string[] => documented(text, 'BITNAMI.md');
 
 export const bitnami: Scenario = {
   title: "deploy/helm: leaving Bitnami's chart",
@@ -47,16 +45,16 @@ export const bitnami: Scenario = {
     assert.equal(kvs.length, 2);
 
     check('the guide saves the password and the data');
-    await follow(kubelet, block('kubectl get secret'));
+    await follow(kubelet, documented('kubectl get secret'));
     await stop(old, 'SIGTERM');
 
     check('it restores the first volume');
-    writeFileSync('restore.yaml', block('PersistentVolumeClaim').join('\n'));
-    await follow(kubelet, block('kubectl cp'));
+    writeFileSync('restore.yaml', documented('PersistentVolumeClaim').join('\n'));
+    await follow(kubelet, documented('kubectl cp'));
 
     check('it installs the chart, and the other members join');
     symlinkSync(join(projectRoot, 'deploy'), 'deploy');
-    await follow(kubelet, block('helm install'));
+    await follow(kubelet, documented('auth.secretName='));
     await deployment.settle(3);
 
     check('every member has the keys with their revisions and leases, the passwords and the permissions');

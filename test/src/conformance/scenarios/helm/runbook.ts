@@ -1,4 +1,4 @@
-// Runs the shell blocks of the guides against the test's control plane.
+// Runs the shell blocks of docs/KUBERNETES.md against the test's control plane.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -10,12 +10,12 @@ import { helmVariables, inNamespace } from './deployment.ts';
 import { IMAGE_BIN } from './image.ts';
 import type { Kubelet } from './kubelet.ts';
 
-/** The lines of a guide's first code block that contains `text`, with the placeholders filled in. */
-export function documented(text: string, guide = 'DEPLOYMENT.md'): string[] {
-  const page = readFileSync(join(projectRoot, 'docs', guide), 'utf8');
+/** The lines of the guide's first code block that contains `text`, with the placeholders filled in. */
+export function documented(text: string): string[] {
+  const page = readFileSync(join(projectRoot, 'docs/KUBERNETES.md'), 'utf8');
   const blocks = [...page.matchAll(/^```(?:sh|yaml)\n(.*?)\n```/gms)].map(([, block = '']) => block);
   const block = blocks.find((one) => one.includes(text));
-  assert.ok(block, `${guide} has no block with "${text}"`);
+  assert.ok(block, `KUBERNETES.md has no block with "${text}"`);
   return block
     .replaceAll('NAMESPACE', NAMESPACE)
     .replaceAll('REGISTRY', 'localhost')
