@@ -1,4 +1,4 @@
-// `etcdutl recover` and --force-new-cluster on the member of a pair that lacks the holder's writes.
+// A recovery or a restore of one member of a pair, while the other is away.
 import assert from 'node:assert/strict';
 import { cpSync, readFileSync, renameSync } from 'node:fs';
 import { test } from 'node:test';
@@ -60,4 +60,35 @@ test('a recovery is refused while the holder serves, names its writes, and keeps
   assert.doesNotMatch(holder.log, /took the record/);
   start(other);
   await logs(holder, 'It keeps its data');
+});
+
+test('an old member that returns after its peer was restored as a cluster of one does not serve', async (t) => {
+  const { cluster, directory, start: startWith, wipe } = await setUp(t, ['ours', 'ours']);
+  const witness = temporaryDirectory();
+  t.after(witness.dispose);
+  const [restored, old] = cluster.members as [TestMember, TestMember];
+  const start = (member: TestMember): void =>
+    startWith(member, `--witness-url=${pathToFileURL(witness.path)}`);
+  const run = async (name: 'etcdctl' | 'etcdutl', ...args: string[]): Promise<void> => {
+    const { code, stderr } = await runCommand(process.execPath, [command(name), ...args]);
+    assert.equal(code, 0, stderr);
+  };
+  for (const member of cluster.members) start(member);
+  for (const member of cluster.members) await logs(member, 'either member would go on');
+  const backup = `${directory.path}/backup.db`;
+  await run('etcdctl', `--endpoints=${restored.clientURL}`, 'snapshot', 'save', backup);
+  await Promise.all([old.end('SIGKILL'), wipe(restored)]);
+
+  await run(
+    'etcdutl',
+    ...['snapshot', 'restore', backup, `--data-dir=${restored.dataDir}`, `--name=${restored.name}`],
+    `--initial-advertise-peer-urls=${restored.peerURL}`,
+    `--initial-cluster=${restored.name}=${restored.peerURL}`,
+  );
+  start(restored);
+  await logs(restored, READY);
+  await logs(restored, 'retired the record');
+  start(old);
+  await logs(old, 'the pair has no current record');
+  assert.doesNotMatch(old.log, /took the record/);
 });

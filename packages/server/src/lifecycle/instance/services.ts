@@ -94,22 +94,21 @@ export function startServices(
     metrics.survivorsFound,
   );
   const { witnessUrl } = config;
-  const stopRetiring =
+  let stopRetiring: (() => void) | undefined;
+  // A restored member that has no quorum has not replaced the old cluster.
+  const stopAwaitingReady =
     witnessUrl === undefined
       ? undefined
-      : retireFormerRecord(
-          {
-            ...watching,
-            random,
-            openStore: async () => (await platform.openWitness(witnessUrl, paths.memberDir)).store,
-          },
-          member.agreement.history(),
-        );
+      : member.onReady(() => {
+          const openStore = async () => (await platform.openWitness(witnessUrl, paths.memberDir)).store;
+          stopRetiring = retireFormerRecord({ ...watching, random, openStore }, member.agreement.history());
+        });
   const stopWarnings = warnAboutMemoryLimits(clock, logger.named('server/memory'));
   return () => {
     stopWarnings();
     stopSiblingWatch();
     stopSurvivorWatch();
+    stopAwaitingReady?.();
     stopRetiring?.();
     compactor?.stop();
     defrag?.stop();

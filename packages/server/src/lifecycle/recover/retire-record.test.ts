@@ -8,20 +8,21 @@ import { historyOf, peerUrlsOf, testProcess } from '../testing/fixtures.ts';
 import { retireFormerRecord } from './retire-record.ts';
 
 const OLD = historyOf(1);
-const RECOVERED = { ...historyOf(2, OLD), survivors: [survivorHash(peerUrlsOf(1))] };
+const RECOVERED = historyOf(2, OLD);
 const RECORD = {
   history: OLD.id,
   registration: { id: 'a', index: 5, pair: [1n, 2n] },
   holder: { id: 2n, sinceMs: 1 },
   floor: { index: 6, term: 2, revision: 1 },
+  addresses: [1, 2].map((one) => survivorHash(peerUrlsOf(one))),
 };
 
-test('only a recovered member at its own address retires the former record, and never a damaged or foreign one', async (t) => {
+test('only a member at an address of the pair retires the former record, and never a damaged or foreign one', async (t) => {
   const valid = encodeRecord(RECORD, '');
   for (const [history, bytes, retires] of [
     [RECOVERED, valid, true],
-    [{ ...RECOVERED, survivors: [survivorHash(peerUrlsOf(2))] }, valid, false],
-    [{ ...RECOVERED, kind: 'restored' }, valid, false],
+    [RECOVERED, encodeRecord({ ...RECORD, addresses: RECORD.addresses.slice(1) }, ''), false],
+    [{ ...RECOVERED, kind: 'restored' }, valid, true],
     [RECOVERED, valid.subarray(1), false],
     [RECOVERED, encodeRecord({ ...RECORD, history: 'other' }, ''), false],
   ] as const) {

@@ -1,6 +1,6 @@
-// A recovery removes the other member of a pair without its knowledge. If that member returned and could not reach the recovered
-// one, it would take the old history's record and serve alone. So the recovered member gives that record another registration ID.
-// It is then current for nobody, like a deleted one, which is safe at any time. If the recovery is undone, the pair registers again.
+// A recovery or a restore replaces a pair without the knowledge of a member that is away. If that member returned, it could take the
+// old history's record and serve alone. So the new cluster gives that record another registration ID. It is then current for nobody,
+// like a deleted one, which is safe at any time. If both old members are put back, they register again.
 import { type Clock, type Random, Throttle } from '@quorate/base';
 import { type History, historyHash } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
@@ -21,9 +21,8 @@ interface Parts {
 /** Tries in the background until it succeeds. @returns the function that ends it */
 export function retireFormerRecord(parts: Parts, history: History | undefined): () => void {
   const { clock, random, logger, peerURLs } = parts;
-  const { kind, id, ancestors: [predecessor] = [], survivors = [] } = history ?? {};
-  // At another address, this may be a test copy of a pair that still needs its record.
-  if (kind !== 'recovered' || !id || !predecessor || survivors[0] !== survivorHash(peerURLs)) return () => {};
+  const { id, ancestors: [predecessor] = [] } = history ?? {};
+  if (!id || !predecessor) return () => {};
   const name = recordNameOf(predecessor);
   const opened = parts.openStore();
   const warnings = new Throttle(REMINDER_INTERVAL_MS);
@@ -33,10 +32,12 @@ export function retireFormerRecord(parts: Parts, history: History | undefined): 
     const stored = await store.read(name);
     const record = stored && parseRecord(stored.bytes);
     if (record?.history !== predecessor || record.registration.id === id) return end();
+    // At another address, this may be a test copy of a pair that still needs its record.
+    if (!record.addresses?.includes(survivorHash(peerURLs))) return end();
     const nonce = historyHash(random.nextUint32(), random.nextUint32(), clock.wallMs());
     const bytes = encodeRecord({ ...record, registration: { ...record.registration, id } }, nonce);
     if ((await store.write(name, bytes, stored?.version)) === undefined) throw new Error('it has changed');
-    logger.info('witness: retired the record from before the recovery', { name });
+    logger.info('witness: retired the record from before the recovery or restore', { name });
     end();
   };
   // A call may never return, so the next attempt does not wait for it.
@@ -45,7 +46,7 @@ export function retireFormerRecord(parts: Parts, history: History | undefined): 
     timer = clock.setTimer(SIBLING_WATCH_INTERVAL_MS, () => {
       if (warnings.allows(clock.nowMs()))
         logger.warn(
-          'witness: cannot retire the record from before the recovery yet, so keep the former peer stopped',
+          'witness: cannot retire the record from before the recovery or restore yet, so keep the former peer stopped',
           { name, error: failure },
         );
       attempt();

@@ -10,6 +10,8 @@ export interface WitnessRecord {
   /** Undefined while the record is free. */
   readonly holder: Holder | undefined;
   readonly floor: Floor;
+  /** A hash of each voter's peer URLs. It tells a cluster that has replaced the pair from a test copy at other addresses. */
+  readonly addresses?: readonly string[];
 }
 
 /** Each history has its own objects, so a restored or recovered cluster can keep its URL. */
@@ -28,11 +30,17 @@ export function parseRecord(bytes: Uint8Array): WitnessRecord | undefined {
   const [header, json = ''] = utf8Text(bytes).split('\n');
   if (header !== headerOf(json)) return undefined;
   const fields = jsonFields<WitnessRecord>(json);
-  const { history } = fields;
+  const { history, addresses } = fields;
   const registration = parseRegistration(fields.registration);
   const [holder, floor] = [parseHolder(fields.holder), parseFloor(fields.floor)];
   if (typeof history !== 'string' || registration === undefined || floor === undefined) return undefined;
   return holder === undefined && fields.holder !== undefined
     ? undefined
-    : { history, registration, holder, floor };
+    : {
+        history,
+        registration,
+        holder,
+        floor,
+        ...(Array.isArray(addresses) && { addresses: addresses.filter((one) => typeof one === 'string') }),
+      };
 }

@@ -3,6 +3,7 @@ import { coverageMark, hex64 } from '@quorate/base';
 import type { ConfChange } from '@quorate/proto';
 import { type Entry, EntryType } from '@quorate/raft';
 import type { Floor, Holder, WitnessReport, WitnessStatus } from '../../contracts/witness.ts';
+import { survivorHash } from '../../datadir/evidence/history-rules.ts';
 import { WITNESS_POLL_MS } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { PairView, type WitnessParts } from './pair-view.ts';
@@ -294,7 +295,9 @@ export class Witness {
   }
 
   async #write(record: WitnessRecord, holder: Holder | undefined): Promise<boolean> {
-    const isWritten = await this.#view.client.write({ ...record, holder, floor: this.#floorOver(record) });
+    const addresses = this.#context.cluster.votingMembers().map(({ peerURLs }) => survivorHash(peerURLs));
+    const floor = this.#floorOver(record);
+    const isWritten = await this.#view.client.write({ ...record, holder, floor, addresses });
     if (isWritten) this.#due.floor = false;
     return isWritten;
   }
