@@ -44,6 +44,15 @@ test('one of two members stops only if the witness lets the other go on', () => 
   }
 });
 
+test('a member of a pair still stops after its peer, which was deleted with it, has gone', () => {
+  const [stopping, gone] = [true, false].map((is) => [{ name: 'q-0', isReady: is, isStopping: is }]);
+  for (const state of ['protected', 'unprotected']) {
+    assert.ok(decideStop('q-1', gone!, 'holder', decideStop('q-1', stopping!, state)).mayStop);
+    assert.ok(!decideStop('q-1', gone!, 'holder', decideStop('q-1', gone!, state)).mayStop);
+  }
+  assert.ok(!decideStop('q-1', gone!, undefined, decideStop('q-1', stopping!)).mayStop);
+});
+
 test('members that do not respond are not taken for a cluster that shuts down', () => {
   assert.deepEqual(leaving(['down', 'down', 'stopping']), []);
 });

@@ -12,10 +12,18 @@ export interface Voter {
 export interface StopDecision {
   readonly mayStop: boolean;
   readonly reason: string;
+  /** Later observations do not change this decision. */
+  readonly isFinal?: boolean;
 }
 
 /** @param witnessState this member's `quorate_witness_state`, if it has a witness */
-export function decideStop(self: string, others: readonly Voter[], witnessState?: string): StopDecision {
+export function decideStop(
+  self: string,
+  others: readonly Voter[],
+  witnessState?: string,
+  previous?: StopDecision,
+): StopDecision {
+  if (previous?.isFinal) return previous;
   if (others.length === 0) return { mayStop: true, reason: 'no other member votes' };
   const quorum = Math.floor((others.length + 1) / 2) + 1;
   const ready = others.filter(({ isReady }) => isReady);
@@ -23,9 +31,11 @@ export function decideStop(self: string, others: readonly Voter[], witnessState?
   // stopped.
   const staying = ready.filter(({ name, isStopping }) => !isStopping || name < self);
   if (staying.length >= quorum) return { mayStop: true, reason: 'the other members have a quorum' };
+  // The last member of a pair goes on alone and stays ready, so it must remember that its peer was deleted with it.
+  const isPair = others.length === 1 && witnessState !== undefined;
   if (ready.length + 1 >= quorum && ready.every(({ isStopping }) => isStopping))
-    return { mayStop: true, reason: 'the whole cluster is shutting down' };
-  if (others.length === 1 && witnessState !== undefined)
+    return { mayStop: true, reason: 'the whole cluster is shutting down', isFinal: isPair };
+  if (isPair)
     return witnessState === 'protected' && ready.length === 1
       ? { mayStop: true, reason: 'the other member can go on alone' }
       : { mayStop: false, reason: 'the other member could not go on alone; etcdctl doctor says why' };

@@ -122,6 +122,7 @@ export async function preStop(invocation: Invocation): Promise<void> {
   await once(announcement, 'listening').catch((error: Error) => log(`pre-stop: ${error.message}`));
 
   let ownHost: string | undefined;
+  let decision: StopDecision | undefined;
   const observe = async (): Promise<StopDecision> => {
     const voters = await listVoters(peerUrl, tls);
     const self = voters.find((member) => member.name === name);
@@ -131,7 +132,8 @@ export async function preStop(invocation: Invocation): Promise<void> {
     const observed = await Promise.all(others.map((member) => observeVoter(member, tls)));
     const witnessState =
       others.length === 1 ? await witnessStateAt('127.0.0.1').catch(() => undefined) : undefined;
-    return decideStop(name, observed, witnessState);
+    decision = decideStop(name, observed, witnessState, decision);
+    return decision;
   };
   /**
    * Whether this member is ready and still has its DNS name. Uninstalling the chart deletes the Service first, after which the
