@@ -113,6 +113,21 @@ test('a holder that restarts takes the record again, so that writes do not wait 
     await pair.expectWrite(first, 500);
   }));
 
+test('a holder that restarts with a full disk takes the record again, because nobody else could', () =>
+  runPair({}, async (pair) => {
+    const { first, second, scenario } = pair;
+    pair.kill(second);
+    await pair.expectWrite(first);
+    pair.kill(first);
+    const space = first.disk.space.bind(first.disk);
+    first.disk.space = (path) => ({ ...space(path), freeBytes: 12 * 1024 });
+    pair.start(first);
+    await scenario.until('a leader', 5000, () => first.member?.isLeader() === true);
+    assert.deepEqual(first.member?.fitness.causes, ['disk-full']);
+    first.disk.space = space;
+    pair.start(second);
+  }));
+
 test('a member that took a snapshot without the flag cannot tell whether the record is current', () =>
   runPair(SNAPSHOTS, async (pair) => {
     const { first, second } = pair;
