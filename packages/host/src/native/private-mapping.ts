@@ -15,6 +15,7 @@ const MAP_PRIVATE_FIXED = 0x12;
  * @throws FatalError if the refusal has removed that mapping. Nothing may use it then.
  */
 export function makeMappingPrivate(path: string): void {
+  if (process.platform !== 'linux') return;
   for (const { start, end } of sharedMappings(path)) {
     const mmap = cFunction('intptr_t mmap(uintptr_t, size_t, int, int, int, long)');
     const descriptor = openSync(path, 'r');
