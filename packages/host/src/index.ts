@@ -27,6 +27,7 @@ export * from './runtime/socket-internals.ts';
 export { setV8Flags } from './runtime/v8-tuning.ts';
 export * from './system/host-facts.ts';
 export { memoryLimitBytes } from './system/memory-limit.ts';
+export { writeStandardStream } from './system/standard-streams.ts';
 export { skippedPreloads } from './threads/preloads.ts';
 export { withSemaphoreSlot } from './threads/semaphore-slots.ts';
 export { exemptFromWatchdog, type SpinOrder, watchForSpin } from './threads/spin-watchdog.ts';

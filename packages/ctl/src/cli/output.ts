@@ -2,7 +2,7 @@
  * Output, written synchronously: commands are short, and process.stdout costs start-up time. If the reader closes the pipe, the
  * process exits as it would on SIGPIPE.
  */
-import { writeSync } from 'node:fs';
+import { writeStandardStream } from '@quorate/host';
 import { ExitCode, ExitError } from './exit.ts';
 
 const STDOUT = 1;
@@ -27,7 +27,7 @@ class FileOutput implements Output {
     let offset = 0;
     while (offset < bytes.length) {
       try {
-        offset += writeSync(this.#fd, bytes, offset);
+        offset += writeStandardStream(this.#fd, bytes.subarray(offset));
       } catch (error) {
         const code = (error as NodeJS.ErrnoException).code;
         if (code === 'EPIPE') process.exit(BROKEN_PIPE_CODE);

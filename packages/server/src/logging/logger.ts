@@ -1,8 +1,8 @@
 // Structured logs with etcd's field names: one JSON object a line (level, ts, caller, msg, fields), or, for
 // people, one coloured line.
-import { closeSync, fstatSync, openSync, writeSync } from 'node:fs';
+import { closeSync, fstatSync, openSync } from 'node:fs';
 import { FatalError, isError } from '@quorate/base';
-import type { SpinOrder } from '@quorate/host';
+import { type SpinOrder, writeStandardStream } from '@quorate/host';
 import { recordIfBug } from './bug-log.ts';
 import { LineFile } from './line-file.ts';
 import { RotatingFile, type RotationSettings } from './log-rotation.ts';
@@ -266,7 +266,7 @@ class LineWriter {
   #flush(): boolean {
     while (this.#rest.length > 0) {
       try {
-        this.#rest = this.#rest.subarray(writeSync(this.#fd, this.#rest));
+        this.#rest = this.#rest.subarray(writeStandardStream(this.#fd, this.#rest));
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') this.#rest = Buffer.alloc(0);
         else if (!this.#wait()) return false;
