@@ -54,6 +54,7 @@ const libraries = {
   'age-encryption': ['server'],
   aws4fetch: ['server'],
   croner: ['client'],
+  'cross-spawn': ['ctl'],
   diff: ['console'],
   'fflate/browser': ['ctl', 'admin'],
   jose: ['server'],

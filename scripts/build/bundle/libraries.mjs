@@ -6,10 +6,10 @@ import { root } from '../../setup.mjs';
 
 /**
  * Tracing uses a small part of the OpenTelemetry SDK, whose API package is installed anyway, for prom-client. The archive
- * uses a small part of age's cryptography libraries.
+ * uses a small part of age's cryptography libraries. Only Windows needs cross-spawn and its five dependencies.
  */
 const INLINED =
-  /^@quorate\/|^@opentelemetry\/(?!api$)|^(age-encryption|aws4fetch|fflate\/browser|pprof-format)$|^@(noble|scure)\//;
+  /^@quorate\/|^@opentelemetry\/(?!api$)|^(age-encryption|aws4fetch|fflate\/browser|pprof-format)$|^(cross-spawn|isexe|path-key|shebang-(command|regex)|which)$|^@(noble|scure)\//;
 
 export const externalLibraries = {
   name: 'external-libraries',

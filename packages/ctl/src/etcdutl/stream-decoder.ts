@@ -2,6 +2,7 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
+import { spawnable } from '../cli/batch-file.ts';
 import { ExitCode, ExitError } from '../cli/exit.ts';
 
 export class StreamDecoder {
@@ -9,10 +10,10 @@ export class StreamDecoder {
   readonly #lines: AsyncIterator<string>;
   #failure: string | undefined;
 
-  /** @param command the program and its arguments, separated by spaces; no shell is involved */
+  /** @param command the program and its arguments, separated by spaces; no shell interprets them */
   constructor(command: string) {
-    const [program = '', ...args] = command.split(/ +/);
-    this.#child = spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'] });
+    const { file, args, options } = spawnable(command.split(/ +/));
+    this.#child = spawn(file, args, { ...options, stdio: ['pipe', 'pipe', 'inherit'] });
     const onError = ({ message }: Error): void => {
       this.#failure ??= message;
     };

@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { Election, type EtcdClient, Mutex, Session } from '@quorate/client';
 import { argumentBytes, bytesArgument } from '../../cli/argument-bytes.ts';
+import { spawnable } from '../../cli/batch-file.ts';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { deafToHangups } from '../../cli/hangup.ts';
@@ -44,7 +45,7 @@ async function holdLock(
     const failure = await runCommand(command, {
       ETCD_LOCK_KEY: bytesArgument(key),
       ETCD_LOCK_REV: String(mutex.header?.revision ?? 0),
-    });
+    }).catch((error: unknown) => error);
     // Unlock even if the command could not be started, because other clients are waiting for the lock.
     const unlocked = mutex.unlock();
     if (failure === undefined) return unlocked;
@@ -59,11 +60,12 @@ async function holdLock(
   await mutex.unlock();
 }
 
-/** Runs a command until it exits. Resolves with its error, or with undefined on success. */
+/** Runs a command until it exits. Resolves with its error, or with undefined on success. Rejects if it is refused. */
 function runCommand(command: readonly string[], env: Record<string, string>): Promise<ExitError | undefined> {
-  const [file = '', ...args] = deafToHangups(command);
   return new Promise((resolve) => {
+    const { file, args, options } = spawnable(deafToHangups(command));
     const child = spawn(file, args, {
+      ...options,
       stdio: ['ignore', 'inherit', 'inherit'],
       env: { ...process.env, ...env },
     });

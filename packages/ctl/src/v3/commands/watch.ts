@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { describeError, type EtcdClient, prefixRange } from '@quorate/client';
 import { type Event, EventTypeNames, WatchCreateRequest, type WatchResponse } from '@quorate/proto';
 import { argumentBytes, bytesArgument } from '../../cli/argument-bytes.ts';
+import { spawnable } from '../../cli/batch-file.ts';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { FlagError, Flags, HelpRequested } from '../../cli/flag-set.ts';
@@ -120,8 +121,9 @@ function show(printer: Printer, response: WatchResponse): void {
 }
 
 function execute(command: readonly string[], event: Event, response: WatchResponse): void {
-  const [file = '', ...args] = deafToHangups(command);
+  const { file, args, options } = spawnable(deafToHangups(command));
   const result = spawnSync(file, args, {
+    ...options,
     stdio: ['ignore', 'inherit', 'inherit'],
     env: {
       ...process.env,
