@@ -1,6 +1,6 @@
 // `etcd discovery-service`. Without `--endpoints` it keeps its tokens in an embedded member.
 import { openSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { assert, FatalError, makeDirectoryDurable } from '@quorate/base';
 import type { Flags } from '@quorate/ctl';
 import { makeScratchDirectory, nodeDisk, rmSync } from '@quorate/host';
@@ -53,6 +53,14 @@ export async function start(flags: Flags, logger: Logger, onFatal: OnFatal): Pro
 /** A socket's path has at most 103 bytes on macOS and 107 on Linux. */
 const MAX_SOCKET_DIRECTORY_BYTES = 96;
 
+function socketPrefix(directory: string): string {
+  // Node.js has named pipes in place of Unix sockets. By default, only their owner and administrators can write to them.
+  if (process.platform === 'win32') return `//./pipe/${basename(directory)}`;
+  const needsAlias =
+    process.platform === 'linux' && Buffer.byteLength(directory) > MAX_SOCKET_DIRECTORY_BYTES;
+  return needsAlias ? `/proc/self/fd/${openSync(directory, 'r')}` : directory;
+}
+
 /** The member listens only on sockets in a private directory. */
 async function startEmbeddedStore(dataDir: string, onFatal: OnFatal): Promise<TokenStore> {
   try {
@@ -63,9 +71,7 @@ async function startEmbeddedStore(dataDir: string, onFatal: OnFatal): Promise<To
   const directory = resolve(makeScratchDirectory('etcd-discovery-', ['/dev/shm', dataDir]));
   const removeSockets = (): void => rmSync(directory, { recursive: true, force: true });
   process.once('exit', removeSockets);
-  const needsAlias =
-    process.platform === 'linux' && Buffer.byteLength(directory) > MAX_SOCKET_DIRECTORY_BYTES;
-  const sockets = needsAlias ? `/proc/self/fd/${openSync(directory, 'r')}` : directory;
+  const sockets = socketPrefix(directory);
   const url = `unix://${sockets}/client`;
   const command = loadCommand(
     [

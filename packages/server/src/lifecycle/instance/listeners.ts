@@ -8,6 +8,8 @@ import type { ListenAddress, Listener, ServerTlsOptions, WireServer } from '@quo
 import { isTlsUrl, type ListenUrl } from '../../config/index.ts';
 import type { Logger } from '../../logging/logger.ts';
 
+const NAMED_PIPE = /^[\\/]{2}[.?][\\/]pipe[\\/]/i;
+
 /** Logs rejected handshakes as warnings, and other connection errors too if they are on the peer port. */
 export function connectionErrorLog(
   root: Logger,
@@ -85,7 +87,10 @@ export async function listenAll(
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
       const where = url.path === '' ? `${url.host}:${url.port}` : url.path;
-      const reason = code === 'EADDRINUSE' ? 'bind: address already in use' : message;
+      let reason = code === 'EADDRINUSE' ? 'bind: address already in use' : message;
+      // Node.js takes the path for that of a named pipe, and reports any other as "permission denied".
+      if (process.platform === 'win32' && url.path !== '' && !NAMED_PIPE.test(url.path))
+        reason = 'Node.js has no Unix sockets on Windows; use an http or https URL';
       throw new FatalError(`listen ${url.path === '' ? 'tcp' : 'unix'} ${where}: ${reason}`, {
         cause: error,
       });
