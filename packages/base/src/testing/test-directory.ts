@@ -4,7 +4,20 @@ import { join } from 'node:path';
 
 const untilExit: string[] = [];
 
-const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
+/** Returns false if Windows refuses, because a file is still open. A test's later hooks may close it. */
+function remove(path: string): boolean {
+  try {
+    rmSync(path, { recursive: true, force: true });
+    return true;
+  } catch (error) {
+    if (process.platform === 'win32') return false;
+    throw error;
+  }
+}
+
+function removeAtExit(path: string): void {
+  if (untilExit.push(path) === 1) process.on('exit', () => untilExit.forEach(remove));
+}
 
 /**
  * Makes an empty temporary directory.
@@ -12,7 +25,7 @@ const remove = (path: string): void => rmSync(path, { recursive: true, force: tr
  */
 export function testDirectory(scope?: { after(hook: () => void): void }): string {
   const path = mkdtempSync(join(tmpdir(), 'quorate-test-'));
-  if (scope !== undefined) scope.after(() => remove(path));
-  else if (untilExit.push(path) === 1) process.on('exit', () => untilExit.forEach(remove));
+  if (scope !== undefined) scope.after(() => remove(path) || removeAtExit(path));
+  else removeAtExit(path);
   return path;
 }

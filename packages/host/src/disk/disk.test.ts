@@ -79,7 +79,9 @@ test('asynchronous operations tell how they went, later', async () => {
   assert.equal(Buffer.from(readWholeFile(nodeDisk, at('a'))).toString(), '\0\0\0later');
   assert.equal(await outcome((done) => nodeDisk.removeAsync(at('a'), done)), undefined);
   assert.equal((await outcome((done) => nodeDisk.removeAsync(at('a'), done)))?.code, 'ENOENT');
-  assert.equal((await outcome((done) => nodeDisk.syncDirectoryAsync(at('none'), done)))?.code, 'ENOENT');
+  // Windows does not sync directories.
+  if (process.platform !== 'win32')
+    assert.equal((await outcome((done) => nodeDisk.syncDirectoryAsync(at('none'), done)))?.code, 'ENOENT');
   assert.equal((await outcome((done) => file.dataSyncAsync(done)))?.code, 'EBADF');
 });
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { type Disk, DiskError } from '@quorate/base';
-import { testDirectory } from '@quorate/base/testing';
+import { needsUnix, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { SegmentAllocator } from './segment-allocator.ts';
 
@@ -12,34 +12,38 @@ function promptDisk(): Disk {
   return Object.create(nodeDisk, { openAsync: { value: undefined } });
 }
 
-test('a segment still being prepared when its log is closed does not take that of the next log along', (t) => {
-  const directory = testDirectory(t);
-  // Writes are reported when the test says so.
-  const reports: (() => void)[] = [];
-  const disk = promptDisk();
-  disk.open = (path, mode) => {
-    const file = nodeDisk.open(path, mode);
-    file.writeAsync = (_from, _start, _length, _position, done) => reports.push(() => done(undefined));
-    file.dataSyncAsync = (done) => reports.push(() => done(undefined));
-    return file;
-  };
-  const warnings: string[] = [];
-  const open = (): SegmentAllocator =>
-    new SegmentAllocator(disk, directory, 64_000, (message) => warnings.push(message));
+test(
+  'a segment still being prepared when its log is closed does not take that of the next log along',
+  needsUnix('removing open files'),
+  (t) => {
+    const directory = testDirectory(t);
+    // Writes are reported when the test says so.
+    const reports: (() => void)[] = [];
+    const disk = promptDisk();
+    disk.open = (path, mode) => {
+      const file = nodeDisk.open(path, mode);
+      file.writeAsync = (_from, _start, _length, _position, done) => reports.push(() => done(undefined));
+      file.dataSyncAsync = (done) => reports.push(() => done(undefined));
+      return file;
+    };
+    const warnings: string[] = [];
+    const open = (): SegmentAllocator =>
+      new SegmentAllocator(disk, directory, 64_000, (message) => warnings.push(message));
 
-  const before = open();
-  before.prepare();
-  before.close();
-  assert.ok(!existsSync(join(directory, '0.tmp')));
-  const next = open();
-  next.prepare();
-  for (const report of reports) report();
-  const segment = next.take();
-  assert.equal(next.missed, 0);
-  assert.ok(existsSync(segment.path));
-  segment.close();
-  assert.deepEqual(warnings, []);
-});
+    const before = open();
+    before.prepare();
+    before.close();
+    assert.ok(!existsSync(join(directory, '0.tmp')));
+    const next = open();
+    next.prepare();
+    for (const report of reports) report();
+    const segment = next.take();
+    assert.equal(next.missed, 0);
+    assert.ok(existsSync(segment.path));
+    segment.close();
+    assert.deepEqual(warnings, []);
+  },
+);
 
 test('a segment is only prepared where it leaves room, and not again and again where there is none', (t) => {
   const directory = testDirectory(t);
@@ -67,10 +71,7 @@ test('a segment is only prepared where it leaves room, and not again and again w
 test('no segment is filled with zeros while saves are large', (t) => {
   const directory = testDirectory();
   const allocator = new SegmentAllocator(promptDisk(), directory, 64_000, () => {});
-  t.after(() => {
-    allocator.close();
-    rmSync(directory, { recursive: true, force: true });
-  });
+  t.after(() => allocator.close());
   const filesAfterSaves = (bytes: number) => {
     for (let save = 0; save < 50; save++) allocator.noteSave(bytes);
     allocator.prepare();

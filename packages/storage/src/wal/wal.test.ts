@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { afterEach, beforeEach, test } from 'node:test';
+import { beforeEach, type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Disk, DiskError, FatalError, seededRandom, systemClock } from '@quorate/base';
 import { needsUnix, testDirectory } from '@quorate/base/testing';
@@ -27,13 +27,11 @@ const options = (segmentBytes = 64_000): WalOptions => ({
   warn: (message) => warnings.push(message),
 });
 
-beforeEach(() => {
-  root = testDirectory();
+beforeEach((t) => {
+  root = testDirectory(t as TestContext);
   directory = path.join(root, 'member', 'wal');
   warnings = [];
 });
-
-afterEach(() => fs.rmSync(root, { recursive: true, force: true }));
 
 function entry(index: number, term = 1, size = 100): Entry {
   return { type: 0, term, index, data: Buffer.alloc(size, index) };
@@ -451,7 +449,7 @@ test('a flipped bit in a whole record is corruption, with file and offset', () =
     () => reopened(),
     (error) =>
       code('CORRUPT')(error) &&
-      (error as WalError).file === file &&
+      path.normalize((error as WalError).file ?? '') === file &&
       ((error as WalError).offset ?? -1) > 1500,
   );
   assert.throws(() => Wal.repair(nodeDisk, directory), code('CORRUPT'));
