@@ -360,3 +360,11 @@ platforms() { node test/package/platforms.test.mjs "$tools/runtimes"; }
 full_disk() { TEST_EXHAUSTIVE=1 TEST_ROUNDS=4 TEST_TIMEOUT_SECONDS=1200 npm test -- storage/full-disk; }
 
 harmless_events() { TEST_EXHAUSTIVE=1 npm test -- storage/harmless-events; }
+
+# The package under Wine. It prints what Wine cannot run.
+windows() {
+  local packages=(wine wine64 binutils-mingw-w64-x86-64 gcc libc6-dev curl iproute2 bsdutils)
+  dpkg -s "${packages[@]}" >/dev/null 2>&1 ||
+    { apt-get update -qq; DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${packages[@]}" >/dev/null; }
+  node --test --test-reporter={spec,./scripts/test/reporter.mjs} --test-reporter-destination={stdout,stdout} test/package/wine.test.mjs
+}

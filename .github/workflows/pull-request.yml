@@ -21,7 +21,7 @@ jobs:
       - uses: ./.github/actions/setup
       - run: .ci/run quick
   other-systems:
-    # Quorate is untested on these systems, so a failure does not block a change.
+    # These jobs have never run, and Quorate has never run on a real Mac or a real Windows, so a failure does not block a change.
     continue-on-error: true
     strategy:
       fail-fast: false
@@ -35,5 +35,7 @@ jobs:
       - uses: actions/setup-node@v4
         with: {node-version: "24"}
       - run: node test/package/platforms.test.mjs
+      - run: node --test test/package/windows.test.mjs
+        if: ${{ !cancelled() && runner.os == 'Windows' }}
       - run: npm test
         if: ${{ !cancelled() }}
