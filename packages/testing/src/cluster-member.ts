@@ -190,7 +190,7 @@ export class ClusterMember implements TestClusterMember {
     const connectLinks = (config: ServerConfig): ServerConfig => {
       this.#clientLink.targetPort = config.listenClientUrls[0]?.port;
       for (const link of this.#peerLinks.values()) link.targetPort = config.listenPeerUrls[0]?.port;
-      return { ...withoutStoreSync(config), peerRoutes: routes };
+      return { ...withoutStoreSync(config, this.#dataDir), peerRoutes: routes };
     };
     const options = startOptions(this.#dataDir, this.#options);
     const timer = setTimeout(() => {

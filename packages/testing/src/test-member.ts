@@ -21,7 +21,9 @@ export interface TestMember extends AsyncDisposable {
 export async function startTestMember(options: TestOptions = {}): Promise<TestMember> {
   const directory = createDirectory();
   try {
-    const member = await startMember(startOptions(directory, options), withoutStoreSync);
+    const member = await startMember(startOptions(directory, options), (config) =>
+      withoutStoreSync(config, directory),
+    );
     const { endpoints } = member;
     const client = new EtcdClient({ endpoints });
     const stop = (): Promise<void> => {
@@ -35,9 +37,10 @@ export async function startTestMember(options: TestOptions = {}): Promise<TestMe
   }
 }
 
-/** The store is flushed only if the test has asked for a flushed WAL. */
-export function withoutStoreSync(config: ServerConfig): ServerConfig {
-  const adjusted: EmbeddedConfig = { ...config, unsafeNoStoreSync: config.unsafeNoFsync };
+/** The store is flushed only if the test has asked for a flushed WAL, or for a data directory of its own, which outlives it. */
+export function withoutStoreSync(config: ServerConfig, temporaryDirectory: string): ServerConfig {
+  const unsafeNoStoreSync = config.unsafeNoFsync && config.dataDir === temporaryDirectory;
+  const adjusted: EmbeddedConfig = { ...config, unsafeNoStoreSync };
   return adjusted;
 }
 

@@ -23,7 +23,7 @@ async function onMacos(t: TestContext, script: string, semaphores = 10) {
   writeFileSync(
     main,
     `import { startMember } from ${JSON.stringify(join(projectRoot, 'dist/server.js'))};
-    import { startTestCluster } from ${JSON.stringify(join(projectRoot, 'dist/testing.js'))};
+    import { startTestCluster, startTestMember } from ${JSON.stringify(join(projectRoot, 'dist/testing.js'))};
     const times = (length, start) => Promise.all(Array.from({ length }, (_, at) => start(at)));
     ${script}`,
   );
@@ -48,6 +48,23 @@ test('five test clusters take writes at once, and never flush their stores', { s
   );
   assert.deepEqual([stdout, storeFlushes], ['49 49 49 49 49\n', 0]);
 });
+
+for (const [flags, isFlushed] of [
+  [{}, false],
+  [{ 'data-dir': 'kept' }, true],
+  [{ 'unsafe-no-fsync': false }, true],
+] as const) {
+  const json = JSON.stringify(flags);
+  test(`a test member with the flags ${json} flushes its store: ${isFlushed}`, { skip }, async (t) => {
+    const { storeFlushes } = await onMacos(
+      t,
+      `const member = await startTestMember({ flags: ${json} });
+      await member.client.put('key', 'value');
+      await member.stop();`,
+    );
+    assert.equal(storeFlushes > 0, isFlushed);
+  });
+}
 
 for (const thread of [false, true]) {
   test(`15 members flush their stores and keep their writes, with thread: ${thread}`, { skip }, async (t) => {
