@@ -47,7 +47,7 @@ test('a value names its kind or its encryption provider, and other values are le
     decodeKubernetes('k8s:enc:kms:v2:vault\n:\xff')!.text,
     /^# .*provider kms v2 and the plugin "vault ".$/,
   );
-  for (const value of ['', 'k8s', '{"apiVersion":"v1","kind":1}', '{"apiVersion"'])
+  for (const value of ['', 'k8s', '\0k8s-admin\0password', '{"apiVersion":"v1","kind":1}', '{"apiVersion"'])
     assert.equal(decodeKubernetes(value), undefined);
 });
 

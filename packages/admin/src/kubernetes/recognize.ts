@@ -24,7 +24,9 @@ export function recognizeKubernetes(value: Bytes): KubernetesValue | undefined {
     const description = `Encrypted by Kubernetes with the provider ${provider} ${version} and the ${source}.`;
     return { encoding: 'encrypted', provider, description };
   }
-  if (value.startsWith(COMPRESSED_MAGIC)) return { encoding: 'compressed', frame: value };
+  // The algorithm's number follows. A printable character in its place belongs to a name, as in a list with NUL separators.
+  if (value.startsWith(COMPRESSED_MAGIC) && value.charCodeAt(COMPRESSED_MAGIC.length) < 0x20)
+    return { encoding: 'compressed', frame: value };
   if (!value.startsWith(MAGIC)) return recognizeJson(value);
   const envelope = readFields(value.slice(MAGIC.length));
   const type = readFields(bytesAt(envelope, 1));
