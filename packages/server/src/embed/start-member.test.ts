@@ -47,6 +47,24 @@ test('a restart on another picked peer port advises no repair, unlike one on ano
   assert.deepEqual(counts, [0, 0, 2]);
 });
 
+test('a restart on another picked peer port warns once the member has a peer', async () => {
+  const warnings: string[] = [];
+  const warn = (message: string): unknown => warnings.push(message);
+  const options = {
+    dataDir: join(directory, 'peer'),
+    clientPort: 0,
+    logger: { debug() {}, info() {}, warn, error: warn },
+  };
+  {
+    await using alone = await startMember(options);
+    const peerURLs = [`http://127.0.0.1:${await freePort()}`];
+    await alone.client.cluster.memberAdd({ peerURLs, isLearner: true });
+  }
+  await using member = await startMember(options);
+  await member.client.put('a', '1');
+  assert.match(warnings.join(), /peers dial the stored ones/);
+});
+
 test('a picked port that is taken before the member binds it is replaced', async (t) => {
   const rival = createServer();
   t.after(() => rival.close());
