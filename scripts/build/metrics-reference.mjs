@@ -9,7 +9,7 @@ const REGISTRATION = /\.(gauge|counter|histogram)s?\(\s*'(quorate_\w+)',\s*(['"]
 const INTRODUCTION = `# Metrics
 
 \`npm run generate\` writes this page from the code. It lists the metrics that Quorate adds to
-[etcd's](COMPATIBILITY.md#storage-and-clusters). Those of an optional feature appear only while a member uses it.
+[etcd's](COMPATIBILITY.md#metrics). Those of an optional feature appear only while a member uses it.
 [Monitoring](../MONITORING.md) says where they are served and which to watch.
 
 | Metric | Type | Meaning |

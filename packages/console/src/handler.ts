@@ -17,7 +17,7 @@ interface Response {
   end(body?: string | Uint8Array): unknown;
 }
 
-/** Members choose their own URLs, so only a plain origin may enter the policy header. */
+/** Members choose their own URLs, so only a plain origin may enter the policy header. A policy cannot name an IPv6 address. */
 const PLAIN_ORIGIN = /^https?:\/\/[a-z0-9.-]+(:\d+)?$/i;
 /** Files with a content hash in their name. */
 const IMMUTABLE = /\.(js|css|woff2)$/;
