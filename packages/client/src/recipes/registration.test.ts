@@ -410,6 +410,21 @@ test('a changed object that is invalid or refused is reported, and its last acce
   }
 });
 
+test('a value that arrives during the wait for a lease, and is refused, is never registered', async (t) => {
+  const { cluster, start, history } = registrations(t);
+  await using task = start();
+  await task.ready;
+  cluster.delay(/grant/, 2000);
+  cluster.revoke(task.claim!.lease);
+  await cluster.pass(1000);
+  await task.update!('large');
+  cluster.fail(/txn/, refusal('requestTooLarge'), 1);
+  await cluster.pass(3000);
+  cluster.revoke(task.claim!.lease);
+  await cluster.pass(2000);
+  assert.deepEqual(await history(), ['ready', undefined, 'ready', undefined, 'ready']);
+});
+
 test('an update that is rejected as invalid does not spoil an earlier one with the same object', async (t) => {
   const { cluster, etcd, onError } = registrations(t);
   const status: { load: number | bigint } = { load: 1 };
