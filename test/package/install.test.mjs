@@ -32,8 +32,8 @@ const TOOLS = [
 /** Later major versions of Vitest and jsdom need Node.js 22. */
 const DOM_TOOLS = ['vitest@4.1.12', 'jsdom@27.4.0', 'happy-dom@21.0.4', 'jest-environment-jsdom@30.5.2'];
 const PAGES = ['README.md', 'docs/CLIENT.md', 'docs/RECIPES.md', 'docs/EMBEDDING.md'];
-/** The last section of RECIPES.md, whose program is compiled but not run here. */
-const JOB_HEADING = '\n## Run a scheduled job\n';
+/** The section of RECIPES.md whose program is compiled but not run here. */
+const JOB_SECTION = /^## Run a scheduled job\n(?:(?!^## ).)*/ms;
 
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 const scratch = mkdtempSync(join(tmpdir(), 'quorate-package-'));
@@ -134,7 +134,7 @@ test("the examples and the docs' programs compile under --strict and run", { ski
   const source = join(app, 'src');
   cpSync(join(clone, 'examples'), source, { recursive: true });
   for (const page of PAGES) {
-    const [text] = readFileSync(join(clone, page), 'utf8').split(JOB_HEADING);
+    const text = readFileSync(join(clone, page), 'utf8').replace(JOB_SECTION, '');
     const blocks = [...text.matchAll(/^```ts\n(.*?)^```/gms)];
     assert.notEqual(blocks.length, 0, page);
     for (const [at, [, code]] of blocks.entries())
@@ -163,7 +163,7 @@ test("the examples and the docs' programs compile under --strict and run", { ski
 });
 
 test('the program of the scheduled job compiles', () => {
-  const [, section] = readFileSync(join(clone, 'docs/RECIPES.md'), 'utf8').split(JOB_HEADING);
+  const [section] = JOB_SECTION.exec(readFileSync(join(clone, 'docs/RECIPES.md'), 'utf8'));
   // It needs a TLS cluster, so test/src/docs runs it.
   writeFileSync(join(app, 'job.ts'), /^```ts\n(.*?)^```/ms.exec(section)[1]);
   compile(app, ['--noEmit', 'job.ts']);

@@ -1,7 +1,7 @@
 // Types the commands of each page as written, in a private network, and compares what they print. Like a person, it waits
 // for a server that it has started, and presses Ctrl-C where the page shows `^C`.
 import assert from 'node:assert/strict';
-import { readFileSync, symlinkSync } from 'node:fs';
+import { readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { isInstalled } from '../conformance/run-command.ts';
@@ -126,6 +126,26 @@ function interrupted(command: string, lines: number): string {
   const untilPrinted = `until [ $(wc -l <printed) -ge ${lines} ]; do sleep 0.1; done`;
   return `(: >printed; ${command} >>printed 2>&1 & ${untilPrinted}; kill $!; wait; cat printed; echo ^C)`;
 }
+
+/** backup.long.test.ts runs these. Other tests run the commands whose prompt names a host. */
+const BACKUP_PAGES = ['docs/BACKUP.md', 'docs/RESTORE.md'];
+
+test('every command of the manual whose prompt names no host is run', () => {
+  const pages = readdirSync(join(projectRoot, 'docs'), { recursive: true, encoding: 'utf8' })
+    .map((page) => `docs/${page}`)
+    .filter((path) => path.endsWith('.md') && !BACKUP_PAGES.includes(path));
+  for (const path of pages) {
+    const page = readFileSync(join(projectRoot, path), 'utf8');
+    const run = PAGES.filter((one) => one.path === path).flatMap(({ section }) =>
+      consoleExamples(section === undefined ? page : sectionOf(page, section)),
+    );
+    assert.deepEqual(
+      run,
+      consoleExamples(page).filter(({ host }) => host === undefined),
+      path,
+    );
+  }
+});
 
 for (const { path, section, needs = [], setUp } of PAGES) {
   const missing = ['curl', ...needs].find((name) => !isInstalled(name));
