@@ -217,6 +217,6 @@ function isRefusal(error: unknown): boolean {
 }
 
 /** A full prefix quota is not final, because the task waits until the prefix has room again. */
-export function isFinalRefusal(error: unknown): boolean {
+function isFinalRefusal(error: unknown): boolean {
   return isRefusal(error) && !hasKind(error, 'prefixFull');
 }

@@ -353,13 +353,13 @@ test('a refused update leaves the one before it in force', async (t) => {
 });
 
 for (const writer of ['keepRegistered', 'task', 'claim'] as const)
-  test(`${writer} writes the value that it was passed, and a later registration has the changes to the object`, async (t) => {
+  test(`a registration keeps the value that was passed to ${writer}, whatever becomes of the object`, async (t) => {
     const { cluster, etcd, onError } = registrations(t);
     const cases = [
-      { keyspace: etcd.json(), value: [1], stored: '[1]', changed: '[50]' },
-      { keyspace: etcd.bytes(), value: Buffer.from('1'), stored: '1', changed: '2' },
+      { keyspace: etcd.json(), value: [1], stored: '[1]' },
+      { keyspace: etcd.bytes(), value: Buffer.from('1'), stored: '1' },
     ];
-    for (const { keyspace, value, stored, changed } of cases) {
+    for (const { keyspace, value, stored } of cases) {
       const first = writer === 'keepRegistered' ? value : '';
       await using task = (keyspace as Keyspace<unknown>).keepRegistered('k', first, { onError });
       let written: Promise<unknown> = task.ready!;
@@ -367,63 +367,14 @@ for (const writer of ['keepRegistered', 'task', 'claim'] as const)
         await written;
         written = (writer === 'task' ? task : task.claim!).update!(value);
       }
-      value[0] = '2'.charCodeAt(0);
+      value[0] = 2;
       await written;
       assert.deepEqual(cluster.values('k'), [stored]);
       cluster.revoke(task.claim!.lease);
       await cluster.pass(2000);
-      assert.deepEqual(cluster.values('k'), [changed]);
+      assert.deepEqual(cluster.values('k'), [stored]);
     }
   });
-
-test('a change to the object during an outage is registered, although there was no claim to update', async (t) => {
-  const { cluster, etcd, onError } = registrations(t);
-  const status = { state: 'serving' };
-  await using task = etcd.json().keepRegistered('k', status, { onError });
-  await task.ready;
-  cluster.fail(/grant/, refusal('noLeader'), 5);
-  cluster.revoke(task.claim!.lease);
-  await cluster.pass(2 * REACQUIRE_PAUSE_MS);
-  assert.equal(task.claim, undefined);
-  status.state = 'draining';
-  await cluster.pass(2000);
-  assert.deepEqual(cluster.values('k'), ['{"state":"draining"}']);
-});
-
-test('a changed object that is invalid or refused is reported, and its last accepted value is registered', async (t) => {
-  const { cluster, etcd, onError, reports } = registrations(t);
-  const status: unknown[] = [1];
-  await using task = etcd.json().keepRegistered('k', status, { onError });
-  await task.ready;
-  for (const [change, refusals, stored, report] of [
-    [2, 0, '[2]', /^ClaimLostError.*$/],
-    [3n, 0, '[2]', /BigInt/],
-    ['large', 1, '[2]', /too large/],
-    [4, 0, '[4]', /^ClaimLostError.*$/],
-  ] as const) {
-    status[0] = change;
-    cluster.fail(/txn/, refusal('requestTooLarge'), refusals);
-    cluster.revoke(task.claim!.lease);
-    await cluster.pass(2000);
-    assert.deepEqual(cluster.values('k'), [stored]);
-    assert.match(reports(), report);
-  }
-});
-
-test('a value that arrives during the wait for a lease, and is refused, is never registered', async (t) => {
-  const { cluster, start, history } = registrations(t);
-  await using task = start();
-  await task.ready;
-  cluster.delay(/grant/, 2000);
-  cluster.revoke(task.claim!.lease);
-  await cluster.pass(1000);
-  await task.update!('large');
-  cluster.fail(/txn/, refusal('requestTooLarge'), 1);
-  await cluster.pass(3000);
-  cluster.revoke(task.claim!.lease);
-  await cluster.pass(2000);
-  assert.deepEqual(await history(), ['ready', undefined, 'ready', undefined, 'ready']);
-});
 
 test('an update that is rejected as invalid does not spoil an earlier one with the same object', async (t) => {
   const { cluster, etcd, onError } = registrations(t);

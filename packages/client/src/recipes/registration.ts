@@ -11,11 +11,11 @@ import { stillHeld } from '../keyspace/transaction.ts';
 import { waitForEvent } from '../keyspace/watcher.ts';
 import { pauseAfter } from './acquire.ts';
 import { TASK_OPTIONS, type TaskOptions } from './background-task.ts';
-import { type CapturedValue, capture, capturedCodec, hasChanged } from './captured-value.ts';
+import { type CapturedValue, capture, capturedCodec } from './captured-value.ts';
 import { type Claim, ClaimLostError } from './claim.ts';
 import { register, registerIfUnchanged } from './coordination.ts';
 import { readyOf } from './ready.ts';
-import { type Boxed, isFinalRefusal, RegisteredValue } from './registered-value.ts';
+import { RegisteredValue } from './registered-value.ts';
 import { keepHolding, type StandingClaim } from './standing-claim.ts';
 
 /**
@@ -64,12 +64,6 @@ export function keepRegistered<Input>(
   });
 }
 
-/** Registers `value`, or else the one that `newer` returns. */
-type Register = (
-  value: CapturedValue,
-  newer: () => Boxed<CapturedValue> | undefined,
-) => Promise<Claim<CapturedValue> | undefined>;
-
 class Registrar<Input> {
   readonly #scope: Scope<unknown, CapturedValue>;
   readonly #capture: (value: Input) => CapturedValue;
@@ -77,7 +71,6 @@ class Registrar<Input> {
   readonly #key: Uint8Array;
   readonly #ttlSeconds: number | undefined;
   readonly #value: RegisteredValue<CapturedValue>;
-  readonly #onRefused: (error: unknown) => void;
   readonly #onObstacle: (error: unknown) => void;
   /** The lease of the latest claim. */
   #lease: bigint | undefined;
@@ -98,14 +91,17 @@ class Registrar<Input> {
     this.#relative = relative;
     this.#key = scope.key(relative);
     this.#ttlSeconds = ttlSeconds;
-    this.#onRefused = (error) => reporter.failure(`${reporter.label} returns to its previous value`, error);
-    this.#value = new RegisteredValue(this.#capture(value), this.#onRefused, () => this.#wake?.());
+    this.#value = new RegisteredValue(
+      this.#capture(value),
+      (error) => reporter.failure(`${reporter.label} returns to its previous value`, error),
+      () => this.#wake?.(),
+    );
     this.#onObstacle = (error) => reporter.obstacle(error);
   }
 
   async update(input: Input): Promise<boolean> {
     const value = this.#capture(input);
-    await this.#value.validate(value.bytes);
+    await this.#value.validate(value);
     const outcome = this.#value.set(value);
     if (this.#wake === undefined) this.#value.postpone();
     else this.#wake();
@@ -118,42 +114,16 @@ class Registrar<Input> {
     const onObstacle = this.#onObstacle;
     for (;;) {
       const modRevision = this.#lease === undefined ? undefined : await this.#waitUntilFree(signal);
-      const write: Register = (value, newer) =>
+      const claim = await this.#value.publish(signal, this.#capture, (value, newer) =>
         modRevision === undefined
           ? register(scope, this.#relative, value, options, { onObstacle, newer })
-          : registerIfUnchanged(scope, this.#key, value, modRevision, options, { onObstacle, newer });
-      const claim = await this.#value.publish(signal, this.#capture, this.#withChanges(write, signal));
+          : registerIfUnchanged(scope, this.#key, value, modRevision, options, { onObstacle, newer }),
+      );
       if (claim === undefined) continue;
       this.#lease = claim.lease;
       this.#modRevision = claim.token;
       return claim;
     }
-  }
-
-  /**
-   * Registers the application's object as it is now, because `claim?.update(object)` does nothing while the claim is lost. If the
-   * changed object is refused, registers its earlier value.
-   */
-  #withChanges(write: Register, signal: AbortSignal): Register {
-    return async (value, newer) => {
-      let earlier = value;
-      let current = earlier.recapture();
-      try {
-        const claim = await write(current, () => {
-          const next = newer();
-          if (next === undefined) return undefined;
-          earlier = next.value;
-          current = earlier.recapture();
-          return { value: current };
-        });
-        if (claim !== undefined) earlier.bytes = current.bytes;
-        return claim;
-      } catch (error) {
-        if (signal.aborted || !isFinalRefusal(error) || !(await hasChanged(earlier, current))) throw error;
-        this.#onRefused(error);
-        return write(earlier, newer);
-      }
-    };
   }
 
   /**
@@ -213,7 +183,7 @@ class Registrar<Input> {
   ): Promise<boolean> {
     const { client } = this.#scope;
     const { key, lease } = claim;
-    const value = await captured.bytes();
+    const value = await captured();
     for (;;) {
       const response = await client.kv
         .txn(
