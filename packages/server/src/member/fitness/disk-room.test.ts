@@ -96,20 +96,22 @@ test('ample space is measured less often, except after a pause or once writes ha
 
 const MIB = 2 ** 20;
 const GROWING = { grownBytes: 100 * MIB, freePageBytes: 16 * MIB };
+const BELOW_RESERVE = { grownBytes: 4 * MIB, freeBytes: 28 * MIB };
 const BLOCKING = { compacting: true, isCompactionUrgent: true, ageMs: MAX_BLOCKING_SNAPSHOT_MS };
 const ROUTINE = { ...BLOCKING, isCompactionUrgent: false };
 
 for (const [name, isCanceled, state] of [
   ['the file grows past the pages that it pins', true, GROWING],
   ['the file grows on a disk with room', false, { ...GROWING, freeBytes: 2 * FREE_BYTES }],
-  ['the file grows by less than the disk can spare', false, { ...GROWING, grownBytes: 15 * MIB }],
-  ['the file grows by more than the disk can spare', true, { ...GROWING, grownBytes: 17 * MIB }],
+  ['the file grows by less than the disk can spare', false, { ...GROWING, grownBytes: 31 * MIB }],
+  ['the file grows by more than the disk can spare', true, { ...GROWING, grownBytes: 33 * MIB }],
+  ['the file grows a little, and writes are still accepted', false, { ...GROWING, ...BELOW_RESERVE }],
   ['the file grows for new data alone', false, { ...GROWING, freePageBytes: 0 }],
   ['the disk is full and the file stays the same', false, { ...GROWING, grownBytes: 0, freeBytes: 0 }],
   ['it is old and blocks a compaction', true, BLOCKING],
   ['it blocks a compaction that nobody waits for', false, ROUTINE],
   ['it blocks a compaction on a full disk', true, { ...ROUTINE, freeBytes: 20 * MIB }],
-  ['it blocks a compaction while new data fills the disk', true, { ...ROUTINE, grownBytes: 17 * MIB }],
+  ['it blocks a compaction while new data fills the disk', true, { ...ROUTINE, grownBytes: 33 * MIB }],
   ['it is young and blocks a compaction', false, { ...BLOCKING, ageMs: 1000 }],
   ['a compaction has room beside it', false, { ...BLOCKING, freeBytes: 200 * MIB }],
   ['it is only old', false, { ...ROUTINE, compacting: false, freeBytes: 20 * MIB }],

@@ -199,8 +199,8 @@ export class DiskRoom {
       const sizeBytes = reserve.sizeFor(space);
       const isScarce = freeBytes < RECOVERED_ABOVE_RESERVES * sizeBytes;
       // An open snapshot makes the store file grow, and the file never shrinks. Once space is scarce, the file may grow by no more
-      // than remains beyond one reserve. A short transfer then finishes, and a stalled one leaves space for the WAL.
-      if (holdsStore && isScarce) allowedGrowthBytes = Math.max(0, freeBytes - sizeBytes);
+      // than remains before writes are refused. A short transfer then finishes, and a stalled one leaves space for the WAL.
+      if (holdsStore && isScarce) allowedGrowthBytes = Math.max(0, freeBytes - WAL_ROOM_RESERVES * sizeBytes);
       hasFreePages ||= freePageBytes >= PINNED_PAGES_RESERVES * sizeBytes;
       const reservesNeeded = this.isFull ? RECOVERED_ABOVE_RESERVES : 1;
       if (
