@@ -7,6 +7,7 @@ import {
   type Condition,
   conditionOf,
   conditionsOf,
+  hasLeader,
   spaceShortageOf,
   toleranceOf,
   votersOf,
@@ -158,7 +159,7 @@ function connectionLimit({ name, metrics, error }: MemberFacts): Description {
   };
 }
 
-function unreachable(member: MemberFacts): Description {
+function unreachable(facts: ClusterFacts, member: MemberFacts): Description {
   const { id, name, url, clientPort, peerPort, error = 'no response' } = member;
   const check = 'member-unreachable';
   if (clientPort === 'needs-login')
@@ -194,13 +195,16 @@ function unreachable(member: MemberFacts): Description {
       problem: `${name} serves small pages, but its metrics do not arrive (${error}).`,
       advice: `${patience} If they never arrive, check its log, and the MTU of the link from it.`,
     };
+  const restarted = hasLeader(facts)
+    ? ''
+    : 'A member that has restarted keeps its client port closed until there is a quorum, and its log says so. ';
   return {
     check,
     problem: `${name} does not respond at ${url} (${error}), although ${peerPort === undefined ? 'its peers are connected to it' : 'its peer port responds'}.`,
     advice:
       clientPort === 'silent'
         ? `${patience} If it stays silent, check its limit of open files.`
-        : 'A firewall or its --advertise-client-urls may keep clients from it.',
+        : `${restarted}A firewall or its --advertise-client-urls may keep clients from it.`,
   };
 }
 
@@ -246,7 +250,7 @@ function describe(facts: ClusterFacts, member: MemberFacts, condition: Condition
         advice: "The member may be healthy. Check --cacert, --cert and --key, and the member's certificate.",
       };
     case 'unreachable':
-      return unreachable(member);
+      return unreachable(facts, member);
     case 'hung':
       return {
         check: 'member-hung',

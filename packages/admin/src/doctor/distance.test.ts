@@ -98,3 +98,11 @@ test('a busy member is not overloaded because its reads travel far', () => {
   assert.equal(judge(400, 1, 0.1024), '');
   assert.equal(judge(2000, 360, 0.1024), 'overload');
 });
+
+test('without a leader, a closed client port is not blamed on a firewall first', () => {
+  const closed = member('c', {}, { metrics: undefined, error: 'connection refused' });
+  const advice = (...members: MemberFacts[]) =>
+    report(...members, closed).find(({ check }) => check === 'member-unreachable')?.advice ?? '';
+  assert.match(advice(member('a'), member('b')), /^A firewall/);
+  assert.match(advice(member('b', { etcd_server_has_leader: 0 })), /^A member that has restarted/);
+});
