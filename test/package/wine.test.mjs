@@ -39,6 +39,14 @@ test('a console shows values and log lines as they are', () => {
   assert.match(shown, /Köln\s+Zürich.*Genève.*Málaga/s);
 });
 
+test('a value that is typed in a console is stored as UTF-8', () => {
+  // Ctrl-Z ends the input. A raw terminal keeps it until the console reads.
+  const script = `{ until [ -e raw ]; do sleep 1; done; printf 'Zürich\\r\\032\\r'; until [ -e ended ]; do sleep 1; done; } |
+    script -qc 'stty raw rows 24 cols 80; touch raw; timeout --foreground 60 wine $NODE ${BIN}/etcdctl put city; touch ended' /dev/null >typed.log
+    win ${BIN}/etcdctl get city`;
+  assert.match(underWine(app, withMember(script)), /^city\nZürich$/m);
+});
+
 for (const [section, start] of [
   ['Run it', 'npm start'],
   ['Try a cluster', 'npm run cluster'],

@@ -14,6 +14,7 @@ export { MAX_THREAD_WRITE_BYTES, type WriteFailure } from './disk/sync-thread.ts
 export * from './native/addon.ts';
 export { loadCLibrary } from './native/c-library.ts';
 export * from './native/close-on-exec.ts';
+export { readStandardInput } from './native/console-input.ts';
 export * from './native/native-output.ts';
 export { isInPageCache, majorPageFaults, startReading } from './native/page-cache.ts';
 export * from './native/private-mapping.ts';

@@ -1,7 +1,7 @@
 /** Standard input: whole, by lines, by words, and passwords without echo. */
-import { readSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { passwordWarning, typedPassword } from '@quorate/base';
+import { readStandardInput } from '@quorate/host';
 import { MAX_STDIN_BYTES } from '../limits.ts';
 import { badArgs } from './exit.ts';
 import { stderr, stdout } from './output.ts';
@@ -29,7 +29,7 @@ export function readAllStdin(): Buffer {
 function readBlocking(chunk: Buffer): number {
   for (;;) {
     try {
-      return readSync(STDIN, chunk);
+      return readStandardInput(chunk);
     } catch (error) {
       const code = (error as NodeJS.ErrnoException).code;
       if (code === 'EOF') return 0;
