@@ -94,3 +94,11 @@ test('a console line has its date, except on a terminal', () => {
   const { stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' });
   assert.match(stderr, /^\d{4}-\d\d-\d\dT[\d:.]{12}Z INFO .*\n.\[90m[\d:.]{12}.\[0m /);
 });
+
+test('a console line omits an undefined field, as a JSON line does', () => {
+  const script = `
+    import { createLogger } from ${JSON.stringify(new URL('./logger.js', import.meta.url).href)};
+    createLogger({ level: 'info', outputs: ['stderr'], format: 'console' }).info('text', { a: undefined, b: 0 });`;
+  const { stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' });
+  assert.match(stderr, / text {2}b=0\n$/);
+});

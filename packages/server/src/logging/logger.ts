@@ -75,6 +75,7 @@ function consoleLine(
   // Only a terminal gets colour. Other output is stored, so its lines need the date.
   const time = colour ? now.slice(11, 23) : now;
   const details = Object.entries(fields)
+    .filter(([, value]) => value !== undefined)
     .map(
       ([name, value]) => `${name}=${typeof value === 'string' && !/\s/.test(value) ? value : toJson(value)}`,
     )
