@@ -1,6 +1,6 @@
 // The witness's state in words, for the log, `/readyz` and `doctor`.
 import { hex64 } from '@quorate/base';
-import type { WitnessProblem, WitnessState, WitnessStatus } from '../../contracts/witness.ts';
+import type { WitnessProblem, WitnessReport, WitnessState, WitnessStatus } from '../../contracts/witness.ts';
 import { WITNESS_AFTER } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
 import type { PairView } from './pair-view.ts';
@@ -10,6 +10,19 @@ interface Details {
   readonly recordName: string;
   /** Why the last call to the store failed. */
   readonly error: string | undefined;
+  readonly hasRead: boolean;
+  readonly peerReport: WitnessReport | undefined;
+}
+
+function whyUnregistered({ peer, hasRead, peerReport }: Details): string {
+  if (!hasRead) return "this member has not read the witness's record yet";
+  const none = 'the pair has no current record';
+  if (peerReport === undefined)
+    return `${none}, and cannot register until member ${hex64(peer)} runs with the same --witness-url, on a release that has that flag`;
+  const { problem = 'unregistered' } = peerReport;
+  return problem === 'unregistered'
+    ? `${none} yet`
+    : `${none}, and member ${hex64(peer)} reports a problem (${problem}); see its log`;
 }
 
 const PROBLEMS: Readonly<Record<WitnessProblem, (details: Details) => string>> = {
@@ -26,7 +39,7 @@ const PROBLEMS: Readonly<Record<WitnessProblem, (details: Details) => string>> =
     `this data directory is a copy, and its original may use the witness's record. That ends once it runs with a peer that is not a copy. If both are, give them a --witness-url of their own, or delete ${recordName} if the originals are gone`,
   'peer-without-witness': ({ peer }) =>
     `member ${hex64(peer)} runs without --witness-url, or on a release that lacks that flag`,
-  unregistered: () => 'the pair has no current record; it registers once both members run',
+  unregistered: whyUnregistered,
   unverified: () =>
     'this member has not yet confirmed that its peer uses the same witness; it does once both members run',
   behind: () =>
@@ -48,7 +61,8 @@ export function statusOf(
   else if (isPeerHolder) state = 'peer-is-holder';
   else if (isHolder) state = 'holder';
   const status = { state, isAlone, holder: current?.holder, floor: current?.floor, problem, peerProblem };
-  const details = { peer: peer ?? 0n, recordName: client.recordName, error: client.error };
+  const { recordName, error, seen } = client;
+  const details = { peer: peer ?? 0n, recordName, error, hasRead: seen !== undefined, peerReport };
   const reason = problem && PROBLEMS[problem](details).replace(/\s+/g, ' ');
   return { ...status, reason, text: explain({ ...status, reason }, details) };
 }
