@@ -13,15 +13,24 @@ export function unverifiedTls(): ClientTlsOptions | undefined {
   return loadTls({ ...files, insecureTransport: false, insecureSkipVerify: true });
 }
 
-/** Whether a server responds at a URL. A certificate error also counts as a response. */
+/**
+ * Whether a server responds at a URL. A certificate error also counts as a response. So does a connection that is closed after the
+ * handshake, because with TLS 1.3 the server rejects a client only then, and its alert may be lost.
+ */
 export async function responds(url: string, timeoutMs: number): Promise<boolean> {
+  let hasHandshake = false;
+  const onSecure = (): void => {
+    hasHandshake = true;
+  };
   try {
     await httpGet(url, '/version', {
       tls: parseEndpoint(url).secure ? unverifiedTls() : undefined,
       timeoutMs,
+      onSecure,
     });
     return true;
   } catch (error) {
+    if (hasHandshake && (error as NodeJS.ErrnoException).code !== 'ETIMEDOUT') return true;
     return describeTlsError(error as Error).startsWith('remote error: tls:');
   }
 }
