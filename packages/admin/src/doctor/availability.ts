@@ -13,6 +13,7 @@ import {
   votersOf,
   working,
 } from './condition.ts';
+import { hasWaitingSurvivor } from './data.ts';
 import {
   type ClusterFacts,
   type Finding,
@@ -32,7 +33,12 @@ import { moveToConnected, oneWayLink } from './peer-links.ts';
 import { settingsOf } from './settings.ts';
 import { forceStep, recoverStep, snapshotStep } from './survivors.ts';
 import { mayPromote } from './trial.ts';
-import { absentHolderAdvice, keepHolderAdvice, waitingForHolderAdvice } from './witness.ts';
+import {
+  absentHolderAdvice,
+  keepHolderAdvice,
+  restoreWitnessAdvice,
+  waitingForHolderAdvice,
+} from './witness.ts';
 
 /** A member lags if it has not applied this many entries that were committed at the earlier scrape. */
 const LAG_ENTRIES = 1000;
@@ -67,6 +73,8 @@ function downAdvice(facts: ClusterFacts, member: MemberFacts): string {
   const start = 'Start or restart it, and read its log.';
   if (id === '')
     return 'If it is running, it may be waiting with its client port closed: read its log, or pass a URL of its --listen-metrics-urls, or another member, in --endpoints. Without peer TLS, its peer URL works too. If it is not running, start it.';
+  if (hasWaitingSurvivor(facts))
+    return 'Do not wipe or replace it before you have read its log: it may be the former member that waits with the only copy of newer writes. If it is not running, start it.';
   // Without a quorum, it can be neither replaced nor removed.
   if (toleranceOf(facts).tone === 'bad') return start;
   const lostDisk = allHealThemselves(facts)
@@ -347,6 +355,8 @@ function outage(facts: ClusterFacts, absent: readonly MemberFacts[]): Finding {
   const otherwise = others.hasQuorum
     ? 'The others are enough for a quorum once they work and reach each other.'
     : recoveryAdvice(facts);
+  const witnessFirst = restoreWitnessAdvice(facts);
+  const bringBack = witnessFirst === undefined ? 'Bring' : `${witnessFirst} Otherwise, bring`;
   return {
     check: 'quorum',
     severity: 'critical',
@@ -354,7 +364,7 @@ function outage(facts: ClusterFacts, absent: readonly MemberFacts[]): Finding {
     problem: [`${title}.`, detail, ...causes].join(' '),
     advice:
       absent.length > 0
-        ? (absentHolderAdvice(facts) ?? `Bring these members back, and read their logs. ${otherwise}`)
+        ? (absentHolderAdvice(facts) ?? `${bringBack} these members back, and read their logs. ${otherwise}`)
         : "No member is known to be down, so check the members' logs, and the network and certificates between their peer URLs.",
     command: checkAgain(facts),
   };

@@ -127,6 +127,10 @@ function reportedUrls(facts: ClusterFacts, metric: string): string[] {
   return [...new Set(samples.flatMap(({ labels }) => labels['peer_url'] ?? []))];
 }
 
+/** Whether the cluster reports a process that may have the only copy of writes which a recovery lacks. */
+export const hasWaitingSurvivor = (facts: ClusterFacts): boolean =>
+  reportedUrls(facts, 'quorate_history_recovery_survivor').length > 0;
+
 function* checkSurvivors(facts: ClusterFacts): Generator<Finding> {
   const urls = reportedUrls(facts, 'quorate_history_survivor');
   if (urls.length === 0) return;
@@ -136,14 +140,14 @@ function* checkSurvivors(facts: ClusterFacts): Generator<Finding> {
     members: urls,
     problem: `The cluster was restored from a backup without ${urls.join(', ')}, whose data may be the only copy of newer writes.`,
     advice:
-      "To keep those writes, stop every member, move the restored cluster's data aside, and run etcdutl recover on the survivor. To go on from the backup, move the survivor's data aside instead. Its log has the commands.",
+      "To keep those writes, stop every member, move the restored cluster's data aside, and run etcdutl recover --bump-revision 2000000000 on the survivor. To go on from the backup, move the survivor's data aside instead. Its log has the commands.",
     command: checkAgain(facts),
   };
 }
 
 /**
  * Reports former members that hold writes which a recovery lacks. They are in no member list, because a recovery removes the
- * other members. Quorate 0.9 has no metric for them.
+ * other members, but a new member may have the same URL. Quorate 0.9 has no metric for them.
  */
 function* checkNewerSurvivors(facts: ClusterFacts): Generator<Finding> {
   const asked = (facts.waitingEndpoints ?? []).filter(({ reason }) => reason.includes(KEEPS_NEWER_WRITES));

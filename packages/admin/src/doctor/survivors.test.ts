@@ -104,6 +104,23 @@ test('doctor learns from the cluster of a former member that waits with newer wr
   assert.match(`${finding?.problem} ${finding?.advice}`, /only copy\. Do not wipe it/);
 });
 
+test('doctor does not advise replacing a member that seems down while a survivor waits', () => {
+  const waits = {
+    ...QUORATE,
+    ...lacks('b'),
+    'quorate_history_recovery_survivor{peer_url="https://b:2380"}': 1,
+  };
+  const findings = report(member('a', waits), down('b'), member('c', waits));
+  const { advice = '' } = findings.find(({ check }) => check === 'member-down') ?? {};
+  assert.match(advice, /Do not wipe or replace it.*only copy/);
+  assert.doesNotMatch(advice, /empty one|--self-heal|member remove/);
+});
+
+test('the recovery of a survivor of a restore repeats no revision of the restored cluster', () => {
+  const [finding] = report(member('a', { 'quorate_history_survivor{peer_url="https://b:2380"}': 1 }));
+  assert.match(finding!.advice, /etcdutl recover --bump-revision 2000000000/);
+});
+
 test('doctor repeats why a process waits at an endpoint that is not a member', () => {
   const waitingEndpoints = [{ url: 'http://b', reason: 'this member was removed; restart it to join again' }];
   const [finding] = diagnose({ members: [member('a')], nowMs: 0, connection, waitingEndpoints });

@@ -113,6 +113,20 @@ test('a survivor that cannot use the witness has lost quorum, and may lack write
   assert.match(text, /has lost quorum.* gives up any writes that the other member has acknowledged alone/);
 });
 
+test('an outage that the witness would end is told to fix the witness before anything else', () => {
+  const adviceFor = (state: string, reason: string, held = {}): string | undefined => {
+    const values = { ...held, ...NO_LEADER, ...lacks('a'), ...problem(reason) };
+    return report(down('a'), inState('b', state, values, TIMED_OUT))[0]?.advice;
+  };
+  for (const state of ['unprotected', 'holder'])
+    assert.match(
+      adviceFor(state, 'unreachable')!,
+      /^First restore b's access to the witness.*etcdutl recover/,
+    );
+  assert.match(adviceFor('unprotected', 'unregistered')!, /^Bring these members back/);
+  assert.match(adviceFor('peer-is-holder', 'unreachable', HELD_BY_A)!, /^Start a first/);
+});
+
 test('a pair of which one member lacks the flag is reported', () => {
   const { checks, text } = examine(inState('a', 'unprotected', problem('peer-without-witness')), member('b'));
   assert.deepEqual(checks, ['warning witness']);

@@ -26,6 +26,15 @@ export function waitingForHolderAdvice(facts: ClusterFacts, { waiting }: MemberF
   return startHolderFirst(holder, 'the waiting member', since);
 }
 
+/** Advice for an outage in which a member cannot reach the witness. It comes first, because a recovery can lose writes. */
+export function restoreWitnessAdvice(facts: ClusterFacts): string | undefined {
+  const name = facts.members.find((one) => witnessProblemOf(one) === 'unreachable')?.name;
+  return (
+    name &&
+    `First restore ${name}'s access to the witness. If the pair was protected, ${name} then serves alone and no write is lost, unless its peer holds the record.`
+  );
+}
+
 /** Advice in place of, or in addition to, stopping or replacing a member. Undefined if there is no holder. */
 export function keepHolderAdvice(facts: ClusterFacts): string | undefined {
   const holder = pairOf(facts)?.hold?.holder;

@@ -89,7 +89,12 @@ export function startServices(
   const stored = ownFormerPeers(watching, survivorPosition(disk, paths)?.peers ?? []);
   const formerUrls = (): string[] => [...stored, ...network.rejectedUrls];
   const stopSurvivorWatch = watchSurvivors(
-    { ...watching, formerUrls, selfHeals: config.selfHeal !== undefined },
+    {
+      ...watching,
+      formerUrls,
+      isConnected: (id) => network.links.isConnected(id),
+      selfHeals: config.selfHeal !== undefined,
+    },
     member,
     metrics.survivorsFound,
   );

@@ -207,9 +207,10 @@ class Search {
     // data directory aside to discard those writes.
     if (isRecovered && this.#unusable !== undefined && this.#unusable.trouble !== 'no store')
       this.#log ??= { writes: surveyWrites(disk, paths) };
+    const histories = peers.flatMap(({ standing }) => (standing.kind === 'member' && standing.history) || []);
     const own = {
       ...this.#log,
-      choice: survivorChoice(paths, this.#stored?.history.id, 'recovered'),
+      choice: survivorChoice(paths, this.#stored?.history.id, 'recovered', histories),
       maxLearners,
       name,
       token: this.#token,

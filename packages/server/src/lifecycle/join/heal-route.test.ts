@@ -574,8 +574,26 @@ test('a member that has applied more than a recovery knew of keeps its data, and
     assert.deepEqual([outcome.isSettled, world.data()], index === 1 ? [false, KEPT] : [true, SET_ASIDE]);
     assert.equal(world.reception?.standing().keepsWritesBeyond, index === 1 ? recovered.id : undefined);
     if (index === 1)
-      assert.match(world.state.reason, /up to index 2 .* after index 1 .*etcdutl recover.*"mv /);
+      assert.match(
+        world.state.reason,
+        /up to index 2 .* after index 1 .*etcdutl recover.* --bump-revision 2000000000".*"mv /,
+      );
     world.ending.abort();
     await world.pass(SURVEY_INTERVAL_MS);
   }
+});
+
+test("a survivor's command raises the revision above that of a cluster that was recovered twice", async (t) => {
+  const first = historyOf(2, HISTORY);
+  const world = setUp(t);
+  world.writeWal(1n, [{ index: 1, term: 2, type: EntryType.EntryNormal, data: new Uint8Array(1) }]);
+  world.setHistory(HISTORY);
+  const point = { historyId: first.id!, predecessor: HISTORY.id!, last: { index: 0, term: 0 } };
+  world.members.shift();
+  world.peersRun({ history: historyOf(3, first), removed: [1n], recoveryPoints: [point] });
+  world.next(new UnusableData('superseded', ''));
+  await world.pass(2 * LISTEN_MS);
+  assert.match(world.state.reason, /etcdutl recover .* --bump-revision 3000000000"/);
+  world.ending.abort();
+  await world.pass(SURVEY_INTERVAL_MS);
 });

@@ -26,7 +26,7 @@ const restored = (founders: bigint[], ids: number[]): MemberStanding =>
 function watching(
   t: TestContext,
   view: MemberStanding,
-  { leader = 0n, hasSeparateWal = false, selfHeals = false } = {},
+  { leader = 0n, hasSeparateWal = false, selfHeals = false, away = 0n } = {},
 ) {
   const own = testProcess(t, { hasSeparateWal });
   const reports: string[][] = [];
@@ -41,7 +41,7 @@ function watching(
     leaderId: () => leader,
   };
   const end = watchSurvivors(
-    { ...own, selfHeals, formerUrls: () => peerUrlsOf(4) },
+    { ...own, selfHeals, formerUrls: () => peerUrlsOf(4), isConnected: (id) => id !== away },
     member as never,
     (found) => {
       reports.push([...found.restored]);
@@ -79,8 +79,8 @@ test("the survivor's advice names its own directories, and sets its data aside i
     own.standings.set(3, restored([2n], [2, 3]));
     await own.pass(SIBLING_WATCH_INTERVAL_MS);
     const recover = hasSeparateWal
-      ? /recover --data-dir \S+data'? --wal-dir \S+wal'?"/
-      : /recover --data-dir \S+data'?"/;
+      ? /recover --data-dir \S+data'? --wal-dir \S+wal'? --bump-revision 2000000000"/
+      : /recover --data-dir \S+data'? --bump-revision 2000000000"/;
     const setAside = /"mv \S+member'? \S+member\.set-aside-1{16}'?"/;
     assert.deepEqual([recover, setAside].map(own.logged), [1, 1]);
   }
@@ -117,6 +117,14 @@ test('a recovered member reports the former members that wait with writes which 
   own.standings.set(4, empty).set(2, { ...empty, keepsWritesBeyond: history.id });
   await own.pass(SIBLING_WATCH_INTERVAL_MS);
   assert.deepEqual(own.recovered.at(-1), peerUrlsOf(2));
+});
+
+test('a recovered member reports a survivor that waits at the URL of a disconnected member, and asks no connected one', async (t) => {
+  const history = historyOf(2, OLD);
+  const own = watching(t, standingOf(membersOf(1, 2, 3, 4), { history }), { leader: 1n, away: 2n });
+  own.standings.set(2, { kind: 'waiting', token: '', founds: undefined, keepsWritesBeyond: history.id! });
+  await own.pass(SIBLING_WATCH_INTERVAL_MS);
+  assert.deepEqual([own.asked, own.recovered], [[2], [peerUrlsOf(2)]]);
 });
 
 test('a self-healing member without a leader gives way to a recovered cluster whose members are all new to it', async (t) => {

@@ -3,7 +3,7 @@
 // recovered cluster likewise reports the former members that wait with newer writes, because it no longer lists them.
 import { countVoters } from '@quorate/admin/voters';
 import { Throttle, type Timer } from '@quorate/base';
-import { compareHistories } from '@quorate/storage';
+import { compareHistories, type History } from '@quorate/storage';
 import { type Standing, type Survivors, UnusableData } from '../../contracts/healing.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import { type DataPaths, hasSeparateWal } from '../../datadir/data-dir.ts';
@@ -11,6 +11,7 @@ import { type ClusterView, isGrownMinority, lists } from '../../datadir/evidence
 import { isRecoveredCopy } from '../../datadir/evidence/history-rules.ts';
 import { lostHolderAdvice } from '../../datadir/evidence/lost-holder.ts';
 import { shellWord } from '../../state/membership/replacement.ts';
+import { bumpFlag } from '../../state/membership/wrong-history.ts';
 import { judgeStart } from '../join/judge-start.ts';
 import { REMINDER_INTERVAL_MS, SIBLING_WATCH_INTERVAL_MS } from '../limits.ts';
 import { abilityIn } from '../working-voters.ts';
@@ -19,6 +20,7 @@ import type { FirstStartParts } from './first-start.ts';
 interface Parts extends Omit<FirstStartParts, 'inquirer' | 'signal' | 'disk'> {
   /** Where members from before a recovery may run, beside the URLs of --initial-cluster. */
   formerUrls(): readonly string[];
+  isConnected(id: bigint): boolean;
   readonly selfHeals: boolean;
 }
 
@@ -39,12 +41,18 @@ export function survivorAdvice(paths: DataPaths, { history }: ClusterView, urls:
   );
 }
 
-/** How a person keeps or gives up the writes that only this member has. @param kind of the cluster that lacks them */
+/**
+ * How a person keeps or gives up the writes that only this member has.
+ * @param kind of the cluster that lacks them
+ * @param successors the histories of that cluster's members, if it may have been recovered more than once
+ */
 export function survivorChoice(
   paths: DataPaths,
   historyId: string | undefined,
   kind: 'restored' | 'recovered',
+  successors: readonly History[] = [],
 ): string {
+  const missed = Math.max(1, ...successors.map(({ ancestors }) => ancestors.indexOf(historyId ?? '') + 1));
   const [member, aside] = [paths.memberDir, `${paths.memberDir}.set-aside-${historyId ?? 'unrecovered'}`].map(
     shellWord,
   );
@@ -55,7 +63,8 @@ export function survivorChoice(
       : [' with the writes that it has accepted since', 'give them up'];
   return (
     `To keep them, stop every member, move the data directories of the ${kind} cluster aside${cost}, ` +
-    `run "etcdutl recover --data-dir ${shellWord(paths.dataDir)}${wal}", and start this member first. ` +
+    `run "etcdutl recover --data-dir ${shellWord(paths.dataDir)}${wal} ${bumpFlag(missed)}", and start this member first. ` +
+    "Use a larger bump if that one would not exceed the other cluster's revision. " +
     `To ${instead} instead, stop this member, run "mv ${member} ${aside}", and start it with --self-heal`
   );
 }
@@ -112,7 +121,12 @@ export function watchSurvivors(
     ];
     const unlisted = [...new Set(candidates)].filter((url) => !lists(own, [url]));
     const lineage = [history.id, ...history.ancestors];
-    const absent = member.leaderId() === 0n ? own.members.flatMap((one) => one.peerURLs) : [];
+    // A survivor's disk may also return to a host that has joined the recovered cluster meanwhile, and so is listed.
+    const absent = own.members
+      .filter(
+        ({ id }) => member.leaderId() === 0n || (history.kind === 'recovered' && !parts.isConnected(id)),
+      )
+      .flatMap((one) => one.peerURLs);
     const urls = [...unlisted, ...absent].filter((url) => !peerURLs.includes(url));
     const peers = await Promise.all(urls.map(async (url) => ({ url, other: await parts.ask([url]) })));
     if (isOver) return;

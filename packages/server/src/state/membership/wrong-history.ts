@@ -24,6 +24,12 @@ export class WrongHistoryError extends FatalError {
   }
 }
 
+/**
+ * The flag for a recovery that replaces a restored or recovered cluster. Each of those may have raised the revision by a billion,
+ * so the default would repeat its revisions. @param replaced how many restores and recoveries this member has missed
+ */
+export const bumpFlag = (replaced = 1): string => `--bump-revision ${replaced + 1}000000000`;
+
 const REJOIN =
   'To rejoin, move its data directory aside, with any separate WAL, run "etcdctl member remove" if the cluster still lists it, and start it with --join';
 
@@ -52,7 +58,7 @@ export function replacedByUnrelated(peer: bigint): WrongHistoryError {
 export function outvoted(peers: readonly bigint[]): WrongHistoryError {
   return new WrongHistoryError(
     'outvoted',
-    `a majority of the members (${peers.map(hex64).join(', ')}) has another history: they or this member were restored, wiped or rolled back. This member's data is unchanged. ${REJOIN}. To keep this member's data instead, stop the others and run "etcdutl recover" on it`,
+    `a majority of the members (${peers.map(hex64).join(', ')}) has another history: they or this member were restored, wiped or rolled back. This member's data is unchanged. ${REJOIN}. To keep this member's data instead, stop the others and run "etcdutl recover ${bumpFlag()}" on it`,
   );
 }
 
