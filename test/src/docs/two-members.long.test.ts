@@ -61,6 +61,20 @@ test('the commands of docs/TWO-MEMBERS.md print what it shows', { skip }, async 
   await follow('3. Check it');
   await follow('Restart or upgrade the members');
 
+  // A member with a wrong key is ready, so only the guide's other check keeps the operator from stopping its peer.
+  const restart = consoleExamples(sectionOf(guide, 'Restart or upgrade the members'));
+  const waits = restart.filter(({ command }) => command.startsWith('until '));
+  const [ready, isProtected] = ['m1', 'admin'].map((host) => waits.find((one) => one.host === host));
+  assert.ok(ready && isProtected, 'the guide waits for the member and for the pair');
+  const editKey = (edit: string): Promise<void> =>
+    hosts.run(['m1'], `sed -i ${edit} /etc/default/quorate && systemctl restart quorate`);
+  await editKey('s/KEY_ID=test/KEY_ID=wrong/');
+  await hosts.type(ready);
+  const [, check] = /^until (.*); do /.exec(isProtected.command) ?? [];
+  await hosts.run(['admin'], `etcdctl doctor | grep 'm1 reports: the witness cannot be used' && ! ${check}`);
+  await editKey('s/KEY_ID=wrong/KEY_ID=test/');
+  await hosts.type(isProtected);
+
   // m2 is ready, so m1 has given the record back, and can take it again.
   await hosts.run(['m2'], 'systemctl crash && rm -r /var/lib/quorate');
   await follow('Replace a member');
