@@ -20,8 +20,8 @@ export async function checkIdentity(
     coverageMark('a member restarts before it has applied its own addition');
   const isAtOwnUrl = (member: ClusterMember): boolean =>
     member.peerURLs.some((url) => peerURLs.includes(url));
-  if (own === undefined || own.name === '' || isAtOwnUrl(own)) return;
-  const isRenamed = own.name !== name;
+  if (own === undefined || isAtOwnUrl(own)) return;
+  const isRenamed = own.name !== '' && own.name !== name;
   const namesOther = members.some((member) => member.name === name && isAtOwnUrl(member));
   const hasCompany = members.length > 1 || own.peerURLs.some((url) => initialCluster.includes(`=${url}`));
   const isCopy = origin === undefined ? namesOther && isRenamed : namesOther || (isRenamed && hasCompany);

@@ -154,6 +154,8 @@ test('--self-heal learns why its data is unusable, and its identity replaces the
 test('data counts as a copy only if the flags name another member, or --self-heal has more evidence', async () => {
   const COPY = { ...RESTART, isCopy: true };
   const pair = [memberOf(1), memberOf(2)];
+  // A member that has just joined has not published its name.
+  const unnamed = [memberOf(1, { name: '' }), memberOf(2)];
   const cases: [name: string, url: number, MemberOrigin | undefined, ClusterMember[], trouble?: string][] = [
     ['m2', 2, undefined, pair, 'copied'],
     ['m2', 3, undefined, pair],
@@ -166,7 +168,10 @@ test('data counts as a copy only if the flags name another member, or --self-hea
     ['m1', 3, RESTART, pair],
     ['m1', 3, COPY, pair, 'relocated'],
     ['m2', 2, COPY, [memberOf(2)]],
-    ['m2', 2, COPY, [memberOf(1, { name: '' }), memberOf(2)]],
+    ['m2', 2, COPY, unnamed, 'copied'],
+    ['m3', 3, COPY, unnamed, 'relocated'],
+    ['m3', 3, RESTART, unnamed],
+    ['m2', 2, undefined, unnamed],
   ];
   for (const [name, url, origin, members, trouble] of cases) {
     const checking = checkIdentity(
