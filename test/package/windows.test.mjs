@@ -114,6 +114,23 @@ test('lock reports a failed, unknown or refused command, and unlocks', async () 
   assert.equal(await etcdctl('get', '--prefix', 'refused'), '');
 });
 
+test('a batch file in the working directory runs only if its path is given, or PATH has no such command', async () => {
+  for (const name of ['node.cmd', 'fail.cmd', 'local.cmd']) writeFileSync(join(cwd, name), '@exit 9\r\n');
+  assert.equal(await etcdctl('lock', 'search', '--', 'node', '-v'), process.version);
+  await assert.rejects(etcdctl('lock', 'search', 'fail'), { code: 7 });
+  for (const command of ['.\\fail', './node', 'local'])
+    await assert.rejects(etcdctl('lock', 'search', command), { code: 9 });
+});
+
+test('dump-logs runs a batch file as its stream decoder', async () => {
+  writeFileSync(
+    join(cwd, 'decode.cjs'),
+    "require('readline').createInterface(process.stdin).on('line', () => console.log('OK|' + process.argv[2]));",
+  );
+  writeFileSync(join(tools, 'decode.cmd'), `@"${process.execPath}" decode.cjs %*\r\n`);
+  assert.match(await run('etcdutl', 'dump-logs', '--stream-decoder=decode a&b', 'a.etcd'), /\tOK\ta&b$/m);
+});
+
 test('watch and exec-watch pass keys and values to a batch file as text', async () => {
   const [key, value] = ['/a&b|"%PATH%^', `${TEXTS.join(' ')} %PATH%\necho.>injected`];
   const watch = (...args) => start('etcdctl', `--endpoints=http://${members[0].client}`, ...args);

@@ -19,6 +19,7 @@ before(install);
 console.log(`Not run under Wine:
 - npm install and the build. They run on Linux, because Wine 8 lacks the junctions with which npm links workspaces.
 - TCP keepalive, and the growth of LMDB's mapping, which the shims replace.
+- The batch files that npm writes to node_modules/.bin. Wine's cmd.exe stops at their \`goto\` to a missing label.
 - The quick tests that skip on Windows, whose reasons follow below.`);
 
 test('the smoke test passes', () => assert.match(underWine(app, 'win smoke/life-cycle.mjs'), /^restored/m));
