@@ -35,9 +35,10 @@ test('a console shows values and log lines as they are', () => {
     `script -qc 'stty rows 24 cols 500; wine $NODE ${BIN}/${command}' /dev/null | cat`;
   const script = `win ${BIN}/etcdctl put Köln Zürich >put.log
     ${inConsole('etcdctl get Köln')}; ${inConsole('etcdctl Genève')}
-    ${inConsole('etcd --data-dir unused --listen-peer-urls unix://Málaga:1')}`;
+    ${inConsole('etcd --name Århus --data-dir unused --listen-peer-urls unix://Málaga:1')}`;
   const shown = stripVTControlCharacters(underWine(app, withMember(script)));
-  assert.match(shown, /Köln\s+Zürich.*Genève.*Málaga/s);
+  // Only the log has the name. The last error is also printed apart from the log.
+  assert.match(shown, /Köln\s+Zürich.*Genève.*Århus.*Málaga/s);
 });
 
 test('a value that is typed in a console is stored as UTF-8', () => {
