@@ -9,7 +9,7 @@ import { ProcessChecker, type ProcessHooks } from './process-checker.ts';
 export class RaftChecker {
   readonly #report: Report;
   readonly tree: LogTree;
-  readonly #lastViews = new Map<SimDisk, MemberView>();
+  readonly #lastProcesses = new Map<SimDisk, ProcessChecker>();
   readonly #running = new Map<RaftHost, ProcessChecker>();
 
   constructor(founders: number, report: Report) {
@@ -20,11 +20,12 @@ export class RaftChecker {
   /** A process has recovered its WAL, and is about to contact its peers. */
   started(host: RaftHost, hooks: ProcessHooks): ProcessChecker {
     const view = new MemberView(host, this.tree, this.#report);
-    const previous = this.#lastViews.get(host.disk);
-    if (previous !== undefined) checkRecovery(previous, view);
+    const previous = this.#lastProcesses.get(host.disk);
+    if (previous !== undefined) checkRecovery(previous.view, view);
+    previous?.leftCommit(view.wal.written.commit);
     const checker = new ProcessChecker(view, hooks);
     host.disk.onChange = (kind) => checker.diskChanged(kind);
-    this.#lastViews.set(host.disk, view);
+    this.#lastProcesses.set(host.disk, checker);
     this.#running.set(host, checker);
     return checker;
   }

@@ -45,6 +45,11 @@ export class ProcessChecker {
     this.#reviewQuorum();
   }
 
+  /** The next process has found this commit index in the WAL. A write during which the power failed was not seen until now. */
+  leftCommit(commit: number): void {
+    this.#replication.committedAlone(commit);
+  }
+
   #reviewQuorum(hasNewVoters = false): void {
     const { view } = this;
     if (view.isAlone) this.#replication.announcing(view.host.member?.committedIndex() ?? 0);

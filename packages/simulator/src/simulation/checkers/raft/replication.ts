@@ -61,8 +61,8 @@ export class ReplicationChecker {
     if (tree.contains({ index, term }, tree.committed)) tree.committed = { index, term };
   }
 
-  /** The member shows a commit index: in a message, its WAL or its status. */
-  announcing(commit: number): void {
+  /** Counts as committed what the member had synced while it held a witness's record, up to a commit index that it has shown. */
+  committedAlone(commit: number): void {
     const view = this.#view;
     const alone = { index: commit, term: this.#provenAlone.term };
     if (
@@ -73,6 +73,12 @@ export class ReplicationChecker {
       this.#provenCommit = commit;
       if (view.tree.contains(alone, view.tree.committed)) view.tree.committed = alone;
     }
+  }
+
+  /** The member shows a commit index: in a message, its WAL or its status. */
+  announcing(commit: number): void {
+    const view = this.#view;
+    this.committedAlone(commit);
     if (commit > this.#provenCommit)
       view.reportOfWal(
         'commit',
