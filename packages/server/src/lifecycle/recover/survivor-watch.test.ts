@@ -48,7 +48,7 @@ function watching(
       recovered.push([...found.recovered]);
     },
   );
-  return { ...own, reports, recovered, failures, end };
+  return { ...own, member, reports, recovered, failures, end };
 }
 
 test('a survivor without a leader warns only of a restored minority that has grown into its majority', async (t) => {
@@ -162,6 +162,19 @@ test('a recovered test copy at a configured URL does not replace a cluster that 
     // A member's own data, recovered at its own URL while the quorum is lost, is a real recovery.
     assert.equal(own.failures.length, Number(row.copied === 3 && !row.isElection), inspect(row));
   }
+});
+
+test('a test copy does not replace a recovered cluster whose election begins while a member asks', async (t) => {
+  const view = standingOf(membersOf(1, 2, 3), { history: historyOf(2, OLD) });
+  const own = watching(t, view, { selfHeals: true, leader: 2n, away: 3n });
+  const history = { ...historyOf(3, view.history), survivors: [survivorHash(peerUrlsOf(3))] };
+  own.standings.set(2, view).set(3, standingOf(membersOf(3), { history, memberId: 3n }));
+  own.member.leaderId = () => (own.asked.length === 0 ? 2n : 0n);
+  await own.pass(2 * SIBLING_WATCH_INTERVAL_MS);
+  assert.deepEqual(own.failures, []);
+  own.standings.delete(2);
+  await own.pass(SIBLING_WATCH_INTERVAL_MS);
+  assert.equal(own.failures.length, 1);
 });
 
 test('a member gives way to one that has joined a recovered cluster, although the survivor is gone', async (t) => {

@@ -121,18 +121,17 @@ export function watchSurvivors(
     ];
     const unlisted = [...new Set(candidates)].filter((url) => !lists(own, [url]));
     const lineage = [history.id, ...history.ancestors];
+    const asksAll = member.leaderId() === 0n;
     // A survivor's disk may also return to a host that has joined the recovered cluster meanwhile, and so is listed.
     const absent = own.members
-      .filter(
-        ({ id }) => member.leaderId() === 0n || (history.kind === 'recovered' && !parts.isConnected(id)),
-      )
+      .filter(({ id }) => asksAll || (history.kind === 'recovered' && !parts.isConnected(id)))
       .flatMap((one) => one.peerURLs);
     const urls = [...unlisted, ...absent].filter((url) => !peerURLs.includes(url));
     const peers = await Promise.all(urls.map(async (url) => ({ url, other: await parts.ask([url]) })));
     if (isOver) return;
     // Check with the configured peers whether this member is superseded. The members that it knows may all have been replaced, as
     // after two recoveries, and then none of them would tell it. A test copy must not stop it during an election or an outage.
-    if (parts.selfHeals && member.leaderId() === 0n && !mayElect(own, member.memberId, peers)) {
+    if (parts.selfHeals && asksAll && member.leaderId() === 0n && !mayElect(own, member.memberId, peers)) {
       const configured = peers.flatMap(({ url, other }) =>
         parts.listed.includes(url) && !isCopyAt(url, other, own, member) ? [other] : [],
       );
