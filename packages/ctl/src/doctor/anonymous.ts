@@ -15,9 +15,14 @@ export function unverifiedTls(): ClientTlsOptions | undefined {
 
 /**
  * Whether a server responds at a URL. A certificate error also counts as a response. So does a connection that is closed after the
- * handshake, because with TLS 1.3 the server rejects a client only then, and its alert may be lost.
+ * handshake, because with TLS 1.3 the server rejects a client only then, and its alert may be lost. A TLS proxy without a backend
+ * also does that, and `countsHandshake: false` excludes both.
  */
-export async function responds(url: string, timeoutMs: number): Promise<boolean> {
+export async function responds(
+  url: string,
+  timeoutMs: number,
+  { countsHandshake = true } = {},
+): Promise<boolean> {
   let hasHandshake = false;
   const onSecure = (): void => {
     hasHandshake = true;
@@ -30,7 +35,7 @@ export async function responds(url: string, timeoutMs: number): Promise<boolean>
     });
     return true;
   } catch (error) {
-    if (hasHandshake && (error as NodeJS.ErrnoException).code !== 'ETIMEDOUT') return true;
+    if (countsHandshake && hasHandshake && (error as NodeJS.ErrnoException).code !== 'ETIMEDOUT') return true;
     return describeTlsError(error as Error).startsWith('remote error: tls:');
   }
 }
