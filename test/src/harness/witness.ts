@@ -6,7 +6,7 @@ import type { TestMember } from './member.ts';
 type Peer = Pick<TestMember, 'peerURL'>;
 
 interface WitnessReport {
-  readonly mayHold: boolean;
+  readonly isHolder?: boolean;
   readonly problem?: string;
   readonly registration?: { readonly id: string };
 }
@@ -29,7 +29,8 @@ export async function untilProtected(pair: readonly Peer[]): Promise<void> {
   await eventually('the pair to be protected', 60_000, async () => {
     const reports = await Promise.all(pair.map(witnessReportOf));
     const isProtected = reports.every(
-      (report) => report?.registration !== undefined && !report.mayHold && report.problem === undefined,
+      (report) =>
+        report?.registration !== undefined && report.isHolder === false && report.problem === undefined,
     );
     assert.ok(isProtected, JSON.stringify(reports));
     return true;
