@@ -65,8 +65,10 @@ function follow(world: World, node: SimNode, request: V2Call, response: SimRespo
   const member = node.member!;
   const judge = (): void => {
     const { body, headersSent, writableEnded } = response;
-    const appliedIndex = model.replay.indexOf(member.appliedIndex());
     const isOpen = node.isUp && node.life === life && !writableEnded;
+    // A watch that arrives while a snapshot is being installed is served by the member that starts on it.
+    const current = (node.life === life && node.member) || member;
+    const appliedIndex = model.replay.indexOf(current.appliedIndex());
     response.destroy();
     if (!headersSent || isUnmodelled(response)) return;
     // An event in the history keeps the TTL that some member gave it earlier.
@@ -85,8 +87,9 @@ function follow(world: World, node: SimNode, request: V2Call, response: SimRespo
       events[0]?.['errorCode'] === INDEX_CLEARED
     )
       return;
-    model.afterApply({ member }, () => {
-      const due = v2Events(model.replay.states[appliedIndex]!.v2, request, indexOf(response));
+    model.afterApply({ member: current }, () => {
+      const { v2 } = isOpen ? model.replay.states[appliedIndex]! : model.replay.newest;
+      const due = v2Events(v2, request, indexOf(response));
       const problem = difference(isOpen ? due : due.slice(0, events.length), events);
       world.count('v2 watches judged by the model');
       if (problem)
