@@ -34,7 +34,6 @@ Those marked * run only when named. New rounds are added to the stored rounds of
   --render                  Regenerate docs/reference/BENCHMARKS.md, the plots and the README's table without measuring
   BENCH_GIGABYTES           Store size of huge-store (20), which needs 2.5 times that on disk, and of archive (2)
   BENCH_MILLIONS            Store sizes of scale, separated by commas (5)
-  BENCH_ARCHIVE_DAYS        Ages of old-archive's directory and bucket, in whole days from 2 (30,365)
   BENCH_PORT                First port (27100)
   QUORATE_TOOLS             Folder (.cache/tools) with Go etcd as etcd-newest, or else it is built from test/peers/go,
                             and with one that has the v2 API as etcd-v2, or else /usr/bin/etcd is used

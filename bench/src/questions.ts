@@ -112,12 +112,9 @@ the requests of the row in flight on 8 connections. Both use the leader unless t
 pods of 1 to 8 KiB, events with a TTL, paged lists, watches and compactions. The watch delay runs from sending a write until its event arrives.
 Private memory is the median of four samples a second. On this machine, 50000 nodes overload Go etcd, and three Quorate members
 spend most of their pauses waiting for one of the two cores. The other pauses above 10 ms are full garbage collections, the return of free memory,
-and a process's first compaction and first lease expiry, after which V8 compiles much of the write path again. The last row lasts 15 s (\`--seconds 1.5\`).`,
+and a process's first compaction and first lease expiry, after which V8 compiles much of the write path again.`,
     layout: 'workloads',
-    figures: ['kube-nodes', 'kube-warm'].map((id) => [
-      id,
-      /: (CPU per request|p99\.9|watch delay p99|(peak )?private memory)$/,
-    ]),
+    figures: [['kube-nodes', /: (CPU per request|p99\.9|watch delay p99|(peak )?private memory)$/]],
   },
   {
     title: 'CPU',
@@ -189,13 +186,8 @@ and compacted 60 000 revisions behind. The section needs root.`,
   },
   {
     title: 'The archive',
-    text: `One member archives to its own disk, at the peak rate of small puts. A restore replays 500 entries per MB.
-An old archive has 69 120 empty objects a day, in an earlier span than the restored one. The bucket is a mock, measured up to its first 20 000 deletions.
-A turn of the event loop is measured in CPU time.`,
+    text: 'One member archives to its own disk, at the peak rate of small puts. A restore replays 500 entries per MB.',
     layout: 'figures',
-    figures: [
-      ['archive', /: (throughput lost|with entries)$/],
-      ['old-archive', /(leader: .*|(list|restore): CPU time)$/],
-    ],
+    figures: [['archive', /: (throughput lost|with entries)$/]],
   },
 ];

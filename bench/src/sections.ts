@@ -14,14 +14,13 @@ import { histories } from './workloads/histories.ts';
 import { hugeStores } from './workloads/huge-store.ts';
 import { incidentWorkloads, plottedIncident } from './workloads/incidents.ts';
 import { get, put, putLarge, putOneClient, range, txn } from './workloads/key-value.ts';
-import { kubeNodes, kubeNodes5k, kubeNodesWarm } from './workloads/kube-nodes.ts';
+import { kubeNodes, kubeNodes5k } from './workloads/kube-nodes.ts';
 import { kubernetes } from './workloads/kubernetes.ts';
 import { largeStores } from './workloads/large-store.ts';
 import { leases } from './workloads/leases.ts';
 import { memory } from './workloads/memory.ts';
 import { mixes } from './workloads/mixes.ts';
 import { noisyNeighbours } from './workloads/noisy-neighbour.ts';
-import { oldArchive } from './workloads/old-archive.ts';
 import { coldStart, mainThread, production, watchers } from './workloads/production.ts';
 import { proxyWorkloads, v2ProxyGet } from './workloads/proxies.ts';
 import { scale } from './workloads/scale.ts';
@@ -64,7 +63,6 @@ export const sections: readonly Section[] = [
   { id: 'ceiling', needs: 'go', workloads: [mainThread] },
   { id: 'watchers', baseline, needs: 'go', workloads: [watchers] },
   { id: 'kube-nodes', baseline, needs: 'go', onDemand: true, workloads: kubeNodes },
-  { id: 'kube-warm', baseline, needs: 'go', onDemand: true, workloads: [kubeNodesWarm] },
   { id: 'kubernetes', baseline, needs: 'kube-apiserver', workloads: [kubernetes] },
   { id: 'memory', baseline, needs: 'go', onDemand: true, workloads: [memory] },
   { id: 'failover', baseline, workloads: [failover] },
@@ -82,7 +80,6 @@ export const sections: readonly Section[] = [
   { id: 'proxies', baseline, workloads: proxyWorkloads },
   { id: 'auth', workloads: [authV3, authV2] },
   { id: 'archive', onDemand: true, workloads: archive },
-  { id: 'old-archive', onDemand: true, workloads: oldArchive },
   { id: 'wear', baseline, needs: 'mkfs.ext4', onDemand: true, workloads: wear },
   { id: 'idle', baseline, onDemand: true, workloads: [clusterIdle] },
   {

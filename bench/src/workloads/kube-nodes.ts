@@ -9,8 +9,6 @@ const REQUESTS_PER_NODE_AND_SECOND = 1 / 8;
 /** A p99.9 needs many more requests than a throughput does, and a run should include several compactions. */
 const STEADY_LENGTH_FACTOR = 10;
 const WARM_UP_SHARE = 0.5;
-/** By then, V8 has compiled the code again after the first compaction and the first expiry of a lease. */
-const FULL_WARM_UP_SECONDS = 30;
 /** Memory rises and falls with each garbage collection, so one sample says little. */
 const MEMORY_SAMPLE_MS = 250;
 
@@ -19,12 +17,7 @@ const WHAT =
   'updates of leases, 12 % of pods, and 8 % create events with a TTL of 10 s; one in 2000 lists a page of 500 pods. Three ' +
   'prefix watches have prev_kv, a compaction runs every 5 s, and at most 600 requests are in flight. CPU is the sum over the members, and RSS their mean';
 
-async function measure(
-  members: readonly RunningServer[],
-  nodes: number,
-  seconds: number,
-  warmUpSeconds?: number,
-): Promise<Figure[]> {
+async function measure(members: readonly RunningServer[], nodes: number, seconds: number): Promise<Figure[]> {
   const meanRss = (field: 'VmHWM' | 'RssAnon'): number =>
     members.reduce((sum, member) => sum + member.rssMb(field), 0) / members.length;
   const rate = nodes * REQUESTS_PER_NODE_AND_SECOND;
@@ -33,7 +26,7 @@ async function measure(
   const privateMb: number[] = [];
   let sampling: NodeJS.Timeout | undefined;
   try {
-    await load.run(rate, warmUpSeconds ?? steadySeconds * WARM_UP_SHARE);
+    await load.run(rate, steadySeconds * WARM_UP_SHARE);
     sampling = setInterval(() => privateMb.push(meanRss('RssAnon')), MEMORY_SAMPLE_MS);
     const { serverCpuUs, p999Ms, watchP99Ms } = await load.run(rate, steadySeconds);
     return [
@@ -64,11 +57,6 @@ const oneMember = (nodes: number): Workload => ({
   run: (member, seconds) => measure([member], nodes, seconds),
 });
 
-export const kubeNodesWarm: ClusterWorkload = {
-  ...threeMembers(5000),
-  name: `5000 nodes, 3 members, after ${FULL_WARM_UP_SECONDS} s`,
-  runCluster: ({ members }, seconds) => measure(members, 5000, seconds, FULL_WARM_UP_SECONDS),
-};
 export const kubeNodes5k: Workload = oneMember(5000);
 export const kubeNodes: readonly (Workload | ClusterWorkload)[] = [
   kubeNodes5k,
