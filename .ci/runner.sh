@@ -34,14 +34,21 @@ step() {
   printf '== %s took %s s\n' "$1" "$((SECONDS - started))"
 }
 
-# Starts a step whose output is printed by `await_step` or `summary`.
-concurrent_step() {
-  check_name "$1"
-  step "$1" >"$results/$1.output" &
+# Runs steps one after another.
+in_turn() {
+  local name
+  for name in "$@"; do step "$name"; done
+}
+
+# Starts steps that run one after another. `summary`, or `await_step` with the first name, prints their output.
+concurrent_steps() {
+  local name
+  for name in "$@"; do check_name "$name"; done
+  in_turn "$@" >"$results/$1.output" &
   running[$1]=$!
 }
 
-# The same, at the lowest priority.
+# Starts one such step at the lowest priority.
 background_step() {
   check_name "$1"
   (renice -n 19 -p "$BASHPID" >/dev/null; step "$1") >"$results/$1.output" &
@@ -57,7 +64,7 @@ await_step() {
 # Runs steps at the same time, and waits for all of them.
 together() {
   local name
-  for name in "$@"; do concurrent_step "$name"; done
+  for name in "$@"; do concurrent_steps "$name"; done
   for name in "$@"; do await_step "$name"; done
 }
 

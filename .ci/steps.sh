@@ -249,15 +249,25 @@ trial() {
     PATH=$tools/conda/bin:$PATH npm run --silent conformance -- trial
 }
 
+# Adds the packages' tests to the releases that have some to run. This rebuilds them, so no other step may be using them.
+released_test_files() {
+  local release
+  for release in "$tools"/quorate-0.{4,5,6,7,8,9}; do
+    [ ! -e "$release/.tests" ] || continue
+    git archive "$(cat "$release/.built")" | tar -x -m -C "$release" --wildcards 'packages/*.test.ts'
+    (cd "$release" && npm run --silent build)
+    touch "$release/.tests"
+  done
+}
+
 released_tests() {
+  released_test_files
   # The tests of 0.4 and 0.5 find outside programs by these variables.
   export QUORATE_RELEASES=$tools QUORATE_NEWER_GO_ETCD=$tools/etcd-newest
   export QUORATE_WEED=$tools/seaweedfs/bin/weed QUORATE_MINIO=$tools/minio/bin/minio
-  local release status=0
-  for release in "$tools"/quorate-0.{4,5,6,7,8,9}; do
-    git archive "$(cat "$release/.built")" | tar -x -m -C "$release" --wildcards 'packages/*.test.ts'
-    (cd "$release" && npm run --silent build)
-    offline node scripts/test/released-tests.mjs "$release" || status=1
+  local marker status=0
+  for marker in "$tools"/quorate-*/.tests; do
+    offline node scripts/test/released-tests.mjs "${marker%/*}" || status=1
   done
   return $status
 }
