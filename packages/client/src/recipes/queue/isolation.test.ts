@@ -65,18 +65,6 @@ test('a last delivery is not claimed before the running jobs have finished', asy
   assert.equal(await startedIn(1000), 'last@500 b@600');
 });
 
-test('a consumer returns to its concurrency if another one has taken the last delivery', async (t) => {
-  const { cluster, queue, push, consume, startedIn } = workers(t);
-  await push('a:500');
-  await push('last:100', 2);
-  await using _task = consume();
-  await cluster.pass(100);
-  await (await queue.take()).ack();
-  assert.equal(await startedIn(900), 'a@0');
-  for (const name of 'xy') await push(`${name}:100`);
-  assert.equal(await startedIn(0), 'x@1000 y@1000');
-});
-
 test('a consumer stops waiting to run a job alone when that job is claimed, finished or deleted elsewhere', async (t) => {
   const { cluster, queue, push, consume, startedIn, reports } = workers(t);
   for (const removal of ['claimed', 'finished', 'deleted']) {

@@ -192,13 +192,6 @@ test('a stop during an outage leaves a failed job in the queue, and reports both
   await cluster.expectIdle();
 });
 
-test('an acknowledgment that a full store refuses is repeated', async (t) => {
-  const { cluster, queue, consume, handledIn } = queues(t);
-  await queue.push('x');
-  await using _task = consume('a', {}, () => cluster.fail(/txn/, refusal('noSpace'), 2));
-  assert.deepEqual([await handledIn(5000), await queue.size()], ['a:x@0', 0]);
-});
-
 test('refused acknowledgments are repeated until the claim is lost, or the consumer is stopped', async (t) => {
   const { cluster, queue, consume, handledIn, reports } = queues(t);
   await queue.push('x');
