@@ -5,7 +5,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { createServer as createTlsServer } from 'node:tls';
+import { createServer as createTlsServer, type TlsOptions } from 'node:tls';
 import { selfSignedFiles } from '@quorate/tls';
 import { responds, unverifiedTls } from './anonymous.ts';
 import { scrape } from './scrape.ts';
@@ -19,16 +19,27 @@ async function listen(t: TestContext, server: Server): Promise<string> {
 }
 
 async function closingAfterHandshake(t: TestContext): Promise<string> {
+  return listen(t, createTlsServer(await keyPair(t), close));
+}
+
+async function keyPair(t: TestContext): Promise<TlsOptions> {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-probe-'));
   t.after(() => rmSync(directory, { recursive: true }));
   const { certFile, keyFile } = await selfSignedFiles(directory, ['127.0.0.1'], 1);
-  return listen(t, createTlsServer({ cert: readFileSync(certFile), key: readFileSync(keyFile) }, close));
+  return { cert: readFileSync(certFile), key: readFileSync(keyFile) };
 }
 
-// A peer port that requires a certificate may close the connection before its alert arrives.
-test('a port that closes the connection after the TLS handshake responds, unlike one that closes it before', async (t) => {
-  assert.equal(await responds(await closingAfterHandshake(t), 30_000), true);
+test('a port that requires a certificate responds, although its first alerts are lost', async (t) => {
+  let losses = 3;
+  const keys = await keyPair(t);
+  const [losing, alerting] = [createTlsServer(keys, close), createTlsServer({ ...keys, requestCert: true })];
+  const member = createServer((socket) => (losses-- > 0 ? losing : alerting).emit('connection', socket));
+  assert.equal(await responds(await listen(t, member), 30_000), true);
+});
+
+test('a proxy without a backend does not respond, with or without TLS', async (t) => {
   assert.equal(await responds(await listen(t, createServer(close)), 30_000), false);
+  assert.equal(await responds(await closingAfterHandshake(t), 30_000), false);
 });
 
 test('a TLS proxy without a backend is not taken for a member that rejects the client certificate', async (t) => {

@@ -13,29 +13,26 @@ export function unverifiedTls(): ClientTlsOptions | undefined {
   return loadTls({ ...files, insecureTransport: false, insecureSkipVerify: true });
 }
 
+/** A member on a busy host loses about a third of its alerts. */
+const MAX_HANDSHAKES = 12;
+
 /**
- * Whether a server responds at a URL. A certificate error also counts as a response. So does a connection that is closed after the
- * handshake, because with TLS 1.3 the server rejects a client only then, and its alert may be lost. A TLS proxy without a backend
- * also does that, and `countsHandshake: false` excludes both.
+ * Whether a server responds at a URL. A certificate error also counts as a response. With TLS 1.3, a server rejects a client only
+ * after the handshake, and its alert may be lost. A TLS proxy without a backend closes the connection then too, but never sends
+ * an alert, so the request is repeated.
  */
-export async function responds(
-  url: string,
-  timeoutMs: number,
-  { countsHandshake = true } = {},
-): Promise<boolean> {
-  let hasHandshake = false;
-  const onSecure = (): void => {
-    hasHandshake = true;
-  };
-  try {
-    await httpGet(url, '/version', {
-      tls: parseEndpoint(url).secure ? unverifiedTls() : undefined,
-      timeoutMs,
-      onSecure,
-    });
-    return true;
-  } catch (error) {
-    if (countsHandshake && hasHandshake && (error as NodeJS.ErrnoException).code !== 'ETIMEDOUT') return true;
-    return describeTlsError(error as Error).startsWith('remote error: tls:');
+export async function responds(url: string, timeoutMs: number): Promise<boolean> {
+  const tls = parseEndpoint(url).secure ? unverifiedTls() : undefined;
+  const startedMs = performance.now();
+  for (let attempts = 1; ; attempts++) {
+    let handshakes = 0;
+    try {
+      await httpGet(url, '/version', { tls, timeoutMs, onSecure: () => handshakes++ });
+      return true;
+    } catch (error) {
+      if (describeTlsError(error as Error).startsWith('remote error: tls:')) return true;
+      const isLate = timeoutMs > 0 && performance.now() - startedMs >= timeoutMs / 2;
+      if (handshakes === 0 || attempts === MAX_HANDSHAKES || isLate) return false;
+    }
   }
 }

@@ -64,7 +64,7 @@ async function explainClosing(url: string, { tls, timeoutMs }: GetSettings): Pro
     return secure
       ? 'tls: the port does not serve TLS; use http://'
       : 'tls: the port expects TLS; use https://';
-  return secure && (await responds(`https://${address}`, timeoutMs, { countsHandshake: false }))
+  return secure && (await responds(`https://${address}`, timeoutMs))
     ? 'tls: the member closed the connection, so it probably does not accept the client certificate'
     : undefined;
 }
