@@ -13,7 +13,7 @@ import {
   votersOf,
   working,
 } from './condition.ts';
-import { hasWaitingSurvivor } from './data.ts';
+import { mayBeWaitingSurvivor } from './data.ts';
 import {
   type ClusterFacts,
   type Finding,
@@ -73,7 +73,7 @@ function downAdvice(facts: ClusterFacts, member: MemberFacts): string {
   const start = 'Start or restart it, and read its log.';
   if (id === '')
     return 'If it is running, it may be waiting with its client port closed: read its log, or pass a URL of its --listen-metrics-urls, or another member, in --endpoints. Without peer TLS, you can also pass its peer URL. If it is not running, start it.';
-  if (hasWaitingSurvivor(facts))
+  if (mayBeWaitingSurvivor(facts, member))
     return 'Do not wipe or replace it before you have read its log: it may be the former member that waits with the only copy of newer writes. If it is not running, start it.';
   // Without a quorum, it can be neither replaced nor removed.
   if (toleranceOf(facts).tone === 'bad') return start;

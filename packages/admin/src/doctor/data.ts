@@ -127,9 +127,11 @@ function reportedUrls(facts: ClusterFacts, metric: string): string[] {
   return [...new Set(samples.flatMap(({ labels }) => labels['peer_url'] ?? []))];
 }
 
-/** Whether the cluster reports a process that may have the only copy of writes which a recovery lacks. */
-export const hasWaitingSurvivor = (facts: ClusterFacts): boolean =>
-  reportedUrls(facts, 'quorate_history_recovery_survivor').length > 0;
+/** Whether a process that may have the only copy of writes which a recovery lacks may be waiting at this member's address. */
+export function mayBeWaitingSurvivor(facts: ClusterFacts, { peerURLs = [] }: MemberFacts): boolean {
+  const urls = reportedUrls(facts, 'quorate_history_recovery_survivor');
+  return urls.some((url) => peerURLs.length === 0 || peerURLs.includes(url));
+}
 
 function* checkSurvivors(facts: ClusterFacts): Generator<Finding> {
   const urls = reportedUrls(facts, 'quorate_history_survivor');

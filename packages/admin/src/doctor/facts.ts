@@ -15,6 +15,8 @@ export interface MemberFacts {
   readonly isForeign?: boolean | undefined;
   /** The URL that responded, or else one that was tried. Undefined for a member that has never started. */
   readonly url: string | undefined;
+  /** Empty or undefined if they are unknown. */
+  readonly peerURLs?: readonly string[] | undefined;
   /** Where the member serves HTTP, if `url` serves only gRPC. */
   readonly httpUrl?: string | undefined;
   /** No URL gave its metrics, so `metrics` has only the few values of its gRPC status. */

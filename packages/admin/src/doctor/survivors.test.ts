@@ -104,16 +104,21 @@ test('doctor learns from the cluster of a former member that waits with newer wr
   assert.match(`${finding?.problem} ${finding?.advice}`, /only copy\. Do not wipe it/);
 });
 
-test('doctor does not advise replacing a member that seems down while a survivor waits', () => {
+test('doctor does not advise replacing a member that seems down while a survivor waits at its peer URL', () => {
   const waits = {
     ...QUORATE,
     ...lacks('b'),
     'quorate_history_recovery_survivor{peer_url="https://b:2380"}': 1,
   };
-  const findings = report(member('a', waits), down('b'), member('c', waits));
-  const { advice = '' } = findings.find(({ check }) => check === 'member-down') ?? {};
-  assert.match(advice, /Do not wipe or replace it.*only copy/);
-  assert.doesNotMatch(advice, /empty one|--self-heal|member remove/);
+  const adviceAt = (...peerURLs: string[]): string => {
+    const findings = report(member('a', waits), down('b', { peerURLs }), member('c', waits));
+    return findings.find(({ check }) => check === 'member-down')?.advice ?? '';
+  };
+  for (const advice of [adviceAt('https://b:2380'), adviceAt()]) {
+    assert.match(advice, /Do not wipe or replace it.*only copy/);
+    assert.doesNotMatch(advice, /empty one|--self-heal|member remove/);
+  }
+  assert.match(adviceAt('https://elsewhere:2380'), /--self-heal.*member remove/);
 });
 
 test('the recovery of a survivor of a restore repeats no revision of the restored cluster', () => {

@@ -27,6 +27,7 @@ function allowedMember(member: MemberFacts, filter: (page: string) => string): M
     name: allowedName(member),
     url: url && allowedUrl(url),
     httpUrl: member.httpUrl && allowedUrl(member.httpUrl),
+    peerURLs: undefined,
     metrics: metrics && new Metrics(filter(metrics.text)),
     earlierMetrics: earlierMetrics && new Metrics(filter(earlierMetrics.text)),
     error: error && allowedError(error),
