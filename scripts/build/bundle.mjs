@@ -15,7 +15,7 @@ import { bundle, compiled, dist, workers } from './bundle/esbuild.mjs';
 import { asciiComments } from './bundle/footprint.mjs';
 import { externalLibraries, licenses } from './bundle/libraries.mjs';
 import { nodeGlobals, nodeRequire } from './bundle/node-globals.mjs';
-import { addTracedFiles } from './bundle/traced-files.mjs';
+import { addTracedFiles, withTracedRequires } from './bundle/traced-files.mjs';
 import { unmockedImports } from './bundle/unmocked-imports.mjs';
 import { buildConsole } from './console.mjs';
 
@@ -58,6 +58,7 @@ const outputs = new Map([
   ]),
   [join(dist, 'licenses.txt'), licenses([...results, ...commands.results])],
 ]);
+for (const { path } of results[0].outputFiles) outputs.set(path, withTracedRequires(outputs.get(path)));
 addTracedFiles(outputs, dist, Object.keys(workers));
 for (const [path, text] of outputs) write(path, text);
 const isCache = (path) => path.startsWith(join(COMMANDS_FOLDER, 'cache'));

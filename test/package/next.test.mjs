@@ -2,7 +2,16 @@
 // project. Needs the npm registry.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -13,6 +22,9 @@ const { eventually, freePort } = await import('@quorate/base/testing');
 const { Child } = await import('../dist/harness/child.js');
 
 const BUNDLERS = ['turbopack', 'webpack'];
+
+/** The route does not need these, or works without them. */
+const LOADED_LATE = ['@node-rs/crc32', '@peculiar/x509', 'prom-client', 'reflect-metadata', 'ws', 'yaml'];
 
 const ROUTE = `import { startMember } from 'quorate/server';
 export async function POST() {
@@ -66,6 +78,8 @@ test('a member runs in the standalone output of Next.js', async (t) => {
 });
 
 async function checkDeployed(t, deployed) {
+  const missing = LOADED_LATE.filter((name) => !existsSync(join(deployed, 'node_modules', name)));
+  assert.deepEqual(missing, []);
   const port = await freePort();
   const server = new Child(['env', 'HOSTNAME=127.0.0.1', `PORT=${port}`, process.execPath, 'server.js'], {
     cwd: deployed,
