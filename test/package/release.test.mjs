@@ -100,7 +100,7 @@ for (const [architecture, machine] of Object.entries(ELF_MACHINES)) {
       'The OpenLDAP Public License',
       'Daan Leijen',
       '--- napi, napi-sys',
-      'names Kris Zyp',
+      'Copyright (c) 2020 Kris Zyp',
     ])
       assert.ok(notices.includes(text), text);
     for (const name of ['LICENSE', 'NOTICE'])
