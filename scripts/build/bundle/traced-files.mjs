@@ -22,7 +22,7 @@ const MENTIONS = {
  * So an ES module repeats its calls with that function, in code that never runs.
  */
 export function withTracedRequires(text) {
-  const calls = new Set(text.match(/(?<=\bcreateRequire\d*)\(import\.meta\.url\)\("[^"]+"\)/g));
+  const calls = new Set(text.match(/(?<=\bcreateLibraryRequire)\(import\.meta\.url\)\("[^"]+"\)/g));
   if (calls.size === 0) return text;
   const lines = [...calls].map((call) => `  createTracedRequire${call};\n`).join('');
   return `${text}import { createRequire as createTracedRequire } from "node:module";\nfunction requiresForFileTracers() {\n${lines}}\n`;

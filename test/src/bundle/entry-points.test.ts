@@ -13,12 +13,12 @@ function node(cwd: string, ...args: string[]): string {
   return stdout || stderr;
 }
 
-function runBundled(t: TestContext, format: (typeof FORMATS)[number], contents: string): string {
+function runBundled(t: TestContext, format: (typeof FORMATS)[number], contents: string, js = ''): string {
   const directory = temporaryDirectory();
   t.after(directory.dispose);
   const outfile = join(directory.path, format === 'esm' ? 'app.mjs' : 'app.cjs');
   const stdin = { contents, resolveDir: projectRoot };
-  buildSync({ stdin, outfile, format, bundle: true, platform: 'node', logLevel: 'error' });
+  buildSync({ stdin, outfile, format, banner: { js }, bundle: true, platform: 'node', logLevel: 'error' });
   return node(directory.path, outfile);
 }
 
@@ -51,3 +51,11 @@ for (const format of FORMATS) {
     assert.match(runBundled(t, format, program), /must stay external/);
   });
 }
+
+// This banner is the usual way to bundle CommonJS dependencies as an ES module. esbuild does not reserve its names.
+test('the client can be bundled with a banner that imports createRequire', (t) => {
+  const banner =
+    "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);";
+  const program = "import { EtcdClient } from 'quorate/client'; console.log(typeof EtcdClient);";
+  assert.equal(runBundled(t, 'esm', program, banner), 'function\n');
+});

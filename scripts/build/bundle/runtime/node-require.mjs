@@ -3,7 +3,7 @@ import { createRequire as createLocalRequire } from 'node:module';
 import { NodeArrayBuffer, nodeGlobal } from './node-globals.mjs';
 
 /** Loads dependencies outside a window's sandbox. Inside, they would resolve to their builds for browsers, and miss Node.js's globals. */
-export function createRequire(url) {
+function createLibraryRequire(url) {
   const inside = createLocalRequire(url);
   if (typeof document === 'undefined' && globalThis.ArrayBuffer === NodeArrayBuffer) return inside;
   const outside = nodeGlobal.process.getBuiltinModule('node:module').createRequire(url);
@@ -14,3 +14,6 @@ export function createRequire(url) {
     return name === './x509.js' || name === 'reflect-metadata' ? inside(name) : outside(name);
   };
 }
+
+// Bundlers keep the declared name. An application's banner often imports `createRequire`, and the two would collide.
+export { createLibraryRequire as createRequire };
