@@ -100,9 +100,9 @@ for (const [architecture, machine] of Object.entries(ELF_MACHINES)) {
       'The OpenLDAP Public License',
       'Daan Leijen',
       '--- napi, napi-sys',
-      'Copyright (c) 2020 Kris Zyp',
     ])
       assert.ok(notices.includes(text), text);
+    assert.match(notices, /===== weak-lru-cache .*=====[^=]*Kris Zyp[^=]*Permission is hereby granted/);
     for (const name of ['LICENSE', 'NOTICE'])
       assert.equal(readFileSync(join(lib, '..', name), 'utf8'), readFileSync(join(root, name), 'utf8'));
   });
