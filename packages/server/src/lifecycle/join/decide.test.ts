@@ -99,6 +99,16 @@ test('changes no membership through a quorum that confirms reads, but cannot wri
     assert.equal(outcome(seeing(member(), other)), REPLACES_A);
 });
 
+test('does not advise a recovery if no running member has the files for it', () => {
+  const lost = member({ isSick: true, sickCauses: ['files-lost'] });
+  for (const other of [lost, silent, empty('c')]) {
+    const said = outcome(seeing(lost, other));
+    assert.match(said, /^wait: cluster \w+ at http:\/\/b:2380 has no quorum, and .* lost its files/);
+    assert.doesNotMatch(said, /recover/);
+  }
+  assert.match(outcome(seeing(lost, member())), /^wait.*etcdutl recover/);
+});
+
 test('does not choose between two clusters', () => {
   assert.match(outcome(seeing(member(), member({ clusterId: 7n }))), /^wait.*different clusters/);
 });

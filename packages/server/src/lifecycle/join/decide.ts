@@ -321,6 +321,12 @@ function isUnchanged({ urls, standing }: Peer, previous: readonly Peer[]): boole
 
 function noQuorum(seen: Observation, { urls, standing }: RunningPeer): string {
   const problem = `cluster ${hex64(standing.clusterId)} at ${urls} has no quorum`;
+  // A recovery needs a survivor's files, and stopping a member that runs without them may destroy the last copy.
+  const running = seen.peers
+    .filter(isRunning)
+    .filter((peer) => peer.standing.clusterId === standing.clusterId);
+  if (running.every((peer) => peer.standing.sickCauses?.includes('files-lost')))
+    return `${problem}, and the member there has lost its files. Keep it running, and start any other members. If their data is lost too, follow the advice in its log`;
   const holder = formerIdentities(seen, standing.members).find(({ id }) => id === standing.waitsForHolder);
   if (holder !== undefined && seen.unusable === undefined)
     return `${problem}, and this member has no data. ${lostHolderAdvice(holder, `the member at ${urls}`)}`;
