@@ -88,9 +88,12 @@ function report(
   return { text: lines.map((line) => `${printable(line)}\n`).join(''), isHealthy };
 }
 
-function softwareLine(facts: ClusterFacts): string {
+export function softwareLine(facts: ClusterFacts): string {
   const members = responding(facts);
-  const parts = [...new Set(members.map(describeSoftware))].sort().map((software) => {
+  const kinds = [...new Set(members.map(describeSoftware))].sort((a, b) =>
+    a.localeCompare(b, 'en', { numeric: true }),
+  );
+  const parts = kinds.map((software) => {
     const names = namesOf(members.filter((member) => describeSoftware(member) === software));
     return `${software} on ${names.sort().join(', ')}`;
   });
