@@ -103,10 +103,13 @@ test('does not advise a recovery if no running member has the files for it', () 
   const lost = member({ isSick: true, sickCauses: ['files-lost'] });
   for (const other of [lost, silent, empty('c')]) {
     const said = outcome(seeing(lost, other));
-    assert.match(said, /^wait: cluster \w+ at http:\/\/b:2380 has no quorum, and .* lost its files/);
+    assert.match(said, /^wait: cluster \w+ at http:\/\/b:2380 has no quorum, and .* lost their files/);
+    assert.match(said, /snapshot of each now.*restore the most up-to-date/);
     assert.doesNotMatch(said, /recover/);
   }
   assert.match(outcome(seeing(lost, member())), /^wait.*etcdutl recover/);
+  const leaderless = member({ hasQuorum: false, isSick: true, sickCauses: ['no-leader'] });
+  assert.match(outcome(seeing(leaderless, silent)), /^wait.*etcdutl recover/);
 });
 
 test('does not choose between two clusters', () => {

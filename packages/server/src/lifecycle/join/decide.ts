@@ -326,7 +326,10 @@ function noQuorum(seen: Observation, { urls, standing }: RunningPeer): string {
     .filter(isRunning)
     .filter((peer) => peer.standing.clusterId === standing.clusterId);
   if (running.every((peer) => peer.standing.sickCauses?.includes('files-lost')))
-    return `${problem}, and the member there has lost its files. Keep it running, and start any other members. If their data is lost too, follow the advice in its log`;
+    return (
+      `${problem}, and its running members have lost their files. They may hold the last copy, so save a snapshot of each now. ` +
+      'Then start the other members; if their data is lost, restore the most up-to-date snapshot. "etcdctl doctor" compares the members'
+    );
   const holder = formerIdentities(seen, standing.members).find(({ id }) => id === standing.waitsForHolder);
   if (holder !== undefined && seen.unusable === undefined)
     return `${problem}, and this member has no data. ${lostHolderAdvice(holder, `the member at ${urls}`)}`;
