@@ -47,7 +47,7 @@ With these, or with a workload's name in place of a section, results are printed
                             such as '^keys: KV/Range.*JSON'
   BENCH_HISTORIES           Seeds or names of the store histories
                             (survivors,objects,growing,burst,late-burst,rare-burst,reader,1,2,3)
-  BENCH_MEGABYTES           Their live data (100,1000)
+  BENCH_MEGABYTES           Their live data, separated by commas (100)
   BENCH_PERIODS             Their number of compactions (6)
   BENCH_INCIDENT_SECONDS    Length of a fault in incidents (20), whose workloads are
                             ${Object.keys(incidents).join(', ')}

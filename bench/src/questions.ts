@@ -86,7 +86,8 @@ aborted if a read is stale, or a put is lost or applied twice. A frozen process 
 surviving member starts 50 puts a second, and keeps five leases of 5 s alive. A member that is cut off reaches neither its peers nor the bucket. If only the link
 between the two fails, the leader goes on, and the follower's clients must move to it. The rolling restart stops each member twice with SIGTERM, as soon as \`/readyz\` succeeds on the previous one.
 Its clients have all endpoints and a 5 s deadline; Go's send 100 requests a second, and Quorate's 50. For the throughput, 64 Go clients put 256 bytes.
-Three pairs take six turns of 0.7 s each, and a relative figure is the median of the turns' ratios. CPU time is the sum over the members.`,
+After 60 000 puts each, three pairs take 30 turns of 0.7 s, and a relative figure is the median of the turns' ratios. CPU time is the sum over the members.
+Five of the rounds had only six turns after 30 000 puts, so their members were less warm and their ratios are less precise.`,
     layout: 'figures',
     ratios: 'none',
     figures: [['witness', /./]],
@@ -169,8 +170,8 @@ A follower restarts, and a leader change lasts from the leader's SIGKILL until b
 values of 100 B to 100 KiB, and may have busy keys, leases, deleted prefixes, bursts of larger values and a stalled snapshot download; \`bench/results.json\` describes each. The quota counts Go etcd's whole file.
 The longest commit is the upper bound of its histogram bucket. "Growing" can start a defragmentation, whose CPU time is included.
 A run fails unless all systems end with the same hash, and every page of Quorate's file is either used or free.
-Each history was run by itself, once or twice, with Quorate first. Other work kept both cores busy, so the longest commit says little, and CPU times vary by a tenth.
-The size of 1000 MB was last measured on 0.9: there, "growing" reached 3285 MiB and took 88 % of a core at 50 writes/s, against Go etcd's 2545 MiB and 14 %.`,
+At 1000 MB, only "growing" was run, and only once (\`BENCH_HISTORIES=growing BENCH_MEGABYTES=1000\`). It reached 3285 MiB, and then took 109 % of a core at 50 writes/s,
+against Go etcd's 2554 MiB and 14 %. Release 0.9 reached 3135 MiB and took 109 %, and 0.8 reached 3425 MiB and took 113 %.`,
     layout: 'workloads',
     ratios: 'none',
     figures: [['histories', /./]],

@@ -5,8 +5,9 @@ import { median } from '../statistics.ts';
 import type { Figure } from '../workload.ts';
 
 const JOB: Job = { operation: 'put', connections: 6, clients: 64, valueBytes: 256, keys: 10_000 };
-const WARM_UP_REQUESTS = 30_000;
-const TURNS = 6;
+const WARM_UP_REQUESTS = 60_000;
+/** Over only a few turns, even two pairs with the same flags differ by a tenth. */
+const TURNS = 30;
 /** The length of a turn, as a share of `--seconds`. */
 const TURN_SHARE = 0.35;
 const MEASURES = [

@@ -22,7 +22,7 @@ import { post, withClient } from './large-store.ts';
 
 const {
   BENCH_HISTORIES = 'survivors,objects,growing,burst,late-burst,rare-burst,reader,1,2,3',
-  BENCH_MEGABYTES = '100,1000',
+  BENCH_MEGABYTES = '100',
   BENCH_PERIODS = '6',
 } = process.env;
 const PERIODS = Number(BENCH_PERIODS);
