@@ -87,7 +87,7 @@ surviving member starts 50 puts a second, and keeps five leases of 5 s alive. A 
 between the two fails, the leader goes on, and the follower's clients must move to it. The rolling restart stops each member twice with SIGTERM, as soon as \`/readyz\` succeeds on the previous one.
 Its clients have all endpoints and a 5 s deadline; Go's send 100 requests a second, and Quorate's 50. For the throughput, 64 Go clients put 256 bytes.
 After 60 000 puts each, three pairs take 30 turns of 0.7 s, and a relative figure is the median of the turns' ratios. CPU time is the sum over the members.
-Five of the rounds had only six turns after 30 000 puts, so their members were less warm and their ratios are less precise.`,
+On 0.10, five of the ten rounds had only six turns after 30 000 puts. The healthy pair's relative throughput was 83 % in those, and 94 % in the others.`,
     layout: 'figures',
     ratios: 'none',
     figures: [['witness', /./]],
@@ -170,8 +170,9 @@ A follower restarts, and a leader change lasts from the leader's SIGKILL until b
 values of 100 B to 100 KiB, and may have busy keys, leases, deleted prefixes, bursts of larger values and a stalled snapshot download; \`bench/results.json\` describes each. The quota counts Go etcd's whole file.
 The longest commit is the upper bound of its histogram bucket. "Growing" can start a defragmentation, whose CPU time is included.
 A run fails unless all systems end with the same hash, and every page of Quorate's file is either used or free.
-At 1000 MB, only "growing" was run, and only once (\`BENCH_HISTORIES=growing BENCH_MEGABYTES=1000\`). It reached 3285 MiB, and then took 109 % of a core at 50 writes/s,
-against Go etcd's 2554 MiB and 14 %. Release 0.9 reached 3135 MiB and took 109 %, and 0.8 reached 3425 MiB and took 113 %.`,
+At 1000 MB, only "growing" was run, and for one round (\`BENCH_HISTORIES=growing BENCH_MEGABYTES=1000\`, \`--rounds 1\`). It reached 3285 MiB, and then took 109 % of a core at 50 writes/s,
+against Go etcd's 2554 MiB and 14 %. Release 0.8 reached 3425 MiB and took 113 %. Release 0.9 took 109 %, and reached 3135 MiB because it
+defragmented before the end; another run of it reached 3285 MiB.`,
     layout: 'workloads',
     ratios: 'none',
     figures: [['histories', /./]],
