@@ -92,7 +92,7 @@ api_report() { node scripts/check/api-report.mjs --check; }
 # Builds each release from this repository's history, for the tests of upgrades and of old archives.
 previous_release() {
   local release commit directory
-  for release in 0.1=8ac4e0c 0.2=64801a1 0.3=e3b7ef52 0.4=49c99874 0.5=07e4b2b2 0.6=84c860e3 0.7=f743aa91 0.8=ff22cff3 0.9=d83db770; do
+  for release in 0.1=8ac4e0c 0.2=64801a1 0.3=e3b7ef52 0.4=49c99874 0.5=07e4b2b2 0.6=84c860e3 0.7=f743aa91 0.8=ff22cff3 0.9=d83db770 0.10=4a2b3fd3; do
     commit=${release#*=} directory=$tools/quorate-${release%=*}
     [ "$(cat "$directory/.built" 2>/dev/null)" != "$commit" ] || continue
     git cat-file -e "$commit" || skip "this clone lacks the history of ${release%=*}"
@@ -252,7 +252,7 @@ trial() {
 # Adds the packages' tests to the releases that have some to run. This rebuilds them, so no other step may be using them.
 released_test_files() {
   local release
-  for release in "$tools"/quorate-0.{4,5,6,7,8,9}; do
+  for release in "$tools"/quorate-0.{4,5,6,7,8,9,10}; do
     [ ! -e "$release/.tests" ] || continue
     git archive "$(cat "$release/.built")" | tar -x -m -C "$release" --wildcards 'packages/*.test.ts'
     (cd "$release" && npm run --silent build)

@@ -27,7 +27,7 @@ export const GO_RELEASES = ['3.5.5', '3.5.37', '3.6.0', '3.6.18'];
 export const goRelease = (version: string): string => tool('go-releases', version, 'etcd');
 
 /** Oldest first. The step `previous_release` names their commits. */
-export const RELEASES = ['0.1', '0.2', '0.3', '0.4', '0.5', '0.6', '0.7', '0.8', '0.9'] as const;
+export const RELEASES = ['0.1', '0.2', '0.3', '0.4', '0.5', '0.6', '0.7', '0.8', '0.9', '0.10'] as const;
 export type Release = (typeof RELEASES)[number];
 export const LAST_RELEASE = RELEASES.at(-1) as Release;
 
