@@ -44,7 +44,7 @@ test('login works on a learner, through an election and without a quorum', async
 });
 
 for (const kind of ['simple', 'jwt']) {
-  test(`a watch outlives its password only if a quorum confirmed the login: ${kind}`, async (t) => {
+  test(`a watch ends with its password, also if its login had no quorum: ${kind}`, async (t) => {
     const key = join(directory.path, 'watch-key');
     writeFileSync(key, 'a shared secret');
     const tokens = kind === 'jwt' ? `jwt,sign-method=HS256,priv-key=${key},ttl=1h` : kind;
@@ -68,8 +68,7 @@ for (const kind of ['simple', 'jwt']) {
 
     await root.call(Auth.UserChangePassword, { name: 'root', password: 'new' });
     await (await root.login('root', 'new')).put('k');
-    assert.equal((await confirmed.next()).events.length, 1);
-    assert.match((await unconfirmed.next()).cancelReason, INVALID_TOKEN);
+    for (const watch of [confirmed, unconfirmed]) await assert.rejects(watch.next(), /password has changed/);
   });
 }
 

@@ -163,13 +163,13 @@ test('revoking a permission cancels the watches that needed it, and only those',
   const stream = bob.watch({ ...prefix('ann/'), watchId: 1 });
   stream.send({ createRequest: WatchCreateRequest.create({ ...prefix('bob/'), watchId: 2 }) });
   assert.deepEqual([(await stream.next()).canceled, (await stream.next()).canceled], [false, false]);
-  await root.call(Auth.UserChangePassword, { name: 'bob', password: passwordOf('bob2') });
   await root.call(Auth.UserRevokeRole, { name: 'bob', role: 'ann' });
   await root.put('ann/after');
   await root.put('bob/after');
   const [cancel, event] = [await stream.next(), await stream.next()];
   assert.deepEqual([cancel.watchId, cancel.canceled, event.watchId, event.events.length], [1, true, 2, 1]);
   assert.match(cancel.cancelReason, DENIED);
+  await root.call(Auth.UserChangePassword, { name: 'bob', password: passwordOf('bob2') });
   await assert.rejects(bob.has('bob/after'), INVALID_TOKEN);
   await assert.rejects(anonymous.login('bob'), /invalid user ID or password/);
 });

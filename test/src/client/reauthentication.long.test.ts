@@ -1,4 +1,4 @@
-// Setting a password invalidates the user's tokens, which stands in for their expiry.
+// Disabling auth or setting a password invalidates tokens, which stands in for their expiry.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { PermissionType } from '@quorate/client';
@@ -36,7 +36,8 @@ onEveryServer({ size: 3, args: ['--bcrypt-cost=4', '--election-timeout=2000'] },
       () => etcd.watchKey('b').ready,
       () => etcd.withLock('lock', () => {}),
     ]) {
-      await etcd.auth.userChangePassword('root', root.password);
+      await etcd.auth.disable();
+      await etcd.auth.enable();
       await request();
     }
     assert.equal((await etcd.entry('b'))?.version, 1);

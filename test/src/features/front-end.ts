@@ -46,7 +46,7 @@ export class FrontEnd {
   #login: Promise<{ token: string }> | undefined;
   #isClosed = false;
 
-  constructor(protocol: Protocol, url: string, { tls, user }: Deployment) {
+  constructor(protocol: Protocol, url: string, { tls, user }: Pick<Deployment, 'tls' | 'user'>) {
     this.protocol = protocol;
     this.#url = new URL(url);
     this.#tls = url.startsWith('https:') ? tls : undefined;

@@ -83,7 +83,7 @@ export const ERROR_TABLE: readonly TextRow[] = [
   // Not marked as a rejection, because Go etcd can apply the write that crosses the quota and still report the error.
   { kind: 'storeFull', reasons: ['noSpace'] },
   { kind: 'prefixFull', isRejection: true, reasons: ['prefixQuotaExceeded'] },
-  { kind: 'staleToken', reasons: ['invalidAuthToken', 'authOldRevision', 'userEmpty'] },
+  { kind: 'staleToken', reasons: ['invalidAuthToken', 'authOldRevision', 'userEmpty'], texts: ["the user's password has changed"] },
   { kind: 'historyLost', reasons: ['compacted'], texts: [ROLLED_BACK] },
   { kind: 'tooLarge', texts: [/^grpc: .*message .*larger than max/] },
   {

@@ -37,6 +37,8 @@ export class V2Call implements Caller {
   authError: EtcdError | undefined;
   isAuthorized = false;
   login: Caller['login'];
+  /** The hash that the v2 password of the request has matched. */
+  passwordHash: string | undefined;
   /** The size of the body that was read. */
   bodyBytes = 0;
   /** Whether the request has been charged to the memory limit for waiting requests, so that it is not charged twice. */

@@ -74,6 +74,8 @@ export class V2Policy {
     if (!state.enabled) return undefined;
     if (call.authError !== undefined) return insufficientCredentials;
     const username = call.identity?.username;
+    if (call.passwordHash !== undefined && call.passwordHash !== state.user(username ?? '')?.password)
+      return insufficientCredentials;
     const isAllowed =
       call.permission === 'key'
         ? state.mayAccess(username, call.rest, call.access, call.keyRequest?.recursive === true)
@@ -158,7 +160,10 @@ export class V2Policy {
 
   #concludePassword(call: V2Call, username: string | undefined, decide: Decision): void {
     if (username === undefined) call.authError = errors.authFailed;
-    else call.identity = { username, authRevision: 0, proof: 'password' };
+    else {
+      call.identity = { username, authRevision: 0, proof: 'password' };
+      call.passwordHash = this.#state.user(username)?.password;
+    }
     conclude(call, this.check(call), decide);
   }
 

@@ -52,13 +52,35 @@ test('v2 auth', async (t) => {
     await expect(401, 'GET /v2/auth/users', undefined, basic('../../1/app/user:pw'));
   });
 
-  await t.test('a watch that lost its permission gets an error instead of the event', async () => {
+  await t.test('a watch ends with its password, but not with another change of its user', async () => {
+    const user = (status: number, fields: object) =>
+      expect(status, 'PUT /v2/auth/users/ann', { user: 'ann', ...fields }, root);
+    await user(200, { password: 'old', roles: ['app'] });
+    const watch = (query: string) => send(`GET /v2/keys/app/${query}`, undefined, basic('ann:old'));
+    const [kept, poll, stream] = [
+      await watch('kept?wait=true'),
+      await watch('k?wait=true'),
+      await watch('k?wait=true&stream=true'),
+    ];
+    await user(200, { grant: ['guest'] });
+    await expect(201, 'PUT /v2/keys/app/kept?value=seen', undefined, root);
+    assert.match(await kept.text(), /seen/);
+    await user(200, { password: 'new' });
+    await expect(200, 'PUT /v2/keys/app/k?value=secret', undefined, root);
+    assert.equal(await poll.text(), '');
+    assert.equal(JSON.parse(await stream.text()).errorCode, 110);
+    const again = `GET /v2/keys/app/k?wait=true&waitIndex=${Number(poll.headers.get('x-etcd-index')) + 1}`;
+    await expect(401, again, undefined, basic('ann:old'));
+    assert.match(await expect(200, again, undefined, basic('ann:new')), /secret/);
+  });
+
+  await t.test('a watch that lost its permission does not get the event', async () => {
     const watch = await send('GET /v2/keys/app/k?wait=true&stream=true', undefined, app);
     assert.equal(watch.status, 200);
     await role(200, 'app', { revoke: both('/app/*') });
     await expect(200, 'PUT /v2/keys/app/k?value=hidden', undefined, root);
-    for (const response of [watch, earlyWatch])
-      assert.equal(JSON.parse(await response.text()).errorCode, 110);
+    assert.equal(JSON.parse(await watch.text()).errorCode, 110);
+    assert.equal(await earlyWatch.text(), '');
   });
 
   await t.test('concurrent grants are all kept', async () => {

@@ -53,7 +53,7 @@ class Delivery {
 
 const deliveries = new WeakMap<V2Needs, Delivery>();
 
-/** Returns an error if the client has lost permission to read the watched key. */
+/** Returns an error if the client may no longer read the watched key, or its password has changed. */
 type Recheck = () => EtcdError | undefined;
 
 /** Streams the watcher's events until it ends or the client disconnects. */
@@ -160,12 +160,20 @@ class WatchResponse implements WatcherSource {
       const event = this.#watcher.take();
       if (event === undefined) break;
       const denial = this.#recheck();
-      if (denial !== undefined) this.end(keyErrorOf(denial));
+      if (denial !== undefined) this.#deny(denial);
       else if (!this.#writer.write(this.#delivery.lineOf(event, this.#watcher.buffered > 0)))
         this.#blocked = true;
     }
     if (this.#finished || this.#blocked || !this.#watcher.ended || this.#watcher.buffered > 0) return;
     this.end(this.#watcher.error);
+  }
+
+  /**
+   * The status 200 has been sent. Clients take any body of a long poll for an event, and Go's panics on an error there. After an
+   * empty body they ask again, and then get the event or the status 401.
+   */
+  #deny(denial: EtcdError): void {
+    this.end(this.#call.keyRequest?.stream === true ? keyErrorOf(denial) : undefined);
   }
 
   end(error: V2Error | undefined): void {

@@ -107,14 +107,16 @@ test('a user may read only its own record and roles, and root may read all', () 
   );
 });
 
-test('an open watch outlives its password, unless its login had no quorum', () => {
+test('an open watch ends with its password, and a certificate has none', () => {
   const auth = setUp();
   const ann = auth.identity('ann');
   const check = (key: string): Denial[] =>
-    [ann, { ...ann, isLocal: true }, undefined].map((who) =>
+    [ann, { ...ann, proof: 'certificate' as const }, undefined].map((who) =>
       auth.access.checkOpenWatch(who, utf8Bytes(key), emptyBytes),
     );
   assert.deepEqual(check('write'), [permissionDenied, permissionDenied, userEmpty]);
+  auth.setPassword('root', 'new');
+  assert.deepEqual(check('read'), [undefined, undefined, userEmpty]);
   auth.setPassword('ann', 'new');
-  assert.deepEqual(check('read'), [undefined, invalidAuthToken, userEmpty]);
+  assert.deepEqual(check('read'), [invalidAuthToken, undefined, userEmpty]);
 });

@@ -142,17 +142,14 @@ export class AccessControl {
   }
 
   /**
-   * Rechecks an open watch. Only permissions count, so that a password change does not interrupt it. The exception is a login
-   * that was made without a quorum: otherwise an old password could open a lasting watch on a partitioned member.
+   * Rechecks an open watch, which outlives its token and unrelated auth changes. The error is `invalidAuthToken` only if the
+   * user still has the permission, but another password.
    */
   checkOpenWatch(who: Identity | undefined, key: Uint8Array, rangeEnd: Uint8Array): Denial {
     if (!this.enabled) return undefined;
     if (who === undefined) return errors.userEmpty;
-    const denial = who.isLocal === true ? this.checkUser(who) : undefined;
-    return (
-      denial ??
-      this.#rules.range({ username: who.username, authRevision: this.revision }, 'read', key, rangeEnd)
-    );
+    const requester = { username: who.username, authRevision: this.revision };
+    return this.#rules.range(requester, 'read', key, rangeEnd) ?? this.checkUser(who);
   }
 
   checkPut(who: Identity | undefined, request: PutRequest): Denial {

@@ -26,7 +26,7 @@ const login = ({ access }: TestAuth, name = 'ann', hasLeader?: boolean[]): Promi
 async function whoIs({ access }: TestAuth, token: string): Promise<string | Error | undefined> {
   const who = await access.identify(token, 'certified');
   if (who instanceof Error) return who;
-  return access.checkUser(who) ?? `${who?.username} ${who?.proof}${who?.isLocal ? ' local' : ''}`;
+  return access.checkUser(who) ?? `${who?.username} ${who?.proof}`;
 }
 
 for (const [kind, settings] of Object.entries({ 'simple token': {}, JWT })) {
@@ -83,9 +83,11 @@ for (const [kind, settings] of Object.entries({ 'simple token': {}, JWT })) {
   test(`a ${kind} is issued locally only without a leader`, async () => {
     const auth = new TestAuth(settings).enable();
     const { appliedIndex } = auth;
-    assert.equal(await whoIs(auth, await login(auth, 'ann', [false])), 'ann token local');
     auth.readErrors.push(timeout);
-    assert.equal(await whoIs(auth, await login(auth, 'ann', [true, false, false])), 'ann token local');
+    assert.equal(await whoIs(auth, await login(auth, 'ann', [false])), 'ann token');
+    assert.equal(auth.readErrors.length, 1, 'it asked for no read index');
+    assert.equal(await whoIs(auth, await login(auth, 'ann', [true, false, false])), 'ann token');
+    assert.equal(auth.readErrors.length, 0);
     auth.readErrors.push(timeout, errors.stopped);
     await assert.rejects(login(auth, 'ann', []), timeout);
     await assert.rejects(login(auth, 'ann', [true, false]), errors.stopped);

@@ -13,7 +13,7 @@ import { loginIndexOf, randomTokenPrefix, type SimpleTokens } from './simple-tok
 export interface Identity extends Requester {
   /** An outdated token is a JWT issued before the latest auth change. As in etcd, it gives no access to keys. */
   readonly proof: 'password' | 'token' | 'outdated token' | 'certificate';
-  /** The login had no quorum, so its password may have been replaced already. */
+  /** @deprecated It is never set, because every login now ends with its password. */
   readonly isLocal?: boolean | undefined;
 }
 
@@ -167,12 +167,11 @@ export class Authenticator {
     return { password: given.password, hashedPassword };
   }
 
-  #fromSession(session: Pick<Identity, 'username' | 'authRevision' | 'isLocal'> | undefined): Identified {
+  #fromSession(session: Requester | undefined): Identified {
     if (session === undefined || !this.#store.hasSamePasswordSince(session.username, session.authRevision)) {
       return errors.invalidAuthToken;
     }
-    const { username, isLocal } = session;
-    return { username, authRevision: this.#store.revision, proof: 'token', isLocal };
+    return { username: session.username, authRevision: this.#store.revision, proof: 'token' };
   }
 
   /**
@@ -187,14 +186,14 @@ export class Authenticator {
     );
   }
 
-  #fromAppliedClaims({ username, authRevision, passwordDigest, isLocal }: JwtLogin): Identified {
+  #fromAppliedClaims({ username, authRevision, passwordDigest }: JwtLogin): Identified {
     const { revision } = this.#store;
     if (
       authRevision > revision ||
       (passwordDigest !== undefined && passwordDigest !== this.#passwordDigest(username))
     )
       return errors.invalidAuthToken;
-    return { username, authRevision, proof: authRevision < revision ? 'outdated token' : 'token', isLocal };
+    return { username, authRevision, proof: authRevision < revision ? 'outdated token' : 'token' };
   }
 
   /** The digest reveals nothing about the password, because it does not reveal the hash's salt. */
@@ -252,10 +251,10 @@ export class Authenticator {
   async #loginLocally(username: string, password: string, request?: Cancellable): Promise<string> {
     const { tokens, random } = this.#options;
     const { authRevision } = await this.#verifyLocally(username, password, request);
-    if (tokens instanceof JwtTokens) return this.#sign(tokens, { username, authRevision, isLocal: true });
+    if (tokens instanceof JwtTokens) return this.#sign(tokens, { username, authRevision });
     // Other members refuse a token of index 0 at once, and the client logs in again.
     const token = `${randomTokenPrefix(random)}.0`;
-    tokens.add(token, username, authRevision, { isLocal: true });
+    tokens.add(token, username, authRevision);
     return token;
   }
 

@@ -19,8 +19,6 @@ export interface JwtLogin extends Requester {
    * were migrated from etcd 3.4 hold different hashes of the same password.
    */
   readonly passwordDigest?: string | undefined;
-  /** Issued without a quorum; the claim `local`. */
-  readonly isLocal?: boolean | undefined;
 }
 
 interface Claims extends JwtLogin {
@@ -54,14 +52,14 @@ export class JwtTokens {
   }
 
   /** @throws EtcdError if this member has no private key */
-  async sign({ username, authRevision, passwordDigest, isLocal }: JwtLogin): Promise<string> {
+  async sign({ username, authRevision, passwordDigest }: JwtLogin): Promise<string> {
     this.#reloadKeys();
     const { signing } = this.#keys;
     if (signing === undefined) throw verifyOnly;
     const { SignJWT } = await import('jose');
     const exp = Math.floor((this.#clock.wallMs() + this.#settings.ttlMs) / 1000);
     const login = passwordDigest && `${Math.floor(this.#clock.wallMs())}.${passwordDigest}`;
-    return new SignJWT({ exp, local: isLocal, login, revision: authRevision, username })
+    return new SignJWT({ exp, login, revision: authRevision, username })
       .setProtectedHeader({ alg: this.#settings.signMethod, typ: 'JWT' })
       .sign(signing);
   }
@@ -94,7 +92,7 @@ export class JwtTokens {
       algorithms: [this.#settings.signMethod],
       currentDate: new Date(this.#clock.wallMs()),
     });
-    const { username, revision, local, login, exp = Number.POSITIVE_INFINITY } = payload;
+    const { username, revision, login, exp = Number.POSITIVE_INFINITY } = payload;
     if (keys !== this.#keys || typeof username !== 'string' || username === '' || !isRevision(revision)) {
       return errors.invalidAuthToken;
     }
@@ -104,7 +102,6 @@ export class JwtTokens {
       username,
       authRevision: revision,
       passwordDigest,
-      isLocal: local === true,
       expiresWallMs: exp * 1000,
     };
     if (this.#verified.size >= MAX_CACHED_JWTS) this.#verified.clear();

@@ -13,8 +13,6 @@ interface Session {
   readonly username: string;
   /** The auth revision at login. */
   readonly authRevision: number;
-  /** Issued without a quorum. */
-  readonly isLocal: boolean;
 }
 
 /** A token's length and its characters. */
@@ -37,14 +35,12 @@ class TokenTable {
   readonly index = new RowIndex(tokenWords.length);
   readonly usernames = new NameColumn();
   readonly authRevisions = new Column(Float64Array);
-  readonly isLocal = new Column(Uint8Array);
   readonly expiries = new Deadlines();
 
   sessionAt(row: number): Session {
     return {
       username: this.usernames.get(row) as string,
       authRevision: this.authRevisions.get(row),
-      isLocal: this.isLocal.get(row) === 1,
     };
   }
 }
@@ -59,10 +55,9 @@ export class SimpleTokens {
     this.#ttlMs = ttlMs;
   }
 
-  add(token: string, username: string, authRevision: number, { isLocal = false } = {}): void {
+  add(token: string, username: string, authRevision: number): void {
     const words = wordsOf(token);
-    if (words !== undefined)
-      this.#put(words, { username, authRevision, isLocal }, this.#clock.nowMs() + this.#ttlMs);
+    if (words !== undefined) this.#put(words, { username, authRevision }, this.#clock.nowMs() + this.#ttlMs);
   }
 
   /** Undefined if the token is unknown or has expired. */
@@ -91,7 +86,7 @@ export class SimpleTokens {
 
   /** A new token replaces an expired one or, in a full table, the least recently used. */
   #put(words: Int32Array, session: Session, expiresMs: number): void {
-    const { index, usernames, authRevisions, isLocal, expiries } = this.#table;
+    const { index, usernames, authRevisions, expiries } = this.#table;
     let row = index.find(words);
     if (row === NO_ROW) {
       const replaced =
@@ -101,7 +96,6 @@ export class SimpleTokens {
     }
     usernames.set(row, session.username);
     authRevisions.set(row, session.authRevision);
-    isLocal.set(row, Number(session.isLocal));
     expiries.set(row, expiresMs);
   }
 }

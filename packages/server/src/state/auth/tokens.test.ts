@@ -48,9 +48,9 @@ test('only the exact text of a simple token is accepted, also after it was inher
   const [before, tokens] = [new SimpleTokens(clock, TTL_MS), new SimpleTokens(clock, TTL_MS)];
   const token = `abcdefghijklmnop.${Number.MAX_SAFE_INTEGER}`;
   before.add('other', 'bob', 1);
-  before.add(token, 'ann', 7, { isLocal: true });
+  before.add(token, 'ann', 7);
   tokens.inherit(before);
-  assert.deepEqual(tokens.use(token), { ...ANN, isLocal: true });
+  assert.deepEqual(tokens.use(token), ANN);
   for (const text of ['', `${token}\0`, token.repeat(2), token.slice(0, -1), token.replace('a', '\u0161')])
     assert.equal(tokens.use(text), undefined);
 });

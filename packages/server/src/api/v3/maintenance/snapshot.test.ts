@@ -3,10 +3,11 @@ import { test } from 'node:test';
 import { errors, systemClock } from '@quorate/base';
 import { type SnapshotRequest, type SnapshotResponse, services } from '@quorate/proto';
 import { GrpcRouter } from '@quorate/wire';
-import { maxSnapshots, snapshotStallMs } from '../limits.ts';
+import { maxSnapshots, snapshotChunkBytes, snapshotStallMs } from '../limits.ts';
 import { registerV3 } from '../register.ts';
 import { FakeStream } from '../testing/fake-calls.ts';
 import { createMemoryMember, testWorld } from '../testing/memory-member.ts';
+import { startApi } from '../testing/test-api.ts';
 
 test('a stalled snapshot download is eventually replaced by a new one', async () => {
   const member = await createMemoryMember();
@@ -32,4 +33,19 @@ test('a stalled snapshot download is eventually replaced by a new one', async ()
   assert.equal(stuck[1]?.status, undefined, 'one that is taken slowly goes on');
   stuck[1]?.cancel();
   await member.stop();
+});
+
+test('a snapshot download ends when its user loses the root role', async (t) => {
+  const { router, auth, put } = await startApi(t);
+  await put(['k'.repeat(2 * snapshotChunkBytes)]);
+  auth.enable().apply('authUserGrantRole', { user: 'ann', role: 'root' });
+  const stream = new FakeStream(router, services.Maintenance.Snapshot, { ':certificate': 'ann' });
+  stream.highWaterBytes = 1;
+  stream.write({});
+  await stream.until((received) => received.length === 1);
+  auth.apply('authUserRevokeRole', { name: 'ann', role: 'root' });
+  stream.highWaterBytes = Number.POSITIVE_INFINITY;
+  stream.drain();
+  assert.equal((await stream.ended()).message, errors.permissionDenied.message);
+  assert.equal(stream.received.length, 1);
 });

@@ -96,17 +96,20 @@ class SnapshotStream implements LeaderBound {
     );
     const snapshot = await openMaintenanceSnapshot(member, { member, clock: options.clock, isAllowed });
     try {
-      await this.#copy(snapshot);
+      await this.#copy(snapshot, caller);
     } finally {
       snapshot.close();
     }
   }
 
-  async #copy(snapshot: MaintenanceSnapshot): Promise<void> {
+  async #copy(snapshot: MaintenanceSnapshot, caller: Caller): Promise<void> {
     let remaining = snapshot.sizeBytes;
     while (remaining > 0 && !this.#ended) {
       const blob = await snapshot.read(Math.min(snapshotChunkBytes, remaining));
       if (blob.length === 0) throw errors.stopped; // the store was closed under the stream
+      // The file can include writes that were made after the download began.
+      const denial = this.#context.auth.checkAdmin(caller.identity);
+      if (denial !== undefined) throw denial;
       remaining -= blob.length;
       await this.#send(remaining, blob, snapshot.version);
     }

@@ -1,12 +1,18 @@
 // The permissions of one Watch stream: checked when a watcher is created, and again after every change of users or roles.
 
-import { type EtcdError, GrpcCode, keyFromLatin1 } from '@quorate/base';
+import { EtcdError, errors, GrpcCode, keyFromLatin1 } from '@quorate/base';
 import { ExactWatchCreateRequest, ExactWatchRequest } from '@quorate/proto';
 import type { ServerStream } from '@quorate/wire';
 import { usualRequestBytes } from '../../../member/admission/limits.ts';
 import type { StreamAccess } from '../../dispatch/stream-access.ts';
 import { enumName } from '../../dispatch/subjects.ts';
 import type { V3Context } from '../context.ts';
+
+/** Unavailable, because clients then log in again and resume the whole stream, whereas Go's abandons a cancelled watch. */
+const passwordChanged = new EtcdError(
+  GrpcCode.Unavailable,
+  "etcdserver: the user's password has changed; log in again and resume the watch",
+);
 
 /** A watcher's range as latin-1 strings, which keep no network buffer alive. */
 export interface WatchedRange {
@@ -21,6 +27,7 @@ export interface GuardedWatches {
   create(request: ExactWatchCreateRequest): void;
   refuse(cancelReason: string): void;
   cancel(id: bigint, cancelReason: string): void;
+  abort(error: EtcdError): void;
   /** `isWaiting` has become false. */
   resume(): void;
 }
@@ -102,6 +109,10 @@ export class WatchAccess {
         0,
         denial,
       );
+      if (denial === errors.invalidAuthToken) {
+        this.#watches.abort(passwordChanged);
+        return;
+      }
       this.#watches.cancel(watched.id, cancelReasonOf(denial));
     }
   }
