@@ -29,7 +29,8 @@ export class EntryPasswords {
   prepare(data: Uint8Array, index: number): boolean {
     if (data[0] !== HEADER_TAG_BYTE) return true;
     if (this.#prepared?.index === index) return this.#prepared.isSettled;
-    const request = passwordRequestOf(data);
+    const entry = decodeAuthEntry(data);
+    const request = entry?.authUserAdd ?? entry?.authUserChangePassword;
     if (request === undefined || !this.#needsHashing(request)) return true;
     const prepared = { index, isSettled: false };
     this.#prepared = prepared;
@@ -67,10 +68,10 @@ export class EntryPasswords {
   }
 }
 
-function passwordRequestOf(data: Uint8Array): PasswordRequest | undefined {
+/** Decodes only entries that may hold an auth request, so it costs other writes nothing. */
+export function decodeAuthEntry(data: Uint8Array): InternalRaftRequest | undefined {
   try {
-    const { authUserAdd, authUserChangePassword } = InternalRaftRequest.decode(data);
-    return authUserAdd ?? authUserChangePassword;
+    return data[0] === HEADER_TAG_BYTE ? InternalRaftRequest.decode(data) : undefined;
   } catch {
     // Apply reports an entry that cannot be decoded.
     return undefined;

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededRandom, systemClock } from '@quorate/base';
-import { RECORD_HEADER_BYTES, readRecords, splitRun } from '../format/records.ts';
+import { InternalRaftRequest, RequestHeader } from '@quorate/proto';
+import { RECORD_HEADER_BYTES, readRecords, splitRun, writeRecord } from '../format/records.ts';
 import { CLOCK_TOLERANCE_MS, OBJECT_BYTES } from '../limits.ts';
 import { EntryBuffer } from './entry-buffer.ts';
 
@@ -51,5 +52,25 @@ test('a batch ends at the size of an object or at a lost entry, and its time goe
   ] as const) {
     buffer.release(index);
     assert.equal(buffer.sizeBytes, segments * segmentBytes);
+  }
+});
+
+test('a login is archived without its secrets, under the fingerprint of the whole entry', () => {
+  const random = seededRandom(2);
+  for (let round = 0; round < 200; round++) {
+    const header = RequestHeader.create({ ID: BigInt(random.nextUint32() + 1) });
+    const authenticate = { name: 'root', password: 'secret', simpleToken: `secret${random.nextUint32()}` };
+    const data = InternalRaftRequest.encode(InternalRaftRequest.create({ header, authenticate }));
+    const entry = { type: 0 as const, term: 1, index: 1, data };
+    const buffer = new EntryBuffer(systemClock);
+    buffer.add(entry, 1);
+    const after = { index: 0, fingerprint: 0 };
+    const bytes = Buffer.concat(buffer.after(0)!.records);
+    assert.ok(!bytes.includes('secret'));
+    const archived = InternalRaftRequest.decode(readRecords({ after, bytes })[0]!.data);
+    assert.deepEqual([archived.header?.ID, archived.authenticate?.name], [header.ID, 'root']);
+    const whole = Buffer.alloc(RECORD_HEADER_BYTES + data.length);
+    writeRecord(whole, 0, entry, 1, 0);
+    assert.equal(buffer.pointAt(1)?.fingerprint, splitRun({ after, bytes: whole }, 1).after.fingerprint);
   }
 });

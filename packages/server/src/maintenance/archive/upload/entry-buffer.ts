@@ -3,6 +3,7 @@ import type { Clock } from '@quorate/base';
 import type { Entry } from '@quorate/raft';
 import { type Point, RECORD_HEADER_BYTES, splitRun, writeRecord } from '../format/records.ts';
 import { BUFFER_BYTES, CLOCK_TOLERANCE_MS, OBJECT_BYTES, SEGMENT_BYTES, SPARE_SEGMENTS } from '../limits.ts';
+import { withoutToken } from './without-token.ts';
 
 interface Segment {
   readonly after: Point;
@@ -56,7 +57,8 @@ export class EntryBuffer {
   }
 
   /** Takes entries in order. @param revision the store's revision after the entry, or 0 if it is unknown */
-  add(entry: Entry, revision: number): void {
+  add(applied: Entry, revision: number): void {
+    const entry = withoutToken(applied);
     const sizeBytes = RECORD_HEADER_BYTES + entry.data.length;
     let segment = this.#segments[this.#segments.length - 1];
     if (segment === undefined || segment.length + sizeBytes > segment.bytes.length) {
