@@ -4,7 +4,13 @@ export { type ClientTlsSettings, clientTls } from './client-tls.ts';
 export { type ClientTlsOptions, connectTls, createTlsAgent } from './connect.ts';
 export { describeTlsError, TlsError, type TlsLogger } from './errors.ts';
 export { earliestExpiry, type FileStatus } from './files.ts';
-export { alternativeNames, commonName, matchesHost, verifiedCommonName } from './names.ts';
+export {
+  alternativeNames,
+  commonName,
+  hasClientOnlyCertificate,
+  matchesHost,
+  verifiedCommonName,
+} from './names.ts';
 export { isUsableCipherSuite, type ProtocolSettings, protocolOptions } from './protocol.ts';
 export { RejectedHandshake, rejectionLog } from './rejection-log.ts';
 export { selfSignedFiles } from './self-signed.ts';

@@ -19,15 +19,37 @@ export function commonName(certificate: X509Certificate): string {
   return lastCommonName(certificate.toLegacyObject()) ?? '';
 }
 
-const verifiedNames = new WeakMap<TLSSocket, string | undefined>();
+interface Verified {
+  readonly commonName: string | undefined;
+  readonly isOnlyClient: boolean;
+}
+
+/** The extended key usages `serverAuth` and `anyExtendedKeyUsage`. */
+const SERVER_USAGES = ['1.3.6.1.5.5.7.3.1', '2.5.29.37.0'];
+const verifiedPeers = new WeakMap<TLSSocket, Verified>();
+
+function verifiedPeer(socket: object): Verified | undefined {
+  if (!isTlsSocket(socket) || !socket.authorized) return undefined;
+  if (!verifiedPeers.has(socket) && !socket.destroyed) {
+    const certificate = socket.getPeerCertificate();
+    const { ext_key_usage: usages = SERVER_USAGES, subjectaltname: names = '' } = certificate;
+    const hasHost = /(^|, )(DNS|IP Address):/.test(names);
+    verifiedPeers.set(socket, {
+      commonName: lastCommonName(certificate),
+      isOnlyClient: !hasHost || !usages.some((usage) => SERVER_USAGES.includes(usage)),
+    });
+  }
+  return verifiedPeers.get(socket);
+}
 
 /** The common name of a socket's verified peer certificate; undefined without TLS, verification or a name. */
 export function verifiedCommonName(socket: object): string | undefined {
-  if (!isTlsSocket(socket) || !socket.authorized) return undefined;
-  if (!verifiedNames.has(socket) && !socket.destroyed) {
-    verifiedNames.set(socket, lastCommonName(socket.getPeerCertificate()));
-  }
-  return verifiedNames.get(socket);
+  return verifiedPeer(socket)?.commonName;
+}
+
+/** Whether a socket's verified peer certificate is one that no server can use, because of its usages or for lack of a host. */
+export function hasClientOnlyCertificate(socket: object): boolean {
+  return isTlsSocket(socket) && socket.authorized && verifiedPeer(socket)?.isOnlyClient !== false;
 }
 
 /** The DNS names and IP addresses among the subject alternative names. */

@@ -29,7 +29,7 @@ export { packetPadding } from './http1/packet-padding.ts';
 export { ResponseError, type ResponseEvents, ResponseReader } from './http1/response-reader.ts';
 export { DEFAULT_CLIENT_LIMITS, DEFAULT_LIMITS, isFragmented, type WireLimits } from './limits.ts';
 export { setPausableTimeout } from './pausable-timeout.ts';
-export { peerCommonName } from './peer-common-name.ts';
+export { isFromClientOnlyCertificate, peerCommonName } from './peer-common-name.ts';
 export { dropRequest, REQUEST_BUFFER_FULL, readBody } from './read-body.ts';
 export { createServer, type ServerOptions, type WireServer } from './server.ts';
 export * from './types.ts';

@@ -23,6 +23,8 @@ export interface PeerInfo {
   readonly encrypted: boolean;
   /** Common name of the verified client certificate, if there is one. */
   readonly tlsCommonName: string | undefined;
+  /** Whether there is a verified client certificate that no server can use. */
+  readonly hasClientOnlyCertificate?: boolean;
 }
 
 /** Observes the bytes that a call sends and its final status, whichever side ends it. Neither method may throw. */

@@ -7,6 +7,7 @@ import { nodeDisk } from '@quorate/host';
 import { Snapshotter } from '@quorate/storage';
 import { falsify, falsifyHistory, storeOf } from '../faults/falsify.ts';
 import { eventually, GatewayError, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { command, needs, released } from '../harness/tools.ts';
 
 const CHECK = ['--corrupt-check-time', '1s'];
 
@@ -192,4 +193,27 @@ test('a follower whose log is damaged says so, and how it is replaced', async (t
   await cluster.healthy();
   assert.equal(await damaged.get('key/7'), 'x'.repeat(100));
   await cluster.equalHashes();
+});
+
+test('members of 0.10 and of this build resync from each other', needs(released('0.10')), async (t) => {
+  const builds = [released('0.10', 'bin/etcd'), command('etcd')] as const;
+  for (const [sources, own] of [builds, builds.toReversed()]) {
+    const cluster = await TestCluster.start({
+      kinds: ['ours', 'ours', 'ours'],
+      ourProgram: [process.execPath, sources!],
+    });
+    t.after(() => cluster.dispose());
+    const { follower } = await falsifiedFollower(cluster, (member) => {
+      member.program = [process.execPath, own!];
+      return falsify(member, 'key/7', 'wrong');
+    });
+    await eventually(
+      'the resync',
+      60_000,
+      async () => follower.log.includes('resynced the key-value store') || undefined,
+    );
+    await cluster.healthy();
+    await cluster.equalHashes();
+    await cluster.dispose();
+  }
 });

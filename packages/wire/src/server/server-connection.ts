@@ -3,7 +3,7 @@
 
 import type { Socket } from 'node:net';
 import { countRefusal, GrpcCode, isTlsSocket } from '@quorate/base';
-import { verifiedCommonName } from '@quorate/tls';
+import { hasClientOnlyCertificate, verifiedCommonName } from '@quorate/tls';
 import { Http2Connection } from '../h2/connection.ts';
 import { GRACEFUL_STOP, writeGoAway, writePing, writeReset } from '../h2/control-frames.ts';
 import { ConnectionError, ErrorCode, MAX_STREAM_ID, PREFACE, Setting } from '../h2/frame.ts';
@@ -477,5 +477,6 @@ function peerInfo(socket: Socket): PeerInfo {
     localPort: socket.localPort,
     encrypted: isTlsSocket(socket),
     tlsCommonName: verifiedCommonName(socket),
+    hasClientOnlyCertificate: hasClientOnlyCertificate(socket),
   };
 }

@@ -8,7 +8,7 @@ import { readHistory } from '@quorate/storage';
 import type { ClientTlsOptions } from '@quorate/tls';
 import type { HttpHandler } from '@quorate/wire';
 import type { PeerView } from '../../api/ops/metrics/network-metrics.ts';
-import { isTlsUrl, type ServerConfig } from '../../config/index.ts';
+import type { ServerConfig } from '../../config/index.ts';
 import { peerRoutesOf } from '../../config/pinned-paths.ts';
 import type { Standing, SurvivorPosition } from '../../contracts/healing.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
@@ -33,6 +33,7 @@ import {
   stageSnapshot,
 } from '../../peer/snapshot-files/index.ts';
 import type { SinkEvents, StoreSink } from '../../peer/snapshot-transfer/body.ts';
+import { confirmsDownload, DownloadTickets } from '../../peer/snapshot-transfer/confirmation.ts';
 import { SnapshotServer } from '../../peer/snapshot-transfer/download.ts';
 import { fetchSnapshot } from '../../peer/snapshot-transfer/fetch.ts';
 import type { SnapshotReceiveCounters } from '../../peer/snapshot-transfer/receive-counters.ts';
@@ -43,6 +44,7 @@ import { compareVersions, parseVersion, SERVER_VERSION } from '../../state/membe
 import type { PeerLinks } from '../explain-wait.ts';
 import { MAX_LEARNED_PEERS } from '../limits.ts';
 import { survivorPosition } from '../recover/survivor-position.ts';
+import { admitsOnlyMembers } from '../tls/peer-certificates.ts';
 
 /**
  * The version that is announced to peers, from which the cluster version is derived. A limit on the cluster version also caps the
@@ -62,6 +64,7 @@ export class PeerNetwork {
   readonly #logger: Logger;
   readonly #client: PeerHttpClient;
   readonly #port = new PeerPort();
+  readonly #tickets = new DownloadTickets();
   #transport: EtcdTransport | undefined;
   #isOpen = false;
   #remotes: TransportCluster['remotes'] = [];
@@ -79,6 +82,7 @@ export class PeerNetwork {
   }
 
   readonly handler: HttpHandler = (request, response) => {
+    if (this.#tickets.serve(request, response)) return;
     const recovery = !this.#isOpen && request.url === HEAL_PATH ? this.#recovery() : undefined;
     if (recovery === undefined) return this.#port.handler(request, response);
     request.resume();
@@ -123,7 +127,11 @@ export class PeerNetwork {
       const applied = () => receiver.appliedState();
       return new SnapshotProvider({ backend, v2, clock: this.#clock, applied }).open(takesPages);
     };
-    this.#snapshotServer = new SnapshotServer({ logger: this.#logger, openState });
+    this.#snapshotServer = new SnapshotServer({
+      logger: this.#logger,
+      openState,
+      confirms: (urls, ticket) => confirmsDownload(this.#client, urls, ticket),
+    });
     const transport = new EtcdTransport({
       ...shared,
       snapshots: new SnapshotSender({ ...shared, openState }),
@@ -143,15 +151,13 @@ export class PeerNetwork {
       if (!this.#transport.peers.has(id)) this.#transport.addPeer(id, peerURLs);
     }
     const paths = dataPaths(this.#config.dataDir, this.#config.walDir);
-    const { origin, peerTls, listenPeerUrls } = this.#config;
-    const acceptsChanges = peerTls.trustedCaFile !== '' && listenPeerUrls.every(isTlsUrl);
     this.#isOpen = true;
     this.#port.open({
       member,
       healing: {
         member,
-        acceptsChanges,
-        foundedWith: origin?.foundedWith ?? [],
+        acceptsChanges: admitsOnlyMembers(this.#config),
+        foundedWith: this.#config.origin?.foundedWith ?? [],
         recovery: this.#recovery(),
         processToken: randomUUID(),
         maxLearners: this.#config.maxLearners,
@@ -250,7 +256,7 @@ export class PeerNetwork {
       peerURLs: this.#config.initialAdvertisePeerUrls,
       report: () => stoppedReport(memberId, clusterId, history),
     };
-    return fetchSnapshot(this.#client, identity, url, path);
+    return this.#tickets.during((ticket) => fetchSnapshot(this.#client, identity, { url, ticket }, path));
   }
 
   /** Call after a failed start. */

@@ -11,6 +11,7 @@ import { respond } from '../../api/ops/ops-http.ts';
 import type { ServerConfig } from '../../config/index.ts';
 import { type LifecycleView, lifecycleLine } from '../../contracts/lifecycle.ts';
 import type { Logger } from '../../logging/logger.ts';
+import { refusingClients } from '../tls/peer-certificates.ts';
 import type { MemberTls } from '../tls/tls.ts';
 import { createClientServer } from './client-server.ts';
 import { PEER_CONNECTIONS } from './connection-limits.ts';
@@ -40,9 +41,11 @@ export class Ports {
    */
   async open(peers: HttpHandler, probes: HttpHandler, { hasClientPorts = false } = {}): Promise<void> {
     const { config, tls, logger, state } = this.#parts;
+    const onConnectionError = connectionErrorLog(logger, 'peer');
+    const members = refusingClients(config, peers, onConnectionError);
     this.#peerServer = createServer({
       http: (request, response) => {
-        if (request.url?.split('?', 1)[0] !== '/readyz') return peers(request, response);
+        if (request.url?.split('?', 1)[0] !== '/readyz') return members(request, response);
         // The peer port serves /readyz too, because tools know only a member's client and peer URLs.
         request.resume();
         respond(
@@ -55,7 +58,7 @@ export class Ports {
       clock: systemClock,
       // Peers are trusted, and one of their messages may be as large as the budget for clients' requests.
       limits: { ...PEER_CONNECTIONS, maxBufferedBytes: Number.POSITIVE_INFINITY },
-      onConnectionError: connectionErrorLog(logger, 'peer'),
+      onConnectionError,
     });
     await listenAll(this.#peerServer, config.listenPeerUrls, tls.peers);
     if (config.listenMetricsUrls.length > 0)

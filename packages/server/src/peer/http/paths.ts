@@ -3,6 +3,7 @@
 export const RAFT_PATH = '/raft';
 export const PROBING_PATH = '/raft/probing';
 export const SNAPSHOT_PATH = '/raft/snapshot';
+export const TICKET_PATH = '/raft/snapshot/ticket';
 export const STREAM_PATHS = { msgapp: '/raft/stream/msgapp', message: '/raft/stream/message' } as const;
 export type StreamKind = keyof typeof STREAM_PATHS;
 export const MEMBERS_PATH = '/members';

@@ -56,7 +56,11 @@ export function serveHealing(parts: PeerPortParts, request: HttpRequest, respons
   readBody(request, MAX_LEASE_REQUEST_BYTES, (body) => {
     // Require mutual TLS even if auth is disabled, because client certificates or a firewall may be protecting the client port.
     if (!healing.acceptsChanges)
-      return fail(response, 403, 'membership changes need mutual TLS on the peer port');
+      return fail(
+        response,
+        403,
+        'membership changes need mutual TLS on the peer port, with certificates that only members have',
+      );
     if (headerText(request.headers, 'x-etcd-cluster-id') !== hex64(member.clusterId))
       return fail(response, 412, CLUSTER_ID_MISMATCH);
     let change: RosterChange;

@@ -12,6 +12,7 @@ test('a client that disconnects before the state is open frees its download slot
   let isClosed = false;
   const snapshotServer = new SnapshotServer({
     logger: silentLogger,
+    confirms: async () => true,
     openState: async () => {
       Object.assign(response, { destroyed: true });
       response.emit('close');

@@ -12,6 +12,8 @@ import type { WholeState } from './sender.ts';
 export interface SnapshotServerOptions {
   readonly logger: Logger;
   readonly openState: (takesPages: boolean) => Promise<WholeState>;
+  /** See `confirmsDownload`. */
+  readonly confirms: (peerURLs: readonly string[], ticket: string) => Promise<boolean>;
 }
 
 export class SnapshotServer {
@@ -20,6 +22,11 @@ export class SnapshotServer {
 
   constructor(options: SnapshotServerOptions) {
     this.#options = options;
+  }
+
+  /** Whether the member at these peer URLs has asked for the download that carries this ticket. Never rejects. */
+  isConfirmed(peerURLs: readonly string[], ticket: string): Promise<boolean> {
+    return this.#options.confirms(peerURLs, ticket);
   }
 
   /** Returns false if too many downloads are active. Otherwise ends the response, or disconnects on failure. */

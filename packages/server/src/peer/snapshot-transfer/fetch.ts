@@ -5,12 +5,13 @@ import { type Identity, requestHeaders } from '../http/headers.ts';
 import { SNAPSHOT_PATH } from '../http/paths.ts';
 import { DIAL_TIMEOUT_MS, SNAPSHOT_ANSWER_TIMEOUT_MS, SNAPSHOT_STALL_MS } from '../limits.ts';
 import { storeSnapshot } from './body.ts';
+import { TICKET_HEADER } from './confirmation.ts';
 
 /** Saves the key-value store of the member at `url` to a file. @returns the MsgSnap with the rest of the state */
 export function fetchSnapshot(
   client: PeerHttpClient,
   identity: Identity,
-  url: string,
+  { url, ticket }: { readonly url: string; readonly ticket: string },
   path: string,
 ): Promise<Message> {
   return new Promise((resolve, reject) => {
@@ -20,7 +21,7 @@ export function fetchSnapshot(
         method: 'GET',
         url,
         path: SNAPSHOT_PATH,
-        headers: requestHeaders(identity),
+        headers: { ...requestHeaders(identity), [TICKET_HEADER]: ticket },
         timeoutMs: DIAL_TIMEOUT_MS + SNAPSHOT_ANSWER_TIMEOUT_MS,
       },
       {
@@ -28,7 +29,11 @@ export function fetchSnapshot(
           hasResponse = true;
           if (response.statusCode !== 200) {
             response.resume();
-            reject(new Error(`${url} did not provide a snapshot (status ${response.statusCode})`));
+            const hint =
+              response.statusCode === 403
+                ? ', because it cannot confirm this member at its registered peer URL'
+                : '';
+            reject(new Error(`${url} did not provide a snapshot (status ${response.statusCode})${hint}`));
             return;
           }
           response.setTimeout(SNAPSHOT_STALL_MS, () => {

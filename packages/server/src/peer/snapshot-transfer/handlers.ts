@@ -8,10 +8,11 @@ import { disconnect, fail, noContent, requireMethod, respond, TEXT } from '../ht
 import { admit, recordSender, rejectRemoved } from '../http/sender-check.ts';
 import type { PeerPortParts } from '../port-parts.ts';
 import { BBOLT_FORM, PAGES_FORM } from './body.ts';
+import { TICKET_HEADER } from './confirmation.ts';
 
 export function serveSnapshot(parts: PeerPortParts, request: HttpRequest, response: HttpResponse): void {
   if (request.method === 'GET') {
-    serveDownload(parts, request, response);
+    void serveDownload(parts, request, response);
     return;
   }
   if (request.method === 'OPTIONS') {
@@ -46,15 +47,33 @@ export function serveSnapshot(parts: PeerPortParts, request: HttpRequest, respon
 }
 
 /** Sends the current state to a member of the cluster. A quarantined member refuses, because its data is suspect. */
-function serveDownload(parts: PeerPortParts, request: HttpRequest, response: HttpResponse): void {
+async function serveDownload(
+  parts: PeerPortParts,
+  request: HttpRequest,
+  response: HttpResponse,
+): Promise<void> {
   if (!admit(parts, request, response)) return;
-  const { snapshotServer, member } = parts;
+  const { snapshotServer, member, transport } = parts;
   const progress = (): number => deliveredBytes(request.socket);
   const from = parseHex64(headerText(request.headers, 'x-server-from'));
-  if (from === undefined || member.membership.member(from) === undefined) {
-    fail(response, 403, 'error sender not found');
-  } else if (member.isQuarantined()) fail(response, 503, errors.corrupt.message);
-  else if (snapshotServer?.serve(from, response, () => disconnect(request, response), progress) !== true) {
+  const sender = from === undefined ? undefined : member.membership.member(from);
+  if (sender === undefined) return fail(response, 403, 'error sender not found');
+  const isConfirmed = await snapshotServer?.isConfirmed(
+    sender.peerURLs,
+    headerText(request.headers, TICKET_HEADER),
+  );
+  // The member may have stopped, or removed the sender, during the wait.
+  if (transport.isStopped) fail(response, 503, 'the member is stopping');
+  else if (isConfirmed === false || transport.isRemoved(sender.id))
+    fail(
+      response,
+      403,
+      `the member at ${sender.peerURLs} has not confirmed this download; check that this URL leads to it`,
+    );
+  else if (member.isQuarantined()) fail(response, 503, errors.corrupt.message);
+  else if (
+    snapshotServer?.serve(sender.id, response, () => disconnect(request, response), progress) !== true
+  ) {
     fail(response, 503, 'this member cannot provide a snapshot now');
   }
 }
