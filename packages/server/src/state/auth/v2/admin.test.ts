@@ -23,15 +23,16 @@ function setUp() {
   return { state, admin };
 }
 
-test('auth is enabled once, needs the root user, and opens all keys to guests by default', async () => {
+test('auth is enabled once, needs the root user, and gives guests nothing', async () => {
   const { state, admin } = setUp();
   await fails(admin.enable(), 409, /No root user/);
   await admin.addUser(user({ user: 'root', password: 'p' }));
   await admin.enable();
   assert.deepEqual(
     [state.enabled, state.isRoot('root'), state.role('guest')?.permissions],
-    [true, true, ALL_KEYS],
+    [true, true, { kv: { read: [], write: [] } }],
   );
+  assert.deepEqual(await admin.updateRole(role({ role: 'guest', revoke: ALL_KEYS })), state.role('guest'));
   await fails(admin.enable(), 409, /already enabled/);
   await fails(admin.deleteUser('root'), 403, /Cannot delete root/);
   await admin.disable();

@@ -5,7 +5,6 @@ import type { V2Request } from '@quorate/proto';
 import { compareUtf8 } from '@quorate/v2store';
 import type { Passwords } from '../passwords.ts';
 import {
-  ALL_KEYS,
   type Change,
   ENABLED_PATH,
   effectiveRoles,
@@ -60,7 +59,10 @@ export class V2AuthAdmin {
     if (this.#state.enabled) fail(409, 'already enabled');
     if (this.#state.user(ROOT) === undefined) fail(409, 'No root user available, please create one');
     if (this.#state.role(GUEST) === undefined) {
-      await this.#create(`${ROLES_PATH}/${GUEST}`, { role: GUEST, permissions: ALL_KEYS });
+      await this.#create(`${ROLES_PATH}/${GUEST}`, {
+        role: GUEST,
+        permissions: { kv: { read: [], write: [] } },
+      });
     }
     await this.#write({ method: 'PUT', path: ENABLED_PATH, val: 'true' });
   }
@@ -112,7 +114,9 @@ export class V2AuthAdmin {
   async updateRole({ role, grant, revoke }: Role & Change<Permissions>): Promise<Role> {
     refuseRootRole(role);
     refuseEmptyPattern(grant);
-    return this.#update('Role', this.#state.roles, role, (old) => {
+    // Scripts for etcd revoke the access that its guests start with, and ours never had.
+    const isGuestRevocation = role === GUEST && patternsOf(grant).length === 0;
+    const change = (old: Role): Role => {
       const changed = (access: 'read' | 'write'): List => {
         const patterns = granted(
           old.permissions.kv[access],
@@ -123,7 +127,8 @@ export class V2AuthAdmin {
         return [...patterns].sort(compareUtf8);
       };
       return { role, permissions: { kv: { read: changed('read'), write: changed('write') } } };
-    });
+    };
+    return this.#update('Role', this.#state.roles, role, change, { mayStay: isGuestRevocation });
   }
 
   async deleteRole(name: string): Promise<void> {
@@ -141,12 +146,14 @@ export class V2AuthAdmin {
     records: Records<T>,
     name: string,
     change: (old: T) => T,
+    { mayStay = false } = {},
   ): Promise<T> {
     for (let attempt = 0; attempt < MAX_UPDATE_ATTEMPTS; attempt++) {
       const { path, text, record } = records.find(name) ?? notFound(kind, name);
       const updated = change(record);
       const val = JSON.stringify(updated);
       if (val === JSON.stringify(record)) {
+        if (mayStay) return record;
         const fields = kind === 'User' ? 'grant/revoke/password' : 'grant/revoke';
         fail(400, `${kind} not updated. Use ${fields} to update the ${kind.toLowerCase()}.`);
       }
