@@ -14,7 +14,7 @@ import type { OnFatal, Service } from './service.ts';
  */
 const UNPROTECTED =
   'this member is unprotected: authentication is off, and ETCD_ROOT_PASSWORD does not enable it. Every client can read and ' +
-  'change every key. Put the password in a file, and restart with ETCD_ROOT_PASSWORD_FILE=FILE and ETCD_ENABLE_V2=false ' +
+  'change every key. Put the password in a file, and restart with ETCD_ROOT_PASSWORD_FILE=FILE ' +
   '(in the Helm chart, set auth.secretName)';
 
 const SPIN_LIMIT_MS = 60_000;

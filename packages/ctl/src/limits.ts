@@ -43,8 +43,6 @@ export const RANGE_DELETE_DELAY_MS = 2_000;
 export const CONNECTION_WARNING_DELAY_MS = 500;
 /** How long `get` and `watch` on a terminal look for their key in the v2 API. */
 export const V2_KEY_NOTE_TIMEOUT_MS = 1_000;
-/** How long `auth enable` on a terminal waits to learn whether the other API is open. */
-export const OPEN_API_TIMEOUT_MS = 3_000;
 
 /** The bounds of `top --interval`. */
 export const MIN_TOP_INTERVAL_MS = 100;

@@ -118,6 +118,9 @@ test('responses equal those of Go etcd', options, async (t) => {
       members.map(async (member) => `${JSON.stringify(step)} ${await send(member, step)}`),
     );
     assert.equal(ours, go);
+    // Only Go etcd gives its guests every key.
+    if (step[0] === 'PUT /auth/enable' && go?.includes('] 200 '))
+      await until(200, members[1]!, role('guest', { grant: { kv: { read: ['/*'], write: ['/*'] } } }));
   }
 });
 

@@ -63,11 +63,10 @@ test('members that are down are named, also through a proxy, with auth, without 
   await client.auth.userGrantRole('root', 'root');
   await client.auth.enable();
   m3.signal('SIGSTOP');
-  const open = 'open-v2-port';
-  await expectFindings(m1.clientURL, ['member-hung:m3', open]);
+  await expectFindings(m1.clientURL, ['member-hung:m3']);
   await expectFindings(proxy.url, ['member-down']);
   await m2.end('SIGKILL');
-  await expectFindings(m1.clientURL, ['quorum:m2,m3', open], '--user=root:secret');
+  await expectFindings(m1.clientURL, ['quorum:m2,m3'], '--user=root:secret');
   const { stderr } = await run('etcdctl', `--endpoints=${m1.clientURL}`, '--user=root:secret', 'get', 'k');
   assert.match(stderr, /there is no leader at .*\n.*etcdctl --endpoints \S+ --user root doctor\n/);
   await m1.end('SIGKILL');
@@ -211,6 +210,14 @@ test('expiring certificates and an open port are reported', async (t) => {
   await expectFindings(url, expected, `--cacert=${file('ca.crt')}`);
   assert.doesNotMatch(await expectFindings(url, ['tls']), /login|is down/);
   assert.match(await expectFindings(url.replace('https', 'http'), ['tls']), /expects TLS/);
+});
+
+test('v2 keys that --enable-v2 leaves open beside v3 authentication are reported', async (t) => {
+  const { client, members } = await start(t, { kinds: ['ours'], args: [...FAST, '--enable-v2=true'] });
+  await client.auth.userAdd({ name: 'root', password: 'secret' });
+  await client.auth.userGrantRole('root', 'root');
+  await client.auth.enable();
+  await expectFindings(members[0].clientURL, ['open-v2-port:m1'], '--user=root:secret');
 });
 
 test('endpoints: members are examined directly behind a load balancer, and a peer URL is named as one', async (t) => {

@@ -194,9 +194,10 @@ test('it needs the root role, and v2 keys need the v2 root role', async () => {
   assert.match((await etcdctl('top', '--once', '--v2-user=root:wrong')).stderr, /v2 credentials are wrong/);
   await watch.body?.cancel();
 
-  for (const name of ['root', 'ann']) await client.auth.userAdd({ name, password: 'pw' });
-  await client.auth.userGrantRole('root', 'root');
-  await client.auth.enable();
+  const v2Root = new EtcdClient({ endpoints: [m1.clientURL], username: 'root', password: 'v2' });
+  for (const name of ['root', 'ann']) await v2Root.auth.userAdd({ name, password: 'pw' });
+  await v2Root.auth.userGrantRole('root', 'root');
+  await v2Root.auth.enable().finally(() => v2Root.close());
   for (const mode of ['--once', '--space']) {
     assert.match((await etcdctl('top', mode, '--user=ann:pw')).stderr, /permission denied.*root role/);
     assert.equal((await etcdctl('top', mode)).code, 1);

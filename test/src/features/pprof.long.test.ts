@@ -70,7 +70,8 @@ test('with authentication a profile needs root, and failed logins are audited', 
   const v2 = new V2Client({ endpoints: [member.clientURL], username: 'root', password: 'two' });
   await v2.auth.enable();
   await expect({ '': 401, 'root:two': 200, 'app:two': 401, 'root:three': 401 });
-  await client.auth.enable();
+  const v2Root = new EtcdClient({ endpoints: [member.clientURL], username: 'root', password: 'two' });
+  await v2Root.auth.enable().finally(() => v2Root.close());
   await expect({ '': 401, 'root:two': 200, 'root:three': 200, 'app:three': 401 });
   await v2.auth.disable();
   await expect({ '': 401, 'root:two': 401, 'root:three': 200, 'app:three': 401, 'nobody:x': 401 });

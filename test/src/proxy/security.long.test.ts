@@ -74,7 +74,8 @@ test('with TLS and authentication', async (t) => {
     await assert.rejects(as('wrong').keys.get('/k'), /requires user authentication/);
   });
 
-  const { auth } = clientOf(t, url, { tls });
+  const asRoot = { tls, username: 'root', password: 'pw' };
+  const { auth } = clientOf(t, url, asRoot);
   for (const name of ['root', 'alice', 'bob']) {
     await auth.userAdd({ name, password: 'pw' });
     await auth.roleAdd(name);
@@ -82,7 +83,6 @@ test('with TLS and authentication', async (t) => {
   }
   await auth.roleGrantPermission('alice', prefixRange('secret'));
   await auth.enable();
-  const asRoot = { tls, username: 'root', password: 'pw' };
   const root = clientOf(t, url, asRoot);
   await root.kv.put('secret', 'v');
 

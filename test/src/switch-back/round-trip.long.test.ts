@@ -78,7 +78,7 @@ for (const go of releases) {
       await assert.rejects(switchBack(member, go.version), /set --wal-dir/);
       await switchBack(member, go.version, ...walDir);
       for (const [round, software] of ([go, go, 'quorate'] as const).entries()) {
-        await startAs(cluster, member, software, walDir);
+        await startAs(cluster, member, software, software === go ? walDir : [...walDir, '--enable-v2']);
         await assert.rejects(member.get('last'), /user name is empty/);
         assert.match(
           await ctl('--user=root:secret', 'get', 'last', '-w', 'json'),

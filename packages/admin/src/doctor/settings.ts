@@ -9,6 +9,11 @@ export interface MemberSettings {
   readonly servesV2: boolean | undefined;
 }
 
+/** Whether the member's v3 authentication also protects its v2 keys. */
+export function protectsV2Keys(metrics: MemberFacts['metrics']): boolean {
+  return metrics?.label('quorate_settings_info', 'v2_keys') === 'protected';
+}
+
 /** Older members and Go etcd show only their command line. A flag that is absent there is unknown, not off. */
 export function settingsOf({
   metrics,

@@ -10,7 +10,7 @@ import {
   scraped,
 } from './facts.ts';
 import { usageOf } from './reclaim.ts';
-import { settingsOf } from './settings.ts';
+import { protectsV2Keys, settingsOf } from './settings.ts';
 import { isNearQuota } from './space.ts';
 
 export interface Trial {
@@ -65,8 +65,9 @@ function versionAdvice({ name, metrics }: RespondingMember): string | undefined 
 function v2Advice(learner: RespondingMember): string | undefined {
   const hasAuth = (api: string): boolean =>
     learner.metrics.sum('quorate_auth_enabled', (labels) => labels['api'] === api) > 0;
-  if (settingsOf(learner).servesV2 !== true || !hasAuth('v3') || hasAuth('v2')) return undefined;
-  return `Set --enable-v2=false on ${learner.name}, or enable v2 authentication. v3 authentication does not protect the v2 API.`;
+  const hasOpenKeys = settingsOf(learner).servesV2 === true && !protectsV2Keys(learner.metrics);
+  if (!hasOpenKeys || !hasAuth('v3') || hasAuth('v2')) return undefined;
+  return `Set --enable-v2=false on ${learner.name}, or enable v2 authentication. With its present flags, v3 authentication does not protect its v2 keys.`;
 }
 
 function trialOf(facts: ClusterFacts, learner: RespondingMember): Trial {

@@ -30,6 +30,8 @@ export const AUTH_TOKEN = 'auth-token';
 export const needsSignIn = new Shared(false);
 /** Obtains a new token without asking the user, where that is possible. */
 export const renewal = new Shared<{ readonly renew: () => Promise<void> } | undefined>(undefined);
+/** The v2 user's Basic credentials. They contain the password, so they are kept in memory only. */
+export const v2Authorization = new Shared<string | undefined>(undefined);
 
 /** Classifies by text: status codes differ between etcd versions, and a cancelled watch has none. */
 export function gatewayError(text: string, status = 0, options: RequestOptions = {}): ApiError {
@@ -38,14 +40,17 @@ export function gatewayError(text: string, status = 0, options: RequestOptions =
     if (renewal.value === undefined && !options.isOptional) needsSignIn.set(true);
     return new ApiError('unauthenticated', 'Sign in to continue.');
   }
+  if (message.includes('v2 auth is enabled'))
+    return new ApiError('v2-forbidden', 'This needs the v2 root role. Sign in to the v2 API first.');
   if (message.includes('permission denied')) return new ApiError('forbidden', message);
   if (message.includes('has been compacted')) return new ApiError('compacted', message);
   return new ApiError(status >= 502 ? 'unavailable' : 'other', message);
 }
 
 export async function post(method: string, body: string, options?: RequestOptions): Promise<Response> {
-  const attempt = async (): Promise<Response> => {
-    const token = method === 'auth/authenticate' ? null : sessionStorage.getItem(AUTH_TOKEN);
+  const attempt = async (
+    token = method === 'auth/authenticate' ? null : sessionStorage.getItem(AUTH_TOKEN),
+  ): Promise<Response> => {
     const response = await send(
       `/v3/${method}`,
       { method: 'POST', body, headers: token ? { authorization: token } : {} },
@@ -58,6 +63,8 @@ export async function post(method: string, body: string, options?: RequestOption
   try {
     return await attempt();
   } catch (error) {
+    if (isKind(error, 'v2-forbidden') && v2Authorization.value !== undefined)
+      return attempt(v2Authorization.value);
     if (!isKind(error, 'unauthenticated') || renewal.value === undefined || method === 'auth/authenticate')
       throw error;
     await renewal.value.renew();

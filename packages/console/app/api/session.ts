@@ -3,7 +3,7 @@ import { ALL_KEYS, type Connection, decodeRange, fromText, type KeyRange } from 
 import type { ConsoleConfig } from '../../src/model/config.ts';
 import { POLL_INTERVAL_MS } from '../limits.ts';
 import { Shared } from '../state.ts';
-import { AUTH_TOKEN, call, needsSignIn, renewal } from './gateway.ts';
+import { AUTH_TOKEN, call, needsSignIn, renewal, v2Authorization } from './gateway.ts';
 import { ApiError, endpoint, isKind, readJson, send, sleep } from './http.ts';
 
 export interface Session {
@@ -11,8 +11,8 @@ export interface Session {
   readonly relayConnection?: Connection | undefined;
   readonly user?: string | undefined;
   readonly readable: readonly KeyRange[];
-  /** v2 has its own users and sends the password with each request, so this is kept in memory only. */
-  readonly v2?: { readonly user: string; readonly authorization: string };
+  /** v2 has its own users. */
+  readonly v2?: { readonly user: string };
 }
 
 export interface V3Permission {
@@ -94,10 +94,8 @@ export async function signIn(name: string, password: string): Promise<void> {
 }
 
 export function signInToV2(user: string, password: string): void {
-  session.set({
-    ...session.value,
-    v2: { user, authorization: `Basic ${btoa(fromText(`${user}:${password}`))}` },
-  });
+  v2Authorization.set(`Basic ${btoa(fromText(`${user}:${password}`))}`);
+  session.set({ ...session.value, v2: { user } });
 }
 
 export function signOut(): void {

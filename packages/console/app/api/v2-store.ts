@@ -2,10 +2,9 @@
 
 import { type Bytes, fromText, toText } from '@quorate/admin';
 import { servesV2 } from '../state.ts';
-import { AUTH_TOKEN, renewal } from './gateway.ts';
+import { AUTH_TOKEN, renewal, v2Authorization } from './gateway.ts';
 import { ApiError, type RequestOptions, readJson, send } from './http.ts';
 import type { Entry, KeyStore } from './key-store.ts';
-import { session } from './session.ts';
 
 interface Node {
   readonly key?: string;
@@ -20,15 +19,19 @@ interface Node {
 /** Key not found, compare failed, key exists: outcomes that callers expect. */
 const UNMET_CONDITIONS = [100, 101, 105];
 
+/** Whether the member has asked for a v3 root, as it does while only v3 authentication is enabled. */
+let keysNeedV3Root = false;
+
 /** Undefined if the key is absent or a condition is not met. */
 export async function sendV2(
   path: string,
   init: RequestInit = {},
   options?: RequestOptions,
 ): Promise<Response | undefined> {
-  // Until v2 authentication is enabled, the v3 root role manages its users. `etcdctl ui --user` adds its own password.
-  const v3Token = path.startsWith('auth/') && !renewal.value ? sessionStorage.getItem(AUTH_TOKEN) : null;
-  const authorization = session.value.v2?.authorization ?? v3Token;
+  // Until v2 authentication is enabled, the v3 root role stands in for its root. `etcdctl ui --user` adds its own password.
+  const sendsV3Token = path.startsWith('auth/') || keysNeedV3Root;
+  const v3Token = sendsV3Token && !renewal.value ? sessionStorage.getItem(AUTH_TOKEN) : null;
+  const authorization = v2Authorization.value ?? v3Token;
   const headers = {
     ...init.headers,
     ...(authorization && { authorization }),
@@ -44,7 +47,11 @@ export async function sendV2(
     cause,
   } = await readJson<{ errorCode: number; cause: string }>(response);
   if (UNMET_CONDITIONS.includes(errorCode)) return undefined;
-  if (response.status === 401) throw new ApiError('v2-forbidden', message);
+  if (response.status === 401) {
+    keysNeedV3Root = cause?.includes('v3 auth is enabled') === true;
+    if (keysNeedV3Root && !sendsV3Token) return sendV2(path, init, options);
+    throw keysNeedV3Root ? new ApiError('forbidden', `${cause}`) : new ApiError('v2-forbidden', message);
+  }
   if (message === '404 page not found') {
     servesV2.set(false);
     throw new ApiError('other', 'This member does not serve the v2 API.');

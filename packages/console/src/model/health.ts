@@ -8,6 +8,7 @@ import {
   type Finding,
   type Metrics,
   type OpenPort,
+  protectsV2Keys,
   responding,
   toleranceOf,
   unusedWitnessNote,
@@ -100,7 +101,8 @@ export function inferOpenPorts(
   if (auth.v3 === false && remoteUrl !== undefined) ports.push({ kind: 'v3', url: remoteUrl });
   // Enabled v3 authentication shows that the member should be protected, so an open v2 API is reported even on a local port.
   const v2Url = remoteUrl ?? (auth.v3 ? clients[0] : undefined);
-  if (auth.v2 === false && v2Url !== undefined && mayServeV2(member.metrics))
+  const isProtected = auth.v3 === true && protectsV2Keys(member.metrics);
+  if (auth.v2 === false && !isProtected && v2Url !== undefined && mayServeV2(member.metrics))
     ports.push({ kind: 'v2', url: v2Url });
   return ports;
 }

@@ -47,7 +47,8 @@ export async function findOpenPorts(
   // Enabled v3 authentication shows that the member should be protected, so an open v2 API is reported even on a local port.
   if (
     (hasAuth || (httpUrl === url ? remoteUrl !== undefined : !isLocal(httpUrl))) &&
-    /"enabled":\s*false/.test((await get(httpUrl, '/v2/auth/enable')) ?? '')
+    /"enabled":\s*false/.test((await get(httpUrl, '/v2/auth/enable')) ?? '') &&
+    (await httpGet(httpUrl, '/v2/keys/health', settingsFor(httpUrl)).catch(() => undefined))?.status !== 401
   ) {
     ports.push({ kind: 'v2', url: httpUrl === url ? (remoteUrl ?? url) : httpUrl });
   }

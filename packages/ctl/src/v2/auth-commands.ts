@@ -19,8 +19,6 @@ export async function authEnable(context: V2Context): Promise<void> {
   const client = await context.client();
   await plainly(client.auth.enable(context.limited));
   stdout.write('Authentication Enabled\n');
-  const { warnIfOpen } = await import('../cli/open-api-warning.ts');
-  await warnIfOpen('v3', client.endpoints, context.tls());
 }
 
 export async function authDisable(context: V2Context): Promise<void> {

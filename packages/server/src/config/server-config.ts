@@ -108,6 +108,8 @@ export interface ServerConfig extends Partial<FlagFields> {
   /** Default: true. */
   readonly enableUi?: boolean;
   readonly enableV2: boolean;
+  /** `--enable-v2` was given, so v3 authentication leaves the v2 keys open, as in etcd. */
+  readonly hasOpenV2Keys?: boolean;
   readonly autoCompaction: AutoCompaction;
   /** `--auto-compaction-mode=space`. No timed compactor runs then, so `autoCompaction` is off. */
   readonly compactsForSpace?: boolean;
@@ -240,6 +242,7 @@ export function makeServerConfig(settings: Settings): ServerConfig {
   return {
     ...fields,
     name,
+    hasOpenV2Keys: settings.isSet('enable-v2') && fields.enableV2,
     dataDir: settings.text('data-dir') || `${name}.etcd`,
     memberLocalAddress: featureGate(settings, 'SetMemberLocalAddr')
       ? routableAddress(initialAdvertisePeerUrls)

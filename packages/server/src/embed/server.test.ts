@@ -13,6 +13,8 @@ import { V2Store } from '@quorate/v2store';
 import { testKeyPair } from '../lifecycle/tls/testing/key-pair.ts';
 import { type LogFields, type Logger, silentLogger } from '../logging/logger.ts';
 import type { Member } from '../member/member.ts';
+import { TICKET_HEADER } from '../peer/snapshot-transfer/confirmation.ts';
+import { SnapshotServer } from '../peer/snapshot-transfer/download.ts';
 import { startServer } from './server.ts';
 import { testConfig } from './testing/fixtures.ts';
 
@@ -82,7 +84,7 @@ test('a client port that is taken ends the start before anything is written', as
   await server.stop();
 });
 
-test('a snapshot that raft has no use for leaves no second store behind', async (t) => {
+test('the store goes only to a confirmed member, and a snapshot that raft has no use for leaves none behind', async (t) => {
   const { config, ports } = await testConfig(t);
   const server = await startServer(config, silentLogger, onFatal);
   t.after(() => server.stop());
@@ -95,6 +97,9 @@ test('a snapshot that raft has no use for leaves no second store behind', async 
   };
   const directory = join(config.dataDir, 'member', 'snap');
   const before = readdirSync(directory);
+  for (const ticket of [{}, { [TICKET_HEADER]: 'guessed' }])
+    assert.equal((await fetch(url, { headers: { ...headers, ...ticket } })).status, 403);
+  t.mock.method(SnapshotServer.prototype, 'isConfirmed', async () => true);
   // Its own state, which is old when it comes back.
   const state = await (await fetch(url, { headers })).arrayBuffer();
   const answer = await fetch(url, { method: 'POST', headers, body: state });

@@ -3,7 +3,6 @@ import { errors } from '@quorate/base';
 import { hasMessage } from '@quorate/client';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
-import { warnIfOpen } from '../../cli/open-api-warning.ts';
 import { stdout } from '../../cli/output.ts';
 import { CommandContext } from '../context.ts';
 import { explainError } from '../explain-error.ts';
@@ -11,7 +10,7 @@ import { explainError } from '../explain-error.ts';
 export async function authEnable(invocation: Invocation): Promise<void> {
   if (invocation.args.length > 0) throw badArgs('auth enable command does not accept any arguments');
   const context = new CommandContext(invocation);
-  const { auth, endpoints } = await context.client();
+  const { auth } = await context.client();
   try {
     await auth.enable(context.limited);
   } catch (error) {
@@ -24,7 +23,6 @@ export async function authEnable(invocation: Invocation): Promise<void> {
     await context.call(auth.enable(context.limited));
   }
   stdout.write('Authentication Enabled\n');
-  await warnIfOpen('v2', endpoints, context.tls());
 }
 
 export async function authDisable(invocation: Invocation): Promise<void> {

@@ -53,6 +53,7 @@ test(
       '--audit-log',
       path,
       '--audit-log-level=all',
+      '--enable-v2',
     ]);
     const token = await enableV3Auth();
     const key = btoa('k');

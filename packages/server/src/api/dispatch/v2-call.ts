@@ -39,6 +39,8 @@ export class V2Call implements Caller {
   login: Caller['login'];
   /** The hash that the v2 password of the request has matched. */
   passwordHash: string | undefined;
+  /** Whether `identity` is a user of the v3 API, which stands in while only that API has authentication. */
+  hasV3Identity = false;
   /** The size of the body that was read. */
   bodyBytes = 0;
   /** Whether the request has been charged to the memory limit for waiting requests, so that it is not charged twice. */

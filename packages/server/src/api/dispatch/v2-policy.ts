@@ -15,6 +15,10 @@ const needsV3Root = new EtcdError(
   GrpcCode.Unauthenticated,
   'Insufficient credentials: v3 auth is enabled, so this request needs a v3 user with the root role',
 );
+const keysNeedV3Root = new EtcdError(
+  GrpcCode.Unauthenticated,
+  `${needsV3Root.message}; for other v2 clients, enable v2 auth, or start the members with --enable-v2=true`,
+);
 
 const tooManyWaiting = new EtcdError(
   GrpcCode.ResourceExhausted,
@@ -34,6 +38,8 @@ export interface V2PolicyNeeds {
   readonly v3Auth: V3Auth | undefined;
   /** `--client-cert-auth`. */
   readonly clientCertAuth: boolean;
+  /** Whether v3 auth leaves the keys open. */
+  readonly hasOpenKeys?: boolean | undefined;
   /** Without them, requests are served in the order of their arrival. */
   readonly queues?: FairQueues | undefined;
   readBarrier(sink: ReadSink): void;
@@ -68,11 +74,14 @@ export class V2Policy {
     }
   }
 
-  /** Why v2 auth denies an identified call now, if it does. A watch asks again before each event. */
+  /** Why auth denies an identified call now, if it does. A watch asks again before each event. */
   check(call: V2Call): EtcdError | undefined {
     const state = this.#state;
-    if (!state.enabled) return undefined;
-    if (call.authError !== undefined) return insufficientCredentials;
+    if (!state.enabled) {
+      const denial = this.#guardingV3Auth(call)?.checkAdmin(call.hasV3Identity ? call.identity : undefined);
+      return denial && withoutV3Root(call);
+    }
+    if (call.authError !== undefined || call.hasV3Identity) return insufficientCredentials;
     const username = call.identity?.username;
     if (call.passwordHash !== undefined && call.passwordHash !== state.user(username ?? '')?.password)
       return insufficientCredentials;
@@ -89,7 +98,8 @@ export class V2Policy {
    */
   #needsBarrier(call: V2Call): boolean {
     if (call.permission === 'key') {
-      return this.#state.enabled && (call.access === 'write' || call.keyRequest?.quorum === true);
+      const isGuarded = this.#state.enabled || this.#guardingV3Auth(call) !== undefined;
+      return isGuarded && (call.access === 'write' || call.keyRequest?.quorum === true);
     }
     return call.permission === 'auth' || this.#state.enabled || this.#needs.v3Auth?.enabled === true;
   }
@@ -114,12 +124,23 @@ export class V2Policy {
     return (refusal) => (refusal === undefined ? place?.ready() : place?.failed(refusal));
   }
 
+  /** v3 auth, if it protects the call while v2 auth is disabled. */
+  #guardingV3Auth(call: V2Call): V3Auth | undefined {
+    const { v3Auth, hasOpenKeys } = this.#needs;
+    return v3Auth?.enabled === true && !(call.permission === 'key' && hasOpenKeys === true)
+      ? v3Auth
+      : undefined;
+  }
+
   #identify(call: V2Call, decide: Decision): void {
-    const { v3Auth } = this.#needs;
+    const v3Auth = this.#guardingV3Auth(call);
     if (this.#state.enabled) this.#identifyV2User(call, decide);
-    else if (call.permission !== 'key' && v3Auth?.enabled === true)
-      void this.#checkV3Root(call, v3Auth).then((refusal) => conclude(call, refusal, decide));
-    else conclude(call, undefined, decide);
+    else if (v3Auth === undefined) conclude(call, undefined, decide);
+    else {
+      const resume = this.#wait(call, decide);
+      if (resume !== undefined)
+        void this.#checkV3Root(call, v3Auth).then((refusal) => conclude(call, refusal, resume));
+    }
   }
 
   #identifyV2User(call: V2Call, decide: Decision): void {
@@ -178,15 +199,20 @@ export class V2Policy {
           cancelled: false,
           inTurn: this.#needs.queues?.logins.turnOf(call, basic.name),
         }));
-    if (who instanceof EtcdError) return MEMBER_FAULTS.includes(who.code) ? who : needsV3Root;
+    if (who instanceof EtcdError) return MEMBER_FAULTS.includes(who.code) ? who : withoutV3Root(call);
     if (login !== undefined) login.isVerified = true;
     call.identity = who;
-    return auth.checkAdmin(who) === undefined ? undefined : needsV3Root;
+    call.hasV3Identity = true;
+    return this.check(call);
   }
 
   #commonName(call: V2Call): string | undefined {
     return this.#needs.clientCertAuth ? call.peer.tlsCommonName : undefined;
   }
+}
+
+function withoutV3Root({ permission }: V2Call): EtcdError {
+  return permission === 'key' ? keysNeedV3Root : needsV3Root;
 }
 
 function conclude(call: V2Call, refusal: EtcdError | undefined, decide: Decision): void {

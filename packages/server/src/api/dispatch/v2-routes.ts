@@ -3,8 +3,9 @@
 
 /**
  * - `key`: a role's path patterns.
- * - `cluster`, `auth`: the v2 root role; while only v3 auth is enabled, the v3 root role. `auth` always waits for a read
- *   index, because its handlers read users and roles.
+ * - `cluster`, `auth`: the v2 root role. `auth` always waits for a read index, because its handlers read users and roles.
+ *
+ * While only v3 auth is enabled, all three need the v3 root role.
  */
 export type V2Permission = 'public' | 'key' | 'cluster' | 'auth';
 

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from '@quorate/base/testing';
 import { basic, startHttpMember } from '../../embed/testing/http-member.ts';
 import { Passwords } from '../../state/auth/passwords.ts';
 
@@ -9,11 +8,8 @@ const rootUser = { user: 'root', password: 'v2-secret' };
 const app = basic('app:pw');
 const both = (...patterns: string[]) => ({ kv: { read: patterns, write: patterns } });
 
-const waitForWarning = (warnings: readonly string[], text: string): Promise<void> =>
-  until(() => warnings.some((warning) => warning.includes(text)), 30_000);
-
 test('v2 auth', async (t) => {
-  const { send, expect, warnings } = await startHttpMember(t);
+  const { send, expect } = await startHttpMember(t);
   const role = (status: number, name: string, fields: object) =>
     expect(status, `PUT /v2/auth/roles/${name}`, { role: name, ...fields }, root);
   await expect(201, 'PUT /v2/auth/users/root', rootUser);
@@ -103,17 +99,20 @@ test('v2 auth', async (t) => {
     await role(400, 'app', { grant: both('x'.repeat(600_000)) });
     await expect(400, 'PUT /v2/auth/users/app', { user: 'app', password: 'x'.repeat(73) }, root);
   });
-
-  await t.test('the member warns that v3 is open', () => waitForWarning(warnings, 'can use the v3 API'));
 });
 
-test('with only v3 auth enabled, v2 administration needs the v3 root role', async (t) => {
-  const { expect, enableV3Auth, warnings } = await startHttpMember(t);
+test('with only v3 auth enabled, v2 keys and administration need the v3 root role', async (t) => {
+  const { expect, enableV3Auth } = await startHttpMember(t);
   await expect(200, 'POST /v3/auth/user/add', { name: 'app', password: 'pw' });
   await expect(201, 'PUT /v2/auth/users/root', rootUser);
   const token = await enableV3Auth();
   const v3Root = basic('root:v3-secret');
   const guarded = [
+    'GET /v2/keys/?recursive=true',
+    'GET /v2/keys/k?quorum=true',
+    'GET /v2/keys/k?wait=true',
+    'PUT /v2/keys/k',
+    'DELETE /v2/keys/k',
     'POST /v2/members',
     'PUT /v2/members/1',
     'DELETE /v2/members/1',
@@ -127,12 +126,73 @@ test('with only v3 auth enabled, v2 administration needs the v3 root role', asyn
       assert.match(await expect(401, line, undefined, header), /v3 auth is enabled/);
   }
   await expect(200, 'GET /v2/members');
-  await expect(201, 'PUT /v2/keys/open');
-  await waitForWarning(warnings, 'read and write v2 keys');
+  await expect(201, 'PUT /v2/keys/k', undefined, v3Root);
+  await expect(200, 'GET /v2/keys/k', undefined, token);
   await expect(200, 'GET /v2/auth/users', undefined, token);
   await expect(200, 'PUT /v2/auth/enable', undefined, v3Root);
   await expect(401, 'DELETE /v2/auth/enable', undefined, v3Root);
   await expect(200, 'DELETE /v2/auth/enable', undefined, root);
+});
+
+test('a v2 watch ends when its caller is no longer a root of the API that has auth', async (t) => {
+  const { send, expect, enableV3Auth } = await startHttpMember(t);
+  const watch = (authorization?: string) =>
+    send('GET /v2/keys/k?wait=true&stream=true', undefined, authorization);
+  const isDenied = async (response: Response) =>
+    assert.equal(JSON.parse(await response.text()).errorCode, 110);
+  await expect(201, 'PUT /v2/auth/users/root', rootUser);
+  const anonymous = await watch();
+  const token = await enableV3Auth();
+  await expect(201, 'PUT /v2/keys/k', undefined, token);
+  await isDenied(anonymous);
+  const ofV3Root = await watch(token);
+  await expect(200, 'PUT /v2/auth/enable', undefined, token);
+  await expect(200, 'PUT /v2/keys/k', undefined, root);
+  await isDenied(ofV3Root);
+  const ofV2Root = await watch(root);
+  await expect(200, 'DELETE /v2/auth/enable', undefined, root);
+  await expect(200, 'PUT /v2/keys/k', undefined, token);
+  await isDenied(ofV2Root);
+});
+
+test('an explicit --enable-v2 leaves the v2 keys open beside v3 auth, but not the members', async (t) => {
+  const { expect, enableV3Auth } = await startHttpMember(t, ['--enable-v2=true']);
+  await enableV3Auth();
+  await expect(201, 'PUT /v2/keys/k');
+  await expect(401, 'DELETE /v2/members/1');
+});
+
+test('with only v2 auth enabled, changes to members and v3 users need the v2 root role', async (t) => {
+  const { expect } = await startHttpMember(t);
+  await expect(201, 'PUT /v2/auth/users/root', rootUser);
+  await expect(201, 'PUT /v2/auth/users/app', { user: 'app', password: 'pw' });
+  await expect(200, 'PUT /v2/auth/enable');
+  const learner = { peerURLs: ['http://127.0.0.1:1'], isLearner: true };
+  const v3Root = { name: 'root', password: 'v3-secret' };
+  const guarded = {
+    'cluster/member/add': learner,
+    'cluster/member/update': { ID: 1, peerURLs: learner.peerURLs },
+    'cluster/member/promote': { ID: 1 },
+    'cluster/member/remove': { ID: 1 },
+    'auth/user/add': v3Root,
+    'auth/user/changepw': v3Root,
+    'auth/user/grant': { user: 'root', role: 'root' },
+    'auth/enable': {},
+  };
+  for (const [path, body] of Object.entries(guarded)) {
+    for (const header of [undefined, app, basic('root:wrong'), 'token.1'])
+      assert.match(await expect(403, `POST /v3/${path}`, body, header), /v2 auth is enabled/);
+  }
+  await expect(200, 'POST /v3/cluster/member/list', {});
+  for (const login of [v3Root, { name: 'app', password: 'pw' }])
+    assert.match(await expect(400, 'POST /v3/auth/authenticate', login), /authentication is not enabled/);
+  const { token } = JSON.parse(
+    await expect(200, 'POST /v3/auth/authenticate', { name: 'root', password: 'v2-secret' }),
+  );
+  await expect(200, 'POST /v3/cluster/member/add', learner, token);
+  for (const path of ['auth/user/add', 'auth/user/grant', 'auth/enable'] as const)
+    await expect(200, `POST /v3/${path}`, guarded[path], root);
+  await expect(401, 'POST /v3/cluster/member/remove', { ID: 1 }, token);
 });
 
 test('roles count towards the v2 quota', async (t) => {

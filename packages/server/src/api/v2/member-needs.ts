@@ -22,6 +22,7 @@ export function needsOfMember(member: MemberApi, clock: Clock, options: V2Option
     v3Auth: options.auth,
     passwords: options.auth.passwords,
     clientCertAuth: options.clientCertAuth,
+    hasOpenKeys: options.hasOpenKeys,
     requestObserver: options.requestObserver,
     activity: options.activity,
     readBarrier: (sink) => member.readBarrier(sink),

@@ -68,6 +68,7 @@ export interface V2Needs extends V2PolicyNeeds, V2Observers {
 export interface V2Options extends V2Observers {
   readonly auth: AccessControl;
   readonly clientCertAuth: boolean;
+  readonly hasOpenKeys?: boolean | undefined;
   readonly queues?: FairQueues;
   /** See V2Needs. */
   readonly commonHeaders?: Readonly<Record<string, string>>;

@@ -53,6 +53,7 @@ export interface V3Options extends PolicyOptions {
 
 /** The options with every default filled in. */
 export interface ResolvedOptions {
+  readonly clientCertAuth: boolean;
   readonly clock: Clock;
   readonly random: Random;
   readonly maxTxnOps: number;
@@ -71,6 +72,7 @@ export function resolveOptions(options: V3Options): ResolvedOptions {
   const maxRequestBytes = options.maxRequestBytes ?? defaultMaxRequestBytes;
   assert(maxTxnOps >= 0 && maxRequestBytes > 0, 'request limits must be positive');
   return {
+    clientCertAuth: options.clientCertAuth === true,
     clock: options.clock,
     random: options.random,
     maxTxnOps,

@@ -47,7 +47,12 @@ export const clusteringFlags = [
     'periodic',
     "Unit of the retention: 'periodic' (a duration; a bare number means hours) or 'revision' (a count). 'space' takes no retention and compacts as the quota nears.",
   ),
-  flag.bool('enable-v2', true, 'Serve the v2 API.', { field: 'enableV2' }),
+  flag.bool(
+    'enable-v2',
+    true,
+    'Serve the v2 API. If set to true, v3 authentication leaves the v2 keys open, as in etcd.',
+    { field: 'enableV2' },
+  ),
   flag.choice(
     'v2-deprecation',
     ['not-yet', 'write-only', 'write-only-skip-check', 'write-only-drop-data', 'gone'],

@@ -8,7 +8,6 @@ import { banner } from './banner.ts';
 import type { ClientGate } from './client-gate.ts';
 import { clientPages } from './client-pages.ts';
 import { logServing } from './listeners.ts';
-import { warnAboutOpenApi } from './open-api-warning.ts';
 import type { InstanceParts } from './shared.ts';
 
 export class ClientApi {
@@ -49,9 +48,8 @@ export class ClientApi {
 
   /** The member must be ready. @throws FatalError (rejects) */
   async listen(gate: ClientGate): Promise<void> {
-    const { config, logger, metrics, platform } = this.#parts;
+    const { config, logger, metrics } = this.#parts;
     const [member, router] = [this.#member, this.#router];
-    if (config.enableV2) warnAboutOpenApi(member, platform.clock, logger.named('server/auth'));
     const http = clientPages(this.#parts, member, gate.router, this.#v3);
     this.#gate = gate;
     const listeners = await gate.open({ member, router, http, departures: this.#v3.departures });

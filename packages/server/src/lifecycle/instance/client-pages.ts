@@ -30,6 +30,7 @@ export function clientPages(
     ? createV2Handler(member, platform.clock, {
         auth: member.auth,
         clientCertAuth: config.clientTls.clientCertAuth,
+        hasOpenKeys: config.hasOpenV2Keys,
         requestObserver,
         activity,
         queues,

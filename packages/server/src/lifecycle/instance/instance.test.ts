@@ -30,7 +30,6 @@ import { refusalLog } from './connection-limits.ts';
 import { RunningInstance } from './instance.ts';
 import { memberOptions } from './member-options.ts';
 import { warnAboutMembership } from './membership-warning.ts';
-import { warnAboutOpenApi } from './open-api-warning.ts';
 import { announcedVersion, PeerNetwork } from './peer-network.ts';
 import type { Platform } from './platform.ts';
 import { createShared } from './shared.ts';
@@ -244,28 +243,6 @@ test('the client port serves the pages that are enabled, behind the guard', asyn
     assert.equal(String(await Promise.all(statuses)), expected);
     await finish(instance.stop());
   }
-});
-
-test('auth for only one of the two APIs is reported each time that it begins', async (t) => {
-  const { clock, logger, logged, pass } = testProcess(t);
-  const member = {
-    auth: { enabled: false },
-    v2: { index: 0, valueAt: () => 'false' },
-    isStopping: () => false,
-    onStopping() {},
-  };
-  warnAboutOpenApi(member as never, clock, logger);
-  for (const [v2, v3] of [
-    [false, true],
-    [true, true],
-    [false, true],
-    [true, false],
-  ] as const) {
-    Object.assign(member.v2, { index: member.v2.index + 1, valueAt: () => `${v2}` });
-    member.auth.enabled = v3;
-    await pass(2000);
-  }
-  assert.deepEqual([/^v3 auth is enabled/, /^v2 auth is enabled/, /^/].map(logged), [2, 1, 3]);
 });
 
 test('flags that contradict the stored membership are reported, unless that is to be expected', async (t) => {

@@ -19,9 +19,11 @@ import type { Caller } from '../../dispatch/caller.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
 import type { Method } from '../../dispatch/method.ts';
 import { methods } from '../../dispatch/methods.ts';
+import type { Handler } from '../../dispatch/pending-call.ts';
 import { failWithThrown } from '../../dispatch/status.ts';
 import { replyWith, type V3Context } from '../context.ts';
 import { CallSink } from '../result-sinks.ts';
+import type { V2Root } from './v2-root.ts';
 
 type RequestOf<Kind> = Extract<RaftOp, { kind: Kind }>['request'];
 
@@ -33,7 +35,11 @@ const EVERY_KEY: Permission = {
 const NO_PASSWORD = { password: '', hashedPassword: '' };
 
 /** Registers the Auth service. */
-export function registerAuth(dispatcher: Dispatcher, context: V3Context<'revision' | 'propose'>): void {
+export function registerAuth(
+  dispatcher: Dispatcher,
+  context: V3Context<'revision' | 'propose'>,
+  v2Root: V2Root,
+): void {
   const { member, auth } = context;
   const { store, authenticator } = auth;
   const { Auth } = methods;
@@ -67,7 +73,7 @@ export function registerAuth(dispatcher: Dispatcher, context: V3Context<'revisio
   ): void {
     const acknowledge = (call: UnaryCall, { revision }: AuthResult): void =>
       replyWith(context, call, revision, emptyBytes);
-    dispatcher.unary(method, async (call, received, caller) => {
+    const propose: Handler<UnaryCall, RequestOf<Kind>> = async (call, received, caller) => {
       try {
         const request = prepare === undefined ? received : await prepare(received);
         // The signature pairs kind and request, which the compiler cannot see in the union.
@@ -76,10 +82,14 @@ export function registerAuth(dispatcher: Dispatcher, context: V3Context<'revisio
       } catch (thrown) {
         failWithThrown(call, thrown);
       }
-    });
+    };
+    dispatcher.unary(method, v2Root.guard(propose));
   }
 
   query(Auth.Authenticate, AuthenticateResponse, async ({ name, password }, call, caller) => {
+    const v2Login = v2Root.logIn(name, password, caller);
+    const v2Token = v2Login && (await v2Login);
+    if (v2Token !== undefined) return { token: v2Token };
     const { logins, writes } = context.queues;
     const request: LoginRequest = {
       get cancelled() {

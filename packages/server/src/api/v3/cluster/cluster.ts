@@ -5,8 +5,11 @@ import type { UnaryCall } from '@quorate/wire';
 import type { ClusterMember } from '../../../contracts/cluster-member.ts';
 import type { ApplyResult, MembershipResult } from '../../../contracts/member-api.ts';
 import type { Dispatcher } from '../../dispatch/dispatcher.ts';
+import type { Method } from '../../dispatch/method.ts';
 import { methods } from '../../dispatch/methods.ts';
+import type { Handler } from '../../dispatch/pending-call.ts';
 import { parsePeerUrls } from '../../dispatch/validation/peer-urls.ts';
+import type { V2Root } from '../auth/v2-root.ts';
 import { replyWith, type V3Context } from '../context.ts';
 import type { V3Observer } from '../options.ts';
 import { CallSink } from '../result-sinks.ts';
@@ -14,8 +17,14 @@ import { CallSink } from '../result-sinks.ts';
 const noRevision = 0;
 
 /** Registers the Cluster service. */
-export function registerCluster(dispatcher: Dispatcher, context: V3Context<'membership' | 'propose'>): void {
+export function registerCluster(
+  dispatcher: Dispatcher,
+  context: V3Context<'membership' | 'propose'>,
+  v2Root: V2Root,
+): void {
   const { member } = context;
+  const guarded = <Request>(method: Method<Request>, handle: Handler<UnaryCall, Request>): void =>
+    dispatcher.unary(method, v2Root.guard(handle));
 
   dispatcher.unary(methods.Cluster.MemberList, (call) => {
     replyWith(context, call, noRevision, membersBody(member.membership.members()));
@@ -26,7 +35,7 @@ export function registerCluster(dispatcher: Dispatcher, context: V3Context<'memb
     if (result.member !== undefined) body.member = toProto(result.member);
     replyWith(context, call, noRevision, MemberAddResponse.encode(body));
   };
-  dispatcher.unary(methods.Cluster.MemberAdd, (call, request, caller) => {
+  guarded(methods.Cluster.MemberAdd, (call, request, caller) => {
     const change = { peerURLs: parsePeerUrls(request.peerURLs) ?? [], isLearner: request.isLearner };
     member.propose(
       { kind: 'memberAdd', request: change, raw: undefined, requester: caller.identity },
@@ -37,20 +46,20 @@ export function registerCluster(dispatcher: Dispatcher, context: V3Context<'memb
   const respondWithMembers = (call: UnaryCall, result: MembershipResult): void => {
     replyWith(context, call, noRevision, membersBody(result.members));
   };
-  dispatcher.unary(methods.Cluster.MemberRemove, (call, request, caller) => {
+  guarded(methods.Cluster.MemberRemove, (call, request, caller) => {
     member.propose(
       { kind: 'memberRemove', request: { id: request.ID }, raw: undefined, requester: caller.identity },
       new CallSink(context, call, respondWithMembers),
     );
   });
-  dispatcher.unary(methods.Cluster.MemberUpdate, (call, request, caller) => {
+  guarded(methods.Cluster.MemberUpdate, (call, request, caller) => {
     const change = { id: request.ID, peerURLs: request.peerURLs };
     member.propose(
       { kind: 'memberUpdate', request: change, raw: undefined, requester: caller.identity },
       new CallSink(context, call, respondWithMembers),
     );
   });
-  dispatcher.unary(methods.Cluster.MemberPromote, (call, request, caller) => {
+  guarded(methods.Cluster.MemberPromote, (call, request, caller) => {
     const token = call.header('token') ?? call.header('authorization');
     const change = { id: request.ID, token: caller.identity === undefined ? undefined : token };
     member.propose(
