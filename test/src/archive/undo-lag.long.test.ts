@@ -61,32 +61,29 @@ test('undo does not report success about a time that the archive cannot see', as
   assert.match(await run('etcdutl', restore), /Warning: .*after a restart/);
 });
 
-test('undo warns if the archive and the cluster have other keys at one revision', async (t) => {
+test('undo fails if the archive and the cluster have other keys at one revision', async (t) => {
   const url = `file://${scratch(t)}`;
   const cluster = new TestCluster([]);
   t.after(() => cluster.dispose());
   const member = await cluster.make('ours');
   cluster.startMember(member, 'new', [member], [`--archive-url=${url}`]);
   await cluster.healthy();
-  const undo = (): Promise<string> =>
-    run('etcdctl', [
-      `--endpoints=${member.clientURL}`,
-      'undo',
-      `--archive-url=${url}`,
-      'key',
-      '--rev=2',
-      '--dry-run',
-    ]);
+  const undo = (exitCode: number, ...flags: string[]): Promise<string> =>
+    run(
+      'etcdctl',
+      [`--endpoints=${member.clientURL}`, 'undo', `--archive-url=${url}`, 'key', '--rev=2', ...flags],
+      exitCode,
+    );
   for (const value of ['good', 'bad']) {
     await member.put('key', value);
     await archived(url, member);
   }
-  assert.doesNotMatch(await undo(), /warning/);
+  assert.match(await undo(0, '--dry-run'), /good/);
 
   await member.end('SIGTERM');
   cluster.wipe(member);
   cluster.startMember(member, 'new');
   await cluster.healthy();
   for (const value of ['other', 'bad']) await member.put('key', value);
-  assert.match(await undo(), /warning: at revision 2, the archive has other keys than the cluster/);
+  assert.match(await undo(1, '--dry-run'), /at revision 2, the archive has other keys than the cluster/);
 });

@@ -23,7 +23,7 @@ import { etcdctlAdvice } from '../../cli/advice.ts';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import type { Flags } from '../../cli/flag-set.ts';
-import { stderr, stdout } from '../../cli/output.ts';
+import { stdout } from '../../cli/output.ts';
 import {
   ARCHIVE_POLL_MS,
   ARCHIVE_WAIT_MS,
@@ -150,10 +150,14 @@ async function listArchivedChanges({ prefix, matches }: Undo, archive: ArchiveHi
 }
 
 /**
- * Warns if the archive's keys differ from the cluster's, because a diverged member keeps archiving. The comparison is possible
+ * Fails if the archive's keys differ from the cluster's, because a diverged member keeps archiving. The comparison is possible
  * only while the cluster still has the revision.
  */
-async function warnIfDifferent({ live, prefix }: Undo, archive: KeyHistory, revision: number): Promise<void> {
+async function refuseIfDifferent(
+  { live, prefix }: Undo,
+  archive: KeyHistory,
+  revision: number,
+): Promise<void> {
   const firstKeys = async (history: KeyHistory): Promise<unknown[]> => {
     const { keys } = await history.page(prefixRange(prefix), revision, COMPARED_KEYS);
     return keys.map(({ key, value, modRevision }) => [key, value, modRevision]);
@@ -161,8 +165,9 @@ async function warnIfDifferent({ live, prefix }: Undo, archive: KeyHistory, revi
   // Ignore errors here, because planning reports an unavailable revision.
   const own = await firstKeys(live).catch(() => undefined);
   if (own === undefined || isDeepStrictEqual(own, await firstKeys(archive))) return;
-  stderr.write(
-    `warning: at revision ${revision}, the archive has other keys than the cluster. It holds another history, or comes from a member whose data differs. To use the cluster's own history, omit --archive-url.\n`,
+  throw new ExitError(
+    ExitCode.Error,
+    `at revision ${revision}, the archive has other keys than the cluster. It holds another history, or comes from a member whose data differs. To use the cluster's own history, omit --archive-url`,
   );
 }
 
@@ -172,7 +177,7 @@ async function plan(job: Undo, past: KeyHistory, revision: number): Promise<Undo
   if (revision < 1) throw badArgs('--rev must be at least 1');
   if (until !== undefined && until <= revision)
     throw badArgs(`--until must be greater than --rev, which is ${revision}`);
-  if (past !== live && !flags.changed('span')) await warnIfDifferent(job, past, revision);
+  if (past !== live && !flags.changed('span')) await refuseIfDifferent(job, past, revision);
   const maxPauseMs = flags.changed('time') ? MAX_DELETE_PAUSE_MS : undefined;
   const request = { prefix, revision, until, matches, maxPauseMs, overwrite: flags.bool('overwrite') };
   return planUndo(live, past, request).catch((error: unknown) => {
