@@ -50,17 +50,19 @@ test('txn sends nothing if the file ends inside a deletion, whose key may have b
   );
 });
 
-test('txn sends nothing if the file ends inside a quote, and warns of any other put without its newline', async (t) => {
+test('txn sends nothing if the file ends inside a quote or a put', async (t) => {
   const { run, succeed } = await start(t);
   const head = 'version("none") > "0"\n\n\n';
   for (const last of ['put a "b c', "put a 'b", 'put a "b\\"', 'put "a b', 'put a "', 'put a 1\nget "a']) {
     const { code, stderr } = await run('txn', head + last);
     assert.deepEqual([code, /ends inside a quote/.test(stderr)], [3, true], last);
   }
+  for (const last of ['put a "b\'c"', "put a it's"]) {
+    const { code, stderr } = await run('txn', head + last);
+    assert.deepEqual([code, /end a write with a newline/.test(stderr)], [3, true], last);
+  }
   assert.equal((await succeed('get a')).stdout, '');
-  assert.equal((await succeed('txn', `${head}put a 1\n`)).stderr, '');
-  for (const last of ['put a "b\'c"', "put a it's"])
-    assert.match((await succeed('txn', head + last)).stderr, /^warning: .*newline/);
+  assert.equal((await succeed('txn', `${head}put a it's\n`)).stderr, '');
   assert.equal((await succeed('get a')).stdout, "a\nit's\n");
 });
 
@@ -79,11 +81,12 @@ test('a new password is the one that was typed, and its file logs in', async (t)
   await succeed('--username root:secret auth disable', '', '2');
 
   assert.match((await succeed('user add a', 'secret \nsecret \n')).stderr, /warning.*trailing spaces/);
-  assert.match((await succeed('user add b --interactive=false', 'secret \n')).stderr, /warning.*first word/);
+  assert.equal((await succeed('user add b --interactive=false', ' correct horse \n')).stderr, '');
   assert.equal((await succeed('user add root', `${file}secret`)).stderr, '');
   await succeed('auth enable');
   await succeed('--user root:secret user list');
   await succeed('--user root user list', file);
+  await succeed('--user b user get b', 'correct horse\n');
   assert.match(
     (await run('--user root user list', '\ufeffsecret \n')).stderr,
     /trailing spaces.*authentication failed/s,

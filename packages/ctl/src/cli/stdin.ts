@@ -120,15 +120,9 @@ export function readWord(): string {
   return /^\s*(\S*)/.exec(readLine().toString('utf8'))?.[1] ?? '';
 }
 
-/** The first word of the next line, which is all that etcd's etcdctl reads of a new password. */
-export function readPasswordWord(): string {
-  const line = typedPassword(readLineOfText());
-  const [word = ''] = line.trim().split(/\s/);
-  if (word !== line)
-    stderr.write(
-      'warning: the password is only the first word of the line, without leading or trailing spaces\n',
-    );
-  return warnIfOdd(word);
+/** A new password on the next line. The spaces around it are dropped, as in etcd, because `echo` on Windows adds one. */
+export function readNewPassword(): string {
+  return warnIfOdd(typedPassword(readLineOfText()).trim());
 }
 
 /** Returns the password, after a warning if it is probably not the intended one. */

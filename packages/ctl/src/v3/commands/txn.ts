@@ -5,7 +5,7 @@ import { argumentBytes, bytesArgument } from '../../cli/argument-bytes.ts';
 import { type Command, findCommand, flagsOf, type Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { FlagError, Flags, HelpRequested } from '../../cli/flag-set.ts';
-import { stderr, stdout } from '../../cli/output.ts';
+import { stdout } from '../../cli/output.ts';
 import { LineReader } from '../../cli/stdin.ts';
 import { parseInt64 } from '../../go/numbers.ts';
 import { quote, unquoteAt } from '../../go/quote.ts';
@@ -65,12 +65,10 @@ function parseLastRequest(line: string): RequestOp[] {
     throw invalid('EOF: nothing was sent; the last line ends inside a quote, so the input may be truncated');
   });
   const request = parseRequest(line);
-  if (request.requestDeleteRange !== undefined)
+  if (request.requestRange === undefined)
     throw invalid(
-      'EOF: nothing was sent; end a deletion with a newline, because a truncated key would delete others',
+      'EOF: nothing was sent; end a write with a newline, because its key or value may be truncated',
     );
-  if (request.requestPut !== undefined)
-    stderr.write('warning: the last put does not end with a newline, so the input may be truncated\n');
   return [request];
 }
 

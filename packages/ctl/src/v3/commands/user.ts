@@ -4,7 +4,7 @@ import { UserAddOptions } from '@quorate/proto';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs } from '../../cli/exit.ts';
 import { stdout } from '../../cli/output.ts';
-import { askSecret, readPasswordWord, warnIfOdd } from '../../cli/stdin.ts';
+import { askSecret, readNewPassword, warnIfOdd } from '../../cli/stdin.ts';
 import { CommandContext } from '../context.ts';
 
 function nameArgument({ args }: Invocation, command: string): string {
@@ -37,9 +37,9 @@ async function newUser({ args: [argument = ''], flags }: Invocation): Promise<Ne
   };
 }
 
-/** Asks twice on a terminal; otherwise the first word of standard input. */
+/** Asks twice on a terminal; otherwise reads a line of standard input. */
 async function newPassword(user: string, interactive: boolean): Promise<string> {
-  if (!interactive) return readPasswordWord();
+  if (!interactive) return readNewPassword();
   const ask = async (prompt: string): Promise<string> => {
     try {
       return typedPassword(await askSecret(prompt));
