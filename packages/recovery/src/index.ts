@@ -26,6 +26,7 @@ export type { SourceOptions } from './restore/restore-source.ts';
 export { openRestoreSource } from './restore/restore-source.ts';
 export type { RestoreTarget } from './restore/restore-target.ts';
 export { findRestoreTarget } from './restore/restore-target.ts';
+export { isV3Request, v2StoreOf } from './restore/split-log.ts';
 export { countV2Backup, missingV2Text, v2BackupOf } from './restore/v2-backup.ts';
 export { encodeV2Store } from './restore/v2-tree.ts';
 export type { HoldOptions, StoppedMember } from './stopped-member.ts';

@@ -44,7 +44,11 @@ type Op = Parameters<Member['propose']>[0];
 export async function withMember<T>(
   dataDir: string,
   work: (member: Member) => Promise<T> | T,
-  tuning: { readonly snapshotCount?: number; readonly backendBatchIntervalMs?: number } = {},
+  tuning: {
+    readonly snapshotCount?: number;
+    readonly backendBatchIntervalMs?: number;
+    readonly forceNewCluster?: boolean;
+  } = {},
 ): Promise<T> {
   const keepAlive = setInterval(() => {}, 1000);
   let member: Member | undefined;
