@@ -6,3 +6,5 @@ export { ROLLED_BACK } from './connection/request-error.ts';
 export { WatchCreations } from './connection/watch-creations.ts';
 export { advance, isRolledBack, type WatchPosition } from './connection/watch-position.ts';
 export { askForOrderedProgress } from './connection/watch-progress.ts';
+export { bytesCodec } from './keyspace/codec.ts';
+export { Claim } from './recipes/claim.ts';

@@ -9,6 +9,9 @@ export const DEFAULT_KEEPALIVE_TIMEOUT_NS = 6_000_000_000n;
 
 /** Time-to-live of the lease behind `lock`, in seconds. */
 export const LOCK_TTL_SECONDS = 10;
+/** How long the command of `lock` has to exit between SIGTERM and SIGKILL, and how often that is checked. */
+export const COMMAND_GRACE_MS = 5_000;
+export const COMMAND_POLL_MS = 50;
 
 /** The largest value read from standard input. The servers' request limits are far lower. */
 export const MAX_STDIN_BYTES = 512 * 1024 * 1024;

@@ -3,11 +3,12 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { after, before, type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type CommandResult, runCommand } from '../conformance/run-command.ts';
 import { Child } from '../harness/child.ts';
 import type { TestMember } from '../harness/cluster.ts';
+import { launch } from '../harness/launch.ts';
 import { command, freePort, projectRoot, startMember, temporaryDirectory } from '../harness/process.ts';
 import { noTerminal, onTerminal } from '../harness/terminal.ts';
 
@@ -42,6 +43,67 @@ test('a lock is given back also when its command cannot be started', async () =>
 test('a command of lock that a signal ended is told as such', async () => {
   const killed = await etcdctl(url(), ['lock', 'l', '--', 'sh', '-c', 'kill -TERM $$']);
   assert.deepEqual([killed.code, killed.stderr], [1, 'Error: signal: SIGTERM\n']);
+});
+
+function lock(t: TestContext, name: string, ...args: string[]): Child {
+  const all = [command('etcdctl'), `--endpoints=${url()}`, 'lock', name, ...args];
+  return launch(t, process.execPath, all, { ETCDCTL_API: '3' });
+}
+
+const loseLock = {
+  deleted: (key: string) => etcdctl(url(), ['del', key]),
+  revoked: (key: string) => etcdctl(url(), ['lease', 'revoke', key.split('/')[1] ?? '']),
+  expired: async (key: string, holder: Child) => {
+    holder.signal('SIGSTOP');
+    await holder.waitFor('the expiry', async () => (await etcdctl(url(), ['get', key])).stdout === '');
+    holder.signal('SIGCONT');
+  },
+};
+
+for (const [how, lose] of Object.entries(loseLock)) {
+  test(`lock ends its command with all its children, and fails, when the lock is ${how}`, async (t) => {
+    const trap = how === 'deleted' ? '' : 'echo terminated; exit 0';
+    const job = `trap '${trap}' TERM; echo $ETCD_LOCK_KEY; sleep 20 & wait; echo ran on`;
+    const ttl = `--ttl=${how === 'expired' ? 3 : 60}`;
+    const holder = lock(t, how, ttl, '--', 'sh', '-c', 'sh -c "$0"; echo ran on', job);
+    await holder.prints('\n');
+    const key = holder.stdout.trim();
+    await lose(key, holder);
+    // Resolves only when no process has the output open any more.
+    await holder.exited;
+    assert.deepEqual([await holder.ended, holder.stdout], [1, `${key}\n${trap && 'terminated\n'}`]);
+    assert.match(holder.stderr, /^Error: lost the lock/m);
+  });
+}
+
+test('lock fails if its command succeeds just as the lock is lost', async () => {
+  const remove = `kill -STOP $PPID; "$@" del $ETCD_LOCK_KEY; (sleep 0.2; kill -CONT $PPID) &`;
+  const own = [process.execPath, command('etcdctl'), `--endpoints=${url()}`];
+  const { code, stderr } = await etcdctl(url(), ['lock', 'late', '--', 'sh', '-c', remove, '-', ...own]);
+  assert.equal(code, 1);
+  assert.match(stderr, /^Error: lost the lock/m);
+});
+
+test('lock leaves its command running at the first signal, and does not leave it behind at the second', async (t) => {
+  const job = 'kill $PPID; sleep 1; echo alive; kill $PPID; sleep 20; echo ran on';
+  const holder = lock(t, 'signals', '--', 'sh', '-c', job);
+  await holder.exited;
+  assert.deepEqual([await holder.ended, holder.stdout], [1, 'alive\n']);
+  assert.equal((await etcdctl(url(), ['get', 'signals/', '--prefix'])).stdout, '');
+});
+
+test('lock without a command, and elect, fail when their key is deleted', async (t) => {
+  for (const args of [
+    ['lock', 'plain'],
+    ['elect', 'plain', 'a'],
+  ]) {
+    const all = [command('etcdctl'), `--endpoints=${url()}`, ...args];
+    const holder = launch(t, process.execPath, all, { ETCDCTL_API: '3' });
+    await holder.prints('plain/');
+    await etcdctl(url(), ['del', 'plain/', '--prefix']);
+    await holder.prints('session expired');
+    assert.equal(await holder.ended, 1);
+  }
 });
 
 test('under nohup, hangups end neither etcdctl nor the command that it runs', {

@@ -4,6 +4,8 @@
  */
 import { ExitCode, ExitError } from './exit.ts';
 
+const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
+
 let controller: AbortController | undefined;
 
 /** Fires at the first SIGINT or SIGTERM since the first call of this function. */
@@ -11,11 +13,19 @@ export function interruption(): AbortSignal {
   if (controller === undefined) {
     const created = new AbortController();
     controller = created;
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+    for (const signal of SIGNALS) {
       process.once(signal, () => created.abort(new ExitError(ExitCode.Error, 'context canceled')));
     }
   }
   return controller.signal;
+}
+
+/** Resolves at the signal after the first, which would otherwise terminate the process. */
+export async function secondInterruption(): Promise<void> {
+  await fired(interruption());
+  await new Promise((resolve) => {
+    for (const signal of SIGNALS) process.once(signal, resolve);
+  });
 }
 
 /** Resolves when the signal fires. */

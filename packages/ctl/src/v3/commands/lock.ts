@@ -1,12 +1,15 @@
 /** lock and elect: hold a lock or lead an election until interrupted, or while a command runs. */
 import { spawn } from 'node:child_process';
 import { Election, type EtcdClient, Mutex, Session } from '@quorate/client';
+import { bytesCodec, Claim } from '@quorate/client/internal';
+import type { RangeResponse } from '@quorate/proto';
 import { argumentBytes, bytesArgument } from '../../cli/argument-bytes.ts';
 import { spawnable } from '../../cli/batch-file.ts';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { deafToHangups } from '../../cli/hangup.ts';
-import { fired, interruption } from '../../cli/interruption.ts';
+import { fired, interruption, secondInterruption } from '../../cli/interruption.ts';
+import { endProcessTree } from '../../cli/process-tree.ts';
 import { CommandContext } from '../context.ts';
 import { explainError } from '../explain-error.ts';
 
@@ -41,34 +44,55 @@ async function holdLock(
   const mutex = new Mutex(session, name);
   await mutex.lock(signal);
   const key = mutex.key as Uint8Array;
-  if (command.length > 0) {
-    const failure = await runCommand(command, {
-      ETCD_LOCK_KEY: bytesArgument(key),
-      ETCD_LOCK_REV: String(mutex.header?.revision ?? 0),
-    }).catch((error: unknown) => error);
-    // Unlock even if the command could not be started, because other clients are waiting for the lock.
-    const unlocked = mutex.unlock();
-    if (failure === undefined) return unlocked;
-    await unlocked.catch(() => undefined);
-    throw failure;
+  const { held, claim } = await monitor(session, key);
+  if (command.length === 0) {
+    context.printer.get(held);
+    await Promise.race([fired(signal), claim.ended]);
+    if (claim.signal.aborted) throw new ExitError(ExitCode.Error, 'session expired');
+    return mutex.unlock();
   }
-  const held = await client.kv.range({ key });
-  if (held.kvs.length === 0) throw new ExitError(ExitCode.Error, 'lock lost on init');
-  context.printer.get(held);
-  const expired = await Promise.race([fired(signal).then(() => false), session.expired.then(() => true)]);
-  if (expired) throw new ExitError(ExitCode.Error, 'session expired');
-  await mutex.unlock();
+  const env = { ETCD_LOCK_KEY: bytesArgument(key), ETCD_LOCK_REV: String(mutex.header?.revision ?? 0) };
+  const failure = await runCommand(command, env, Promise.race([claim.ended, secondInterruption()])).catch(
+    (error: unknown) => error,
+  );
+  if (!claim.held) throw lostLock();
+  if (failure === undefined) {
+    // The watch may not have reported a loss yet.
+    const last = await Promise.race([client.kv.get(key), claim.ended]);
+    if (last?.lease !== claim.lease) throw lostLock();
+    return mutex.unlock();
+  }
+  // Unlock even if the command could not be started, because other clients are waiting for the lock.
+  await mutex.unlock().catch(() => undefined);
+  throw failure;
 }
 
-/** Runs a command until it exits. Resolves with its error, or with undefined on success. Rejects if it is refused. */
-function runCommand(command: readonly string[], env: Record<string, string>): Promise<ExitError | undefined> {
-  return new Promise((resolve) => {
-    const { file, args, options } = spawnable(deafToHangups(command));
-    const child = spawn(file, args, {
-      ...options,
-      stdio: ['ignore', 'inherit', 'inherit'],
-      env: { ...process.env, ...env },
-    });
+function lostLock(): ExitError {
+  const cause = 'its session expired or its key was deleted';
+  const cure = 'Check how far the command got. A longer --ttl survives a longer outage';
+  return new ExitError(ExitCode.Error, `lost the lock while the command ran: ${cause}. ${cure}`);
+}
+
+/** Reads the key that the session has just acquired. The claim ends when that key or its lease is gone. */
+async function monitor(session: Session, key: Uint8Array): Promise<{ held: RangeResponse; claim: Claim }> {
+  const held = await session.client.kv.range({ key });
+  if (held.kvs.length === 0) throw new ExitError(ExitCode.Error, 'lock lost on init');
+  return { held, claim: new Claim(session, bytesCodec, key, held.header?.revision ?? 0) };
+}
+
+/** Runs a command until it exits, or ends it when `stop` resolves. Resolves with its error, if any. Rejects if it is refused. */
+async function runCommand(
+  command: readonly string[],
+  env: Record<string, string>,
+  stop: Promise<void>,
+): Promise<ExitError | undefined> {
+  const { file, args, options } = spawnable(deafToHangups(command));
+  const child = spawn(file, args, {
+    ...options,
+    stdio: ['ignore', 'inherit', 'inherit'],
+    env: { ...process.env, ...env },
+  });
+  const exited = new Promise<ExitError | undefined>((resolve) => {
     child.on('error', (error) => resolve(new ExitError(ExitCode.Error, error.message)));
     child.on('exit', (code, signal) => {
       if (code === 0) resolve(undefined);
@@ -76,6 +100,10 @@ function runCommand(command: readonly string[], env: Record<string, string>): Pr
       else resolve(new ExitError(code, `exit status ${code}`));
     });
   });
+  const isStopped = await Promise.race([exited.then(() => false), stop.then(() => true)]);
+  if (!isStopped || child.pid === undefined) return exited;
+  await endProcessTree(child.pid);
+  return (await exited) ?? new ExitError(ExitCode.Error, 'context canceled');
 }
 
 export async function elect(invocation: Invocation): Promise<void> {
@@ -110,8 +138,9 @@ async function campaign(
   const session = await Session.open(client);
   const election = new Election(session, name);
   await election.campaign(proposal, signal);
-  context.printer.get(await client.kv.range({ key: election.key as Uint8Array }));
-  const expired = await Promise.race([fired(signal).then(() => false), session.expired.then(() => true)]);
-  if (expired) throw new ExitError(ExitCode.Error, 'elect: session expired');
+  const { held, claim } = await monitor(session, election.key as Uint8Array);
+  context.printer.get(held);
+  await Promise.race([fired(signal), claim.ended]);
+  if (claim.signal.aborted) throw new ExitError(ExitCode.Error, 'elect: session expired');
   await election.resign();
 }

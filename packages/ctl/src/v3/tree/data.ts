@@ -123,6 +123,7 @@ export const concurrencyCommands: readonly Command[] = [
     name: 'lock',
     synopsis: '<lockname> [exec-command arg1 arg2 ...]',
     summary: 'Hold a lock until interrupted, or while a command runs.',
+    description: 'If the lock is lost, the command and its children are terminated, and the exit code is 1.',
     flags: [flag('ttl', 'int', "TTL of the lock's lease, in seconds.", String(LOCK_TTL_SECONDS))],
     load: async () => (await import('../commands/lock.ts')).lock,
   },
