@@ -42,6 +42,8 @@ const SUITES = [
 const EDITS = [
   // A password file may now end with a newline, so the test gets another input that is refused.
   ['packages/server/dist/embed/initial-auth.test.js', "'secret\\n'", "'two\\nlines'"],
+  // A live map keeps the last valid value of a key that it used to drop.
+  ['test/dist/client/keyspace.long.test.js', '{ b: 3, c: null }', '{ a: 2, b: 3, c: null }'],
   // Two helpers that the package does not export have moved.
   ['packages/testing/dist/test-cluster.long.test.js', './test-member.js', './temporary-directory.js'],
   // The test may cut the connection before the event that this call waits for, and asserts nothing about its result.

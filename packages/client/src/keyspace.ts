@@ -3,6 +3,7 @@
 import { type OptionNames, warnOfIgnoredOptions } from './common/ignored-options.ts';
 import type { Bytes } from './common/range.ts';
 import {
+  binaryKeyError,
   bytesCodec,
   type JsonOptions,
   jsonCodec,
@@ -129,8 +130,10 @@ export class Keyspace<T, Input = T> {
   /** All keys and values of a prefix, at one revision. */
   async getAll(prefix?: Bytes, options?: ListOptions): Promise<Map<string, T>> {
     const all = new Map<string, T>();
-    for await (const { key, value } of this.list(prefix, { ...options, keysOnly: false }))
+    for await (const { key, value } of this.list(prefix, { ...options, keysOnly: false })) {
+      if (all.has(key)) throw binaryKeyError(this.#scope.key(key));
       all.set(key, value);
+    }
     return all;
   }
 

@@ -189,8 +189,107 @@ onEveryServer({ size: 1, args: ['--heartbeat-interval=20', '--election-timeout=2
     await map.waitFor(() => map.has('a'));
     await writer.txn().put('map/a', '{').put('map/b', '3').put('map/c', 'null').commit();
     await map.waitFor(() => map.has('b'));
-    assert.deepEqual(states, [{ gone: 1 }, { a: 2 }, { b: 3, c: null }]);
+    assert.deepEqual(states, [{ gone: 1 }, { a: 2 }, { a: 2, b: 3, c: null }]);
     assert.deepEqual(invalid, ['map/a']);
+  });
+
+  it('keeps the last valid value in a live map, also when it lists again, until the key is deleted', async (t) => {
+    const network = new Network();
+    const [reader, writer] = [connect(t, network).namespace('typo/'), connect(t)];
+    await writer.txn().put('typo/a', '1').put('typo/preloaded', '{').put('typo/new', '{').commit();
+    const invalid: string[] = [];
+    const map = await reader
+      .json()
+      .liveMap('', { initial: { preloaded: 0 }, onInvalid: ({ key }) => invalid.push(key) });
+    const after = async (write: () => Promise<unknown>): Promise<unknown> => {
+      await network.outage(async () => void (await write()));
+      const revision = await writer.put('typo/end', '0');
+      await map.waitFor(() => map.revision >= revision);
+      return [map.get('a'), map.get('preloaded'), map.has('new')];
+    };
+    await map.waitFor(() => map.revision > 0);
+    const mistype = () => writer.put('typo/a', '{');
+    assert.deepEqual(await after(mistype), [1, 0, false]);
+    assert.deepEqual(invalid, ['typo/new', 'typo/preloaded', 'typo/a']);
+    assert.deepEqual(await after(() => writer.put('typo/a', '2').then(mistype)), [2, 0, false]);
+    const compact = async () => writer.kv.compact({ revision: await mistype().then(mistype) });
+    assert.deepEqual(await after(compact), [2, 0, false]);
+    assert.deepEqual(await after(() => writer.delete('typo/a').then(mistype)), [undefined, 0, false]);
+  });
+
+  it('does not merge binary keys that read as the same string', async (t) => {
+    const keys = connect(t).namespace('binary/');
+    await keys.put('\ufffd', 'text');
+    const invalid: string[] = [];
+    await using map = await keys.liveMap('', { onInvalid: ({ message }) => invalid.push(message) });
+    await keys.put(Buffer.of(0xfe), 'binary');
+    await assert.rejects(keys.getAll(), /etcd\.kv/);
+    await keys.delete(Buffer.of(0xfe));
+    await keys.put('end', '');
+    await map.waitFor(() => map.has('end'));
+    assert.deepEqual(Object.fromEntries(map), { '\ufffd': 'text', end: '' });
+    assert.match(invalid.join(), /etcd\.kv/);
+  });
+
+  it('refuses to commit a transaction whose calls were discarded, but not a shared base', async (t) => {
+    const keys = connect(t).namespace('chain/');
+    type Txn = ReturnType<typeof keys.txn>;
+    const calls: ((txn: Txn) => unknown)[] = [
+      (txn) => txn.put('b', '').put('c', ''),
+      (txn) => txn.else(),
+      (txn) => txn.in(keys.json()).put('b', 1),
+    ];
+    for (const call of calls) {
+      for (const txn of [keys.txn(), keys.txn().ifAbsent('a'), keys.txn().put('a', '')]) {
+        call(txn);
+        await assert.rejects(txn.commit(), { name: 'TypeError', message: /txn = txn\.put/ });
+      }
+    }
+    const unguarded = keys.txn();
+    unguarded.ifAbsent('a');
+    await assert.rejects(unguarded.commit(), TypeError);
+    assert.equal(await keys.count(), 0);
+
+    const base = keys.txn().put('base', '');
+    const [first, second] = [base.put('a', '').put('b', ''), base.put('c', '')];
+    for (const txn of [first, first]) await txn.commit();
+    await assert.rejects(base.commit(), TypeError);
+    for (const txn of [second, base]) await txn.commit();
+    assert.deepEqual([...(await keys.getAll()).keys()], ['a', 'b', 'base', 'c']);
+  });
+
+  it('refuses to write back a JSON number that it has rounded', async (t) => {
+    const text = connect(t).namespace('round/');
+    const json = text.json<Record<string, unknown>>();
+    const any: StandardSchema<object> = {
+      '~standard': { validate: (value) => ({ value: value as object }) },
+    };
+    const changes = [
+      () => json.update('a', (value) => ({ ...value, n: 2 })),
+      () => json.update('a', (value) => ({ id: JSON.stringify(value?.['id']) })),
+      () => text.json(any, { encode: (value) => value }).update('a', (value) => ({ ...value })),
+      () => text.stm(async (tx) => tx.in(json).put('b', { moved: await tx.in(json).get('a') })),
+    ];
+    const rounded = [
+      '1234567890123456789',
+      '-9007199254740993',
+      String(2n ** 62n),
+      String(10n ** 21n),
+      '0.50000000000000000001',
+      '1e400',
+    ];
+    for (const id of rounded) {
+      const stored = `{"s":"\\\\","id":[${id}],"n":1}`;
+      await text.put('a', stored);
+      for (const change of changes)
+        await assert.rejects(change(), { name: 'ValidationError', key: 'round/a', message: /text\(\)/ });
+      assert.deepEqual(Object.fromEntries(await text.getAll()), { a: stored });
+      assert.deepEqual(await json.update('a', (value) => ({ n: value?.['n'] })), { n: 1 });
+    }
+    const exact =
+      '9007199254740992,1234567890123456800,1.50,1E3,0.0,1e-7,0.10000000000000001,"\\"1234567890123456789"';
+    await text.put('a', `{"id":[${exact}]}`);
+    for (const change of changes) await change();
   });
 
   it('reports rejected writes as not applied', async (t) => {

@@ -35,6 +35,11 @@ export class ValidationError extends Error {
   }
 }
 
+/** Keys that are not UTF-8 can read as the same string, so that one would replace the other in a map. */
+export function binaryKeyError(key: Uint8Array): ValidationError {
+  return new ValidationError(key, [{ message: 'the key is not valid UTF-8; read it through etcd.kv' }]);
+}
+
 function describeIssue({ message, path = [] }: SchemaIssue): string {
   const names = path.map((segment) => String(typeof segment === 'object' ? segment.key : segment));
   return names.length === 0 ? message : `${names.join('.')}: ${message}`;
@@ -44,6 +49,8 @@ function describeIssue({ message, path = [] }: SchemaIssue): string {
 export interface Codec<T, Input> {
   encode(value: Input, key: Uint8Array): Promise<Uint8Array>;
   decode(bytes: Uint8Array, key: Uint8Array): Promise<T>;
+  /** Decoding rounds the numbers that a double cannot hold. */
+  readonly isJson?: boolean;
 }
 
 export const bytesCodec: Codec<Uint8Array, Bytes> = {
@@ -77,7 +84,7 @@ export function roundTripCodec<T, Input>(
   { encode }: JsonOptions<T, Input>,
 ): Codec<T, T> {
   if (typeof encode !== 'function') throw new TypeError('encode must be a function');
-  return { decode: codec.decode, encode: async (value, key) => codec.encode(await encode(value), key) };
+  return { ...codec, encode: async (value, key) => codec.encode(await encode(value), key) };
 }
 
 export function jsonCodec<T, Input>(schema: StandardSchema<T, Input> | undefined): Codec<T, Input> {
@@ -97,6 +104,7 @@ export function jsonCodec<T, Input>(schema: StandardSchema<T, Input> | undefined
     return result.value;
   };
   return {
+    isJson: true,
     decode,
     async encode(value, key) {
       const text: string | undefined = JSON.stringify(value);

@@ -9,14 +9,14 @@ import { SLOW_HANDLER_MS } from '../common/limits.ts';
 import type { Bytes } from '../common/range.ts';
 import { sharedController } from '../common/shared-controller.ts';
 import { labelOf, Reporter } from '../connection/reporter.ts';
-import { ValidationError } from './codec.ts';
+import { binaryKeyError, ValidationError } from './codec.ts';
 import type { Scope } from './scope.ts';
 import { type Batch, SYNC_OPTIONS, type SyncOptions, syncPrefix } from './sync.ts';
 
 export interface LiveMapOptions<T> extends SyncOptions {
   /** Called after the first listing and after every update. */
   readonly onChange?: ((map: LiveMap<T>) => void) | undefined;
-  /** Called for each invalid value; its key is left out of the map. Default: a process warning. */
+  /** Called for each invalid value; the map keeps the key's last valid value, if it has one. Default: a process warning. */
   readonly onInvalid?: ((error: ValidationError) => void) | undefined;
 }
 
@@ -208,7 +208,7 @@ export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
       for await (const batch of batches) {
         const returned = reporter.expect('the schema', SLOW_HANDLER_MS);
         // Decode the whole batch before applying any of it: decoding is asynchronous, and readers must not see half a transaction.
-        const changes = await decode(scope, batch, onInvalid).finally(returned);
+        const changes = await decode(scope, batch, this.#values, onInvalid).finally(returned);
         if (this.signal.aborted) break;
         if (batch.isSnapshot) this.#values.clear();
         for (const [key, value] of changes) {
@@ -232,23 +232,28 @@ export class LiveMap<T> implements ReadonlyMap<string, T>, AsyncDisposable {
   }
 }
 
-/** The final value of each key in the batch; undefined if it is deleted or invalid. */
+/** The last valid value of each key in the batch; undefined if it is deleted or has none. */
 async function decode<T>(
   scope: Scope<T, never>,
   { events }: Batch,
+  before: ReadonlyMap<string, T>,
   onInvalid: (error: ValidationError) => void,
 ): Promise<Map<string, T | undefined>> {
   const changes = new StringMap<T | undefined>();
   for (const { type, kv } of events) {
     if (kv === undefined) continue;
-    let value: T | undefined;
+    const key = scope.relative(kv.key);
+    if (key.includes('\ufffd') && !scope.key(key).equals(kv.key)) {
+      if (type === EventType.PUT) callBack(onInvalid, binaryKeyError(kv.key));
+      continue;
+    }
     try {
-      if (type === EventType.PUT) value = await scope.codec.decode(kv.value, kv.key);
+      changes.set(key, type === EventType.PUT ? await scope.codec.decode(kv.value, kv.key) : undefined);
     } catch (error) {
       if (!(error instanceof ValidationError)) throw error;
       callBack(onInvalid, error);
+      if (!changes.has(key)) changes.set(key, before.get(key));
     }
-    changes.set(scope.relative(kv.key), value);
   }
   return changes;
 }

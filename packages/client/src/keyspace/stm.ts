@@ -12,7 +12,9 @@ import { DEFAULT_STM_ATTEMPTS, STM_BACKOFF_MAX_MS } from '../common/limits.ts';
 import type { Bytes } from '../common/range.ts';
 import { hasReason } from '../connection/request-error.ts';
 import type { Services } from '../connection/services.ts';
+import { ValidationError } from './codec.ts';
 import { checkedExpiry, EXPIRY_OPTIONS, type ExpiryOptions, WriteLeases } from './expiry.ts';
+import { roundedNumbers, writtenNumbers } from './rounded-numbers.ts';
 import {
   positiveInteger,
   REQUEST_OPTIONS,
@@ -88,6 +90,8 @@ class Attempt {
   /** Both maps are keyed by the stored key in hex. */
   readonly #reads = new StringMap<Promise<KeyValue | undefined>>();
   readonly #writes = new StringMap<Write>();
+  /** The numbers that reading has rounded, by the text that writing them back would store. */
+  readonly #rounded = new StringMap<{ readonly key: Buffer; readonly stored: string }>();
   /** Fixes the revision of all other reads. */
   #firstRead: Promise<RangeResponse> | undefined;
   #isFinished = false;
@@ -102,7 +106,13 @@ class Attempt {
       get: async (relative) => {
         const key = scope.key(relative);
         const bytes = await this.#read(key);
-        return bytes && scope.codec.decode(bytes, key);
+        if (bytes === undefined) return undefined;
+        const value = await scope.codec.decode(bytes, key);
+        if (scope.codec.isJson === true) {
+          for (const { stored, written } of roundedNumbers(Buffer.from(bytes).toString()))
+            this.#rounded.set(written, { key, stored });
+        }
+        return value;
       },
       put: (relative, input, options) => {
         warnOfIgnoredOptions('put() in a transaction', options, EXPIRY_OPTIONS);
@@ -140,6 +150,7 @@ class Attempt {
         if (value === undefined) success.push({ requestDeleteRange: { key } });
         else {
           const bytes = await value;
+          this.#refuseRounded(bytes);
           const lease = (await leases.leaseFor(expiry)) ?? (await this.#reads.get(id))?.lease;
           success.push({ requestPut: { key, value: bytes, lease } });
         }
@@ -150,6 +161,19 @@ class Attempt {
     } catch (error) {
       await leases.revokeAfter(error);
       throw error;
+    }
+  }
+
+  /** Keeping the stored digits instead would be a guess, because neighbouring IDs round to the same number. */
+  #refuseRounded(value: Uint8Array): void {
+    if (this.#rounded.size === 0) return;
+    for (const written of writtenNumbers(value)) {
+      const read = this.#rounded.get(written);
+      if (read === undefined) continue;
+      const cure =
+        'store it as a string, or update the key through text() with a parser that keeps such numbers';
+      const message = `JavaScript cannot hold the number ${read.stored}, and would write ${written}; ${cure}`;
+      throw new ValidationError(read.key, [{ message }]);
     }
   }
 

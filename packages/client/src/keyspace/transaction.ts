@@ -72,13 +72,31 @@ type Step =
     }
   | { readonly kind: 'else' };
 
+/** Detects `txn.put(…); txn.commit()`, which would commit without the put. */
+interface Usage {
+  /** That of the transaction whose method returned this one, until this one has been part of a commit. */
+  base: Usage | undefined;
+  /** How many results of this transaction's methods have not been part of a commit. */
+  unusedResults: number;
+}
+
+function markUsed(committed: Usage): void {
+  for (let usage = committed; usage.base !== undefined; ) {
+    const { base } = usage;
+    base.unusedResults--;
+    usage.base = undefined;
+    usage = base;
+  }
+}
+
 /**
- * Immutable: every method returns a new transaction. `Reads` are the types read by the branch being built; after
- * `else()`, `Success` holds those of the first branch.
+ * Immutable: every method returns a new transaction, so chain the calls or assign their results. `Reads` are the types read by
+ * the branch being built; after `else()`, `Success` holds those of the first branch.
  */
 export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = undefined> {
   readonly #scope: Scope<T, Input>;
   readonly #steps: readonly Step[];
+  readonly #usage: Usage = { base: undefined, unusedResults: 0 };
 
   constructor(scope: Scope<T, Input>, steps: readonly Step[] = []) {
     this.#scope = scope;
@@ -169,20 +187,29 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
   else(): Transaction<T, Input, [], Reads> {
     if (this.#steps.some(({ kind }) => kind === 'else'))
       throw new TypeError('a transaction has only one else()');
-    return new Transaction(this.#scope, [...this.#steps, { kind: 'else' }]);
+    return this.#derive(this.#scope, [...this.#steps, { kind: 'else' }]);
   }
 
   /** Continues with the keys and values of another keyspace. */
   in<U, UInput>(keyspace: Scoped<U, UInput>): Transaction<U, UInput, Reads, Success> {
-    return new Transaction(this.#scope.sibling(keyspace), this.#steps);
+    return this.#derive(this.#scope.sibling(keyspace), this.#steps);
   }
 
-  /** Sends the transaction. If a value that it read is invalid, accessing `values` throws the ValidationError. */
+  /**
+   * Sends the transaction. If a value that it read is invalid, accessing `values` throws the ValidationError. Rejects with a
+   * TypeError if a method of this transaction has returned another that was never committed, because that call would be lost.
+   */
   commit(
     options?: RequestOptions,
   ): Promise<Success extends undefined ? TransactionResult<Reads, []> : TransactionResult<Success, Reads>>;
   async commit(options?: RequestOptions): Promise<TransactionResult<unknown, unknown>> {
     warnOfIgnoredOptions('commit()', options, REQUEST_OPTIONS);
+    if (this.#usage.unusedResults > 0) {
+      throw new TypeError(
+        'nothing was committed, because the result of a call on this transaction was not used. Each method returns a new transaction: chain the calls, as in txn().put(a, 1).put(b, 2).commit(), or write txn = txn.put(a, 1)',
+      );
+    }
+    markUsed(this.#usage);
     const newBranch = (): Branch => ({
       operations: [],
       codecs: [],
@@ -230,16 +257,26 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
     );
   }
 
+  #derive<U, UInput, NextReads extends unknown[], NextSuccess>(
+    scope: Scope<U, UInput>,
+    steps: readonly Step[],
+  ): Transaction<U, UInput, NextReads, NextSuccess> {
+    const result = new Transaction<U, UInput, NextReads, NextSuccess>(scope, steps);
+    result.#usage.base = this.#usage;
+    this.#usage.unusedResults++;
+    return result;
+  }
+
   #condition(build: () => Promise<MessageInit<Compare>>): Transaction<T, Input, Reads, Success> {
     if (this.#steps.some(({ kind }) => kind !== 'if'))
       throw new TypeError('conditions must come before operations and else()');
-    return new Transaction(this.#scope, [...this.#steps, { kind: 'if', build }]);
+    return this.#derive(this.#scope, [...this.#steps, { kind: 'if', build }]);
   }
 
   #operation<Next extends unknown[]>(
     build: (leases: WriteLeases) => Promise<MessageInit<RequestOp>>,
   ): Transaction<T, Input, Next, Success> {
-    return new Transaction(this.#scope, [
+    return this.#derive(this.#scope, [
       ...this.#steps,
       { kind: 'operation', build, codec: this.#scope.codec },
     ]);
