@@ -30,15 +30,13 @@ test(`the commands of ${LAST_RELEASE}'s tutorial print what it shows`, { skip },
   assert.match(stdout, /^# pass 1\n# fail 0$/m, stdout + stderr);
 });
 
-const GUIDES = ['CLIENT', 'RECIPES', 'EMBEDDING', 'SCHEDULED-JOB'];
+const GUIDES = ['CLIENT', 'RECIPES', 'EMBEDDING'];
 
 /** The blocks that do not run, by how they begin. */
 const LEFT_OUT = {
-  '// ecosystem.config.cjs': 'It configures PM2, and uses nothing of Quorate.',
   '// next.config.mjs':
     'It needs Next.js from the registry. test/package/next.test.mjs builds such a project.',
   'jest.useFakeTimers': 'It configures test runners. test/package/platforms.test.mjs runs them with it.',
-  'npm init -y': 'It needs the registry. The build is linked into the project instead.',
   'npx tsc --strict': 'All programs are compiled with these flags at once.',
 };
 
