@@ -87,14 +87,12 @@ function* tlsWarnings(settings: Settings, config: ServerConfig): Generator<strin
       settings.text('proxy') === 'off' ? config.listenPeerUrls : [],
     ],
   ] as const;
-  for (const [side, caFlag, { clientCertAuth, trustedCaFile, certFile, auto }, urls] of sides) {
-    const verifies = clientCertAuth || trustedCaFile !== '';
+  for (const [side, caFlag, { trustedCaFile, certFile, auto }, urls] of sides) {
+    const verifies = trustedCaFile !== '';
     if (verifies || certFile !== '' || auto) {
       for (const { url } of urls.filter((one) => !isTlsUrl(one)))
         yield `${url} is served without TLS; the ${side} TLS settings do not apply to it`;
     }
-    if (clientCertAuth && trustedCaFile === '')
-      yield `${caFlag} is not set, so ${side} certificates from any of the system's CAs are accepted`;
     for (const name of [`${side}-crl-file`, `${side}-cert-allowed-cn`, `${side}-cert-allowed-hostname`]) {
       if (!verifies && settings.isChanged(name))
         yield `--${name} has no effect on incoming connections without ${caFlag}`;

@@ -13,7 +13,7 @@ export const securityFlags = [
     noop,
   ),
   flag.text('client-key-file', '', 'See --client-cert-file.', noop),
-  flag.bool('client-cert-auth', false, 'Require clients to present a trusted certificate.'),
+  flag.bool('client-cert-auth', false, 'Require clients to present a certificate from --trusted-ca-file.'),
   flag.text('client-crl-file', '', 'Certificate revocation list for client certificates.'),
   flag.list('client-cert-allowed-cn', '', 'Accept only client certificates with one of these common names.'),
   flag.list(
@@ -36,7 +36,11 @@ export const securityFlags = [
     'Certificate file for outgoing peer connections; defaults to --peer-cert-file.',
   ),
   flag.text('peer-client-key-file', '', 'Private key file for --peer-client-cert-file.'),
-  flag.bool('peer-client-cert-auth', false, 'Require peers to present a trusted certificate.'),
+  flag.bool(
+    'peer-client-cert-auth',
+    false,
+    'Require peers to present a certificate from --peer-trusted-ca-file.',
+  ),
   flag.text(
     'peer-trusted-ca-file',
     '',

@@ -44,6 +44,17 @@ test('the pair for outgoing connections is checked at startup', async () => {
   }
 });
 
+test('requiring client certificates needs a CA file', async () => {
+  for (const prefix of ['--', '--peer-']) {
+    const own = [`${prefix}cert-file=${path('cert.pem')}`, `${prefix}key-file=${path('key.pem')}`];
+    for (const certificate of [own, [`${prefix}auto-tls`]]) {
+      const flags = [`--data-dir=${path('verifying')}`, ...certificate, `${prefix}client-cert-auth`];
+      await assert.rejects(tlsOf(...flags), new RegExp(`auth needs ${prefix}trusted-ca-file`));
+      await tlsOf(...flags, `${prefix}trusted-ca-file=${path('cert.pem')}`);
+    }
+  }
+});
+
 test('link-local and IPv4-mapped source addresses are matched with the certificate', () => {
   const verdict = (remoteAddress: string): unknown =>
     sourceMismatch(new X509Certificate(other.cert), { remoteAddress });

@@ -1,6 +1,7 @@
 // A member's TLS, from its settings: the client listeners, the peer listeners, and connections to peers.
 
 import { join } from 'node:path';
+import { FatalError } from '@quorate/base';
 import { hostInterfaces, namedPath } from '@quorate/host';
 import {
   type ClientTlsOptions,
@@ -58,6 +59,12 @@ async function settingsOf(
 ): Promise<ServerTlsSettings> {
   const [files, urls] =
     kind === 'peer' ? [config.peerTls, config.listenPeerUrls] : [config.clientTls, config.listenClientUrls];
+  if (files.clientCertAuth && files.trustedCaFile === '') {
+    const prefix = kind === 'peer' ? '--peer-' : '--';
+    throw new FatalError(
+      `${prefix}client-cert-auth needs ${prefix}trusted-ca-file, or a certificate from any public CA would be accepted; set it to the file of your own CA`,
+    );
+  }
   const generated =
     files.auto && files.certFile === ''
       ? await selfSignedFiles(
