@@ -42,7 +42,8 @@ export async function httpGet(
     if (onConnect !== undefined) socket.once('connect', onConnect);
     return socket.once('secureConnect', () => {
       onSecure?.();
-      if (isTlsSocket(socket)) certificateExpiryMs = Date.parse(socket.getPeerCertificate().valid_to);
+      if (isTlsSocket(socket))
+        certificateExpiryMs = Date.parse(socket.getPeerCertificate().valid_to) || undefined;
     });
   };
   const authority = 'port' in target ? joinHostPort(host, target.port) : host;

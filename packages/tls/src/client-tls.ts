@@ -2,7 +2,7 @@
 import { type ClientTlsOptions, clientContext, hostMismatch } from './connect.ts';
 import { type FileSettings, reloading } from './files.ts';
 import { type AllowedNames, disallowedName, matchesHost } from './names.ts';
-import { configuredProtocol, type ProtocolSettings, protocolOptions } from './protocol.ts';
+import { type ProtocolSettings, protocolOptions } from './protocol.ts';
 
 export interface ClientTlsSettings extends FileSettings, ProtocolSettings, AllowedNames {
   /** The name that the server's certificate must carry, in place of the host that is dialled. */
@@ -17,8 +17,8 @@ export interface ClientTlsSettings extends FileSettings, ProtocolSettings, Allow
  * @throws TlsError naming the file or flag that cannot be used
  */
 export function clientTls(settings: ClientTlsSettings): ClientTlsOptions {
-  const { serverName, domain, logger } = settings;
-  const protocol = configuredProtocol(settings);
+  const { serverName, domain } = settings;
+  const protocol = protocolOptions(settings);
   const rejectUnauthorized = settings.insecureSkipVerify !== true;
   const current = reloading(settings, ({ pair, ca }) => ({
     ...protocol,
@@ -27,27 +27,19 @@ export function clientTls(settings: ClientTlsSettings): ClientTlsOptions {
   }));
   // Made on first use: loading the system's roots is slow, and the endpoints may not use TLS at all.
   const contexts = new WeakMap<object, ReturnType<typeof clientContext>>();
-  let hasWarned = false;
   return {
     ...current(),
     ...(serverName ? { servername: serverName } : {}),
     rejectUnauthorized,
     currentContext: () => {
       const options = current();
-      const context = contexts.get(options) ?? clientContext({ ...protocolOptions(settings), ...options });
+      const context = contexts.get(options) ?? clientContext(options);
       contexts.set(options, context);
       return context;
     },
     verifyServer: (leaf, host) => {
-      const name = domain && hostMismatch(leaf, domain) === undefined ? domain : host;
-      const problem = hostMismatch(leaf, name) ?? disallowedName(leaf, settings);
-      if (problem === undefined && !hasWarned && !matchesHost(leaf, name)) {
-        hasWarned = true;
-        logger?.warn(
-          `the certificate of ${host} relies on the legacy Common Name field, which Go clients refuse; reissue it with subject alternative names`,
-        );
-      }
-      return problem;
+      const name = domain && matchesHost(leaf, domain) ? domain : host;
+      return hostMismatch(leaf, name) ?? disallowedName(leaf, settings);
     },
   };
 }

@@ -4,16 +4,19 @@ import { Agent, type AgentOptions } from 'node:https';
 import { isIP } from 'node:net';
 import {
   type ConnectionOptions,
-  checkServerIdentity,
   connect,
   createSecureContext,
+  type DetailedPeerCertificate,
   type SecureContext,
   type SecureContextOptions,
   type TLSSocket,
 } from 'node:tls';
 import { alternativeNames, matchesHost } from './names.ts';
-import { hasSystemRootsOverride } from './system-roots.ts';
+import { presumedChain } from './peer-chain.ts';
+import { DEFAULT_CIPHERS } from './protocol.ts';
+import { hasSystemRootsOverride, systemRoots } from './system-roots.ts';
 import { TrustStore } from './trust-store.ts';
+import { namesIssuer, verifyChain } from './verify-chain.ts';
 
 /** Options of `node:tls`. The hooks are set by `clientTls` and called by `connectTls`. */
 export interface ClientTlsOptions extends SecureContextOptions {
@@ -32,31 +35,32 @@ export interface ClientContext {
 
 type ConnectOptions = ConnectionOptions & Pick<ClientTlsOptions, 'currentContext' | 'verifyServer'>;
 
-export function clientContext(options: ConnectionOptions): ClientContext {
-  // Loading the system's roots blocks the process for some 100 ms, and is of no use without verification.
-  const ca = options.ca || (options.rejectUnauthorized === false ? [] : undefined);
-  const bundles = ca ? [ca].flat().map((pem) => Buffer.from(pem).toString()) : undefined;
-  const trust = new TrustStore(bundles, 'serverAuth');
-  return { trust, secureContext: createSecureContext({ ...options, ca: trust.ca }) };
+/** PEM texts. Loading the system's roots blocks the process for some 100 ms, and is of no use without verification. */
+function trustedBundles({ ca, rejectUnauthorized }: ConnectionOptions): string[] {
+  if (ca) return [ca].flat().map((pem) => Buffer.from(pem).toString());
+  return rejectUnauthorized === false ? [] : systemRoots();
 }
 
-/** Why the certificate is not for this host. The common name counts only if it has no DNS names (RFC 6125 §6.4.4). */
+export function clientContext(options: ConnectionOptions): ClientContext {
+  const ca = trustedBundles(options);
+  return { trust: new TrustStore(ca, 'serverAuth'), secureContext: createSecureContext({ ...options, ca }) };
+}
+
+/** Why the certificate is not for this host. */
 export function hostMismatch(leaf: X509Certificate, host: string): string | undefined {
   if (matchesHost(leaf, host)) return undefined;
   const { hosts, addresses } = alternativeNames(leaf);
-  if (
-    hosts.length === 0 &&
-    isIP(host) === 0 &&
-    checkServerIdentity(host, leaf.toLegacyObject()) === undefined
-  ) {
-    return undefined;
-  }
-  const names = [...hosts, ...addresses].join(', ') || 'no subject alternative names';
-  return `tls: failed to verify certificate: x509: certificate is valid for ${names}, not ${host}`;
+  const names = [...hosts, ...addresses].join(', ');
+  const problem =
+    names === ''
+      ? `certificate has no subject alternative names, and its common name does not count; reissue it with ${host} as a SAN`
+      : `certificate is valid for ${names}, not ${host}`;
+  return `tls: failed to verify certificate: x509: ${problem}`;
 }
 
 /** Like `tls.connect`. If verification fails, the socket emits `error` and no application data has been sent. */
-export function connectTls(options: ConnectOptions): TLSSocket {
+export function connectTls(given: ConnectOptions): TLSSocket {
+  const options = { ...given, ciphers: given.ciphers ?? DEFAULT_CIPHERS };
   const context = options.currentContext?.() ?? (usesNodeTrust(options) ? undefined : clientContext(options));
   const { verifyServer = hostMismatch } = options;
   const checkName =
@@ -65,11 +69,15 @@ export function connectTls(options: ConnectOptions): TLSSocket {
       refusal(verifyServer(new X509Certificate(raw), host), 'ERR_TLS_CERT_ALTNAME_INVALID'));
   // SNI cannot carry an IP address (RFC 6066 §3), and Node.js 26 throws on one. The certificate must still name it.
   const sent = isIP(options.servername ?? '') === 0 ? options : { ...options, servername: '' };
-  if (context === undefined)
-    return connect({
+  if (context === undefined) {
+    const socket: TLSSocket = connect({
       ...sent,
-      checkServerIdentity: (host, leaf) => checkName(options.servername || host, leaf),
+      checkServerIdentity: (host, leaf) =>
+        refusal(recheck(socket, leaf as DetailedPeerCertificate, options), 'CERT_UNTRUSTED') ??
+        checkName(options.servername || host, leaf),
     });
+    return socket;
+  }
 
   // Node.js only records OpenSSL's verdict; `verify` decides, at the moment when Node.js would.
   const socket = connect({
@@ -82,9 +90,13 @@ export function connectTls(options: ConnectOptions): TLSSocket {
   if (options.rejectUnauthorized === false) return socket;
   const verify = (): Error | undefined => {
     try {
+      const peer = socket.getPeerCertificate(true);
+      const distrust = context.trust.verify(socket, presumedChain(peer), {
+        hasPassedOpenSsl: socket.authorized,
+      });
       return (
-        refusal(context.trust.verify(socket), String(socket.authorizationError ?? 'CERT_UNTRUSTED')) ??
-        checkName(options.servername || options.host || 'localhost', socket.getPeerCertificate(true))
+        refusal(distrust, String(socket.authorizationError ?? 'CERT_UNTRUSTED')) ??
+        checkName(options.servername || options.host || 'localhost', peer)
       );
     } catch (error) {
       return error as Error;
@@ -107,6 +119,29 @@ export function connectTls(options: ConnectOptions): TLSSocket {
 function usesNodeTrust({ ca, crl, pfx, secureContext }: ConnectOptions): boolean {
   if (process.env['NODE_TLS_REJECT_UNAUTHORIZED'] === '0') return true;
   return Boolean(crl || pfx || secureContext) || (!ca && !hasSystemRootsOverride());
+}
+
+/**
+ * Applies Go's rules to a chain that Node.js has accepted. Node.js does not say which anchor it used, so the chain's end stands
+ * in for it. The anchors that are known here decide if that fails, or if the chain is incomplete.
+ */
+function recheck(
+  socket: TLSSocket,
+  peer: DetailedPeerCertificate,
+  options: ConnectOptions,
+): string | undefined {
+  const passed = { hasPassedOpenSsl: true };
+  try {
+    const chain = presumedChain(peer);
+    const end = chain.at(-1) as X509Certificate;
+    const problem = verifyChain(chain, [end], 'serverAuth', passed);
+    const hasHiddenAnchors = Boolean(options.secureContext || options.pfx);
+    if (problem === undefined && (namesIssuer(end, end) || hasHiddenAnchors)) return undefined;
+    const distrust = new TrustStore(trustedBundles(options), 'serverAuth').verify(socket, chain, passed);
+    return distrust && problem ? `tls: failed to verify certificate: ${problem}` : distrust;
+  } catch (error) {
+    return (error as Error).message;
+  }
 }
 
 function refusal(reason: string | undefined, code: string): Error | undefined {

@@ -10,7 +10,7 @@ import { pemBlocks, withoutBlanks } from './pem.ts';
 export interface FileSettings {
   readonly certFile?: string | undefined;
   readonly keyFile?: string | undefined;
-  /** Without it, the system's roots are trusted. */
+  /** Without it, a client trusts the system's roots, and a listener asks for no certificate. */
   readonly caFile?: string | undefined;
   readonly logger?: TlsLogger | undefined;
   /** The owner's own check of the certificate, run at startup and at every reload. It throws to refuse the files. */

@@ -1,7 +1,10 @@
 // Limits of certificate verification and of its logging.
 
-/** Certificates in a chain that `verifyChain` considers, the leaf included. */
+/** Certificates that are read of a chain that OpenSSL has refused, the leaf included. */
 export const MAX_CHAIN_LENGTH = 10;
+
+/** Signatures of presented issuers that the search for a path checks. Issuers with one name could form millions of paths. */
+export const MAX_ISSUER_CHECKS = 20;
 
 /** Smallest RSA key that Go accepts. */
 export const MIN_RSA_BITS = 1024;

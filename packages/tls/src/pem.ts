@@ -11,6 +11,10 @@ export function withoutBlanks(text: string): string {
   return `${lines.filter((line) => line !== '').join('\n')}\n`;
 }
 
+export function fromPem(block: string): Buffer {
+  return Buffer.from(block.replace(/-----.*?-----/g, ''), 'base64');
+}
+
 export function toPem(label: string, der: Buffer): string {
   return `-----BEGIN ${label}-----\n${der.toString('base64').replace(/.{1,64}/g, '$&\n')}-----END ${label}-----\n`;
 }

@@ -1,5 +1,5 @@
 // TLS versions and cipher suites, as etcd's flags name them.
-import tls, { type SecureContextOptions, type SecureVersion } from 'node:tls';
+import type { SecureContextOptions, SecureVersion } from 'node:tls';
 import { TlsError } from './errors.ts';
 
 export interface ProtocolSettings {
@@ -36,12 +36,12 @@ const CIPHERS: Readonly<Record<string, string>> = {
   TLS_CHACHA20_POLY1305_SHA256: 'TLS_CHACHA20_POLY1305_SHA256',
 };
 
-/** Node.js's default suites, with Go's first choice for TLS 1.3 in front. AES-256 takes more CPU time on both ends. */
-function defaultCiphers(): string {
-  const preferred = 'TLS_AES_128_GCM_SHA256';
-  const all = tls.DEFAULT_CIPHERS.split(':');
-  return [...all.filter((name) => name === preferred), ...all.filter((name) => name !== preferred)].join(':');
-}
+/** Go's default suites, which all have forward secrecy. AES-128 comes first, because AES-256 takes more CPU time on both ends. */
+export const DEFAULT_CIPHERS: string =
+  'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:' +
+  'ECDHE-ECDSA-AES128-GCM-SHA256:ECDHE-RSA-AES128-GCM-SHA256:ECDHE-ECDSA-AES256-GCM-SHA384:ECDHE-RSA-AES256-GCM-SHA384:' +
+  'ECDHE-ECDSA-CHACHA20-POLY1305:ECDHE-RSA-CHACHA20-POLY1305:' +
+  'ECDHE-ECDSA-AES128-SHA:ECDHE-RSA-AES128-SHA:ECDHE-ECDSA-AES256-SHA:ECDHE-RSA-AES256-SHA';
 
 /** False for unknown names, and for the RC4 and 3DES suites that Go still knows. */
 export function isUsableCipherSuite(name: string): boolean {
@@ -56,11 +56,6 @@ function secureVersion(flag: string, text: string): SecureVersion {
 
 /** @throws TlsError naming the flag if no handshake could succeed */
 export function protocolOptions(settings: ProtocolSettings): SecureContextOptions {
-  return { ciphers: defaultCiphers(), ...configuredProtocol(settings) };
-}
-
-/** Like `protocolOptions`, but without the default cipher suites, which would make a command load `node:tls`. */
-export function configuredProtocol(settings: ProtocolSettings): SecureContextOptions {
   const minVersion = secureVersion('tls-min-version', settings.minVersion || 'TLS1.2');
   const maxVersion = secureVersion('tls-max-version', settings.maxVersion || 'TLS1.3');
   if (minVersion > maxVersion) {
@@ -69,7 +64,7 @@ export function configuredProtocol(settings: ProtocolSettings): SecureContextOpt
     );
   }
   const { cipherSuites = [] } = settings;
-  if (cipherSuites.length === 0) return { minVersion, maxVersion };
+  if (cipherSuites.length === 0) return { minVersion, maxVersion, ciphers: DEFAULT_CIPHERS };
   const ciphers = cipherSuites.filter(isUsableCipherSuite).map((name) => CIPHERS[name]);
   if (ciphers.length === 0) {
     throw new TlsError(

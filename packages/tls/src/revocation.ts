@@ -4,7 +4,7 @@ import type { X509Certificate } from 'node:crypto';
 import { crlSerials } from './crl-serials.ts';
 import { TlsError } from './errors.ts';
 import { readTlsFile } from './files.ts';
-import { pemBlocks } from './pem.ts';
+import { fromPem, pemBlocks } from './pem.ts';
 import { isSignedBy } from './verify-chain.ts';
 
 function canonical(serialNumber: string): string {
@@ -24,15 +24,15 @@ export class RevocationList {
 
   /**
    * Why the peer is refused; undefined if none of the certificates that it sent is revoked.
-   * @param leaf from `getPeerX509Certificate()`, which links all of them in the order sent
+   * @param chain from `sentChain`
    * @throws TlsError if the file has become unusable
    */
-  check(leaf: X509Certificate): string | undefined {
+  check(chain: readonly X509Certificate[]): string | undefined {
     this.#reload();
-    for (let sent: X509Certificate | undefined = leaf; sent !== undefined; sent = sent.issuerCertificate) {
+    for (const sent of chain) {
       // Skip a self-signed root. OpenSSL clients send it unasked, and its serial number may equal that of a certificate it has
       // revoked.
-      if (this.#serials.has(canonical(sent.serialNumber)) && (sent === leaf || !isSignedBy(sent, sent))) {
+      if (this.#serials.has(canonical(sent.serialNumber)) && (sent === chain[0] || !isSignedBy(sent, sent))) {
         return `transport: certificate serial ${canonical(sent.serialNumber)} revoked`;
       }
     }
@@ -44,10 +44,7 @@ export class RevocationList {
     if (this.#contents?.equals(contents) === true) return;
     const blocks = pemBlocks(contents.toString('latin1'), 'X509 CRL');
     try {
-      const lists =
-        blocks.length > 0
-          ? blocks.map((pem) => Buffer.from(pem.replace(/-----.*?-----/g, ''), 'base64'))
-          : [contents];
+      const lists = blocks.length > 0 ? blocks.map(fromPem) : [contents];
       this.#serials = new Set(lists.flatMap(crlSerials).map(canonical));
     } catch (cause) {
       throw new TlsError(

@@ -1,10 +1,11 @@
 // The TLS options of a listener, made from files.
-import { constants, X509Certificate } from 'node:crypto';
+import { constants, type X509Certificate } from 'node:crypto';
 import type { SecureContextOptions, TLSSocket, TlsOptions } from 'node:tls';
 import { TlsError } from './errors.ts';
 import { type FileSettings, reloading } from './files.ts';
 import { RENEWAL_CHECK_INTERVAL_MS } from './limits.ts';
 import { type AllowedNames, disallowedName } from './names.ts';
+import { presumedChain, sentChain } from './peer-chain.ts';
 import { type ProtocolSettings, protocolOptions } from './protocol.ts';
 import { RevocationList } from './revocation.ts';
 import { TrustStore } from './trust-store.ts';
@@ -22,9 +23,8 @@ export interface ServerTlsOptions extends TlsOptions {
   readonly verifyPeer?: (socket: TLSSocket) => Refusal;
 }
 
+/** With a CA file, every client needs a certificate from it. */
 export interface ServerTlsSettings extends FileSettings, ProtocolSettings, AllowedNames {
-  /** Require client certificates. A CA file implies it, as in etcd. */
-  readonly clientCertAuth?: boolean | undefined;
   readonly crlFile?: string | undefined;
   /** A further check of a certificate that has passed all others. */
   readonly verifyClient?: ((leaf: X509Certificate, socket: TLSSocket) => Refusal) | undefined;
@@ -53,30 +53,37 @@ export function serverTls(settings: ServerTlsSettings): ServerTlsOptions {
   // Like Go, disable renegotiation. It would let a client force handshakes at will, and would bypass the certificate checks.
   const protocol = { ...protocolOptions(settings), secureOptions: constants.SSL_OP_NO_RENEGOTIATION };
   const revoked = settings.crlFile ? new RevocationList(settings.crlFile) : undefined;
-  if (settings.clientCertAuth !== true && !settings.caFile) {
+  if (!settings.caFile) {
     const refresh = reloading(settings, ({ pair }) => ({ ...protocol, ...pair }));
     return { ...refresh(), refresh: renewing(settings, refresh) };
   }
   // Disable session tickets, because resumption would bypass the checks below.
   const secureOptions = protocol.secureOptions | constants.SSL_OP_NO_TICKET;
-  const current = reloading(settings, ({ pair, ca }) => {
-    const trust = new TrustStore(ca, 'clientAuth');
-    return { trust, context: { ...protocol, ...pair, ca: trust.ca, secureOptions } };
-  });
+  const current = reloading(settings, ({ pair, ca = [] }) => ({
+    trust: new TrustStore(ca, 'clientAuth'),
+    context: { ...protocol, ...pair, ca, secureOptions },
+  }));
+  // Parsing a certificate takes longer than the checks, so `verifyChain` hands the leaf on to `verifyPeer`.
+  const leaves = new WeakMap<TLSSocket, X509Certificate | undefined>();
   return {
     ...current().context,
     requestCert: true,
     rejectUnauthorized: true,
     refresh: renewing(settings, () => current().context),
-    verifyChain: (socket) => current().trust.verify(socket),
+    verifyChain: (socket) => {
+      const chain = presumedChain(socket.getPeerCertificate(true));
+      leaves.set(socket, chain[0]);
+      return current().trust.verify(socket, chain, { hasPassedOpenSsl: socket.authorized });
+    },
     verifyPeer: (socket) => {
-      // getPeerX509Certificate() consumes the socket's chain, so it is called last, once, and only for the CRL.
-      const leaf =
-        revoked === undefined
-          ? new X509Certificate(socket.getPeerCertificate().raw)
-          : socket.getPeerX509Certificate();
+      const leaf = leaves.get(socket);
       if (leaf === undefined) return "tls: client didn't provide a certificate";
-      return disallowedName(leaf, settings) ?? revoked?.check(leaf) ?? settings.verifyClient?.(leaf, socket);
+      leaves.delete(socket);
+      return (
+        disallowedName(leaf, settings) ??
+        revoked?.check(sentChain(socket)) ??
+        settings.verifyClient?.(leaf, socket)
+      );
     },
   };
 }

@@ -1,68 +1,61 @@
 // The certificates that one side of a connection trusts. As in Go, each of them is a trust anchor, self-signed or not.
 import { X509Certificate } from 'node:crypto';
-import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
-import { MAX_CHAIN_LENGTH } from './limits.ts';
-import { pemBlocks, toPem } from './pem.ts';
-import { systemRoots } from './system-roots.ts';
-import { allowsPurpose, isCurrent, type Purpose, verifyChain } from './verify-chain.ts';
+import type { TLSSocket } from 'node:tls';
+import { fieldsOf } from './certificate-fields.ts';
+import { sentChain } from './peer-chain.ts';
+import { fromPem, pemBlocks } from './pem.ts';
+import { type ChainOptions, type Purpose, verifyChain } from './verify-chain.ts';
 
-/** What `openssl x509 -addtrust` appends to a certificate to make it an anchor for one purpose. */
-const TRUST_SUFFIXES = {
-  serverAuth: Buffer.from('300c300a06082b06010505070301', 'hex'),
-  clientAuth: Buffer.from('300c300a06082b06010505070302', 'hex'),
-} as const;
+interface Anchor {
+  readonly pem: string;
+  readonly der: Buffer;
+  /** It carries OpenSSL's own trust settings, which may also distrust it. */
+  readonly needsOpenSsl: boolean;
+  /** Made on first use, because the system has some 150 roots. Empty if the entry is damaged. */
+  parsed?: readonly X509Certificate[];
+}
 
 export class TrustStore {
-  /** The `ca` option of a secure context. */
-  readonly ca: string[];
   readonly #purpose: Purpose;
-  /** Intermediate CAs marked as trusted. OpenSSL checks neither their validity period nor their purpose. */
-  readonly #marked: readonly X509Certificate[] = [];
-  #anchors: readonly X509Certificate[] | undefined;
+  readonly #anchors: readonly Anchor[];
 
-  /** @param bundles PEM texts; undefined for the system's roots, which are parsed only if OpenSSL refuses a chain */
-  constructor(bundles: readonly string[] | undefined, purpose: Purpose) {
+  /** @param bundles PEM texts */
+  constructor(bundles: readonly string[], purpose: Purpose) {
     this.#purpose = purpose;
-    if (bundles === undefined) {
-      this.ca = systemRoots();
-      return;
-    }
-    this.#anchors = parseAnchors(bundles);
-    this.#marked = this.#anchors.filter(
-      (one) => one.ca && one.subject !== one.issuer && isCurrent(one) && allowsPurpose(one, purpose),
+    this.#anchors = (['CERTIFICATE', 'TRUSTED CERTIFICATE'] as const).flatMap((label) =>
+      pemBlocks(bundles.join('\n'), label).map((pem) => ({
+        pem,
+        der: fromPem(pem),
+        needsOpenSsl: label !== 'CERTIFICATE',
+      })),
     );
-    const mark = ({ raw }: X509Certificate): string =>
-      toPem('TRUSTED CERTIFICATE', Buffer.concat([raw, TRUST_SUFFIXES[purpose]]));
-    // The marked copies come first, because OpenSSL keeps the first of two copies of a certificate.
-    this.ca = [...this.#marked.map(mark), ...bundles];
   }
 
-  /** Why the peer's chain is not trusted; undefined if it is. The socket's context must have been made with `ca`. */
-  verify(socket: TLSSocket): string | undefined {
-    if (socket.authorized && this.#marked.every(isCurrent)) return undefined;
-    this.#anchors ??= parseAnchors(this.ca);
-    const problem = verifyChain(presumedChain(socket), this.#anchors, this.#purpose);
+  /** Why the peer's chain is not trusted; undefined if it is. @param chain from `presumedChain` */
+  verify(socket: TLSSocket, chain: readonly X509Certificate[], options: ChainOptions): string | undefined {
+    let problem = this.#problem(chain, options);
+    // OpenSSL may have found a path through certificates that the presumed chain lacks. It gives this error if the path ends at an
+    // anchor that is not self-signed.
+    const hasPath =
+      options.hasPassedOpenSsl === true || String(socket.authorizationError) === 'UNABLE_TO_GET_ISSUER_CERT';
+    if (problem !== undefined && hasPath) problem = this.#problem([...chain, ...sentChain(socket)], options);
     return problem === undefined ? undefined : `tls: failed to verify certificate: ${problem}`;
   }
-}
 
-function parseAnchors(bundles: readonly string[]): X509Certificate[] {
-  return pemBlocks(bundles.join('\n'), 'CERTIFICATE').flatMap((block) => {
-    try {
-      return [new X509Certificate(block)];
-    } catch {
-      return []; // A damaged entry is not trusted. CA files in the settings are checked when they are read.
-    }
-  });
-}
-
-/** The peer's certificate and its issuers, which Node.js orders by name without checking signatures. */
-function presumedChain(socket: TLSSocket): X509Certificate[] {
-  const chain = new Set<DetailedPeerCertificate>();
-  let next: DetailedPeerCertificate | undefined = socket.getPeerCertificate(true);
-  while (next?.raw !== undefined && !chain.has(next) && chain.size < MAX_CHAIN_LENGTH) {
-    chain.add(next);
-    next = next.issuerCertificate;
+  #problem(chain: readonly X509Certificate[], options: ChainOptions): string | undefined {
+    const issuers = chain.map((certificate) => fieldsOf(certificate).issuer);
+    const candidates = this.#anchors
+      .filter(({ der }) => issuers.some((name) => der.includes(name)))
+      .filter(({ needsOpenSsl }) => !needsOpenSsl || options.hasPassedOpenSsl === true)
+      .flatMap((anchor) => (anchor.parsed ??= parse(anchor.pem)));
+    return verifyChain(chain, candidates, this.#purpose, options);
   }
-  return [...chain].map(({ raw }) => new X509Certificate(raw));
+}
+
+function parse(pem: string): X509Certificate[] {
+  try {
+    return [new X509Certificate(pem)];
+  } catch {
+    return []; // A damaged entry is not trusted. CA files in the settings are checked when they are read.
+  }
 }

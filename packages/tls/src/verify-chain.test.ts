@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { asVersion1, type Identity, issue } from './testing/pki.ts';
-import { type Purpose, verifyChain } from './verify-chain.ts';
+import { verifyChain } from './verify-chain.ts';
 
-function problem(chain: readonly Identity[], anchor: Identity, purpose: Purpose = 'serverAuth'): string {
+function problem(chain: readonly Identity[], anchor: Identity): string {
   const parse = ({ cert }: Identity): X509Certificate => new X509Certificate(cert);
-  return verifyChain(chain.map(parse), [parse(anchor)], purpose) ?? '';
+  return verifyChain(chain.map(parse), [parse(anchor)], 'serverAuth') ?? '';
 }
 
 const root = await issue({ subject: 'CN=root', isCa: true });
@@ -22,17 +22,6 @@ test('a version 1 certificate may sign only as a self-signed anchor', async () =
   assert.match(problem([below], oldLeaf), /not authorized to sign/);
   const selfSignedLeaf = await issue({ subject: 'CN=self' });
   assert.match(problem([await issue({ issuer: selfSignedLeaf })], selfSignedLeaf), /not authorized to sign/);
-});
-
-test('name constraints bind the common name of a server that may be matched by it', async () => {
-  const onlyExampleCom = `3011a00f300d820b${Buffer.from('example.com').toString('hex')}`;
-  const issuer = await issue({ subject: 'CN=ca', isCa: true, critical: { '2.5.29.30': onlyExampleCom } });
-  const leaf = (subject: string, ...hosts: string[]): Promise<Identity> => issue({ issuer, subject, hosts });
-  assert.equal(problem([await leaf('CN=a.example.com')], issuer), '');
-  assert.equal(problem([await leaf('CN=bank.test', 'a.example.com')], issuer), '');
-  assert.equal(problem([await leaf('CN=bank.test')], issuer, 'clientAuth'), '');
-  for (const subject of ['CN=bank.test', 'CN=bank.test,CN=a.example.com', 'CN=localhost'])
-    assert.match(problem([await leaf(subject, '127.0.0.1')], issuer), /not authorized to sign for this name/);
 });
 
 test('an IPv4 address in IPv6 notation is permitted only by a range in that notation', async () => {

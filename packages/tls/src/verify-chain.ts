@@ -1,181 +1,176 @@
-// Path validation by Go's rules (RFC 5280 §6), for the chains that OpenSSL refuses.
+// Path validation by Go's rules (RFC 5280 §6). It decides on every chain, because OpenSSL differs in both directions.
 //
-// OpenSSL takes a leaf that has its CA's subject and no key identifier for self-signed, does not honour
-// anyExtendedKeyUsage, applies name constraints to a client's common name, and cannot pin a leaf. It reports only the last
-// of a chain's errors, so none may be waived: the whole path is validated again here, and any constraint that is not
-// implemented refuses the chain. Unlike Go, it accepts explicit curve parameters, a malformed URI constraint and a reissued copy of
-// a trusted self-signed certificate. OpenSSL itself also accepts the Server Gated Crypto usage, and more algorithms than Go.
+// OpenSSL ignores policy constraints, lets a wildcard cover an excluded host, and accepts more algorithms and usages. It also takes a
+// leaf that has its CA's subject and no key identifier for self-signed, does not honour anyExtendedKeyUsage, applies name
+// constraints to a client's common name, and cannot pin a leaf or an intermediate.
 import type { X509Certificate } from 'node:crypto';
-import { type Element, INTEGER, signedFields } from './der.ts';
-import { MIN_RSA_BITS } from './limits.ts';
-import { dnsName, generalNames, permitsNames } from './name-constraints.ts';
-import { alternativeNames } from './names.ts';
-import { x509 } from './x509-module.ts';
+import { isSecureKey, isSecureSignature } from './algorithms.ts';
+import { EXTENSIONS, extensionOf, fieldsOf, itemsOf } from './certificate-fields.ts';
+import { BIT_STRING, BOOLEAN, firstContent, INTEGER, objectId, unsigned } from './der.ts';
+import { MAX_ISSUER_CHECKS } from './limits.ts';
+import { hasOtherForms, isKnownForm, isWellFormed, permitsNames } from './name-constraints.ts';
+import { satisfiesPolicies } from './policies.ts';
 
 /** The role in which a certificate is presented. */
 export type Purpose = 'serverAuth' | 'clientAuth';
 
-const PURPOSE_OIDS = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' } as const;
-const ANY_PURPOSE_OID = '2.5.29.37.0';
+export interface ChainOptions {
+  /** OpenSSL has accepted the chain, and thereby enforced the constraints on directory names, which Go ignores unless they are critical. */
+  readonly hasPassedOpenSsl?: boolean;
+}
 
-const ALTERNATIVE_NAMES_OID = '2.5.29.17';
-const NAME_CONSTRAINTS_OID = '2.5.29.30';
-/** Policy constraints bind even when they are not marked critical. Without them, certificate policies restrict nothing. */
-const POLICY_CONSTRAINTS_OID = '2.5.29.36';
-const EXTENDED_KEY_USAGE_OID = '2.5.29.37';
-const HANDLED_EXTENSIONS: ReadonlySet<string> = new Set([
-  '2.5.29.15', // key usage
-  ALTERNATIVE_NAMES_OID,
-  '2.5.29.19', // basic constraints
-  NAME_CONSTRAINTS_OID,
-  '2.5.29.32', // certificate policies
-  EXTENDED_KEY_USAGE_OID,
-]);
-const SECURE_SIGNATURES: ReadonlySet<string> = new Set(['SHA-256', 'SHA-384', 'SHA-512', 'Ed25519']);
-const SECURE_CURVES: ReadonlySet<string> = new Set(['secp224r1', 'prime256v1', 'secp384r1', 'secp521r1']);
+/** From the leaf to an anchor. */
+type Path = readonly X509Certificate[];
 
-export function isCurrent(certificate: X509Certificate): boolean {
+const PURPOSE_IDS = { serverAuth: '2b06010505070301', clientAuth: '2b06010505070302' } as const;
+const ANY_PURPOSE_ID = '551d2500';
+const KEY_CERT_SIGN = 0x04;
+
+export function namesIssuer(certificate: X509Certificate, issuer: X509Certificate): boolean {
+  return fieldsOf(certificate).issuer.equals(fieldsOf(issuer).subject);
+}
+
+export function isSignedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {
+  return namesIssuer(certificate, issuer) && certificate.verify(issuer.publicKey);
+}
+
+function isCurrent(certificate: X509Certificate): boolean {
   const now = Date.now();
   return Date.parse(certificate.validFrom) <= now && now <= Date.parse(certificate.validTo);
 }
 
-export function allowsPurpose(certificate: X509Certificate, purpose: Purpose): boolean {
-  // Despite its name, this property holds the extended key usages.
-  const usages: readonly string[] | undefined = certificate.keyUsage;
-  return usages === undefined || usages.includes(PURPOSE_OIDS[purpose]) || usages.includes(ANY_PURPOSE_OID);
-}
-
-export function isSignedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {
-  return certificate.issuer === issuer.subject && certificate.verify(issuer.publicKey);
-}
-
 /**
  * Why no valid path leads from the leaf to an anchor; undefined if one does.
- * @param chain the leaf, then each certificate's presumed issuer; none of them is trusted
+ * @param chain the leaf, then its possible issuers in any order; none of them is trusted
  */
 export function verifyChain(
   chain: readonly X509Certificate[],
   anchors: readonly X509Certificate[],
   purpose: Purpose,
+  options: ChainOptions = {},
 ): string | undefined {
-  const problems = [...pathsToAnchors(chain, anchors)].map((path) => pathProblem(path, purpose));
-  if (problems.includes(undefined)) return undefined;
-  return `x509: ${problems[0] ?? `certificate signed by unknown authority ${quoted(chain.at(-1)?.issuer)}`}`;
+  let first: string | undefined;
+  try {
+    for (const path of pathsToAnchors(chain, anchors)) {
+      const problem = pathProblem(path, purpose, options);
+      if (problem === undefined) return undefined;
+      first ??= problem;
+    }
+  } catch (error) {
+    first ??= `malformed certificate: ${(error as Error).message}`;
+  }
+  return `x509: ${first ?? `certificate signed by unknown authority ${quoted(chain.at(-1)?.issuer)}`}`;
 }
 
-/** Paths whose signatures are valid, from the leaf to an anchor. */
+/** Paths whose signatures are valid, the shortest first. */
 function* pathsToAnchors(
   chain: readonly X509Certificate[],
   anchors: readonly X509Certificate[],
-): Generator<readonly X509Certificate[]> {
-  const path: X509Certificate[] = [];
-  for (const certificate of chain) {
-    const child = path.at(-1);
-    if (child !== undefined && !isSignedBy(child, certificate)) return;
-    path.push(certificate);
+): Generator<Path> {
+  const issuers = chain.filter((one, at) => chain.findIndex(({ raw }) => raw.equals(one.raw)) === at);
+  const paths: Path[] = chain.slice(0, 1).map((leaf) => [leaf]);
+  let checks = 0;
+  // The list grows while it is read.
+  for (const path of paths) {
+    const last = path.at(-1) as X509Certificate;
     for (const anchor of anchors) {
-      if (anchor.raw.equals(certificate.raw)) yield [...path];
-      else if (isSignedBy(certificate, anchor)) yield [...path, anchor];
+      if (anchor.raw.equals(last.raw)) yield path;
+      else if (!isCopy(last, anchor) && isSignedBy(last, anchor)) yield [...path, anchor];
+    }
+    for (const issuer of issuers) {
+      if (path.includes(issuer) || !namesIssuer(last, issuer)) continue;
+      if (++checks <= MAX_ISSUER_CHECKS && isSignedBy(last, issuer)) paths.push([...path, issuer]);
     }
   }
 }
 
-function pathProblem(path: readonly X509Certificate[], purpose: Purpose): string | undefined {
+/** A certificate cannot vouch for a reissued copy of itself. */
+function isCopy(one: X509Certificate, other: X509Certificate): boolean {
+  const [a, b] = [fieldsOf(one), fieldsOf(other)];
+  return (
+    a.subject.equals(b.subject) &&
+    a.publicKey.equals(b.publicKey) &&
+    one.subjectAltName === other.subjectAltName
+  );
+}
+
+function pathProblem(path: Path, purpose: Purpose, options: ChainOptions): string | undefined {
   for (const [depth, certificate] of path.entries()) {
-    const problem =
-      usageProblem(certificate, purpose) ??
-      constraintProblem(certificate, depth, path.length - 1) ??
-      nameProblem(certificate, path.slice(0, depth), purpose);
+    let problem: string | undefined;
+    try {
+      problem =
+        formProblem(certificate) ??
+        usageProblem(certificate, purpose) ??
+        signingProblem(certificate, depth, path.length - 1) ??
+        nameProblem(certificate, path.slice(0, depth), options);
+    } catch (error) {
+      problem = `malformed certificate: ${(error as Error).message}`;
+    }
     if (problem !== undefined) return `${problem} (subject ${quoted(certificate.subject)})`;
   }
-  return undefined;
+  return satisfiesPolicies(path.slice(0, -1)) ? undefined : 'certificate lacks a policy that its CA requires';
+}
+
+function formProblem(certificate: X509Certificate): string | undefined {
+  const { serialNumber, extensions } = fieldsOf(certificate);
+  if (serialNumber.readInt8() < 0) return 'certificate has a negative serial number';
+  if (new Set(extensions.map(({ id }) => id)).size < extensions.length)
+    return 'certificate contains duplicate extensions';
+  const names = itemsOf(certificate, 'alternativeNames') ?? [];
+  if (!names.every(isWellFormed)) return 'certificate has a malformed subject alternative name';
+  const isHandled = (id: string): boolean =>
+    id === EXTENSIONS.alternativeNames
+      ? names.some(isKnownForm)
+      : Object.values<string>(EXTENSIONS).includes(id);
+  return extensions.some(({ id, isCritical }) => isCritical && !isHandled(id))
+    ? 'unhandled critical extension'
+    : undefined;
 }
 
 function usageProblem(certificate: X509Certificate, purpose: Purpose): string | undefined {
   if (!isCurrent(certificate)) {
     return `certificate has expired or is not yet valid: valid from ${certificate.validFrom} to ${certificate.validTo}`;
   }
-  if (!allowsPurpose(certificate, purpose)) {
+  const usages = itemsOf(certificate, 'extendedKeyUsage')?.map(objectId);
+  if (usages !== undefined && !usages.includes(PURPOSE_IDS[purpose]) && !usages.includes(ANY_PURPOSE_ID))
     return `certificate specifies an incompatible key usage: ${purpose} is required`;
-  }
-  const { asymmetricKeyType: type, asymmetricKeyDetails: details } = certificate.publicKey;
-  const isStrong =
-    type === 'ed25519' ||
-    (type === 'rsa' && (details?.modulusLength ?? 0) >= MIN_RSA_BITS) ||
-    (type === 'ec' && SECURE_CURVES.has(details?.namedCurve ?? ''));
-  return isStrong ? undefined : 'certificate has a weak or unsupported key';
+  return isSecureKey(fieldsOf(certificate).publicKey)
+    ? undefined
+    : 'certificate has a weak or unsupported key';
 }
 
-function constraintProblem(
+function signingProblem(
   certificate: X509Certificate,
   depth: number,
   anchorDepth: number,
 ): string | undefined {
-  const library = x509();
-  const parsed = new library.X509Certificate(certificate.toString());
-  const { extensions, signatureAlgorithm } = parsed;
-  const signature = signatureAlgorithm.hash?.name ?? signatureAlgorithm.name;
-  if (depth < anchorDepth && !SECURE_SIGNATURES.has(signature)) {
-    return `certificate is signed with the insecure algorithm ${signature}`;
-  }
-  if (new Set(extensions.map(({ type }) => type)).size < extensions.length) {
-    return 'certificate contains duplicate extensions';
-  }
-  for (const { type, critical } of extensions) {
-    // Node.js reports an unreadable list of usages like an absent one, which allows every purpose.
-    if (type === EXTENDED_KEY_USAGE_OID && certificate.keyUsage === undefined)
-      return 'certificate has a malformed extended key usage';
-    if (type === POLICY_CONSTRAINTS_OID) return 'certificate is not valid under the constraints of its CA';
-    if (critical && !HANDLED_EXTENSIONS.has(type)) return `unhandled critical extension ${type}`;
-  }
+  const { isVersion1, signatureAlgorithm } = fieldsOf(certificate);
+  if (depth < anchorDepth && !isSecureSignature(signatureAlgorithm))
+    return 'certificate is signed with an insecure algorithm, such as SHA-1';
+  const constraints = itemsOf(certificate, 'basicConstraints') ?? [];
+  const limit = constraints.find(({ tag }) => tag === INTEGER);
+  const maxIntermediates = limit === undefined ? Infinity : unsigned(limit.content);
   if (depth === 0) return undefined;
   // A version 1 root has no extensions that could mark it as a CA.
-  if (depth === anchorDepth && isVersion1(certificate) && isSignedBy(certificate, certificate))
-    return undefined;
-  // `ca` requires both the basic constraint and, if key usages are listed, keyCertSign.
-  if (!certificate.ca) return 'certificate is not authorized to sign other certificates';
-  const limit = parsed.getExtension(library.BasicConstraintsExtension)?.pathLength;
-  return limit !== undefined && depth - 1 > limit
-    ? 'too many intermediates for path length constraint'
-    : undefined;
+  if (depth === anchorDepth && isVersion1 && isSignedBy(certificate, certificate)) return undefined;
+  const isCa = constraints.some(({ tag, content }) => tag === BOOLEAN && content[0] !== 0);
+  const usage = extensionOf(certificate, 'keyUsage');
+  const usageBits = usage === undefined ? KEY_CERT_SIGN : (firstContent(usage.value, BIT_STRING)[1] ?? 0);
+  if (!isCa || (usageBits & KEY_CERT_SIGN) === 0)
+    return 'certificate is not authorized to sign other certificates';
+  return depth - 1 > maxIntermediates ? 'too many intermediates for path length constraint' : undefined;
 }
 
-function isVersion1({ raw }: X509Certificate): boolean {
-  // The version is left out, so the serial number comes first.
-  return signedFields(raw)[0]?.tag === INTEGER;
-}
-
-/** @param issued the certificates below `issuer`, from the leaf on */
-function nameProblem(
-  issuer: X509Certificate,
-  issued: readonly X509Certificate[],
-  purpose: Purpose,
-): string | undefined {
-  const [leaf] = issued;
-  const constraints = extensionValue(issuer, NAME_CONSTRAINTS_OID);
-  if (leaf === undefined || constraints === undefined) return undefined;
-  try {
-    const names = issued.flatMap((certificate) => {
-      const extension = extensionValue(certificate, ALTERNATIVE_NAMES_OID);
-      return extension === undefined ? [] : generalNames(extension);
-    });
-    if (purpose === 'serverAuth') names.push(...commonNamesAsHosts(leaf));
-    if (permitsNames(constraints, names)) return undefined;
-  } catch {
-    return 'certificate has malformed or unsupported name constraints';
-  }
-  return 'a root or intermediate certificate is not authorized to sign for this name';
-}
-
-/** A server's certificate without DNS names may be matched by its common names, so the constraints must bind those. */
-function commonNamesAsHosts(leaf: X509Certificate): Element[] {
-  if (alternativeNames(leaf).hosts.length > 0) return [];
-  return [leaf.toLegacyObject().subject?.CN ?? []].flat().map(dnsName);
-}
-
-function extensionValue(certificate: X509Certificate, oid: string): Buffer | undefined {
-  const extension = new (x509().X509Certificate)(certificate.toString()).getExtension(oid);
-  return extension === null ? undefined : Buffer.from(extension.value);
+/** @param issued the certificates below `issuer` */
+function nameProblem(issuer: X509Certificate, issued: Path, options: ChainOptions): string | undefined {
+  const constraints = extensionOf(issuer, 'nameConstraints');
+  if (constraints === undefined) return undefined;
+  if (hasOtherForms(constraints.value) && (constraints.isCritical || options.hasPassedOpenSsl !== true))
+    return 'certificate has unsupported name constraints';
+  const names = issued.flatMap((certificate) => itemsOf(certificate, 'alternativeNames') ?? []);
+  return permitsNames(constraints.value, names)
+    ? undefined
+    : 'a root or intermediate certificate is not authorized to sign for this name';
 }
 
 function quoted(name: string | undefined): string {

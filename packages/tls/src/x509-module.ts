@@ -1,5 +1,4 @@
-// Loads @peculiar/x509 on first use: most processes never need it. Loading is synchronous because a connection must be
-// verified before its first byte is written.
+// Loads @peculiar/x509 on first use: only processes that issue certificates need it.
 import { createRequire } from 'node:module';
 import type * as X509 from '@peculiar/x509';
 

@@ -1,4 +1,4 @@
-// Compares Quorate's own path validation, which overrules a refusal by OpenSSL, with Go's crypto/x509 and with the last release.
+// Compares Quorate's path validation with Go's crypto/x509, and with the last release.
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
@@ -12,8 +12,9 @@ import { type DrawnChain, drawChain } from './drawn-chains.ts';
 
 const GO_VERIFIER = tool('verifychains');
 const LAST_VERIFIER = released(LAST_RELEASE, 'packages/tls/dist/verify-chain.js');
-/** Go refuses a name that it cannot parse, even if no constraint has its form. Such a name violates none, and Go etcd 3.4 accepts some. */
-const UNPARSED_NAME = /cannot parse|cannot be matched against constraints/;
+/** Oddities that crypto/x509 may let pass, but not OpenSSL or Go's TLS. */
+const LENIENCE_OF_GO =
+  /purposes \[\]|key usage "none"|version 1|directory:|ffff7f000001|key "(ed448|rsa768)"/;
 
 function isAcceptedBy(verify: typeof verifyChain, { presented, trusted, purpose }: DrawnChain): boolean {
   const parse = (certs: readonly string[]): X509Certificate[] =>
@@ -22,7 +23,7 @@ function isAcceptedBy(verify: typeof verifyChain, { presented, trusted, purpose 
 }
 
 test(
-  'a drawn chain is refused if Go distrusts it, and accepted if Go and the last release accept it',
+  "a drawn chain gets Go's verdict, except for a few oddities that the last release refused too",
   needs(GO_VERIFIER, LAST_VERIFIER),
   async (t) => {
     const { verifyChain: lastVerify } = await import(pathToFileURL(LAST_VERIFIER).href);
@@ -38,9 +39,9 @@ test(
     for (const [at, chain] of chains.entries()) {
       const refusal = refusalsOfGo[at] as string;
       const isAccepted = isAcceptedBy(verifyChain, chain);
-      const isWrong = isAccepted
-        ? refusal !== '' && !UNPARSED_NAME.test(refusal)
-        : refusal === '' && isAcceptedBy(lastVerify, chain);
+      const mayRefuse = (): boolean =>
+        LENIENCE_OF_GO.test(chain.oddities.join('; ')) && !isAcceptedBy(lastVerify, chain);
+      const isWrong = isAccepted ? refusal !== '' : refusal === '' && !mayRefuse();
       if (isWrong)
         wrong.push(`seed ${firstSeed + at}: ${refusal || 'newly refused'} (${chain.oddities.join('; ')})`);
       if (isAccepted) accepted++;

@@ -1,6 +1,6 @@
 // Draws certificate chains that are mostly valid, each with a few odd or invalid properties. It writes the DER itself, because
-// libraries refuse to issue many of them. It leaves out what Go refuses only as bad syntax, such as a negative serial number.
-import { generateKeyPairSync, type KeyPairKeyObjectResult, sign } from 'node:crypto';
+// libraries refuse to issue many of them.
+import { constants, generateKeyPairSync, type KeyPairKeyObjectResult, sign } from 'node:crypto';
 import type { Draw } from '@quorate/simulator';
 import { toPem } from '../../../packages/tls/dist/pem.js';
 import { DAY_MS, encode } from '../../../packages/tls/dist/testing/pki.js';
@@ -62,6 +62,16 @@ function signatureAlgorithm({ publicKey }: KeyPairKeyObjectResult, hash: keyof t
   return sequence(oid(type === 'ec' ? HASHES[hash][0] : type === 'ed25519' ? '2b6570' : '2b6571'));
 }
 
+/** RSASSA-PSS with SHA-256 (RFC 4055 §3.1). */
+function pssAlgorithm(saltLength: number): Buffer {
+  const hash = sequence(oid('608648016503040201'), hex('0500'));
+  const mask = sequence(oid('2a864886f70d010108'), hash);
+  return sequence(
+    oid('2a864886f70d01010a'),
+    sequence(der(0xa0, hash), der(0xa1, mask), der(0xa2, integer(saltLength))),
+  );
+}
+
 /** The body of an extended key usage, by name. */
 const PURPOSES = {
   server: '2b06010505070301',
@@ -73,6 +83,9 @@ const PURPOSES = {
 };
 /** The bit string of a key usage. */
 const KEY_USAGES = { sign: '0780', certSign: '0204', both: '0284', encipher: '0520', none: '00' };
+
+/** Any policy, 1.2.3.1 and 1.2.3.2. */
+const POLICIES = ['551d2000', '2a0301', '2a0302'];
 
 const NAMES = [
   'dns:a.example.com',
@@ -113,6 +126,7 @@ const SUBTREES = [
   `ip:${'0'.repeat(20)}ffff7f000000${'f'.repeat(26)}000000`,
   'email:example.com',
   'email:.example.com',
+  'email:a@example.com',
   'uri:example.com',
   'uri:.example.com',
   'directory:leaf',
@@ -135,11 +149,13 @@ class Issuer {
   readonly oddities: string[] = [];
   readonly #draw: Draw;
   readonly #oddShare: number;
+  readonly #policyWeight: number;
   #depth = 0;
 
   constructor(draw: Draw) {
     this.#draw = draw;
     this.#oddShare = draw.pick([0.02, 0.05, 0.1]);
+    this.#policyWeight = draw.chance(0.25) ? 0.5 / this.#oddShare : 0.5;
   }
 
   /** Usually `usual`, and otherwise one of `others`. */
@@ -159,7 +175,9 @@ class Issuer {
     const signer = this.vary('forged', false, [true], 0.3) ? keyAt(-1, 'p256') : (issuer?.key ?? key);
     const isEdwards = signer.publicKey.asymmetricKeyType?.startsWith('ed');
     const hash = this.vary('hash', 'sha256', ['sha1', 'sha224', 'sha384'] as const);
-    const algorithm = signatureAlgorithm(signer, hash);
+    const mayUsePss = signer.publicKey.asymmetricKeyType === 'rsa' && hash === 'sha256';
+    const saltLength = mayUsePss ? this.vary('PSS salt', undefined, [32, 24], 8) : undefined;
+    const algorithm = saltLength === undefined ? signatureAlgorithm(signer, hash) : pssAlgorithm(saltLength);
     const isVersion1 = this.vary('version 1', false, [true]);
     const [from = 0, to = 0] = this.vary<number[]>(
       'validity',
@@ -172,7 +190,7 @@ class Issuer {
     );
     const signed = sequence(
       ...(isVersion1 ? [] : [der(0xa0, integer(2))]),
-      integer(depth + 1),
+      integer(this.vary('serial number', depth + 1, [0, 0xff], 0.3)),
       algorithm,
       distinguishedName(
         this.vary('issuer', issuer?.name ?? name, [(issuer?.name ?? name).toUpperCase()], 0.3),
@@ -182,7 +200,8 @@ class Issuer {
       key.publicKey.export({ type: 'spki', format: 'der' }),
       ...(isVersion1 ? [] : [der(0xa3, sequence(...this.#extensions(depth > 0)))]),
     );
-    const signature = sign(isEdwards ? null : hash, signed, signer.privateKey);
+    const padding = saltLength === undefined ? {} : { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength };
+    const signature = sign(isEdwards ? null : hash, signed, { key: signer.privateKey, ...padding });
     return {
       name,
       key,
@@ -237,11 +256,24 @@ class Issuer {
       return bases.length === 0 ? [] : [der(0xa0 + at, ...bases.map((base) => sequence(generalName(base))))];
     });
     if (subtrees.length > 0) add('constraints', '551d1e', true, sequence(...subtrees));
-    const policies = this.vary('policies', [], [['551d2000'], ['2a0301'], ['2a0302']]);
+    // Policies matter only in combination, so some chains have many.
+    const weight = this.#policyWeight;
+    const policies = this.vary('policies', [], some(POLICIES), 2 * weight);
     if (policies.length > 0)
-      add('policies', '551d20', false, sequence(...policies.map((id) => sequence(oid(id)))));
-    if (this.vary('requires a policy', false, [true], 0.5))
-      add('requirement', '551d24', true, sequence(integer(0, 0x80)));
+      add('policies', '551d20', false, sequence(...[...new Set(policies)].map((id) => sequence(oid(id)))));
+    const mapping = this.vary(
+      'maps',
+      [],
+      [[this.#draw.pick(POLICIES), this.#draw.pick(POLICIES)]],
+      weight / 2,
+    );
+    if (mapping.length > 0) add('mapping', '551d21', true, sequence(sequence(...mapping.map(oid))));
+    const limits = ['requires a policy after', 'inhibits mapping after'].flatMap((what, at) =>
+      this.vary<number[]>(what, [], [[0], [1], [2]], weight / 2).map((count) => integer(count, 0x80 + at)),
+    );
+    if (limits.length > 0) add('policy constraints', '551d24', true, sequence(...limits));
+    for (const count of this.vary<number[]>('inhibits any policy after', [], [[0], [1]], weight / 2))
+      add('inhibition', '551d36', true, integer(count));
     if (this.vary('unknown extension', false, [true]))
       add('unknown', '2a0304', this.#draw.chance(0.5), hex('0500'));
     if (this.vary('duplicate extension', false, [true], 0.3)) extensions.push(...extensions.slice(0, 1));

@@ -1,4 +1,5 @@
 // The table of certificate setups, with Go etcd's verdict on each.
+import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
@@ -52,7 +53,9 @@ const ca = (name: string, profile: Profile = {}): Promise<Identity> =>
 const root = await ca('root');
 const stranger = await ca('stranger');
 const impostor = await ca('root');
-const middle = await ca('middle', { issuer: root });
+const keys = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+const middle = await ca('middle', { issuer: root, keys });
+const formerMiddle = await ca('middle', { issuer: root, keys, ...EXPIRED });
 const lower = await ca('lower', { issuer: middle });
 const expiredMiddle = await ca('expired middle', { issuer: root, ...EXPIRED });
 const lastCa = await ca('last', { issuer: root, pathLength: 0 });
@@ -66,6 +69,8 @@ const notCa = await issue({ subject: 'CN=not a CA', issuer: root });
 const revokedMiddle = await ca('revoked middle', { issuer: root });
 const revokedLeaf = await issue({ issuer: root, serial: '0080ff' });
 const anchor = await ca('anchor', { issuer: stranger });
+const belowAnchor = await ca('below anchor', { issuer: anchor });
+const lowest = await ca('lowest', { issuer: belowAnchor });
 const sibling = await ca('sibling', { issuer: stranger });
 const expiredAnchor = await ca('expired anchor', { issuer: stranger, ...EXPIRED });
 const serverAnchor = await ca('server anchor', { issuer: stranger, usages: ['server'] });
@@ -93,7 +98,7 @@ const faults: readonly Row[] = [
   ['anchor for servers only', 'server', { issuer: serverAnchor }],
 ];
 
-/** With anyExtendedKeyUsage, which OpenSSL refuses, so that Quorate's own validation decides. */
+/** With anyExtendedKeyUsage, which OpenSSL refuses. */
 const named = (issuer: Identity, ...hosts: string[]): Profile => ({
   issuer,
   hosts: ['127.0.0.1', ...hosts],
@@ -109,6 +114,12 @@ const constraints: readonly Row[] = [
   ['a name that is not excluded', 'both', named(excluding, 'good.example.com'), excluding],
   ['an excluded name', 'none', named(excluding, 'a.BAD.example.com'), excluding],
   ['a wildcard that covers an excluded name', 'none', named(excluding, '*.example.com'), excluding],
+  [
+    'the same wildcard in a chain that OpenSSL accepts',
+    'none',
+    { issuer: excluding, hosts: ['127.0.0.1', '*.example.com'] },
+    excluding,
+  ],
   ['an address that is not permitted', 'none', named(excluding, '10.0.0.1'), excluding],
   ['an address of another family', 'none', named(excluding, '::1'), excluding],
   ['a directory name constraint', 'none', named(directoryBound), directoryBound],
@@ -130,6 +141,14 @@ const chains: readonly Row[] = [
   ['anyExtendedKeyUsage below an intermediate', 'both', { usages: ['any'], issuer: middle }, middle],
   ['anyExtendedKeyUsage in an intermediate', 'both', { issuer: anyUsageMiddle }, anyUsageMiddle],
   ['intermediates out of order', 'both', { issuer: lower }, middle, lower],
+  [
+    'intermediates out of order below an intermediate anchor',
+    'both',
+    { issuer: lowest },
+    belowAnchor,
+    lowest,
+  ],
+  ['an expired copy before the intermediate', 'both', { issuer: middle }, formerMiddle, middle],
   ['intermediate as anchor', 'both', { issuer: anchor }],
   ['intermediate as anchor, whole chain sent', 'both', { issuer: anchor }, anchor, stranger],
   ['pinned leaf', 'both', pinned],

@@ -231,18 +231,34 @@ test('both sides learn why a connection failed', async (t) => {
   await assert.rejects(dial(secure.port, { ca: stranger.cert }), /signed by unknown authority "CN=root"/);
 });
 
-test('a server certificate that relies on its common name is accepted with a warning', async (t) => {
-  const warnings: string[] = [];
-  const logger = { info: () => {}, warn: (text: string) => warnings.push(text) };
-  const tls = clientTls({ ...filesOf(), serverName: 'localhost', logger });
-  assert.equal(await trusts(t, tls, leaf), true);
-  assert.equal(
-    await trusts(t, tls, await issue({ issuer: root, subject: 'CN=localhost', hosts: ['a.test'] })),
-    false,
-  );
-  assert.equal(warnings.length, 0);
-  assert.equal(await trusts(t, tls, await issue({ issuer: root, subject: 'CN=localhost', hosts: [] })), true);
-  assert.match(warnings.join(), /legacy Common Name/);
+test('a server is not matched by its common name', async (t) => {
+  const trusted = [
+    clientTls(filesOf()),
+    { ca: root.cert },
+    { secureContext: createSecureContext({ ca: root.cert }) },
+  ];
+  for (const trust of trusted) {
+    const tls = { ...trust, servername: 'localhost' };
+    assert.equal(await trusts(t, tls, leaf), true);
+    for (const hosts of [[], ['127.0.0.1'], ['a.test']])
+      assert.equal(
+        await trusts(t, tls, await issue({ issuer: root, subject: 'CN=localhost', hosts })),
+        false,
+      );
+  }
+});
+
+test("a chain that only OpenSSL accepts is refused, also under Node.js's own trust settings", async (t) => {
+  const excludesDb = { '2.5.29.30': `3010a10e300c820a${Buffer.from('db.ab.test').toString('hex')}` };
+  const team = await issue({ issuer: root, subject: 'CN=team', isCa: true, critical: excludesDb });
+  const named = async (host: string): Promise<Identity> => {
+    const { cert, key } = await issue({ issuer: team, hosts: ['127.0.0.1', host] });
+    return { cert: cert + team.cert, key };
+  };
+  for (const tls of [{ ca: root.cert }, { secureContext: createSecureContext({ ca: root.cert }) }]) {
+    assert.equal(await trusts(t, tls, await named('web.ab.test')), true);
+    assert.equal(await trusts(t, tls, await named('*.ab.test')), false);
+  }
 });
 
 const hasIpv6 = Object.values(networkInterfaces())

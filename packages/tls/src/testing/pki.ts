@@ -1,5 +1,11 @@
 // Certificates and revocation lists for tests, including the odd and the invalid.
-import { createPrivateKey, generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
+import {
+  createPrivateKey,
+  generateKeyPairSync,
+  type KeyPairKeyObjectResult,
+  sign,
+  X509Certificate,
+} from 'node:crypto';
 import { isIP } from 'node:net';
 import type { Extension } from '@peculiar/x509';
 import { type Element, SEQUENCE, signedFields } from '../der.ts';
@@ -16,6 +22,8 @@ export interface Profile {
   readonly subject?: string;
   /** Default: self-signed. */
   readonly issuer?: Identity;
+  /** Default: new ones on P-256, the only kind that can issue certificates. */
+  readonly keys?: KeyPairKeyObjectResult;
   readonly isCa?: boolean;
   readonly pathLength?: number;
   /** Default: the loopback names, or none for a CA. */
@@ -64,11 +72,9 @@ function extensionsOf(profile: Profile): Extension[] {
 export async function issue(profile: Profile = {}): Promise<Identity> {
   const library = x509();
   const { subject = 'CN=leaf', issuer, serial } = profile;
-  const { privateKey: key, publicKey } = generateKeyPairSync('ec', {
-    namedCurve: 'P-256',
-    privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
-    publicKeyEncoding: { type: 'spki', format: 'der' },
-  });
+  const { keys = generateKeyPairSync('ec', { namedCurve: 'P-256' }) } = profile;
+  const key = String(keys.privateKey.export({ type: 'pkcs8', format: 'pem' }));
+  const publicKey = keys.publicKey.export({ type: 'spki', format: 'der' });
   const certificate = await library.X509CertificateGenerator.create({
     ...(serial === undefined ? {} : { serialNumber: serial }),
     subject,

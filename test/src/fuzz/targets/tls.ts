@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { crlSerials } from '../../../../packages/tls/dist/crl-serials.js';
-import { dnsName, generalNames, permitsNames } from '../../../../packages/tls/dist/name-constraints.js';
+import { permitsNames } from '../../../../packages/tls/dist/name-constraints.js';
 import { alternativeNames, commonName, matchesHost } from '../../../../packages/tls/dist/names.js';
 import { pemBlocks, withoutBlanks } from '../../../../packages/tls/dist/pem.js';
 import { issue, revocationList } from '../../../../packages/tls/dist/testing/pki.js';
@@ -41,9 +41,11 @@ function readList(input: Buffer): void {
 
 function readConstraints(input: Buffer): void {
   const names = [
-    dnsName('a.example.com'),
-    dnsName('*.test'),
-    ...generalNames(hex('300c87047f000001810161860162')),
+    { tag: 0x82, content: text('a.example.com') },
+    { tag: 0x82, content: text('*.test') },
+    { tag: 0x87, content: hex('7f000001') },
+    { tag: 0x81, content: text('a@example.com') },
+    { tag: 0x86, content: text('spiffe://example.com/a') },
   ];
   const all = unlessMalformed(() => permitsNames(input, names));
   if (all === undefined) return;

@@ -62,7 +62,7 @@ export const securityFlags = [
     field: 'selfSignedCertYears',
     zeroIsDefault: true,
   }),
-  flag.list('cipher-suites', '', 'Allowed TLS cipher suites, by their Go names; empty uses the defaults.', {
+  flag.list('cipher-suites', '', "Allowed TLS cipher suites, by their Go names; empty uses Go's defaults.", {
     field: 'cipherSuites',
   }),
   flag.choice(
