@@ -38,7 +38,6 @@ WORKDIR /var/lib/quorate
 VOLUME /var/lib/quorate
 EXPOSE 2379 2380
 # Flags rather than ETCD_* variables, which would conflict with the flags of a command that replaces this one.
-# The image cannot know its host names. Run it with -e ETCD_CORS=same-origin, and list them in ETCD_HOST_WHITELIST.
 CMD ["etcd", \
   "--listen-client-urls=http://0.0.0.0:2379", \
   "--advertise-client-urls=http://127.0.0.1:2379", \

@@ -24,9 +24,6 @@ x-settings: &settings
   ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
   ETCD_INITIAL_CLUSTER: quorate-1=http://quorate-1:2380,quorate-2=http://quorate-2:2380,quorate-3=http://quorate-3:2380
   ETCD_AUTO_COMPACTION_MODE: space
-  ETCD_CORS: same-origin
-  # The names of the containers and of the host. Add any other name that HTTP clients use.
-  ETCD_HOST_WHITELIST: quorate-quorate-1-1,quorate-quorate-2-1,quorate-quorate-3-1,host.docker.internal
 
 services:
   quorate-1:

@@ -5,8 +5,6 @@ data-dir: m1.etcd
 
 listen-client-urls: http://127.0.0.1:2379
 advertise-client-urls: http://127.0.0.1:2379
-# Keep the pages of other web sites out.
-cors: same-origin
 
 listen-peer-urls: http://127.0.0.1:2380
 initial-advertise-peer-urls: http://127.0.0.1:2380

@@ -206,9 +206,6 @@ spec:
             - --initial-advertise-peer-urls=http://$(POD).$(DOMAIN):2380
             - --initial-cluster=quorate-0=http://quorate-0.$(DOMAIN):2380,quorate-1=http://quorate-1.$(DOMAIN):2380,quorate-2=http://quorate-2.$(DOMAIN):2380
             - --auto-compaction-mode=space
-            - --cors=same-origin
-            # The names of the Services and of the pod. Add any other name that HTTP clients use.
-            - --host-whitelist=quorate,quorate.$(NAMESPACE),quorate.$(NAMESPACE).svc,quorate.$(NAMESPACE).svc.cluster.local,quorate.$(NAMESPACE).svc.cluster.local.,quorate-peers,quorate-peers.$(NAMESPACE),$(DOMAIN),$(DOMAIN).cluster.local,$(POD),$(POD).quorate-peers,$(POD).quorate-peers.$(NAMESPACE),$(POD).$(DOMAIN).cluster.local
           env:
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}

@@ -99,7 +99,7 @@ securityContext:
 openshift: auto
 
 # The client Service. It also takes clusterIP, nodePort, loadBalancerClass, loadBalancerSourceRanges and externalTrafficPolicy.
-# Clients outside the namespace need networkPolicy.clients and extraHosts.
+# Clients outside the namespace need networkPolicy.clients, and with TLS a certificate for the name that they use.
 service:
   type: ClusterIP
   port: 2379
@@ -120,7 +120,7 @@ networkPolicy:
   clients: []
 
 clusterDomain: cluster.local
-# Further host names and IPv4 addresses that clients use, for --host-whitelist and cert-manager's certificate.
+# Further host names and IPv4 addresses for cert-manager's certificate, and under which browsers may open the console.
 extraHosts: []
 # Further flags for etcd, each as --name=value.
 extraArgs: []

@@ -7,8 +7,6 @@
 {{- range until (int .Values.replicas) }}
 {{- $members = append $members (printf "%s-%d=%s://%s-%d.$(DOMAIN):2380" $name . $scheme $name .) }}
 {{- end }}
-{{- $hosts := "NAME,NAME.$(NAMESPACE),NAME.$(NAMESPACE).svc,NAME.$(NAMESPACE).svc.ZONE,NAME.$(NAMESPACE).svc.ZONE.,NAME-peers,NAME-peers.$(NAMESPACE),$(DOMAIN),$(DOMAIN).ZONE,$(POD),$(POD).NAME-peers,$(POD).NAME-peers.$(NAMESPACE),$(POD).$(DOMAIN).ZONE" }}
-{{- $hosts = regexReplaceAllLiteral "\\bNAME\\b" $hosts $name | replace "ZONE" .Values.clusterDomain }}
 {{- $isRolling := eq (include "quorate.updateStrategy" .) "RollingUpdate" }}
 {{- $heapMiB := div (include "quorate.bytes" (((.Values.resources).limits).memory | default 0)) 2097152 }}
 {{- range .Values.extraEnv }}
@@ -94,9 +92,10 @@ spec:
             - --initial-advertise-peer-urls={{ $scheme }}://$(POD).$(DOMAIN):2380
             - --initial-cluster={{ join "," $members }}
             - --auto-compaction-mode=space
-            - --cors=same-origin
-            # The names of the Services and of the pod. Add any other name that HTTP clients use.
-            - --host-whitelist={{ prepend (.Values.extraHosts | default list) $hosts | join "," }}
+            {{- with .Values.extraHosts }}
+            # Browsers may open the console under these names. Other clients may use any name.
+            - --host-whitelist=*,{{ join "," . }}
+            {{- end }}
             {{- if $tlsSecret }}
             {{- range list "" "peer-" }}
             - --{{ . }}cert-file=/run/quorate/tls/tls.crt

@@ -6,7 +6,7 @@ import type { Flags } from '@quorate/ctl';
 import { makeScratchDirectory, nodeDisk, rmSync } from '@quorate/host';
 import { DiscoveryService, SHUTDOWN_GRACE_MS } from '@quorate/proxy';
 import { createLogger, type Logger, loadCommand, startServer } from '@quorate/server';
-import { listenAll } from '@quorate/server/internal';
+import { guardService, listenAll } from '@quorate/server/internal';
 import { rejectionLog } from '@quorate/tls';
 import { createServer } from '@quorate/wire';
 import { listedEndpoints, listenerTls, listenUrl, ownUser, upstreamTls } from './options.ts';
@@ -37,7 +37,10 @@ export async function start(flags: Flags, logger: Logger, onFatal: OnFatal): Pro
     tokenTtlSeconds: Math.ceil(flags.durationMs('token-ttl') / 1000),
     logger,
   });
-  const server = createServer({ http: service.http, onConnectionError: rejectionLog(logger) });
+  const server = createServer({
+    http: guardService([listen, advertiseUrl], service.http),
+    onConnectionError: rejectionLog(logger),
+  });
   await listenAll(server, [listen], tls, 'http');
   logger.info('started discovery service', { 'new-token-url': `${advertiseUrl || listen.url}/new?size=3` });
   return {

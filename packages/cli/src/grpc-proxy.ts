@@ -4,7 +4,7 @@ import { FatalError } from '@quorate/base';
 import type { Flags } from '@quorate/ctl';
 import { GrpcProxy, SHUTDOWN_GRACE_MS } from '@quorate/proxy';
 import type { Logger } from '@quorate/server';
-import { listenAll } from '@quorate/server/internal';
+import { guardService, listenAll } from '@quorate/server/internal';
 import { commonName, rejectionLog } from '@quorate/tls';
 import { createServer, DEFAULT_CLIENT_LIMITS, DEFAULT_LIMITS, type WireLimits } from '@quorate/wire';
 import { clusterEndpoints, listenerTls, listenUrl, ownUser, upstreamTls } from './options.ts';
@@ -54,7 +54,7 @@ export async function start(flags: Flags, logger: Logger): Promise<Service> {
   });
   const server = createServer({
     grpc: proxy.grpc,
-    http: proxy.http,
+    http: guardService([listen], proxy.http),
     limits: { ...connectionLimits(flags), maxReceiveMessageBytes: maxRequestBytes },
     onConnectionError: rejectionLog(logger),
   });

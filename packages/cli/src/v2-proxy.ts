@@ -2,7 +2,7 @@
 import { systemClock } from '@quorate/base';
 import { readClusterFile, SHUTDOWN_GRACE_MS, V2Proxy } from '@quorate/proxy';
 import type { Logger, ProxySettings, ServerConfig } from '@quorate/server';
-import { createGuard, findPeerUrls, listenAll, memberTls, restrictsOrigins } from '@quorate/server/internal';
+import { createGuard, findPeerUrls, listenAll, memberTls } from '@quorate/server/internal';
 import {
   type ClientTlsOptions,
   type ClientTlsSettings,
@@ -46,7 +46,6 @@ export async function startV2Proxy(
     ...settings,
     readOnly: settings.mode === 'readonly',
     dataDir,
-    checksOrigin: restrictsOrigins(config),
     peerUrls,
     peerTls: tls.toPeers ?? outgoingTls(config.peerTls, config, logger),
     clientTls: toClientPorts,

@@ -1,7 +1,7 @@
 // `@quorate/server/internal`: what the other workspaces use beyond the public API. The package does not export it.
 
 export { tryElsewhere } from './api/dispatch/shedding.ts';
-export { createGuard, restrictsOrigins } from './api/ops/http-guard.ts';
+export { createGuard, guardService } from './api/ops/http-guard.ts';
 export { createMetrics } from './api/ops/metrics.ts';
 export { notifySystemd } from './api/ops/systemd-notify.ts';
 export type { EmbeddedConfig } from './config/embedded-config.ts';

@@ -31,12 +31,13 @@ test('a cluster formed through the discovery service', async (t) => {
   await t.test('a read-only proxy forwards only GET, under its own CORS policy', async () => {
     await putV2(member.clientURL, 'k', 'ü');
     assert.equal((await putV2(readOnly.url, 'k', 'changed')).status, 501);
-    const response = await fetch(`${readOnly.url}/v2/keys/k?quorum=true`, {
-      headers: { origin: 'http://other.test' },
-    });
+    const read = (origin: string): Promise<Response> =>
+      fetch(`${readOnly.url}/v2/keys/k?quorum=true`, { headers: { origin } });
+    assert.equal((await read('http://other.test')).status, 403);
+    const response = await read('http://app.test');
     assert.match(await response.text(), /"value":"ü"/);
     assert.ok(Number(response.headers.get('x-etcd-index')) > 0);
-    assert.equal(response.headers.get('access-control-allow-origin'), null);
+    assert.equal(response.headers.get('access-control-allow-origin'), 'http://app.test');
     assert.equal(
       await metric(`${readOnly.url}/metrics`, 'etcd_proxy_handled_total{method="GET",code="200"}'),
       1,

@@ -18,14 +18,11 @@ import { V2Metrics } from './v2-metrics.ts';
 export interface V2ProxyOptions extends RefreshOptions, RouteOptions {
   /** Reject every method except GET. */
   readonly readOnly: boolean;
-  /** The proxy has its own `--cors` list, so members are not told the origin of a request that it has accepted. */
-  readonly checksOrigin?: boolean;
 }
 
 /** Starts reading the member list when constructed. Serve `http` with `createServer` of @quorate/wire. */
 export class V2Proxy {
   readonly #readOnly: boolean;
-  readonly #checksOrigin: boolean;
   readonly #route: Route;
   readonly #refresh: Timer;
   readonly #metrics = new V2Metrics();
@@ -33,7 +30,6 @@ export class V2Proxy {
 
   constructor(options: V2ProxyOptions) {
     this.#readOnly = options.readOnly;
-    this.#checksOrigin = options.checksOrigin === true;
     this.#route = new Route(options);
     this.#refresh = refreshMembers(this.#route.pool, options);
   }
@@ -50,7 +46,8 @@ export class V2Proxy {
     } else {
       this.#readBody(request, response, (body) => {
         const headers = requestHeaders(request);
-        if (this.#checksOrigin) delete headers['origin'];
+        // The proxy's own guard has accepted the origin, which would be foreign to a member.
+        delete headers['origin'];
         forward(this.#route, { method, path: url, headers, body }, response, this.#metrics.begin(method));
       });
     }

@@ -1,4 +1,4 @@
-// Which requests the host whitelist lets through, over every protocol that carries them.
+// Which hosts, origins and clients the guard lets through.
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { request as requestHttp } from 'node:http';
@@ -97,41 +97,94 @@ function decide(options: GuardOptions, method: string, headers: Record<string, s
     end() {},
   };
   const request = { method, headers: { host: '127.0.0.1:2379', ...headers }, socket: {} };
-  const guard = createGuard(options, () => ['http://m2.example:2379', 'unix://m3']);
+  const guard = createGuard(options, () => ['http://m2.example:2379', 'unix://m3', 'http://127.0.0.1:42379']);
   guard(request as unknown as HttpRequest, response as unknown as HttpResponse);
   return `${response.statusCode}${allowed}`;
 }
 
-test('with a list, another origin can neither write nor open a WebSocket', () => {
-  const listed = { cors: ['http://app.example'], hostWhitelist: [] };
+const DEFAULTS: GuardOptions = {
+  cors: [],
+  hostWhitelist: ['*'],
+  advertiseClientUrls: ['http://m1.example:2379'],
+};
+const WEBSOCKET = { 'sec-websocket-key': 'k' };
+const CHROMIUM = {
+  'user-agent': 'Mozilla/5.0 (X11; Linux x86_64) Chrome/140.0.0.0',
+  'accept-language': 'en',
+};
+
+test('a foreign origin is refused on every method, unless --cors lists it', () => {
+  const listed = { ...DEFAULTS, cors: ['http://app.example'] };
   for (const origin of ['http://other.example', 'null', 'http://app.example:81', 'http://127.0.0.1:80']) {
-    for (const method of ['POST', 'PUT', 'DELETE']) assert.equal(decide(listed, method, { origin }), '403');
-    assert.equal(decide(listed, 'GET', { origin, 'sec-websocket-key': 'k' }), '403');
-    assert.equal(decide(listed, 'GET', { origin }), '200');
-    assert.equal(decide({ ...listed, cors: ['*'] }, 'POST', { origin }), '200 *');
+    for (const options of [DEFAULTS, listed]) {
+      for (const method of ['GET', 'HEAD', 'OPTIONS', 'POST', 'PUT', 'DELETE'])
+        assert.equal(decide(options, method, { origin }), '403');
+      assert.equal(decide(options, 'GET', { origin, ...WEBSOCKET }), '403');
+    }
   }
   for (const origin of ['http://app.example', 'http://127.0.0.1:2379'])
     assert.equal(decide(listed, 'POST', { origin }), `200 ${origin}`);
   assert.equal(decide(listed, 'POST', {}), '200');
 });
 
-test("same-origin admits the members' pages, under the member's own host names", () => {
-  const options = {
-    cors: ['same-origin'],
-    hostWhitelist: ['*'],
-    listenClientUrls: [{ url: 'http://127.0.0.1:2379' }],
-    advertiseClientUrls: ['http://m1.example:2379'],
+test("--cors '*' admits every page, and says so in every response", () => {
+  const open = { ...DEFAULTS, cors: ['*'] };
+  for (const headers of [{}, { origin: 'http://other.example' }, { ...CHROMIUM, host: 'rebound.example' }])
+    assert.equal(decide(open, 'POST', headers), '200 *');
+});
+
+test("the consoles of the other members are admitted, under any of loopback's names", () => {
+  for (const origin of ['http://m2.example:2379', 'http://localhost:42379', 'http://[::1]:42379'])
+    assert.equal(decide(DEFAULTS, 'POST', { origin }), `200 ${origin}`);
+  for (const origin of ['http://m2.example', 'https://m2.example:2379', 'http://localhost:3000'])
+    assert.equal(decide(DEFAULTS, 'POST', { origin }), '403');
+});
+
+test('a browser may name an address, localhost, or a host of the settings', () => {
+  const options = { ...DEFAULTS, cors: ['https://front.example'], hostWhitelist: ['*', 'listed'] };
+  const own = [
+    'M1.example:1',
+    'localhost:1',
+    'a.localhost',
+    '10.0.0.1',
+    '[fd00::1]:1',
+    'front.example',
+    'listed',
+  ];
+  for (const host of own) assert.equal(decide(options, 'GET', { ...CHROMIUM, host }), '200', host);
+  for (const host of ['rebound.example:2379', 'localhost.example', 'notlocalhost', '127.0.0.1.example', '*'])
+    assert.equal(decide(options, 'GET', { ...CHROMIUM, host }), '421', host);
+});
+
+test('only browsers are refused under another name', () => {
+  const host = 'etcd:2379';
+  const origin = `http://${host}`;
+  const powerShell = { 'user-agent': 'Mozilla/5.0 (Windows NT 10.0; en-US) WindowsPowerShell/5.1.19041' };
+  const clients = {
+    curl: { 'user-agent': 'curl/8.5.0' },
+    python: { 'user-agent': 'python-requests/2.32.3', 'accept-encoding': 'gzip, deflate' },
+    node: { 'user-agent': 'node', 'accept-language': '*', 'sec-fetch-mode': 'cors' },
+    deno: { 'user-agent': 'Deno/2.9.6', 'accept-language': '*', 'accept-encoding': 'gzip,br' },
+    powerShell,
+    webSocketLibrary: { origin, ...WEBSOCKET },
   };
-  for (const origin of ['http://m1.example:2379', 'http://m2.example:2379'])
-    assert.equal(decide(options, 'POST', { origin }), `200 ${origin}`);
-  for (const origin of ['http://m2.example', 'null', 'same-origin'])
-    assert.equal(decide(options, 'POST', { origin }), '403');
-  for (const host of ['M1.example:2379', 'localhost:1'])
+  for (const [name, headers] of Object.entries(clients))
+    assert.match(decide(DEFAULTS, 'GET', { ...headers, host }), /^200/, name);
+  const browsers = {
+    withoutLanguages: { 'user-agent': CHROMIUM['user-agent'] },
+    asPowerShell: { ...powerShell, 'accept-language': '' },
+    asDeno: { ...clients.deno, 'accept-encoding': 'gzip, deflate, br' },
+    withFetchMetadata: { ...clients.node, 'sec-fetch-site': 'same-origin' },
+    writing: { origin },
+    webSocket: { ...CHROMIUM, ...clients.webSocketLibrary },
+  };
+  for (const [name, headers] of Object.entries(browsers))
+    assert.equal(decide(DEFAULTS, 'GET', { ...headers, host }), '421', name);
+});
+
+test("a whitelist beside same-origin need not list the member's own hosts", () => {
+  const options = { ...DEFAULTS, cors: ['same-origin'], hostWhitelist: ['service'] };
+  for (const host of ['10.0.0.1:2379', 'localhost:2379', 'm1.example', 'service:2379'])
     assert.equal(decide(options, 'GET', { host }), '200');
-  for (const host of ['rebound.example:2379', '10.0.0.1:2379', '*'])
-    assert.equal(decide(options, 'POST', { host, origin: `http://${host}` }), '421');
-  const everywhere = { ...options, listenClientUrls: ['http://0.0.0.0:2379'], hostWhitelist: ['service'] };
-  for (const host of ['10.0.0.1:2379', '[fd00::1]:2379', 'service:2379'])
-    assert.equal(decide(everywhere, 'GET', { host }), '200');
-  assert.equal(decide(everywhere, 'GET', { host: 'rebound.example' }), '421');
+  assert.equal(decide(options, 'GET', { host: 'rebound.example' }), '421');
 });

@@ -1,18 +1,16 @@
-// Protects the client port from web pages: `--cors` decides which origins may use it, and the Host header is checked
-// against DNS rebinding.
+// Keeps web pages away from the HTTP ports. A page may use a port only if it was served under one of the server's own names, or by
+// another member, or if `--cors` lists its origin. Under any other name, it may have reached the port by DNS rebinding.
 import { isIP } from 'node:net';
-import type { HttpRequest, HttpResponse } from '@quorate/wire';
+import type { HttpHandler, HttpRequest, HttpResponse } from '@quorate/wire';
+import { isBrowser } from './browsers.ts';
 import { respond } from './ops-http.ts';
-
-/** In `--cors`: the URLs of this member and of the other members. */
-const SAME_ORIGIN = 'same-origin';
 
 type Urls = readonly ({ readonly url: string } | string)[];
 
 export interface GuardOptions {
-  /** Allowed origins; empty or `*` allows all. */
+  /** Further allowed origins; `*` allows every page. */
   readonly cors: readonly string[];
-  /** Allowed host names of plain-HTTP requests; empty or `*` allows all, except with `same-origin`. */
+  /** Further host names that browsers may use. Unless it is empty or has `*`, no client may use any other without TLS. */
   readonly hostWhitelist: readonly string[];
   readonly listenClientUrls?: Urls;
   readonly listenClientHttpUrls?: Urls;
@@ -22,127 +20,166 @@ export interface GuardOptions {
 /** The client URLs of the cluster's current members. */
 export type MemberUrls = () => readonly string[];
 
-type Check = (request: HttpRequest) => boolean;
-
-const READ_METHODS: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS']);
-const TEXT = 'text/plain; charset=utf-8';
-
-function isOpen(list: readonly string[]): boolean {
-  return list.length === 0 || list.includes('*');
+interface Refusal {
+  readonly status: 403 | 421;
+  readonly reason: string;
 }
+
+type Check = (request: HttpRequest) => Refusal | undefined;
+
+const LOCALHOST = /(^|\.)localhost$/;
 
 export function restrictsOrigins({ cors }: GuardOptions): boolean {
-  return !isOpen(cors);
+  return !cors.includes('*');
 }
 
-function crossOriginHeaders(origin: string): Readonly<Record<string, string>> {
-  return {
-    'Access-Control-Allow-Methods': 'POST, GET, OPTIONS, PUT, DELETE',
-    'Access-Control-Allow-Origin': origin,
-    'Access-Control-Allow-Headers': 'accept, content-type, authorization',
-  };
-}
-
-/**
- * The headers of every response if no request can be refused, so that a handler can write them with its own and skip
- * the guard (except for OPTIONS). Otherwise undefined.
- */
-export function openAccessHeaders(options: GuardOptions): Readonly<Record<string, string>> | undefined {
-  return isOpen(options.cors) && isOpen(options.hostWhitelist) ? crossOriginHeaders('*') : undefined;
-}
-
-/** Without the port, and without the brackets of an IPv6 address. */
+/** In lower case, without the port and the brackets of an IPv6 address. */
 function hostName(host: unknown): string {
   return String(host ?? '')
     .replace(/:\d+$/, '')
-    .replace(/^\[(.*)\]$/, '$1');
+    .replace(/^\[(.*)\]$/, '$1')
+    .toLowerCase();
 }
 
 function webUrls(urls: Urls = []): URL[] {
   return urls
-    .map((item) => (typeof item === 'string' ? item : item.url).replace('//:', '//0.0.0.0:'))
+    .map((item) => (typeof item === 'string' ? item : item.url))
     .filter((text) => /^https?:/.test(text) && URL.canParse(text))
     .map((text) => new URL(text));
 }
 
-function ownUrls(options: GuardOptions): URL[] {
-  return [options.listenClientUrls, options.listenClientHttpUrls, options.advertiseClientUrls].flatMap(
-    webUrls,
-  );
+/** Accepts the hosts that no stranger can point at this server: addresses, localhost, and the names in its settings. */
+function ownHostCheck(options: GuardOptions): (host: string) => boolean {
+  const urls = [
+    options.listenClientUrls,
+    options.listenClientHttpUrls,
+    options.advertiseClientUrls,
+    options.cors,
+  ].flatMap(webUrls);
+  const names = new Set(urls.map(({ hostname }) => hostname));
+  for (const name of options.hostWhitelist) if (name !== '*') names.add(name.toLowerCase());
+  return (host) => names.has(host) || isIP(host) !== 0 || LOCALHOST.test(host);
 }
 
-function usesSameOrigin({ cors }: GuardOptions): boolean {
-  return !isOpen(cors) && cors.includes(SAME_ORIGIN);
+/** Whether a member serves this origin. The names of the loopback interface count as one. */
+function isMemberOrigin(origin: string, memberUrls: readonly string[]): boolean {
+  const canonical = (text: string): string =>
+    text.replace(/\/\/(127\.0\.0\.1|\[::1\])(?=:|$)/, '//localhost');
+  return webUrls(memberUrls).some((url) => canonical(url.origin) === canonical(origin));
 }
 
-/** TLS requests always pass, because the client has verified the host name against the certificate. */
-function createHostCheck(options: GuardOptions): Check {
-  const isSameOrigin = usesSameOrigin(options);
-  if (!isSameOrigin && isOpen(options.hostWhitelist)) return () => true;
-  const own = isSameOrigin ? ownUrls(options).map(({ hostname }) => hostName(hostname)) : [];
-  // Allow IP addresses and localhost where the member listens on them: DNS rebinding cannot use either.
-  const anyAddress = own.includes('0.0.0.0') || own.includes('::');
-  if (anyAddress || own.some((host) => /^(127\.|::1$|localhost$)/.test(host)))
-    own.push('localhost', '127.0.0.1', '::1');
-  const hosts = new Set([...options.hostWhitelist, ...own].map((host) => host.toLowerCase()));
-  hosts.delete('*');
-  return ({ socket, headers }) => {
-    const host = hostName(headers['host']).toLowerCase();
-    return socket.encrypted === true || hosts.has(host) || (anyAddress && isIP(host) !== 0);
+/** @param cure how to admit the page of an origin */
+function pageCheck(options: GuardOptions, cure: (origin: string) => string, memberUrls?: MemberUrls): Check {
+  if (!restrictsOrigins(options)) return () => undefined;
+  const isOwnHost = ownHostCheck(options);
+  return ({ headers, socket }) => {
+    const { host } = headers;
+    const origin = headers['origin']?.toString();
+    if (origin !== undefined && origin !== `http://${host}` && origin !== `https://${host}`) {
+      if (options.cors.includes(origin) || isMemberOrigin(origin, memberUrls?.() ?? [])) return undefined;
+      return { status: 403, reason: `the origin ${origin} is not allowed; ${cure(origin)}` };
+    }
+    // With TLS, the browser has verified the name against the certificate.
+    if (socket.encrypted === true || !isBrowser(headers) || isOwnHost(hostName(host))) return undefined;
+    return {
+      status: 421,
+      reason: `a browser may not use the host name "${hostName(host)}", which could be DNS rebinding; use an IP address or localhost, or ${cure(origin ?? `http://${host}`)}`,
+    };
   };
 }
 
-/** Accepts a request that has no Origin header, or whose origin is this member or an allowed origin. */
-function createOriginCheck(options: GuardOptions, memberUrls: MemberUrls | undefined): Check {
-  if (isOpen(options.cors)) return () => true;
-  const isSameOrigin = usesSameOrigin(options);
-  const listed = new Set(options.cors.filter((origin) => origin !== SAME_ORIGIN));
-  if (isSameOrigin) for (const { origin } of ownUrls(options)) listed.add(origin);
-  return ({ headers: { origin, host } }) =>
-    origin === undefined ||
-    listed.has(String(origin)) ||
-    origin === `http://${host}` ||
-    origin === `https://${host}` ||
-    (isSameOrigin && webUrls(memberUrls?.()).some((url) => url.origin === origin));
+/** etcd's `--host-whitelist`, which binds every client. */
+function whitelistCheck(options: GuardOptions): Check {
+  const listed = options.hostWhitelist.map((name) => name.toLowerCase());
+  if (listed.length === 0 || listed.includes('*')) return () => undefined;
+  // A list that goes with `--cors same-origin` omits the member's own hosts.
+  const isAllowed = options.cors.includes('same-origin')
+    ? ownHostCheck(options)
+    : (host: string) => listed.includes(host);
+  return ({ headers, socket }) => {
+    const host = hostName(headers['host']);
+    if (socket.encrypted === true || isAllowed(host)) return undefined;
+    return {
+      status: 421,
+      reason: `host "${host}" is not allowed; add it to --host-whitelist (guards against DNS rebinding, CVE-2018-5702)`,
+    };
+  };
+}
+
+const addToCors = (origin: string): string => `add ${origin} to --cors`;
+
+function clientPortCheck(options: GuardOptions, memberUrls: MemberUrls | undefined): Check {
+  const checkHost = whitelistCheck(options);
+  const checkPage = pageCheck(options, addToCors, memberUrls);
+  return (request) => checkHost(request) ?? checkPage(request);
+}
+
+function refuse(response: HttpResponse, { status, reason }: Refusal): void {
+  response.setHeader('X-Content-Type-Options', 'nosniff');
+  respond(response, status, 'text/plain; charset=utf-8', `${reason}\n`);
+}
+
+function guarded(check: Check, handler: HttpHandler): HttpHandler {
+  return (request, response) => {
+    const refusal = check(request);
+    if (refusal === undefined) handler(request, response);
+    else refuse(response, refusal);
+  };
 }
 
 /** Which requests may become WebSockets. The others are served as plain requests, which the guard refuses. */
-export function createUpgradeGuard(options: GuardOptions, memberUrls?: MemberUrls): Check {
-  const isHostAllowed = createHostCheck(options);
-  const isOriginAllowed = createOriginCheck(options, memberUrls);
-  return (request) => isHostAllowed(request) && isOriginAllowed(request);
+export function createUpgradeGuard(
+  options: GuardOptions,
+  memberUrls?: MemberUrls,
+): (request: HttpRequest) => boolean {
+  const check = clientPortCheck(options, memberUrls);
+  return (request) => check(request) === undefined;
 }
 
-/** Makes the guard, which returns true if it has responded to the request itself. */
+/** Makes the guard of a client port, which returns true if it has responded to the request itself. */
 export function createGuard(
   options: GuardOptions,
   memberUrls?: MemberUrls,
 ): (request: HttpRequest, response: HttpResponse) => boolean {
-  const anyOrigin = isOpen(options.cors);
-  const isHostAllowed = createHostCheck(options);
-  const isOriginAllowed = createOriginCheck(options, memberUrls);
-
+  const check = clientPortCheck(options, memberUrls);
+  const isOpen = !restrictsOrigins(options);
   return (request, response) => {
-    const { origin, host } = request.headers;
-    if (!isHostAllowed(request)) {
-      const text = `host "${hostName(host)}" is not allowed; add it to --host-whitelist (guards against DNS rebinding, CVE-2018-5702)\n`;
-      respond(response, 421, TEXT, text);
+    const refusal = check(request);
+    if (refusal !== undefined) {
+      refuse(response, refusal);
       return true;
     }
-    if (isOriginAllowed(request)) {
-      if (anyOrigin || origin !== undefined) {
-        const headers = crossOriginHeaders(anyOrigin ? '*' : String(origin));
-        for (const [name, value] of Object.entries(headers)) response.setHeader(name, value);
-      }
-    } else if (!READ_METHODS.has(request.method) || request.headers['sec-websocket-key'] !== undefined) {
-      // Refuse writes and WebSockets outright. A browser only hides the response from the page: it sends a simple POST or opens a
-      // WebSocket without a preflight request.
-      respond(response, 403, TEXT, 'the origin of this request is not allowed; add it to --cors\n');
-      return true;
+    const origin = isOpen ? '*' : request.headers['origin'];
+    if (origin !== undefined) {
+      response.setHeader('Access-Control-Allow-Methods', 'POST, GET, OPTIONS, PUT, DELETE');
+      response.setHeader('Access-Control-Allow-Origin', String(origin));
+      response.setHeader('Access-Control-Allow-Headers', 'accept, content-type, authorization');
     }
     if (request.method !== 'OPTIONS') return false;
     response.statusCode = 200;
     response.end();
     return true;
   };
+}
+
+/** As in etcd, the metrics port sends no CORS headers, and serves probes and scrapers regardless of `--host-whitelist`. */
+export function guardMetricsPort(options: GuardOptions, handler: HttpHandler): HttpHandler {
+  return guarded(pageCheck(options, addToCors), handler);
+}
+
+/** Guards a service that has no `--cors`. @param urls those that it listens on and advertises */
+export function guardService(urls: Urls, handler: HttpHandler): HttpHandler {
+  const options = { cors: [], hostWhitelist: [], advertiseClientUrls: urls };
+  return guarded(
+    pageCheck(options, () => 'send the request with a client such as curl'),
+    handler,
+  );
+}
+
+export function guardPeerPort(handler: HttpHandler): HttpHandler {
+  const refusal: Refusal = { status: 403, reason: 'the peer port does not serve browsers; use a client URL' };
+  return guarded(
+    ({ headers }) => (headers['origin'] !== undefined || isBrowser(headers) ? refusal : undefined),
+    handler,
+  );
 }

@@ -13,7 +13,7 @@ import { KeysApi } from './keys.ts';
 import { maxJsonBytes } from './limits.ts';
 import { MembersApi } from './members.ts';
 import type { V2Needs } from './needs.ts';
-import { sendInternalError, sendNotFound, sendRefusal, sendTextError, setHeaders } from './respond.ts';
+import { sendInternalError, sendNotFound, sendRefusal, sendTextError } from './respond.ts';
 import { serveMachines, serveStats } from './stats.ts';
 import { transfersFull } from './transfers.ts';
 
@@ -95,7 +95,6 @@ export function createHandler(needs: V2Needs): V2Handler {
     const rest = path.slice(row?.path.length);
     const allowed = (rest.length > 1 ? row?.childMethods : row?.methods) ?? [];
     if (row === undefined || !allowed.includes(request.method ?? '')) {
-      setHeaders(response, needs.commonHeaders);
       if (row === undefined) sendNotFound(response);
       else sendTextError(response, 405, 'Method Not Allowed', { Allow: allowed.join(',') });
       return;
@@ -104,7 +103,6 @@ export function createHandler(needs: V2Needs): V2Handler {
     const refusal = needs.requestObserver?.refusal?.(call.category);
     if (refusal !== undefined) {
       request.resume();
-      setHeaders(response, needs.commonHeaders);
       sendRefusal(call.response, refusal);
       return;
     }
@@ -112,7 +110,6 @@ export function createHandler(needs: V2Needs): V2Handler {
       keys.decode(call, query, serveKeys);
       return;
     }
-    setHeaders(response, needs.commonHeaders);
     if (call.access === 'read') serveJson(call, noBody);
     else
       readBody(request, maxJsonBytes, (body, wasEvicted) => {
@@ -126,7 +123,6 @@ export function createHandler(needs: V2Needs): V2Handler {
     const target = parseTarget(url);
     if (target === undefined) {
       if (!url.includes('/v2/')) return false;
-      setHeaders(response, needs.commonHeaders);
       sendTextError(response, 400, '400 Bad Request: the path is malformed or not UTF-8');
       return true;
     }
@@ -134,15 +130,14 @@ export function createHandler(needs: V2Needs): V2Handler {
     const canonical = canonicalPath(path);
     if (canonical !== '/v2' && !canonical.startsWith('/v2/')) return false;
     if (canonical === path) route(request, response, path, query);
-    else redirect(needs, request, response, `${escapePath(canonical)}${query === '' ? '' : `?${query}`}`);
+    else redirect(request, response, `${escapePath(canonical)}${query === '' ? '' : `?${query}`}`);
     return true;
   };
 }
 
 /** Redirects a path with empty or dot segments to its canonical form, as Go's ServeMux does. */
-function redirect(needs: V2Needs, request: HttpRequest, response: HttpResponse, location: string): void {
+function redirect(request: HttpRequest, response: HttpResponse, location: string): void {
   request.resume();
-  setHeaders(response, needs.commonHeaders);
   const headers: Record<string, string | number> = { Location: location };
   let body = '';
   if (request.method === 'GET' || request.method === 'HEAD') {

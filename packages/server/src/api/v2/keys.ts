@@ -51,7 +51,6 @@ export class KeysApi {
     this.#counters = needs.counters ?? new KeyCounters();
     this.#clusterId = hex64(needs.clusterId);
     const fixed = {
-      ...needs.commonHeaders,
       'Content-Type': 'application/json',
       'X-Etcd-Cluster-Id': this.#clusterId,
       'X-Etcd-Index': 0,
@@ -192,7 +191,6 @@ export class KeysApi {
       return;
     }
     response.writeHead(200, {
-      ...this.#needs.commonHeaders,
       'Content-Type': 'application/json',
       'X-Etcd-Cluster-Id': this.#clusterId,
       'X-Etcd-Index': job.index,

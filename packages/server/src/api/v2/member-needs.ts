@@ -26,7 +26,6 @@ export function needsOfMember(member: MemberApi, clock: Clock, options: V2Option
     requestObserver: options.requestObserver,
     activity: options.activity,
     readBarrier: (sink) => member.readBarrier(sink),
-    commonHeaders: options.commonHeaders ?? {},
     counters: options.counters,
     committedIndex: () => member.committedIndex(),
     term: () => member.term(),

@@ -55,11 +55,6 @@ export interface V2Needs extends V2PolicyNeeds, V2Observers {
   /** Undefined when this member is not the leader. */
   leaderStats(): readonly FollowerStats[] | undefined;
 
-  /**
-   * The CORS headers of every response. They are passed here because setting them on the response beforehand forces
-   * node:http onto its slow path.
-   */
-  readonly commonHeaders: Readonly<Record<string, string>>;
   /** For metrics. */
   readonly counters?: KeyCounters | undefined;
 }
@@ -70,7 +65,5 @@ export interface V2Options extends V2Observers {
   readonly clientCertAuth: boolean;
   readonly hasOpenKeys?: boolean | undefined;
   readonly queues?: FairQueues;
-  /** See V2Needs. */
-  readonly commonHeaders?: Readonly<Record<string, string>>;
   readonly counters?: KeyCounters;
 }

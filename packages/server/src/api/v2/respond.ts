@@ -2,7 +2,6 @@
 
 import { type EtcdError, GrpcCode } from '@quorate/base';
 import { jsonString, V2Error, V2ErrorCode } from '@quorate/v2store';
-import type { HttpResponse } from '@quorate/wire';
 import type { InternalErrors } from '../../contracts/internal-errors.ts';
 import type { V2Response } from '../dispatch/v2-call.ts';
 
@@ -15,11 +14,6 @@ function send(response: V2Response, status: number, headers: Headers, body: stri
   headers['Content-Length'] = Buffer.byteLength(body);
   response.writeHead(status, headers);
   response.end(body);
-}
-
-/** Sets the headers that all responses share. */
-export function setHeaders(response: HttpResponse, headers: Readonly<Record<string, string>>): void {
-  for (const name in headers) response.setHeader(name, headers[name] as string);
 }
 
 /** A JSON document. */

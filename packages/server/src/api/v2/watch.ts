@@ -67,7 +67,6 @@ export function serveWatch(
 ): void {
   const { response } = call;
   response.writeHead(200, {
-    ...needs.commonHeaders,
     'Content-Type': 'application/json',
     'X-Etcd-Cluster-Id': clusterId,
     'X-Etcd-Index': watcher.startIndex,

@@ -75,12 +75,9 @@ export const securityFlags = [
   flag.choice('tls-max-version', ['', 'TLS1.2', 'TLS1.3'], '', "Maximum TLS version; empty means 'TLS1.3'.", {
     field: 'tlsMaxVersion',
   }),
-  flag.list(
-    'cors',
-    '*',
-    "Origins allowed to use the HTTP APIs from a browser; 'same-origin' stands for the members' own URLs.",
-    { field: 'cors' },
-  ),
+  flag.list('cors', '', "Origins of further web pages that may use the HTTP APIs; '*' allows every page.", {
+    field: 'cors',
+  }),
   flag.list('host-whitelist', '*', 'Allowed Host headers of HTTP requests without TLS.', {
     field: 'hostWhitelist',
   }),

@@ -3,7 +3,7 @@
 import type { GrpcRouter, HttpHandler } from '@quorate/wire';
 import { COMMON_NAME_IGNORED, reliesOnCommonName } from '../../api/gateway/common-name.ts';
 import { createGateway } from '../../api/gateway/gateway.ts';
-import { createGuard, openAccessHeaders } from '../../api/ops/http-guard.ts';
+import { createGuard } from '../../api/ops/http-guard.ts';
 import { createOpsHandler, respond, serveDebugVars } from '../../api/ops/ops-http.ts';
 import { createV2Handler } from '../../api/v2/index.ts';
 import type { V3Server } from '../../api/v3/register.ts';
@@ -25,7 +25,6 @@ export function clientPages(
     counters: metrics.health,
     lifecycle: metrics.lifecycle,
   });
-  const openAccess = openAccessHeaders(config);
   const v2 = config.enableV2
     ? createV2Handler(member, platform.clock, {
         auth: member.auth,
@@ -35,7 +34,6 @@ export function clientPages(
         activity,
         queues,
         counters: metrics.v2Keys,
-        commonHeaders: openAccess ?? {},
       })
     : undefined;
   const gateway = config.enableGrpcGateway
@@ -44,11 +42,7 @@ export function clientPages(
   const profiles = parts.profilePages?.(parts, member, queues);
   const ui = consolePages(config, member);
   return (request, response) => {
-    // v2 is the hot path of plain HTTP. If access is unrestricted, the v2 handler writes the guard's headers along with its own.
-    const unguarded = openAccess !== undefined && request.method !== 'OPTIONS';
-    if (unguarded && v2?.(request, response) === true) return;
-    if (guard(request, response)) return;
-    if (!unguarded && v2?.(request, response) === true) return;
+    if (guard(request, response) || v2?.(request, response) === true) return;
     if (ops(request, response) || serveDebugVars(member, config, request, response)) return;
     if (profiles?.(request, response) === true) return;
     if (

@@ -7,6 +7,7 @@ import {
   type Listener,
   type WireServer,
 } from '@quorate/wire';
+import { guardMetricsPort, guardPeerPort } from '../../api/ops/http-guard.ts';
 import { respond } from '../../api/ops/ops-http.ts';
 import type { ServerConfig } from '../../config/index.ts';
 import { type LifecycleView, lifecycleLine } from '../../contracts/lifecycle.ts';
@@ -44,7 +45,7 @@ export class Ports {
     const onConnectionError = connectionErrorLog(logger, 'peer');
     const members = refusingClients(config, peers, onConnectionError);
     this.#peerServer = createServer({
-      http: (request, response) => {
+      http: guardPeerPort((request, response) => {
         if (request.url?.split('?', 1)[0] !== '/readyz') return members(request, response);
         // The peer port serves /readyz too, because tools know only a member's client and peer URLs.
         request.resume();
@@ -54,15 +55,17 @@ export class Ports {
           'text/plain; charset=utf-8',
           lifecycleLine(state),
         );
-      },
+      }),
       clock: systemClock,
       // Peers are trusted, and one of their messages may be as large as the budget for clients' requests.
       limits: { ...PEER_CONNECTIONS, maxBufferedBytes: Number.POSITIVE_INFINITY },
       onConnectionError,
     });
     await listenAll(this.#peerServer, config.listenPeerUrls, tls.peers);
-    if (config.listenMetricsUrls.length > 0)
-      await listenAll(this.#clientServer(probes), config.listenMetricsUrls, tls.clients, 'http');
+    if (config.listenMetricsUrls.length > 0) {
+      const server = this.#clientServer(guardMetricsPort(config, probes));
+      await listenAll(server, config.listenMetricsUrls, tls.clients, 'http');
+    }
     if (hasClientPorts) return;
     const trial = createServer({ clock: systemClock });
     await this.#listenToClients(trial).finally(() => trial.destroy());

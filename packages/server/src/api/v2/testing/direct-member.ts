@@ -29,7 +29,6 @@ export class DirectMember implements V2Needs {
   readonly v3Auth = undefined;
   readonly clientCertAuth = false;
   readonly passwords = new Passwords(4);
-  readonly commonHeaders: Readonly<Record<string, string>>;
   readonly clusterId: bigint;
   readonly #members = new Map<bigint, ClusterMember>();
   readonly #memberId = computeMemberId([peerURL], 'etcd-cluster', undefined);
@@ -41,8 +40,7 @@ export class DirectMember implements V2Needs {
   /** Starts where a fresh single etcd member does, after its conf change, its published attributes and the cluster version. */
   #raftIndex = 4;
 
-  constructor(commonHeaders: Readonly<Record<string, string>> = {}) {
-    this.commonHeaders = commonHeaders;
+  constructor() {
     const member = {
       id: this.#memberId,
       name: 'default',
