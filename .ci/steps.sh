@@ -87,8 +87,6 @@ quick_tests_on_archive_runtime() {
   npm test
 }
 
-api_report() { node scripts/check/api-report.mjs --check; }
-
 # Builds each release from this repository's history, for the tests of upgrades and of old archives.
 previous_release() {
   local release commit directory
@@ -129,7 +127,7 @@ release_files() {
 
 amd64_files() { release_files amd64; }
 
-copied_commands() { offline node --test test/package/{copied,shipped-paths,provenance}.test.mjs; }
+copied_commands() { offline node --test test/package/{copied,provenance}.test.mjs; }
 
 release_tests() { npm run --silent test:release; }
 

@@ -1,14 +1,9 @@
 // Renders docs/reference/API.md from the declarations in dist/types.
-import { publicDeclarations, resolve } from './declaration-files.mjs';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseSync } from 'oxc-parser';
+import { root } from '../setup.mjs';
 
-/** Of `quorate/server`, only what `startMember` needs. The rest follows the member's internals. */
-const ENTRY_POINTS = {
-  // An application leaves its `Connection` to `EtcdClient`.
-  client: ({ name }) => name !== 'Connection',
-  server: ({ file, name }) =>
-    /[\\/]embed[\\/](start-member|member-settings)\./.test(file) || name === 'SettingsError',
-  testing: () => true,
-};
 const KINDS = {
   class: 'Classes',
   function: 'Functions',
@@ -17,22 +12,22 @@ const KINDS = {
   type: 'Types',
 };
 
-/** The statements that declare an export. For `const Name: typeof Alias`, the class follows. */
-function statementsOf({ file, alias: name, statements }) {
-  return statements
-    .filter(({ comment }) => !comment.includes('@deprecated'))
-    .flatMap((statement) => {
-      const alias = /^const \w+: typeof (\w+);/.exec(statement.code)?.[1];
-      const aliased = alias === undefined ? [] : resolve(file, alias).statements;
-      return [
-        statement,
-        ...aliased.map((found) => ({
-          ...found,
-          code: found.code.replace(`class ${name}`, `class ${alias}`),
-        })),
-      ];
-    })
-    .map((statement) => ({ ...statement, name }));
+/** The exports of an entry point. The rollup adds `_2` to a name that is taken, as by the constant that exports a class. */
+function statementsOf(entryPoint) {
+  const text = readFileSync(join(root, 'dist', 'types', `${entryPoint}.d.ts`), 'utf8');
+  const { program, comments } = parseSync('index.d.ts', text);
+  return program.body.flatMap(({ start, end }) => {
+    const [, isExported, code, kind, name, isAliased] =
+      /^(export )?declare ((?:abstract )?(\w+) (\w+?)(_2)?\b.*)/s.exec(text.slice(start, end)) ?? [];
+    if (!isExported && !(isAliased && kind === 'class')) return [];
+    const comment = comments.find((candidate) => candidate.end + 1 === start);
+    return {
+      name,
+      kind,
+      code: code.replace(/^ +(#private;|private .*)\n/gm, '').replace(/_2\b/g, ''),
+      comment: comment === undefined ? '' : text.slice(comment.start, start),
+    };
+  });
 }
 
 /** Examples are for editors, because the guides have their own. */
@@ -65,10 +60,8 @@ function listing({ code }) {
     .replace(/^( {4})+/gm, (indent) => ' '.repeat(indent.length / 2));
 }
 
-function entryPoint(name, isListed) {
-  const declarations = publicDeclarations(name)
-    .filter((declaration) => !declaration.isDeprecated && isListed(declaration))
-    .flatMap(statementsOf);
+function entryPoint(name) {
+  const declarations = statementsOf(name);
   const names = [...new Set(declarations.map((declaration) => declaration.name))].sort();
   const named = (symbol) => declarations.filter((declaration) => declaration.name === symbol);
   const index = [...new Set(Object.values(KINDS))].flatMap((title) => {
@@ -91,9 +84,8 @@ export function apiReference() {
   const parts = [
     '# API reference',
     "`npm run generate` writes this page from the package's type declarations. The guides are [Client](../CLIENT.md),\n" +
-      '[Recipes](../RECIPES.md) and [Embedding and testing](../EMBEDDING.md). Of `quorate/server`, it covers `startMember`.\n' +
-      'The declarations also have the class `Connection`, and the constructors that only the client calls.',
-    ...Object.entries(ENTRY_POINTS).flatMap(([name, isListed]) => entryPoint(name, isListed)),
+      '[Recipes](../RECIPES.md) and [Embedding and testing](../EMBEDDING.md). It lists every export.',
+    ...['client', 'server', 'testing'].flatMap(entryPoint),
   ];
   return `${parts.join('\n\n')}\n`;
 }

@@ -50,7 +50,7 @@ const [commands, ...results] = await Promise.all([
 const outputs = new Map([
   ...results.flatMap(({ outputFiles }) => outputFiles.map(({ path, text }) => [path, asciiComments(text)])),
   ...(await toCommonJs(results[0].outputFiles, commonJs)),
-  ...declarations(LIBRARIES, types),
+  ...(await declarations(LIBRARIES, types)),
   ...commands.files,
   ...[commonJs, types, COMMANDS_FOLDER].map((folder) => [
     join(folder, 'package.json'),

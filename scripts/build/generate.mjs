@@ -28,7 +28,6 @@ writeFileSync(page, introduction + flagsPage());
 writeFileSync(join(root, 'docs', 'reference', 'API.md'), apiReference());
 writeFileSync(join(root, 'docs', 'reference', 'METRICS.md'), metricsReference());
 process.env.QUORATE_BUILT = root;
-run('scripts/check/api-report.mjs');
 run('scripts/build/generate-deploy.mjs', { needs: 'helm' });
 // It may download Go modules, so it comes last.
 run('packages/admin/scripts/kubernetes-table.mjs');

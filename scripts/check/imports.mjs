@@ -1,7 +1,7 @@
 // Enforces the architecture's import table: which package may import which, no deep imports into another
 // package, relative imports that stay inside, no cycles of packages or of value imports, the layers of server and client,
-// no deprecated exports, and the purity of the Raft core (no I/O, no clock, no async, no randomness of its own).
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+// and the purity of the Raft core (no I/O, no clock, no async, no randomness of its own).
+import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { filesUnder, root } from '../setup.mjs';
 import { cyclesOf } from './cycles.mjs';
@@ -71,7 +71,6 @@ const libraries = {
  * A file belongs to the innermost folder that is listed. The outer folders are ordered too, by their first rows.
  */
 const serverLayers = [
-  ['released'],
   ['embed'],
   ['lifecycle'],
   ['lifecycle/bootstrap'],
@@ -146,40 +145,6 @@ function checkLayers(name, where, file, imported) {
   }
 }
 
-/** The names in a package's deprecated.ts, by the package's folder. */
-const deprecatedNames = new Map(
-  readdirSync(join(root, 'packages'))
-    .map((name) => [name, join(root, 'packages', name, 'src', 'deprecated.ts')])
-    .filter(([, file]) => existsSync(file))
-    .map(([name, file]) => [
-      name,
-      [...readFileSync(file, 'utf8').matchAll(/^export (?:const (\w+)|(?:type )?\{([^}]*)\})/gm)].flatMap(
-        ([, constant, list]) => constant ?? list.match(/\w+(?=\s*(?:,|$))/g),
-      ),
-    ]),
-);
-
-/** The package whose index or deprecated.ts an import names, by any route. */
-function entryPointOf(where, target) {
-  const path = target.startsWith('.') ? join(dirname(where), target).replaceAll(sep, '/') : target;
-  const [, byName, byPath, file] =
-    /^@?quorate\/(\w+)$|^packages\/(\w+)\/(?:src|dist)\/(index|deprecated)\.[jt]s$/.exec(path) ?? [];
-  return { name: byName ?? byPath, isDeprecatedFile: file === 'deprecated' };
-}
-
-function checkDeprecated(where, text) {
-  for (const [statement, target, dynamicTarget] of text.matchAll(importPattern)) {
-    const { name, isDeprecatedFile } = entryPointOf(where, target ?? dynamicTarget);
-    if (isDeprecatedFile && where !== join('packages', name, 'src', 'index.ts')) {
-      problems.push(`${where}: only index.ts may import deprecated.ts`);
-    }
-    // A namespace or a dynamic import does not list what it takes.
-    const scope = dynamicTarget !== undefined || statement.includes('* as') ? text : statement;
-    const used = deprecatedNames.get(name)?.find((word) => new RegExp(`\\b${word}\\b`).test(scope));
-    if (used !== undefined) problems.push(`${where}: ${used} is deprecated; use '@quorate/${name}/internal'`);
-  }
-}
-
 function checkSeeded(where, text) {
   if (text.includes('Math.random'))
     problems.push(`${where}: a test uses seededRandom or harness/random.ts, not Math.random`);
@@ -195,7 +160,6 @@ function checkInternals(name, where, text) {
 function checkFile(name, file) {
   const where = relative(root, file);
   const text = withoutComments(readFileSync(file, 'utf8'));
-  checkDeprecated(where, text);
   const isTest = file.endsWith('.test.ts') || /\/src\/(.*\/)?testing\//.test(where);
   if (isTest) checkSeeded(where, text);
   else if (name !== 'simulator') checkInternals(name, where, text);
@@ -258,13 +222,8 @@ for (const name of readdirSync(join(root, 'packages'))) {
   }
 }
 
-const otherFolders = ['test/src', 'test/package', 'bench/src', 'examples', 'scripts'];
-for (const file of otherFolders.flatMap((folder) => filesUnder(join(root, folder)))) {
-  if (!/\.[cm]?[jt]s$/.test(file)) continue;
-  const [where, text] = [relative(root, file), readFileSync(file, 'utf8')];
-  checkDeprecated(where, text);
-  if (where.startsWith('test')) checkSeeded(where, text);
-}
+for (const file of ['test/src', 'test/package'].flatMap((folder) => filesUnder(join(root, folder))))
+  if (/\.[cm]?[jt]s$/.test(file)) checkSeeded(relative(root, file), readFileSync(file, 'utf8'));
 
 for (const graph of [new Map(Object.entries(mayImport)), valueImports])
   for (const cycle of cyclesOf(graph)) problems.push(`import cycle: ${cycle.join(' -> ')}`);

@@ -92,8 +92,6 @@ export interface DiskFile {
    * that time; otherwise `late` receives the outcome. A disk that cannot hang needs neither this nor the other optional methods.
    */
   writeWithin?(write: DiskWrite, waitMs: number, late: DiskCallback): boolean;
-  /** @deprecated Never called. Without `writeWithin`, a member uses `write` and `dataSyncAsync`. */
-  dataSyncWithin?(waitMs: number, late: DiskCallback): boolean;
   /** Truncates or extends the file; an extension reads as zeros and reserves no space. */
   truncate(size: number): void;
   truncateAsync?(size: number, done: DiskCallback, priority?: DiskPriority): void;

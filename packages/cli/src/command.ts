@@ -9,8 +9,8 @@ import {
   nameProcess,
   tolerateDeletedDirectory,
 } from '@quorate/host';
-import { createLogger, type LogLevel, loadCommand, type ServerConfig, SettingsError } from '@quorate/server';
-import { helpText, usage } from '@quorate/server/internal';
+import { createLogger, SettingsError } from '@quorate/server';
+import { helpText, type LogLevel, loadCommand, type ServerConfig, usage } from '@quorate/server/internal';
 import { preloadMemberModules } from './preload.ts';
 import { startMemberOrProxy } from './role.ts';
 import { exitCodeOf, logEarlyFailure, runService } from './service.ts';

@@ -4,7 +4,8 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
 import { memoryLimitBytes, restartProcess } from '@quorate/host';
-import type { Logger, ServerConfig } from '@quorate/server';
+import type { Logger } from '@quorate/server';
+import type { ServerConfig } from '@quorate/server/internal';
 
 /**
  * Heap bytes per stored byte: a v2 tree of short keys takes twice the size of its snapshot, and the collector needs as much

@@ -4,7 +4,8 @@ import { FatalError } from '@quorate/base';
 import { parseEndpoint } from '@quorate/client';
 import { type Flags, lookUpEndpoints } from '@quorate/ctl';
 import type { PoolEndpoint } from '@quorate/proxy';
-import type { Logger, ServerConfig } from '@quorate/server';
+import type { Logger } from '@quorate/server';
+import type { ServerConfig } from '@quorate/server/internal';
 import { parseListenUrl } from '@quorate/server/internal';
 import {
   type ClientTlsOptions,

@@ -1,7 +1,7 @@
 // Loads modules before `setV8Flags` runs. Afterwards, Node.js compiles its own modules from source, which takes four times as
 // long.
 import { loadCLibrary } from '@quorate/host';
-import type { ServerConfig } from '@quorate/server';
+import type { ServerConfig } from '@quorate/server/internal';
 
 /** Every member needs these. Node.js itself loads the last two to listen on a port. */
 const BUILT_IN = ['crypto', 'perf_hooks', 'dns', 'cluster'];

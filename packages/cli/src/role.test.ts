@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { loadCommand, silentLogger, startServer } from '@quorate/server';
+import { loadCommand, silentLogger, startServer } from '@quorate/server/internal';
 
 test('only the etcd command acts on --proxy: an embedded server refuses it', async () => {
   const command = loadCommand(['--proxy=on'], {});

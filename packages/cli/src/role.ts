@@ -3,8 +3,14 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { FatalError } from '@quorate/base';
 import { exemptFromWatchdog, watchForSpin } from '@quorate/host';
-import { type Logger, type ServerConfig, startServer } from '@quorate/server';
-import { fatalLines, isClusterFull, type Member } from '@quorate/server/internal';
+import type { Logger } from '@quorate/server';
+import {
+  fatalLines,
+  isClusterFull,
+  type Member,
+  type ServerConfig,
+  startServer,
+} from '@quorate/server/internal';
 import { raiseHeapLimitIfNeeded } from './heap-limit.ts';
 import type { OnFatal, Service } from './service.ts';
 

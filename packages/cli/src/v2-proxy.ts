@@ -1,7 +1,8 @@
 // `etcd --proxy on`: starts the v2 proxy from the settings of a member.
 import { systemClock } from '@quorate/base';
 import { readClusterFile, SHUTDOWN_GRACE_MS, V2Proxy } from '@quorate/proxy';
-import type { Logger, ProxySettings, ServerConfig } from '@quorate/server';
+import type { Logger } from '@quorate/server';
+import type { ProxySettings, ServerConfig } from '@quorate/server/internal';
 import { createGuard, findPeerUrls, listenAll, memberTls } from '@quorate/server/internal';
 import {
   type ClientTlsOptions,

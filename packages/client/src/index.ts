@@ -20,7 +20,7 @@ export type { Secret, TlsSource } from './common/secrets.ts';
 export { Auth } from './connection/auth.ts';
 export type { CallSettings } from './connection/caller.ts';
 export { Cluster } from './connection/cluster.ts';
-export { Connection, type Dial } from './connection/connection.ts';
+export type { Dial } from './connection/connection.ts';
 export { type Endpoint, EndpointError, parseEndpoint } from './connection/endpoint.ts';
 export { describeError, hasCode, hasMessage, isEtcdError } from './connection/errors.ts';
 export type { ConnectionEvent, RequestTrace } from './connection/events.ts';
@@ -37,7 +37,6 @@ export {
 } from './connection/request-error.ts';
 export { Watch, type WatchOptions } from './connection/watch.ts';
 export { WatchReader, type WatchReaderOptions } from './connection/watch-reader.ts';
-export * from './deprecated.ts';
 export {
   type JsonOptions,
   type SchemaIssue,

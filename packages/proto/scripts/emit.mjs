@@ -66,14 +66,6 @@ function defaultValue(field, use) {
   }
 }
 
-/** The expression for a field's value. The property of an added field may be missing; `??=` also stores its default. */
-function fieldValue(field, use, operator = '??') {
-  const property = `m.${field.property}`;
-  return field.added && !isOptional(field)
-    ? `(${property} ${operator} ${defaultValue(field, use)})`
-    : property;
-}
-
 /** The bytes of a tag. */
 function tagBytes(tag) {
   const bytes = [];
@@ -144,8 +136,7 @@ function emitMessage(code, message, context) {
     }
   }
   code.block(`export interface ${name} {`, () => {
-    for (const field of message.fields)
-      code.line(`${field.property}${field.added ? '?' : ''}: ${propertyType(field)};`);
+    for (const field of message.fields) code.line(`${field.property}: ${propertyType(field)};`);
   });
   code.line();
   code.block(`export function empty${name}(): ${name} {`, () => {
@@ -252,7 +243,7 @@ function typeMismatch(field, value, use) {
 
 /** Types are checked in the sizing pass, so a rejected message writes nothing. */
 function emitTypeCheck(code, message, field, use) {
-  const value = fieldValue(field, use);
+  const value = `m.${field.property}`;
   const label = `${message.tsName}.${field.property}`;
   const check = (name, operand, [mismatch, expected], guard = '') =>
     `if (${guard}${mismatch}) throw ${use('type-checks.ts', 'wrongType')}('${name}', '${expected}', ${operand});`;
@@ -293,7 +284,7 @@ function emitSize(code, message, { use, codec }) {
     code.line('let n = 0;');
     for (const field of message.fields) {
       emitTypeCheck(code, message, field, use);
-      const value = fieldValue(field, use);
+      const value = `m.${field.property}`;
       if (field.packed) {
         code.block(`if (${value}.length !== 0) {`, () => {
           code.line(`const slot = ${use('writer.ts', 'reserveLength')}();`);
@@ -348,7 +339,7 @@ function emitWrite(code, message, { use, codec }) {
   code.block(`export function write${name}(m: ${name}, b: Buffer, start: number): number {`, () => {
     code.line('let p = start;');
     for (const field of message.fields) {
-      const value = fieldValue(field, use);
+      const value = `m.${field.property}`;
       if (field.packed) {
         code.block(`if (${value}.length !== 0) {`, () => {
           tag(field.number, 2);
@@ -451,8 +442,7 @@ function emitRead(code, message, { use, codec }) {
         }
         code.block('switch (tag) {', () => {
           for (const field of message.fields) {
-            const isMerged = field.repeated || field.kind === 'message';
-            const value = isMerged ? fieldValue(field, use, '??=') : `m.${field.property}`;
+            const value = `m.${field.property}`;
             code.block(`case ${field.number * 8 + field.wireType}: {`, () => {
               if (field.wireType === 0) {
                 readVarint(field, (expression) =>

@@ -90,7 +90,6 @@ export function buildModel(parsedFiles) {
           presence: kind !== 'message' && (raw.oneof !== undefined || raw.options.presence === true),
           nonnull: raw.options.nonnull === true,
           always: raw.options.always === true,
-          added: raw.options.added === true,
         });
       }
       message.fields.sort((a, b) => a.number - b.number);

@@ -3,9 +3,11 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { EtcdClient } from '@quorate/client';
-import { type RunningMember, type ServerConfig, startMember } from '@quorate/server';
+import type { RunningMember } from '@quorate/server';
+import { type ServerConfig, startAdjustedMember } from '@quorate/server/internal';
 import { Link } from './link.ts';
-import { startOptions, type TestOptions, withoutStoreSync } from './test-member.ts';
+import { withoutStoreSync } from './store-sync.ts';
+import { startOptions, type TestOptions } from './test-member.ts';
 import type { WitnessLink } from './witness-link.ts';
 
 /** How long a start, or the wait for a leader, may take. */
@@ -201,7 +203,7 @@ export class ClusterMember implements TestClusterMember {
       starting.abort(new Error(message));
     }, QUORUM_TIMEOUT_MS);
     try {
-      this.#running = await startMember(
+      this.#running = await startAdjustedMember(
         {
           ...options,
           name: this.name,

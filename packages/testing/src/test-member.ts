@@ -1,7 +1,8 @@
 /** A single member on free loopback ports, with a temporary data directory. */
 import { EtcdClient } from '@quorate/client';
-import { type ServerConfig, type StartOptions, startMember } from '@quorate/server';
-import type { EmbeddedConfig } from '@quorate/server/internal';
+import type { StartOptions } from '@quorate/server';
+import { startAdjustedMember } from '@quorate/server/internal';
+import { withoutStoreSync } from './store-sync.ts';
 import { createDirectory, removeDirectory } from './temporary-directory.ts';
 
 export type TestOptions = Pick<
@@ -21,7 +22,7 @@ export interface TestMember extends AsyncDisposable {
 export async function startTestMember(options: TestOptions = {}): Promise<TestMember> {
   const directory = createDirectory();
   try {
-    const member = await startMember(startOptions(directory, options), (config) =>
+    const member = await startAdjustedMember(startOptions(directory, options), (config) =>
       withoutStoreSync(config, directory),
     );
     const { endpoints } = member;
@@ -35,13 +36,6 @@ export async function startTestMember(options: TestOptions = {}): Promise<TestMe
     await removeDirectory(directory);
     throw error;
   }
-}
-
-/** The store is flushed only if the test has asked for a flushed WAL, or for a data directory of its own, which outlives it. */
-export function withoutStoreSync(config: ServerConfig, temporaryDirectory: string): ServerConfig {
-  const unsafeNoStoreSync = config.unsafeNoFsync && config.dataDir === temporaryDirectory;
-  const adjusted: EmbeddedConfig = { ...config, unsafeNoStoreSync };
-  return adjusted;
 }
 
 /** Short timeouts make failovers quick and allow 1 s leases. The data need not survive a power loss. */

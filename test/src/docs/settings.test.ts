@@ -3,8 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { loadCommand } from '@quorate/server';
-import { flagsPage } from '@quorate/server/internal';
+import { flagsPage, loadCommand } from '@quorate/server/internal';
 import { projectRoot, temporaryDirectory } from '../harness/process.ts';
 
 const page = readFileSync(join(projectRoot, 'docs', 'reference', 'SETTINGS.md'), 'utf8');

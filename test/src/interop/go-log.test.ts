@@ -17,7 +17,13 @@ import {
   TxnRequest,
   V2Request,
 } from '@quorate/proto';
-import { type ApplyResult, createMember, type Member, type RaftOp, silentLogger } from '@quorate/server';
+import {
+  type ApplyResult,
+  createMember,
+  type Member,
+  type RaftOp,
+  silentLogger,
+} from '@quorate/server/internal';
 import { MemoryBackend } from '@quorate/storage';
 import { startMember, temporaryDirectory } from '../harness/process.ts';
 import { GO_ETCD, GO_ETCDCTL, missing } from '../harness/tools.ts';

@@ -14,7 +14,13 @@ import {
   TxnRequest,
   V2Request,
 } from '@quorate/proto';
-import { type ApplyResult, createMember, type Member, type RaftOp, silentLogger } from '@quorate/server';
+import {
+  type ApplyResult,
+  createMember,
+  type Member,
+  type RaftOp,
+  silentLogger,
+} from '@quorate/server/internal';
 import { SimCrash, SimDisk, type SimLoss } from '@quorate/simulator';
 import { MemoryBackend } from '@quorate/storage';
 
@@ -86,9 +92,9 @@ function start(world: World): Promise<Member> {
     initialClusterToken: 'etcd-cluster',
     initialClusterState: 'new',
     snapshotCount: 9,
-    snapshotCatchUpEntries: 3,
-    maxWalFiles: 2,
-    maxSnapshotFiles: 2,
+    snapshotCatchupEntries: 3,
+    maxWals: 2,
+    maxSnapshots: 2,
     walSegmentBytes: 4096,
     clock,
     random: seededRandom(1),

@@ -20,7 +20,7 @@ export interface Entry<T> {
 }
 
 /** The timeout applies to each request of an operation. */
-export type RequestOptions = Pick<CallSettings, 'signal' | 'timeoutMs' | 'requireLeader'>;
+export type RequestOptions = CallSettings;
 
 export interface ReadOptions extends RequestOptions {
   /** Read at this past revision. */

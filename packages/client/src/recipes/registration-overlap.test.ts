@@ -63,7 +63,7 @@ test('after any overlap of updates, the key has the last value that was not refu
       const end = (): void => {
         update.hasEnded = true;
       };
-      (isOfClaim ? task.claim! : task).update!(value).then(end, end);
+      (isOfClaim ? task.claim! : task).update(value).then(end, end);
       await cluster.pass();
       for (let steps = random.nextBelow(4); steps > 0; steps--) await step();
     }

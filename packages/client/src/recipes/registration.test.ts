@@ -28,12 +28,12 @@ test('a registration is ready when its key exists, also if it starts during an o
   const { cluster, start } = registrations(t);
   cluster.fail(/grant/, refusal('noLeader'), 3);
   const task = start();
-  const seen = task.ready!.then(() => [cluster.clock.nowMs(), cluster.values('k'), task.claim?.held]);
+  const seen = task.ready.then(() => [cluster.clock.nowMs(), cluster.values('k'), task.claim?.held]);
   await cluster.pass(1000);
   assert.deepEqual(await seen, [3 * REACQUIRE_PAUSE_MS, ['ready'], true]);
-  assert.deepEqual([await task.update!('draining'), cluster.values('k')], [true, ['draining']]);
+  assert.deepEqual([await task.update('draining'), cluster.values('k')], [true, ['draining']]);
   await task.stop();
-  assert.deepEqual([await task.update!('late'), cluster.values('k')], [false, []]);
+  assert.deepEqual([await task.update('late'), cluster.values('k')], [false, []]);
   await cluster.expectIdle();
 });
 
@@ -43,9 +43,9 @@ test('ready rejects if the task ends first, and need not be handled', async (t) 
   const { ready, done } = start();
   await assert.rejects(done, { reason: 'permissionDenied' });
   await cluster.pass();
-  await assert.rejects(ready!, { reason: 'permissionDenied' });
+  await assert.rejects(ready, { reason: 'permissionDenied' });
   const signal = AbortSignal.abort(new Error('shutdown'));
-  await assert.rejects(etcd.keepRegistered('k', '', { signal }).ready!, /shutdown/);
+  await assert.rejects(etcd.keepRegistered('k', '', { signal }).ready, /shutdown/);
 });
 
 test('an instance that drains during an outage never comes back as ready', async (t) => {
@@ -55,7 +55,7 @@ test('an instance that drains during an outage never comes back as ready', async
   cluster.fail(/./, refusal('noLeader'), 5);
   cluster.revoke(task.claim!.lease);
   await cluster.pass(500);
-  assert.deepEqual([task.claim, await task.update!('draining')], [undefined, false]);
+  assert.deepEqual([task.claim, await task.update('draining')], [undefined, false]);
   await cluster.pass(2000);
   assert.deepEqual(await history(), ['ready', undefined, 'draining']);
 });
@@ -65,7 +65,7 @@ test('an update while the registration waits for its lease replaces the first va
   cluster.delay(/grant/, 1000);
   await using task = start();
   await cluster.pass(500);
-  await task.update!('draining');
+  await task.update('draining');
   await cluster.pass(500);
   assert.deepEqual(await history(), ['draining']);
 });
@@ -75,7 +75,7 @@ test('an update while the key is being written follows that write', async (t) =>
   cluster.delay(/txn/, 100);
   await using task = start();
   await cluster.pass(50);
-  await task.update!('draining');
+  await task.update('draining');
   await cluster.pass(500);
   assert.deepEqual(await history(), ['ready', 'draining']);
 });
@@ -86,15 +86,15 @@ test('an update is repeated if the claim survives the outage, and a late write c
   await task.ready;
   const delayed: (() => unknown)[] = [];
   cluster.intercept = (_request, apply) => Promise.reject(delayed.push(apply) && refusal('noLeader'));
-  assert.equal(await task.update!('busy'), false);
-  const [skipped, last] = [task.update!('idle'), task.update!('draining')];
+  assert.equal(await task.update('busy'), false);
+  const [skipped, last] = [task.update('idle'), task.update('draining')];
   await cluster.pass(1000);
   assert.deepEqual([await skipped, await last], [false, false]);
   cluster.resends = true;
   cluster.intercept = (_request, apply) => apply();
   await cluster.pass(1000);
   for (const apply of delayed) apply();
-  await task.update!('stopping');
+  await task.update('stopping');
   assert.deepEqual(await history(), ['ready', 'draining', 'stopping']);
 });
 
@@ -103,7 +103,7 @@ test('updates of the task and of its claim follow each other', async (t) => {
   await using task = start();
   await task.ready;
   await task.claim!.update('busy');
-  assert.equal(await task.update!('draining'), true);
+  assert.equal(await task.update('draining'), true);
   assert.deepEqual(await history(), ['ready', 'busy', 'draining']);
 });
 
@@ -144,7 +144,7 @@ for (const writers of ['task claim', 'claim claim'])
         const held = holdRequests(world, 2);
         const updates: Promise<unknown>[] = [];
         for (const [at, writer] of writers.split(' ').entries()) {
-          updates.push((writer === 'task' ? task : task.claim!).update!(['old', 'new'][at]!));
+          updates.push((writer === 'task' ? task : task.claim!).update(['old', 'new'][at]!));
           await world.cluster.pass();
         }
         for (const at of applied) held[+at]!.apply();
@@ -169,7 +169,7 @@ test('an update of the task waits for every running update of the claim', async 
   await task.ready;
   await world.cluster.pass();
   const held = holdRequests(world, 2);
-  const updates = [task.claim!.update('first'), task.claim!.update('second'), task.update!('last')];
+  const updates = [task.claim!.update('first'), task.claim!.update('second'), task.update('last')];
   for (const at of [1, 0]) {
     await world.cluster.pass();
     held[at]!.apply();
@@ -187,11 +187,11 @@ test('a hung update of a lost claim does not delay the task', async (t) => {
   await cluster.pass();
   holdRequests(world, 1);
   void task.claim!.update('busy');
-  const waiting = task.update!('draining');
+  const waiting = task.update('draining');
   await cluster.pass();
   cluster.revoke(task.claim!.lease);
   await cluster.pass(1000);
-  assert.deepEqual([await waiting, await task.update!('stopping')], [false, true]);
+  assert.deepEqual([await waiting, await task.update('stopping')], [false, true]);
   assert.deepEqual(await world.history(), ['ready', undefined, 'draining', 'stopping']);
 });
 
@@ -202,7 +202,7 @@ for (const refused of [MAX_UNSTORED_VALUES - 1, MAX_UNSTORED_VALUES])
     cluster.delay(/txn/, 100);
     await using task = start();
     await cluster.pass(50);
-    for (const value of ['draining', ...Array(refused).fill('huge')]) await task.update!(value);
+    for (const value of ['draining', ...Array(refused).fill('huge')]) await task.update(value);
     await cluster.pass(1000);
     assert.deepEqual(cluster.values('k'), [refused < MAX_UNSTORED_VALUES ? 'draining' : 'ready']);
   });
@@ -211,7 +211,7 @@ test('an update of the claim replaces one of the task that is still being valida
   const { start, history } = registrations(t);
   await using task = start();
   await task.ready;
-  await Promise.all([task.update!('old'), task.claim!.update('new')]);
+  await Promise.all([task.update('old'), task.claim!.update('new')]);
   assert.match((await history()).join(' '), /^ready (old )?new( new)?$/);
 });
 
@@ -223,8 +223,8 @@ for (const writers of ['task claim', 'claim task'])
     refuseHuge(t, scope);
     const [first, second] = writers.split(' ').map((writer) => (writer === 'task' ? task : task.claim!));
     await Promise.all([
-      first!.update!('draining'),
-      assert.rejects(second!.update!('huge'), { reason: 'requestTooLarge' }),
+      first!.update('draining'),
+      assert.rejects(second!.update('huge'), { reason: 'requestTooLarge' }),
       cluster.pass(1000),
     ]);
     assert.deepEqual(cluster.values('k'), ['draining']);
@@ -236,7 +236,7 @@ test('an update of the task does not give way to its next one, which may be refu
   await using task = start();
   await task.ready;
   await task.claim!.update('busy');
-  assert.deepEqual(await Promise.all([task.update!('idle'), task.update!('draining')]), [true, true]);
+  assert.deepEqual(await Promise.all([task.update('idle'), task.update('draining')]), [true, true]);
   assert.deepEqual(await history(), ['ready', 'busy', 'idle', 'draining']);
 });
 
@@ -249,7 +249,7 @@ test('a waiting update of the task is stored after a refused update of the claim
   const held = holdRequests(world, 1);
   const slow = task.claim!.update('busy');
   await cluster.pass();
-  const waiting = task.update!('draining');
+  const waiting = task.update('draining');
   await cluster.pass();
   cluster.intercept = () => timers.setTimeout(10).then(() => Promise.reject(refusal('requestTooLarge')));
   const refused = assert.rejects(task.claim!.update('huge'), { reason: 'requestTooLarge' });
@@ -269,10 +269,10 @@ test("an update of the task gives way to the claim's, also if the task's next on
   await cluster.pass();
   refuseHuge(t, world.scope);
   const held = holdRequests(world, 1);
-  const slow = task.update!('old');
+  const slow = task.update('old');
   await cluster.pass();
   await task.claim!.update('new');
-  const refused = assert.rejects(task.update!('huge'), { reason: 'requestTooLarge' });
+  const refused = assert.rejects(task.update('huge'), { reason: 'requestTooLarge' });
   await cluster.pass();
   held[0]!.apply();
   held[0]!.respond();
@@ -292,12 +292,12 @@ test('the task does not repeat a slow update of the claim, and its next update f
     held[at]!.respond();
     return cluster.pass();
   };
-  const first = task.update!('first');
+  const first = task.update('first');
   await cluster.pass();
   const slow = task.claim!.update('second');
   await cluster.pass();
   await finish(0);
-  const last = task.update!('last');
+  const last = task.update('last');
   await cluster.pass();
   await finish(1);
   await Promise.all([first, slow, last]);
@@ -313,7 +313,7 @@ test('the task does not retry the value of an aborted update of the claim', asyn
   const held = holdRequests(world, 2);
   const updates = [];
   for (const [at, writer] of [task, task.claim!].entries()) {
-    updates.push(writer.update!(['old', 'new'][at]!));
+    updates.push(writer.update(['old', 'new'][at]!));
     await cluster.pass();
     held[at]!.apply();
   }
@@ -339,14 +339,14 @@ test('a refused update leaves the one before it in force', async (t) => {
   await using task = etcd.json().keepRegistered('k', 1, { onError });
   await task.ready;
   cluster.fail(/txn/, refusal('noLeader'), 1);
-  await task.update!(2);
-  await assert.rejects(task.update!(undefined), ValidationError);
+  await task.update(2);
+  await assert.rejects(task.update(undefined), ValidationError);
   cluster.fail(/txn/, refusal('requestTooLarge'), 1);
-  await Promise.all([assert.rejects(task.update!(3), { reason: 'requestTooLarge' }), cluster.pass(1000)]);
+  await Promise.all([assert.rejects(task.update(3), { reason: 'requestTooLarge' }), cluster.pass(1000)]);
   assert.deepEqual([cluster.values('k'), reports()], [['2'], '']);
 
   cluster.fail(/txn/, refusal('noLeader'), 1);
-  await task.update!(4);
+  await task.update(4);
   cluster.fail(/txn/, refusal('requestTooLarge'), 1);
   await cluster.pass(1000);
   assert.deepEqual([cluster.values('k'), reports()], [['2'], String(refusal('requestTooLarge'))]);
@@ -362,10 +362,10 @@ for (const writer of ['keepRegistered', 'task', 'claim'] as const)
     for (const { keyspace, value, stored } of cases) {
       const first = writer === 'keepRegistered' ? value : '';
       await using task = (keyspace as Keyspace<unknown>).keepRegistered('k', first, { onError });
-      let written: Promise<unknown> = task.ready!;
+      let written: Promise<unknown> = task.ready;
       if (writer !== 'keepRegistered') {
         await written;
-        written = (writer === 'task' ? task : task.claim!).update!(value);
+        written = (writer === 'task' ? task : task.claim!).update(value);
       }
       value[0] = 2;
       await written;
@@ -382,7 +382,7 @@ test('an update that is rejected as invalid does not spoil an earlier one with t
   await using task = etcd.json().keepRegistered('k', status, { onError });
   await task.ready;
   status.load = 2n;
-  for (const writer of [task, task.claim!]) await assert.rejects(writer.update!(status), TypeError);
+  for (const writer of [task, task.claim!]) await assert.rejects(writer.update(status), TypeError);
   cluster.revoke(task.claim!.lease);
   await cluster.pass(2000);
   assert.deepEqual(cluster.values('k'), ['{"load":1}']);
@@ -404,7 +404,7 @@ test('an update does not touch the key of a successor', async (t) => {
   await cluster.pass();
   cluster.watches.clear();
   cluster.write('k', 'successor');
-  assert.deepEqual([await task.update!('draining'), cluster.values('k')], [false, ['successor']]);
+  assert.deepEqual([await task.update('draining'), cluster.values('k')], [false, ['successor']]);
 });
 
 test('an update that waits for the next attempt resolves false when the task stops', async (t) => {
@@ -412,9 +412,9 @@ test('an update that waits for the next attempt resolves false when the task sto
   const task = start();
   await task.ready;
   cluster.fail(/txn/, refusal('noLeader'), 1);
-  await task.update!('busy');
+  await task.update('busy');
   const outcomes: boolean[] = [];
-  void task.update!('draining').then((isStored) => outcomes.push(isStored));
+  void task.update('draining').then((isStored) => outcomes.push(isStored));
   await cluster.pass();
   await task.stop();
   await cluster.pass();
@@ -427,7 +427,7 @@ for (const failed of [1, 2 * MAX_UNSTORED_VALUES])
     await using task = start();
     await task.ready;
     cluster.fail(/txn/, refusal('noLeader'), 1 + failed);
-    assert.equal(await task.update!('busy'), false);
+    assert.equal(await task.update('busy'), false);
     for (let at = 1; at <= failed; at++) await assert.rejects(task.claim!.update(`draining ${at}`));
     await cluster.pass(1000);
     assert.deepEqual(await history(), ['ready', `draining ${failed}`]);
@@ -476,7 +476,7 @@ for (const hasTaskFailed of [false, true])
       const values = Array.from({ length: count }, (_, at) => (at === refused ? 'huge' : `draining ${at}`));
       const valid = values.filter((value) => value !== 'huge');
       cluster.fail(/txn/, refusal('noLeader'), valid.length + (hasTaskFailed ? 1 : 0));
-      if (hasTaskFailed) await task.update!('busy');
+      if (hasTaskFailed) await task.update('busy');
       await Promise.all([
         ...values.map((value) => assert.rejects(task.claim!.update(value))),
         cluster.pass(1000),

@@ -18,18 +18,15 @@ import { readyOf } from './ready.ts';
 import { RegisteredValue } from './registered-value.ts';
 import { keepHolding, type StandingClaim } from './standing-claim.ts';
 
-/**
- * `keepRegistered` always provides `ready` and `update`. They are optional so that any `StandingClaim` is assignable to this
- * type.
- */
+/** The task of `keepRegistered`. */
 export interface Registration<Input> extends StandingClaim<Input> {
   /** Resolves when the key is first registered, and waits out an outage. Rejects if the task ends before that. */
-  readonly ready?: Promise<void>;
+  readonly ready: Promise<void>;
   /**
    * Replaces the value, for this and every later registration. Resolves true if it is stored now. Otherwise resolves false, and
    * a running task stores it later, unless a newer one replaces it. Rejects if the value is invalid or refused at once.
    */
-  update?(value: Input): Promise<boolean>;
+  update(value: Input): Promise<boolean>;
 }
 
 export function keepRegistered<Input>(
@@ -37,7 +34,7 @@ export function keepRegistered<Input>(
   relative: Bytes,
   value: Input,
   options: TaskOptions,
-): Required<Registration<Input>> {
+): Registration<Input> {
   const reporter = new Reporter(scope.client, labelOf('keepRegistered', relative), options.onError);
   warnOfIgnoredOptions(reporter.label, options, TASK_OPTIONS);
   const registrar = new Registrar(scope, relative, value, options.ttlSeconds, reporter);

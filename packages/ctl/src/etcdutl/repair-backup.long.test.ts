@@ -9,7 +9,7 @@ import { commitSeed, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { AuthUserAddRequest, CompactionRequest, DeleteRangeRequest } from '@quorate/proto';
 import { findRestoreTarget, restoreSnapshot } from '@quorate/recovery';
-import type { Member } from '@quorate/server';
+import type { Member } from '@quorate/server/internal';
 import { foundCluster, readHistory, rewriteStore, scanStoreFile, writeHistory } from '@quorate/storage';
 import { terminal } from './terminal.ts';
 import {

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { type Random, seededRandom } from '@quorate/base';
 import { commitSeed, testDirectory } from '@quorate/base/testing';
-import type { Member } from '@quorate/server';
+import type { Member } from '@quorate/server/internal';
 import { rewriteStore, scanStoreFile } from '@quorate/storage';
 import {
   type Contents,

@@ -6,7 +6,7 @@ import { EtcdError, type Random, seededRandom, systemClock, utf8Text } from '@qu
 import { commitSeed, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { type Entry, EntryType, V2Request } from '@quorate/proto';
-import type { Member } from '@quorate/server';
+import type { Member } from '@quorate/server/internal';
 import { dataPaths } from '@quorate/server/internal';
 import { Wal } from '@quorate/storage';
 import { stderr } from '../cli/output.ts';

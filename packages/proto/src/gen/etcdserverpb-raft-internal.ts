@@ -14,7 +14,7 @@ export interface RequestHeader {
   ID: bigint;
   username: string;
   authRevision: number;
-  isExpiry?: boolean;
+  isExpiry: boolean;
 }
 
 export function emptyRequestHeader(): RequestHeader {
@@ -48,8 +48,8 @@ export function sizeRequestHeader(m: RequestHeader): number {
   if (m.authRevision !== 0) {
     n += 1 + varintSize(m.authRevision);
   }
-  if ((m.isExpiry ?? false) !== undefined && typeof (m.isExpiry ?? false) !== 'boolean') throw wrongType('RequestHeader.isExpiry', 'a boolean', (m.isExpiry ?? false));
-  if ((m.isExpiry ?? false)) {
+  if (m.isExpiry !== undefined && typeof m.isExpiry !== 'boolean') throw wrongType('RequestHeader.isExpiry', 'a boolean', m.isExpiry);
+  if (m.isExpiry) {
     n += 2 + 1;
   }
   return n;
@@ -69,10 +69,10 @@ export function writeRequestHeader(m: RequestHeader, b: Buffer, start: number): 
     b[p++] = 24;
     p = writeVarint(b, p, m.authRevision);
   }
-  if ((m.isExpiry ?? false)) {
+  if (m.isExpiry) {
     b[p++] = 192;
     b[p++] = 62;
-    b[p++] = (m.isExpiry ?? false) ? 1 : 0;
+    b[p++] = m.isExpiry ? 1 : 0;
   }
   return p;
 }

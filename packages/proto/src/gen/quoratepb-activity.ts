@@ -1453,7 +1453,7 @@ export interface TopResponse {
   leaseCount: number;
   quotas: ActivityQuota[];
   heldBack: ActivityHeldBack[];
-  witness?: string;
+  witness: string;
 }
 
 export function emptyTopResponse(): TopResponse {
@@ -1597,9 +1597,9 @@ export function sizeTopResponse(m: TopResponse): number {
     lengths.slots[slot] = length;
     n += 1 + varintSize(length) + length;
   }
-  if (typeof (m.witness ?? '') !== 'string') throw wrongType('TopResponse.witness', 'a string', (m.witness ?? ''));
-  if ((m.witness ?? '').length !== 0) {
-    const length = stringSize((m.witness ?? ''));
+  if (typeof m.witness !== 'string') throw wrongType('TopResponse.witness', 'a string', m.witness);
+  if (m.witness.length !== 0) {
+    const length = stringSize(m.witness);
     n += 2 + varintSize(length) + length;
   }
   return n;
@@ -1677,10 +1677,10 @@ export function writeTopResponse(m: TopResponse, b: Buffer, start: number): numb
     p = writeVarint(b, p, lengths.slots[lengths.next++] as number);
     p = writeActivityHeldBack(item, b, p);
   }
-  if ((m.witness ?? '').length !== 0) {
+  if (m.witness.length !== 0) {
     b[p++] = 130;
     b[p++] = 1;
-    p = writeString(b, p, (m.witness ?? ''));
+    p = writeString(b, p, m.witness);
   }
   return p;
 }

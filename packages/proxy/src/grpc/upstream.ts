@@ -1,6 +1,7 @@
 // The gRPC proxy's connection to the cluster. It uses one member at a time and switches to another when that member fails.
 import { GrpcCode } from '@quorate/base';
-import { Connection, describeError } from '@quorate/client';
+import { describeError } from '@quorate/client';
+import { Connection } from '@quorate/client/internal';
 import { type MethodInfo, RangeRequest, services } from '@quorate/proto';
 import {
   type ClientTlsOptions,

@@ -4,7 +4,6 @@ import { dirname, join } from 'node:path';
 import { type Disk, makeDirectoryDurable, systemClock, systemRandom } from '@quorate/base';
 import { renameDurably } from '@quorate/host';
 import { ConfState, WalMetadata } from '@quorate/proto';
-import { silentLogger } from '@quorate/server';
 import {
   completeRecovery,
   copyMember,
@@ -14,6 +13,7 @@ import {
   recordFormerPeers,
   recordRecovery,
   sideFile,
+  silentLogger,
   unusedCopyName,
   writeRecoveryRecord,
 } from '@quorate/server/internal';

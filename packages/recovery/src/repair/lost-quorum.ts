@@ -2,7 +2,6 @@
 
 import { systemClock, systemRandom } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
-import { silentLogger } from '@quorate/server';
 import {
   checkQuorumIsLost,
   type DataPaths,
@@ -10,6 +9,7 @@ import {
   type Recovery,
   recoverMember,
   type Survivor,
+  silentLogger,
 } from '@quorate/server/internal';
 import { StoreView } from '@quorate/storage';
 import type { StoppedMember } from '../stopped-member.ts';

@@ -5,20 +5,8 @@ import type { DiskSpace } from '@quorate/base';
 export const SICK_CAUSES = ['files-lost', 'disk-stalled', 'no-leader', 'apply-stalled', 'disk-full'] as const;
 export type SickCause = (typeof SICK_CAUSES)[number];
 
-/**
- * The released names of the causes, as embedding programs see them. Only for output: the server decides by `SickCause`. This is
- * an indexed tuple because TypeScript inlines that in a program's declarations, whereas a plain union would need an import.
- */
-export type SickReason = ['disk-stalled', 'no-leader', 'apply-stalled', 'disk-full'][number];
-
-export function releasedReason(cause: SickCause): SickReason {
-  return cause === 'files-lost' ? 'disk-stalled' : cause;
-}
-
 export interface Sickness {
   readonly cause: SickCause;
-  /** `releasedReason(cause)`. It is a field because the sinks of embedding programs receive this same object. */
-  readonly reason: SickReason;
   /**
    * Whether the other members can serve. `doubtful`: too many of them refuse connections, though a firewall may be the cause.
    * `no`: they are too few for a quorum, or are no healthier than this member.
@@ -36,7 +24,6 @@ export interface Sickness {
  */
 export const INSTALLING_SNAPSHOT: Sickness = {
   cause: 'apply-stalled',
-  reason: 'apply-stalled',
   othersServe: 'likely',
   isLasting: true,
 };
@@ -46,8 +33,6 @@ export interface Fitness {
   readonly sickness: Sickness | undefined;
   /** All causes that hold. */
   readonly causes: readonly SickCause[];
-  /** `causes`, mapped by `releasedReason`. */
-  readonly reasons: readonly SickReason[];
   /** For an election timeout neither a leader nor a quorum has been heard from, and the others could elect one. This precedes `no-leader`. */
   readonly isOutOfTouch: boolean;
   /** The file system of the data directory, as last measured. */

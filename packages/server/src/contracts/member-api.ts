@@ -1,5 +1,4 @@
-// The interface through which the APIs, the peer handlers and background work use a member. Programs get the narrower one in
-// released/shapes.ts.
+// The interface through which the APIs, the peer handlers and background work use a member.
 //
 // A request carries a sink, which is the callback object for its result. A write takes several turns of the event loop:
 //   1. It waits in the backlog, which keeps the order of each connection, until the admission checks pass or refuse it.

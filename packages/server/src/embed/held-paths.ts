@@ -4,7 +4,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { isError } from '@quorate/base';
 import { holdDirectory, namedPath, withNamedPaths } from '@quorate/host';
 import { type PinnedConfig, pinPaths } from '../config/pinned-paths.ts';
-import type { LogFields, Logger } from '../logging/logger.ts';
+import type { LogFields } from '../contracts/logger.ts';
+import type { Logger } from '../logging/logger.ts';
 
 export interface HeldPaths {
   readonly config: PinnedConfig;

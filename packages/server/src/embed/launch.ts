@@ -4,7 +4,7 @@ import { LmdbBackend } from '@quorate/storage';
 import type { ServerConfig } from '../config/index.ts';
 import type { Logger as PlainLogger } from '../contracts/logger.ts';
 import { type Logger, silentLogger } from '../logging/logger.ts';
-import { type EmbeddedServer, startServer } from './server.ts';
+import { type RunningServer, startServer } from './server.ts';
 
 export interface LaunchOptions {
   readonly config: ServerConfig;
@@ -30,8 +30,8 @@ export async function launch({ config, logger, onFatal, signal }: LaunchOptions)
 }
 
 /** An application may keep the handle after `stop`, so `stop` drops the reference to the server. */
-function handleOf(started: EmbeddedServer): LaunchedServer {
-  let server: EmbeddedServer | undefined = started;
+function handleOf(started: RunningServer): LaunchedServer {
+  let server: RunningServer | undefined = started;
   return {
     isLeader: () => server?.isBetweenMembers === false && server.member.leaderId() === server.member.memberId,
     pairState() {

@@ -10,7 +10,7 @@ import type { Logger } from '../logging/logger.ts';
 import { holdPaths, loggerWithNames, namePathsIn } from './held-paths.ts';
 
 /** A running server. */
-export interface EmbeddedServer {
+export interface RunningServer {
   readonly member: MemberApi;
   /**
    * Whether the member has stopped to restart with a new store or identity, and is not running yet. `stop` waits for it,
@@ -21,13 +21,13 @@ export interface EmbeddedServer {
   stop(): Promise<void>;
 }
 
-/** Resolves once the server serves clients. released/member.ts exports it, and documents the parameters. */
+/** Resolves once the server serves clients. from-flags.ts documents the parameters. */
 export async function startServer(
   config: ServerConfig,
   logger: Logger,
   onFatal: (error: FatalError) => void,
   signal?: AbortSignal,
-): Promise<EmbeddedServer> {
+): Promise<RunningServer> {
   signal?.throwIfAborted();
   if (!isWriterThreadInstalled()) {
     throw new FatalError(

@@ -9,7 +9,7 @@ import { dataPaths } from '../datadir/data-dir.ts';
 import { readJoinRecord, writeJoinRecord } from '../lifecycle/join/join-record.ts';
 import { resolveSettings } from './member-settings.ts';
 import { withOptionNames } from './option-names.ts';
-import { startMember } from './start-member.ts';
+import { startAdjustedMember, startMember } from './start-member.ts';
 
 const directory = testDirectory({ after });
 
@@ -69,10 +69,13 @@ test('a picked port that is taken before the member binds it is replaced', async
   const rival = createServer();
   t.after(() => rival.close());
   const ports: (number | undefined)[] = [];
-  await using member = await startMember({ dataDir: join(directory, 'race'), clientPort: 0 }, (config) => {
-    if (ports.push(config.listenClientUrls[0]?.port) === 1) rival.listen(ports[0], '127.0.0.1');
-    return config;
-  });
+  await using member = await startAdjustedMember(
+    { dataDir: join(directory, 'race'), clientPort: 0 },
+    (config) => {
+      if (ports.push(config.listenClientUrls[0]?.port) === 1) rival.listen(ports[0], '127.0.0.1');
+      return config;
+    },
+  );
   assert.ok(ports.length > 1);
   assert.deepEqual(member.endpoints, [`http://127.0.0.1:${ports.at(-1)}`]);
 });

@@ -37,12 +37,16 @@ export interface RunningMember extends AsyncDisposable {
 
 /**
  * Starts a member and resolves once it serves clients, which takes a quorum.
- * @param adjust sees the final configuration, with its ports, and may replace it
  * @throws SettingsError for invalid options, FatalError if the member cannot start
  */
-export async function startMember(
+export function startMember(options: StartOptions): Promise<RunningMember> {
+  return startAdjustedMember(options, (config) => config);
+}
+
+/** For the test helpers. `adjust` sees the final configuration, with its ports, and may replace it. */
+export async function startAdjustedMember(
   options: StartOptions,
-  adjust: (config: ServerConfig) => ServerConfig = (config) => config,
+  adjust: (config: ServerConfig) => ServerConfig,
 ): Promise<RunningMember> {
   try {
     return await startOnFreePorts({ ...options }, adjust);

@@ -1,7 +1,8 @@
 // Copies the log records of bugs to the file that QUORATE_BUG_LOG names. The test runner sets it, and so learns of a bug
 // wherever the member runs, and even if it keeps no log.
 import { appendFileSync } from 'node:fs';
-import type { LogFields, Logger } from './logger.ts';
+import type { LogFields } from '../contracts/logger.ts';
+import type { Logger } from './logger.ts';
 
 const BUG = /please report this bug|^unexpected failure$/;
 

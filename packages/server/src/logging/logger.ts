@@ -3,12 +3,12 @@
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { FatalError, isError } from '@quorate/base';
 import { type SpinOrder, writeStandardStream } from '@quorate/host';
+import type { LogFields, Logger as MemberLogger } from '../contracts/logger.ts';
 import { recordIfBug } from './bug-log.ts';
 import { LineFile } from './line-file.ts';
 import { RotatingFile, type RotationSettings } from './log-rotation.ts';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'panic' | 'fatal';
-export type LogFields = Readonly<Record<string, unknown>>;
 
 const ORDER: readonly LogLevel[] = ['debug', 'info', 'warn', 'error', 'panic', 'fatal'];
 const COLOURS: Readonly<Record<LogLevel, string>> = {
@@ -31,11 +31,7 @@ const PRIORITIES: Readonly<Record<LogLevel, number>> = {
 };
 
 /** Writes log lines. `named` creates a logger for one part of the program. */
-export interface Logger {
-  debug(message: string, fields?: LogFields): void;
-  info(message: string, fields?: LogFields): void;
-  warn(message: string, fields?: LogFields): void;
-  error(message: string, fields?: LogFields): void;
+export interface Logger extends MemberLogger {
   /** The same log, with another `caller`. */
   named(caller: string): Logger;
 }

@@ -7,37 +7,14 @@ import type { AuthSettings } from '../contracts/auth-settings.ts';
 import type { MemberOrigin } from '../contracts/healing.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { MemberObserver } from '../contracts/member-api.ts';
-import type { RaftConfig } from '../contracts/raft-config.ts';
 import type { ClusterInquirer } from '../contracts/remote-cluster.ts';
 import type { Discover, StartingMember } from '../contracts/startup.ts';
 import type { PeerReceiver, PeerTransport, TransportCluster } from '../contracts/transport.ts';
 import type { WitnessStore } from '../contracts/witness-store.ts';
 import type { AuthApplier } from '../state/apply/applier.ts';
 
-/** Earlier names of settings. Each overrides the field that replaced it. */
-interface RenamedOptions {
-  /** @deprecated Use `heartbeatIntervalMs`. */
-  readonly heartbeatMs?: number;
-  /** @deprecated Use `electionTimeoutMs`. */
-  readonly electionMs?: number;
-  /** @deprecated Use `initialElectionTickAdvance`. */
-  readonly hastensFirstElection?: boolean;
-  /** @deprecated Use `snapshotCatchupEntries`. */
-  readonly snapshotCatchUpEntries?: number;
-  /** @deprecated Use `maxSnapshots`. */
-  readonly maxSnapshotFiles?: number;
-  /** @deprecated Use `maxWals`. */
-  readonly maxWalFiles?: number;
-  /** @deprecated Use `backendBatchIntervalMs`. */
-  readonly backendCommitIntervalMs?: number;
-  /** @deprecated Use `backendBatchLimit`. */
-  readonly backendCommitRecords?: number;
-  /** @deprecated Use `warningApplyDurationMs`. */
-  readonly slowApplyMs?: number;
-}
-
 /** The options that are the same for programs and for the server. They are released, so add internal ones to `MemberOptions`. */
-export interface CommonOptions extends Partial<MemberFields>, RenamedOptions {
+export interface CommonOptions extends Partial<MemberFields> {
   /** Created (0700) if missing; holds `member/wal`, `member/snap` and the key-value store. */
   readonly dataDir: string;
   /** `--wal-dir`. Default: `dataDir/member/wal`. */
@@ -92,15 +69,11 @@ export interface CommonOptions extends Partial<MemberFields>, RenamedOptions {
   readonly stagedIndex?: { readonly position: StorePosition; readonly index: IndexBuilder };
   /** Queries a running cluster. Required for joining; without it, a founder does not check for an existing cluster. */
   readonly inquirer?: ClusterInquirer;
-  /** @deprecated It is called once per start, and may throw to abort it. Its result is not used. */
-  readonly createRaftNode?: (config: RaftConfig) => unknown;
   readonly authSettings?: AuthSettings;
   /** Replaces the built-in handling of auth entries and the permission check at apply. */
   readonly auth?: AuthApplier;
   /** Reject reads while a CORRUPT alarm names this member. Default false, as in etcd. */
   readonly quarantineWhenCorrupt?: boolean;
-  /** @deprecated Has no effect: the v2 API enforces v2 auth itself. */
-  readonly servesV2?: boolean;
   /**
    * Called once when a snapshot from the leader is durable. The member has halted; call `stop()` and create it again to
    * continue from the snapshot. Without this callback, receiving a snapshot is fatal.

@@ -3,12 +3,7 @@ import { type MemberFields, memberFields } from '../config/flag-fields.ts';
 import { REQUEST_TIMEOUT_BASE_MS } from './limits.ts';
 import type { MemberOptions } from './options.ts';
 
-/** `createMember` was released with this default instead of the flag's. A server always passes the flag's value. */
-const CREATE_MEMBER_SNAPSHOT_COUNT = 10_000;
-
-export interface MemberSettings extends Omit<MemberFields, 'leaderPriority'> {
-  /** Optional, because this type was released without it. */
-  readonly leaderPriority?: number;
+export interface MemberSettings extends MemberFields {
   readonly name: string;
   readonly clientURLs: readonly string[];
   readonly clusterVersionLimit: string | undefined;
@@ -26,19 +21,7 @@ export function requestTimeoutMs(electionTimeoutMs: number): number {
 }
 
 export function memberSettings(options: MemberOptions): MemberSettings {
-  const fields = memberFields({
-    ...options,
-    snapshotCount: options.snapshotCount ?? CREATE_MEMBER_SNAPSHOT_COUNT,
-    heartbeatIntervalMs: options.heartbeatMs ?? options.heartbeatIntervalMs,
-    electionTimeoutMs: options.electionMs ?? options.electionTimeoutMs,
-    initialElectionTickAdvance: options.hastensFirstElection ?? options.initialElectionTickAdvance,
-    snapshotCatchupEntries: options.snapshotCatchUpEntries ?? options.snapshotCatchupEntries,
-    maxSnapshots: options.maxSnapshotFiles ?? options.maxSnapshots,
-    maxWals: options.maxWalFiles ?? options.maxWals,
-    backendBatchIntervalMs: options.backendCommitIntervalMs ?? options.backendBatchIntervalMs,
-    backendBatchLimit: options.backendCommitRecords ?? options.backendBatchLimit,
-    warningApplyDurationMs: options.slowApplyMs ?? options.warningApplyDurationMs,
-  });
+  const fields = memberFields(options);
   return {
     ...fields,
     name: options.name,

@@ -2,7 +2,7 @@
 // a request gets no response, it looks up the outcome instead of assuming one.
 import { coverageMark, type EtcdError, errors } from '@quorate/base';
 import { AlarmType } from '@quorate/proto';
-import type { ClusterMember, RaftOp } from '@quorate/server';
+import type { ClusterMember, RaftOp } from '@quorate/server/internal';
 import { addressOf, machineAt } from './addresses.ts';
 import { hasAlarm } from './checkers/quota.ts';
 import type { Draw } from './draw.ts';

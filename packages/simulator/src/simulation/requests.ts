@@ -15,7 +15,7 @@ import {
   WatchCreateRequest,
   WatchRequest,
 } from '@quorate/proto';
-import type { RaftOp } from '@quorate/server';
+import type { RaftOp } from '@quorate/server/internal';
 import { decodeKeyValue } from '@quorate/storage';
 import type { Draw } from './draw.ts';
 

@@ -1,6 +1,6 @@
 // The flags of a process: the server's defaults, what the run has drawn, and what may change from one start to the next.
 import { assert } from '@quorate/base';
-import { loadCommand, type MemberOptions, type ServerConfig } from '@quorate/server';
+import { loadCommand, type MemberOptions, type ServerConfig } from '@quorate/server/internal';
 import { Draw } from './draw.ts';
 import type { SimSettings } from './settings.ts';
 

@@ -1,5 +1,5 @@
 // What a machine that is to join learns from the members of the running cluster, over the simulated network.
-import type { ClusterInquirer, PeerReport, RemoteCluster, RemoteVersions } from '@quorate/server';
+import type { ClusterInquirer, PeerReport, RemoteCluster, RemoteVersions } from '@quorate/server/internal';
 import { machineAt } from './addresses.ts';
 import type { SimNetwork } from './sim-network.ts';
 import type { SimNode } from './sim-node.ts';

@@ -9,7 +9,8 @@ import {
   makeDirectoryDurable,
   schedulerOf,
 } from '@quorate/base';
-import type { ClusterInquirer, MemberLogger, ServerConfig, TransportCluster } from '@quorate/server';
+import type { MemberLogger } from '@quorate/server';
+import type { ClusterInquirer, ServerConfig, TransportCluster } from '@quorate/server/internal';
 import {
   createMetrics,
   createShared,

@@ -3,7 +3,7 @@
 import { type Clock, coverageMark, errors } from '@quorate/base';
 import { RaftMessage } from '@quorate/proto';
 import { type Message, MessageType, payloadBytes, type Snapshot } from '@quorate/raft';
-import type { PeerReport, PeerSoftware } from '@quorate/server';
+import type { PeerReport, PeerSoftware } from '@quorate/server/internal';
 import { type PeerReceiver, type PeerTransport, removedFromCluster } from '@quorate/server/internal';
 import { type BucketName, bucketNames, compareHistories, MemoryBackend } from '@quorate/storage';
 import type { ReadChecker } from './checkers/raft/reads.ts';

@@ -3,8 +3,7 @@
 
 import { EtcdError, emptyBytes, errors } from '@quorate/base';
 import { AuthenticateResponse, PermissionType, services } from '@quorate/proto';
-import type { ApplyResult, RaftOp } from '@quorate/server';
-import type { Member } from '@quorate/server/internal';
+import type { ApplyResult, Member, RaftOp } from '@quorate/server/internal';
 import { RevocationChecker } from './checkers/revocation.ts';
 import { Draw } from './draw.ts';
 import { afterActivity } from './phases.ts';

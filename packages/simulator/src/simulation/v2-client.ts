@@ -1,5 +1,5 @@
 // The clients' v2 requests, and what each response means for the linearizability check.
-import type { ApplyResult, V2Result } from '@quorate/server';
+import type { ApplyResult, V2Result } from '@quorate/server/internal';
 import type { ClientCall, ClientCalls } from './client-calls.ts';
 import type { Draw } from './draw.ts';
 import type { Operation } from './history.ts';

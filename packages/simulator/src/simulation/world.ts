@@ -3,7 +3,7 @@
 import { AssertionError, coverageMark } from '@quorate/base';
 import { AlarmType } from '@quorate/proto';
 import type { Message } from '@quorate/raft';
-import type { ClusterInquirer, TransportCluster } from '@quorate/server';
+import type { ClusterInquirer, TransportCluster } from '@quorate/server/internal';
 import { type PeerReceiver, type PeerTransport, REMOVED_TEXT } from '@quorate/server/internal';
 import { SimCrash } from '../sim-disk.ts';
 import { ageOf } from './age.ts';

@@ -102,18 +102,6 @@ export class PendingRevisions {
     }
   }
 
-  /** @deprecated Use `packInto`. This one allocates, and leaves `extraBytes` of room after `end`. */
-  pack(extraBytes: number): {
-    bytes: Uint8Array<ArrayBuffer>;
-    table: Float64Array<ArrayBuffer>;
-    end: number;
-  } {
-    const end = this.packedBytes;
-    const packed = { bytes: new Uint8Array(end + extraBytes), table: new Float64Array(this.count * 4), end };
-    this.packInto(packed.bytes, packed.table);
-    return packed;
-  }
-
   /** Records that follow each other in one buffer are copied at once, with the gaps between them. */
   private endOfRun(from: number): number {
     const { buffers, starts, ends } = this;

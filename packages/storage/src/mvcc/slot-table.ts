@@ -143,8 +143,6 @@ export class SlotTable {
   setValueLength(slot: number, length: number): void {
     (this.valueLengths[slot >>> PAGE_BITS] as Int32Array)[slot & PAGE_MASK] = length;
   }
-  /** @deprecated Does nothing, because compactions need the lengths. It remains because the released types include it. */
-  dropValueLengths(): void {}
 
   hasLease(slot: number): boolean {
     const ints = this.ints[slot >>> PAGE_BITS] as Int32Array;

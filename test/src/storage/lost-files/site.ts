@@ -7,7 +7,8 @@ import { promisify } from 'node:util';
 import { systemClock } from '@quorate/base';
 import { eventually } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
-import { type EmbeddedServer, type Logger, loadCommand, silentLogger, startServer } from '@quorate/server';
+import type { Logger } from '@quorate/server';
+import { loadCommand, type RunningServer, silentLogger, startServer } from '@quorate/server/internal';
 import { Wal } from '@quorate/storage';
 import { initialCluster, TestMember } from '../../harness/member.ts';
 import { command } from '../../harness/tools.ts';
@@ -28,7 +29,7 @@ export class Site {
   state: 'new' | 'existing' = 'new';
   /** Of the subject's last start. */
   warnings: string[] = [];
-  readonly #running: EmbeddedServer[] = [];
+  readonly #running: RunningServer[] = [];
   #writes = 0;
 
   constructor(subject: TestMember) {

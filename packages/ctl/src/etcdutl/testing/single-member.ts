@@ -19,8 +19,7 @@ import {
   V2Request,
 } from '@quorate/proto';
 import { inspectMember, writeSnapshotFile } from '@quorate/recovery';
-import { createMember, type Member, silentLogger } from '@quorate/server';
-import { dataPaths } from '@quorate/server/internal';
+import { createMember, dataPaths, type Member, silentLogger } from '@quorate/server/internal';
 import {
   decodeKeyValue,
   type History,

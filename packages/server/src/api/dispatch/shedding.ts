@@ -315,7 +315,7 @@ export class Shedding {
 
   /** Never `no leader`, on which the Go client closes a watch instead of resuming it. */
   get #sickError(): EtcdError {
-    return new EtcdError(GrpcCode.Unavailable, sickText(this.#fitness.sickness?.reason ?? 'no-leader'));
+    return new EtcdError(GrpcCode.Unavailable, sickText(this.#fitness.sickness?.cause ?? 'no-leader'));
   }
 
   /**

@@ -18,7 +18,7 @@ import {
 } from '@quorate/proto';
 import { connectGrpc, type GrpcChannel } from '@quorate/wire';
 import { loadCommand } from '../../config/index.ts';
-import { type EmbeddedServer, startServer } from '../../embed/server.ts';
+import { type RunningServer, startServer } from '../../embed/server.ts';
 import { silentLogger } from '../../logging/logger.ts';
 import { PeerCounters } from '../../peer/peer-counters.ts';
 import { SnapshotReceiveCounters } from '../../peer/snapshot-transfer/receive-counters.ts';
@@ -49,7 +49,7 @@ const ABSENT: Readonly<Record<string, string>> = {
 };
 
 let directory = '';
-let server: EmbeddedServer;
+let server: RunningServer;
 let channel: GrpcChannel;
 let clientPort = 0;
 

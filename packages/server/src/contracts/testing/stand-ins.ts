@@ -6,7 +6,6 @@ export function fitnessOf(changes: Partial<Fitness> = {}): Fitness {
   return {
     sickness: undefined,
     causes: [],
-    reasons: [],
     isOutOfTouch: false,
     space: undefined,
     missingBytes: [],

@@ -9,7 +9,6 @@ import { withholdV2Entries } from '../../member/features/v2-support.ts';
 import { COMMIT_NOTIFY_DELAY_MS, RAFT_LIMITS } from '../../member/limits.ts';
 import type { MemberParts } from '../../member/member-parts.ts';
 import { storedMembers } from '../../state/membership/cluster.ts';
-import { callCreateRaftNode } from './create-raft-node.ts';
 import { forceNewCluster } from './force-new-cluster.ts';
 import type { OpenedLog } from './open-log.ts';
 import type { Startup } from './startup.ts';
@@ -58,9 +57,7 @@ export function startRaft(
     bindsProposals: (leader) =>
       startup.transport?.softwareOf(leader)?.capabilities?.includes('term-bound-proposals') === true,
   };
-  const node = new Consensus(core);
-  callCreateRaftNode(startup, core, node.log);
-  return node;
+  return new Consensus(core);
 }
 
 /** Writes what the start adds to the WAL: a founder's first entries, or a higher commit index. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { releasedReason, SICK_CAUSES, type Sickness } from '../../contracts/fitness.ts';
+import { SICK_CAUSES, type Sickness } from '../../contracts/fitness.ts';
 import { type CallKind, type ClientKind, type Condition, clientKindOf, shedPolicy } from './shed-policy.ts';
 
 const STREAMS: CallKind[] = ['new-watch', 'open-watch', 'new-keep-alive', 'open-keep-alive'];
@@ -11,7 +11,6 @@ function verdicts(client: ClientKind, kinds: CallKind[], given: Partial<Sickness
   const all = SICK_CAUSES.flatMap((cause) => {
     const sickness: Sickness = {
       cause,
-      reason: releasedReason(cause),
       othersServe: 'likely',
       isLasting: true,
       ...given,
@@ -49,7 +48,6 @@ test('a retrying client is sent away with the calls that would fare better elsew
   const sick = (more: Partial<Sickness>): Condition => ({
     sickness: {
       cause: 'disk-stalled',
-      reason: releasedReason(more.cause ?? 'disk-stalled'),
       othersServe: 'likely',
       isLasting: false,
       ...more,

@@ -1,14 +1,7 @@
 // Decides at every tick whether this member is sick, and whether the others are better off. See DESIGN.md.
 import { countVoters } from '@quorate/admin/voters';
 import type { DiskSpace } from '@quorate/base';
-import {
-  type Fitness,
-  releasedReason,
-  SICK_CAUSES,
-  type SickCause,
-  type Sickness,
-  type SickReason,
-} from '../../contracts/fitness.ts';
+import { type Fitness, SICK_CAUSES, type SickCause, type Sickness } from '../../contracts/fitness.ts';
 import type { ReadSink } from '../../contracts/member-api.ts';
 import type { PeerReport } from '../../contracts/peer-report.ts';
 import { outpaces } from '../leadership/choose-leader.ts';
@@ -34,7 +27,6 @@ interface FitnessHooks {
 export class FitnessWatch implements Fitness {
   sickness: Sickness | undefined;
   causes: readonly SickCause[] = [];
-  reasons: readonly SickReason[] = [];
   isOutOfTouch = false;
   /** The other voters that report a full disk. */
   fullVoters: readonly bigint[] = [];
@@ -211,7 +203,6 @@ export class FitnessWatch implements Fitness {
     const before = this.sickness;
     const wasOutOfTouch = this.isOutOfTouch;
     this.causes = SICK_CAUSES.filter((cause) => this.#holds(cause));
-    this.reasons = this.causes.map(releasedReason);
     const [cause] = this.causes;
     this.#sickTicks = cause === undefined ? 0 : this.#sickTicks + 1;
     const sickness = cause && this.#describe(cause);
@@ -222,8 +213,8 @@ export class FitnessWatch implements Fitness {
       // otherwise move them to the silent leader, and stay there.
       (this.#holds('no-leader') || !this.#reachesQuorum(SICK_AFTER.outOfTouch));
     this.#watchCatchUp();
-    if (sickness?.reason !== before?.reason) {
-      if (cause === undefined) logger.info('member has recovered', { from: before?.reason });
+    if (cause !== before?.cause) {
+      if (cause === undefined) logger.info('member has recovered', { from: before?.cause });
       else logger.warn(`member is sick: ${ADVICE[cause]}`, { reason: cause });
     }
     if (isSame(before, sickness) && wasOutOfTouch === this.isOutOfTouch) return;
@@ -266,7 +257,6 @@ export class FitnessWatch implements Fitness {
     const isEnding = this.#isEnding(cause);
     return {
       cause,
-      reason: releasedReason(cause),
       othersServe: this.#othersServe(cause),
       isLasting: isLasting && !isEnding,
       isEnding,

@@ -330,7 +330,7 @@ test('when all disks are equally slow, no member blames its own', async (t) => {
   const written = put(GO);
   await trio.clock.advance(2 * ELECTION_MS);
   assert.deepEqual(
-    trio.members.flatMap(({ fitness }) => fitness.reasons),
+    trio.members.flatMap(({ fitness }) => fitness.causes),
     [],
   );
   for (const release of releases) release();
@@ -418,7 +418,7 @@ test('a sole member with a full disk gives up its reserve, takes deletes, and re
     send(KV.Compact, { revision: 2 }),
   ];
   assert.deepEqual(await states(100, ...calls), [errors.noSpace.message, 'ok', 'ok', 'ok']);
-  assert.deepEqual(member.fitness.reasons, ['disk-full']);
+  assert.deepEqual(member.fitness.causes, ['disk-full']);
   await eventually('the reserve to be deleted', 60_000, async () => !hasReserve() || undefined);
   assert.equal(member.alarms().length, 0);
   disk.space = space(2);

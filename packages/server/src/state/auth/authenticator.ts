@@ -13,8 +13,6 @@ import { loginIndexOf, randomTokenPrefix, type SimpleTokens } from './simple-tok
 export interface Identity extends Requester {
   /** An outdated token is a JWT issued before the latest auth change. As in etcd, it gives no access to keys. */
   readonly proof: 'password' | 'token' | 'outdated token' | 'certificate';
-  /** @deprecated It is never set, because every login now ends with its password. */
-  readonly isLocal?: boolean | undefined;
 }
 
 /** Undefined for an anonymous caller; an error for credentials that are not valid. */

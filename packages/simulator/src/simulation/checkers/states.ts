@@ -1,8 +1,7 @@
 // State-machine equality: members that have applied the same index are in the same state, HashKV and the whole v2 tree included.
 // This is checked after every entry. A member's index never decreases while its process runs.
 import { assert, crc32c, utf8Bytes } from '@quorate/base';
-import type { ClusterMember } from '@quorate/server';
-import type { Member } from '@quorate/server/internal';
+import type { ClusterMember, Member } from '@quorate/server/internal';
 import type { SimNode } from '../sim-node.ts';
 import type { Report } from '../violation.ts';
 import { StoredHash } from './stored-hash.ts';

@@ -1,5 +1,5 @@
 // What a process that runs --self-heal sees of the simulated network. Its peers respond with the product's own code.
-import type { ClusterMember } from '@quorate/server';
+import type { ClusterMember } from '@quorate/server/internal';
 import {
   changeRoster,
   type HealNetwork,

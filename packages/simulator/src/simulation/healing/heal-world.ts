@@ -4,8 +4,7 @@
 
 import { AssertionError, crc32c, utf8Bytes } from '@quorate/base';
 import type { Message } from '@quorate/raft';
-import type { TransportCluster } from '@quorate/server';
-import type { PeerReceiver, PeerTransport } from '@quorate/server/internal';
+import type { PeerReceiver, PeerTransport, TransportCluster } from '@quorate/server/internal';
 import { SimCrash, type SimDisk } from '../../sim-disk.ts';
 import { machineAt } from '../addresses.ts';
 import { Draw } from '../draw.ts';

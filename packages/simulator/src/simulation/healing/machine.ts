@@ -2,7 +2,8 @@
 // is a `SimNode`, which may end and start again while the process lives.
 
 import { AssertionError, type FatalError } from '@quorate/base';
-import type { MemberLogger, ServerConfig } from '@quorate/server';
+import type { MemberLogger } from '@quorate/server';
+import type { ServerConfig } from '@quorate/server/internal';
 import {
   type DataPaths,
   flagsRoute,

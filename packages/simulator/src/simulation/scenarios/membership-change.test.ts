@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { combinations } from '@quorate/base/testing';
 import { MessageType } from '@quorate/raft';
-import type { RaftOp } from '@quorate/server';
+import type { RaftOp } from '@quorate/server/internal';
 import { deletion, op } from '../requests.ts';
 import type { SimNode } from '../sim-node.ts';
 import { runScenario, type Scenario } from './scenario.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { EtcdError } from '@quorate/base';
 import { services } from '@quorate/proto';
-import type { RaftOp, ServerConfig } from '@quorate/server';
+import type { RaftOp, ServerConfig } from '@quorate/server/internal';
 import { deletion, range } from '../requests.ts';
 import type { GivenSettings } from '../settings.ts';
 import { SimClient } from '../sim-client.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { errors, utf8Bytes } from '@quorate/base';
 import { combinations } from '@quorate/base/testing';
 import { MessageType } from '@quorate/raft';
-import type { RaftOp } from '@quorate/server';
+import type { RaftOp } from '@quorate/server/internal';
 import { copyImage } from '../healing/copy-image.ts';
 import { op } from '../requests.ts';
 import type { SimNode } from '../sim-node.ts';

@@ -1,7 +1,6 @@
 // The simulated machines as a site for a runbook.
 import { FatalError } from '@quorate/base';
-import type { RaftOp } from '@quorate/server';
-import type { Member } from '@quorate/server/internal';
+import type { Member, RaftOp } from '@quorate/server/internal';
 import { WalError } from '@quorate/storage';
 import { addressOf } from '../../addresses.ts';
 import { keyOfRecord, op, put, range } from '../../requests.ts';
