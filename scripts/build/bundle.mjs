@@ -9,13 +9,13 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import { dirname, join } from 'node:path';
 import { filesUnder } from '../setup.mjs';
 import { buildCommands, COMMANDS_FOLDER } from './bundle/commands.mjs';
-import { copiedJose, ES_ONLY_LIBRARIES, toCommonJs } from './bundle/commonjs.mjs';
+import { copiedJose, ES_ONLY_LIBRARIES, toCommonJs, withCopiedX509 } from './bundle/commonjs.mjs';
 import { declarations } from './bundle/declarations.mjs';
 import { bundle, compiled, dist, workers } from './bundle/esbuild.mjs';
 import { asciiComments } from './bundle/footprint.mjs';
 import { externalLibraries, licenses } from './bundle/libraries.mjs';
-import { nodeGlobals, nodeRequire } from './bundle/node-globals.mjs';
-import { addTracedFiles, withTracedRequires } from './bundle/traced-files.mjs';
+import { nodeGlobals } from './bundle/node-globals.mjs';
+import { addTracedFiles } from './bundle/traced-files.mjs';
 import { unmockedImports } from './bundle/unmocked-imports.mjs';
 import { buildConsole } from './console.mjs';
 
@@ -36,7 +36,7 @@ const [commands, ...results] = await Promise.all([
   buildCommands(bundle, workers),
   bundle(Object.fromEntries(LIBRARIES.map((name) => [name, compiled(name, 'index.js')])), {
     ...nodeGlobals,
-    plugins: [unmockedImports, nodeRequire, copiedJose, externalLibraries],
+    plugins: [unmockedImports, copiedJose, externalLibraries],
   }),
   bundle(workers, { splitting: false }),
   bundle(ES_ONLY_LIBRARIES, {
@@ -58,7 +58,8 @@ const outputs = new Map([
   ]),
   [join(dist, 'licenses.txt'), licenses([...results, ...commands.results])],
 ]);
-for (const { path } of results[0].outputFiles) outputs.set(path, withTracedRequires(outputs.get(path)));
+for (const { path } of [...results[0].outputFiles, ...results[1].outputFiles])
+  outputs.set(path, withCopiedX509(outputs.get(path)));
 addTracedFiles(outputs, dist, Object.keys(workers));
 for (const [path, text] of outputs) write(path, text);
 const isCache = (path) => path.startsWith(join(COMMANDS_FOLDER, 'cache'));

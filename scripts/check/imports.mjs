@@ -43,8 +43,8 @@ const mayImport = {
 };
 /** Packages from the registry that the product may use, and where. */
 const libraries = {
-  '@peculiar/x509': ['tls', 'client'],
-  'reflect-metadata': ['tls', 'client'],
+  '@peculiar/x509': ['tls'],
+  'reflect-metadata': ['tls'],
   '@node-rs/bcrypt': ['server'],
   '@opentelemetry/api': ['server'],
   '@opentelemetry/core': ['server'],
@@ -58,7 +58,7 @@ const libraries = {
   diff: ['console'],
   'fflate/browser': ['ctl', 'admin'],
   jose: ['server'],
-  '@node-rs/crc32': ['base', 'storage'],
+  '@node-rs/crc32': ['host', 'storage'],
   koffi: ['host', 'storage'],
   lmdb: ['storage'],
   'pprof-format': ['server'],

@@ -24,7 +24,14 @@ const { Child } = await import('../dist/harness/child.js');
 const BUNDLERS = ['turbopack', 'webpack'];
 
 /** The route does not need these, or works without them. */
-const LOADED_LATE = ['@node-rs/crc32', '@peculiar/x509', 'prom-client', 'reflect-metadata', 'ws', 'yaml'];
+const LOADED_LATE = [
+  '@node-rs/crc32',
+  'prom-client',
+  'quorate/dist/cjs/x509.js',
+  'reflect-metadata',
+  'ws',
+  'yaml',
+];
 
 const ROUTE = `import { startMember } from 'quorate/server';
 export async function POST() {

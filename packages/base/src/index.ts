@@ -6,7 +6,6 @@ export * from './byte-collector.ts';
 export * from './bytes.ts';
 export * from './caller-context.ts';
 export * from './clock.ts';
-export * from './crc32c.ts';
 export * from './disk.ts';
 export * from './disk-steps.ts';
 export * from './duration.ts';

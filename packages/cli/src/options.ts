@@ -12,9 +12,9 @@ import {
   type ClientTlsSettings,
   clientTls,
   type ServerTlsOptions,
-  selfSignedFiles,
   serverTls,
 } from '@quorate/tls';
+import { selfSignedFiles } from '@quorate/tls/issuing';
 
 type ListenUrl = ServerConfig['listenClientUrls'][number];
 

@@ -1,5 +1,4 @@
 // Certificate loading and verification for the server, the proxies, the client and etcdctl. See docs/SECURITY.md.
-export { Authority, type Identity, MEMBER_COMMON_NAME } from './authority.ts';
 export { type ClientTlsSettings, clientTls } from './client-tls.ts';
 export { type ClientTlsOptions, connectTls, createTlsAgent } from './connect.ts';
 export { describeTlsError, TlsError, type TlsLogger } from './errors.ts';
@@ -13,6 +12,5 @@ export {
 } from './names.ts';
 export { isUsableCipherSuite, type ProtocolSettings, protocolOptions } from './protocol.ts';
 export { RejectedHandshake, rejectionLog } from './rejection-log.ts';
-export { selfSignedFiles } from './self-signed.ts';
 export { type ServerTlsOptions, type ServerTlsSettings, serverTls } from './server-tls.ts';
 export { systemRoots } from './system-roots.ts';

@@ -18,6 +18,9 @@ export const copiedJose = {
   },
 };
 
+/** The same for `@peculiar/x509`, which `createRequire` loads, so that no plugin sees it. */
+export const withCopiedX509 = (text) => text.replaceAll('("@peculiar/x509")', '("./cjs/x509.js")');
+
 const MODULE_URL = 'const __moduleUrl = require("node:url").pathToFileURL(__filename).href;';
 
 /** @returns [path under `directory`, text] for each of the ES chunks */

@@ -7,9 +7,7 @@ import { join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { transformSync } from 'esbuild';
 
-const [GLOBALS, REQUIRE] = ['node-globals', 'node-require'].map((name) =>
-  fileURLToPath(new URL(`./runtime/${name}.mjs`, import.meta.url)),
-);
+const GLOBALS = fileURLToPath(new URL('./runtime/node-globals.mjs', import.meta.url));
 
 /** Replaced even without a sandbox. A Buffer is not an instance of jsdom's Uint8Array. */
 const REPLACED = ['ArrayBuffer', 'Uint8Array', 'URL', 'URLSearchParams'];
@@ -50,13 +48,3 @@ export function bindToNodeGlobals(folder) {
   }
   cpSync(GLOBALS, join(folder, 'node-globals.mjs'));
 }
-
-/** Replaces `node:module` with runtime/node-require.mjs. */
-export const nodeRequire = {
-  name: 'node-require',
-  setup({ onResolve }) {
-    onResolve({ filter: /^node:module$/ }, ({ importer }) =>
-      importer === REQUIRE ? undefined : { path: REQUIRE, sideEffects: false },
-    );
-  },
-};

@@ -17,17 +17,6 @@ const MENTIONS = {
   cjs: '__dirname + "/traced-files.js"',
 };
 
-/**
- * Turbopack does not look into that module, and recognizes only Node.js's own `createRequire`, which `nodeRequire` replaces.
- * So an ES module repeats its calls with that function, in code that never runs.
- */
-export function withTracedRequires(text) {
-  const calls = new Set(text.match(/(?<=\bcreateLibraryRequire)\(import\.meta\.url\)\("[^"]+"\)/g));
-  if (calls.size === 0) return text;
-  const lines = [...calls].map((call) => `  createTracedRequire${call};\n`).join('');
-  return `${text}import { createRequire as createTracedRequire } from "node:module";\nfunction requiresForFileTracers() {\n${lines}}\n`;
-}
-
 /** @param outputs the text of each file in `dist`, by its path */
 export function addTracedFiles(outputs, dist, workers) {
   const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));

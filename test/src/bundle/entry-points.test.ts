@@ -1,10 +1,8 @@
 // The package's entry points under each kind of module loader. `npm run test:package` adds Jest, Bun and Deno.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { pathToFileURL } from 'node:url';
 import { buildSync } from 'esbuild';
 import { CertificateAuthority } from '../harness/certificates.ts';
 import { projectRoot, temporaryDirectory } from '../harness/process.ts';
@@ -63,35 +61,47 @@ test('the client can be bundled with a banner that imports createRequire', (t) =
   assert.equal(runBundled(t, 'esm', program, banner), 'function\n');
 });
 
-/** Imitates webpack, which replaces a call of Node.js's `createRequire` with undefined unless it can evaluate the argument. */
-function asWebpackWould(bundle: string): string {
-  const names = bundle.match(/(?<=import \{ createRequire as )\w+/g) ?? [];
-  return bundle
-    .replace(
-      new RegExp(`\\b(${names.join('|')})\\((?!import\\.meta\\.url\\)\\(")[\\w.]+\\)`, 'g'),
-      'undefined',
-    )
-    .replaceAll('import.meta.url', JSON.stringify(pathToFileURL(join(projectRoot, 'dist/client.js'))));
+// A bundler resolves every module that a file names, even if nothing of it is used, and webpack also follows `createRequire`.
+for (const entry of ['dist/client.js', 'dist/cjs/client.js', 'packages/client/dist/index.js']) {
+  test(`${entry} imports nothing that leads to a native addon`, () => {
+    const { inputs } = buildSync({
+      absWorkingDir: projectRoot,
+      entryPoints: [entry],
+      bundle: true,
+      platform: 'node',
+      write: false,
+      metafile: true,
+      logLevel: 'error',
+    }).metafile;
+    const loaders = Object.entries(inputs).filter(([, { imports }]) =>
+      imports.some(({ path }) => /^(node:)?module$/.test(path)),
+    );
+    assert.deepEqual(
+      loaders.map(([path]) => path),
+      [],
+    );
+    const libraries = Object.keys(inputs).flatMap((path) => /(?<=node_modules\/)[^/]+/.exec(path) ?? []);
+    assert.deepEqual([...new Set(libraries)], ['croner']);
+  });
 }
 
-// OpenSSL refuses a pinned leaf, so the client loads a library to verify it.
-test('a client that webpack has bundled accepts a pinned certificate', (t) => {
-  const directory = temporaryDirectory();
-  t.after(directory.dispose);
-  const authority = new CertificateAuthority(directory.path, 'ca');
-  const files = authority.issue('leaf', { commonName: 'leaf', alternativeNames: ['IP:127.0.0.1'] });
-  const contents = `import { readFileSync } from 'node:fs';
-    import { createSecureServer } from 'node:http2';
-    import { EtcdClient } from 'quorate/client';
-    const [cert, key] = process.argv.slice(2).map((path) => readFileSync(path));
-    const exit = (text) => process.stdout.write(text, () => process.exit());
-    const server = createSecureServer({ cert, key }, () => exit('accepted')).listen(0, '127.0.0.1', () => {
-      const url = 'https://127.0.0.1:' + server.address().port;
-      const client = new EtcdClient({ endpoints: [url], tls: { ca: cert } });
-      client.maintenance.status(url).catch((error) => exit(error.message));
-    });`;
-  const stdin = { contents, resolveDir: projectRoot };
-  const { outputFiles } = buildSync({ stdin, format: 'esm', bundle: true, platform: 'node', write: false });
-  writeFileSync(join(directory.path, 'app.mjs'), asWebpackWould(outputFiles[0]!.text));
-  assert.equal(node(directory.path, 'app.mjs', files.cert, files.key), 'accepted');
-});
+// OpenSSL refuses a pinned leaf, so the client verifies it by itself.
+for (const format of FORMATS) {
+  test(`a client bundled as ${format} accepts a pinned certificate`, (t) => {
+    const directory = temporaryDirectory();
+    t.after(directory.dispose);
+    const authority = new CertificateAuthority(directory.path, 'ca');
+    const files = authority.issue('leaf', { commonName: 'leaf', alternativeNames: ['IP:127.0.0.1'] });
+    const program = `import { readFileSync } from 'node:fs';
+      import { createSecureServer } from 'node:http2';
+      import { EtcdClient } from 'quorate/client';
+      const [cert, key] = ${JSON.stringify([files.cert, files.key])}.map((path) => readFileSync(path));
+      const exit = (text) => process.stdout.write(text, () => process.exit());
+      const server = createSecureServer({ cert, key }, () => exit('accepted')).listen(0, '127.0.0.1', () => {
+        const url = 'https://127.0.0.1:' + server.address().port;
+        const client = new EtcdClient({ endpoints: [url], tls: { ca: cert } });
+        client.maintenance.status(url).catch((error) => exit(error.message));
+      });`;
+    assert.equal(runBundled(t, format, program), 'accepted');
+  });
+}

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { it, test } from 'node:test';
 import { EtcdClient, PermissionType, V2Client } from '@quorate/client';
 import { startMember } from '@quorate/server';
-import { selfSignedFiles } from '@quorate/tls';
+import { selfSignedFiles } from '@quorate/tls/issuing';
 import { freePort, temporaryDirectory } from '../harness/process.ts';
 import { enableAuth, Network, onEveryServer, QUICK_MEMBER, ROOT, until } from './servers.ts';
 

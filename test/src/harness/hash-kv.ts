@@ -1,5 +1,5 @@
 // Computes HashKV as etcd defines it, from revisions that the caller has recorded.
-import { crc32c } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 
 /** A stored revision of one key. */
 export interface StoredRevision {

@@ -2,7 +2,7 @@
 // every page up to the last one is in a tree, holds a value, or is listed as free, and none is two of these.
 
 import { strict as assert } from 'node:assert';
-import { crc32c } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 
 const HEADER_BYTES = 24;
 const MAGIC = 0xbeefc0de;

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { createServer as createTlsServer, type TlsOptions } from 'node:tls';
-import { selfSignedFiles } from '@quorate/tls';
+import { selfSignedFiles } from '@quorate/tls/issuing';
 import { responds, unverifiedTls } from './anonymous.ts';
 import { scrape } from './scrape.ts';
 

@@ -1,6 +1,6 @@
 /** certs: a CA and the certificates of members and clients. */
 import { shellWord } from '@quorate/admin';
-import { Authority, type Identity, MEMBER_COMMON_NAME } from '@quorate/tls';
+import { Authority, type Identity, MEMBER_COMMON_NAME } from '@quorate/tls/issuing';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs } from '../cli/exit.ts';
 import { stdout } from '../cli/output.ts';

@@ -1,6 +1,6 @@
 // Loads the prebuilt native addons, and explains the usual reason why one does not load.
-import { createRequire } from 'node:module';
 import { FatalError } from '@quorate/base';
+import { loadLibrary } from '../runtime/libraries.ts';
 import { nodeFlagAdvice } from '../runtime/node-flags.ts';
 import { singleFile } from '../runtime/single-file.ts';
 
@@ -28,13 +28,9 @@ function withoutDocument(load: () => unknown): unknown {
 }
 
 /** @throws FatalError */
-export function loadAddon(name: string): unknown {
+export function loadAddon(name: 'koffi' | 'lmdb'): unknown {
   try {
-    // Spell out the names, because tools that copy an application's dependencies, such as Next.js's standalone output, follow
-    // only literal names.
-    if (name === 'lmdb') return withoutDocument(() => createRequire(import.meta.url)('lmdb'));
-    if (name === 'koffi') return createRequire(import.meta.url)('koffi');
-    return createRequire(import.meta.url)(name);
+    return name === 'lmdb' ? withoutDocument(() => loadLibrary(name)) : loadLibrary(name);
   } catch (cause) {
     const [reason = ''] = String((cause as Error).message).split('\n');
     throw new FatalError(

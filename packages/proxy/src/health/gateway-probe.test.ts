@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { testDirectory } from '@quorate/base/testing';
 import { parseEndpoint } from '@quorate/client';
-import { selfSignedFiles } from '@quorate/tls';
+import { selfSignedFiles } from '@quorate/tls/issuing';
 import { GatewayProbe } from './gateway-probe.ts';
 
 const directory = testDirectory();

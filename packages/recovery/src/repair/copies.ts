@@ -1,5 +1,6 @@
 /** Takes a damaged store's lost records from other copies, where that is provably right. See "Other copies" in DESIGN.md. */
-import { crc32c, latin1Key, StringMap } from '@quorate/base';
+import { latin1Key, StringMap } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import {
   type BucketName,
   decodeKeyValue,

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { crc32c, emptyBytes, systemClock } from '@quorate/base';
+import { emptyBytes, systemClock } from '@quorate/base';
 import { testDirectory } from '@quorate/base/testing';
-import { nodeDisk } from '@quorate/host';
+import { crc32c, nodeDisk } from '@quorate/host';
 import {
   ConfChange,
   ConfState,

@@ -1,6 +1,7 @@
 // Turns a config file into plain values, accepting the encodings, line ends and layouts that Go's YAML 1.1 parser does.
-import { createRequire } from 'node:module';
+
 import { TOO_DEEP, yamlTokens } from '@quorate/admin/yaml-tokens';
+import { loadLibrary } from '@quorate/host';
 import type * as Yaml from 'yaml';
 
 /** An unquoted number or boolean. Only the setting's type says whether `01` is a number or a name. */
@@ -108,7 +109,7 @@ function swallowsComment(role: unknown, { type, source = '' }: Yaml.Scalar): boo
 export function parseYaml(source: string): { readonly value: unknown; readonly hasMoreDocuments: boolean } {
   if (source.includes('\0')) throw new Error('the file contains NUL bytes; save it as UTF-8');
   // Loaded here because most members start without a config file.
-  const yaml = createRequire(import.meta.url)('yaml') as typeof Yaml;
+  const yaml = loadLibrary('yaml') as typeof Yaml;
   const text = source.replace(/\r\n?|[\u0085\u2028\u2029]/g, '\n');
   checkSize(yaml, text);
   const options = { logLevel: 'error', uniqueKeys: false, merge: true, prettyErrors: false } as const;

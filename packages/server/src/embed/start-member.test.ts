@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { freePort, testDirectory } from '@quorate/base/testing';
-import { selfSignedFiles } from '@quorate/tls';
+import { selfSignedFiles } from '@quorate/tls/issuing';
 import { dataPaths } from '../datadir/data-dir.ts';
 import { readJoinRecord, writeJoinRecord } from '../lifecycle/join/join-record.ts';
 import { resolveSettings } from './member-settings.ts';

@@ -1,6 +1,7 @@
 // The hash and the size of an in-memory store, which members and checkers request constantly. Each is updated incrementally from
 // its last value, unless the records behind that value have changed. They equal the backend's own results; a test compares them.
-import { type Clock, crc32c } from '@quorate/base';
+import type { Clock } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import {
   type BackendSize,
   encodeRevisionKey,

@@ -3,7 +3,8 @@
 //
 // Records are copied side by side as key, value and checksum XOR `RESET`. Those last four bytes return the CRC to its
 // initial value, zero, exactly if the record is intact. A difference is carried through all later records.
-import { type Allocator, assert, crc32c, emptyBytes } from '@quorate/base';
+import { type Allocator, assert, emptyBytes } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { checksumChainBytes } from './limits.ts';
 import { checksumBytes } from './store-format.ts';
 

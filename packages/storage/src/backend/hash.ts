@@ -1,5 +1,6 @@
 // The two hashes of etcd's Maintenance service over stored records, shared by all backends.
-import { crc32c, latin1Key } from '@quorate/base';
+import { latin1Key } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import type { EntryRun } from '../entry-run.ts';
 import { readUint64, tombstoneKeyBytes } from './revision-key.ts';
 import { type BucketName, bucketNames, type HashRevisionsQuery } from './types.ts';

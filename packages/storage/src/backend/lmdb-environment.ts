@@ -4,8 +4,8 @@
 
 import { closeSync, existsSync, fchmodSync, fstatSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Allocator, copyBytes, crc32c } from '@quorate/base';
-import { makeDirectories, requireParking } from '@quorate/host';
+import { type Allocator, copyBytes } from '@quorate/base';
+import { crc32c, makeDirectories, requireParking } from '@quorate/host';
 import { PageError } from '../pages/errors.ts';
 import { readNewestMeta } from '../pages/packer.ts';
 import type { ChecksumChain } from './checksum-chain.ts';

@@ -5,11 +5,11 @@ import {
   assert,
   type Clock,
   copyBytes,
-  crc32c,
   keyFromLatin1,
   latin1Key,
   Scratch,
 } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { CommitScheduler } from './commit-scheduler.ts';
 import { includeInHashAll, RevisionHasher } from './hash.ts';
 import { type IndexPortion, IndexPortionWriter } from './index-portion.ts';

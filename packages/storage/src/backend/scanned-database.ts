@@ -1,5 +1,5 @@
 // Opens a bucket with zero-copy codecs: a scan gets keys and values in the buffers of LMDB's binding.
-import { crc32c } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { type LmdbDatabase, type LmdbRoot, locking } from './lmdb-module.ts';
 import { checksumBytes, databaseName, hasValidChecksum, type StoreFormat } from './store-format.ts';
 import type { BucketName } from './types.ts';

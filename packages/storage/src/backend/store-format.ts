@@ -3,7 +3,8 @@
 //   1   one LMDB database per bucket, values as etcd stores them; no marker
 //   2   a marker, and after each value the CRC-32C of its key and value, little-endian
 
-import { crc32c, FatalError } from '@quorate/base';
+import { FatalError } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { readUint64, revisionKeyBytes } from './revision-key.ts';
 import type { BucketName } from './types.ts';
 

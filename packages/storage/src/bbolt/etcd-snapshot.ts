@@ -1,7 +1,8 @@
 // etcd's snapshot files: a bbolt file of named buckets, followed by its SHA-256. `etcdctl snapshot save` writes them, and
 // `restore` and `status` read them.
 import { createHash } from 'node:crypto';
-import { crc32c, type Disk } from '@quorate/base';
+import type { Disk } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { type BucketName, bucketNames } from '../backend/types.ts';
 import type { EntryRun } from '../entry-run.ts';
 import { BboltError } from './errors.ts';

@@ -1,5 +1,6 @@
 // The number of keys that a client would find in a snapshot file.
-import { crc32c, StringSet } from '@quorate/base';
+import { StringSet } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { tombstoneKeyBytes } from '../backend/revision-key.ts';
 import { BboltError, type EtcdSnapshot } from '../bbolt/index.ts';
 import { KeyValueReader } from '../mvcc/key-value.ts';

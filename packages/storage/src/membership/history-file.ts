@@ -1,15 +1,6 @@
 // The file `member/history`: a line with the format, a line of JSON, and a line with the JSON's CRC-32C.
-import {
-  crc32c,
-  type Disk,
-  FatalError,
-  hex64,
-  joinPath,
-  readWholeFile,
-  utf8Bytes,
-  utf8Text,
-} from '@quorate/base';
-import { writeFileDurably } from '@quorate/host';
+import { type Disk, FatalError, hex64, joinPath, readWholeFile, utf8Bytes, utf8Text } from '@quorate/base';
+import { crc32c, writeFileDurably } from '@quorate/host';
 import { type History, parseHistory } from './history.ts';
 
 const FORMAT = 1;

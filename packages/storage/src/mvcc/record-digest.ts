@@ -1,7 +1,8 @@
 // A KeyValue's share of the store's digest. Every put computes one, so short records get a multiplicative hash over whole words,
 // which is faster than a CRC from tables. Each step is reversible, so a change of any one word changes the result.
 // Members compare these: a release that computes them differently must not report them under the same name.
-import { crc32c, tunable } from '@quorate/base';
+import { tunable } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 
 /** From this size on, the processor's CRC instruction is worth the cost of the call. */
 const CRC_FROM_BYTES = 2048;

@@ -1,6 +1,6 @@
 // Reads a bucket from end to end with plain file reads. Unlike an LMDB cursor, this needs no call into the
 // addon for each record, maps nothing into memory, and survives a damaged page.
-import { crc32c } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { closeRecord } from '../backend/checksum-chain.ts';
 import {
   checksumBytes,

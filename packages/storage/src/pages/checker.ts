@@ -1,7 +1,8 @@
 // Validates a store file in the packer's layout, page by page as it arrives, so that LMDB can safely open it. Passes the records
 // to a visitor in order.
 
-import { compareBytes, crc32c } from '@quorate/base';
+import { compareBytes } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { maxKeyBytes } from '../backend/limits.ts';
 import {
   checksumBytes,

@@ -1,7 +1,7 @@
 // Finds what is left in a damaged store file by looking at every page, so it needs no meta page and no branch.
 // The file is only read, and never mapped. See "Salvage" in DESIGN.md.
 import { closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs';
-import { crc32c } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import {
   checksumBytes,
   decodeMarker,

@@ -1,6 +1,6 @@
 // The contents of a `.snap` file: snappb.snapshot{crc, data}, where data is a raftpb.Snapshot and crc its CRC-32C.
 
-import { crc32c } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import {
   DecodeError,
   RaftSnapshot,

@@ -4,7 +4,6 @@ import {
   assert,
   type Clock,
   coverageMark,
-  crc32c,
   type Disk,
   DiskError,
   type DiskSteps,
@@ -16,7 +15,7 @@ import {
   runDiskSteps,
   systemClock,
 } from '@quorate/base';
-import { writeFileDurably } from '@quorate/host';
+import { crc32c, writeFileDurably } from '@quorate/host';
 import { RaftSnapshot, type SnapshotMetadata } from '@quorate/proto';
 import { hex16 } from '../wal/names.ts';
 import { findNewestSnapshot, SNAP_SUFFIX, type SnapPosition } from './find-snapshot.ts';

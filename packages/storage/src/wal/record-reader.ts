@@ -6,7 +6,8 @@
 //   zeros within, was never written whole: TORN_TAIL;
 // - anything else that does not check out is CORRUPT. Stricter than etcd: a length field must be well formed
 //   (its padding agreeing with its length), a segment must begin with its CRC record.
-import { crc32c, type Disk, type DiskFile, joinPath } from '@quorate/base';
+import { type Disk, type DiskFile, joinPath } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { WalRecord } from '@quorate/proto';
 import { WalError } from './errors.ts';
 import {

@@ -4,7 +4,8 @@
 // of 8 bytes; the length's top byte is 0x80 | number of zeros if there are any. `crc` is the CRC-32C of the data of
 // all records since the start of the log, so every record vouches for those before it. Messages are written as
 // Go's proto2 code does: scalars always, zero or not; empty bytes fields not at all.
-import { assert, crc32c } from '@quorate/base';
+import { assert } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { ConfState, Entry, type HardState, varintSize, writeBigint, writeVarint } from '@quorate/proto';
 import {
   FRAME_ALIGNMENT_BYTES,

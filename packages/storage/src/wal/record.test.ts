@@ -1,7 +1,7 @@
 // Encoding and decoding of records, against a plain encoder written for clarity.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { crc32c } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import type { Entry } from '@quorate/proto';
 import fc from 'fast-check';
 import { decodeEntry, decodeHardState, decodeSnapshotRecord } from './record-decode.ts';

@@ -3,7 +3,7 @@
 
 import type { Socket } from 'node:net';
 import type { Clock } from '@quorate/base';
-import { writeProgress } from '@quorate/host';
+import { writeProgress } from '@quorate/host/sockets';
 import { HpackDecoder, HpackError } from '../hpack/decoder.ts';
 import { HpackEncoder } from '../hpack/encoder.ts';
 import { ENCODER_TABLE_BYTES, LINGER_TIMEOUT_MS, type WireLimits } from '../limits.ts';

@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net';
 import type { Clock, Timer } from '@quorate/base';
-import { hasQueuedWrites, writeProgress } from '@quorate/host';
+import { hasQueuedWrites, writeProgress } from '@quorate/host/sockets';
 
 const POLLS_PER_TIMEOUT = 4;
 

@@ -3,7 +3,7 @@
 import type { EventEmitter } from 'node:events';
 import { createServer, type IncomingMessage, type Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { allowHalfOpen } from '@quorate/host';
+import { allowHalfOpen } from '@quorate/host/sockets';
 import {
   HEAD_WEIGHT,
   HEADER_FIELD_BYTES,

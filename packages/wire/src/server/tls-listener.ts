@@ -1,7 +1,7 @@
 // TLS for a listener, with certificate reloading and custom verification of client certificates.
 
 import { createServer, type SecureContextOptions, type TLSSocket, type Server as TlsServer } from 'node:tls';
-import { deferChainVerdict } from '@quorate/host';
+import { deferChainVerdict } from '@quorate/host/sockets';
 import { describeTlsError, RejectedHandshake } from '@quorate/tls';
 import type { WireLimits } from '../limits.ts';
 import type { ServerTlsOptions } from '../types.ts';

@@ -1,5 +1,5 @@
 // Messages as they are compared and shown.
-import { crc32c } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { clusterSpecificHeaderFields } from '@quorate/proto';
 
 /** Longer values are shown as a length and a checksum. */

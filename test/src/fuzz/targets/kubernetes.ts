@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { deflateRawSync } from 'node:zlib';
 import { recognizeKubernetes } from '@quorate/admin';
 import { decodeKubernetes } from '@quorate/admin/kubernetes';
-import { crc32c } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { readRecording } from '../../console/kubernetes-objects.ts';
 import { type FuzzTarget, text } from '../target.ts';
 

@@ -1,6 +1,6 @@
 // The witness's record, and the witness's part of a peer's report. The input is the JSON of either.
 import assert from 'node:assert/strict';
-import { crc32c } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { encodeRecord, parseRecord } from '../../../../packages/server/dist/member/witness/record.js';
 import { encodeReport, parseReport } from '../../../../packages/server/dist/peer/requests/report.js';
 import { type FuzzTarget, text } from '../target.ts';

@@ -1,6 +1,7 @@
 // Files of a member that may be damaged, or that another program wrote: WAL segments, snapshots, bbolt databases.
 import assert from 'node:assert/strict';
-import { crc32c, type Random } from '@quorate/base';
+import type { Random } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { Entry, HardState, RaftSnapshot, WalRecord, WalSnapshot } from '@quorate/proto';
 import {
   BboltError,

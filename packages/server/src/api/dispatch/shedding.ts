@@ -1,7 +1,8 @@
 // Applies member/admission/shed-policy.ts: a sick member refuses calls, so that their clients move to another member. Only a call
 // that has not been proposed is ever refused, so that a retry cannot apply it twice. See member/fitness/DESIGN.md.
 
-import { type Clock, coverageMark, crc32c, EtcdError, errors, GrpcCode, type Timer } from '@quorate/base';
+import { type Clock, coverageMark, EtcdError, errors, GrpcCode, type Timer } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import type { CallContext, PeerInfo, ServerStream } from '@quorate/wire';
 import { type Fitness, INSTALLING_SNAPSHOT, type Sickness, sickText } from '../../contracts/fitness.ts';
 import {

@@ -1,8 +1,8 @@
 // WebSockets on the JSON gateway, as in etcd. An upgrade of a gateway path is treated as a POST to that path. The client's frames
 // form the request body, and each line of the response is sent as a frame.
 
-import { createRequire } from 'node:module';
 import { type Duplex, Readable, Writable } from 'node:stream';
+import { loadLibrary } from '@quorate/host';
 import type { HttpHandler, HttpRequest, HttpResponse, UpgradeHandler } from '@quorate/wire';
 import type { WebSocket, WebSocketServer } from 'ws';
 import { JSON_BYTES_PER_MESSAGE_BYTE, WEBSOCKET_CLOSE_TIMEOUT_MS, WEBSOCKET_READ_BYTES } from './limits.ts';
@@ -26,7 +26,7 @@ export function createWebSockets(http: HttpHandler, maxRequestBytes: number): Up
     const path = (request.url ?? '').split('?', 1)[0] as string;
     if (request.headers.upgrade?.toLowerCase() !== 'websocket' || !isGatewayPath(path)) return false;
     // Loaded on first use, since few members ever see a WebSocket.
-    const ws: typeof import('ws') = createRequire(import.meta.url)('ws');
+    const ws = loadLibrary('ws') as typeof import('ws');
     server ??= new ws.WebSocketServer(options);
     server.handleUpgrade(request, socket, head, (client) => {
       countUnfinishedMessages(client, socket, request.memory);

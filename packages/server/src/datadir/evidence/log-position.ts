@@ -1,5 +1,5 @@
 // Compares places in a Raft log, and recognizes an entry without its data.
-import { crc32c } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import type { LogPosition } from '../../contracts/peer-report.ts';
 
 /**

@@ -7,7 +7,7 @@ import { copyFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { testDirectory } from '@quorate/base/testing';
-import { selfSignedFiles } from '@quorate/tls';
+import { selfSignedFiles } from '@quorate/tls/issuing';
 import { createServer } from '@quorate/wire';
 import { loadCommand } from '../../config/index.ts';
 import { silentLogger } from '../../logging/logger.ts';

@@ -10,9 +10,9 @@ import {
   type FileStatus,
   type ServerTlsOptions,
   type ServerTlsSettings,
-  selfSignedFiles,
   serverTls,
 } from '@quorate/tls';
+import { selfSignedFiles } from '@quorate/tls/issuing';
 import type { ListenUrl, ServerConfig } from '../../config/index.ts';
 import type { Logger } from '../../logging/logger.ts';
 import { sourceMismatch } from './peer-source.ts';

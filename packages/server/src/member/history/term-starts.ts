@@ -2,7 +2,8 @@
 // It reveals forks: a majority that restarts on reverted disks must elect a leader, so the fork begins a
 // term at an index where the other side begins none, or begins it with another request.
 
-import { crc32c, type Disk, DiskError, tunable, utf8Bytes } from '@quorate/base';
+import { type Disk, DiskError, tunable, utf8Bytes } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import type { Entry } from '@quorate/raft';
 import type { Logger } from '../../contracts/logger.ts';
 import { type LogPosition, parseTermStarts, type TermStart } from '../../contracts/peer-report.ts';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { crc32c, utf8Bytes, utf8Text } from '@quorate/base';
+import { utf8Bytes, utf8Text } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { encodeRecord, parseRecord } from './record.ts';
 
 const record = {

@@ -1,5 +1,6 @@
 // The witness's record: a line with the format and a checksum, and a line of JSON.
-import { crc32c, utf8Bytes, utf8Text } from '@quorate/base';
+import { utf8Bytes, utf8Text } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { toPeerJson } from '../../contracts/peer-json.ts';
 import type { Floor, Holder, Registration } from '../../contracts/witness.ts';
 import { jsonFields, parseFloor, parseHolder, parseRegistration } from '../../datadir/witness-file.ts';

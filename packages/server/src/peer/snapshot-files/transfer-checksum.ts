@@ -1,6 +1,6 @@
 // The checksum that follows a store's pages in a transfer.
 import { crc32 } from 'node:zlib';
-import { crcAddonFor } from '@quorate/base';
+import { crcAddonFor } from '@quorate/host';
 
 /** Continues the CRC-32 `sum` over `bytes`. The addon is several times faster than zlib. */
 export function transferChecksum(bytes: Uint8Array, sum: number): number {

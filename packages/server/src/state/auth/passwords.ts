@@ -1,5 +1,5 @@
 // bcrypt on libuv's threads, behind a bounded queue. The v2 and v3 APIs of a member share one instance.
-import { createRequire } from 'node:module';
+
 import { availableParallelism } from 'node:os';
 import type * as Bcrypt from '@node-rs/bcrypt';
 import {
@@ -11,6 +11,7 @@ import {
   tunable,
   withSmallArenas,
 } from '@quorate/base';
+import { loadLibrary } from '@quorate/host';
 import { DEFAULT_BCRYPT_COST, MAX_PASSWORD_BYTES, MAX_RUNNING_HASHES, MAX_WAITING_HASHES } from './limits.ts';
 
 export const passwordTooLong = new EtcdError(
@@ -45,7 +46,7 @@ let loaded: typeof Bcrypt | undefined;
 /** A member without users never loads the addon. @throws EtcdError if it cannot be loaded */
 function bcrypt(): typeof Bcrypt {
   try {
-    loaded ??= withSmallArenas(() => createRequire(import.meta.url)('@node-rs/bcrypt') as typeof Bcrypt);
+    loaded ??= withSmallArenas(() => loadLibrary('@node-rs/bcrypt') as typeof Bcrypt);
   } catch {
     throw bcryptUnavailable;
   }

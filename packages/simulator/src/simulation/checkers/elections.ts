@@ -1,6 +1,6 @@
 // Checks that each term has at most one leader, judged by who sends leader-only messages, and that each index and term has one
 // entry, judged by what leaders send. The terms in a member's messages never decrease, even across restarts.
-import { crc32c } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { type Message, MessageType } from '@quorate/raft';
 import type { Report } from '../violation.ts';
 

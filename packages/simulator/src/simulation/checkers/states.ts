@@ -1,6 +1,7 @@
 // State-machine equality: members that have applied the same index are in the same state, HashKV and the whole v2 tree included.
 // This is checked after every entry. A member's index never decreases while its process runs.
-import { assert, crc32c, utf8Bytes } from '@quorate/base';
+import { assert, utf8Bytes } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import type { ClusterMember, Member } from '@quorate/server/internal';
 import type { SimNode } from '../sim-node.ts';
 import type { Report } from '../violation.ts';

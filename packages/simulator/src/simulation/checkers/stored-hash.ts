@@ -1,7 +1,8 @@
 // Computes HashKV at the newest revision from the records in a member's backend. Asking the member at every index would make it
 // commit its store each time, so that no crash would leave the store behind the log. At the end of a run, the member's own HashKV
 // is compared with this one.
-import { crc32c, latin1Key, utf8Bytes } from '@quorate/base';
+import { latin1Key, utf8Bytes } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { decodeKeyValue, encodeRevisionKey, type MemoryBackend } from '@quorate/storage';
 
 const EMPTY_HASH = crc32c(utf8Bytes('key'));

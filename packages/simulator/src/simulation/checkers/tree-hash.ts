@@ -1,6 +1,7 @@
 // A checksum of a member's whole v2 tree, without the fields that depend on the current time. Every node is visited each time,
 // but only changed nodes are hashed again.
-import { crc32c, utf8Bytes } from '@quorate/base';
+import { utf8Bytes } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import type { NodeView, V2Store } from '@quorate/v2store';
 
 export class TreeHash {

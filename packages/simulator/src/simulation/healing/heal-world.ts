@@ -2,7 +2,8 @@
 // it may hold several Raft logs one after the other, so its checkers belong to a `Lineage`. A runbook uses the same machines,
 // without incidents.
 
-import { AssertionError, crc32c, utf8Bytes } from '@quorate/base';
+import { AssertionError, utf8Bytes } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import type { Message } from '@quorate/raft';
 import type { PeerReceiver, PeerTransport, TransportCluster } from '@quorate/server/internal';
 import { SimCrash, type SimDisk } from '../../sim-disk.ts';

@@ -6,7 +6,8 @@
 // case is refused, because it makes a Go member panic in apply: a put with ignore_value or ignore_lease after a from-key delete
 // that removes its key.
 
-import { crc32c, type EtcdError, errors, latin1Key, StringSet } from '@quorate/base';
+import { type EtcdError, errors, latin1Key, StringSet } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import type { DeleteRangeRequest, RequestOp, TxnRequest } from '@quorate/proto';
 import { isFromKey } from '../../../state/apply/key-range.ts';
 import { IntervalSet } from './interval-set.ts';

@@ -1,9 +1,9 @@
 // process_*, nodejs_* (from prom-client, which knows the event loop and the garbage collector) and etcd's os_fd_*.
 import { readdirSync } from 'node:fs';
-import { createRequire } from 'node:module';
 // Bun's global `performance` lacks `eventLoopUtilization`.
 import { performance } from 'node:perf_hooks';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { loadLibrary } from '@quorate/host';
 import type { Counter, Gauge, Registry } from 'prom-client';
 import { limitOf } from '../process-limits.ts';
 import type { Exposition } from './exposition.ts';
@@ -41,7 +41,7 @@ export function addProcessMetrics(page: Exposition): () => Promise<string> {
 
 /** Runs on the first scrape, because loading prom-client would delay every start. */
 async function startCollecting(): Promise<Registry> {
-  const library = createRequire(import.meta.url)('prom-client') as typeof import('prom-client');
+  const library = loadLibrary('prom-client') as typeof import('prom-client');
   await nextTurn();
   const register = new library.Registry();
   const { user, system } = process.cpuUsage();

@@ -1,6 +1,6 @@
 // A self-signed certificate for tests.
 import { readFileSync } from 'node:fs';
-import { selfSignedFiles } from '@quorate/tls';
+import { selfSignedFiles } from '@quorate/tls/issuing';
 
 /** Writes cert.pem and key.pem to `directory` and returns their contents. */
 export async function testKeyPair(

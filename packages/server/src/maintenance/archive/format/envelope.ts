@@ -1,6 +1,6 @@
 // Every object is a header line with the format and the object's own name, a body, and a CRC-32C of both.
 // The name inside exposes an object that was renamed or copied from another archive.
-import { crc32c } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { ArchiveError, damaged } from '../archive-error.ts';
 
 export const ARCHIVE_FORMAT = 1;

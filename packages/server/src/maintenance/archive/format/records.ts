@@ -1,6 +1,6 @@
 // Log entries as they are archived. A record is a header and the entry's data. The header holds, little-endian: the data's
 // length (4 bytes), the entry type (1), and the term, the revision after the entry and the time (6 each).
-import { crc32c } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import type { Entry } from '@quorate/raft';
 import { fieldsOf, isCount, malformed } from './envelope.ts';
 import type { LogObject, Mark } from './names.ts';

@@ -1,5 +1,5 @@
 // Removes the secrets from a login's entry before it is archived. A restore keeps no tokens, so it does not need them.
-import { crc32c } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { InternalRaftRequest } from '@quorate/proto';
 import { type Entry, EntryType } from '@quorate/raft';
 import { decodeAuthEntry } from '../../../state/apply/entry-passwords.ts';

@@ -1,5 +1,5 @@
 // Follows a member's WAL on its disk. It parses the records itself, so that a bug in the product's reader cannot hide one in the writer.
-import { crc32c } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { DecodeError, Entry, HardState, WalRecord, WalSnapshot } from '@quorate/proto';
 import type { SimDisk } from '../../../sim-disk.ts';
 import type { SimContent } from '../../../sim-disk-content.ts';

@@ -1,7 +1,7 @@
 // CRC-32C (Castagnoli polynomial, reflected 0x82f63b78), slicing by sixteen. Long inputs go to the processor's CRC
 // instruction through `@node-rs/crc32`, where that is installed.
-import { createRequire } from 'node:module';
-import { withSmallArenas } from './address-space.ts';
+import { withSmallArenas } from '@quorate/base';
+import { loadLibrary } from '../runtime/libraries.ts';
 
 type NativeCrc = (bytes: Uint8Array, initial: number) => number;
 
@@ -24,7 +24,7 @@ export function crcAddonFor(length: number): CrcAddon | undefined {
   bytesUntilLoad -= length;
   if (bytesUntilLoad > 0) return undefined;
   try {
-    native = withSmallArenas(() => createRequire(import.meta.url)('@node-rs/crc32') as CrcAddon);
+    native = withSmallArenas(() => loadLibrary('@node-rs/crc32') as CrcAddon);
   } catch {
     // There is no build for this platform; the tables give the same result.
   }
