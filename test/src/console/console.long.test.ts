@@ -25,7 +25,7 @@ describe('web console', { skip: withoutBrowser }, () => {
   before(async () => {
     cluster = await TestCluster.start({
       kinds: ['ours', 'ours', 'ours'],
-      args: [...CHEAP_BCRYPT, '--election-timeout=2500', '--prefix-quota=/<b>/=4keys'],
+      args: [...CHEAP_BCRYPT, '--enable-v2', '--election-timeout=2500', '--prefix-quota=/<b>/=4keys'],
     });
     const leader = await cluster.leader();
     home = cluster.members.find((member) => member !== leader)!;

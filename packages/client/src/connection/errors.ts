@@ -17,8 +17,8 @@ export function withNoSpaceAdvice(error: unknown, advice: string | undefined): u
 
 /** The fixed text by which an error is known, without the client's advice or the details of a prefix quota. */
 export function withoutAdvice(message: string): string {
-  if (message.startsWith(`${errors.prefixQuotaExceeded.message}: `))
-    return errors.prefixQuotaExceeded.message;
+  for (const error of [errors.prefixQuotaExceeded, errors.permissionDenied])
+    if (message.startsWith(`${error.message}: `)) return error.message;
   return message.startsWith(`${errors.noSpace.message} (`) ? errors.noSpace.message : message;
 }
 

@@ -11,7 +11,7 @@ import type { V3Context } from '../context.ts';
 
 const needsV2Root = new EtcdError(
   GrpcCode.PermissionDenied,
-  `${errors.permissionDenied.message}: v2 auth is enabled, so this request needs the name and password of a v2 user with the root role`,
+  'etcdserver: permission denied: v2 auth is enabled, so this request needs the name and password of a v2 user with the root role',
 );
 
 type Context = Pick<V3Context<'v2' | 'readBarrier'>, 'member' | 'auth' | 'options' | 'queues'>;
