@@ -41,10 +41,9 @@ export function* openStep(
   mode: DiskOpenMode,
   priority?: DiskPriority,
 ): DiskSteps<DiskFile> {
-  if (disk.openAsync === undefined) return disk.open(path, mode);
   let opened: DiskFile | undefined;
   yield (done) =>
-    disk.openAsync?.(
+    disk.openAsync(
       path,
       mode,
       (error, file) => {
@@ -57,8 +56,7 @@ export function* openStep(
 }
 
 export function* truncateStep(file: DiskFile, size: number, priority?: DiskPriority): DiskSteps {
-  if (file.truncateAsync === undefined) file.truncate(size);
-  else yield (done) => file.truncateAsync?.(size, done, priority);
+  yield (done) => file.truncateAsync(size, done, priority);
 }
 
 /** Renames a synced file, and syncs its new directory. */
@@ -68,7 +66,6 @@ export function* renameDurablySteps(
   to: string,
   priority?: DiskPriority,
 ): DiskSteps {
-  if (disk.renameAsync === undefined) disk.rename(from, to);
-  else yield (done) => disk.renameAsync?.(from, to, done, priority);
+  yield (done) => disk.renameAsync(from, to, done, priority);
   yield (done) => disk.syncDirectoryAsync(parentPath(to), done, priority);
 }

@@ -89,12 +89,12 @@ export interface DiskFile {
   dataSyncAsync(done: DiskCallback): void;
   /**
    * Writes and syncs in a single request to another thread, and blocks for at most `waitMs`. Returns true if both succeeded in
-   * that time; otherwise `late` receives the outcome. A disk that cannot hang needs neither this nor the other optional methods.
+   * that time; otherwise `late` receives the outcome.
    */
-  writeWithin?(write: DiskWrite, waitMs: number, late: DiskCallback): boolean;
+  writeWithin(write: DiskWrite, waitMs: number, late: DiskCallback): boolean;
   /** Truncates or extends the file; an extension reads as zeros and reserves no space. */
   truncate(size: number): void;
-  truncateAsync?(size: number, done: DiskCallback, priority?: DiskPriority): void;
+  truncateAsync(size: number, done: DiskCallback, priority?: DiskPriority): void;
   size(): number;
   close(): void;
 }
@@ -120,13 +120,13 @@ export interface DiskLock {
   /** Releases the lock. Further calls do nothing. */
   release(): void;
   /** Extends the lock to a file that is about to become the last WAL segment. @throws DiskError */
-  addSegment?(path: string): void;
+  addSegment(path: string): void;
 }
 
 /** A file system. @throws DiskError from every method */
 export interface Disk {
   open(path: string, mode: DiskOpenMode): DiskFile;
-  openAsync?(
+  openAsync(
     path: string,
     mode: DiskOpenMode,
     done: (error: DiskError | undefined, file?: DiskFile) => void,
@@ -140,7 +140,7 @@ export interface Disk {
   makeDirectory(path: string): void;
   /** Atomically gives a file or directory a new name, replacing a file that has it. */
   rename(from: string, to: string): void;
-  renameAsync?(from: string, to: string, done: DiskCallback, priority?: DiskPriority): void;
+  renameAsync(from: string, to: string, done: DiskCallback, priority?: DiskPriority): void;
   /** Removes a file; ENOENT if there is none. */
   remove(path: string): void;
   /** `remove` off the event loop: freeing a large file's blocks takes a while. */
@@ -157,7 +157,7 @@ export interface Disk {
   lockDirectory(path: string): DiskLock;
   space(path: string): DiskSpace;
   /** `space` off the event loop. The result is undefined if the file system does not report it. */
-  spaceAsync?(path: string, done: (space: DiskSpace | undefined) => void): void;
+  spaceAsync(path: string, done: (space: DiskSpace | undefined) => void): void;
 }
 
 /** Reads a whole file. @throws DiskError */

@@ -34,9 +34,7 @@ export async function startMemberOrProxy(
   logger: Logger,
   onFatal: OnFatal,
 ): Promise<Service> {
-  const { proxy, ...member } = config;
-  const { dataDir, discovery } = config;
-  if (proxy === undefined) return startMember(member, logger, onFatal);
+  const { dataDir, discovery, proxy } = config;
   const startProxy = async (): Promise<Service> =>
     (await import('./v2-proxy.ts')).startV2Proxy(config, proxy, logger);
   const wasProxy = existsSync(join(dataDir, 'proxy'));
@@ -47,7 +45,7 @@ export async function startMemberOrProxy(
     logger.warn('ignored --proxy because the data directory belongs to a member', { 'data-dir': dataDir });
   }
   try {
-    return await startMember(member, logger, onFatal);
+    return await startMember({ ...config, proxy: { ...proxy, mode: 'off' } }, logger, onFatal);
   } catch (error) {
     const fallsBack = discovery.kind === 'v2' && discovery.fallback === 'proxy';
     if (!fallsBack || !isClusterFull(error) || hasWal(config)) throw error;

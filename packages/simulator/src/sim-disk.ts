@@ -332,6 +332,7 @@ export class SimDisk implements Disk {
     this.#locked.add(directory);
     const life = this.#life;
     return {
+      addSegment() {},
       release: () => {
         if (life === this.#life) this.#locked.delete(directory);
       },

@@ -1,5 +1,7 @@
 // An in-memory disk that never fails. A file's trailing zeros take no memory, so preallocated space is free.
+
 import { type Disk, type DiskCallback, DiskError, type DiskFile, type DiskOpenMode } from '@quorate/base';
+import { threadlessDisk, threadlessFile } from '@quorate/base/testing';
 
 const SMALLEST_FILE_BYTES = 512;
 
@@ -77,6 +79,11 @@ export class MemoryDisk implements Disk {
     for (const end of waiting) end();
   }
 
+  readonly #defer = (callback: () => void): void => this.#later(callback);
+  readonly openAsync = threadlessDisk(this.#defer).openAsync;
+  readonly renameAsync = threadlessDisk(this.#defer).renameAsync;
+  readonly spaceAsync = threadlessDisk(this.#defer).spaceAsync;
+
   open(path: string, mode: DiskOpenMode): DiskFile {
     if (mode === 'createNew' && this.#files.has(path)) throw new DiskError('EEXIST', 'open', path);
     if (mode === 'replace' || mode === 'createNew') this.put(path, Buffer.alloc(0));
@@ -84,6 +91,7 @@ export class MemoryDisk implements Disk {
     const write = (from: Uint8Array, start: number, length: number, position: number): void =>
       content.write(from.subarray(start, start + length), position);
     return {
+      ...threadlessFile(this.#defer),
       path,
       read: (into, start, length, position) => content.read(into, start, length, position),
       write,
@@ -160,7 +168,7 @@ export class MemoryDisk implements Disk {
   }
 
   lockDirectory() {
-    return { release: () => undefined };
+    return { release: () => undefined, addSegment: () => undefined };
   }
 
   space() {

@@ -17,13 +17,8 @@ import {
   TxnRequest,
   V2Request,
 } from '@quorate/proto';
-import {
-  type ApplyResult,
-  createMember,
-  type Member,
-  type RaftOp,
-  silentLogger,
-} from '@quorate/server/internal';
+import { type ApplyResult, type Member, type RaftOp, silentLogger } from '@quorate/server/internal';
+import { startBareMember } from '@quorate/server/testing';
 import { MemoryBackend } from '@quorate/storage';
 import { startMember, temporaryDirectory } from '../harness/process.ts';
 import { GO_ETCD, GO_ETCDCTL, missing } from '../harness/tools.ts';
@@ -45,14 +40,8 @@ function request(member: Member, given: RaftOp): Promise<ApplyResult> {
 }
 
 async function startOurs(dataDir: string): Promise<Member> {
-  const member = await createMember({
+  const member = await startBareMember({
     dataDir,
-    name: 'default',
-    peerURLs: ['http://localhost:2380'],
-    clientURLs: ['http://localhost:2379'],
-    initialCluster: 'default=http://localhost:2380',
-    initialClusterToken: 'etcd-cluster',
-    initialClusterState: 'new',
     clusterVersionLimit: '3.4',
     clock: systemClock,
     random: systemRandom,

@@ -14,13 +14,8 @@ import {
   TxnRequest,
   V2Request,
 } from '@quorate/proto';
-import {
-  type ApplyResult,
-  createMember,
-  type Member,
-  type RaftOp,
-  silentLogger,
-} from '@quorate/server/internal';
+import { type ApplyResult, type Member, type RaftOp, silentLogger } from '@quorate/server/internal';
+import { startBareMember } from '@quorate/server/testing';
 import { SimCrash, SimDisk, type SimLoss } from '@quorate/simulator';
 import { MemoryBackend } from '@quorate/storage';
 
@@ -83,14 +78,8 @@ interface World {
 }
 
 function start(world: World): Promise<Member> {
-  return createMember({
+  return startBareMember({
     dataDir: '/data',
-    name: 'default',
-    peerURLs: ['http://localhost:2380'],
-    clientURLs: ['http://localhost:2379'],
-    initialCluster: 'default=http://localhost:2380',
-    initialClusterToken: 'etcd-cluster',
-    initialClusterState: 'new',
     snapshotCount: 9,
     snapshotCatchupEntries: 3,
     maxWals: 2,

@@ -8,4 +8,5 @@ export { needsUnix } from './needs-unix.ts';
 export { Relay } from './relay.ts';
 export { combinations, sequences, subsets } from './small-cases.ts';
 export { testDirectory } from './test-directory.ts';
+export { threadlessDisk, threadlessFile } from './threadless.ts';
 export { eventually, until } from './until.ts';

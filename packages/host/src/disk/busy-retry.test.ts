@@ -13,7 +13,7 @@ const OPERATIONS: (() => Promise<void>)[] = [
   async () => nodeDisk.rename('a', 'b'),
   async () => nodeDisk.remove('a'),
   async () => nodeDisk.removeTree('a'),
-  () => promised((done) => nodeDisk.renameAsync?.('a', 'b', done)),
+  () => promised((done) => nodeDisk.renameAsync('a', 'b', done)),
   () => promised((done) => nodeDisk.removeAsync('a', done)),
   () => rename('a', 'b'),
   () => rm('a'),

@@ -1,43 +1,33 @@
-// Outside Linux, Quorate 0.1 (and 0.2 on Windows) locks a directory only with a file that holds its process id. A crash
-// leaves the file behind, and the id may then belong to any program.
+// The lock on a Windows folder that ignores share modes: a file that holds the process ID. A crash leaves the file behind, and the ID
+// may then belong to any program.
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
-import { type DiskLock, lockedError } from '@quorate/base';
+import { lockedError } from '@quorate/base';
 import { rmSync } from './busy-retry.ts';
 import { realPath } from './real-path.ts';
 
-/**
- * A second line in the file, which older releases ignore. It means that the writer also holds a kernel lock, which shows whether
- * the writer is alive.
- */
-const KERNEL_LOCK_MARK = 'kernel-lock';
 const MAX_ATTEMPTS = 3;
 
 const heldHere = new Set<string>();
 
-/** @throws DiskError ELOCKED, or a system error */
-export function lockPidFile(directory: string, { hasKernelLock }: { hasKernelLock: boolean }): DiskLock {
+/** @returns the function that releases it. @throws DiskError ELOCKED, or a system error */
+export function lockPidFile(directory: string): () => void {
   const path = `${realPath(directory)}/.lock`;
-  const content = `${process.pid}\n${hasKernelLock ? `${KERNEL_LOCK_MARK}\n` : ''}`;
   for (let attempt = 1; ; attempt++) {
     try {
-      fs.writeFileSync(path, content, { flag: 'wx', mode: 0o600 });
+      fs.writeFileSync(path, `${process.pid}\n`, { flag: 'wx', mode: 0o600 });
       break;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST' || attempt === MAX_ATTEMPTS) throw error;
-      const found = fs.readFileSync(path, 'latin1');
-      const owner = Number.parseInt(found, 10);
-      const isStale = hasKernelLock && found.includes(KERNEL_LOCK_MARK);
-      if (!isStale && (owner === process.pid ? heldHere.has(path) : mayBeQuorate(owner)))
+      const owner = Number.parseInt(fs.readFileSync(path, 'latin1'), 10);
+      if (owner === process.pid ? heldHere.has(path) : mayBeQuorate(owner))
         throw lockedError(directory, `process ${owner}, according to ${path}`);
       rmSync(path, { force: true });
     }
   }
   heldHere.add(path);
-  return {
-    release: () => {
-      if (heldHere.delete(path)) rmSync(path, { force: true });
-    },
+  return () => {
+    if (heldHere.delete(path)) rmSync(path, { force: true });
   };
 }
 
@@ -49,13 +39,7 @@ function mayBeQuorate(pid: number): boolean {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EPERM') return false;
   }
-  const name =
-    outputOf('ps', ['-o', 'comm=', '-p', `${pid}`]) ??
-    outputOf('tasklist', ['/fi', `PID eq ${pid}`, '/fo', 'csv', '/nh']);
-  return name === undefined || /node|MainThread|etcd|electron/i.test(name);
-}
-
-function outputOf(program: string, args: readonly string[]): string | undefined {
-  const { status, stdout } = spawnSync(program, args, { encoding: 'utf8', windowsHide: true });
-  return status === 0 ? stdout : undefined;
+  const args = ['/fi', `PID eq ${pid}`, '/fo', 'csv', '/nh'];
+  const { status, stdout } = spawnSync('tasklist', args, { encoding: 'utf8', windowsHide: true });
+  return status !== 0 || /node|etcd|electron/i.test(stdout);
 }

@@ -22,12 +22,12 @@ export function lockWindowsDirectory(directory: string): DiskLock {
   const path = `${directory}/.lock-exclusive`;
   const descriptor = openExclusively(path);
   if (descriptor === undefined) throw lockedError(directory, 'a Quorate member or tool');
-  let pidFile: DiskLock | undefined;
+  let releasePidFile: (() => void) | undefined;
   let isHeld = true;
   const release = (): void => {
     if (!isHeld) return;
     isHeld = false;
-    pidFile?.release();
+    releasePidFile?.();
     fs.closeSync(descriptor);
     try {
       rmSync(path);
@@ -38,11 +38,14 @@ export function lockWindowsDirectory(directory: string): DiskLock {
   try {
     // Some shared folders ignore share modes. In that case, the PID file provides the lock.
     const second = openExclusively(path);
-    if (second !== undefined) fs.closeSync(second);
-    pidFile = lockPidFile(directory, { hasKernelLock: second === undefined });
+    if (second !== undefined) {
+      fs.closeSync(second);
+      releasePidFile = lockPidFile(directory);
+    }
   } catch (error) {
     release();
     throw error;
   }
-  return { release };
+  // The one file covers every segment.
+  return { release, addSegment() {} };
 }

@@ -6,8 +6,6 @@ import * as fs from 'node:fs';
 import { basename } from 'node:path';
 import { DiskError, type DiskLock, lockedError } from '@quorate/base';
 import { tryFlock, trySegmentLock } from '../native/file-lock.ts';
-import { lockAgainstLegacy } from './disk-lock-legacy.ts';
-import { lockPidFile } from './disk-lock-pid-file.ts';
 import { lockWindowsDirectory } from './disk-lock-windows.ts';
 
 /**
@@ -21,7 +19,6 @@ export function lockNodeDirectory(directory: string): DiskLock {
   if (process.platform === 'win32') return lockWindowsDirectory(directory);
   const descriptor = fs.openSync(directory, 'r');
   const segments: number[] = [];
-  let legacy: DiskLock | undefined;
   let isHeld = true;
   const addSegment = (path: string): void => {
     segments.push(lockSegment(directory, path));
@@ -30,20 +27,14 @@ export function lockNodeDirectory(directory: string): DiskLock {
   const release = (): void => {
     if (!isHeld) return;
     isHeld = false;
-    legacy?.release();
     for (const open of [...segments, descriptor]) fs.closeSync(open);
   };
   try {
     // Go on if the directory cannot be locked, as on some network file systems. The segment locks must succeed, and suffice
     // there.
-    const result = tryFlock(descriptor);
-    if (result === 'busy') throw lockedError(directory, 'a Quorate member or tool');
+    if (tryFlock(descriptor) === 'busy') throw lockedError(directory, 'a Quorate member or tool');
     const names = fs.readdirSync(directory).filter((name) => name.endsWith('.wal'));
     for (const name of names.sort().slice(-LOCKED_SEGMENTS)) addSegment(`${directory}/${name}`);
-    legacy =
-      process.platform === 'linux'
-        ? lockAgainstLegacy(directory)
-        : lockPidFile(directory, { hasKernelLock: result === 'locked' });
   } catch (error) {
     release();
     throw error;

@@ -61,7 +61,7 @@ test(
       'close',
     ]);
     assert.equal(await codeOf((done) => nodeDisk.syncDirectoryAsync(missing, done)), 'ENOENT');
-    assert.equal(await codeOf((done) => nodeDisk.openAsync?.(missing, 'read', done)), 'ENOENT');
+    assert.equal(await codeOf((done) => nodeDisk.openAsync(missing, 'read', done)), 'ENOENT');
   },
 );
 

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
-import { createServer } from 'node:net';
 import * as path from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { type DiskCallback, DiskError, makeDirectoryDurable, parentPath, readWholeFile } from '@quorate/base';
@@ -149,19 +148,3 @@ test(
     held.release();
   },
 );
-
-test('a directory held by Quorate 0.1 is refused', {
-  skip: process.platform !== 'linux' && 'Linux only',
-}, () => {
-  const { dev, ino } = fs.statSync(root, { bigint: true });
-  const name = `\0quorate-dir-${dev}-${ino}`;
-  for (const path of [name, name.padEnd(107, '\0'), at('.lock-4026531840')]) {
-    const owner = createServer().listen({ path, exclusive: true });
-    try {
-      assert.throws(() => nodeDisk.lockDirectory(root), /in use by another process \(Quorate 0\.1\)/);
-    } finally {
-      owner.close();
-    }
-    nodeDisk.lockDirectory(root).release();
-  }
-});

@@ -57,7 +57,7 @@ export function install(installation: Installation): string {
   }
   if (!keepsHistory) {
     const options = { disk, clock: systemClock, random: systemRandom, logger: silentLogger };
-    const history = openHistory({ options, paths }, { ...remains, founding: undefined });
+    const history = openHistory({ host: options, paths }, { ...remains, founding: undefined });
     if ((history.current?.id ?? '') === record.from)
       history.recover(rebuilt.members, leavesCluster ? lastVouchedFor(rebuilt) : undefined);
     if (leavesCluster) recordSurvivor(installation, history.current?.id ?? '', record.from);

@@ -11,7 +11,7 @@ import {
   type Survivor,
   silentLogger,
 } from '@quorate/server/internal';
-import { StoreView } from '@quorate/storage';
+import { LmdbBackend, StoreView } from '@quorate/storage';
 import type { StoppedMember } from '../stopped-member.ts';
 
 /**
@@ -46,6 +46,7 @@ export function recoverSurvivor(
     dataDir,
     walDir: member.walDirectory,
     bumpRevision,
+    openBackend: (directory, options) => new LmdbBackend({ ...options, directory }),
   });
 }
 

@@ -18,11 +18,7 @@ export type FlagKind =
 export type FlagStatus = 'works' | 'noop' | 'planned' | 'ignored';
 
 /** One flag. The type parameters carry the row's field name and value type to `flag-fields.ts`. */
-export interface FlagSpec<
-  Field extends string = string,
-  MemberField extends string = string,
-  Value = unknown,
-> {
+export interface FlagSpec<Field extends string = string, Value = unknown> {
   readonly name: string;
   readonly section: string;
   readonly kind: FlagKind;
@@ -36,16 +32,14 @@ export interface FlagSpec<
   readonly secret: boolean;
   /** The field of `ServerConfig` that receives the value. Flags that are checked together with others have none. */
   readonly field?: Field;
-  /** Like `field`, and also a field of `MemberOptions` and `MemberSettings`. */
-  readonly memberField?: MemberField;
   /** 0, or a negative integer, selects the default. */
   readonly zeroIsDefault?: boolean;
   /** Never set at run time; it only carries the type. */
   readonly valueType?: Value;
 }
 
-type Options<F extends string = never, M extends string = never> = Partial<
-  Pick<FlagSpec<F, M>, 'status' | 'aliases' | 'secret' | 'field' | 'memberField' | 'zeroIsDefault'>
+type Options<F extends string = never> = Partial<
+  Pick<FlagSpec<F>, 'status' | 'aliases' | 'secret' | 'field' | 'zeroIsDefault'>
 >;
 type Bounds = { readonly min?: number; readonly max?: number };
 
@@ -55,13 +49,13 @@ export const secret: Options = { secret: true };
 
 /** Builds the rows of one section. */
 export function section(title: string) {
-  const add = <F extends string, M extends string, Value>(
+  const add = <F extends string, Value>(
     name: string,
     kind: FlagKind,
     fallback: string,
     help: string,
-    options: Options<F, M>,
-  ): FlagSpec<F, M, Value> => ({
+    options: Options<F>,
+  ): FlagSpec<F, Value> => ({
     name,
     section: title,
     kind,
@@ -73,55 +67,55 @@ export function section(title: string) {
     ...options,
   });
   return {
-    text: <F extends string = never, M extends string = never>(
+    text: <F extends string = never>(
       name: string,
       fallback: string,
       help: string,
-      options: Options<F, M> = {},
-    ) => add<F, M, string>(name, { type: 'string' }, fallback, help, options),
-    bool: <F extends string = never, M extends string = never>(
+      options: Options<F> = {},
+    ) => add<F, string>(name, { type: 'string' }, fallback, help, options),
+    bool: <F extends string = never>(
       name: string,
       fallback: boolean,
       help: string,
-      options: Options<F, M> = {},
-    ) => add<F, M, boolean>(name, { type: 'bool' }, String(fallback), help, options),
-    int: <F extends string = never, M extends string = never>(
+      options: Options<F> = {},
+    ) => add<F, boolean>(name, { type: 'bool' }, String(fallback), help, options),
+    int: <F extends string = never>(
       name: string,
       fallback: number,
       help: string,
-      { min, max, ...options }: Options<F, M> & Bounds = {},
+      { min, max, ...options }: Options<F> & Bounds = {},
     ) => {
       const kind: FlagKind = {
         type: 'int',
         ...(min === undefined ? {} : { min }),
         ...(max === undefined ? {} : { max }),
       };
-      return add<F, M, number>(name, kind, String(fallback), help, options);
+      return add<F, number>(name, kind, String(fallback), help, options);
     },
-    duration: <F extends string = never, M extends string = never>(
+    duration: <F extends string = never>(
       name: string,
       fallback: string,
       help: string,
-      options: Options<F, M> = {},
-    ) => add<F, M, number>(name, { type: 'duration' }, fallback, help, options),
-    urls: <F extends string = never, M extends string = never>(
+      options: Options<F> = {},
+    ) => add<F, number>(name, { type: 'duration' }, fallback, help, options),
+    urls: <F extends string = never>(
       name: string,
       fallback: string,
       help: string,
-      options: Options<F, M> = {},
-    ) => add<F, M, readonly string[]>(name, { type: 'urls' }, fallback, help, options),
-    list: <F extends string = never, M extends string = never>(
+      options: Options<F> = {},
+    ) => add<F, readonly string[]>(name, { type: 'urls' }, fallback, help, options),
+    list: <F extends string = never>(
       name: string,
       fallback: string,
       help: string,
-      options: Options<F, M> = {},
-    ) => add<F, M, readonly string[]>(name, { type: 'list' }, fallback, help, options),
-    choice: <F extends string = never, M extends string = never>(
+      options: Options<F> = {},
+    ) => add<F, readonly string[]>(name, { type: 'list' }, fallback, help, options),
+    choice: <F extends string = never>(
       name: string,
       choices: readonly string[],
       fallback: string,
       help: string,
-      options: Options<F, M> = {},
-    ) => add<F, M, string>(name, { type: 'choice', choices }, fallback, help, options),
+      options: Options<F> = {},
+    ) => add<F, string>(name, { type: 'choice', choices }, fallback, help, options),
   };
 }

@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { needsUnix } from '@quorate/base/testing';
 import { flagTable } from './flag-table.ts';
+import type { ServerConfig } from './index.ts';
 import { loadCommand } from './load.ts';
-import { type PinnedConfig, peerRoutesOf, pinPaths } from './pinned-paths.ts';
+import { peerRoutesOf, pinPaths } from './pinned-paths.ts';
 
-function pinned(flags: readonly string[], directory = '/app'): PinnedConfig {
+function pinned(flags: readonly string[], directory = '/app'): ServerConfig {
   const command = loadCommand(flags, {});
   assert.ok(command.kind === 'serve');
   return pinPaths(command.config, directory);

@@ -4,15 +4,10 @@ import { pinPath, pinSocketPath } from '@quorate/host';
 import type { ServerConfig } from './server-config.ts';
 import type { ListenUrl } from './url-settings.ts';
 
-export interface PinnedConfig extends ServerConfig {
-  /** The working directory at startup, as its own path or as a path through a descriptor. */
-  readonly pinnedTo?: string;
-}
-
 /** The names of the fields that hold a path. The test compares them with the flags. */
 const PATH_FIELD = /(File|Dir|^directory|^path)$/;
 
-export function pinPaths(config: PinnedConfig, directory: string | undefined): PinnedConfig {
+export function pinPaths(config: ServerConfig, directory: string | undefined): ServerConfig {
   if (directory === undefined || config.pinnedTo !== undefined) return config;
   const files = <T extends object>(settings: T): T => {
     const paths = Object.entries(settings).filter(
@@ -56,6 +51,6 @@ export function pinUrl(directory: string | undefined, url: string): string {
 }
 
 /** The URL to dial in place of a peer's advertised URL. */
-export function peerRoutesOf({ peerRoutes, pinnedTo }: PinnedConfig): { get(url: string): string } {
+export function peerRoutesOf({ peerRoutes, pinnedTo }: ServerConfig): { get(url: string): string } {
   return { get: (url) => pinUrl(pinnedTo, peerRoutes?.get(url) ?? url) };
 }

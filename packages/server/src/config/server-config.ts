@@ -19,7 +19,7 @@ import {
   tracingSettings,
 } from './observer-settings.ts';
 import { type ProxySettings, proxySettings } from './proxy-settings.ts';
-import { refusePlanned, type Settings, SettingsError } from './settings.ts';
+import { refusePlanned, Settings, SettingsError } from './settings.ts';
 import { sharedFlags } from './shared-flags.ts';
 import { requireCertificate, type TlsFiles, tlsFiles } from './tls-settings.ts';
 import {
@@ -41,32 +41,30 @@ export type AutoCompaction =
   | { readonly mode: 'periodic'; readonly retentionMs: number }
   | { readonly mode: 'revision'; readonly retention: number };
 
-/**
- * The configuration of a server. Durations in ms, sizes in bytes. Fields that flag rows add are optional, because programs
- * build this object too; `withFlagDefaults` fills them in.
- */
-export interface ServerConfig extends Partial<FlagFields> {
-  readonly name: string;
-  readonly dataDir: string;
-  /** Dedicated log directory; empty means inside the data directory. */
-  readonly walDir: string;
-  readonly snapshotCount: number;
-  readonly snapshotCatchupEntries: number;
-  readonly heartbeatIntervalMs: number;
-  readonly electionTimeoutMs: number;
-  readonly initialElectionTickAdvance: boolean;
-  /** The timeouts after which a stream between members counts as broken. */
-  readonly raftReadTimeoutMs: number;
-  readonly raftWriteTimeoutMs: number;
-  /** Source address of connections to peers; by default the kernel chooses. */
-  readonly memberLocalAddress?: string | undefined;
-  readonly preVote: boolean;
-  /** For embedders: the URL to dial in place of a peer's advertised URL. */
-  readonly peerRoutes?: ReadonlyMap<string, string>;
-  /** For embedders: false suppresses the start-up banner on a terminal. */
-  readonly showBanner?: boolean;
+/** What the process adds to the flags. */
+interface ProcessSettings {
+  /** What --self-heal has decided for one start. */
+  readonly origin?: MemberOrigin | undefined;
   /** Called before the data directory is opened: at the start, and again after a snapshot has been received. */
   readonly beforeMemberStarts?: (() => void) | undefined;
+  /** False suppresses the start-up banner on a terminal. */
+  readonly showBanner?: boolean;
+  /** The URL to dial in place of a peer's advertised URL. */
+  readonly peerRoutes?: ReadonlyMap<string, string>;
+  /** The working directory at startup, as its own path or as a path through a descriptor. */
+  readonly pinnedTo?: string;
+  /** The advertised peer URL has a port that was picked in place of 0, so it differs at each start. */
+  readonly isPeerPortPicked?: boolean;
+  /** The store's commits are not flushed, so a machine crash can corrupt it. Only for members whose data is thrown away. */
+  readonly unsafeNoStoreSync?: boolean;
+}
+
+/** A member's whole configuration, with every default applied. Durations are in ms, and sizes in bytes. */
+export interface ServerConfig extends FlagFields, ProcessSettings {
+  readonly name: string;
+  readonly dataDir: string;
+  /** Source address of connections to peers; by default the kernel chooses. */
+  readonly memberLocalAddress: string | undefined;
   readonly listenPeerUrls: readonly ListenUrl[];
   readonly listenClientUrls: readonly ListenUrl[];
   readonly listenClientHttpUrls: readonly ListenUrl[];
@@ -76,56 +74,21 @@ export interface ServerConfig extends Partial<FlagFields> {
   /** Empty with discovery. */
   readonly initialCluster: string;
   readonly initialClusterState: 'new' | 'existing';
-  readonly initialClusterToken: string;
   readonly discovery: DiscoverySettings;
-  readonly join?: JoinSettings | undefined;
-  readonly selfHeal?: SelfHealSettings | undefined;
-  /** What --self-heal has decided for one start. */
-  readonly origin?: MemberOrigin | undefined;
+  readonly join: JoinSettings | undefined;
+  readonly selfHeal: SelfHealSettings | undefined;
   /** Used by the `etcd` command; `startServer` starts only members. */
-  readonly proxy?: ProxySettings;
-  readonly strictReconfigCheck: boolean;
+  readonly proxy: ProxySettings;
   /** Highest cluster version to agree to (`3.4`); empty for none. */
   readonly clusterVersionLimit: string;
-  /** The interval between checks for a finished downgrade. */
-  readonly downgradeCheckMs: number;
-  readonly forceNewCluster: boolean;
-  readonly maxLearners: number;
-  readonly maxSnapshots: number;
-  readonly maxWals: number;
-  /** 0 means the default of 2 GiB, below 0 no quota. */
-  readonly quotaBackendBytes: number;
-  readonly quotaV2Bytes?: number;
-  readonly backendBatchIntervalMs: number;
-  readonly backendBatchLimit: number;
-  readonly maxTxnOps: number;
-  readonly maxRequestBytes: number;
-  readonly maxConcurrentStreams: number;
-  readonly grpcKeepaliveMinTimeMs: number;
-  readonly grpcKeepaliveIntervalMs: number;
-  readonly grpcKeepaliveTimeoutMs: number;
-  readonly enableGrpcGateway: boolean;
-  /** Default: true. */
-  readonly enableUi?: boolean;
-  readonly enableV2: boolean;
   /** `--enable-v2` was given, so v3 authentication leaves the v2 keys open, as in etcd. */
-  readonly hasOpenV2Keys?: boolean;
+  readonly hasOpenV2Keys: boolean;
   readonly autoCompaction: AutoCompaction;
   /** `--auto-compaction-mode=space`. No timed compactor runs then, so `autoCompaction` is off. */
-  readonly compactsForSpace?: boolean;
-  readonly compactionBatchLimit: number;
-  readonly compactionSleepIntervalMs: number;
+  readonly compactsForSpace: boolean;
   readonly watchProgressNotifyIntervalMs: number;
-  readonly warningApplyDurationMs: number;
-  readonly warningUnaryRequestDurationMs: number;
   readonly clientTls: TlsFiles;
   readonly peerTls: TlsFiles;
-  readonly tlsMinVersion: string;
-  readonly tlsMaxVersion: string;
-  readonly cipherSuites: readonly string[];
-  readonly selfSignedCertYears: number;
-  readonly cors: readonly string[];
-  readonly hostWhitelist: readonly string[];
   readonly metrics: 'basic' | 'extensive';
   readonly logLevel: string;
   readonly logOutputs: readonly string[];
@@ -133,28 +96,22 @@ export interface ServerConfig extends Partial<FlagFields> {
   readonly logFormat: 'json' | 'console' | undefined;
   /** Undefined: log files are not rotated. */
   readonly logRotation: RotationSettings | undefined;
-  readonly audit?: AuditSettings | undefined;
-  readonly tracing?: TracingSettings | undefined;
+  readonly audit: AuditSettings | undefined;
+  readonly tracing: TracingSettings | undefined;
   /** What `/debug/vars` shows of the flags that members have in common. */
-  readonly sharedFlags?: Readonly<Record<string, string>>;
-  readonly backup?: BackupSettings | undefined;
+  readonly sharedFlags: Readonly<Record<string, string>>;
+  readonly backup: BackupSettings | undefined;
   /** Undefined if nothing is archived. */
-  readonly archive?: ArchiveSettings | undefined;
+  readonly archive: ArchiveSettings | undefined;
   /** `--witness-url`; undefined if there is no witness. */
-  readonly witnessUrl?: string | undefined;
-  readonly auth?: AuthSettings;
-  readonly unsafeNoFsync: boolean;
+  readonly witnessUrl: string | undefined;
+  readonly auth: AuthSettings;
   readonly initialCorruptCheck: boolean;
-  /** 0: members' data is not compared while they run. */
-  readonly corruptCheckTimeMs: number;
-  /** Default true. */
-  readonly leaseCheckpoints?: boolean;
+  readonly leaseCheckpoints: boolean;
   /** Whether compaction hashes are computed and compared, and how often. */
   readonly compactHashCheck: boolean;
   readonly compactHashCheckTimeMs: number;
-  /** A member whose data differs from the majority's rejects reads and resyncs. */
-  readonly refillCorruptMember: boolean;
-  readonly bootstrapDefragThresholdBytes?: number;
+  readonly bootstrapDefragThresholdBytes: number;
 }
 
 const MIN_PROGRESS_INTERVAL_MS = 100;
@@ -274,9 +231,8 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     logFormat: settings.names().length > 0 ? (settings.text('log-format') as 'json' | 'console') : undefined,
     backup: backupSettings(settings),
     archive: archiveSettings(settings),
-    ...(settings.text('witness-url') !== '' && {
-      witnessUrl: parseWitnessUrl(settings.text('witness-url')).url,
-    }),
+    witnessUrl:
+      settings.text('witness-url') === '' ? undefined : parseWitnessUrl(settings.text('witness-url')).url,
     auth: authSettings(settings),
     logRotation: logRotation(settings),
     audit: auditSettings(settings),
@@ -290,6 +246,11 @@ export function makeServerConfig(settings: Settings): ServerConfig {
     bootstrapDefragThresholdBytes: settings.int('bootstrap-defrag-threshold-megabytes') * 2 ** 20,
     sharedFlags: sharedFlags(settings),
   };
+}
+
+/** The configuration of a member without any flag. */
+export function defaultConfig(): ServerConfig {
+  return makeServerConfig(new Settings());
 }
 
 /** `--initial-cluster`, or empty. As in Go etcd, its default value is ignored if `--name` is changed. */

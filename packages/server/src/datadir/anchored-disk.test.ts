@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type Disk, type DiskCallback, systemClock } from '@quorate/base';
+import { type DiskCallback, systemClock } from '@quorate/base';
 import { combinations, needsUnix, testDirectory, until } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { EntryType, SnapshotMetadata } from '@quorate/proto';
@@ -67,7 +67,7 @@ for (const { job, mounted } of combinations({
         if (step === 'start') mount('empty');
         else {
           // After the check that precedes the operation.
-          const real = nodeDisk as Required<Disk>;
+          const real = nodeDisk;
           const late = (...args: unknown[]): void => {
             mock.restore();
             mount('empty');
@@ -112,7 +112,7 @@ test(
   needsUnix('symbolic links'),
   async (t) => {
     const { wal, work, mount } = setUp(t, 'data');
-    const real = nodeDisk as Required<Disk>;
+    const real = nodeDisk;
     const { mock } = t.mock.method(real, 'renameAsync', (from: string, to: string, done: DiskCallback) => {
       mock.restore();
       mount('empty');

@@ -19,7 +19,7 @@ import { isGone, Wal } from '@quorate/storage';
 import { type DataPaths, hasStore } from './data-dir.ts';
 
 /** Every method of the real disk. */
-const real = nodeDisk as Required<Disk>;
+const real = nodeDisk;
 
 /** A path, and the inode that it must lead to. The member holds that open, so its number is stable. */
 interface Anchor {
@@ -93,7 +93,7 @@ export class AnchoredDisk implements Disk {
   readonly removeTree: Disk['removeTree'] = (path) => real.removeTree(this.#checked(path));
   readonly syncDirectory: Disk['syncDirectory'] = (path) => real.syncDirectory(this.#checked(path));
   readonly space: Disk['space'] = (path) => real.space(path);
-  readonly spaceAsync: Required<Disk>['spaceAsync'] = (path, done) => real.spaceAsync(path, done);
+  readonly spaceAsync: Disk['spaceAsync'] = (path, done) => real.spaceAsync(path, done);
 
   readonly #paths: DataPaths;
   readonly #snapDir: string;
@@ -245,8 +245,8 @@ export class AnchoredDisk implements Disk {
     return {
       release: () => lock.release(),
       addSegment: (segment) => {
-        if (this.#anchors === undefined) lock.addSegment?.(segment);
-        else this.#lockSegment = () => lock.addSegment?.(segment);
+        if (this.#anchors === undefined) lock.addSegment(segment);
+        else this.#lockSegment = () => lock.addSegment(segment);
       },
     };
   }

@@ -91,7 +91,7 @@ export function makeDataDirs(disk: Disk, paths: DataPaths): void {
 export function lockDataDir(disk: Disk, paths: DataPaths): DiskLock {
   makeDataDirs(disk, paths);
   try {
-    // Go etcd and Quorate 0.1 lock only the WAL.
+    // Go etcd locks only the WAL.
     if (disk.stat(paths.walDir) !== undefined) disk.lockDirectory(paths.walDir).release();
     return disk.lockDirectory(paths.snapDir);
   } catch (cause) {

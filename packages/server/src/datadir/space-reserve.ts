@@ -45,17 +45,9 @@ export class SpaceReserve {
     return this.#disk.space(this.directory);
   }
 
-  /** `done` runs at once if the disk cannot measure in the background. Not every file system reports its space. */
+  /** Not every file system reports its space. */
   measureAsync(done: (space: DiskSpace | undefined) => void): void {
-    if (this.#disk.spaceAsync !== undefined) {
-      this.#disk.spaceAsync(this.directory, done);
-      return;
-    }
-    let space: DiskSpace | undefined;
-    ignoreDiskError(() => {
-      space = this.measure();
-    });
-    done(space);
+    this.#disk.spaceAsync(this.directory, done);
   }
 
   sizeFor(space: DiskSpace): number {

@@ -24,7 +24,7 @@ test(
     const probe = nodeDisk.open(join(directory, 'probe'), 'replace');
     const write = { bytes: Buffer.alloc(1), position: 0, sync: false };
     while (
-      await new Promise((resolve) => probe.writeWithin?.(write, 1000, () => resolve(true)) && resolve(false))
+      await new Promise((resolve) => probe.writeWithin(write, 1000, () => resolve(true)) && resolve(false))
     );
     probe.close();
     const freePool = fillThreadPool(directory);

@@ -1,20 +1,22 @@
 // Lets an embedded member's relative paths follow the working directory when it is renamed. The paths go through a descriptor of
 // that directory, so logs and errors replace the descriptor's path with the directory's name.
+
 import { isDeepStrictEqual } from 'node:util';
 import { isError } from '@quorate/base';
 import { holdDirectory, namedPath, withNamedPaths } from '@quorate/host';
-import { type PinnedConfig, pinPaths } from '../config/pinned-paths.ts';
+import type { ServerConfig } from '../config/index.ts';
+import { pinPaths } from '../config/pinned-paths.ts';
 import type { LogFields } from '../contracts/logger.ts';
 import type { Logger } from '../logging/logger.ts';
 
 export interface HeldPaths {
-  readonly config: PinnedConfig;
+  readonly config: ServerConfig;
   /** Call this when the member has stopped. */
   release(): void;
 }
 
 /** Pins the relative paths of a configuration to a directory, unless they are pinned already. */
-export function holdPaths(config: PinnedConfig, directory: string | undefined): HeldPaths {
+export function holdPaths(config: ServerConfig, directory: string | undefined): HeldPaths {
   let held = directory !== undefined && hasRelativePath(config) ? holdDirectory(directory) : undefined;
   return {
     config: pinPaths(config, held?.path ?? directory),
@@ -25,8 +27,8 @@ export function holdPaths(config: PinnedConfig, directory: string | undefined): 
   };
 }
 
-function hasRelativePath(config: PinnedConfig): boolean {
-  const pinnedTo = (directory: string): PinnedConfig => ({ ...pinPaths(config, directory), pinnedTo: '' });
+function hasRelativePath(config: ServerConfig): boolean {
+  const pinnedTo = (directory: string): ServerConfig => ({ ...pinPaths(config, directory), pinnedTo: '' });
   return !isDeepStrictEqual(pinnedTo('/one'), pinnedTo('/other'));
 }
 
@@ -47,7 +49,7 @@ export function namePathsIn<Thrown>(thrown: Thrown): Thrown {
 /**
  * Wraps the logger to replace descriptor paths with directory names. Returns it unchanged if the configuration has no such path.
  */
-export function loggerWithNames(logger: Logger, { pinnedTo = '' }: PinnedConfig): Logger {
+export function loggerWithNames(logger: Logger, { pinnedTo = '' }: ServerConfig): Logger {
   return namedPath(pinnedTo) === pinnedTo ? logger : namingPaths(logger);
 }
 

@@ -4,9 +4,9 @@ import { type ClientOptions, type ClientTlsOptions, EtcdClient } from '@quorate/
 import { namedPath } from '@quorate/host';
 import { connectGrpc } from '@quorate/wire';
 import type { ServerConfig } from '../config/index.ts';
-import { type PinnedConfig, pinUrl } from '../config/pinned-paths.ts';
+import { pinUrl } from '../config/pinned-paths.ts';
 
-export function memberClient(config: PinnedConfig, options: Partial<ClientOptions> = {}): EtcdClient {
+export function memberClient(config: ServerConfig, options: Partial<ClientOptions> = {}): EtcdClient {
   return new EtcdClient({
     ...routesOf(config),
     noSpaceAdvice: noSpaceAdvice(config),
@@ -22,7 +22,7 @@ export function memberClient(config: PinnedConfig, options: Partial<ClientOption
 function routesOf({
   advertiseClientUrls,
   pinnedTo,
-}: PinnedConfig): Pick<ClientOptions, 'endpoints' | 'dial'> {
+}: ServerConfig): Pick<ClientOptions, 'endpoints' | 'dial'> {
   const directory = pinnedTo && namedPath(pinnedTo);
   const pathOf = (url: string): string => url.replace(/^unixs?:(\/\/)?/, '');
   const heldPaths = new Map(

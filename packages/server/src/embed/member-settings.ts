@@ -6,8 +6,8 @@ import { type AddressInfo, createServer, type Server } from 'node:net';
 import { joinHostPort, nearestName } from '@quorate/base';
 import type { ClientOptions } from '@quorate/client';
 import { defaultHost } from '../config/default-host.ts';
-import type { EmbeddedConfig } from '../config/embedded-config.ts';
 import { splitList } from '../config/flag-values.ts';
+import type { ServerConfig } from '../config/index.ts';
 import { loadCommand, SettingsError } from '../config/index.ts';
 import { parsePrefixQuotas } from '../config/prefix-quota.ts';
 import type { Logger } from '../contracts/logger.ts';
@@ -74,7 +74,7 @@ export interface StartOptions {
 const COMMAND_FLAG = /^(config-file|log-.*|enable-log-rotation|debug)$/;
 
 export interface ResolvedSettings {
-  readonly config: EmbeddedConfig;
+  readonly config: ServerConfig;
   readonly warnings: readonly string[];
   /** The ports chosen in place of 0. They are free, but not reserved. */
   readonly pickedPorts: readonly number[];

@@ -35,7 +35,7 @@ export async function startServer(
         '(esbuild: --external:quorate; webpack: externals; Next.js: serverExternalPackages)',
     );
   }
-  if ((config.proxy?.mode ?? 'off') !== 'off') {
+  if (config.proxy.mode !== 'off') {
     throw new FatalError('an embedded server cannot be a v2 proxy; remove --proxy or run the etcd command');
   }
   const hold = threadOwner() === 'command' ? undefined : holdSyncThreads();

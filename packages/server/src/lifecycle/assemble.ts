@@ -3,7 +3,7 @@
 import { type FatalError, systemClock, systemRandom } from '@quorate/base';
 import { exemptFromWatchdog, nodeDisk } from '@quorate/host';
 import { createMetrics } from '../api/ops/metrics.ts';
-import { type ServerConfig, withFlagDefaults } from '../config/index.ts';
+import type { ServerConfig } from '../config/index.ts';
 import { dataPaths } from '../datadir/data-dir.ts';
 import { identifyDirectory } from '../datadir/directory-identity.ts';
 import type { Logger } from '../logging/logger.ts';
@@ -83,7 +83,7 @@ function createHost(
       // After a restore, the other members are those that --initial-cluster has just named.
       const parts = {
         ...shared,
-        config: withFlagDefaults({ ...config, ...settings, forceNewCluster: forceNewCluster && !isRestored }),
+        config: { ...config, ...settings, forceNewCluster: forceNewCluster && !isRestored },
       };
       const instance = await exemptFromWatchdog(() => RunningInstance.open(parts, events, replaced));
       if (forceNewCluster) recordForce(nodeDisk, paths, shared.logger);

@@ -61,11 +61,11 @@ test('a left-in --force-new-cluster removes no running member, and no quorum tha
     open: (...args: Parameters<Disk['open']>) => Object.assign(nodeDisk.open(...args), { dataSync() {} }),
   });
   const clock = { setTimer: (_: number, done: () => void) => done() };
-  const settings = { forceNewCluster: true, selfHeal: true };
+  const settings = { forceNewCluster: true, selfHeal: true, origin: {} };
   // Each case writes files, so only one order of the peers is tried.
   const sorted = peerLists.filter((peers) => String(peers) === String(peers.toSorted()));
   for (const { states, members, inquirer, count } of sorted.map(clusterOf)) {
-    const startup = { options: { disk, clock, inquirer, origin: {} }, settings, paths } as unknown as Startup;
+    const startup = { host: { disk, clock, inquirer }, settings, paths } as unknown as Startup;
     const check = (): Promise<void> =>
       checkForceIsNew(startup, { memberId: 0n, clusterId: 1n } as OpenedLog, members);
     // After a start without the flag, its next use is deliberate.

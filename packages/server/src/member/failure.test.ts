@@ -11,7 +11,8 @@ import { dataPaths } from '../datadir/data-dir.ts';
 import { encodeMember } from '../state/membership/cluster-member.ts';
 import { parseInitialCluster } from '../state/membership/urls.ts';
 import type { Member } from './member.ts';
-import { noPeers, putOp, rangeOf, readBarrier, request, TestPlace, whenReady } from './testing/fixtures.ts';
+import { noPeers } from './testing/bare-member.ts';
+import { putOp, rangeOf, readBarrier, request, TestPlace, whenReady } from './testing/fixtures.ts';
 import { type Interference, interferingDisk } from './testing/interfering-disk.ts';
 import { TestClock } from './testing/test-clock.ts';
 import { ELECTION_MS, Trio } from './testing/trio.ts';
@@ -94,6 +95,8 @@ test('an entry that fails a start does not count as applied at the next start', 
   const member = await place.start({ backendBatchIntervalMs: 1_000_000 });
   await whenReady(member);
   await request(member, putOp('a', '1'));
+  // This write saves the commit index of the first, so the start applies that one.
+  await request(member, putOp('b', '1'));
   await place.crash(member);
   const again = new TestPlace({ directory: place.directory });
   again.backend = place.backend;

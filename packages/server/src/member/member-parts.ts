@@ -4,6 +4,7 @@ import type { Clock, FatalError, Random } from '@quorate/base';
 import type { ConfChange, Consensus, Entry } from '@quorate/raft';
 import type { Backend, MvccStore, Snapshotter, Wal } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
+import type { ServerConfig } from '../config/index.ts';
 import type { InternalErrors } from '../contracts/internal-errors.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { MemberObserver } from '../contracts/member-api.ts';
@@ -25,18 +26,17 @@ import type { DiskRoom } from './fitness/disk-room.ts';
 import type { LeaderContact } from './fitness/leader-contact.ts';
 import type { Digests } from './history/digests.ts';
 import type { OwnHistory } from './history/own-history.ts';
+import type { MemberHost, WitnessAccess } from './host.ts';
 import type { Lifecycle } from './lifecycle.ts';
-import type { MemberOptions, WitnessAccess } from './options.ts';
-import type { MemberSettings } from './settings.ts';
 import type { Counters, Statistics } from './statistics.ts';
 import type { V2Memory } from './upkeep/v2-memory.ts';
 
 export interface MemberParts {
-  readonly settings: MemberSettings;
+  readonly settings: ServerConfig;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  readonly observer: MemberObserver | undefined;
+  readonly observer: MemberObserver;
   readonly node: Consensus;
   readonly wal: Wal;
   readonly snapshotter: Snapshotter;
@@ -58,10 +58,10 @@ export interface MemberParts {
   readonly applier: Applier;
   readonly auth: AccessControl;
   readonly entryPasswords: EntryPasswords;
-  readonly createTransport: ((receiver: PeerReceiver) => PeerTransport) | undefined;
+  readonly createTransport: (receiver: PeerReceiver) => PeerTransport;
   readonly witnessAccess?: WitnessAccess | undefined;
-  readonly onApplied: MemberOptions['onApplied'];
-  readonly onReplaced: (() => void) | undefined;
+  readonly onApplied: MemberHost['onApplied'];
+  readonly onReplaced: () => void;
   readonly onFatal: (error: FatalError) => void;
   /** Position of the snapshot that was loaded; 0 without one. */
   readonly snapshotIndex: number;
@@ -85,7 +85,7 @@ export interface MemberContext extends MemberParts {
   readonly counters: Counters;
   readonly internalErrors: InternalErrors;
   readonly statistics: Statistics;
-  readonly transport: PeerTransport | undefined;
+  readonly transport: PeerTransport;
   readonly features: FeatureGate;
   /** Whether this is a learner in a Go etcd cluster. Such a learner never changes the cluster on its own initiative. */
   readonly isPassive: () => boolean;

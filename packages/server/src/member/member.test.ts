@@ -28,7 +28,7 @@ import type {
   V2Result,
 } from '../contracts/member-api.ts';
 import type { Member } from './member.ts';
-import type { MemberOptions } from './options.ts';
+import type { MemberOverrides } from './testing/bare-member.ts';
 import {
   deleteOp,
   putOp,
@@ -56,7 +56,7 @@ afterEach(() => {
   for (const place of places.splice(0)) place.remove();
 });
 
-async function running(place: TestPlace, overrides: Partial<MemberOptions> = {}): Promise<Member> {
+async function running(place: TestPlace, overrides: MemberOverrides = {}): Promise<Member> {
   const member = await place.start(overrides);
   await whenReady(member);
   while (member.membership.clusterVersion() === undefined)
@@ -261,22 +261,13 @@ test('a log whose key-value store is gone is refused', async () => {
   await assert.rejects(place.start(), /key-value store is missing/);
 });
 
-test('a key-value store of another log is refused', async () => {
-  const one = newPlace();
-  const other = newPlace();
-  const member = await running(one);
-  for (let at = 0; at < 30; at++) await request(member, putOp('k', 'v'));
-  await member.stop();
-  const second = await running(other);
-  await second.stop();
-  other.backend = one.backend;
-  await assert.rejects(other.start(), /has applied index 3\d, but the log ends at/);
-});
-
 test('names and URLs that do not fit the initial cluster are refused, and nothing is left behind', async () => {
   const place = newPlace();
   await assert.rejects(place.start({ name: 'other' }), /couldn't find local name "other"/);
-  await assert.rejects(place.start({ peerURLs: ['http://localhost:1'] }), /--initial-cluster has default=/);
+  await assert.rejects(
+    place.start({ initialAdvertisePeerUrls: ['http://localhost:1'] }),
+    /--initial-cluster has default=/,
+  );
   const member = await running(place);
   await member.stop();
 });

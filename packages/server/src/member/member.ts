@@ -38,6 +38,7 @@ import { BUSY_STORE_BYTES } from './limits.ts';
 import { Listeners } from './listeners.ts';
 import type { MemberParts } from './member-parts.ts';
 import { Replica } from './replica.ts';
+import { requestTimeoutMs } from './timeouts.ts';
 import { type Defragmentation, defragment, mayMergePages } from './upkeep/defragment.ts';
 
 export class Member implements MemberApi {
@@ -101,7 +102,7 @@ export class Member implements MemberApi {
     this.waits = replica.context.waits;
     this.writes = replica.queues.backlog;
     this.writeProgress = {
-      requestTimeoutMs: parts.settings.requestTimeoutMs,
+      requestTimeoutMs: requestTimeoutMs(parts.settings),
       inFlight: () => replica.queues.proposals.inFlight + replica.queues.backlog.admitted,
       isStoreBusy: () => this.backend.pendingBytes > BUSY_STORE_BYTES,
       onApplied: (listener) => replica.progressed.add(listener),
@@ -254,7 +255,7 @@ export class Member implements MemberApi {
   alarmsChanged(): void {
     const { alarms, settings } = this.#parts;
     this.#quarantined =
-      settings.quarantineWhenCorrupt && alarms.find(this.memberId, AlarmType.CORRUPT) !== undefined;
+      settings.refillCorruptMember && alarms.find(this.memberId, AlarmType.CORRUPT) !== undefined;
     this.#alarmListeners.notify();
   }
 
@@ -318,7 +319,7 @@ export class Member implements MemberApi {
   }
 
   runsGo(id: bigint): boolean {
-    return this.#replica.context.transport?.softwareOf(id)?.isOurs === false;
+    return this.#replica.context.transport.softwareOf(id)?.isOurs === false;
   }
 
   /** Proposes a checkpoint of the leases' remaining TTLs. */

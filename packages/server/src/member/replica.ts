@@ -130,10 +130,8 @@ export class Replica {
     this.context.room.start();
     this.#roster.start();
     this.queues.start();
-    for (const step of [() => this.log.driver.pump(), () => this.leading.elections.campaignIfAlone()]) {
-      if (this.context.settings.boundsSyncs) step();
-      else this.log.driver.startBlocking(step);
-    }
+    this.log.driver.pump();
+    this.leading.elections.campaignIfAlone();
     this.#scheduleTick();
     this.upkeep.housekeeping.start();
     this.historyWatch.tick(this.context.clock.nowMs());

@@ -28,7 +28,7 @@ export interface ShutdownOptions extends Pick<MemberContext, 'cluster' | 'settin
   readonly driver: LogDriver;
   readonly loop: ApplyLoop;
   readonly snapshots: SnapshotKeeper;
-  readonly transport: PeerTransport | undefined;
+  readonly transport: PeerTransport;
   readonly wal: Wal;
   readonly kv: MvccStore;
   readonly backend: Backend;
@@ -126,7 +126,7 @@ export class Shutdown {
   /** A Go member does not retry what it forwarded during the handover, so this member stays to pass that on to the new leader. */
   async #passOnProposals(): Promise<void> {
     const { cluster, transport, clock, settings } = this.#options;
-    if (!cluster.members().some(({ id }) => transport?.softwareOf(id)?.isOurs === false)) return;
+    if (!cluster.members().some(({ id }) => transport.softwareOf(id)?.isOurs === false)) return;
     await sleep(clock, settings.heartbeatIntervalMs);
   }
 
@@ -163,7 +163,7 @@ export class Shutdown {
     };
     // After a failure, close the WAL first: the backend may hang, and the next start needs the WAL's lock.
     if (failed) closeLog();
-    await transport?.stop();
+    await transport.stop();
     await snapshots.stop();
     await this.#options.history.settled();
     const witness = this.#options.witness();

@@ -72,8 +72,8 @@ const FOCUSED_MUTATIONS: readonly Mutation[] = [
   {
     name: 'acknowledge before fsync',
     file: 'storage/dist/wal/wal.js',
-    find: 'file.writeWithin?.(write, 0, ended)',
-    replace: 'file.writeWithin?.({ ...write, sync: false }, 0, ended)',
+    find: 'file.writeWithin(write, 0, ended)',
+    replace: 'file.writeWithin({ ...write, sync: false }, 0, ended)',
     profile: 'alone',
   },
   {

@@ -1,6 +1,6 @@
 // The flags of a process: the server's defaults, what the run has drawn, and what may change from one start to the next.
 import { assert } from '@quorate/base';
-import { loadCommand, type MemberOptions, type ServerConfig } from '@quorate/server/internal';
+import { loadCommand, type MemberSizes, type ServerConfig } from '@quorate/server/internal';
 import { Draw } from './draw.ts';
 import type { SimSettings } from './settings.ts';
 
@@ -10,13 +10,14 @@ const ARCHIVE = { url: 'file:///archive', retentionMs: 60_000, recipients: [] };
 
 export interface ProcessSettings {
   readonly config: ServerConfig;
-  readonly sizes: Pick<MemberOptions, 'deleteStepKeys' | 'walSegmentBytes' | 'leaseCheckpointIntervalMs'>;
+  readonly sizes: MemberSizes;
 }
 
 let defaults: ServerConfig | undefined;
 
 function loadDefaults(): ServerConfig {
-  const command = loadCommand(['--data-dir=/data', '--initial-cluster-token=simulation'], {});
+  // The v2 clients have no credentials, so their keys stay open beside v3 authentication.
+  const command = loadCommand(['--data-dir=/data', '--initial-cluster-token=simulation', '--enable-v2'], {});
   assert(command.kind === 'serve', 'the flags start a server');
   const { config } = command;
   return { ...config, showBanner: false, clientTls: { ...config.clientTls, clientCertAuth: true } };

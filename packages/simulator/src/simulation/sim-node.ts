@@ -23,7 +23,6 @@ import {
   type PeerReceiver,
   type PeerTransport,
   RunningInstance,
-  withFlagDefaults,
 } from '@quorate/server/internal';
 import {
   type Backend,
@@ -251,7 +250,7 @@ export class SimNode {
     const life = this.clock.life;
     const current = (): boolean => life === this.clock.life;
     const { config: flags, sizes } = processSettings(seed, settings, this.index, this.starts);
-    const config = withFlagDefaults<ServerConfig>({
+    const config: ServerConfig = {
       ...flags,
       witnessUrl: this.#world.witness?.urlFor(this),
       ...this.flags,
@@ -261,7 +260,7 @@ export class SimNode {
       initialCluster: joining === undefined ? initialCluster : joining(),
       initialClusterState: joining === undefined ? 'new' : 'existing',
       ...overrides,
-    });
+    };
     const metrics = createMetrics();
     metrics.memberObserver.applied = () => {
       if (current() && !this.disk.crashed) this.#world.applied(this);

@@ -294,7 +294,7 @@ export class LmdbBackend implements Backend {
   prepareRemovals(done: () => void): void {
     // The writer thread reads the pages of removed revisions, so check for its page faults here.
     if (this.layers.inFlight.some(({ removed }) => removed.size > 0)) this.pageCache.checkFaults();
-    nodeDisk.spaceAsync?.(this.directory, (space) => {
+    nodeDisk.spaceAsync(this.directory, (space) => {
       this.freeDiskBytes = space?.totalBytes ? space.freeBytes : Number.POSITIVE_INFINITY;
       done();
     });

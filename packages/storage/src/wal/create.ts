@@ -36,7 +36,7 @@ export function createLog(
     // Another process may have created one before the lock was taken.
     refuseExistingLog(disk, directory);
     file = disk.open(joinPath(directory, '0.tmp'), 'replace');
-    lock.addSegment?.(file.path);
+    lock.addSegment(file.path);
     reserveHead(file, options.segmentBytes ?? SEGMENT_BYTES);
     const writer = new RecordWriter(0);
     writer.crcRecord();

@@ -3,13 +3,16 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { type Disk, DiskError } from '@quorate/base';
-import { needsUnix, testDirectory } from '@quorate/base/testing';
+import { needsUnix, testDirectory, threadlessDisk } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { SegmentAllocator } from './segment-allocator.ts';
 
 /** Opens files at once, through `open`. */
 function promptDisk(): Disk {
-  return Object.create(nodeDisk, { openAsync: { value: undefined } });
+  return Object.assign(
+    Object.create(nodeDisk),
+    threadlessDisk((callback) => callback()),
+  );
 }
 
 test(

@@ -25,7 +25,7 @@ test(
     const file = nodeDisk.open(join(directory, 'probe'), 'replace');
     const write = { bytes: Buffer.alloc(1), position: 0, sync: false };
     while (
-      await new Promise((resolve) => file.writeWithin?.(write, 1000, () => resolve(true)) && resolve(false))
+      await new Promise((resolve) => file.writeWithin(write, 1000, () => resolve(true)) && resolve(false))
     );
     file.close();
 
@@ -39,7 +39,7 @@ test(
     for (let index = 1; index <= CUTS; index++) {
       const outcomes: unknown[] = [];
       for (const wal of wals) {
-        nodeDisk.spaceAsync?.(directory, (space) => outcomes.push(space !== undefined));
+        nodeDisk.spaceAsync(directory, (space) => outcomes.push(space !== undefined));
         wal.save(undefined, [Entry.create({ index, term: 1, data: Buffer.alloc(SEGMENT_BYTES, index) })]);
         wal.syncAsync((error) => outcomes.push(error ?? true));
       }

@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import type { TestContext } from 'node:test';
 import { test } from 'node:test';
 import { type Disk, DiskError, type DiskFile } from '@quorate/base';
-import { FakeClock, testDirectory } from '@quorate/base/testing';
+import { FakeClock, testDirectory, threadlessDisk } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { Entry } from '@quorate/proto';
 import { SLOW_SYNC_MS } from './limits.ts';
@@ -13,16 +13,14 @@ import { Wal, type WalCallback } from './wal.ts';
 
 const START = { index: 0, term: 0 };
 const SEGMENT_BYTES = 4096;
-type Kind = 'plain' | 'bounded write';
 
 /** Real files, whose writes take 1 ms and whose syncs take `syncMs` on a fake clock. */
-function setUp(t: TestContext, kind: Kind, more: Partial<WalOptions> = {}) {
+function setUp(t: TestContext, more: Partial<WalOptions> = {}) {
   const directory = testDirectory();
   const clock = new FakeClock({ defersAsTimers: true });
   const state = { syncMs: 5, failsWrites: false, unsyncedBytes: 0, openFiles: new Set<DiskFile>() };
   const disk: Disk = Object.assign(Object.create(nodeDisk), {
-    openAsync: undefined,
-    renameAsync: undefined,
+    ...threadlessDisk((callback) => clock.defer(callback)),
     syncDirectory() {},
   });
   disk.syncDirectoryAsync = (_, done) => clock.defer(() => done(undefined));
@@ -47,16 +45,19 @@ function setUp(t: TestContext, kind: Kind, more: Partial<WalOptions> = {}) {
         clock.skip(state.syncMs);
       },
       dataSyncAsync: (done) => clock.defer(() => done(void file.dataSync())),
-    };
-    if (kind === 'bounded write') {
-      file.writeWithin = (write, waitMs, late) => {
+      truncateAsync: (size, done) => clock.defer(() => done(void real.truncate(size))),
+      writeWithin(write, waitMs, late) {
         assert.equal(waitMs, 0, 'the log never waits for the disk');
+        if (state.failsWrites) {
+          clock.defer(() => late(new DiskError('EIO', 'write', path)));
+          return false;
+        }
         file.write(write.bytes, 0, write.bytes.length, write.position);
         write.writeMs = 1;
         if (write.sync) file.dataSyncAsync(late);
         return !write.sync;
-      };
-    }
+      },
+    };
     state.openFiles.add(file);
     return file;
   };
@@ -103,61 +104,58 @@ function setUp(t: TestContext, kind: Kind, more: Partial<WalOptions> = {}) {
   };
 }
 
-for (const kind of ['plain', 'bounded write'] as const) {
-  test(`${kind}: a sync never blocks, and a flush does not sync`, (t) => {
-    const { wal, state, save, run, read } = setUp(t, kind);
-    for (const bytes of [1, SEGMENT_BYTES, 1]) {
-      const before = wal.bytesWritten;
-      save();
-      assert.equal(
-        run((done) => wal.flushAsync(done)),
-        'later',
-      );
-      assert.deepEqual(
-        [read().entries.length, state.unsyncedBytes, wal.hasUnsyncedEntries],
-        [wal.lastIndex, wal.bytesWritten - before, true],
-      );
-      save(bytes);
-      assert.equal(
-        run((done) => wal.syncAsync(done)),
-        'later',
-      );
-      assert.deepEqual(
-        [read().entries.length, state.unsyncedBytes, wal.hasUnsyncedEntries],
-        [wal.lastIndex, 0, false],
-      );
-    }
-  });
-
-  test(`${kind}: without syncs, an asynchronous write still ends in a later turn`, (t) => {
-    const { wal, reports, save, run, read } = setUp(t, kind, { unsafeNoSync: true });
+test('a sync never blocks, and a flush does not sync', (t) => {
+  const { wal, state, save, run, read } = setUp(t);
+  for (const bytes of [1, SEGMENT_BYTES, 1]) {
+    const before = wal.bytesWritten;
     save();
+    assert.equal(
+      run((done) => wal.flushAsync(done)),
+      'later',
+    );
+    assert.deepEqual(
+      [read().entries.length, state.unsyncedBytes, wal.hasUnsyncedEntries],
+      [wal.lastIndex, wal.bytesWritten - before, true],
+    );
+    save(bytes);
     assert.equal(
       run((done) => wal.syncAsync(done)),
       'later',
     );
-    wal.sync();
-    assert.deepEqual([read().entries.length, reports.length, wal.hasUnsyncedEntries], [1, 1, false]);
-  });
+    assert.deepEqual(
+      [read().entries.length, state.unsyncedBytes, wal.hasUnsyncedEntries],
+      [wal.lastIndex, 0, false],
+    );
+  }
+});
 
-  test(`${kind}: a log that is closed during a sync keeps its file, and its lock while another thread writes`, async (t) => {
-    const { directory, wal, state, save, settle } = setUp(t, kind);
-    const lock = (): void => nodeDisk.lockDirectory(directory).release();
-    save();
-    wal.syncAsync(assert.ifError);
-    wal.close();
-    const unlocked = wal.unlocked();
-    assert.equal(state.openFiles.size, 1);
-    if (kind === 'bounded write') assert.throws(lock, { code: 'ELOCKED' });
-    else lock();
-    settle();
-    await unlocked;
-    lock();
-  });
-}
+test('without syncs, an asynchronous write still ends in a later turn', (t) => {
+  const { wal, reports, save, run, read } = setUp(t, { unsafeNoSync: true });
+  save();
+  assert.equal(
+    run((done) => wal.syncAsync(done)),
+    'later',
+  );
+  wal.sync();
+  assert.deepEqual([read().entries.length, reports.length, wal.hasUnsyncedEntries], [1, 1, false]);
+});
+
+test('a log that is closed during a sync keeps its file, and its lock while another thread writes', async (t) => {
+  const { directory, wal, state, save, settle } = setUp(t);
+  const lock = (): void => nodeDisk.lockDirectory(directory).release();
+  save();
+  wal.syncAsync(assert.ifError);
+  wal.close();
+  const unlocked = wal.unlocked();
+  assert.equal(state.openFiles.size, 1);
+  assert.throws(lock, { code: 'ELOCKED' });
+  settle();
+  await unlocked;
+  lock();
+});
 
 test('writes and syncs are timed separately, and a slow sync is logged', (t) => {
-  const { wal, state, reports, save, run } = setUp(t, 'bounded write');
+  const { wal, state, reports, save, run } = setUp(t);
   for (const sync of [() => wal.sync(), () => run((done) => wal.syncAsync(done))]) {
     state.syncMs = SLOW_SYNC_MS;
     save();
@@ -174,7 +172,7 @@ test('writes and syncs are timed separately, and a slow sync is logged', (t) => 
 });
 
 test('an asynchronous sync ends in the turn in which the disk reports it', (t) => {
-  const { clock, wal } = setUp(t, 'plain');
+  const { clock, wal } = setUp(t);
   const done = t.mock.fn(() => {});
   wal.syncAsync(done);
   clock.step(Number.POSITIVE_INFINITY);
@@ -182,7 +180,7 @@ test('an asynchronous sync ends in the turn in which the disk reports it', (t) =
 });
 
 test('a failed write ends an asynchronous sync and poisons the log', (t) => {
-  const { wal, state, save, run } = setUp(t, 'plain');
+  const { wal, state, save, run } = setUp(t);
   save();
   state.failsWrites = true;
   assert.equal(
@@ -193,7 +191,7 @@ test('a failed write ends an asynchronous sync and poisons the log', (t) => {
 });
 
 test('each segment repeats the last hard state that is not empty', (t) => {
-  const { wal, save, read } = setUp(t, 'plain');
+  const { wal, save, read } = setUp(t);
   const stateInNextSegment = () => {
     wal.save({ term: 0, vote: 0n, commit: 0 }, []);
     for (const bytes of [SEGMENT_BYTES, 1]) {
@@ -214,7 +212,7 @@ test('each segment repeats the last hard state that is not empty', (t) => {
 });
 
 test('a purge keeps the unreleased and the requested segments, and can be repeated after a failure', (t) => {
-  const { directory, disk, wal, reports, save, settle } = setUp(t, 'plain');
+  const { directory, disk, wal, reports, save, settle } = setUp(t);
   for (let at = 0; at < 7; at++) {
     save(SEGMENT_BYTES);
     wal.sync();

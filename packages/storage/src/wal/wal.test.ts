@@ -159,9 +159,9 @@ test('the next segment is prepared ahead of time and taken by an asynchronous cu
   let prepared: Promise<void> | undefined;
   const disk: Disk = Object.create(nodeDisk);
   disk.openAsync = (name, mode, done, priority) => {
-    if (mode !== 'createNew') return nodeDisk.openAsync?.(name, mode, done, priority);
+    if (mode !== 'createNew') return nodeDisk.openAsync(name, mode, done, priority);
     prepared = new Promise((resolve) =>
-      nodeDisk.openAsync?.(name, mode, (error, file) => {
+      nodeDisk.openAsync(name, mode, (error, file) => {
         assert.ok(file, error);
         const dataSync = file.dataSyncAsync.bind(file);
         file.dataSyncAsync = (synced) =>
@@ -534,7 +534,7 @@ test('a failed operation poisons the log: reported once, refused ever after, als
       file.dataSync();
     };
     wrapped.writeWithin = (write, waitMs, late) => {
-      if (!failing) return file.writeWithin!(write, waitMs, late);
+      if (!failing) return file.writeWithin(write, waitMs, late);
       setImmediate(late, new DiskError('EIO', 'fdatasync', at));
       return false;
     };

@@ -521,22 +521,9 @@ export class Wal {
       if (write.sync) this.#synced(syncMs);
       done(undefined);
     };
-    this.#isWriting ||= file.writeWithin !== undefined;
-    const isDone = file.writeWithin?.(write, 0, ended) ?? this.#writeHere(file, write, ended);
+    this.#isWriting = true;
+    const isDone = file.writeWithin(write, 0, ended);
     if (isDone) this.#clock.defer(() => ended(undefined));
-  }
-
-  /** `writeWithin` for a disk that lacks it. */
-  #writeHere(file: DiskFile, { bytes, position, sync }: DiskWrite, late: DiskCallback): boolean {
-    try {
-      file.write(bytes, 0, bytes.length, position);
-      if (!sync) return true;
-      file.dataSyncAsync(late);
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
-      this.#clock.defer(() => late(error));
-    }
-    return false;
   }
 
   *#syncSteps(tail: Tail, mode: IoMode): DiskSteps {
@@ -585,7 +572,7 @@ export class Wal {
     this.#tail = next;
     full.file.close();
     yield* this.#syncSteps(next, mode);
-    this.#lock.addSegment?.(next.file.path);
+    this.#lock.addSegment(next.file.path);
     const path = segmentPath(this.directory, next.segment);
     if (blocks) renameDurably(this.#disk, next.file.path, path);
     else yield* renameDurablySteps(this.#disk, next.file.path, path, 'urgent');

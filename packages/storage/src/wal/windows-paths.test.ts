@@ -22,7 +22,7 @@ function windowsDisk(root: string, synced: string[]): Disk {
     remove: (path) => nodeDisk.remove(onHost(path)),
     space: (path) => nodeDisk.space(onHost(path)),
     syncDirectory: (path) => void synced.push(path),
-    lockDirectory: () => ({ release: () => {} }),
+    lockDirectory: () => ({ release() {}, addSegment() {} }),
   } satisfies Partial<Disk>);
 }
 

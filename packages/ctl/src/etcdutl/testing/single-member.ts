@@ -19,7 +19,8 @@ import {
   V2Request,
 } from '@quorate/proto';
 import { inspectMember, writeSnapshotFile } from '@quorate/recovery';
-import { createMember, dataPaths, type Member, silentLogger } from '@quorate/server/internal';
+import { dataPaths, type Member, silentLogger } from '@quorate/server/internal';
+import { startBareMember } from '@quorate/server/testing';
 import {
   decodeKeyValue,
   type History,
@@ -52,14 +53,8 @@ export async function withMember<T>(
   const keepAlive = setInterval(() => {}, 1000);
   let member: Member | undefined;
   try {
-    member = await createMember({
+    member = await startBareMember({
       dataDir,
-      name: 'default',
-      peerURLs: ['http://localhost:2380'],
-      clientURLs: ['http://localhost:2379'],
-      initialCluster: 'default=http://localhost:2380',
-      initialClusterToken: 'etcd-cluster',
-      initialClusterState: 'new',
       clock: systemClock,
       random: systemRandom,
       disk: nodeDisk,

@@ -21,19 +21,19 @@ export const clusteringFlags = [
   }),
   flag.urls('advertise-client-urls', 'http://localhost:2379', 'Client URLs to advertise in the member list.'),
   flag.bool('strict-reconfig-check', true, 'Reject membership changes that would lose quorum.', {
-    memberField: 'strictReconfigCheck',
+    field: 'strictReconfigCheck',
   }),
   flag.bool(
     'pre-vote',
     true,
     "Run Raft's pre-vote phase, so that a rejoining member does not disrupt the leader.",
-    { memberField: 'preVote' },
+    { field: 'preVote' },
   ),
   flag.int(
     'leader-priority',
     0,
     'From -1000 to 1000. A healthy member takes over from a leader with a lower priority.',
-    { min: -1000, max: 1000, memberField: 'leaderPriority' },
+    { min: -1000, max: 1000, field: 'leaderPriority' },
   ),
   flag.text(
     'witness-url',
@@ -68,7 +68,7 @@ export const clusteringFlags = [
   flag.int('max-learners', 1, 'Maximum number of learners in the cluster.', {
     min: 0,
     aliases: ['experimental-max-learners'],
-    memberField: 'maxLearners',
+    field: 'maxLearners',
   }),
   flag.bool('next-cluster-version-compatible', false, 'This flag is specific to etcd 3.4.', noop),
 ];

@@ -9,19 +9,19 @@ export const memberFlags = [
   flag.text('wal-dir', '', 'Path to a dedicated directory for the write-ahead log.', { field: 'walDir' }),
   flag.int('snapshot-count', 100000, 'Number of applied entries that triggers a snapshot; 0 means 100000.', {
     min: 0,
-    memberField: 'snapshotCount',
+    field: 'snapshotCount',
     zeroIsDefault: true,
   }),
   flag.int('heartbeat-interval', 100, 'Heartbeat interval, in milliseconds.', {
     min: 1,
-    memberField: 'heartbeatIntervalMs',
+    field: 'heartbeatIntervalMs',
   }),
   flag.int('election-timeout', 1000, 'Election timeout, in milliseconds.', {
     min: 1,
-    memberField: 'electionTimeoutMs',
+    field: 'electionTimeoutMs',
   }),
   flag.bool('initial-election-tick-advance', true, 'Shorten the first election timeout after startup.', {
-    memberField: 'initialElectionTickAdvance',
+    field: 'initialElectionTickAdvance',
   }),
   flag.urls('listen-peer-urls', 'http://localhost:2380', 'URLs to listen on for peer traffic.'),
   flag.urls('listen-client-urls', 'http://localhost:2379', 'URLs to listen on for gRPC and HTTP clients.'),
@@ -32,45 +32,45 @@ export const memberFlags = [
   ),
   flag.int('max-snapshots', 5, 'Number of snapshot files to keep; 0 keeps all.', {
     min: 0,
-    memberField: 'maxSnapshots',
+    field: 'maxSnapshots',
   }),
-  flag.int('max-wals', 5, 'Number of WAL files to keep; 0 keeps all.', { min: 0, memberField: 'maxWals' }),
+  flag.int('max-wals', 5, 'Number of WAL files to keep; 0 keeps all.', { min: 0, field: 'maxWals' }),
   flag.int(
     'quota-backend-bytes',
     0,
     'Database size that raises the NOSPACE alarm; 0 means 2 GiB, and a negative value disables the quota.',
-    { memberField: 'quotaBackendBytes' },
+    { field: 'quotaBackendBytes' },
   ),
   flag.int(
     'quota-v2-bytes',
     0,
     'Size of the v2 tree above which writes are refused; 0 means an eighth of the memory budget up to 1.5 GiB, and a negative value disables the quota.',
-    { memberField: 'quotaV2Bytes' },
+    { field: 'quotaV2Bytes' },
   ),
   flag.list(
     'prefix-quota',
     '',
     "Limits on the live v3 keys under prefixes, such as '/registry/events/=512MiB,/jobs/=100000keys'. The flag may be repeated.",
-    { memberField: 'prefixQuota' },
+    { field: 'prefixQuota' },
   ),
   flag.choice(
     'prefix-quota-mode',
     ['enforce', 'warn'],
     'enforce',
     "What happens to a write that exceeds a prefix quota: 'enforce' refuses it, and 'warn' only logs and counts it.",
-    { memberField: 'prefixQuotaMode' },
+    { field: 'prefixQuotaMode' },
   ),
   flag.duration(
     'backend-batch-interval',
     '100ms',
     'Time between database commits; 0 means 100ms. While a snapshot is being read, a shorter one may stretch to 5s.',
     {
-      memberField: 'backendBatchIntervalMs',
+      field: 'backendBatchIntervalMs',
       zeroIsDefault: true,
     },
   ),
   flag.int('backend-batch-limit', 10000, 'Maximum records per database commit; 0 or less means 10000.', {
-    memberField: 'backendBatchLimit',
+    field: 'backendBatchLimit',
     zeroIsDefault: true,
   }),
   flag.choice('backend-bbolt-freelist-type', ['array', 'map'], 'map', 'Quorate does not use bbolt.', {
@@ -83,7 +83,7 @@ export const memberFlags = [
   }),
   flag.int('max-request-bytes', 1572864, 'Maximum size of a client request, in bytes.', {
     min: 1,
-    memberField: 'maxRequestBytes',
+    field: 'maxRequestBytes',
   }),
   flag.int('max-concurrent-streams', 4294967295, 'Maximum concurrent streams per client connection.', {
     min: 0,

@@ -32,12 +32,12 @@ export const tuningFlags = [
   flag.int('compaction-batch-limit', 1000, 'Maximum revisions deleted per compaction batch; 0 means 1000.', {
     min: 0,
     aliases: ['experimental-compaction-batch-limit'],
-    memberField: 'compactionBatchLimit',
+    field: 'compactionBatchLimit',
     zeroIsDefault: true,
   }),
   flag.duration('compaction-sleep-interval', '10ms', 'Pause between compaction batches.', {
     aliases: ['experimental-compaction-sleep-interval'],
-    memberField: 'compactionSleepIntervalMs',
+    field: 'compactionSleepIntervalMs',
   }),
   flag.duration(
     'watch-progress-notify-interval',
@@ -49,7 +49,7 @@ export const tuningFlags = [
     'warning-apply-duration',
     '100ms',
     'Log a warning when applying an entry takes longer than this.',
-    { aliases: ['experimental-warning-apply-duration'], memberField: 'warningApplyDurationMs' },
+    { aliases: ['experimental-warning-apply-duration'], field: 'warningApplyDurationMs' },
   ),
   flag.bool(
     'auto-defrag',
@@ -65,7 +65,7 @@ export const tuningFlags = [
   ),
   flag.duration('downgrade-check-time', '5s', 'Interval between checks for a finished downgrade.', {
     aliases: ['experimental-downgrade-check-time'],
-    memberField: 'downgradeCheckMs',
+    field: 'downgradeCheckMs',
   }),
   flag.int(
     'snapshot-catchup-entries',
@@ -74,7 +74,7 @@ export const tuningFlags = [
     {
       min: 0,
       aliases: ['experimental-snapshot-catchup-entries', 'experimental-snapshot-catch-up-entries'],
-      memberField: 'snapshotCatchupEntries',
+      field: 'snapshotCatchupEntries',
     },
   ),
   flag.bool(

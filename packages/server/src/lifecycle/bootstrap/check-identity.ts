@@ -1,8 +1,8 @@
 // Catches a data directory that was copied from another member. Two processes with one ID could each vote in the same term.
 import { coverageMark, hex64 } from '@quorate/base';
+import type { ServerConfig } from '../../config/index.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { RelocatedData, UnusableData } from '../../contracts/healing.ts';
-import type { MemberOptions } from '../../member/options.ts';
 import { sameAddresses } from './resolve.ts';
 
 /**
@@ -11,7 +11,7 @@ import { sameAddresses } from './resolve.ts';
  * @throws UnusableData (rejects)
  */
 export async function checkIdentity(
-  { name, peerURLs, origin, dataDir, initialCluster }: MemberOptions,
+  { name, initialAdvertisePeerUrls: peerURLs, origin, dataDir, initialCluster }: ServerConfig,
   memberId: bigint,
   members: readonly ClusterMember[],
 ): Promise<void> {

@@ -30,12 +30,7 @@ export async function restoreCopiedSnapshot(config: ServerConfig, logger: Logger
   if (config.forceNewCluster !== true || config.initialClusterState !== 'new' || config.join !== undefined)
     return false;
   if (!reportingDiskErrors(() => isOnlySnapshot(paths))) return false;
-  const cluster = await foundingOf({
-    ...config,
-    peerURLs: config.initialAdvertisePeerUrls,
-    clock: systemClock,
-    logger,
-  });
+  const cluster = await foundingOf({ ...config, clock: systemClock, logger });
   const lock = lockDataDir(disk, paths);
   try {
     if (!isOnlySnapshot(paths)) return false;

@@ -26,8 +26,8 @@ import { RecoveryPoints } from '../../datadir/recovery-points.ts';
 import { writeRecoveryRecord } from '../../datadir/recovery-record.ts';
 import { silentLogger } from '../../logging/logger.ts';
 import type { Member } from '../../member/member.ts';
-import type { MemberOptions } from '../../member/options.ts';
-import { noPeers, TestPlace } from '../../member/testing/fixtures.ts';
+import type { MemberOverrides } from '../../member/testing/bare-member.ts';
+import { TestPlace } from '../../member/testing/fixtures.ts';
 import type { StagedIndex } from '../../peer/snapshot-files/intake.ts';
 import { parseInitialCluster } from '../../state/membership/urls.ts';
 import { WrongHistoryError } from '../../state/membership/wrong-history.ts';
@@ -40,7 +40,7 @@ import { joinCluster } from './join-cluster.ts';
 import { sameOnceResolved, unresolvedNames } from './resolve.ts';
 import { startFromStore } from './start-from-store.ts';
 
-const FLAGS = { name: 'm1', peerURLs: peerUrlsOf(1), initialCluster: `m1=${peerUrlsOf(1)}` };
+const FLAGS = { name: 'm1', initialAdvertisePeerUrls: peerUrlsOf(1), initialCluster: `m1=${peerUrlsOf(1)}` };
 const putAt = (index: number, term = 2): Entry =>
   Entry.create({
     index,
@@ -66,14 +66,12 @@ function setUp(t: TestContext) {
     place,
     log: () => readMemberLog(own.disk, own.paths.walDir, own.paths.snapDir),
     /** Starts a member, lets it apply its log, and stops it. */
-    async run(options: Partial<MemberOptions> = {}): Promise<Member> {
-      const member = await place.start({
-        ...FLAGS,
-        logger: own.logger,
-        walSegmentBytes: 2 ** 15,
-        createTransport: () => noPeers,
-        ...options,
-      });
+    async run(options: MemberOverrides = {}): Promise<Member> {
+      const starting = place.start({ ...FLAGS, logger: own.logger, walSegmentBytes: 2 ** 15, ...options });
+      // A repeated --force-new-cluster first waits for the other members.
+      for (const start = outcomeOf(starting); options.forceNewCluster && !start.isSettled; )
+        await own.pass(100);
+      const member = await starting;
       await own.pass(200);
       for (const stop = outcomeOf(member.stop()); !stop.isSettled; ) await own.pass(10);
       return member;
@@ -94,9 +92,9 @@ test('a founder needs flags that agree, and no sign that it has run before', asy
           : undefined,
     } as never,
   });
-  await assert.rejects(run({ peerURLs: peerUrlsOf(4) }), /--initial-advertise-peer-urls/);
+  await assert.rejects(run({ initialAdvertisePeerUrls: peerUrlsOf(4) }), /--initial-advertise-peer-urls/);
   await assert.rejects(run({ name: 'other', initialClusterState: 'existing' }), /local name/);
-  await assert.rejects(run({ initialClusterState: 'existing' }), /needs a peer transport/);
+  await assert.rejects(run({ initialClusterState: 'existing' }), /cannot fetch cluster info/);
   await assert.rejects(run(listing(['client'])), /already been bootstrapped/);
   file('terms').write('');
   disk.makeDirectory(paths.backendDir);
@@ -104,7 +102,10 @@ test('a founder needs flags that agree, and no sign that it has run before', asy
   assert.equal(Wal.exists(disk, paths.walDir), false);
   disk.removeTree(paths.backendDir);
   for (const name of ['superseded', 'catch-up', 'recovering'] as const) file(name).write('');
-  await assert.rejects(run({ initialCluster, createTransport: undefined as never }), /several members needs/);
+  await assert.rejects(
+    run({ initialCluster, openBackend: () => assert.fail('EIO') }),
+    /cannot open the key-value store/,
+  );
   await assert.rejects(run(), /belongs to member .* but --initial-cluster/);
   assert.equal((await run(listing([]))).memberId, local.id);
   assert.deepEqual([file('catch-up').exists(), readHistory(disk, paths.memberDir)?.originIndex], [false, 2]);
@@ -115,7 +116,7 @@ test("a sole founder's empty WAL keeps its IDs at another URL, unless it has had
   const { local, clusterId } = foundCluster(parseInitialCluster(FLAGS.initialCluster), 'etcd-cluster', 'm1');
   const metadata = WalMetadata.encode(WalMetadata.create({ nodeID: local.id, clusterID: clusterId }));
   Wal.create(disk, paths.walDir, metadata, { clock, segmentBytes: 2 ** 15 }).close();
-  const moved = { peerURLs: peerUrlsOf(4), initialCluster: `m1=${peerUrlsOf(4)}` };
+  const moved = { initialAdvertisePeerUrls: peerUrlsOf(4), initialCluster: `m1=${peerUrlsOf(4)}` };
   await assert.rejects(
     run({ ...moved, initialCluster: `${moved.initialCluster},m2=${peerUrlsOf(2)}` }),
     /belongs to member/,
@@ -148,7 +149,9 @@ test('--self-heal learns why its data is unusable, and its identity replaces the
   file('terms').remove();
   assert.deepEqual([(await run({ origin })).memberId, onOpened.mock.callCount()], [1n, 1]);
   await assert.rejects(run({ origin }), { trouble: 'no store' });
-  await assert.rejects(run({ origin: RESTART, name: 'm2', peerURLs: peerUrlsOf(2) }), { trouble: 'copied' });
+  await assert.rejects(run({ origin: RESTART, name: 'm2', initialAdvertisePeerUrls: peerUrlsOf(2) }), {
+    trouble: 'copied',
+  });
 });
 
 test('data counts as a copy only if the flags name another member, or --self-heal has more evidence', async () => {
@@ -175,7 +178,7 @@ test('data counts as a copy only if the flags name another member, or --self-hea
   ];
   for (const [name, url, origin, members, trouble] of cases) {
     const checking = checkIdentity(
-      { name, peerURLs: peerUrlsOf(url), origin, initialCluster: '' } as never,
+      { name, initialAdvertisePeerUrls: peerUrlsOf(url), origin, initialCluster: '' } as never,
       1n,
       members,
     );
@@ -228,18 +231,18 @@ test('a torn WAL leaves a doubt, and one that lacks what the store has applied i
   const { run, writeWal, disk, paths, file } = setUp(t);
   const founders = foundingEntries([memberOf(1), memberOf(2)]);
   writeWal(1n, [...founders, putAt(3)]);
-  await run({ distrustsWal: true });
+  await run();
   assert.equal(file('catch-up').exists(), false);
   const segment = join(paths.walDir, disk.list(paths.walDir).find((name) => name.endsWith('.wal'))!);
   const { wal } = Wal.openAndRead(disk, paths.walDir, { index: 0, term: 0 }, { clock: systemClock });
   wal.save({ term: 2, vote: 2n, commit: 3 }, [putAt(4)]);
   wal.close();
   truncateSync(segment, readFileSync(segment).indexOf('key-4'));
-  await run({ distrustsWal: true });
+  await run();
   assert.equal(file('catch-up').read(), '0\n');
   rmSync(segment);
   writeWal(1n, founders);
-  await assert.rejects(run({ distrustsWal: true }), /the log has lost entries/);
+  await assert.rejects(run(), /the log has lost entries/);
 });
 
 test("the lost snapshot file of a recovery is written again, with that moment's v2 keys", async (t) => {
@@ -301,7 +304,7 @@ test('a start from the store keeps the newest v2 data and the entries that conti
       gaps: (_from: number, to: number) => (to === 7 ? [{ first: 6 }] : []),
     }));
     const syncs = t.mock.method(opened.wal, 'sync');
-    await startFromStore({ options: own, paths } as never, opened as never, backend, snapshotter);
+    await startFromStore({ host: own, paths } as never, opened as never, backend, snapshotter);
     assert.ok(syncs.mock.callCount() > 0);
     opened.wal.close();
     const { snapshot, contents } = own.log();

@@ -2,17 +2,17 @@
 
 import { FatalError, hex64 } from '@quorate/base';
 import { type Backend, LmdbBackend, Snapshotter } from '@quorate/storage';
+import type { ServerConfig } from '../../config/index.ts';
 import type { TransportCluster } from '../../contracts/transport.ts';
 import { AnchoredDisk, anchorable } from '../../datadir/anchored-disk.ts';
 import { dataPaths, makeDataDirs, reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { expectNoLoss, takeInventory } from '../../datadir/inventory.ts';
 import { openReserves } from '../../datadir/space-reserve.ts';
 import { factsOf } from '../../datadir/store-facts.ts';
+import type { MemberHost } from '../../member/host.ts';
 import { DEFAULT_V2_QUOTA_BYTES } from '../../member/limits.ts';
 import { Member } from '../../member/member.ts';
 import type { MemberParts } from '../../member/member-parts.ts';
-import type { MemberOptions } from '../../member/options.ts';
-import { memberSettings } from '../../member/settings.ts';
 import { V2Memory } from '../../member/upkeep/v2-memory.ts';
 import { storedMembers } from '../../state/membership/cluster.ts';
 import { checkIdentity } from './check-identity.ts';
@@ -29,13 +29,12 @@ import type { Startup } from './startup.ts';
  * Creates and starts a member. It serves requests once `onReady` fires.
  * @throws FatalError (rejects): nothing was started, and everything opened has been closed
  */
-export async function createMember(options: MemberOptions): Promise<Member> {
-  const paths = dataPaths(options.dataDir, options.walDir);
-  makeDataDirs(options.disk, paths);
-  const disk = anchorable(options.disk, paths);
+export async function createMember(settings: ServerConfig, host: MemberHost): Promise<Member> {
+  const paths = dataPaths(settings.dataDir, settings.walDir);
+  makeDataDirs(host.disk, paths);
   const startup: Startup = {
-    options: { ...options, disk },
-    settings: memberSettings(options),
+    settings,
+    host: { ...host, disk: anchorable(host.disk, paths) },
     paths,
     cleanups: [],
   };
@@ -46,7 +45,7 @@ export async function createMember(options: MemberOptions): Promise<Member> {
       try {
         await cleanup();
       } catch (cleanupError) {
-        options.logger.warn('cleaning up after a failed start', { error: String(cleanupError) });
+        host.logger.warn('cleaning up after a failed start', { error: String(cleanupError) });
       }
     }
     throw error;
@@ -54,21 +53,21 @@ export async function createMember(options: MemberOptions): Promise<Member> {
 }
 
 async function assemble(startup: Startup): Promise<Member> {
-  const { options, settings, paths } = startup;
-  const { clock, random, logger, observer, onReplaced, onFatal } = options;
-  const reserves = options.reservesSpace === true ? openReserves(options.disk, paths) : [];
-  const snapshotter = new Snapshotter(options.disk, paths.snapDir, {
+  const { host, settings, paths } = startup;
+  const { clock, random, logger, observer, onReplaced, onFatal } = host;
+  const reserves = openReserves(host.disk, paths);
+  const snapshotter = new Snapshotter(host.disk, paths.snapDir, {
     clock,
     warn: (message, fields) => logger.warn(message, fields),
-    onMarshalled: (durationMs) => observer?.snapshotMarshalled(durationMs),
-    onSynced: (durationMs) => observer?.snapshotSynced(durationMs),
+    onMarshalled: (durationMs) => observer.snapshotMarshalled(durationMs),
+    onSynced: (durationMs) => observer.snapshotSynced(durationMs),
   });
   checkHistoryFiles(startup);
   const opened = await openLog(startup, snapshotter);
   // No closure may capture the log, here or in the steps: its snapshot and entries would stay in memory as long as the member runs.
   const { wal, memberId, clusterId, remotes } = opened;
   startup.cleanups.push(() => wal.close());
-  options.origin?.onOpened?.({ memberId, clusterId });
+  settings.origin?.onOpened?.({ memberId, clusterId });
   const history = openHistory(startup, opened);
 
   const { state, log } = await restoreState(
@@ -77,20 +76,15 @@ async function assemble(startup: Startup): Promise<Member> {
     snapshotter,
     repairOf(startup, opened, snapshotter),
   );
-  if (!settings.forceNewCluster) await checkIdentity(options, memberId, storedMembers(state.backend));
+  if (!settings.forceNewCluster) await checkIdentity(settings, memberId, storedMembers(state.backend));
   await checkForceIsNew(startup, log, storedMembers(state.backend));
   const applying = createApplier(startup, state);
-  if (options.createTransport === undefined && (log.founding?.members.length ?? 1) > 1) {
-    throw new FatalError('a cluster of several members needs a peer transport');
-  }
   const node = startRaft(startup, log, { ...state, history });
   const { kv, backend, v2, cluster } = state;
   // Pass the members from the backend, because `cluster` is still at the snapshot: later entries are replayed after the start.
-  await options.beforeStart?.({ memberId, clusterId, kv, backend, members: storedMembers(backend) });
-  startup.cleanups.push(() =>
-    options.disk instanceof AnchoredDisk ? options.disk.stopWaiting() : undefined,
-  );
-  const witness = options.openWitness && (await options.openWitness(paths.memberDir));
+  await host.beforeStart({ memberId, clusterId, kv, backend, members: storedMembers(backend) });
+  startup.cleanups.push(() => (host.disk instanceof AnchoredDisk ? host.disk.stopWaiting() : undefined));
+  const witness = host.openWitness && (await host.openWitness(paths.memberDir));
   startup.cleanups.push(() => witness?.store.close());
   const v2QuotaBytes = settings.quotaV2Bytes || DEFAULT_V2_QUOTA_BYTES;
   const member = new Member({
@@ -104,15 +98,14 @@ async function assemble(startup: Startup): Promise<Member> {
     observer,
     wal,
     snapshotter,
-    hasRealFiles: options.disk instanceof AnchoredDisk && backend instanceof LmdbBackend,
-    anchoredDisk:
-      options.disk instanceof AnchoredDisk && backend instanceof LmdbBackend ? options.disk : undefined,
+    hasRealFiles: host.disk instanceof AnchoredDisk && backend instanceof LmdbBackend,
+    anchoredDisk: host.disk instanceof AnchoredDisk && backend instanceof LmdbBackend ? host.disk : undefined,
     reserves,
     history,
     v2Memory: new V2Memory(v2, clock, v2QuotaBytes < 0 ? Number.POSITIVE_INFINITY : v2QuotaBytes),
     createTransport: transportFactory(startup, { memberId, clusterId, remotes }),
-    witnessAccess: witness && { ...witness, disk: options.disk },
-    onApplied: options.onApplied,
+    witnessAccess: witness && { ...witness, disk: host.disk },
+    onApplied: host.onApplied,
     onReplaced,
     onFatal,
     snapshotIndex: log.snapshot?.metadata.index ?? 0,
@@ -130,12 +123,10 @@ async function assemble(startup: Startup): Promise<Member> {
 
 function repairOf(startup: Startup, log: OpenedLog, snapshotter: Snapshotter) {
   return (backend: Backend): Promise<OpenedLog> | undefined => {
-    const { options, paths } = startup;
-    const inventory = reportingDiskErrors(() =>
-      takeInventory(options.disk, paths, factsOf(backend), () => log),
-    );
+    const { host, paths } = startup;
+    const inventory = reportingDiskErrors(() => takeInventory(host.disk, paths, factsOf(backend), () => log));
     const { continuesFromStore, lostLog, rebuildable } = inventory;
-    if (continuesFromStore === true && options.distrustsWal === true)
+    if (continuesFromStore === true)
       return startFromStore(startup, log, backend, snapshotter).then(
         (found) => found ?? Promise.reject(lostLog?.error),
       );
@@ -145,10 +136,8 @@ function repairOf(startup: Startup, log: OpenedLog, snapshotter: Snapshotter) {
 }
 
 function transportFactory(startup: Startup, cluster: TransportCluster): MemberParts['createTransport'] {
-  const { createTransport } = startup.options;
-  if (createTransport === undefined) return undefined;
   return (receiver) => {
-    const transport = createTransport(receiver, cluster);
+    const transport = startup.host.createTransport(receiver, cluster);
     startup.transport = transport;
     startup.cleanups.push(() => transport.stop());
     return transport;

@@ -4,7 +4,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Disk, DiskError } from '@quorate/base';
 import { foundingEntries, MemoryBackend } from '@quorate/storage';
-import { noPeers, TestPlace } from '../../member/testing/fixtures.ts';
+import { noPeers } from '../../member/testing/bare-member.ts';
+import { TestPlace } from '../../member/testing/fixtures.ts';
 import { memberOf, outcomeOf, peerUrlsOf, testProcess } from '../testing/fixtures.ts';
 
 /** Fails one step of a start, and tracks what is open. */
@@ -66,7 +67,7 @@ test('a start that fails at any step closes all that it has opened, and the next
       const place = new TestPlace({ ...own, directory: own.paths.dataDir });
       const flags = {
         name: 'm1',
-        peerURLs: peerUrlsOf(1),
+        initialAdvertisePeerUrls: peerUrlsOf(1),
         initialCluster: `m1=${peerUrlsOf(1)}`,
         walSegmentBytes: 2 ** 15,
       };

@@ -5,7 +5,6 @@ import { ConfChange, WalMetadata } from '@quorate/proto';
 import { ConfChangeType, type Entry, EntryType } from '@quorate/raft';
 import { foundingEntries } from '@quorate/storage';
 import { silentLogger } from '../../contracts/logger.ts';
-import type { MemberOptions } from '../../member/options.ts';
 import { parseMemberContext } from '../../state/membership/cluster-member.ts';
 import { memberOf } from '../testing/fixtures.ts';
 import { forceNewCluster } from './force-new-cluster.ts';
@@ -32,12 +31,8 @@ function alone(changes: readonly ConfChange[], wasRemoved = false): ConfChange[]
   };
   const options = { name: 'c', peerURLs: ['http://c:2380'], logger: silentLogger };
   try {
-    forceNewCluster(
-      options as unknown as MemberOptions,
-      log as unknown as OpenedLog,
-      10 + entries.length,
-      wasRemoved,
-      () => assert.equal(written.length, 0),
+    forceNewCluster(options, log as unknown as OpenedLog, 10 + entries.length, wasRemoved, () =>
+      assert.equal(written.length, 0),
     );
   } catch (error) {
     assert.equal(written.length, 0);

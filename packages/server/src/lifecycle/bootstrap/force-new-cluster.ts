@@ -5,8 +5,8 @@ import { FatalError, hex64, utf8Bytes } from '@quorate/base';
 import { ConfChange } from '@quorate/proto';
 import { ConfChangeType, type Entry, EntryType } from '@quorate/raft';
 import { committedIndex } from '@quorate/storage';
+import type { Logger } from '../../contracts/logger.ts';
 import type { LogPosition } from '../../contracts/peer-report.ts';
-import type { MemberOptions } from '../../member/options.ts';
 import { encodeMember, encodePromotion, sortedIds } from '../../state/membership/cluster-member.ts';
 import { rolesOf } from '../../state/membership/roles.ts';
 import type { OpenedLog } from './open-log.ts';
@@ -18,7 +18,7 @@ import type { OpenedLog } from './open-log.ts';
  * @throws FatalError, before anything is written, if this member was removed from its cluster
  */
 export function forceNewCluster(
-  options: Pick<MemberOptions, 'logger' | 'peerURLs' | 'name'>,
+  options: { readonly logger: Logger; readonly name: string; readonly peerURLs: readonly string[] },
   log: OpenedLog,
   applied: number,
   wasRemoved: boolean,

@@ -16,12 +16,11 @@ for (const [voters, selfHeal, acts] of [
   test(`a left-in --force-new-cluster ${acts ? 'acts' : 'does not act'} while the rest of ${voters} voters is silent (--self-heal=${selfHeal})`, async (t) => {
     const paths = { memberDir: testDirectory(t) } as DataPaths;
     recordForce(nodeDisk, paths, silentLogger);
-    const settings = { forceNewCluster: true, selfHeal };
-    const options = {
+    const settings = { forceNewCluster: true, selfHeal, origin: selfHeal ? {} : undefined };
+    const host = {
       disk: nodeDisk,
       clock: { setTimer: (_: number, done: () => void) => done() },
       inquirer: { members: async () => undefined },
-      origin: selfHeal ? {} : undefined,
     };
     const members = Array.from({ length: voters }, (_, at) => ({
       id: BigInt(at + 1),
@@ -31,7 +30,7 @@ for (const [voters, selfHeal, acts] of [
       isLearner: false,
     }));
     const check = checkForceIsNew(
-      { options, settings, paths } as unknown as Startup,
+      { host, settings, paths } as unknown as Startup,
       { memberId: 1n, clusterId: 9n } as OpenedLog,
       members,
     );

@@ -52,16 +52,16 @@ export function forcesNewCluster(
 
 /** @throws FatalError (rejects) if the flag has acted before, and a member that was added since is running or may be ahead */
 export async function checkForceIsNew(
-  { options, settings, paths }: Startup,
+  { host, settings, paths }: Startup,
   { memberId, clusterId }: OpenedLog,
   members: readonly ClusterMember[],
 ): Promise<void> {
-  const { disk, clock, inquirer } = options;
+  const { disk, clock, inquirer } = host;
   const urls = members.flatMap(({ id, peerURLs }) => (id === memberId ? [] : peerURLs));
-  if (!settings.forceNewCluster || inquirer === undefined || urls.length === 0) return;
+  if (!settings.forceNewCluster || urls.length === 0) return;
   const marker = sideFile(disk, paths, 'forced');
   if (!marker.exists()) return;
-  const selfHeals = options.origin !== undefined;
+  const selfHeals = settings.origin !== undefined;
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     if (attempt > 0) await sleep(clock, ATTEMPT_MS);
     const clusters = await Promise.all(urls.map((url) => inquirer.members([url], ATTEMPT_MS)));

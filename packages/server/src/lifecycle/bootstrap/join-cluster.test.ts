@@ -53,7 +53,7 @@ async function startWith(
   let remotes: readonly ClusterMember[] = [];
   const member = await place.start({
     name: 'local',
-    peerURLs: local.peerURLs,
+    initialAdvertisePeerUrls: local.peerURLs,
     initialCluster: FLAGS,
     initialClusterState: 'existing',
     inquirer: answering(cluster),

@@ -2,9 +2,10 @@
 
 import { coverageMark, FatalError, hex64, MIN_CLUSTER_VERSION } from '@quorate/base';
 import type { FoundedCluster } from '@quorate/storage';
+import type { ServerConfig } from '../../config/index.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { ClusterInquirer, RemoteCluster } from '../../contracts/remote-cluster.ts';
-import type { MemberOptions } from '../../member/options.ts';
+import type { MemberHost } from '../../member/host.ts';
 import { retryWhileUnresolved } from '../../peer/discovery/unresolved.ts';
 import { replacementAdvice } from '../../state/membership/replacement.ts';
 import { type InitialCluster, parseInitialCluster } from '../../state/membership/urls.ts';
@@ -30,27 +31,28 @@ export interface JoinedCluster {
   readonly members: readonly ClusterMember[];
 }
 
+/** A member that looks for its identity. Discovery may have replaced its initial cluster. */
+export type Seeker = Pick<MemberHost, 'clock' | 'logger' | 'inquirer'> &
+  Pick<ServerConfig, 'name' | 'initialCluster' | 'clusterVersionLimit'>;
+
 function remoteUrls(initial: InitialCluster, localName: string): string[] {
   return [...initial].flatMap(([name, urls]) => (name === localName ? [] : urls)).sort();
 }
 
 /** Finds out which member of a running cluster this one is. @throws FatalError (rejects) with etcd's reasons */
-export async function joinCluster(options: MemberOptions, initial: InitialCluster): Promise<JoinedCluster> {
-  const { name, inquirer } = options;
-  if (inquirer === undefined) {
-    throw new FatalError('cannot fetch cluster info from peer urls: joining needs a peer transport');
-  }
+export async function joinCluster(seeker: Seeker, initial: InitialCluster): Promise<JoinedCluster> {
+  const { name, inquirer } = seeker;
   const requests = [...initial].flatMap(([other, urls]) =>
-    other === name ? [] : [queryMember(options, inquirer, initial, other, urls)],
+    other === name ? [] : [queryMember(seeker, inquirer, initial, other, urls)],
   );
   const joined = await firstTrustedListing(requests);
   if (joined.local.clientURLs.length > 0) {
-    options.logger.warn('this member has been started before; rejoining without its previous data', {
+    seeker.logger.warn('this member has been started before; rejoining without its previous data', {
       'local-member-id': hex64(joined.local.id),
     });
   }
   const { members, clusterId } = joined.cluster;
-  await checkVersions(inquirer, members, joined.local.id, options.clusterVersionLimit);
+  await checkVersions(inquirer, members, joined.local.id, seeker.clusterVersionLimit);
   return { memberId: joined.local.id, clusterId, members };
 }
 
@@ -64,7 +66,7 @@ interface MemberListing {
 
 /** @throws FatalError (rejects): no response, or one that does not list this member */
 async function queryMember(
-  options: MemberOptions,
+  seeker: Seeker,
   inquirer: ClusterInquirer,
   initial: InitialCluster,
   other: string,
@@ -72,9 +74,9 @@ async function queryMember(
 ): Promise<MemberListing> {
   const cluster = await inquirer.members(urls, JOIN_TIMEOUT_MS);
   if (cluster === undefined) throw new NoResponse();
-  const members = await matchOnceResolved(options, initial, cluster.members);
-  const local = members.get(options.name);
-  if (local === undefined) throw refusal(cluster.members, `no member has the peer URLs of "${options.name}"`);
+  const members = await matchOnceResolved(seeker, initial, cluster.members);
+  const local = members.get(seeker.name);
+  if (local === undefined) throw refusal(cluster.members, `no member has the peer URLs of "${seeker.name}"`);
   return { cluster, local, isVoter: members.get(other)?.isLearner === false };
 }
 
@@ -129,12 +131,9 @@ function firstTrustedListing(requests: readonly Promise<MemberListing>[]): Promi
  * @param clusterId the cluster that it has joined
  * @throws FatalError (rejects): --initial-cluster names members of another cluster
  */
-export async function joinedMembers(
-  options: MemberOptions,
-  clusterId: bigint,
-): Promise<readonly ClusterMember[]> {
-  const urls = remoteUrls(parseInitialCluster(options.initialCluster), options.name);
-  const cluster = await options.inquirer?.members(urls, JOINED_TIMEOUT_MS);
+export async function joinedMembers(seeker: Seeker, clusterId: bigint): Promise<readonly ClusterMember[]> {
+  const urls = remoteUrls(parseInitialCluster(seeker.initialCluster), seeker.name);
+  const cluster = await seeker.inquirer.members(urls, JOINED_TIMEOUT_MS);
   if (cluster === undefined) return [];
   if (cluster.clusterId === clusterId) return cluster.members;
   throw new FatalError(
@@ -148,14 +147,14 @@ function refusal(members: readonly ClusterMember[], reason: string): FatalError 
 }
 
 async function matchOnceResolved(
-  options: MemberOptions,
+  seeker: Seeker,
   initial: InitialCluster,
   members: readonly ClusterMember[],
 ): Promise<Map<string, ClusterMember>> {
   if (members.length !== initial.size) throw refusal(members, 'member count is unequal');
   const [listed, actual] = [[...initial.values()].flat(), members.flatMap(({ peerURLs }) => peerURLs)];
   const differing = [...listed, ...actual].filter((url) => listed.includes(url) !== actual.includes(url));
-  await retryWhileUnresolved(options, async () => ({
+  await retryWhileUnresolved(seeker, async () => ({
     result: undefined,
     unresolved: await unresolvedNames(differing),
   }));
@@ -194,10 +193,10 @@ async function checkVersions(
   inquirer: ClusterInquirer,
   members: readonly ClusterMember[],
   localId: bigint,
-  limit: string | undefined,
+  limit: string,
 ): Promise<void> {
   const lowest = parseVersion(MIN_CLUSTER_VERSION) as Version;
-  const highest = (limit === undefined ? undefined : parseVersion(limit)) ?? SERVER_VERSION;
+  const highest = parseVersion(limit) ?? SERVER_VERSION;
   const others = members.filter(({ id }) => id !== localId);
   const responses = await Promise.all(others.map(({ peerURLs }) => inquirer.versions(peerURLs)));
   let known = false;
@@ -218,13 +217,13 @@ async function checkVersions(
 
 /** Refuses to found a cluster that is running with this member in it: its data has been lost. @throws FatalError (rejects) */
 export async function checkNotBootstrapped(
-  options: MemberOptions,
+  seeker: Seeker,
   initial: InitialCluster,
   founding: FoundedCluster,
 ): Promise<void> {
-  const urls = remoteUrls(initial, options.name);
-  if (options.inquirer === undefined || urls.length === 0) return;
-  const cluster = await options.inquirer.members(urls, BOOTSTRAPPED_TIMEOUT_MS);
+  const urls = remoteUrls(initial, seeker.name);
+  if (urls.length === 0) return;
+  const cluster = await seeker.inquirer.members(urls, BOOTSTRAPPED_TIMEOUT_MS);
   const member = cluster?.members.find(({ id }) => id === founding.local.id);
   if (member !== undefined && member.clientURLs.length > 0) {
     throw new FatalError(

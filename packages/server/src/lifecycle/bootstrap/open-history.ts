@@ -6,12 +6,12 @@ import { expectNoRecovery } from '../../datadir/recovery-record.ts';
 import { sideFile } from '../../datadir/side-files.ts';
 import { expectNotSuperseded } from '../../datadir/superseded.ts';
 import { OwnHistory } from '../../member/history/own-history.ts';
-import type { MemberOptions } from '../../member/options.ts';
+import type { MemberHost } from '../../member/host.ts';
 import type { OpenedLog } from './open-log.ts';
 import type { Startup } from './startup.ts';
 
 /** Call before the WAL is opened. @throws FatalError if the member must not start */
-export function checkHistoryFiles({ options: { disk }, settings, paths }: Startup): void {
+export function checkHistoryFiles({ host: { disk }, settings, paths }: Startup): void {
   const { memberDir, walDir } = paths;
   reportingDiskErrors(() => {
     expectNoRecovery(disk, paths);
@@ -24,14 +24,14 @@ export function checkHistoryFiles({ options: { disk }, settings, paths }: Startu
 /** @throws FatalError */
 export function openHistory(
   {
-    options,
+    host,
     paths,
   }: Pick<Startup, 'paths'> & {
-    readonly options: Pick<MemberOptions, 'disk' | 'clock' | 'random' | 'logger'>;
+    readonly host: Pick<MemberHost, 'disk' | 'clock' | 'random' | 'logger'>;
   },
   { memberId, clusterId, founding }: Pick<OpenedLog, 'memberId' | 'clusterId' | 'founding'>,
 ): OwnHistory {
-  const { disk, clock, random, logger } = options;
+  const { disk, clock, random, logger } = host;
   const { memberDir } = paths;
   const found = reportingDiskErrors(() => readHistory(disk, memberDir));
   const stored = found?.memberId === memberId && found.clusterId === clusterId ? found : undefined;

@@ -12,6 +12,7 @@ import {
   type WalContents,
   type WalOptions,
 } from '@quorate/storage';
+import type { ServerConfig } from '../../config/index.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { type MemberOrigin, type NewIdentity, UnusableData } from '../../contracts/healing.ts';
 import { type DataPaths, reportingDiskErrors } from '../../datadir/data-dir.ts';
@@ -21,7 +22,7 @@ import { explainUnreadableLog, LOST_WAL_ADVICE } from '../../datadir/loss-advice
 import { readLog } from '../../datadir/read-log.ts';
 import { claimWal } from '../../datadir/restored-wal.ts';
 import { sideFile, sideFilesOf } from '../../datadir/side-files.ts';
-import type { MemberOptions } from '../../member/options.ts';
+import type { MemberHost } from '../../member/host.ts';
 import { parseInitialCluster, parseMemberUrls, verifyInitialCluster } from '../../state/membership/urls.ts';
 import { checkNotBootstrapped, joinCluster, joinedMembers } from './join-cluster.ts';
 import { sameOnceResolved } from './resolve.ts';
@@ -43,40 +44,34 @@ export interface OpenedLog {
 }
 
 /** @throws FatalError (rejects): corrupt log, settings that do not fit, directory in use */
-export async function openLog(
-  { options, settings, paths }: Startup,
-  snapshotter: Snapshotter,
-): Promise<OpenedLog> {
-  const { disk, logger, clock, observer } = options;
+export async function openLog(startup: Startup, snapshotter: Snapshotter): Promise<OpenedLog> {
+  const { host, settings, paths } = startup;
+  const { disk, logger, clock, observer } = host;
   let wasTruncated = false;
   const walOptions: WalOptions = {
     clock,
     unsafeNoSync: settings.unsafeNoFsync,
-    keepsErased: options.distrustsWal === true,
+    keepsErased: true,
     warn: (message, fields) => {
       logger.warn(message, fields);
       const hasTruncated = fields['broken-path'] !== undefined;
       wasTruncated ||= hasTruncated;
-      if (hasTruncated && options.distrustsWal === true) new LogDoubt(disk, paths.memberDir).raise(0);
+      if (hasTruncated) new LogDoubt(disk, paths.memberDir).raise(0);
     },
-    ...(options.walSegmentBytes === undefined ? {} : { segmentBytes: options.walSegmentBytes }),
-    ...(observer === undefined
-      ? {}
-      : {
-          onSync: (durationMs: number) => observer.walSynced(durationMs),
-          onWrite: (bytes: number, durationMs: number) => observer.walWritten(bytes, durationMs),
-        }),
+    ...(host.walSegmentBytes === undefined ? {} : { segmentBytes: host.walSegmentBytes }),
+    onSync: (durationMs) => observer.walSynced(durationMs),
+    onWrite: (bytes, durationMs) => observer.walWritten(bytes, durationMs),
   };
   // The scan that stages an index has done this already.
-  if (options.stagedIndex === undefined) claimWal(disk, paths, undefined, options);
-  if (!Wal.exists(disk, paths.walDir)) return createLog(options, paths, walOptions);
+  if (host.stagedIndex === undefined) claimWal(disk, paths, undefined, host);
+  if (!Wal.exists(disk, paths.walDir)) return createLog(startup, walOptions);
 
   const {
     wal,
     contents: found,
     snapshot,
   } = readOrAdvise(disk, paths, () =>
-    readLog(disk, paths.walDir, snapshotter, walOptions, options.stagedIndex?.position.index),
+    readLog(disk, paths.walDir, snapshotter, walOptions, host.stagedIndex?.position.index),
   );
   // Entries without a persisted term mean that the first write was torn, so none of them was acknowledged.
   const contents = found.hardState.term === 0 ? { ...found, entries: [] } : found;
@@ -92,16 +87,16 @@ export async function openLog(
     const isEmpty = snapshot === undefined && contents.entries.length === 0;
     // Do not replay a WAL without its store. The `history` and `superseded` files were lost with the store, and the WAL of a
     // recovered member would make this member a cluster of its own.
-    if (!isEmpty && options.origin?.lacksStore === true) {
+    if (!isEmpty && settings.origin?.lacksStore === true) {
       throw new UnusableData('no store', `${paths.walDir} holds a WAL, but ${paths.dataDir} has no store`);
     }
-    if (options.discover !== undefined && !isEmpty) {
+    if (host.discover !== undefined && !isEmpty) {
       logger.warn('discovery is ignored since cluster already initialized; valid logs are found', {
         'wal-dir': paths.walDir,
       });
     }
     // The process exited between creating the WAL and writing its first entries: founding or joining resumes.
-    const identity = isEmpty ? await resumeAs(options, paths, nodeID, clusterID) : undefined;
+    const identity = isEmpty ? await resumeAs(startup, nodeID, clusterID) : undefined;
     const { founding, remotes } = identity ?? { founding: undefined, remotes: [] };
     return {
       wal,
@@ -129,40 +124,43 @@ function readOrAdvise<T>(disk: Disk, paths: DataPaths, read: () => T): T {
 }
 
 /** @param resuming whether an empty WAL exists */
-async function findIdentity(given: MemberOptions, resuming: boolean): Promise<NewIdentity> {
-  if (given.origin !== undefined) return decidedIdentity(given, given.origin);
-  const options = given.discover === undefined ? given : { ...given, ...(await given.discover(resuming)) };
-  const { name } = options;
-  const initial = parseInitialCluster(options.initialCluster);
-  if (options.initialClusterState === 'existing') {
+async function findIdentity(startup: Startup, resuming: boolean): Promise<NewIdentity> {
+  const { host, settings } = startup;
+  if (settings.origin !== undefined) return decidedIdentity(startup, settings.origin);
+  const { clock, logger, inquirer } = host;
+  const seeker = { ...settings, ...(await host.discover?.(resuming)), clock, logger, inquirer };
+  const { name } = seeker;
+  const initial = parseInitialCluster(seeker.initialCluster);
+  if (seeker.initialClusterState === 'existing') {
     // The advertised peer URLs are not compared with --initial-cluster, because the running cluster already has this member's.
     verifyInitialCluster(initial, name, initial.get(name) ?? []);
-    const { memberId, clusterId, members } = await joinCluster(options, initial);
+    const { memberId, clusterId, members } = await joinCluster(seeker, initial);
     return { memberId, clusterId, founding: undefined, remotes: members };
   }
-  const founding = await foundingOf(options);
-  await checkNotBootstrapped(options, initial, founding);
+  const founding = await foundingOf(seeker);
+  await checkNotBootstrapped(seeker, initial, founding);
   return { memberId: founding.local.id, clusterId: founding.clusterId, founding, remotes: [] };
 }
 
 /** The cluster that the flags describe. @throws FatalError (rejects) */
 export async function foundingOf(
-  options: Pick<
-    MemberOptions,
-    'name' | 'peerURLs' | 'initialCluster' | 'initialClusterToken' | 'clock' | 'logger'
-  >,
+  seeker: Pick<MemberHost, 'clock' | 'logger'> &
+    Pick<ServerConfig, 'name' | 'initialAdvertisePeerUrls' | 'initialCluster' | 'initialClusterToken'>,
 ): Promise<FoundedCluster> {
-  const { name, peerURLs } = options;
-  const initial = parseInitialCluster(options.initialCluster);
+  const { name, initialAdvertisePeerUrls: peerURLs } = seeker;
+  const initial = parseInitialCluster(seeker.initialCluster);
   const listed = initial.get(name);
   // The same addresses under other names are fine: localhost here, 127.0.0.1 there.
-  const isSame = listed !== undefined && (await sameOnceResolved(parseMemberUrls(peerURLs), listed, options));
+  const isSame = listed !== undefined && (await sameOnceResolved(parseMemberUrls(peerURLs), listed, seeker));
   verifyInitialCluster(initial, name, isSame ? listed : peerURLs);
-  return foundCluster(initial, options.initialClusterToken, name);
+  return foundCluster(initial, seeker.initialClusterToken, name);
 }
 
 /** @throws UnusableData if --self-heal expected a WAL with entries */
-function decidedIdentity({ stagedIndex, dataDir }: MemberOptions, { identity }: MemberOrigin): NewIdentity {
+function decidedIdentity(
+  { host: { stagedIndex }, paths: { dataDir } }: Startup,
+  { identity }: MemberOrigin,
+): NewIdentity {
   if (identity !== undefined) return identity;
   if ((stagedIndex?.position.index ?? 0) === 0)
     throw new UnusableData('blank', `${dataDir} holds no log entries`);
@@ -172,21 +170,17 @@ function decidedIdentity({ stagedIndex, dataDir }: MemberOptions, { identity }: 
   );
 }
 
-async function resumeAs(
-  options: MemberOptions,
-  paths: DataPaths,
-  memberId: bigint,
-  clusterId: bigint,
-): Promise<NewIdentity> {
-  if (options.initialClusterState === 'existing' && (options.discover ?? options.origin) === undefined) {
+async function resumeAs(startup: Startup, memberId: bigint, clusterId: bigint): Promise<NewIdentity> {
+  const { host, settings, paths } = startup;
+  if (settings.initialClusterState === 'existing' && (host.discover ?? settings.origin) === undefined) {
     // Membership was verified when the WAL was created. --initial-cluster may be out of date by now, and so may the member list
     // of a peer that has just restarted.
-    const remotes = await joinedMembers(options, clusterId);
+    const remotes = await joinedMembers({ ...settings, ...host }, clusterId);
     coverageMark('a joined member restarts with an empty log');
     return { memberId, clusterId, founding: undefined, remotes };
   }
-  const identity = await findIdentity(options, true);
-  if (identity.founding !== undefined) reportingDiskErrors(() => expectNoEarlierMember(options.disk, paths));
+  const identity = await findIdentity(startup, true);
+  if (identity.founding !== undefined) reportingDiskErrors(() => expectNoEarlierMember(host.disk, paths));
   if (identity.memberId === memberId && identity.clusterId === clusterId) return identity;
   // A cluster's ID derives from its founders, so this WAL was begun by a sole founder, which no other member can know before its
   // first entry. It keeps its IDs although its peer URL has changed, as it would have after a complete start.
@@ -199,13 +193,10 @@ async function resumeAs(
   );
 }
 
-async function createLog(
-  options: MemberOptions,
-  paths: DataPaths,
-  walOptions: WalOptions,
-): Promise<OpenedLog> {
-  const { disk, logger } = options;
-  const { memberId, clusterId, founding, remotes } = await findIdentity(options, false);
+async function createLog(startup: Startup, walOptions: WalOptions): Promise<OpenedLog> {
+  const { paths } = startup;
+  const { disk, logger } = startup.host;
+  const { memberId, clusterId, founding, remotes } = await findIdentity(startup, false);
   reportingDiskErrors(() => {
     // Check again before deleting side files as leftovers, because a volume may have been mounted while the peers were asked.
     if (Wal.exists(disk, paths.walDir))

@@ -3,30 +3,26 @@ import { FatalError } from '@quorate/base';
 import {
   type Backend,
   type BackendOptions,
-  LmdbBackend,
   type MvccStore,
   openMvccStore,
   readPosition,
 } from '@quorate/storage';
+import type { ServerConfig } from '../../config/index.ts';
 import { parsePrefixQuotas } from '../../config/prefix-quota.ts';
 import { PENDING_EVENTS_BYTES } from '../../contracts/memory.ts';
 import type { DataPaths } from '../../datadir/data-dir.ts';
+import type { MemberHost } from '../../member/host.ts';
 import { RECORD_CACHE_BYTES } from '../../member/limits.ts';
-import type { MemberOptions } from '../../member/options.ts';
-import type { MemberSettings } from '../../member/settings.ts';
 import type { Lessor } from '../../state/lease/lessor.ts';
-
-function openLmdb(directory: string, options: BackendOptions): Backend {
-  return new LmdbBackend({ ...options, directory });
-}
+import type { StateStartup } from './startup.ts';
 
 export async function openBackend(
-  options: Pick<MemberOptions, 'disk' | 'clock' | 'openBackend'>,
-  settings: Pick<MemberSettings, 'backendBatchIntervalMs' | 'backendBatchLimit'>,
+  host: Pick<MemberHost, 'disk' | 'clock' | 'openBackend'>,
+  settings: Pick<ServerConfig, 'backendBatchIntervalMs' | 'backendBatchLimit'>,
   paths: DataPaths,
   onError: (error: Error) => void,
 ): Promise<Backend> {
-  const { disk, clock } = options;
+  const { disk, clock } = host;
   if (disk.stat(paths.boltPath) !== undefined && disk.stat(paths.backendDir) === undefined) {
     throw new FatalError(
       `${paths.boltPath} is a Go etcd database and must be imported before this member can start`,
@@ -38,9 +34,8 @@ export async function openBackend(
     commitIntervalMs: settings.backendBatchIntervalMs,
     commitRecords: settings.backendBatchLimit,
   };
-  const open = options.openBackend ?? openLmdb;
   try {
-    return await open(paths.backendDir, backendOptions);
+    return await host.openBackend(paths.backendDir, backendOptions);
   } catch (cause) {
     if (cause instanceof FatalError) throw cause;
     throw new FatalError(`cannot open the key-value store in ${paths.backendDir}: ${String(cause)}`, {
@@ -50,13 +45,15 @@ export async function openBackend(
 }
 
 export async function openKv(
-  options: MemberOptions,
-  settings: MemberSettings,
+  { host, settings }: StateStartup,
   backend: Backend,
   lessor: Lessor,
-  onError: (error: Error) => void,
+  {
+    onError,
+    hashCompactions,
+  }: { readonly onError: (error: Error) => void; readonly hashCompactions: boolean },
 ): Promise<MvccStore> {
-  const { clock, random, logger, stagedIndex } = options;
+  const { clock, random, logger, stagedIndex } = host;
   const position = readPosition((key) => backend.get('meta', key));
   const isOfThisStore =
     stagedIndex?.position.index === position.index && stagedIndex.position.term === position.term;
@@ -68,7 +65,7 @@ export async function openKv(
     recordCacheBytes: RECORD_CACHE_BYTES,
     maxGatheredBytes: PENDING_EVENTS_BYTES,
     countedPrefixes: parsePrefixQuotas(settings.prefixQuota).map(({ prefix }) => prefix),
-    hashCompactions: options.hashCompactions ?? false,
+    hashCompactions,
     onError,
     ...(isOfThisStore ? { index: stagedIndex.index } : {}),
     onCompacted: (revision, durationMs) =>
@@ -78,7 +75,7 @@ export async function openKv(
       }),
     onRestoreProgress: (revisions) => {
       logger.info('restoring key index', { revisions });
-      options.observer?.restoring?.(revisions);
+      host.observer?.restoring?.(revisions);
     },
     compactionBatchLimit: settings.compactionBatchLimit,
     compactionSleepIntervalMs: settings.compactionSleepIntervalMs,

@@ -16,7 +16,7 @@ export async function rebuildSnapshots(
   snapshotter: Snapshotter,
   { restore, recovery }: OfflineChanges,
 ): Promise<OpenedLog> {
-  const { logger } = startup.options;
+  const { logger } = startup.host;
   let log = opened;
   const continueFrom = (snapshot: Snapshot): void => {
     const { index, confState } = snapshot.metadata;
@@ -39,7 +39,7 @@ export async function rebuildSnapshots(
 }
 
 async function recoveredSnapshot(
-  { options: { clock } }: Startup,
+  { host: { clock } }: Startup,
   { clusterId, contents, snapshot: base }: OpenedLog,
   backend: Backend,
   { index, term, confState }: WalSnapshotRecord,

@@ -1,25 +1,23 @@
 // The replicated state without a member around it: no Raft, no WAL and no lease expiry. Archived entries, and those of
 // a recovery, go through the same state machine as on a member.
 import { type Clock, coverageMark, seededRandom, sleep } from '@quorate/base';
-import { nodeDisk } from '@quorate/host';
 import { ConfState } from '@quorate/proto';
 import type { Entry } from '@quorate/raft';
 import { type Backend, type MvccStore, readMeta } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
+import { defaultConfig } from '../../config/index.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { silentLogger } from '../../contracts/logger.ts';
-import { dataPaths } from '../../datadir/data-dir.ts';
 import type { BaseContents, PlaybackState } from '../../maintenance/archive/restore/playback.ts';
 import { MAX_UNCOMMITTED_BYTES, STORE_POLL_MS, V2_HISTORY_BYTES } from '../../member/limits.ts';
 import { StateMachine } from '../../member/log/state-machine.ts';
-import type { MemberOptions } from '../../member/options.ts';
-import { memberSettings } from '../../member/settings.ts';
 import { Alarms } from '../../state/apply/alarms.ts';
 import type { AccessControl } from '../../state/auth/access-control.ts';
+import { bcryptHasher } from '../../state/auth/passwords.ts';
 import { Cluster } from '../../state/membership/cluster.ts';
 import { openKv } from './open-store.ts';
 import { createApplier, createLessor } from './restore-state.ts';
-import type { Startup } from './startup.ts';
+import type { StateStartup } from './startup.ts';
 
 export interface ReplayState extends PlaybackState {
   readonly kv: MvccStore;
@@ -54,28 +52,17 @@ export async function openReplayState(
     failure ??= error;
   };
   const { bcryptCost, ...applySettings } = manifest?.settings ?? {};
-  const options: MemberOptions = {
+  const settings = {
+    ...defaultConfig(),
     ...applySettings,
-    authSettings: bcryptCost === undefined ? {} : { bcryptCost },
+    auth: bcryptCost === undefined ? {} : { bcryptCost },
     quotaBackendBytes: -1,
-    name: '',
-    dataDir: '',
-    peerURLs: [],
-    clientURLs: [],
-    initialCluster: '',
-    initialClusterToken: '',
-    initialClusterState: 'existing',
-    clock,
-    random: seededRandom(1),
-    disk: nodeDisk,
-    logger: silentLogger,
-    onFatal,
   };
-  const settings = memberSettings(options);
-  const startup: Startup = { options, settings, paths: dataPaths('', undefined), cleanups: [] };
+  const host = { clock, random: seededRandom(1), logger: silentLogger, passwordHasher: bcryptHasher };
+  const startup: StateStartup = { settings, host: { ...host, stagedIndex: undefined } };
   const lessor = createLessor(startup, backend);
   lessor.restore();
-  const kv = await openKv(options, settings, backend, lessor, onFatal);
+  const kv = await openKv(startup, backend, lessor, { onError: onFatal, hashCompactions: false });
   const v2 = new V2Store(undefined, { historyBytes: V2_HISTORY_BYTES });
   if (savedV2 !== undefined) v2.recover(savedV2);
   const cluster = new Cluster({

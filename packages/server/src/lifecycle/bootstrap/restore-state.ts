@@ -5,6 +5,7 @@ import { V2Store } from '@quorate/v2store';
 import { MAX_RECOMMENDED_QUOTA_BYTES } from '../../config/limits.ts';
 import { V2_HISTORY_BYTES } from '../../member/limits.ts';
 import type { MemberParts } from '../../member/member-parts.ts';
+import { electionTicks } from '../../member/timeouts.ts';
 import { withV2Snapshot } from '../../peer/snapshot-files/rebuild-v2.ts';
 import { Alarms } from '../../state/apply/alarms.ts';
 import { Applier, alarmName } from '../../state/apply/applier.ts';
@@ -18,7 +19,7 @@ import { BackendUsage } from './backend-usage.ts';
 import { createAuth } from './create-auth.ts';
 import type { OpenedLog } from './open-log.ts';
 import { openBackend, openKv } from './open-store.ts';
-import type { Startup } from './startup.ts';
+import type { Startup, StateStartup } from './startup.ts';
 
 export type RestoredState = Pick<MemberParts, 'backend' | 'kv' | 'v2' | 'lessor' | 'cluster' | 'alarms'>;
 
@@ -33,14 +34,14 @@ export async function restoreState(
   snapshotter: Snapshotter,
   repair: (backend: Backend) => Promise<OpenedLog> | undefined,
 ): Promise<{ state: RestoredState; log: OpenedLog }> {
-  const { options, settings, paths, cleanups } = startup;
-  const { logger } = options;
+  const { host, settings, paths, cleanups } = startup;
+  const { logger } = host;
   const onError = (error: unknown): void => {
     // A failure before the member exists aborts the start.
     if (startup.member === undefined) throw error;
     startup.member.reportFailure(error);
   };
-  const backend = await openBackend(options, settings, paths, onError);
+  const backend = await openBackend(host, settings, paths, onError);
   cleanups.push(() => backend.close());
   const repaired = repair(backend);
   const opened = repaired === undefined ? found : await repaired;
@@ -48,7 +49,8 @@ export async function restoreState(
   // Leases first: the store attaches its keys to them while it opens.
   const lessor = createLessor(startup, backend);
   lessor.restore();
-  const kv = await openKv(options, settings, backend, lessor, onError);
+  // As in Go etcd, HashKV at a compacted revision responds with the compaction's hash.
+  const kv = await openKv(startup, backend, lessor, { onError, hashCompactions: true });
   cleanups.push(() => kv.close());
 
   const log = withV2Snapshot(opened, backend, kv.consistentIndex, snapshotter);
@@ -76,11 +78,11 @@ export async function restoreState(
 
 /** Creates the applier, with the quota and the auth state that it consults. @throws FatalError */
 export function createApplier(
-  startup: Startup,
+  startup: StateStartup,
   state: RestoredState,
 ): Pick<MemberParts, 'applier' | 'quota' | 'auth' | 'entryPasswords' | 'goRelease'> {
-  const { options, settings } = startup;
-  const { clock, random, logger } = options;
+  const { host, settings } = startup;
+  const { clock, random, logger } = host;
   const { backend, kv, lessor, cluster, alarms } = state;
   const quota = new Quota(settings.quotaBackendBytes, new BackendUsage(backend));
   if (Number.isFinite(quota.limitBytes) && quota.limitBytes > MAX_RECOMMENDED_QUOTA_BYTES) {
@@ -89,8 +91,8 @@ export function createApplier(
   const goRelease = new GoRelease(backend, cluster, (id) => startup.transport?.softwareOf(id));
   const auth = createAuth({
     applyRules: () => goRelease.rules,
-    settings: options.authSettings ?? {},
-    hasher: options.passwordHasher,
+    settings: settings.auth,
+    hasher: host.passwordHasher,
     clock,
     random,
     logger,
@@ -115,9 +117,9 @@ export function createApplier(
     cluster,
     quota,
     goRelease,
-    auth: options.auth ?? auth.applier,
+    auth: auth.applier,
     persistLeaseCheckpoints: settings.leaseCheckpoints,
-    deleteStepKeys: options.deleteStepKeys,
+    deleteStepKeys: host.deleteStepKeys,
     onAlarm: (alarm, raised) => {
       logger.warn(raised ? 'alarm raised' : 'alarm disarmed', {
         alarm: alarmName(alarm.alarm),
@@ -129,24 +131,24 @@ export function createApplier(
   return { applier, quota, goRelease, auth: auth.access, entryPasswords: auth.entryPasswords };
 }
 
-export function createLessor(startup: Startup, backend: Backend): Lessor {
-  const { options, settings } = startup;
-  const { electionTicks, heartbeatIntervalMs } = settings;
+export function createLessor(startup: StateStartup, backend: Backend): Lessor {
+  const { host, settings } = startup;
+  const { heartbeatIntervalMs } = settings;
   return new Lessor({
-    clock: options.clock,
+    clock: host.clock,
     bucket: leaseBucket(backend),
     // A TTL below 1.5 election timeouts could expire during an election.
-    minTtlSeconds: Math.ceil((Math.floor((3 * electionTicks) / 2) * heartbeatIntervalMs) / 1000),
+    minTtlSeconds: Math.ceil((Math.floor((3 * electionTicks(settings)) / 2) * heartbeatIntervalMs) / 1000),
     pauseMs: Math.max(MAX_COUNTDOWN_STEP_MS, LEASE_TICK_MS + 2 * heartbeatIntervalMs),
     effects: {
       expired: (ids) => startup.member?.revokeExpired(ids),
       checkpoint: (records) => startup.member?.checkpointLeases(records),
-      granted: (ttlSeconds) => options.observer?.leaseTtlGranted(ttlSeconds),
+      granted: (ttlSeconds) => host.observer?.leaseTtlGranted(ttlSeconds),
     },
     checkpoints: () => (settings.leaseCheckpoints ? startup.member?.checkpointRule() : undefined) ?? 'left',
-    ...(options.leaseCheckpointIntervalMs === undefined
+    ...(host.leaseCheckpointIntervalMs === undefined
       ? {}
-      : { checkpointIntervalMs: options.leaseCheckpointIntervalMs }),
+      : { checkpointIntervalMs: host.leaseCheckpointIntervalMs }),
   });
 }
 

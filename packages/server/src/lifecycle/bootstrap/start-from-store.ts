@@ -11,7 +11,7 @@ import type { Startup } from './startup.ts';
 
 /** @returns the log from the new snapshot on, or undefined if no snapshot has the v2 store */
 export async function startFromStore(
-  { options, paths }: Startup,
+  { host, paths }: Startup,
   log: OpenedLog,
   backend: Backend,
   snapshotter: Snapshotter,
@@ -27,13 +27,13 @@ export async function startFromStore(
     newest !== undefined && newest.metadata.index > last.index && newest.metadata.index <= store.index;
   const base = isNewer ? newest : log.snapshot;
   if (base?.data.length === 0) return undefined;
-  const remains = log.wasTruncated ? WalRemains.ofBrokenTail(options.disk, paths.walDir) : undefined;
-  const state = await openReplayState({ clusterId, v2: base?.data }, backend, options.clock);
+  const remains = log.wasTruncated ? WalRemains.ofBrokenTail(host.disk, paths.walDir) : undefined;
+  const state = await openReplayState({ clusterId, v2: base?.data }, backend, host.clock);
   try {
     for (const entry of isNewer ? [] : contents.entries)
-      state.apply({ ...entry, wallMs: options.clock.wallMs() });
+      state.apply({ ...entry, wallMs: host.clock.wallMs() });
     for (const entry of remains?.entries(isNewer ? newest.metadata.index : last.index, store.index) ?? [])
-      state.apply({ ...entry, wallMs: options.clock.wallMs() });
+      state.apply({ ...entry, wallMs: host.clock.wallMs() });
     await state.settle();
   } finally {
     state.kv.close();
@@ -54,7 +54,7 @@ export async function startFromStore(
   wal.appendSnapshot(metadata);
   wal.save(hardState, entries);
   wal.sync();
-  options.logger.warn(
+  host.logger.warn(
     'the WAL has lost its last entries; starting from the store, which has applied them. v2 writes among them are lost. Check that the disk honors flushes',
     {
       'wal-dir': paths.walDir,

@@ -8,6 +8,7 @@ import { describeAloneWrites } from '../../datadir/evidence/lost-holder.ts';
 import { withholdV2Entries } from '../../member/features/v2-support.ts';
 import { COMMIT_NOTIFY_DELAY_MS, RAFT_LIMITS } from '../../member/limits.ts';
 import type { MemberParts } from '../../member/member-parts.ts';
+import { electionTicks } from '../../member/timeouts.ts';
 import { storedMembers } from '../../state/membership/cluster.ts';
 import { forceNewCluster } from './force-new-cluster.ts';
 import type { OpenedLog } from './open-log.ts';
@@ -19,7 +20,7 @@ export function startRaft(
   opened: OpenedLog,
   { kv, backend, cluster, history }: Pick<MemberParts, 'kv' | 'backend' | 'cluster' | 'history'>,
 ): Consensus {
-  const { options, settings } = startup;
+  const { host, settings } = startup;
   // Whatever the store has applied was committed, even if the WAL's commit index is lower.
   const committed = Math.max(
     opened.contents.hardState.commit,
@@ -28,28 +29,29 @@ export function startRaft(
     opened.snapshot?.metadata.index ?? 0,
   );
   const isForced = settings.forceNewCluster && opened.founding === undefined && opened.remotes.length === 0;
+  const self = { logger: host.logger, name: settings.name, peerURLs: settings.initialAdvertisePeerUrls };
   const log = isForced
-    ? forceNewCluster(options, opened, committed, cluster.isRemoved(opened.memberId), (last) => {
+    ? forceNewCluster(self, opened, committed, cluster.isRemoved(opened.memberId), (last) => {
         const members = storedMembers(backend);
         const unseen = members.flatMap(({ id }) => (id === opened.memberId ? [] : [id]));
         const loss = reportingDiskErrors(() =>
-          describeAloneWrites(options.disk, startup.paths, { historyId: history.current?.id, last, unseen }),
+          describeAloneWrites(host.disk, startup.paths, { historyId: history.current?.id, last, unseen }),
         );
         if (loss !== undefined)
-          options.logger.warn(`--force-new-cluster gives up the peer's newer writes. ${loss}`);
+          host.logger.warn(`--force-new-cluster gives up the peer's newer writes. ${loss}`);
         history.recover(members, last);
       })
     : opened;
   const core: Options = {
     id: log.memberId,
     stored: makeDurable(log, committed),
-    nowMs: options.clock.nowMs(),
+    nowMs: host.clock.nowMs(),
     heartbeatMs: settings.heartbeatIntervalMs,
-    electionTimeoutMs: settings.electionTicks * settings.heartbeatIntervalMs,
+    electionTimeoutMs: electionTicks(settings) * settings.heartbeatIntervalMs,
     commitDelayMs: COMMIT_NOTIFY_DELAY_MS,
     preVote: settings.preVote,
-    random: options.random,
-    logger: options.logger,
+    random: host.random,
+    logger: host.logger,
     limits: RAFT_LIMITS,
     // The transport is created later.
     firstWithheld: withholdV2Entries((id) => startup.transport?.softwareOf(id)),

@@ -1,24 +1,25 @@
 // The state of one start, shared by its steps.
 
+import type { ServerConfig } from '../../config/index.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import type { DataPaths } from '../../datadir/data-dir.ts';
+import type { MemberHost, MemberSizes } from '../../member/host.ts';
 import type { Member } from '../../member/member.ts';
-import type { MemberOptions } from '../../member/options.ts';
-import type { MemberSettings } from '../../member/settings.ts';
-import type { PasswordHasher } from '../../state/auth/passwords.ts';
 
-export interface Startup {
-  readonly options: StartupOptions;
-  readonly settings: MemberSettings;
-  readonly paths: DataPaths;
-  /** Run in reverse order if the start fails. */
-  readonly cleanups: (() => unknown)[];
+/** What the replicated state needs. A replay builds that state without a member. */
+export interface StateStartup {
+  readonly settings: ServerConfig;
+  readonly host: MemberSizes &
+    Pick<MemberHost, 'clock' | 'random' | 'logger' | 'passwordHasher' | 'stagedIndex'> &
+    Partial<Pick<MemberHost, 'observer'>>;
   /** The member and its transport are created last, so the callbacks of components created earlier read them from here. */
   member?: Member;
   transport?: PeerTransport;
 }
 
-/** The public options, and those that only an instance passes. */
-export interface StartupOptions extends MemberOptions {
-  readonly passwordHasher?: PasswordHasher;
+export interface Startup extends StateStartup {
+  readonly host: MemberHost;
+  readonly paths: DataPaths;
+  /** Run in reverse order if the start fails. */
+  readonly cleanups: (() => unknown)[];
 }

@@ -14,7 +14,8 @@ import { readCatalog, restorableRanges } from '../../maintenance/archive/catalog
 import { MemoryStore } from '../../maintenance/archive/stores/memory-store.ts';
 import { BackupDirectory } from '../../maintenance/backup/backup-directory.ts';
 import { BackupScheduler } from '../../maintenance/backup/scheduler.ts';
-import { noPeers, putOp, request } from '../../member/testing/fixtures.ts';
+import { noPeers } from '../../member/testing/bare-member.ts';
+import { putOp, request } from '../../member/testing/fixtures.ts';
 import { PeerPort } from '../../peer/peer-port.ts';
 import type { StoreFile } from '../../peer/snapshot-files/store-source.ts';
 import { readAll } from '../../peer/snapshot-files/testing/fixtures.ts';
@@ -28,7 +29,6 @@ import { banner } from './banner.ts';
 import { createClientServer } from './client-server.ts';
 import { refusalLog } from './connection-limits.ts';
 import { RunningInstance } from './instance.ts';
-import { memberOptions } from './member-options.ts';
 import { warnAboutMembership } from './membership-warning.ts';
 import { announcedVersion, PeerNetwork } from './peer-network.ts';
 import type { Platform } from './platform.ts';
@@ -72,6 +72,7 @@ function setUp(t: TestContext, ...flags: string[]) {
     }),
     createNetwork: () => ({
       createTransport: () => noPeers,
+      inquirer: { members: async () => undefined },
       links: { remotes: [], isConnected: () => false },
       peers: () => [],
       ...Object.fromEntries(
@@ -252,6 +253,7 @@ test('flags that contradict the stored membership are reported, unless that is t
   const config = {
     initialAdvertisePeerUrls: peerUrlsOf(1),
     initialCluster: `a=${peerUrlsOf(1)},b=${peerUrlsOf(2)}`,
+    selfHeal: undefined,
   };
   const check = (fields = {}) =>
     warnAboutMembership({ ...config, ...fields }, { memberId: 1n, backend }, logger);
@@ -283,20 +285,6 @@ test('refused connections are counted, and logged at intervals', (t) => {
     refused();
   }
   assert.deepEqual([/ 1$/, / 2$/, / 3$/].map(logged), [1, 0, 1]);
-});
-
-test('the flags of a server reach its member', () => {
-  const brief = (...flags: string[]) => {
-    const { walDir, clusterVersionLimit, leaseCheckpoints, hashCompactions, reservesSpace, boundsSyncs } =
-      memberOptions(configOf(...flags));
-    assert.ok(hashCompactions && reservesSpace && boundsSyncs);
-    return [walDir, clusterVersionLimit, leaseCheckpoints];
-  };
-  assert.deepEqual(brief(), [undefined, undefined, true]);
-  assert.deepEqual(
-    brief('--wal-dir=wal', '--cluster-version-limit=3.4', '--feature-gates=LeaseCheckpoint=false'),
-    ['wal', '3.4', false],
-  );
 });
 
 test('a recovered member does not start beside a running majority of its former cluster', async (t) => {

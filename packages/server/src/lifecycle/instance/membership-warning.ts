@@ -2,7 +2,7 @@
 // that was given other flags.
 import { emptyBytes } from '@quorate/base';
 import type { Backend } from '@quorate/storage';
-import type { EmbeddedConfig } from '../../config/embedded-config.ts';
+import type { ServerConfig } from '../../config/index.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import { storedMembers } from '../../state/membership/cluster.ts';
 import { type InitialCluster, parseInitialCluster } from '../../state/membership/urls.ts';
@@ -10,10 +10,7 @@ import { sameAddresses } from '../bootstrap/resolve.ts';
 
 /** Reads the store before it returns, and resolves names afterwards. Never rejects. */
 export async function warnAboutMembership(
-  config: Pick<
-    EmbeddedConfig,
-    'initialAdvertisePeerUrls' | 'initialCluster' | 'selfHeal' | 'isPeerPortPicked'
-  >,
+  config: Pick<ServerConfig, 'initialAdvertisePeerUrls' | 'initialCluster' | 'selfHeal' | 'isPeerPortPicked'>,
   { memberId, backend }: { readonly memberId: bigint; readonly backend: Backend },
   logger: Logger,
 ): Promise<void> {

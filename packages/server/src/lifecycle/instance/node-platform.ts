@@ -2,7 +2,7 @@
 import { systemClock, systemRandom } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { historyHash, LmdbBackend } from '@quorate/storage';
-import type { EmbeddedConfig } from '../../config/embedded-config.ts';
+import type { ServerConfig } from '../../config/index.ts';
 import { parseWitnessUrl } from '../../config/witness-url.ts';
 import { identifyDirectory } from '../../datadir/directory-identity.ts';
 import { openObjectStore } from '../../maintenance/archive/stores/open-store.ts';
@@ -16,7 +16,7 @@ import { PeerNetwork } from './peer-network.ts';
 import type { Platform } from './platform.ts';
 import { Ports } from './ports.ts';
 
-export function nodePlatform(tls: MemberTls, { unsafeNoStoreSync }: EmbeddedConfig): Platform {
+export function nodePlatform(tls: MemberTls, { unsafeNoStoreSync }: ServerConfig): Platform {
   return {
     clock: systemClock,
     random: systemRandom,

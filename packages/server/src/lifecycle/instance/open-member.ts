@@ -2,21 +2,19 @@
 
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { checkInitially } from '../../maintenance/corruption/initial-check.ts';
+import type { MemberHost } from '../../member/host.ts';
 import type { Member } from '../../member/member.ts';
-import type { MemberOptions } from '../../member/options.ts';
-import { requestTimeoutMs } from '../../member/settings.ts';
+import { requestTimeoutMs } from '../../member/timeouts.ts';
 import { createDiscovery } from '../../peer/discovery/discover.ts';
 import type { StagedIndex } from '../../peer/snapshot-files/index.ts';
 import { createMember } from '../bootstrap/create-member.ts';
-import type { StartupOptions } from '../bootstrap/startup.ts';
 import { checkFirstStart } from '../recover/first-start.ts';
 import type { DamageResponse } from '../resync/damage-response.ts';
-import { memberOptions } from './member-options.ts';
 import { listedUrls } from './membership-warning.ts';
 import type { InstanceNetwork } from './platform.ts';
 import type { InstanceParts } from './shared.ts';
 
-export interface MemberWiring extends Pick<MemberOptions, 'onApplied' | 'onFatal'> {
+export interface MemberWiring extends Pick<MemberHost, 'onApplied' | 'onFatal'> {
   readonly network: InstanceNetwork;
   readonly damage: DamageResponse;
   /** The key index of the store that the previous instance received in a snapshot. */
@@ -31,13 +29,13 @@ export async function openMember(
   { network, damage, received, signal, ...callbacks }: MemberWiring,
 ): Promise<Member> {
   const { clock, random, disk, store, passwordHasher, sizes } = platform;
-  const hashing = { ask: network.askHash, timeoutMs: requestTimeoutMs(config.electionTimeoutMs) };
+  const hashing = { ask: network.askHash, timeoutMs: requestTimeoutMs(config) };
   const stagedIndex = await store.ready(
     {
       ...hashing,
       resyncs: config.refillCorruptMember,
       lacksStore: config.origin?.lacksStore === true,
-      defragThresholdBytes: config.bootstrapDefragThresholdBytes ?? 0,
+      defragThresholdBytes: config.bootstrapDefragThresholdBytes,
       onProgress: (revisions) => metrics.memberObserver.restoring?.(revisions),
       attempts: resyncs,
       dataDir: config.dataDir,
@@ -55,17 +53,14 @@ export async function openMember(
   );
   const discover = createDiscovery(config, { clock, logger: logger.named('server/discovery') });
   const { witnessUrl } = config;
-  const options: StartupOptions = {
-    ...memberOptions(config),
-    ...(discover === undefined ? {} : { discover }),
+  const host: MemberHost = {
     ...callbacks,
     ...sizes?.member,
-    ...(stagedIndex === undefined ? {} : { stagedIndex }),
-    ...(witnessUrl !== undefined && {
-      openWitness: (memberDir) => platform.openWitness(witnessUrl, memberDir),
-    }),
+    discover,
+    stagedIndex,
+    openWitness:
+      witnessUrl === undefined ? undefined : (memberDir) => platform.openWitness(witnessUrl, memberDir),
     passwordHasher,
-    distrustsWal: true,
     clock,
     random,
     disk,
@@ -93,5 +88,5 @@ export async function openMember(
         await checkInitially(starting, { ...hashing, logger: logger.named('server/corruption') });
     },
   };
-  return createMember(options);
+  return createMember(config, host);
 }

@@ -5,7 +5,7 @@ import type { ServerConfig } from '../../config/index.ts';
 import type { LifecycleView } from '../../contracts/lifecycle.ts';
 import type { Logger } from '../../logging/logger.ts';
 import type { ObjectStore } from '../../maintenance/archive/stores/object-store.ts';
-import type { MemberOptions, WitnessAccess } from '../../member/options.ts';
+import type { MemberHost, MemberSizes, WitnessAccess } from '../../member/host.ts';
 import type { StagedIndex } from '../../peer/snapshot-files/index.ts';
 import type { PasswordHasher } from '../../state/auth/passwords.ts';
 import type { ReadyStoreOptions } from '../resync/ready-store.ts';
@@ -14,8 +14,7 @@ import type { PeerNetwork } from './peer-network.ts';
 import type { Ports } from './ports.ts';
 
 export type InstancePorts = Pick<Ports, keyof Ports>;
-export type InstanceNetwork = Omit<PeerNetwork, 'createTransport'> &
-  Required<Pick<MemberOptions, 'createTransport'>>;
+export type InstanceNetwork = Omit<PeerNetwork, 'createTransport'> & Pick<MemberHost, 'createTransport'>;
 
 /** The key-value store, whose files do not go through `Disk`. */
 interface StoreFiles {
@@ -37,7 +36,7 @@ export interface Platform {
   openWitness(url: string, memberDir: string): Promise<Omit<WitnessAccess, 'disk'>>;
   /** Sizes that have no flag. A server uses their defaults. */
   readonly sizes?: {
-    readonly member: Pick<MemberOptions, 'deleteStepKeys' | 'walSegmentBytes' | 'leaseCheckpointIntervalMs'>;
+    readonly member: MemberSizes;
     readonly archiveBuffer: { readonly limitBytes: number; readonly segmentBytes: number };
   };
 }

@@ -10,7 +10,7 @@ import { startChecks } from '../../maintenance/corruption/checks.ts';
 import { GoComparison } from '../../maintenance/corruption/go-comparison.ts';
 import { GoDisputes } from '../../maintenance/corruption/go-disputes.ts';
 import type { Member } from '../../member/member.ts';
-import { requestTimeoutMs } from '../../member/settings.ts';
+import { requestTimeoutMs } from '../../member/timeouts.ts';
 import { ownFormerPeers } from '../recover/first-start.ts';
 import { retireFormerRecord } from '../recover/retire-record.ts';
 import { watchSiblings } from '../recover/sibling-watch.ts';
@@ -49,7 +49,7 @@ export function startServices(
   const asking: Asking = {
     member,
     ask: network.askHash,
-    timeoutMs: requestTimeoutMs(config.electionTimeoutMs),
+    timeoutMs: requestTimeoutMs(config),
     logger: logger.named('server/corruption'),
   };
   const stopChecks = startChecks(

@@ -3,7 +3,7 @@
 import type { HttpRequest, HttpResponse } from '@quorate/wire';
 import type { RequestObserver } from '../../api/dispatch/completion.ts';
 import type { Metrics } from '../../api/ops/metrics.ts';
-import type { ServerConfig, withFlagDefaults } from '../../config/index.ts';
+import type { ServerConfig } from '../../config/index.ts';
 import type { Logger } from '../../logging/logger.ts';
 import type { FairQueues } from '../../member/admission/queues.ts';
 import type { Member } from '../../member/member.ts';
@@ -33,5 +33,5 @@ export function createShared(given: Omit<Shared, 'snapshots' | 'resyncs' | 'call
 }
 
 export interface InstanceParts extends Shared {
-  readonly config: ServerConfig & ReturnType<typeof withFlagDefaults>;
+  readonly config: ServerConfig;
 }

@@ -3,7 +3,6 @@
 import type { Clock } from '@quorate/base';
 import { ConfState } from '@quorate/proto';
 import type { ArchiveSettings } from '../../config/archive-settings.ts';
-import { memberFields } from '../../config/flag-fields.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
@@ -18,14 +17,14 @@ import { readStopPoint, writeStopPoint } from '../../maintenance/archive/upload/
 import { Uploader } from '../../maintenance/archive/upload/uploader.ts';
 import { hasCorruptAlarm, UNKNOWN_MEMBER } from '../../maintenance/corruption/alarm.ts';
 import { readBarrier } from '../../maintenance/corruption/ask-all.ts';
-import type { MemberOptions } from '../../member/options.ts';
+import type { MemberHost } from '../../member/host.ts';
 import { votersOf } from '../../peer/snapshot-files/conf-state.ts';
 import { SnapshotProvider } from '../../peer/snapshot-files/provider.ts';
 import type { InstanceParts } from './shared.ts';
 
 export interface Archiving {
   /** For `createMember`, so that the entries that a restart replays are seen too. */
-  readonly onApplied: NonNullable<MemberOptions['onApplied']>;
+  readonly onApplied: NonNullable<MemberHost['onApplied']>;
   /** Uploads from when the member is ready. */
   start(member: MemberApi): void;
   /** After the member has stopped, or has failed to start. Never rejects. */
@@ -48,7 +47,7 @@ export async function prepareArchive(
     stoppedAt: readStopPoint(disk, memberDir),
   });
   const counters = metrics.bindArchive();
-  const { maxLearners, heartbeatIntervalMs, electionTimeoutMs } = memberFields(config);
+  const { maxLearners, heartbeatIntervalMs, electionTimeoutMs } = config;
   const settings = {
     maxLearners,
     heartbeatIntervalMs,

@@ -17,7 +17,8 @@ import {
 import { silentLogger } from '../../contracts/logger.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { readRecoveryRecord } from '../../datadir/recovery-record.ts';
-import { noPeers, putOp, rangeOf, request, TestPlace, whenReady } from '../../member/testing/fixtures.ts';
+import { noPeers } from '../../member/testing/bare-member.ts';
+import { putOp, rangeOf, request, TestPlace, whenReady } from '../../member/testing/fixtures.ts';
 import { memberOf, peerUrlsOf, testProcess } from '../testing/fixtures.ts';
 import { recoverMember } from './recover.ts';
 import { chooseSurvivor, type Survivor, surveyMember } from './survey.ts';

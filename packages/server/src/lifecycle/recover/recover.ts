@@ -4,7 +4,7 @@
 import { assert, emptyBytes, FatalError, joinPath, tunable } from '@quorate/base';
 import { AlarmMember, ConfState, WalMetadata } from '@quorate/proto';
 import { type Backend, bumpRevision, readMeta, Snapshotter } from '@quorate/storage';
-import { memberFields } from '../../config/flag-fields.ts';
+import { defaultConfig } from '../../config/index.ts';
 import type { LogPosition } from '../../contracts/peer-report.ts';
 import { copyMember } from '../../datadir/copy-member.ts';
 import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
@@ -18,7 +18,7 @@ import {
 } from '../../datadir/recovery-record.ts';
 import { sideFile } from '../../datadir/side-files.ts';
 import { factsOf } from '../../datadir/store-facts.ts';
-import type { MemberOptions } from '../../member/options.ts';
+import type { MemberHost } from '../../member/host.ts';
 import { withV2Snapshot } from '../../peer/snapshot-files/rebuild-v2.ts';
 import { storedMembers } from '../../state/membership/cluster.ts';
 import { addedMembers } from '../../state/membership/roles.ts';
@@ -36,10 +36,9 @@ let APPLY_BATCH_ENTRIES = 1000;
 tunable({ APPLY_BATCH_ENTRIES }, (value) => (APPLY_BATCH_ENTRIES = value));
 
 export interface RecoverOptions
-  extends Pick<
-    MemberOptions,
-    'disk' | 'clock' | 'random' | 'logger' | 'dataDir' | 'walDir' | 'openBackend' | 'walSegmentBytes'
-  > {
+  extends Pick<MemberHost, 'disk' | 'clock' | 'random' | 'logger' | 'openBackend' | 'walSegmentBytes'> {
+  readonly dataDir: string;
+  readonly walDir?: string;
   /** Added to the revision, which is then marked compacted. 0 leaves both as they are. */
   readonly bumpRevision: number;
 }
@@ -73,7 +72,7 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery |
     const { nodeID: memberId, clusterID: clusterId } = WalMetadata.decode(read.contents.metadata);
     const log = { ...read, memberId, clusterId, founding: undefined, remotes: [] };
     // A failed commit also rejects whatever waits for it.
-    const backend = await openBackend(options, memberFields({}), paths, () => {});
+    const backend = await openBackend(options, defaultConfig(), paths, () => {});
     try {
       revision = await rewrite({ options, paths, record, backend, snapshotter }, log);
     } catch (error) {
@@ -123,7 +122,7 @@ async function rewrite(
       { index, term }: LogPosition = found.snapshot?.metadata ?? { index: 0, term: 0 },
     ) => ({ index, term });
     const last = positionOf(entries.at(-1));
-    const history = openHistory({ options, paths }, found);
+    const history = openHistory({ host: options, paths }, found);
     writeRecoveryRecord(disk, paths, record);
     // The store lags behind the WAL, and a member that only the WAL has may be running too.
     const unapplied = entries.filter(({ index }) => index > applied);

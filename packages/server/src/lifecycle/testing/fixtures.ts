@@ -4,11 +4,10 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { type Disk, type DiskCallback, seededRandom } from '@quorate/base';
-import { testDirectory } from '@quorate/base/testing';
+import { testDirectory, threadlessDisk, threadlessFile } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { type Entry, WalMetadata } from '@quorate/proto';
 import { type ClusterMember, type History, lineageOf, Wal, writeHistory } from '@quorate/storage';
-import { withFlagDefaults } from '../../config/flag-fields.ts';
 import { loadCommand } from '../../config/load.ts';
 import type { MemberStanding, Standing } from '../../contracts/healing.ts';
 import { dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
@@ -76,13 +75,13 @@ export function promptDisk(): Disk {
       file.dataSyncAsync = (done) => promptly(done);
       file.writeAsync = (from, start, length, position, done) =>
         promptly(done, () => file.write(from, start, length, position));
-      return Object.assign(file, { writeWithin: undefined });
+      return Object.assign(file, threadlessFile(queueMicrotask));
     },
     syncDirectory() {},
     syncDirectoryAsync: (_path, done) => promptly(done),
     removeAsync: (path, done) => promptly(done, () => nodeDisk.remove(path)),
   };
-  return Object.assign(Object.create(nodeDisk), overrides, { openAsync: undefined, renameAsync: undefined });
+  return Object.assign(Object.create(nodeDisk), overrides, threadlessDisk(queueMicrotask));
 }
 
 /** What has become of a promise so far. */
@@ -151,5 +150,5 @@ export function testProcess(t: TestContext, { hasSeparateWal = false } = {}) {
 export function configOf(...args: string[]): InstanceParts['config'] {
   const command = loadCommand(args, {});
   assert.ok(command.kind === 'serve');
-  return withFlagDefaults(command.config);
+  return command.config;
 }

@@ -11,7 +11,7 @@ export function isPassive(
   voters: readonly bigint[],
 ): boolean {
   if (voters.includes(cluster.localId)) return false;
-  const runQuorate = voters.map((id) => transport?.softwareOf(id)?.isOurs);
+  const runQuorate = voters.map((id) => transport.softwareOf(id)?.isOurs);
   if (runQuorate.includes(false) || !runQuorate.includes(true)) return true;
   return runQuorate.includes(undefined) && goRelease.recorded !== undefined;
 }

@@ -12,7 +12,8 @@ import type { PeerSoftware } from '../../contracts/transport.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { decodeEntry } from '../../state/apply/entry-decode.ts';
 import type { Member } from '../member.ts';
-import { noPeers, putOp, request, TestPlace, whenReady } from '../testing/fixtures.ts';
+import { noPeers } from '../testing/bare-member.ts';
+import { putOp, request, TestPlace, whenReady } from '../testing/fixtures.ts';
 import { hasV2Data } from './v2-support.ts';
 
 const keepAlive = setInterval(() => {}, 1000);

@@ -57,13 +57,13 @@ export function v2MustWait({
 }: {
   readonly features: FeatureGate;
   readonly cluster: Cluster;
-  readonly transport: PeerTransport | undefined;
+  readonly transport: PeerTransport;
   readonly v2: V2Store;
 }): boolean {
   if (features.check(V2_ENTRIES).state !== 'unknown' || hasV2Data(v2)) return false;
   const voters = cluster.votingMembers();
   const unstarted = voters.filter(
-    ({ id, name }) => name === '' && id !== cluster.localId && transport?.softwareOf(id) === undefined,
+    ({ id, name }) => name === '' && id !== cluster.localId && transport.softwareOf(id) === undefined,
   );
   return 2 * unstarted.length >= voters.length;
 }

@@ -1,4 +1,5 @@
 // Decides at every tick whether this member is sick, and whether the others are better off. See DESIGN.md.
+
 import { countVoters } from '@quorate/admin/voters';
 import type { DiskSpace } from '@quorate/base';
 import { type Fitness, SICK_CAUSES, type SickCause, type Sickness } from '../../contracts/fitness.ts';
@@ -9,6 +10,7 @@ import { SICK_AFTER } from '../limits.ts';
 import { Listeners } from '../listeners.ts';
 import type { Log } from '../log/assemble.ts';
 import type { MemberContext } from '../member-parts.ts';
+import { electionTicks } from '../timeouts.ts';
 import { CompactionForecast } from './compaction-forecast.ts';
 
 const ADVICE: Readonly<Record<SickCause, string>> = {
@@ -109,7 +111,7 @@ export class FitnessWatch implements Fitness {
       const report = this.#reportOf(id);
       if (report !== undefined) return report.candidacy?.isHealthy !== false;
       // Go etcd sends no reports.
-      return transport?.softwareOf(id)?.isOurs === false && transport.activeSinceMs(id) !== undefined;
+      return transport.softwareOf(id)?.isOurs === false && transport.activeSinceMs(id) !== undefined;
     };
     const hasLeader =
       node.leader !== 0n && !node.isLeader && !this.#lasted(contact.silentTicks, SICK_AFTER.noLeader);
@@ -150,12 +152,12 @@ export class FitnessWatch implements Fitness {
   #probePeers(): void {
     const { node, cluster, contact, transport, settings } = this.#context;
     const { silentTicks } = contact;
-    const intervalTicks = Math.ceil(SICK_AFTER.holding * settings.electionTicks);
+    const intervalTicks = Math.ceil(SICK_AFTER.holding * electionTicks(settings));
     if (node.isLeader || !this.#isLeaderSilent || silentTicks % intervalTicks !== 0) return;
     if (this.#lasted(silentTicks, SICK_AFTER.noLeader)) return;
     for (const { id } of cluster.votingMembers()) {
       if (id === cluster.localId || id === node.leader) continue;
-      transport?.askReport?.(id, settings.electionTimeoutMs, (report) => {
+      transport.askReport?.(id, settings.electionTimeoutMs, (report) => {
         if (report?.memberId === id && id !== node.leader) contact.heard(id);
       });
     }
@@ -194,8 +196,9 @@ export class FitnessWatch implements Fitness {
   }
 
   #note(cause: 'disk-stalled' | 'apply-stalled', holds: boolean): void {
-    const { electionTicks } = this.#context.settings;
-    this.#recovery[cause] = holds ? electionTicks : Math.max(0, this.#recovery[cause] - 1);
+    this.#recovery[cause] = holds
+      ? electionTicks(this.#context.settings)
+      : Math.max(0, this.#recovery[cause] - 1);
   }
 
   #judge(): void {
@@ -266,7 +269,7 @@ export class FitnessWatch implements Fitness {
   #isEnding(cause: SickCause): boolean {
     if (cause === 'no-leader') return this.#reachesQuorum(SICK_AFTER.noLeader);
     if (cause === 'disk-full' || cause === 'files-lost') return false;
-    return this.#recovery[cause] < this.#context.settings.electionTicks;
+    return this.#recovery[cause] < electionTicks(this.#context.settings);
   }
 
   #othersServe(cause: SickCause): Sickness['othersServe'] {
@@ -315,7 +318,7 @@ export class FitnessWatch implements Fitness {
   }
 
   #lasted(ticks: number, electionTimeouts: number): boolean {
-    return ticks >= electionTimeouts * this.#context.settings.electionTicks;
+    return ticks >= electionTimeouts * electionTicks(this.#context.settings);
   }
 }
 

@@ -16,7 +16,7 @@ import { FakeStream, start } from '../../api/v3/testing/fake-calls.ts';
 import { sickText } from '../../contracts/fitness.ts';
 import { REPORT_POLL_MS } from '../limits.ts';
 import type { Member } from '../member.ts';
-import type { MemberOptions } from '../options.ts';
+import type { MemberOverrides } from '../testing/bare-member.ts';
 import { TestPlace } from '../testing/fixtures.ts';
 import { type Interference, interferingDisk } from '../testing/interfering-disk.ts';
 import { TestClock } from '../testing/test-clock.ts';
@@ -60,8 +60,8 @@ function apiOf(member: Member, clock: TestClock) {
   return { router, send, watch, states, put: (headers = {}) => send(KV.Put, { key }, headers) };
 }
 
-async function startTrio(t: TestContext, options: Partial<MemberOptions> = {}, trio = new Trio()) {
-  await trio.start({ boundsSyncs: true, ...options });
+async function startTrio(t: TestContext, options: MemberOverrides = {}, trio = new Trio()) {
+  await trio.start(options);
   t.after(() => trio.stop());
   const [leader] = trio.leaders() as [Member];
   const [follower, other] = trio.members.filter((member) => member !== leader) as [Member, Member];
@@ -262,7 +262,7 @@ for (const role of ['leader', 'follower'] as const) {
 
 for (const fault of ['partition', 'hung disk'] as const) {
   test(`after a ${fault}, logins and calls with a token that the member has not seen are sent elsewhere`, async (t) => {
-    const { trio, leader, follower, hang } = await startTrio(t, { authSettings: { bcryptCost: 4 } });
+    const { trio, leader, follower, hang } = await startTrio(t, { auth: { bcryptCost: 4 } });
     const [healthy, sick] = [apiOf(leader, trio.clock), apiOf(follower, trio.clock)];
     const root = { name: 'root', password: 'secret' };
     const finished = async <Call extends { state: string }>(call: Call): Promise<Call> => {
@@ -338,7 +338,7 @@ test('when all disks are equally slow, no member blames its own', async (t) => {
 });
 
 test('a leader with a full disk hands over, and the others go on writing while it is out of space', async (t) => {
-  const { trio, leader, follower } = await startTrio(t, { reservesSpace: true });
+  const { trio, leader, follower } = await startTrio(t);
   const full = apiOf(leader, trio.clock);
   const { put, states } = apiOf(follower, trio.clock);
   await trio.clock.advance(20);
@@ -367,7 +367,7 @@ test('a leader with a full disk hands over, and the others go on writing while i
 async function startWithFullFollower(t: TestContext) {
   const reporting = new Trio();
   reporting.capabilities.push('history');
-  const { trio, leader, follower, other } = await startTrio(t, { reservesSpace: true }, reporting);
+  const { trio, leader, follower, other } = await startTrio(t, {}, reporting);
   trio.at(other).space = space(0.9);
   await trio.clock.advance(2500);
   return { trio, leader, follower, ...apiOf(leader, trio.clock) };
@@ -398,7 +398,7 @@ test("puts use a full follower's reserve while the other follower is down", asyn
 async function startAlone(t: TestContext, disk: Interference = {}) {
   const clock = new TestClock();
   const place = new TestPlace({ clock, disk: interferingDisk(disk) });
-  const member = await place.start({ reservesSpace: true });
+  const member = await place.start();
   t.after(() => place.crash(member).then(() => place.remove()));
   await clock.advance(500);
   return { clock, place, member, ...apiOf(member, clock) };

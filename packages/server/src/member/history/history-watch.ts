@@ -100,8 +100,7 @@ export class HistoryWatch {
     this.#guard = new VoteGuard(context);
     context.node.setEligibility({ mayElect: (last) => this.#copies.isSettled && this.#guard.mayElect(last) });
     const { localId } = context.cluster;
-    this.#hasDataAtStake =
-      this.#startedBefore.includes(localId) && context.transport?.askReport !== undefined;
+    this.#hasDataAtStake = this.#startedBefore.includes(localId) && context.transport.askReport !== undefined;
     const peers = this.#hasDataAtStake ? this.#startedBefore.filter((id) => id !== localId) : [];
     this.#held = new HeldMessages(peers, this.#startedMs);
     history.replaysFrom(context.snapshotIndex);
@@ -187,7 +186,7 @@ export class HistoryWatch {
    */
   #mayOverwrite(leaderId: bigint): boolean {
     const peer = this.#peers.get(leaderId);
-    const isReporting = this.#context.transport?.softwareOf(leaderId)?.capabilities?.includes('history');
+    const isReporting = this.#context.transport.softwareOf(leaderId)?.capabilities?.includes('history');
     if (!this.#hasDataAtStake || isReporting !== true || peer === undefined) return true;
     return peer.responder !== undefined && peer.responder === peer.instance;
   }
@@ -276,9 +275,9 @@ export class HistoryWatch {
       if (id === cluster.localId) continue;
       const peer = this.#peerOf(id);
       if (peer.isAsking || nowMs < peer.dueMs) continue;
-      const software = transport?.softwareOf(id);
+      const software = transport.softwareOf(id);
       const isOlder = software !== undefined && software.capabilities?.includes('history') !== true;
-      if (isOlder && transport?.activeSinceMs(id) !== undefined) {
+      if (isOlder && transport.activeSinceMs(id) !== undefined) {
         peer.response = undefined;
         peer.isForeign = peer.wasRejected = false;
         digests.received(id, undefined);
@@ -322,7 +321,7 @@ export class HistoryWatch {
 
   #ask(id: bigint, peer: Peer, nowMs: number): void {
     const { transport, lifecycle, cluster, digests, history } = this.#context;
-    if (transport?.askReport === undefined) return;
+    if (transport.askReport === undefined) return;
     peer.isAsking = true;
     peer.askedMs = nowMs;
     peer.dueMs = nowMs + REPORT_POLL_MS;
@@ -410,8 +409,8 @@ export class HistoryWatch {
     if (response.report.memberId !== memberId || response.report.instance === instance) return false;
     const { transport } = this.#context;
     // Also check for an ended stream: a member that restarts to install a snapshot is back before a dial can fail.
-    if ((transport?.streamEndedMs(memberId) ?? -1) >= response.askedMs) return false;
-    const sinceMs = transport?.activeSinceMs(memberId);
+    if ((transport.streamEndedMs(memberId) ?? -1) >= response.askedMs) return false;
+    const sinceMs = transport.activeSinceMs(memberId);
     return sinceMs !== undefined && sinceMs <= response.askedMs;
   }
 

@@ -3,10 +3,11 @@ import { test } from 'node:test';
 import { silentLogger } from '../../contracts/logger.ts';
 import { stoppedReport } from '../../contracts/peer-report.ts';
 import type { MemberContext } from '../member-parts.ts';
+import { noPeers } from '../testing/bare-member.ts';
 import { TORN_TAIL_WAIT_MS, VoteGuard } from './vote-guard.ts';
 
 /** Member 1 of three, whose log ends at index 10 of term 2. */
-function setUp(doubt: number | undefined, transport?: unknown) {
+function setUp(doubt: number | undefined, transport: unknown = noPeers) {
   const clock = { elapsedMs: 0, nowMs: () => clock.elapsedMs };
   const guard = new VoteGuard({
     clock,

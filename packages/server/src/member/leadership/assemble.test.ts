@@ -5,6 +5,7 @@ import { mock, test } from 'node:test';
 import { errors } from '@quorate/base';
 import { combinations, FakeClock } from '@quorate/base/testing';
 import { ConfState } from '@quorate/proto';
+import type { ServerConfig } from '../../config/index.ts';
 import { silentLogger } from '../../contracts/logger.ts';
 import { outcomeOf } from '../../lifecycle/testing/fixtures.ts';
 import {
@@ -14,13 +15,12 @@ import {
   RECONNECT,
   TRANSFER_INTERVAL_MS,
 } from '../limits.ts';
-import type { MemberSettings } from '../settings.ts';
 import { assembleLeadership } from './assemble.ts';
 
 const ELECTION_MS = 1000;
 
 /** Member 1 of three healthy voters that all reach each other. There is no leader yet. */
-function setUp(settings: Partial<MemberSettings> = {}) {
+function setUp(settings: Partial<ServerConfig> = {}) {
   const clock = new FakeClock({ defersAsTimers: true });
   const members = [1n, 2n, 3n].map((id) => ({
     id,
@@ -61,7 +61,6 @@ function setUp(settings: Partial<MemberSettings> = {}) {
     settings: {
       electionTimeoutMs: ELECTION_MS,
       heartbeatIntervalMs: 100,
-      requestTimeoutMs: 7000,
       preVote: true,
       initialElectionTickAdvance: true,
       ...settings,
@@ -117,7 +116,7 @@ function setUp(settings: Partial<MemberSettings> = {}) {
   return { ...context, ...log, ...leading, members, own, second, third, seen, elect, tick, expectOffer };
 }
 
-function asLeader(settings?: Partial<MemberSettings>) {
+function asLeader(settings?: Partial<ServerConfig>) {
   const world = setUp(settings);
   world.elect(1n);
   return world;
@@ -287,7 +286,7 @@ test('a candidacy is healthy only while the member serves', () => {
 });
 
 test('a member campaigns early only at a first quorum with pre-vote, or when its leader is gone', () => {
-  const cases: [(world: World) => unknown, boolean, Partial<MemberSettings>?][] = [
+  const cases: [(world: World) => unknown, boolean, Partial<ServerConfig>?][] = [
     [({ elections }) => [2n, 3n].map((id) => elections.peerReachable(id)), true],
     [({ elections }) => elections.peerReachable(2n), false, { preVote: false }],
     [({ elections, third }) => elections.peerReachable(Object.assign(third, { isLearner: true }).id), false],

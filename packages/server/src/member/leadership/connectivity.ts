@@ -114,7 +114,7 @@ export class Connectivity {
 
   /** An open connection proves nothing, so the last request for a report must have succeeded too. */
   #reaches(id: bigint): boolean {
-    return this.#linksOf(id) !== undefined && this.#context.transport?.activeSinceMs(id) !== undefined;
+    return this.#linksOf(id) !== undefined && this.#context.transport.activeSinceMs(id) !== undefined;
   }
 
   #linksOf(id: bigint): readonly bigint[] | undefined {

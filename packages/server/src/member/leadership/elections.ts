@@ -1,6 +1,8 @@
 // Campaigns early when no other leader can exist, and transfers leadership at shutdown or on request.
+
 import { type Clock, errors, hex64, type Random, sleep } from '@quorate/base';
 import type { Consensus } from '@quorate/raft';
+import type { ServerConfig } from '../../config/index.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import type { Cluster } from '../../state/membership/cluster.ts';
@@ -14,7 +16,7 @@ import {
 } from '../limits.ts';
 import type { ApplyLoop } from '../log/apply-loop.ts';
 import type { LogDriver } from '../log/log-driver.ts';
-import type { MemberSettings } from '../settings.ts';
+import { requestTimeoutMs } from '../timeouts.ts';
 import type { Leadership } from './leadership.ts';
 import type { Succession } from './succession.ts';
 
@@ -26,11 +28,11 @@ export interface ElectionsOptions {
   readonly succession: Succession;
   readonly lifecycle: Lifecycle;
   readonly cluster: Cluster;
-  readonly transport: PeerTransport | undefined;
+  readonly transport: PeerTransport;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  readonly settings: MemberSettings;
+  readonly settings: ServerConfig;
 }
 
 export class Elections {
@@ -117,10 +119,10 @@ export class Elections {
     const { leadership, transport, clock, settings, driver } = this.#options;
     // Allow time for the transfer's syncs. An offer to a second member while the first is still syncing would split the vote.
     const waitMs = settings.electionTimeoutMs + TRANSFER_SYNCS * driver.usualSyncMs;
-    const deadlineMs = clock.nowMs() + Math.min(waitMs, settings.requestTimeoutMs);
+    const deadlineMs = clock.nowMs() + Math.min(waitMs, requestTimeoutMs(settings));
     this.#transfer(transferee);
     while (leadership.isLocal || leadership.leaderId === 0n) {
-      if (transport?.activeSinceMs(transferee) === undefined) return 'the transferee disconnected';
+      if (transport.activeSinceMs(transferee) === undefined) return 'the transferee disconnected';
       if (clock.nowMs() >= deadlineMs && !this.#isTransferring) return errors.timeout.message;
       await sleep(clock, STOP_POLL_MS);
     }
@@ -149,7 +151,7 @@ export class Elections {
     this.#options.succession.priorities.pin(target);
     if (target === cluster.localId) return Promise.resolve();
     return new Promise((resolve, reject) => {
-      const deadline = clock.setTimer(settings.requestTimeoutMs, () => {
+      const deadline = clock.setTimer(requestTimeoutMs(settings), () => {
         unsubscribe();
         reject(errors.timeout);
       });

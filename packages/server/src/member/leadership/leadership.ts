@@ -1,11 +1,11 @@
 // Tracks the leader, promotes and demotes the lessor, and decides whether reads need a quorum.
 import { type Clock, type EtcdError, errors } from '@quorate/base';
 import type { ConfState, Consensus } from '@quorate/raft';
+import type { ServerConfig } from '../../config/index.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import type { Lessor } from '../../state/lease/lessor.ts';
 import type { Cluster } from '../../state/membership/cluster.ts';
 import { Listeners } from '../listeners.ts';
-import type { MemberSettings } from '../settings.ts';
 import type { Counters } from '../statistics.ts';
 
 export interface LeadershipOptions {
@@ -14,8 +14,8 @@ export interface LeadershipOptions {
   readonly lessor: Lessor;
   readonly clock: Clock;
   readonly counters: Counters;
-  readonly transport: PeerTransport | undefined;
-  readonly settings: MemberSettings;
+  readonly transport: PeerTransport;
+  readonly settings: ServerConfig;
 }
 
 export class Leadership {
@@ -92,7 +92,7 @@ export class Leadership {
   /** The most likely reason why a request timed out. */
   timeoutError(startedMs: number): EtcdError {
     const { transport, cluster } = this.#options;
-    if (transport === undefined || this.leaderId === 0n) return errors.timeout;
+    if (this.leaderId === 0n) return errors.timeout;
     const connected = (id: bigint): boolean => {
       const since = transport.activeSinceMs(id);
       return since !== undefined && since <= startedMs;

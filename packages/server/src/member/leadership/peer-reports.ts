@@ -8,7 +8,7 @@ export type PeerReports = Pick<HistoryWatch, 'reportOf' | 'announce' | 'isForeig
 
 /** Whether the peer is known to run Go etcd, or a release without reports. */
 export function sendsNoReports({ transport }: MemberContext, id: bigint): boolean {
-  const software = transport?.softwareOf(id);
+  const software = transport.softwareOf(id);
   return software !== undefined && software.capabilities?.includes('history') !== true;
 }
 

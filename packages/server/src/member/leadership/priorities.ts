@@ -99,7 +99,7 @@ export class Priorities {
       const isSlower =
         syncMs >= LEADER_CHOICE.slowSync * settings.electionTimeoutMs && outpaces(ownSyncMs, syncMs);
       if (connectivity.of(id).loses !== undefined) peer.lostMemberMs = nowMs;
-      const connectedSinceMs = transport?.activeSinceMs(id);
+      const connectedSinceMs = transport.activeSinceMs(id);
       const isReady = isFit(this.#context, voter, report) && !isSlower && connectedSinceMs !== undefined;
       peer.readySinceMs = isReady ? Math.max(peer.readySinceMs ?? nowMs, connectedSinceMs) : undefined;
     }

@@ -170,11 +170,11 @@ export class Succession {
       isResponding,
       awaitsSnapshot,
       acknowledged,
-      isLost: !isResponding && transport?.softwareOf(id)?.isOurs === true,
+      isLost: !isResponding && transport.softwareOf(id)?.isOurs === true,
       // Use the peak lag only if this leader is usually slow. A sudden stall is
       // urgent, and the peak may stem from a follower's past outage.
       lagMs: this.#isUsuallySlow ? lag.peakMs : lag.highMs,
-      connectedSinceMs: transport?.activeSinceMs(id),
+      connectedSinceMs: transport.activeSinceMs(id),
       isDiskFull: report?.isDiskFull === true,
       priority: this.priorities.of(id),
       isProven: this.priorities.isProven(id, nowMs),

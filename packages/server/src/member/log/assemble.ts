@@ -42,7 +42,7 @@ export function assembleLog(context: MemberContext, hooks: LogHooks): Log {
     confState: node.confState,
     onSaved: (durationMs) => {
       counters.snapshotsSaved++;
-      observer?.snapshotSaved(durationMs);
+      observer.snapshotSaved(durationMs);
     },
     onError: hooks.failed,
   });
@@ -57,12 +57,7 @@ export function assembleLog(context: MemberContext, hooks: LogHooks): Log {
         // Apply a committed membership change without waiting for a time slice, because the member cannot campaign until then.
         if (!loop.isIdle && changesMembership(entries)) loop.drain();
       },
-      snapshot: (snapshot, done) => {
-        if (context.onReplaced === undefined) {
-          throw new FatalError('received a snapshot, but this member is not configured to install snapshots');
-        }
-        snapshots.saveReceived(snapshot, loop.appliedIndex, done);
-      },
+      snapshot: (snapshot, done) => snapshots.saveReceived(snapshot, loop.appliedIndex, done),
     },
   });
   return { driver, loop, snapshots };
@@ -110,7 +105,7 @@ function createApplyLoop(context: MemberContext, hooks: LogHooks, snapshots: Sna
       progressed: (entries, durationMs) => {
         node.applied(loop.appliedIndex);
         counters.proposalsApplied = loop.appliedIndex;
-        observer?.applied(durationMs, entries);
+        observer.applied(durationMs, entries);
         if (durationMs > settings.warningApplyDurationMs) {
           counters.slowApplies++;
           logger.warn('apply request took too long', { took: `${durationMs.toFixed(1)}ms`, entries });

@@ -10,6 +10,7 @@ import { type Entry, type Message, MessageType, newMessage, type Snapshot } from
 import { Snapshotter, Wal } from '@quorate/storage';
 import { readLog } from '../../datadir/read-log.ts';
 import { COMMIT_SAVE_DELAY_MS } from '../limits.ts';
+import { noPeers } from '../testing/bare-member.ts';
 import { TestClock } from '../testing/test-clock.ts';
 import { testCore } from '../testing/test-core.ts';
 import { LogDriver, type LogDriverOptions } from './log-driver.ts';
@@ -26,7 +27,7 @@ function entries(from: number, to: number, term: number): Entry[] {
   }));
 }
 
-function follower(wal: object, given: object, transport?: object) {
+function follower(wal: object, given: object, transport: object = noPeers) {
   const node = testCore(confState);
   const hooks = {
     synced() {},

@@ -38,7 +38,7 @@ export interface LogDriverOptions {
   readonly node: Consensus;
   readonly wal: Wal;
   readonly clock: Clock;
-  readonly transport: PeerTransport | undefined;
+  readonly transport: PeerTransport;
   readonly hooks: LogDriverHooks;
 }
 
@@ -46,7 +46,7 @@ export class LogDriver {
   readonly #node: Consensus;
   readonly #wal: Wal;
   readonly #clock: Clock;
-  readonly #transport: PeerTransport | undefined;
+  readonly #transport: PeerTransport;
   readonly #hooks: LogDriverHooks;
   /** WAL writes that wait for the current sync: at most one write from the Raft core, and one snapshot record. */
   readonly #waiting: (() => void)[] = [];
@@ -66,8 +66,6 @@ export class LogDriver {
   #syncing = false;
   #isRecordingSnapshot = false;
   #stopped = false;
-  /** Set during `startBlocking`: the completion callbacks of its syncs. */
-  #blockingSyncs: (() => void)[] | undefined;
 
   constructor(options: LogDriverOptions) {
     this.#node = options.node;
@@ -91,17 +89,6 @@ export class LogDriver {
   /** The average duration of recent syncs, or that of the last if the disk has become faster. */
   get usualSyncMs(): number {
     return Math.min(this.#averageSyncMs, this.#wal.lastSyncMs);
-  }
-
-  /** For a member that does not serve yet: runs `start`, and completes the syncs that follow from it on this thread. */
-  startBlocking(start: () => void): void {
-    this.#blockingSyncs = [];
-    try {
-      start();
-      for (const end of this.#blockingSyncs) end();
-    } finally {
-      this.#blockingSyncs = undefined;
-    }
   }
 
   /** Runs turns until the core has no new input. A nested call only asks for another turn. */
@@ -171,7 +158,7 @@ export class LogDriver {
     // Do not defer messages if a sync follows. It may be for a committed removal,
     // after which no message reaches the removed member.
     const mayWait = write?.needsSync !== true && messages.every(isEmptyAppend);
-    if (messages.length > 0) this.#transport?.send(messages, mayWait ? 'after-answers' : 'now');
+    if (messages.length > 0) this.#transport.send(messages, mayWait ? 'after-answers' : 'now');
     if (reads.length > 0) {
       this.#needsTurn = true;
       this.#hooks.readsConfirmed(reads);
@@ -285,12 +272,7 @@ export class LogDriver {
     assert(!this.#syncing, 'one write is in progress at a time');
     try {
       write();
-      const end = (error?: unknown): void => this.#synced(error, 'wal-sync', done);
-      if (this.#blockingSyncs === undefined) this.#wal.syncAsync(end);
-      else {
-        this.#wal.sync();
-        this.#blockingSyncs.push(end);
-      }
+      this.#wal.syncAsync((error) => this.#synced(error, 'wal-sync', done));
       this.#syncing = true;
       this.#syncingSinceMs = this.#clock.nowMs();
     } catch (error) {

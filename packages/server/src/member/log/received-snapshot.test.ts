@@ -9,8 +9,9 @@ import { foundCluster } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
 import type { PeerReceiver } from '../../contracts/transport.ts';
 import { parseInitialCluster } from '../../state/membership/urls.ts';
-import type { MemberOptions } from '../options.ts';
-import { noPeers, TestPlace } from '../testing/fixtures.ts';
+import type { MemberOverrides } from '../testing/bare-member.ts';
+import { noPeers } from '../testing/bare-member.ts';
+import { TestPlace } from '../testing/fixtures.ts';
 import { type Interference, interferingDisk } from '../testing/interfering-disk.ts';
 import { TestClock } from '../testing/test-clock.ts';
 
@@ -66,7 +67,7 @@ class Follower {
   }
 
   start() {
-    const options: Partial<MemberOptions> = {
+    const options: MemberOverrides = {
       initialCluster: INITIAL,
       createTransport: (receiver, cluster) => {
         this.receiver = receiver;

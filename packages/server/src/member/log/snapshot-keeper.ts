@@ -4,6 +4,7 @@ import { assert, type Clock, coverageMark } from '@quorate/base';
 import type { ConfState, Consensus, Snapshot } from '@quorate/raft';
 import type { Backend, MvccStore, Snapshotter, Wal, WalSnapshotRecord } from '@quorate/storage';
 import type { V2Store } from '@quorate/v2store';
+import type { ServerConfig } from '../../config/index.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import {
   CATCH_UP_BYTES,
@@ -17,7 +18,6 @@ import {
   SNAPSHOT_NODES_PER_SLICE,
   TRIM_SHARE,
 } from '../limits.ts';
-import type { MemberSettings } from '../settings.ts';
 
 export interface SnapshotKeeperOptions {
   readonly clock: Clock;
@@ -30,7 +30,7 @@ export interface SnapshotKeeperOptions {
   readonly snapshotter: Snapshotter;
   /** Records a durable snapshot file in the WAL, so that a restart begins with it. False if the log has stopped. */
   readonly record: (mark: WalSnapshotRecord) => Promise<boolean>;
-  readonly settings: MemberSettings;
+  readonly settings: ServerConfig;
   readonly snapshotIndex: number;
   readonly confState: ConfState;
   readonly onSaved: (durationMs: number) => void;

@@ -12,13 +12,11 @@ import {
   InternalRaftRequest,
 } from '@quorate/proto';
 import { MemoryBackend, openMvccStore, SimulatedPages } from '@quorate/storage';
+import { defaultConfig } from '../../config/index.ts';
 import { createLessor } from '../../lifecycle/bootstrap/restore-state.ts';
-import type { Startup } from '../../lifecycle/bootstrap/startup.ts';
 import { Alarms } from '../../state/apply/alarms.ts';
 import { Applier, type ApplierOptions } from '../../state/apply/applier.ts';
 import type { LogOp } from '../../state/apply/internal-op.ts';
-import type { MemberOptions } from '../options.ts';
-import { memberSettings } from '../settings.ts';
 import type { ApplyLoop } from './apply-loop.ts';
 import { ApplyPrefetch } from './apply-prefetch.ts';
 import { StateMachine, type StateMachineOptions } from './state-machine.ts';
@@ -67,8 +65,7 @@ const clock = new FakeClock();
 
 async function open(backend: MemoryBackend, { isCold = false, deleteStepKeys = 2 } = {}) {
   const random = seededRandom(1);
-  const options = { clock, random } as unknown as MemberOptions;
-  const lessor = createLessor({ options, settings: memberSettings(options) } as Startup, backend);
+  const lessor = createLessor({ host: { clock }, settings: defaultConfig() } as never, backend);
   lessor.restore();
   const pages = new SimulatedPages(backend, clock, (finish) => finish());
   const kv = await openMvccStore({

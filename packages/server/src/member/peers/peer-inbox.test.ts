@@ -70,7 +70,7 @@ test('a proposal that Go etcd forwards to a deposed leader waits for the next le
       transport: { softwareOf: (id: bigint) => ({ version: '3.7.4', isOurs: id !== 2n }) },
     },
   };
-  const parts = { node, clock, settings: { requestTimeoutMs: 5000 } };
+  const parts = { node, clock, settings: { electionTimeoutMs: 0 } };
   const inbox = new PeerInbox(parts as unknown as MemberParts, replica as unknown as InboxTarget);
   const pass = (from: bigint, length = 0): void => {
     const request = V2Request.create({ method: 'PUT', path: '/0/a', val: 'x'.repeat(length) });

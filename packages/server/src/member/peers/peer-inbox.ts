@@ -1,4 +1,5 @@
 // Receives Raft messages and the transport's reports about peers.
+
 import { coverageMark, hex64 } from '@quorate/base';
 import { ConfChange } from '@quorate/proto';
 import { type Consensus, type Entry, EntryType, type Message, MessageType } from '@quorate/raft';
@@ -22,6 +23,7 @@ import type { Log } from '../log/assemble.ts';
 import type { MemberContext, MemberParts } from '../member-parts.ts';
 import type { Requests } from '../requests/requests.ts';
 import type { Shutdown } from '../shutdown.ts';
+import { requestTimeoutMs } from '../timeouts.ts';
 import { PeerMessages } from './peer-messages.ts';
 import { ProposalPacer } from './proposal-pacer.ts';
 
@@ -102,7 +104,7 @@ export class PeerInbox implements PeerReceiver {
     if (context.files.isLost && BALLOTS.includes(message.type)) return;
     if (message.type === MessageType.MsgProp && this.#mustWait(message)) {
       const { clock, settings } = this.#parts;
-      this.#hold({ message, untilMs: clock.nowMs() + settings.requestTimeoutMs });
+      this.#hold({ message, untilMs: clock.nowMs() + requestTimeoutMs(settings) });
       return;
     }
     if (message.type === MessageType.MsgProp && message.term !== 0) {
@@ -136,7 +138,7 @@ export class PeerInbox implements PeerReceiver {
     const obstacle = this.#node.obstacle('change');
     const isBusy = obstacle === 'change-pending' || this.#replica.log.loop.isMidEntry;
     if (obstacle === 'transferring' || (isBusy && changesMembership(entries))) return true;
-    return this.#node.leader === 0n && this.#replica.context.transport?.softwareOf(from)?.isOurs === false;
+    return this.#node.leader === 0n && this.#replica.context.transport.softwareOf(from)?.isOurs === false;
   }
 
   /** A change of voters must wait until the peer of a member that goes on alone is back. */

@@ -1,5 +1,6 @@
 // Adds and removes peer connections as the membership changes, and stops this member after its own removal.
 import { type Clock, hex64 } from '@quorate/base';
+import type { ServerConfig } from '../../config/index.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
@@ -9,20 +10,19 @@ import type { Elections } from '../leadership/elections.ts';
 import { REMOVED_EXIT_TIMEOUT_MS } from '../limits.ts';
 import type { MembershipListener } from '../log/state-machine.ts';
 import type { MemberContext } from '../member-parts.ts';
-import type { MemberSettings } from '../settings.ts';
 import type { Shutdown } from '../shutdown.ts';
 import type { Statistics } from '../statistics.ts';
 
 export interface PeerRosterOptions {
   readonly cluster: Cluster;
-  readonly transport: PeerTransport | undefined;
+  readonly transport: PeerTransport;
   readonly statistics: Statistics;
   readonly elections: Elections;
   readonly shutdown: Shutdown;
   readonly lifecycle: MemberContext['lifecycle'];
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly settings: MemberSettings;
+  readonly settings: ServerConfig;
 }
 
 export class PeerRoster implements MembershipListener {
@@ -50,7 +50,7 @@ export class PeerRoster implements MembershipListener {
 
   memberUpdated(member: ClusterMember): void {
     const { cluster, transport } = this.#options;
-    if (member.id !== cluster.localId) transport?.updatePeer(member.id, member.peerURLs);
+    if (member.id !== cluster.localId) transport.updatePeer(member.id, member.peerURLs);
   }
 
   memberPromoted(id: bigint): void {
@@ -61,7 +61,7 @@ export class PeerRoster implements MembershipListener {
     const { cluster, transport, statistics, elections, shutdown, clock, logger, settings } = this.#options;
     logger.info('removed member', { 'removed-remote-peer-id': hex64(id) });
     statistics.forget(id);
-    transport?.removePeer(id);
+    transport.removePeer(id);
     if (id !== cluster.localId) {
       elections.peerRemoved(id);
       return;
@@ -76,6 +76,6 @@ export class PeerRoster implements MembershipListener {
 
   #connect(member: ClusterMember): void {
     const { cluster, transport } = this.#options;
-    if (member.id !== cluster.localId) transport?.addPeer(member.id, member.peerURLs);
+    if (member.id !== cluster.localId) transport.addPeer(member.id, member.peerURLs);
   }
 }

@@ -16,7 +16,7 @@ import { silentLogger } from '../../contracts/logger.ts';
 import type { RaftOp } from '../../contracts/member-api.ts';
 import { type Amount, PrefixQuotaError } from '../../contracts/prefix-quota.ts';
 import type { Member } from '../member.ts';
-import type { MemberOptions } from '../options.ts';
+import type { MemberOverrides } from '../testing/bare-member.ts';
 import { deleteOp, putOp, rangeOf, request, TestPlace, txnOp, whenReady } from '../testing/fixtures.ts';
 import { Trio } from '../testing/trio.ts';
 
@@ -43,9 +43,9 @@ const grant = (ID: bigint, TTL = 60): RaftOp => ({
   ...plain,
 });
 
-async function start(t: TestContext, prefixQuota: string[], more: Partial<MemberOptions> = {}) {
+async function start(t: TestContext, prefixQuota: string[], more: MemberOverrides = {}) {
   const place = new TestPlace();
-  const launch = async (options: Partial<MemberOptions>): Promise<Member> => {
+  const launch = async (options: MemberOverrides): Promise<Member> => {
     const member = await place.start({ unsafeNoFsync: true, ...more, ...options });
     await whenReady(member);
     return member;

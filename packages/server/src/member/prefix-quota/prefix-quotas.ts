@@ -3,6 +3,7 @@
 import { assert, type Clock, prefixRangeEnd, Throttle } from '@quorate/base';
 import type { Compare } from '@quorate/proto';
 import type { CountedPrefix, MvccStore, PrefixUsage } from '@quorate/storage';
+import type { ServerConfig } from '../../config/index.ts';
 import { describeLimit, type PrefixLimits, parsePrefixQuotas } from '../../config/prefix-quota.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import { PrefixQuotaError, type PrefixQuotaState } from '../../contracts/prefix-quota.ts';
@@ -12,7 +13,6 @@ import type { WriteDecision } from '../admission/checks.ts';
 import type { Ticket } from '../admission/ticket.ts';
 import { MAX_PREDICTED_KEYS } from '../limits.ts';
 import type { Proposals } from '../requests/proposals.ts';
-import type { MemberSettings } from '../settings.ts';
 import { type Effect, effectsOf, isKeyWrite, type KeyWrite, visitWrites } from './effects.ts';
 import { intervalOf, type KeyInterval, KeySet } from './key-set.ts';
 import { Projection } from './projection.ts';
@@ -23,7 +23,7 @@ const WARNING_INTERVAL_MS = 60_000;
 const RESOURCES = ['keys', 'bytes'] as const;
 
 export interface PrefixQuotasOptions {
-  readonly settings: Pick<MemberSettings, 'prefixQuota' | 'prefixQuotaMode'>;
+  readonly settings: Pick<ServerConfig, 'prefixQuota' | 'prefixQuotaMode'>;
   readonly kv: MvccStore;
   readonly clock: Clock;
   readonly logger: Logger;

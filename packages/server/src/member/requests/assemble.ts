@@ -10,6 +10,7 @@ import type { Leadership } from '../leadership/leadership.ts';
 import type { Log } from '../log/assemble.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { PrefixQuotas } from '../prefix-quota/prefix-quotas.ts';
+import { requestTimeoutMs } from '../timeouts.ts';
 import { LeaseService } from './lease-service.ts';
 import { MemberLogState } from './log-state.ts';
 import { MembershipChanges } from './membership-changes.ts';
@@ -75,7 +76,7 @@ export function assembleRequests(
     auth,
     clock,
     counters,
-    requestTimeoutMs: settings.requestTimeoutMs,
+    requestTimeoutMs: requestTimeoutMs(settings),
   });
   const proposals = new Proposals({
     ...context,
@@ -83,7 +84,7 @@ export function assembleRequests(
     memberId: cluster.localId,
     changes: new MembershipChanges(context),
   });
-  const reads: ReadBarriers = new ReadBarriers(cluster.localId, clock, settings.requestTimeoutMs, {
+  const reads: ReadBarriers = new ReadBarriers(cluster.localId, clock, requestTimeoutMs(settings), {
     ownReadIndex: () => leadership.ownReadIndex(),
     requestReadIndex: (readContext) => node.read(readContext),
     appliedIndex: () => loop.appliedIndex,
@@ -98,7 +99,7 @@ export function assembleRequests(
   const lease = new LeaseService({
     lessor,
     transport,
-    timeoutMs: settings.requestTimeoutMs,
+    timeoutMs: requestTimeoutMs(settings),
     electionTimeoutMs: settings.electionTimeoutMs,
     isLeader: () => leadership.isLocal,
     leaderId: () => leadership.leaderId,

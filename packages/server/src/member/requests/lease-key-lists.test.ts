@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { emptyBytes, errors, latin1Key } from '@quorate/base';
 import { setUp } from '../../state/lease/testing/fixtures.ts';
+import { noPeers } from '../testing/bare-member.ts';
 import { LeaseService } from './lease-service.ts';
 
 const KEYS = Array.from({ length: 3000 }, (_, n) => `${n}`.padStart(n % 200, 'k'));
@@ -18,7 +19,7 @@ class Leader {
   readonly #turns: (() => void)[] = [];
   readonly #service = new LeaseService({
     lessor: this.lessor,
-    transport: undefined,
+    transport: noPeers,
     timeoutMs: 10,
     electionTimeoutMs: 1000,
     clock: { nowMs: () => this.#nowMs++, defer: (run) => this.#turns.push(run) },

@@ -8,6 +8,7 @@ import type { RenewSink } from '../../state/lease/lease.ts';
 import type { Lessor } from '../../state/lease/lessor.ts';
 import { LEADER_RETRY_MS, SHORT_ROUND_MEMORY_MS } from '../limits.ts';
 import type { Member } from '../member.ts';
+import { noPeers } from '../testing/bare-member.ts';
 import { putOp, request, TestPlace } from '../testing/fixtures.ts';
 import { TestClock } from '../testing/test-clock.ts';
 import { ELECTION_MS, Trio } from '../testing/trio.ts';
@@ -20,7 +21,7 @@ after(() => clearInterval(awake));
 
 const follower: LeaseServiceOptions = {
   lessor: {} as Lessor,
-  transport: undefined,
+  transport: noPeers,
   timeoutMs: 7000,
   electionTimeoutMs: 1000,
   clock: { nowMs: () => 0, defer: setImmediate },

@@ -19,7 +19,7 @@ import type { Arrival, ReadBarriers } from './read-barriers.ts';
 
 export interface LeaseServiceOptions extends KeyListOptions {
   readonly lessor: Lessor;
-  readonly transport: PeerTransport | undefined;
+  readonly transport: PeerTransport;
   /** The request timeout. */
   readonly timeoutMs: number;
   readonly electionTimeoutMs: number;
@@ -213,7 +213,7 @@ export class LeaseService implements LeaseApi {
 
   batchesOverLongLink(): boolean {
     const { transport, leaderId } = this.#options;
-    return transport?.batchesOverLongLink(leaderId()) === true;
+    return transport.batchesOverLongLink(leaderId()) === true;
   }
 
   timeToLive(id: bigint, withKeys: boolean, sink: TimeToLiveSink, forwarder?: Forwarder): void {
@@ -306,7 +306,7 @@ export class LeaseService implements LeaseApi {
     if (isStopping()) request.failed(errors.stopped);
     else if (nowMs >= request.arrival.deadlineMs) request.failed(errors.timeout);
     else if (isLeader()) this.#serve(request, nowMs);
-    else if (leader === 0n || transport === undefined) this.retryLater(request);
+    else if (leader === 0n) this.retryLater(request);
     else this.#forward(request, transport, leader);
   }
 

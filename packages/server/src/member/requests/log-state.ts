@@ -54,7 +54,7 @@ export class MemberLogState implements LogState {
 
   isPosting(): boolean {
     const { node, proposals, transport } = this.#parts;
-    return proposals().inFlight > 0 && transport?.isPostingProposal(node.leader) === true;
+    return proposals().inFlight > 0 && transport.isPostingProposal(node.leader) === true;
   }
 
   isApplyBehind(): boolean {

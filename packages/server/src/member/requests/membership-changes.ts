@@ -2,6 +2,7 @@
 import { type Clock, errors, FatalError, utf8Bytes } from '@quorate/base';
 import { ConfChange } from '@quorate/proto';
 import { ConfChangeType, type Consensus } from '@quorate/raft';
+import type { ServerConfig } from '../../config/index.ts';
 import type { RaftOp } from '../../contracts/member-api.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import type { Cluster } from '../../state/membership/cluster.ts';
@@ -10,7 +11,6 @@ import { parseMemberUrls } from '../../state/membership/urls.ts';
 import { parseVersion } from '../../state/membership/version.ts';
 import { HEALTHY_SINCE_MS, LEARNER_READY_SHARE } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
-import type { MemberSettings } from '../settings.ts';
 
 export type MembershipOp = Extract<RaftOp, { kind: `member${string}` }>;
 
@@ -21,15 +21,15 @@ export function isMembershipOp(op: { readonly kind: string }): op is MembershipO
 export interface MembershipChangesOptions extends Pick<MemberContext, 'witness'> {
   readonly cluster: Cluster;
   readonly node: Consensus;
-  readonly transport: PeerTransport | undefined;
+  readonly transport: PeerTransport;
   readonly clock: Clock;
-  readonly settings: Pick<MemberSettings, 'strictReconfigCheck'>;
+  readonly settings: Pick<ServerConfig, 'strictReconfigCheck'>;
 }
 
 export class MembershipChanges {
   readonly #cluster: Cluster;
   readonly #node: Consensus;
-  readonly #transport: PeerTransport | undefined;
+  readonly #transport: PeerTransport;
   readonly #clock: Clock;
   readonly #strict: boolean;
   readonly #witness: MemberContext['witness'];
@@ -117,7 +117,7 @@ export class MembershipChanges {
     if (!this.#cluster.isReadyToRemoveVoter(id)) throw errors.memberNotEnoughStarted;
     // A member that is down is no part of the active quorum.
     const isSelf = id === this.#cluster.localId;
-    if (!isSelf && this.#transport?.activeSinceMs(id) === undefined) return;
+    if (!isSelf && this.#transport.activeSinceMs(id) === undefined) return;
     const voters = this.#cluster.votingMembers().length;
     if (this.#connectedVoters() - 1 < 1 + Math.floor((voters - 1) / 2)) throw errors.unhealthy;
   }
@@ -141,7 +141,7 @@ export class MembershipChanges {
     const before = this.#clock.nowMs() - HEALTHY_SINCE_MS;
     return this.#cluster.votingMembers().filter((member) => {
       if (member.id === this.#cluster.localId) return true;
-      const since = this.#transport?.activeSinceMs(member.id);
+      const since = this.#transport.activeSinceMs(member.id);
       return since !== undefined && since <= before;
     }).length;
   }

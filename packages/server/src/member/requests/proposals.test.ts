@@ -6,6 +6,7 @@ import { InternalErrors, internalError } from '../../contracts/internal-errors.t
 import { silentLogger } from '../../contracts/logger.ts';
 import type { RaftOp } from '../../contracts/member-api.ts';
 import { MAX_UNAPPLIED_BYTES } from '../limits.ts';
+import { noPeers } from '../testing/bare-member.ts';
 import { putOp } from '../testing/fixtures.ts';
 import { TestClock } from '../testing/test-clock.ts';
 import { assembleRequests } from './assemble.ts';
@@ -22,11 +23,11 @@ function setUp(node: object, unappliedBytes: () => number, transport?: object) {
     isPassive: () => false,
     files: { isLost: false },
     counters: {},
-    transport,
+    transport: transport ?? noPeers,
     room: { claim: () => true, filled: new Set(), resumed: new Set(), holdsProposals: () => false },
     quota: { fits: () => true },
     alarms: { noSpace: false },
-    settings: { maxRequestBytes: 1000, requestTimeoutMs: 7000, prefixQuota: [] },
+    settings: { maxRequestBytes: 1000, electionTimeoutMs: 1000, prefixQuota: [] },
     internalErrors: new InternalErrors(silentLogger),
   };
   const loop = Object.defineProperty({ appliedIndex: 7 }, 'waitingBytes', { get: unappliedBytes });

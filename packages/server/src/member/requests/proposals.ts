@@ -3,6 +3,7 @@
 import { assert, type Clock, coverageMark, EtcdError, errors, type Random } from '@quorate/base';
 import { ConfChange, DowngradeInfoSetRequest } from '@quorate/proto';
 import { type Consensus, type Entry, EntryType, newEntry } from '@quorate/raft';
+import type { ServerConfig } from '../../config/index.ts';
 import type { InternalErrors } from '../../contracts/internal-errors.ts';
 import type { RaftOp } from '../../contracts/member-api.ts';
 import type { InternalOp, LogOp } from '../../state/apply/internal-op.ts';
@@ -11,7 +12,6 @@ import type { Backlog } from '../admission/backlog.ts';
 import { Deque } from '../admission/fair-queue.ts';
 import type { Ticket } from '../admission/ticket.ts';
 import { MAX_BATCH_BYTES, MAX_BATCH_ENTRIES } from '../limits.ts';
-import type { MemberSettings } from '../settings.ts';
 import { encodeEntry, randomLeaseId } from './entry-encode.ts';
 import { isMembershipOp, type MembershipChanges, type MembershipOp } from './membership-changes.ts';
 import { RequestIds } from './request-id.ts';
@@ -24,7 +24,7 @@ export interface ProposalsOptions {
   readonly memberId: bigint;
   readonly lessor: Lessor;
   readonly changes: MembershipChanges;
-  readonly settings: MemberSettings;
+  readonly settings: ServerConfig;
   readonly internalErrors: InternalErrors;
   readonly backlog: Backlog;
 }

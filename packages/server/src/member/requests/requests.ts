@@ -31,7 +31,7 @@ export interface RequestsOptions extends RefusalState {
   readonly reads: ReadBarriers;
   readonly driver: LogDriver;
   readonly leadership: Leadership;
-  readonly transport: PeerTransport | undefined;
+  readonly transport: PeerTransport;
   readonly cluster: Cluster;
   readonly files: { readonly isLost: boolean };
   readonly room: DiskRoom;
@@ -129,7 +129,7 @@ export class Requests {
   #forwardPromotion({ id, token }: MemberPromoteChange, sink: ResultSink): boolean {
     const { leadership, transport, cluster, kv } = this.#options;
     const { leaderId } = leadership;
-    if (!this.#lifecycle.isRunning || leadership.isLocal || leaderId === 0n || transport === undefined) {
+    if (!this.#lifecycle.isRunning || leadership.isLocal || leaderId === 0n) {
       return false;
     }
     transport.promoteMember(leaderId, id, token).then(

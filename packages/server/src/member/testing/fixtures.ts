@@ -8,41 +8,17 @@ import {
   type Disk,
   type DiskError,
   type EtcdError,
-  errors,
   FatalError,
-  seededRandom,
   systemClock,
 } from '@quorate/base';
 import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from '@quorate/proto';
 import { type Backend, type BackendOptions, MemoryBackend } from '@quorate/storage';
-import { silentLogger } from '../../contracts/logger.ts';
 import type { ApplyResult, RaftOp, ReadSink, ResultSink } from '../../contracts/member-api.ts';
-import type { PeerTransport } from '../../contracts/transport.ts';
-import { createMember } from '../../lifecycle/bootstrap/create-member.ts';
 import type { Member } from '../member.ts';
-import type { MemberOptions } from '../options.ts';
+import { type MemberOverrides, startBareMember } from './bare-member.ts';
 import { interferingDisk } from './interfering-disk.ts';
-
-/** A transport without peers. */
-export const noPeers: PeerTransport = {
-  send() {},
-  addPeer() {},
-  removePeer() {},
-  updatePeer() {},
-  activeSinceMs: () => undefined,
-  isPostingProposal: () => false,
-  streamEndedMs: () => undefined,
-  batchesOverLongLink: () => false,
-  askReport: undefined,
-  versionOf: () => undefined,
-  softwareOf: () => undefined,
-  renewLease: () => Promise.reject(errors.noLeader),
-  leaseTimeToLive: () => Promise.reject(errors.noLeader),
-  promoteMember: () => Promise.reject(errors.noLeader),
-  stop: () => Promise.resolve(),
-};
 
 /** A data directory, clock and disk on which a member can be started repeatedly. */
 export class TestPlace {
@@ -59,19 +35,11 @@ export class TestPlace {
   }
 
   /** Starts a member; the backend keeps what it had committed. */
-  start(overrides: Partial<MemberOptions> = {}): Promise<Member> {
-    return createMember({
+  start(overrides: MemberOverrides = {}): Promise<Member> {
+    return startBareMember({
       dataDir: this.directory,
-      name: 'default',
-      peerURLs: ['http://localhost:2380'],
-      clientURLs: ['http://localhost:2379'],
-      initialCluster: 'default=http://localhost:2380',
-      initialClusterToken: 'etcd-cluster',
-      initialClusterState: 'new',
       clock: this.clock,
-      random: seededRandom(1),
       disk: this.disk,
-      logger: silentLogger,
       openBackend: (_path: string, options: BackendOptions): Backend => {
         // A MemoryBackend that was closed or crashed opens again with what it had committed.
         this.backend = this.backend === undefined ? new MemoryBackend(options) : this.backend.crash(options);

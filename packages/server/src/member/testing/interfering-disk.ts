@@ -1,5 +1,7 @@
 // A disk for tests that interferes with the log's files.
+
 import type { Disk, DiskCallback, DiskFile, DiskOpenMode, DiskSpace } from '@quorate/base';
+import { threadlessDisk, threadlessFile } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 
 /** What a test does to the log's files. */
@@ -15,6 +17,7 @@ export interface Interference {
 /** The real file system, with test hooks on the WAL's files. They need not survive a power failure, so they are not synced. */
 export function interferingDisk(interference: Interference): Disk {
   const wrap = (file: DiskFile): DiskFile => ({
+    ...threadlessFile(process.nextTick),
     path: file.path,
     read: (into, start, length, position) => file.read(into, start, length, position),
     write(from, start, length, position) {
@@ -42,7 +45,9 @@ export function interferingDisk(interference: Interference): Disk {
           return path.endsWith('.wal') || path.endsWith('/0.tmp') ? wrap(file) : file;
         };
       }
-      if (name === 'openAsync' || name === 'spaceAsync') return undefined;
+      if (name === 'openAsync' || name === 'spaceAsync') return threadlessDisk(process.nextTick)[name];
+      // A sync that a test has stalled would keep the lock after a simulated crash.
+      if (name === 'lockDirectory') return () => ({ release() {}, addSegment() {} });
       if (name === 'syncDirectory') return () => {};
       if (name === 'space') return (path: string) => interference.space ?? target.space(path);
       const value: unknown = Reflect.get(target, name);

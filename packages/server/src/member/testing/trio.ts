@@ -3,7 +3,7 @@ import { seededRandom } from '@quorate/base';
 import { type Message, MessageType } from '@quorate/raft';
 import type { PeerReceiver, PeerTransport } from '../../contracts/transport.ts';
 import type { Member } from '../member.ts';
-import type { MemberOptions } from '../options.ts';
+import type { MemberOverrides } from './bare-member.ts';
 import { TestPlace } from './fixtures.ts';
 import { type Interference, interferingDisk } from './interfering-disk.ts';
 import { TestClock } from './test-clock.ts';
@@ -37,7 +37,7 @@ export class Trio {
    */
   onSend: ((message: Message) => void) | undefined;
 
-  async start(overrides: Partial<MemberOptions> = {}): Promise<void> {
+  async start(overrides: MemberOverrides = {}): Promise<void> {
     for (const [at, name] of names.entries()) {
       const disk = interferingDisk(this.disks[at] as Interference);
       this.#places.push(new TestPlace({ clock: this.clock, disk }));
@@ -50,7 +50,7 @@ export class Trio {
   /** Simulates a power failure, and restarts the member on its durable data. Returns the new member and its data directory. */
   async restart(
     member: Member,
-    overrides: Partial<MemberOptions> = {},
+    overrides: MemberOverrides = {},
   ): Promise<{ readonly member: Member; readonly directory: string }> {
     const at = this.members.indexOf(member);
     const place = this.#places[at] as TestPlace;
@@ -76,11 +76,11 @@ export class Trio {
     return member;
   }
 
-  #launch(at: number, name: string, overrides: Partial<MemberOptions> = {}): Promise<Member> {
+  #launch(at: number, name: string, overrides: MemberOverrides = {}): Promise<Member> {
     return (this.#places[at] as TestPlace).start({
       name,
       initialCluster: names.map((one) => `${one}=http://${one}:2380`).join(','),
-      peerURLs: [`http://${name}:2380`],
+      initialAdvertisePeerUrls: [`http://${name}:2380`],
       random: seededRandom(at + 1),
       createTransport: (receiver, { memberId }) => {
         this.receivers.set(memberId, receiver);

@@ -26,7 +26,7 @@ export function assembleUpkeep(context: MemberContext, leadership: Leadership, r
     // Measure silence only since this member became the leader, because followers send each other no Raft messages.
     isAbsent: (id) =>
       id !== cluster.localId &&
-      transport?.softwareOf(id)?.isOurs === true &&
+      transport.softwareOf(id)?.isOurs === true &&
       clock.wallMs() - leadership.leaderSinceMs >= ALARM_OWNER_ABSENT_MS &&
       contact.silentTicksOf(id) * settings.heartbeatIntervalMs >= ALARM_OWNER_ABSENT_MS,
     submit,

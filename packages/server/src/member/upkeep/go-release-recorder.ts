@@ -57,7 +57,7 @@ export class GoReleaseRecorder {
     let found: string | undefined;
     for (const { id } of cluster.members()) {
       if (id === cluster.localId) continue;
-      const software = transport?.activeSinceMs(id) === undefined ? undefined : transport.softwareOf(id);
+      const software = transport.activeSinceMs(id) === undefined ? undefined : transport.softwareOf(id);
       if (software === undefined && recorded !== undefined) return undefined;
       if (software?.isOurs !== false) continue;
       if (software.version === recorded) return undefined;

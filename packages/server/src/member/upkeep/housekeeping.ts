@@ -157,7 +157,7 @@ export class Housekeeping {
     // A new leader sets the cluster version first.
     if (this.#publishing || leadership.leaderId === 0n || cluster.version === undefined) return;
     this.#publishing = true;
-    const { name, clientURLs } = settings;
+    const { name, advertiseClientUrls: clientURLs } = settings;
     const attributes = { name, clientURLs };
     const path = attributesPath(cluster.localId);
     const done = (): void => {

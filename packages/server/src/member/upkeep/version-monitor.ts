@@ -1,6 +1,7 @@
 // The leader's control of the cluster version: raises it to the lowest member version, lowers it for a downgrade, and completes
 // a finished downgrade. A follower proposes a version only under a restored Go leader.
 import { ClusterVersionSetRequest, V2Request } from '@quorate/proto';
+import type { ServerConfig } from '../../config/index.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
 import { CLUSTER_VERSION_PATH, type Cluster } from '../../state/membership/cluster.ts';
@@ -15,7 +16,6 @@ import {
 import { decideVersion, isDowngraded } from '../../state/membership/version-decision.ts';
 import { VERSION_MONITOR_MS } from '../limits.ts';
 import type { Requests } from '../requests/requests.ts';
-import type { MemberSettings } from '../settings.ts';
 import type { Submit } from './quota-alarm.ts';
 
 /** From this version on, Go etcd reads the cluster version from its backend. */
@@ -24,8 +24,8 @@ const STORED_VERSION_SINCE: Version = { major: 3, minor: 6 };
 export interface VersionMonitorOptions {
   readonly logger: Logger;
   readonly cluster: Cluster;
-  readonly transport: PeerTransport | undefined;
-  readonly settings: MemberSettings;
+  readonly transport: PeerTransport;
+  readonly settings: ServerConfig;
   readonly submit: Submit;
   readonly requests: Requests;
 }
@@ -40,7 +40,7 @@ export class VersionMonitor {
 
   constructor(options: VersionMonitorOptions) {
     this.#options = options;
-    const limit = parseVersion(options.settings.clusterVersionLimit ?? '');
+    const limit = parseVersion(options.settings.clusterVersionLimit);
     this.#ownVersion =
       limit !== undefined && compareVersions(limit, SERVER_VERSION) < 0 ? limit : SERVER_VERSION;
   }
@@ -69,7 +69,7 @@ export class VersionMonitor {
     if (nowMs < this.#unversioned.sinceMs + VERSION_MONITOR_MS) return;
     this.#unversioned = undefined;
     const stored = parseVersion(cluster.storedVersion() ?? '');
-    const leader = parseVersion(transport?.versionOf(leaderId) ?? '');
+    const leader = parseVersion(transport.versionOf(leaderId) ?? '');
     if (stored === undefined || leader === undefined || compareVersions(leader, STORED_VERSION_SINCE) < 0)
       return;
     requests.readBarrier({
@@ -135,7 +135,7 @@ export class VersionMonitor {
   *#versions(): Iterable<string | undefined> {
     const { cluster, transport } = this.#options;
     yield clusterVersionText(this.#ownVersion);
-    for (const { id } of cluster.members()) if (id !== cluster.localId) yield transport?.versionOf(id);
+    for (const { id } of cluster.members()) if (id !== cluster.localId) yield transport.versionOf(id);
   }
 
   /** Undefined while some member's version is unknown. */

@@ -4,8 +4,8 @@ import { reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { isSameDirectory } from '../../datadir/directory-identity.ts';
 import { type SideFile, sideFile } from '../../datadir/side-files.ts';
 import { encodeWitnessFacts, readWitnessFacts, type WitnessFacts } from '../../datadir/witness-file.ts';
+import type { WitnessAccess } from '../host.ts';
 import type { MemberContext } from '../member-parts.ts';
-import type { WitnessAccess } from '../options.ts';
 import type { Registrations } from './registrations.ts';
 
 type Context = Pick<MemberContext, 'history' | 'logger' | 'files'>;

@@ -1,9 +1,11 @@
 // The witness's timers: when the peer counts as away, and when it has caught up. They decide only when a member tries
 // something, never whether that is safe. They count ticks, so that a pause of this process is not taken for the peer's silence.
+
 import type { MemberStatus } from '@quorate/raft';
 import { WITNESS_AFTER } from '../limits.ts';
 import type { LogDriver } from '../log/log-driver.ts';
 import type { MemberContext } from '../member-parts.ts';
+import { electionTicks } from '../timeouts.ts';
 
 type Context = Pick<MemberContext, 'node' | 'contact' | 'settings'>;
 
@@ -37,7 +39,7 @@ export class PeerWatch {
       return isGone || !status.isResponding || status.awaitsSnapshot || isStalled;
     }
     const timeouts = isGone ? WITNESS_AFTER.leaderGone : WITNESS_AFTER.leaderSilent;
-    return contact.silentTicks >= timeouts * settings.electionTicks;
+    return contact.silentTicks >= timeouts * electionTicks(settings);
   }
 
   /** Whether the peer follows this leader so closely that waiting for it would hardly delay a write. */

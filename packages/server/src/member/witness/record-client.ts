@@ -1,8 +1,10 @@
 // A member's calls to the witness's store, and what they have shown. The result of a call that has timed out is ignored.
+
 import { hex64, utf8Bytes, utf8Text } from '@quorate/base';
 import { historyHash } from '@quorate/storage';
 import type { WitnessStore } from '../../contracts/witness-store.ts';
 import type { MemberContext } from '../member-parts.ts';
+import { requestTimeoutMs } from '../timeouts.ts';
 import { encodeRecord, parseRecord, recordNameOf, type WitnessRecord } from './record.ts';
 
 type Context = Pick<MemberContext, 'clock' | 'random' | 'history' | 'node' | 'settings'>;
@@ -112,7 +114,7 @@ export class RecordClient {
 
   async #call<T>(call: Promise<T>): Promise<T> {
     const { clock, settings } = this.#context;
-    const timeoutMs = settings.requestTimeoutMs;
+    const timeoutMs = requestTimeoutMs(settings);
     const limited = new Promise<T>((resolve, reject) => {
       const timer = clock.setTimer(timeoutMs, () => reject(new Error(`no response within ${timeoutMs} ms`)));
       void call.then(resolve, reject).finally(() => timer.cancel());

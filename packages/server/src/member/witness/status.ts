@@ -1,8 +1,10 @@
 // The witness's state in words, for the log, `/readyz` and `doctor`.
+
 import { hex64 } from '@quorate/base';
 import type { WitnessProblem, WitnessReport, WitnessState, WitnessStatus } from '../../contracts/witness.ts';
 import { WITNESS_AFTER } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
+import { electionTicks } from '../timeouts.ts';
 import type { PairView } from './pair-view.ts';
 
 interface Details {
@@ -81,7 +83,7 @@ export class StatusLog {
     const { logger, settings } = this.#context;
     const key = `${state} ${isAlone} ${problem ?? peerProblem}`;
     this.#last = { key, ticks: key === this.#last.key ? this.#last.ticks + 1 : 0 };
-    if (key === this.#logged || this.#last.ticks < WITNESS_AFTER.logging * settings.electionTicks) return;
+    if (key === this.#logged || this.#last.ticks < WITNESS_AFTER.logging * electionTicks(settings)) return;
     this.#logged = key;
     logger[state === 'protected' || state === 'not-a-pair' ? 'info' : 'warn'](`witness: ${text}`, {
       state,

@@ -150,8 +150,8 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   mutation(
     'a sole member does not start from its store',
     'bootstrap/create-member',
-    'if (continuesFromStore === true &&',
-    'if (false &&',
+    'if (continuesFromStore === true)',
+    'if (false)',
     'soleLostTail',
   ),
   mutation(
