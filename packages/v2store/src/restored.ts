@@ -18,16 +18,19 @@ export interface RestoredV2 {
 /**
  * @param members each one's hexadecimal ID and Raft attributes. They replace the saved members.
  * @param from a saved store, or the index of an empty one
+ * @param bump what to add to the index of a saved store. Without one, the index stays equal to that of a restored Go member.
  * @throws RangeError
  */
 export function restoreV2(
   members: readonly (readonly [string, string])[],
   from: Uint8Array | number = 0,
+  bump = 0,
 ): RestoredV2 {
   const store = new V2Store();
   if (typeof from !== 'number') {
     store.recover(from);
     for (const path of OLD_CLUSTER_PATHS) store.delete(path, true, true, 0);
+    store.skipIndexes(bump);
   } else if (from > 0) {
     store.recover(utf8Bytes(JSON.stringify({ ...JSON.parse(utf8Text(store.save())), CurrentIndex: from })));
   }

@@ -5,6 +5,7 @@ import { assert, StringMap, StringSet } from '@quorate/base';
 import { type CaptureScope, TreeCapture } from './capture.ts';
 import { V2Error, V2ErrorCode } from './errors.ts';
 import { NodeView, type V2Action, V2Event, type V2Result } from './event.ts';
+import { EventHistory } from './event-history.ts';
 import { type ExpireTime, ttlSeconds } from './expire-time.ts';
 import { Inventory } from './inventory.ts';
 import { minExpirationSeconds, storeVersion } from './limits.ts';
@@ -320,6 +321,13 @@ export class V2Store {
       if (this.#find(namespace) instanceof V2Error) this.#addNamespace(namespace);
     }
     this.#hub.recover(state.history, seenIndex, state.index);
+  }
+
+  /** @internal For a restore. A wait for a skipped or earlier index fails after the next write, because the history is cleared. */
+  skipIndexes(count: number): void {
+    if (count === 0) return;
+    this.#index += count;
+    this.#hub.recover(new EventHistory(), this.#index, this.#index);
   }
 
   /** @internal A walk over a subtree that sees it as it is now, however long it takes. */

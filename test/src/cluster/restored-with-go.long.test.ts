@@ -26,7 +26,7 @@ test('a restored member becomes ready under a Go leader that was restored with i
     rmSync(one.dataDir, { recursive: true });
     const restore = ['snapshot', 'restore', file, `--name=${one.name}`, `--data-dir=${one.dataDir}`];
     restore.push(`--initial-cluster=${peers}`, `--initial-advertise-peer-urls=${one.peerURL}`);
-    await (one === go ? goCtl(...restore) : run('etcdutl', restore));
+    await (one === go ? goCtl(...restore) : run('etcdutl', [...restore, '--bump-revision=0']));
   }
   for (const one of cluster.members) cluster.startMember(one, 'new');
   await cluster.healthy();

@@ -81,7 +81,7 @@ blue
 `);
 
 const BUMP_AND_COPY = unlisted(`
-$ etcdutl snapshot restore backup.db --data-dir restored --bump-revision 1000000000 --mark-compacted 2>restore.log
+$ etcdutl snapshot restore backup.db --data-dir restored 2>restore.log
 $ etcd --data-dir restored 2>etcd.log &
 $ etcdctl get planet -w fields | grep -E '"(Revision|Value)"'
 "Revision" : 1000000002

@@ -90,6 +90,8 @@ export class FaultyCluster {
         this.cluster.wipe(member);
         return utl(
           ...['snapshot', 'restore', snapshotFile, `--name=${member.name}`, `--data-dir=${member.dataDir}`],
+          // The revision goes back, which clients must notice by themselves.
+          '--bump-revision=0',
           ...[`--initial-cluster=${initial}`, `--initial-advertise-peer-urls=${member.peerURL}`],
         );
       }),

@@ -35,7 +35,15 @@ before(async () => {
 });
 
 test('a snapshot of Go etcd is restored; the member serves the same and goes on', needsGo, async () => {
-  await utl('snapshot', 'restore', at('go.db'), '--data-dir', at('restored'), ...restoreFlags);
+  await utl(
+    'snapshot',
+    'restore',
+    at('go.db'),
+    '--data-dir',
+    at('restored'),
+    '--bump-revision=0',
+    ...restoreFlags,
+  );
   const member = await startOurs(at('restored'));
   assert.deepEqual(await describe(member), expected);
   assert.match(await member.ctl('member', 'list'), /, started, m, http:\/\/127\.0\.0\.1:29990, /);
@@ -89,7 +97,16 @@ test('a raised revision: what was cached is compacted, what comes is newer', nee
   assert.deepEqual(await describe(again), later);
   await again.end('SIGTERM');
   await assert.rejects(
-    utl('snapshot', 'restore', at('go.db'), '--data-dir', at('x'), '--bump-revision', '5'),
+    utl(
+      'snapshot',
+      'restore',
+      at('go.db'),
+      '--data-dir',
+      at('x'),
+      '--bump-revision',
+      '5',
+      '--mark-compacted=false',
+    ),
     /--mark-compacted required/,
   );
 });

@@ -123,13 +123,19 @@ test(
 
     rmSync(storeOf(member));
     assert.match(await recover(member, [], 1), /INCOMPLETE/);
-    assert.match(await recover(member, [`--backup=${first}`]), /was restored.*is complete.*revision 4\./s);
+    assert.match(
+      await recover(member, [`--backup=${first}`]),
+      /was restored.*is complete.*revision 1000000004\./s,
+    );
     rmSync(storeOf(member));
     assert.match(
       await recover(member, [`--archive-url=${url}`, '--span=1'], 1),
       /another cluster or history/,
     );
-    assert.match(await recover(member, [`--backup=${second}`]), /the backup.*is complete.*revision 4\./s);
+    assert.match(
+      await recover(member, [`--backup=${second}`]),
+      /the backup.*is complete.*revision 1000000004\./s,
+    );
     rmSync(storeOf(member));
     assert.match(
       await recover(member, [`--archive-url=${url}`, `--identity=${key}`]),

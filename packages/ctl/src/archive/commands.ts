@@ -22,7 +22,6 @@ const ownFlags = [
     'Increase the revision by this amount; 0 keeps it and its history. The default is multiplied as needed to pass every archived revision.',
     String(BUMP_STEP),
   ),
-  flag('mark-compacted', 'bool', 'Mark the bumped revision as compacted. A bump requires it.', 'true'),
 ];
 
 export const archiveCommand: Command = {

@@ -19,17 +19,15 @@ export function restoreArchive(invocation: Invocation): Promise<void> {
   const url = urlOf(invocation);
   const target = targetOf(flags);
   const output = flags.string('output');
-  const givenFlags = snapshotFlagsOf(flags);
-  const givenBump = bumpOf(givenFlags);
+  const bump = bumpOf(flags);
   if (output !== '') checkOutput(output, flags);
   // Wrong flags and a directory that is in use are reported before the download.
-  const member = output === '' ? planSnapshotRestore(givenFlags) : undefined;
+  const member = output === '' ? planSnapshotRestore(flags) : undefined;
   const destination = member?.target.dataDir ?? output;
   const hasPeers = member !== undefined && member.cluster.members.length > 1;
   return reportingErrors(async () => {
     const archive = await openArchive(url, flags, target);
-    const bump = givenBump === 0 || flags.changed('bump-revision') ? givenBump : undefined;
-    const into = member === undefined ? output : { ...sourceOptionsOf(givenFlags), ...member };
+    const into = member === undefined ? output : { ...sourceOptionsOf(new Flags(restoreFlags)), ...member };
     const restored = await replayArchive(archive, { target, bump, into, observer: terminal });
     if (hasPeers)
       stdout.write(
@@ -46,20 +44,6 @@ function targetOf(flags: Flags): Target {
   if (!flags.changed('revision')) return { kind: 'newest' };
   if (flags.int('revision') < 1) throw badArgs('--revision must be at least 1');
   return { kind: 'revision', revision: flags.int('revision') };
-}
-
-/** The flags for `snapshot restore`. Disabling either --bump-revision or --mark-compacted disables both. */
-function snapshotFlagsOf(flags: Flags): Flags {
-  const passed = flags.definitions.filter(
-    ({ name }) => flags.changed(name) && restoreFlags.some((one) => one.name === name),
-  );
-  const bumps = flags.int('bump-revision') !== 0 && flags.bool('mark-compacted');
-  const snapshotFlags = new Flags(restoreFlags);
-  snapshotFlags.parse([
-    ...(bumps ? [`--bump-revision=${flags.text('bump-revision')}`, '--mark-compacted'] : []),
-    ...passed.map(({ name }) => `--${name}=${flags.text(name)}`),
-  ]);
-  return snapshotFlags;
 }
 
 function checkOutput(output: string, flags: Flags): void {

@@ -25,6 +25,11 @@ export const restoreFlags: readonly FlagDefinition[] = [
     'Leave out the revisions of a store file that fail their checksum; their keys revert or vanish.',
   ),
   flag('initial-memory-map-size', 'int', 'Has no effect: memory is mapped as needed.'),
-  flag('bump-revision', 'int', 'Increase the latest revision by this amount.'),
-  flag('mark-compacted', 'bool', 'Mark the latest revision as compacted; required with --bump-revision.'),
+  flag(
+    'bump-revision',
+    'int',
+    'Increase the revision and the v2 index by this amount, so that none repeats; 0 keeps them, as etcd does. The default is not added again to a file that archive restore has bumped.',
+    '1000000000',
+  ),
+  flag('mark-compacted', 'bool', 'Mark the bumped revision as compacted. A bump requires it.', 'true'),
 ];

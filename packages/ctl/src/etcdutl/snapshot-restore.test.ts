@@ -18,7 +18,7 @@ import {
 import { Flags } from '../cli/flag-set.ts';
 import { stderr } from '../cli/output.ts';
 import { restoreFlags } from './restore-flags.ts';
-import { snapshotRestore, sourceOptionsOf } from './snapshot-restore.ts';
+import { bumpOf, snapshotRestore, sourceOptionsOf } from './snapshot-restore.ts';
 
 test('a restored cluster has the keys of the old one, not its members nor their alarms', async () => {
   const directory = testDirectory();
@@ -34,7 +34,7 @@ test('a restored cluster has the keys of the old one, not its members nor their 
     writeFileSync(path, Buffer.concat([...writeEtcdSnapshot((bucket) => contents[bucket] ?? []).chunks()]));
     const flags = new Flags(restoreFlags);
     const dataDir = join(directory, 'data');
-    const { positional } = flags.parse([path, '--data-dir', dataDir]);
+    const { positional } = flags.parse([path, '--data-dir', dataDir, '--bump-revision=0']);
     await snapshotRestore({ args: positional, dashAt: -1, flags });
     const view = new StoreView(join(dataDir, 'member', 'snap', 'db.lmdb'));
     view.pin();
@@ -94,4 +94,17 @@ test('the advice to recover instead names the data directory, and only if the WA
   mkdirSync(join(dataDir, 'member', 'wal'));
   for (const path of [dataDir, store, storeFilePath(store)])
     assert.equal(advice(path), `etcdutl recover --data-dir '${dataDir}'`);
+});
+
+test('either flag turns the bump off, and flags that contradict each other are refused', () => {
+  const bump = (...words: string[]): number | undefined => {
+    const flags = new Flags(restoreFlags);
+    flags.parse(words);
+    return bumpOf(flags);
+  };
+  assert.deepEqual([bump(), bump('--mark-compacted')], [undefined, undefined]);
+  assert.deepEqual([bump('--bump-revision=5'), bump('--bump-revision=5', '--mark-compacted')], [5, 5]);
+  assert.deepEqual([bump('--bump-revision=0'), bump('--mark-compacted=false')], [0, 0]);
+  assert.throws(() => bump('--bump-revision=5', '--mark-compacted=false'), /--mark-compacted required/);
+  assert.throws(() => bump('--bump-revision=0', '--mark-compacted'), /disallowed/);
 });

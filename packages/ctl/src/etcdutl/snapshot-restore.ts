@@ -35,13 +35,15 @@ export function planSnapshotRestore(flags: Flags): { cluster: FoundedCluster; ta
   return { cluster, target };
 }
 
-export function bumpOf(flags: Flags): number {
+/** Disabling either --bump-revision or --mark-compacted disables both. @returns undefined for the default @throws ExitError */
+export function bumpOf(flags: Flags): number | undefined {
+  const marks = flags.bool('mark-compacted');
+  if (!flags.changed('bump-revision')) return marks ? undefined : 0;
   const bump = flags.int('bump-revision');
   if (bump < 0 || !Number.isSafeInteger(bump))
     throw badArgs('--bump-revision must not be negative or too large');
-  if (bump > 0 !== flags.bool('mark-compacted')) {
+  if (flags.changed('mark-compacted') && bump > 0 !== marks)
     throw badArgs('--mark-compacted required if --bump-revision > 0, disallowed otherwise');
-  }
   return bump;
 }
 

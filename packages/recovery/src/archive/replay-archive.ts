@@ -162,13 +162,14 @@ async function saveSnapshot(
 ): Promise<void> {
   await state.settle();
   if (bump > 0) bumpRevision(state.backend, state.revision + bump);
+  state.v2.skipIndexes(bump);
   const v2 = state.v2.save();
   await workspace.closeStore();
   const view = new StoreView(workspace.storeDirectory);
   try {
     const position = view.pin();
     const meta = [...confStateOf(view), ...lineageMeta(parseLineage(Buffer.from(span.history)))];
-    writeSnapshotFile(path, planStoreFile(view, meta, v2Bucket(v2, position)), workspace.observer);
+    writeSnapshotFile(path, planStoreFile(view, meta, v2Bucket(v2, position, bump)), workspace.observer);
   } finally {
     await view.close();
   }

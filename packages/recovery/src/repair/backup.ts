@@ -114,10 +114,15 @@ function findPlace(remains: MemberRemains, contents: Contents, isImported: boole
   const storedBump = bumpInStore(remains, contents);
   const isOfPredecessor = history?.kind === 'restored' && id === history.ancestors[0];
   if (isOfPredecessor) {
-    const v2 = encodeV2Store(foundersOf(remains), contents.v2);
-    const confirmed = [0, storedBump, bump, ...USUAL_BUMPS].find(
-      (guess) => restoredOrigin(lineage, contents, guess, v2) === history.origin,
-    );
+    const founders = foundersOf(remains);
+    const guesses = [0, storedBump, bump, ...USUAL_BUMPS];
+    const confirms = (guess: number, v2: Uint8Array): boolean =>
+      restoredOrigin(lineage, contents, guess, v2) === history.origin;
+    // Quorate 0.10 and earlier bumped only the revision.
+    const unbumped = encodeV2Store(founders, contents.v2);
+    const earlier = guesses.find((guess) => confirms(guess, unbumped));
+    if (earlier !== undefined) return beforeLog(remains, contents, earlier, 0);
+    const confirmed = guesses.find((guess) => confirms(guess, encodeV2Store(founders, contents.v2, guess)));
     if (confirmed !== undefined) return beforeLog(remains, contents, confirmed);
   }
 
@@ -158,9 +163,14 @@ function inLog({ file, v2 }: Contents, index: number): Place {
 }
 
 /** Places the backup before this log, as the file from which the member was restored. */
-function beforeLog(remains: MemberRemains, { file, revision, v2: saved }: Contents, bump: number): Place {
+function beforeLog(
+  remains: MemberRemains,
+  { file, revision, v2: saved }: Contents,
+  bump: number,
+  v2Bump = bump,
+): Place {
   const members = foundersOf(remains);
-  const v2 = encodeV2Store(members, saved);
+  const v2 = encodeV2Store(members, saved, v2Bump);
   const position = { index: Math.max(1, remains.restoredAt), term: 1 };
   return {
     name: 'the backup, as the file from which the member was restored',

@@ -236,7 +236,7 @@ test('a backup is trusted only where its history proves its place, and refused w
   const records =
     (['key', 'auth'] as const).flatMap((bucket) => [...source.entries(bucket)]).length +
     [...source.entries('meta')].filter(([key]) => !/^(confState|quorateHistory)$/.test(String(key))).length;
-  const restored = (bump: number) =>
+  const restored = (bump: number, v2Bump = bump) =>
     as(
       'restored',
       { restoredAt: 1, members: [] },
@@ -244,7 +244,7 @@ test('a backup is trusted only where its history proves its place, and refused w
         [OTHER],
         { records, revision: 4 },
         bump,
-        encodeV2Store([memberOf(1)], readV2Backup(source) as Uint8Array),
+        encodeV2Store([memberOf(1)], readV2Backup(source) as Uint8Array, v2Bump),
       ),
     );
   const storeWith = (revision: number, value: string) =>
@@ -281,6 +281,8 @@ test('a backup is trusted only where its history proves its place, and refused w
     [other, as('recovered', { offlineChangeAt: 1, restoredAt: 1 }), 'index 4, revision 3, unproven'],
     [source, restored(0), 'index 1, revision 4'],
     [source, restored(500), 'index 1, revision 504'],
+    // Quorate 0.10 did not bump the v2 index.
+    [source, restored(500, 0), 'index 1, revision 504'],
     [source, restored(77), 'index 1, revision 81'],
     [source, { ...restored(33), store: storeWith(37, '') }, 'index 1, revision 37'],
     [source, { ...restored(33), store: storeWith(37, 'value') }, /pass the --bump-revision/],

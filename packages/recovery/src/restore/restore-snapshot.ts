@@ -14,6 +14,7 @@ import {
   writeRestoredLog,
 } from '@quorate/storage';
 import { restoreV2 } from '@quorate/v2store';
+import { BUMP_STEP } from '../archive/bump.ts';
 import type { SourceOptions } from './restore-source.ts';
 import { openRestoreSource, type RestoreSource } from './restore-source.ts';
 import { fillRestoreTarget, type RestoreTarget } from './restore-target.ts';
@@ -21,22 +22,24 @@ import { fillRestoreTarget, type RestoreTarget } from './restore-target.ts';
 export interface RestoreOptions extends SourceOptions {
   readonly cluster: FoundedCluster;
   readonly target: RestoreTarget;
-  /** What to add to the revision, which is then marked as compacted; 0 for neither. */
-  readonly bump: number;
+  /** What to add to the revision, which is then marked as compacted; 0 for neither, and undefined for the default. */
+  readonly bump: number | undefined;
 }
 
 /** @throws RecoveryError, BboltError, DiskError (rejects) */
 export async function restoreSnapshot(path: string, options: RestoreOptions): Promise<void> {
-  const { cluster, target, bump, observer } = options;
+  const { cluster, target, observer } = options;
   const { dataDir, snapDir, walDir } = target;
   const fields = { path, 'wal-dir': walDir, 'data-dir': dataDir, 'snap-dir': snapDir };
   observer.info('restoring snapshot', fields);
   const source = openRestoreSource(path, options);
   try {
+    // The default depends on the file alone, so that every host computes the same one.
+    const bump = options.bump ?? (source.isBumped() ? 0 : BUMP_STEP);
     const saved = source.v2();
-    const { data: v2, source: v2Source } = restoreV2(v2MembersOf(cluster.members), saved);
+    const { data: v2, source: v2Source } = restoreV2(v2MembersOf(cluster.members), saved, bump);
     await fillRestoreTarget(target, observer, async () => {
-      const loaded = await makeStore(source, join(snapDir, 'db.lmdb'), options);
+      const loaded = await makeStore(source, join(snapDir, 'db.lmdb'), bump, options);
       const origin = restoredOrigin(source.lineage, loaded, bump, v2);
       logMembers(options);
       writeRestoredLog(
@@ -49,11 +52,6 @@ export async function restoreSnapshot(path: string, options: RestoreOptions): Pr
   } finally {
     source.close();
   }
-  if (bump === 0) {
-    observer.warn(
-      'revisions go back to that of the snapshot, so watchers that are still running will miss events without an error; restart them, or restore with --bump-revision and --mark-compacted',
-    );
-  }
   observer.info('restored snapshot', fields);
 }
 
@@ -61,7 +59,8 @@ export async function restoreSnapshot(path: string, options: RestoreOptions): Pr
 async function makeStore(
   source: RestoreSource,
   directory: string,
-  { cluster, bump, observer }: RestoreOptions,
+  bump: number,
+  { cluster, observer }: RestoreOptions,
 ): Promise<LoadedFile> {
   const building = `${directory}.building`;
   const position = restoredPosition(cluster);

@@ -8,6 +8,7 @@ import {
   copyStoreFile,
   type EtcdSnapshot,
   encodePositionNumber,
+  isBumpedBackup,
   isStoreFile,
   type LoadedFile,
   type LoadOptions,
@@ -40,6 +41,8 @@ export interface SourceOptions {
 export interface RestoreSource {
   /** The history that was saved, then its ancestors. Empty if the file does not say. */
   readonly lineage: readonly string[];
+  /** Whether `archive restore` has written the file with a bump, at which no cluster has run yet. */
+  isBumped(): boolean;
   /** The saved v2 store, if there is one. */
   v2(): Uint8Array | undefined;
   /** Builds the v3 store in `directory`; `adjust` may change it before it is finished. */
@@ -59,6 +62,7 @@ export function openRestoreSource(given: string, options: SourceOptions): Restor
   const snapshot = openSnapshot(path, options.skipHashCheck ? { skipHash: true } : { requireHash: true });
   return {
     lineage: parseLineage(snapshot.get('meta', lineageKey)),
+    isBumped: () => isBumpedBackup(snapshot),
     v2() {
       const saved = readV2Backup(snapshot);
       if (typeof saved !== 'string') return saved;
@@ -115,6 +119,7 @@ function storeFileSource(path: string, options: SourceOptions): RestoreSource {
     : undefined;
   return {
     lineage: [],
+    isBumped: () => false,
     v2: () => undefined,
     async load(directory, { position, without }, adjust) {
       const builder = new StoreBuilder(directory);

@@ -18,4 +18,4 @@ export { checkStorageVersion, storageVersionKey } from './storage-version.ts';
 export { StoreBuilder } from './store-builder.ts';
 export { type ExtraMeta, planStoreFile, withExtra } from './store-file.ts';
 export { StoreView } from './store-view.ts';
-export { readV2Backup, type V2Backup, v2Bucket } from './v2-backup.ts';
+export { isBumpedBackup, readV2Backup, type V2Backup, v2Bucket } from './v2-backup.ts';

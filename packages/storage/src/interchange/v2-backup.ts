@@ -18,10 +18,14 @@ interface Manifest extends StorePosition {
   readonly format: number;
   readonly withheld: boolean;
   readonly bytes: number;
+  /** Present if `archive restore` has bumped the file's revision and v2 index. */
+  readonly bumped?: true;
 }
 
-/** The bucket for a snapshot of the v3 store at `position`. */
-export function v2Bucket(backup: V2Backup, { index, term }: StorePosition): ExtraBucket {
+type ParsedManifest = Partial<Record<keyof Manifest, unknown>>;
+
+/** The bucket for a snapshot of the v3 store at `position`. @param bump what was added to both stores for this file */
+export function v2Bucket(backup: V2Backup, { index, term }: StorePosition, bump = 0): ExtraBucket {
   const tree = backup === 'withheld' ? new Uint8Array(0) : backup;
   const manifest: Manifest = {
     format: FORMAT,
@@ -29,6 +33,7 @@ export function v2Bucket(backup: V2Backup, { index, term }: StorePosition): Extr
     term,
     withheld: backup === 'withheld',
     bytes: tree.length,
+    ...(bump > 0 && { bumped: true }),
   };
   const records: [Uint8Array, Uint8Array][] = [[manifestKey, Buffer.from(JSON.stringify(manifest))]];
   for (let at = 0; at < tree.length; at += TREE_PIECE_BYTES) {
@@ -53,8 +58,7 @@ export function readV2Backup(snapshot: EtcdSnapshot): V2Backup | 'outdated' | un
       `the v2 data of the snapshot has format ${JSON.stringify(manifest.format)}, and this version of Quorate reads format ${FORMAT}. Use the version that saved it`,
     );
   }
-  const { index, term } = readPosition((key) => snapshot.get('meta', key));
-  if (manifest.index !== index || manifest.term !== term) return 'outdated';
+  if (isOutdated(manifest, snapshot)) return 'outdated';
   if (manifest.withheld === true) return 'withheld';
   const pieces: Buffer[] = [];
   for (const [key, value] of bucket.entries()) {
@@ -65,7 +69,20 @@ export function readV2Backup(snapshot: EtcdSnapshot): V2Backup | 'outdated' | un
   return tree;
 }
 
-function parseManifest(bytes: Buffer | undefined): Partial<Record<keyof Manifest, unknown>> {
+/** Whether the file was bumped when it was written, and not by an earlier restore. @throws BboltError CORRUPT */
+export function isBumpedBackup(snapshot: EtcdSnapshot): boolean {
+  const bucket = snapshot.file.bucket(v2BucketName);
+  if (bucket === undefined) return false;
+  const manifest = parseManifest(bucket.get(manifestKey));
+  return manifest.bumped === true && !isOutdated(manifest, snapshot);
+}
+
+function isOutdated(manifest: ParsedManifest, snapshot: EtcdSnapshot): boolean {
+  const { index, term } = readPosition((key) => snapshot.get('meta', key));
+  return manifest.index !== index || manifest.term !== term;
+}
+
+function parseManifest(bytes: Buffer | undefined): ParsedManifest {
   try {
     return { ...(JSON.parse(bytes?.toString() ?? '') as object) };
   } catch {
