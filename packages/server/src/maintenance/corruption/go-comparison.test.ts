@@ -7,6 +7,8 @@ import { GO_COMPARISON_MS, GO_RECHECK_MS } from './limits.ts';
 import { openCluster, put } from './testing/fixtures.ts';
 import { judge } from './verdict.ts';
 
+const APPLIED_INDEX = 100;
+
 async function beside(t: TestContext) {
   const cluster = await openCluster(2);
   t.after(() => cluster.close());
@@ -20,7 +22,13 @@ async function beside(t: TestContext) {
     listener();
     return () => {};
   };
-  const member = { ...cluster.member, goComparisons, onReady, runsGo: (id: bigint) => goIds.has(id) };
+  const member = {
+    ...cluster.member,
+    appliedIndex: () => APPLIED_INDEX,
+    goComparisons,
+    onReady,
+    runsGo: (id: bigint) => goIds.has(id),
+  };
   const comparison = new GoComparison({ ...cluster.asking, member }, clock, differs, async () => {});
   comparison.stop();
   const round = async (pauseMs = GO_COMPARISON_MS) => {
@@ -100,6 +108,15 @@ test('a Go member that stands still counts as different only once its hash diffe
   assert.deepEqual([await round(), await round()], [false, true]);
   cluster.putAll('c', '1');
   assert.deepEqual([await round(), await round(), goComparisons.differed], [true, true, 1]);
+});
+
+test('a Go member that was restored without the bump is reported, although it advances', async (t) => {
+  const { cluster, own, round } = await beside(t);
+  for (let count = 0; count <= APPLIED_INDEX; count++) put(own, 'a', '1');
+  await own.compact(own.revision);
+  await round(GO_RECHECK_MS);
+  cluster.putAll('b', '1');
+  assert.equal(await round(), true);
 });
 
 test('a compaction is no difference', async (t) => {

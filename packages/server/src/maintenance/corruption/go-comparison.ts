@@ -17,7 +17,9 @@ interface Finding {
   readonly compactRevision: number;
 }
 
-type AskingGo = Asking & { readonly member: Pick<MemberApi, 'onReady' | 'runsGo' | 'goComparisons'> };
+type AskingGo = Asking & {
+  readonly member: Pick<MemberApi, 'onReady' | 'runsGo' | 'goComparisons' | 'appliedIndex'>;
+};
 type Result = 'agreed' | 'differed' | 'inconclusive';
 type Persist = (id: bigint, differs: boolean) => Promise<void>;
 
@@ -117,6 +119,8 @@ export class GoComparison {
     await readBarrier(member);
     const found = (kind: Finding['kind']): Finding => ({ kind, revision, compactRevision });
     if (revision > kv.revision) return found('different');
+    // An entry adds at most one revision, so no lag explains this. The members were restored with different bumps.
+    if (kv.revision - revision > member.appliedIndex()) return found('different');
     const isCurrent = revision === kv.revision;
     if (!isCurrent && revision <= kv.compactRevision) return found('unknown');
     const own = await kv.hashByRevision(isCurrent ? 0 : revision);
