@@ -92,7 +92,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} and the Go etcd member {{ $labels.member }} hold different keys."
-          description: Neither is proven right. Save a snapshot of each member before you replace one, and run etcdctl doctor.
+          description: Neither is proven right. Run etcdctl snapshot save --consistency s on each member before you replace one, and run etcdctl doctor.
 
       - alert: QuorateForeignHistory
         expr: quorate_history_foreign_peers{job=~"quorate.*"} > 0
@@ -146,7 +146,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot serve: {{ $labels.reason }}."
-          description: Check the member's disk. It recovers by itself once the disk responds and has room. With files-lost, save a snapshot before you stop it.
+          description: Check the member's disk. It recovers by itself once the disk responds and has room. With files-lost, run etcdctl snapshot save --consistency s before you stop it.
 
       - alert: QuorateSlowDisk
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~"quorate.*"}[5m])) > 0.25

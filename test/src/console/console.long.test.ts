@@ -373,7 +373,7 @@ describe('web console', { skip: withoutBrowser }, () => {
     await ui.sees(`${home.name} is the leader`);
   });
 
-  test('v2 authentication has its own sign-in, and the snapshot page warns about it', async () => {
+  test('v2 authentication has its own sign-in, and the snapshot page offers no download without it', async () => {
     await ui.go('access?api=v2');
     await ui.sees('v2 authentication is off');
     await ui.click('New user');
@@ -381,7 +381,8 @@ describe('web console', { skip: withoutBrowser }, () => {
     const headers = { authorization: `Basic ${btoa(`root:${passwordOf('root')}`)}` };
     assert.equal((await fetch(`${home.clientURL}/v2/auth/enable`, { method: 'PUT', headers })).status, 200);
     await ui.go('maintenance');
-    await ui.sees('omits the v2 keys');
+    await ui.sees('needs the v2 root user');
+    assert.equal(await ui.page.getByRole('button', { name: 'Download snapshot' }).count(), 0);
     await ui.go('access?api=v2');
     await ui.click('Sign in to v2');
     await ui.submit({ User: 'root', Password: 'v2-é' });

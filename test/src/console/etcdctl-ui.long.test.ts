@@ -138,6 +138,9 @@ for (const kind of ['go', 'newer-go'] as const) {
     await ui.sees('record no activity');
     if (kind === 'go') {
       await createKey(ui, 'v2');
+      await ui.go('maintenance');
+      await ui.click('Download snapshot');
+      await ui.sees('leaves its v2 keys out of a snapshot');
       await ui.go('access?api=v2');
       await ui.click('New role');
       await ui.submit({ Name: 'app' });
@@ -147,6 +150,11 @@ for (const kind of ['go', 'newer-go'] as const) {
     } else {
       await ui.go('keys?api=v2');
       await ui.sees('does not serve the v2 API');
+      await ui.go('maintenance');
+      await Promise.all([ui.page.waitForEvent('download'), ui.click('Download snapshot')]);
+      await cluster.members[1]!.end('SIGKILL');
+      await ui.click('Download snapshot');
+      await ui.sees(/No quorum has confirmed.*--consistency s/);
     }
     assert.deepEqual(ui.errors, []);
     await ui.page.close();

@@ -73,8 +73,8 @@ test('a snapshot holds both APIs at one index, and respects v2 auth', async (t) 
   await t.test('only a v2 root gets the tree, and a restore keeps the users', async () => {
     for (const user of ['root', 'app']) await putAuth(`users/${user}`, { user, password: 'pw' });
     await putAuth('enable', {});
-    assert.match((await save('anonymous')).stderr, /lacks the v2 keys.*--v2-user/);
-    assert.ok(!readFileSync(at('anonymous')).includes('v2-secret'));
+    await assert.rejects(save('anonymous', '--consistency=s'), /lacks the v2 keys.*--v2-user/);
+    assert.ok(!readFileSync(at('anonymous.v3-only')).includes('v2-secret'));
     for (const user of ['app:pw', 'root:wrong'])
       await assert.rejects(save('no', '--v2-user', user), /v2 root role/);
     await save('root', '--v2-user', 'root:pw');

@@ -26,7 +26,7 @@ const describeGroups = (parts: readonly MemberFacts[][]): string =>
 
 /** Go members share the same bugs, so a majority does not show whether they or the Quorate members are right. */
 const MIXED_ADVICE =
-  'Neither side is proven right, even if it is the majority, and nothing was overwritten. Do not migrate any more members. Keep the data of every member, save a snapshot of each, and follow "If members differ" in docs/MIGRATION.md.';
+  'Neither side is proven right, even if it is the majority, and nothing was overwritten. Do not migrate any more members. Keep the data of every member, save a snapshot of each with --consistency s, and follow "If members differ" in docs/MIGRATION.md.';
 
 const TRIAL_ADVICE =
   'The learner has no vote, so it does not affect the cluster. Do not promote it, or undo from its archive. If this command shows that the voters agree, remove the learner, keep its directory, and please report it.';
@@ -85,7 +85,7 @@ function* checkDigests(facts: ClusterFacts): Generator<Finding> {
     problem: `The data of ${members.join(', ') || 'a member'} differs from that of other members.`,
     advice: isMixed(facts)
       ? MIXED_ADVICE
-      : 'A member that the majority outvotes resyncs by itself. If it does not, save a snapshot of each and replace it.',
+      : 'A member that the majority outvotes resyncs by itself. If it does not, save a snapshot of each with --consistency s, and replace it.',
     command: atCluster(facts, ['alarm', 'list']),
   };
 }
@@ -202,7 +202,7 @@ function* checkAgreement(facts: ClusterFacts): Generator<Finding> {
       problem: `Members hold different data at the same revision: ${describeGroups(parts)}.`,
       advice: isMixed(facts)
         ? MIXED_ADVICE
-        : 'Save a snapshot of each, then replace the member that differs from the majority.',
+        : 'Save a snapshot of each with --consistency s, then replace the member that differs from the majority.',
       command: hashTable(facts),
     };
     return;
@@ -228,7 +228,7 @@ function* checkFiles(facts: ClusterFacts): Generator<Finding> {
         command: atMembers(
           facts,
           [member],
-          ['snapshot', 'save', `backup-${Math.floor(facts.nowMs / 1000)}.db`],
+          ['snapshot', 'save', '--consistency=s', `backup-${Math.floor(facts.nowMs / 1000)}.db`],
         ),
       };
     }

@@ -86,7 +86,10 @@ test('members that serve reads without their files are no quorum, and are never 
   );
   const ahead = lost('b', { etcd_server_proposals_committed_total: 5001 });
   for (const third of [member('c', QUORATE), lost('c')]) {
-    assert.match(outageOf(lost('a'), ahead, third), /save a snapshot of b before you stop it/);
+    assert.match(
+      outageOf(lost('a'), ahead, third),
+      /save a snapshot of b with --consistency s before you stop it/,
+    );
     assert.doesNotMatch(outageOf(lost('a'), ahead, third), /etcdutl recover/);
   }
 });

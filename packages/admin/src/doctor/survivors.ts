@@ -45,7 +45,7 @@ export function snapshotStep(facts: ClusterFacts): string | undefined {
   const [best] = responding(facts).sort((a, b) => commitIndexOf(b) - commitIndexOf(a));
   if (best === undefined || withFiles(facts).some((one) => commitIndexOf(one) === commitIndexOf(best)))
     return undefined;
-  return `Only if their files are gone for good, save a snapshot of ${best.name} before you stop it, because it may hold the only copy of the newest writes, and restore the cluster from that.`;
+  return `Only if their files are gone for good, save a snapshot of ${best.name} with --consistency s before you stop it, because it may hold the only copy of the newest writes, and restore the cluster from that.`;
 }
 
 /** For a cluster of Quorate members. A learner can be recovered too. */

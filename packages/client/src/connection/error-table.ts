@@ -65,6 +65,7 @@ export const ERROR_TABLE: readonly TextRow[] = [
       'member is sick: ', 'the audit log is blocked', 'context canceled', 'context deadline exceeded',
       'the range stream was read too slowly', 'the request was applied, but its response was dropped',
       'grpcproxy: the member has not reached revision', 'grpcproxy: cannot resume a watch',
+      'the snapshot may lack acknowledged writes',
     ],
   },
   { kind: 'overload', isRejection: true, reasons: ['tooManyRequests'] },
@@ -121,7 +122,8 @@ export const ERROR_TABLE: readonly TextRow[] = [
       'roleNotGranted', 'permissionNotGiven', 'permissionNotGranted',
     ],
     texts: [
-      'authentication failed, password was given', 'the v2 credentials are wrong', 'the grant would not replace',
+      'authentication failed, password was given', 'the v2 credentials are wrong', 'the snapshot would lack the v2 keys',
+      'the grant would not replace',
       'name is not valid UTF-8', 'name is longer than', 'new password is empty', 'password is not valid UTF-8',
       'hashedPassword is not', 'hashedPassword needs', 'bcrypt: password length exceeds',
     ],

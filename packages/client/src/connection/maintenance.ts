@@ -95,7 +95,10 @@ export class Maintenance {
     return this.#caller.unary(Service.Downgrade, DowngradeRequest.create(request), settings);
   }
 
-  /** The pieces of a member's database; the last is the SHA-256 of all before it. */
+  /**
+   * The pieces of a member's database; the last is the SHA-256 of all before it. A Quorate member refuses unless they have every
+   * acknowledged write. The metadata `consistency: 's'` rescues its data without a quorum.
+   */
   async *snapshot(settings?: CallSettings): AsyncGenerator<SnapshotResponse> {
     const request = SnapshotRequest.encode(SnapshotRequest.create());
     for await (const message of this.#caller.read(Service.Snapshot, request, settings)) {

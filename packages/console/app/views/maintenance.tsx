@@ -6,6 +6,9 @@ import { useRef, useState } from 'preact/hooks';
 import { v2Access } from '../api/access.ts';
 import { type Cluster, cluster } from '../api/cluster.ts';
 import { call, type Header, stream } from '../api/gateway.ts';
+import { isKind } from '../api/http.ts';
+import { isGoEtcd } from '../api/scrape.ts';
+import { sendV2 } from '../api/v2-store.ts';
 import { useAction, useLoad } from '../hooks.ts';
 import { useShared } from '../state.ts';
 import { Command } from '../ui/command.tsx';
@@ -20,7 +23,26 @@ import { askToDefragment } from './cluster/actions.tsx';
 const SECTOR_BYTES = 512;
 const CHECKSUM_BYTES = 32;
 
+/** Go etcd and Quorate 0.10, which `etcdctl ui` can show, do not check that a snapshot has every acknowledged write. */
+async function checkSource(signal: AbortSignal): Promise<void> {
+  const { current } = cluster.value.data ?? {};
+  if (!current?.isLearner)
+    await call('kv/range', { key: btoa('health'), count_only: true }, { signal }).catch((error: unknown) => {
+      if (!isKind(error, 'unavailable')) throw error;
+      throw new Error(
+        'No quorum has confirmed that this member is current, so nothing was saved. Use another member, or rescue its data with "etcdctl snapshot save --consistency s".',
+      );
+    });
+  if (current === undefined || !isGoEtcd(current)) return;
+  const root = await sendV2('keys/').catch(() => undefined);
+  if ((await root?.text())?.includes('"nodes":['))
+    throw new Error(
+      'Go etcd leaves its v2 keys out of a snapshot, so nothing was saved. "etcdctl snapshot save --consistency s" saves only the v3 data.',
+    );
+}
+
 async function downloadSnapshot(onProgress: (share: number) => void, signal: AbortSignal): Promise<void> {
+  await checkSource(signal);
   // Browsers can move blobs to disk, unlike arrays.
   const parts: Blob[] = [];
   let size = 0;
@@ -58,16 +80,16 @@ function Snapshot(): VNode {
     </Button>
   );
   return (
-    <Card title="Snapshot" actions={button}>
+    <Card title="Snapshot" actions={hasV2Auth ? undefined : button}>
       <div class="stack padded">
         <p>
           A consistent backup, taken while the cluster keeps serving. Check the file with{' '}
           <code>etcdutl snapshot status</code> and restore it with <code>etcdutl snapshot restore</code>.
         </p>
         {hasV2Auth && (
-          <Notice tone="warn" title="This download omits the v2 keys">
-            They are protected by v2 authentication. Use{' '}
-            <Command words={['snapshot', 'save', '--v2-user', 'root', 'snapshot.db']} /> for a full backup.
+          <Notice tone="warn" title="A snapshot needs the v2 root user">
+            A download would lack the v2 keys, which v2 authentication protects. Use{' '}
+            <Command words={['snapshot', 'save', '--v2-user', 'root', 'snapshot.db']} /> instead.
           </Notice>
         )}
         {action.isBusy && <Bar share={share} />}

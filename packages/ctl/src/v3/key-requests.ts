@@ -3,6 +3,7 @@ import { DeleteRangeRequest, PutRequest, RangeRequest, SortOrder, SortTarget } f
 import { argumentBytes } from '../cli/argument-bytes.ts';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
+import type { Flags } from '../cli/flag-set.ts';
 import { NumberError, parseInt64 } from '../go/numbers.ts';
 import { keyRangeOf } from './key-range.ts';
 
@@ -21,16 +22,22 @@ const SORT_TARGETS: Readonly<Record<string, number>> = {
   VERSION: SortTarget.VERSION,
 };
 
+/** Reads --consistency. Throws ExitError for an unknown value. */
+export function isSerializable(flags: Flags): boolean {
+  const consistency = flags.string('consistency');
+  if (consistency !== 'l' && consistency !== 's') {
+    throw new ExitError(ExitCode.BadFeature, `unknown consistency flag ${JSON.stringify(consistency)}`);
+  }
+  return consistency === 's';
+}
+
 /** Throws ExitError for invalid arguments. */
 export function rangeRequestOf({ args, flags }: Invocation): RangeRequest {
   if (args.length === 0) {
     throw badArgs('get command needs one argument as key and an optional argument as range_end');
   }
   const range = keyRangeOf(args, flags);
-  const consistency = flags.string('consistency');
-  if (consistency !== 'l' && consistency !== 's') {
-    throw new ExitError(ExitCode.BadFeature, `unknown consistency flag ${JSON.stringify(consistency)}`);
-  }
+  const serializable = isSerializable(flags);
   const target = SORT_TARGETS[flags.string('sort-by').toUpperCase()];
   if (target === undefined)
     throw new ExitError(ExitCode.BadFeature, `bad sort target ${flags.string('sort-by')}`);
@@ -45,7 +52,7 @@ export function rangeRequestOf({ args, flags }: Invocation): RangeRequest {
     revision: Math.max(0, flags.int('rev')),
     sortTarget: target,
     sortOrder: natural ? SortOrder.NONE : order,
-    serializable: consistency === 's',
+    serializable,
     keysOnly: flags.bool('keys-only'),
     countOnly: flags.bool('count-only'),
     minCreateRevision: flags.int('min-create-rev'),

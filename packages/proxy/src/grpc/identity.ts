@@ -12,7 +12,7 @@ export interface Identity {
   readonly metadata: Metadata | undefined;
 }
 
-const FORWARDED = ['token', 'authorization', 'hasleader'] as const;
+const FORWARDED = ['token', 'authorization', 'hasleader', 'v2-authorization', 'consistency'] as const;
 
 /** @throws GrpcError if a value cannot be forwarded */
 export function identityOf(call: CallContext): Identity {

@@ -67,7 +67,7 @@ for (const [name, lose] of Object.entries(LOSSES)) {
     await member.client.put('key', 'the last copy');
     lose(dataDir, `${dataDir}-copy`);
     assert.match(await snapshot(), /the last copy/);
-    await logs('etcdctl snapshot save');
+    await logs('etcdctl snapshot save --consistency s');
     await logs('member is sick');
     for (const path of ['kv/put', 'kv/deleterange'])
       assert.match(await (await post(path, { key: btoa('key') })).text(), /sick: files-lost/);

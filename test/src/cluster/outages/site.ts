@@ -162,6 +162,7 @@ export function realOutageSite(build: Build, setup: Setup, trace: (line: string)
     async saveSnapshot(source) {
       const file = `${ROOT}/${serial++}.db`;
       const endpoint = [`--endpoints=${memberAt(source).clientURL}`, '--dial-timeout=30s'];
+      if (build === 'this build') endpoint.push('--consistency=s');
       if ((await run('etcdctl', ['snapshot', 'save', file, ...endpoint])).code !== 0) return undefined;
       return async (host, initialCluster, { omitsWalDir }) => {
         const { name, dataDir, peerURL } = memberAt(host);

@@ -6,6 +6,7 @@ import { stdout } from '../../cli/output.ts';
 import { NumberError, parseUint64 } from '../../go/numbers.ts';
 import { mistakeInUrls } from '../../peer-urls.ts';
 import { CommandContext } from '../context.ts';
+import { isSerializable } from '../key-requests.ts';
 
 function memberArgument({ args }: Invocation): bigint {
   const [text] = args;
@@ -75,13 +76,9 @@ export async function memberUpdate(invocation: Invocation): Promise<void> {
 }
 
 export async function memberList(invocation: Invocation): Promise<void> {
-  const consistency = invocation.flags.string('consistency');
-  if (consistency !== 'l' && consistency !== 's') {
-    throw new ExitError(ExitCode.BadFeature, `unknown consistency flag ${JSON.stringify(consistency)}`);
-  }
+  const request = { linearizable: !isSerializable(invocation.flags) };
   const context = new CommandContext(invocation);
   const client = await context.client();
-  const request = { linearizable: consistency === 'l' };
   context.printer.memberList(await context.call(client.cluster.memberList(request, context.limited)));
 }
 

@@ -123,8 +123,15 @@ export const maintenanceCommands: readonly Command[] = [
         name: 'save',
         synopsis: '<filename>',
         summary: "Save a snapshot of a member's database to a file.",
-        description: 'The file holds the v3 data and, from a Quorate member, the v2 keys and users.',
+        description:
+          'The command fails unless the file has every write that was acknowledged before, in both APIs.',
         flags: [
+          flag(
+            'consistency',
+            'string',
+            'l needs a quorum; s rescues what the member has, which may lack writes.',
+            'l',
+          ),
           secretFlag(
             'v2-user',
             'v2 user with the root role, as name[:password], if v2 authentication is enabled.',

@@ -327,7 +327,7 @@ function noQuorum(seen: Observation, { urls, standing }: RunningPeer): string {
     .filter((peer) => peer.standing.clusterId === standing.clusterId);
   if (running.every((peer) => peer.standing.sickCauses?.includes('files-lost')))
     return (
-      `${problem}, and its running members have lost their files. They may hold the last copy, so save a snapshot of each now. ` +
+      `${problem}, and its running members have lost their files. They may hold the last copy, so save a snapshot of each now, with "etcdctl snapshot save --consistency s". ` +
       'Then start the other members; if their data is lost, restore the most up-to-date snapshot. "etcdctl doctor" compares the members'
     );
   const holder = formerIdentities(seen, standing.members).find(({ id }) => id === standing.waitsForHolder);

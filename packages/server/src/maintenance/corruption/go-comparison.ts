@@ -158,7 +158,8 @@ export class GoComparison {
       logger.error('keys differ from a Go etcd member; nothing is overwritten', {
         ...fields,
         reason: kind === 'different' ? 'it applied an entry differently' : 'it skipped a write, or is stuck',
-        advice: 'save a snapshot of each member, then follow "If members differ" in the migration guide',
+        advice:
+          'save a snapshot of each member with --consistency s, then follow "If members differ" in the migration guide',
       });
       // Do not count a stalled peer as `differed`. It may merely be partitioned from its leader, and the count cannot be undone.
       return kind === 'different' ? 'differed' : 'inconclusive';

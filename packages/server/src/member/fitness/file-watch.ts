@@ -216,7 +216,7 @@ export class FileWatch {
     const { clock, logger } = this.#parts;
     this.#loss = { sinceMs: clock.nowMs(), detail };
     const outlook = this.#mayHoldLastCopy
-      ? 'It may hold the last copy: run "etcdctl snapshot save" before you stop it, and then "etcdutl snapshot restore"'
+      ? 'It may hold the last copy: run "etcdctl snapshot save --consistency s" before you stop it, and then "etcdutl snapshot restore"'
       : `After ${RESTART_AFTER_MS / 1000} s it exits or fails /livez, unless a restart might found an empty cluster`;
     logger.error(`${FILES_LOST}, so it accepts no writes until they return. ${outlook}`, { detail });
   }

@@ -14,7 +14,8 @@ import { electionTicks } from '../timeouts.ts';
 import { CompactionForecast } from './compaction-forecast.ts';
 
 const ADVICE: Readonly<Record<SickCause, string>> = {
-  'files-lost': 'its files are missing or replaced; put them back, or save a snapshot before you stop it',
+  'files-lost':
+    'its files are missing or replaced; put them back, or run "etcdctl snapshot save --consistency s" before you stop it',
   'disk-stalled': 'a WAL sync does not finish; check the disk',
   'no-leader': 'it has no contact with a leader; check the other members and the network',
   'apply-stalled': 'committed entries are not being applied; check the disk of the data directory',

@@ -7,4 +7,3 @@ export { IntakeThread, type StagedIndex, StoreIntake } from './intake.ts';
 export { openMaintenanceSnapshot } from './maintenance.ts';
 export { prepareStore } from './prepare.ts';
 export { SnapshotProvider } from './provider.ts';
-export type { StoreFile } from './store-source.ts';

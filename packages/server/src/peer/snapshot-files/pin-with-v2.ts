@@ -13,7 +13,7 @@ export interface V2Capture {
   /** The member must have replayed its log. */
   readonly member: Pick<MemberApi, 'v2' | 'appliedIndex'>;
   readonly clock: Clock;
-  /** Whether the caller may read the v2 store. It is called in the same turn as the capture. */
+  /** Whether the caller may read the v2 store. It is called in the same turn as the capture, and may throw to refuse the snapshot. */
   readonly isAllowed: () => boolean;
 }
 

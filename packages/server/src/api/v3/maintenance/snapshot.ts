@@ -1,8 +1,10 @@
-// Maintenance.Snapshot: streams the store as a bbolt file, followed by its SHA-256.
+// Maintenance.Snapshot: streams the store as a bbolt file, followed by its SHA-256. The file has every write that was
+// acknowledged before the call, unless the metadata `consistency: s` asks for a rescue of whatever this member can give.
 
 import { EtcdError, errors, GrpcCode } from '@quorate/base';
 import { SnapshotResponse } from '@quorate/proto';
 import type { ServerStream } from '@quorate/wire';
+import { confirmCurrent } from '../../../maintenance/corruption/confirm-current.ts';
 import {
   type MaintenanceSnapshot,
   openMaintenanceSnapshot,
@@ -17,7 +19,17 @@ import { bytesTag, fieldPrefix } from '../encoding/protobuf-bytes.ts';
 import { maxSnapshots, snapshotChunkBytes, snapshotStallMs } from '../limits.ts';
 import { failureOf } from '../mvcc-errors.ts';
 
-type SnapshotContext = V3Context<'backend' | 'membership' | 'status' | 'agreement' | 'v2' | 'appliedIndex'>;
+type SnapshotContext = V3Context<
+  | 'backend'
+  | 'membership'
+  | 'status'
+  | 'agreement'
+  | 'v2'
+  | 'appliedIndex'
+  | 'readBarrier'
+  | 'alarms'
+  | 'memberId'
+>;
 
 const blobTag = bytesTag(3);
 
@@ -25,6 +37,19 @@ const stalledDownload = new EtcdError(
   GrpcCode.ResourceExhausted,
   'etcdserver: stalled snapshot download canceled to serve a new request',
 );
+
+const needsV2Root = new EtcdError(
+  GrpcCode.PermissionDenied,
+  'etcdserver: the snapshot would lack the v2 keys and users, because v2 authentication is enabled: save it with Quorate\'s "etcdctl snapshot save --v2-user root"',
+);
+
+/** Not UNAVAILABLE, after which Go's etcdctl would retry for ever. */
+function refuseStale({ message }: Error): never {
+  throw new EtcdError(
+    GrpcCode.FailedPrecondition,
+    `etcdserver: the snapshot may lack acknowledged writes, because ${message}. Use another member, or rescue this one's data with Quorate's "etcdctl snapshot save --consistency s"`,
+  );
+}
 
 /** Registers Snapshot. */
 export function registerSnapshot(dispatcher: Dispatcher, context: SnapshotContext): void {
@@ -62,11 +87,6 @@ class SnapshotStream implements LeaderBound {
   }
 
   start(caller: Caller): void {
-    if (this.#active.size >= maxSnapshots && !this.#replaceStalled()) {
-      this.abort(errors.tooManyRequests);
-      return;
-    }
-    this.#active.add(this);
     void this.#run(caller)
       .catch((thrown: unknown) => {
         this.abort(failureOf(thrown, this.#stream.path, this.#context.options.logger));
@@ -88,12 +108,23 @@ class SnapshotStream implements LeaderBound {
 
   async #run(caller: Caller): Promise<void> {
     const { member, auth, options } = this.#context;
-    const isAllowed = await v2SnapshotAccess(
+    const isRescue = this.#stream.header('consistency') === 's';
+    // This wait takes no place among the downloads, so jobs that keep failing cannot block a rescue.
+    if (!isRescue) await confirmCurrent(member).catch(refuseStale);
+    if (this.#ended) return;
+    if (this.#active.size >= maxSnapshots && !this.#replaceStalled()) throw errors.tooManyRequests;
+    this.#active.add(this);
+    const mayReadV2 = await v2SnapshotAccess(
       member.v2,
       auth.passwords,
       this.#stream.header('v2-authorization'),
       caller,
     );
+    const isAllowed = (): boolean => {
+      if (mayReadV2()) return true;
+      if (isRescue) return false;
+      throw needsV2Root;
+    };
     const snapshot = await openMaintenanceSnapshot(member, { member, clock: options.clock, isAllowed });
     try {
       await this.#copy(snapshot, caller);

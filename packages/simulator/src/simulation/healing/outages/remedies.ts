@@ -74,7 +74,9 @@ export const REMEDIES = {
   },
 
   'save and restore': ({ cluster, told }) => {
-    const [host] = told(/save a snapshot before you stop it|snapshot save\\?" before you stop it/);
+    const [host] = told(
+      /save a snapshot before you stop it|snapshot save( --consistency s)?\\?" before you stop it/,
+    );
     if (host === undefined || cluster.endpoint !== undefined) return undefined;
     return cluster.saveSnapshot(host).then((saved) => saved && cluster.restore(cluster.hosts, saved));
   },

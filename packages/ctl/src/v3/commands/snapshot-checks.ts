@@ -1,0 +1,44 @@
+/**
+ * Whether a snapshot has every acknowledged write. A current Quorate member refuses to send one that may not, but Go etcd and
+ * Quorate 0.10 send whatever they have.
+ */
+
+import { isQuorate, Metrics } from '@quorate/admin';
+import { describeError, GrpcCode, hasCode } from '@quorate/client';
+import { httpGet, type Page } from '../../http-get.ts';
+import type { CommandContext } from '../context.ts';
+
+/** Undefined if the port does not respond, as when it serves only gRPC. */
+async function getPage(context: CommandContext, path: string): Promise<Page | undefined> {
+  const [endpoint = ''] = await context.endpoints();
+  const settings = { tls: context.tls(), timeoutMs: context.flags.durationMs('command-timeout') };
+  return httpGet(endpoint, path, settings).catch(() => undefined);
+}
+
+/** After a linearizable read, the member has applied every write that was acknowledged before. @throws Error (rejects) */
+export async function confirmCurrent(context: CommandContext): Promise<void> {
+  const client = await context.client();
+  try {
+    await client.kv.range({ key: 'health', countOnly: true }, context.limited);
+  } catch (error) {
+    const cause = describeError(error);
+    if (cause.includes('not supported for learner')) {
+      // A learner makes such a read only for its health check.
+      if ((await getPage(context, '/health?exclude=NOSPACE'))?.status === 200) return;
+    } else {
+      const isOutage = hasCode(error, GrpcCode.Unavailable) || hasCode(error, GrpcCode.DeadlineExceeded);
+      if (!isOutage || client.connectionError !== undefined) throw error;
+    }
+    throw new Error(
+      `the snapshot may lack acknowledged writes, because no quorum has confirmed that the member is current (${cause}). Use another member, or rescue this one's data with --consistency s`,
+    );
+  }
+}
+
+/** Whether the member is Go etcd, whose snapshots omit the v2 store, and serves v2 keys or has v2 authentication. */
+export async function omitsV2Keys(context: CommandContext): Promise<boolean> {
+  const metrics = await getPage(context, '/metrics');
+  if (metrics?.status !== 200 || isQuorate({ metrics: new Metrics(metrics.text) })) return false;
+  const root = await getPage(context, '/v2/keys/');
+  return root?.status === 401 || (root?.status === 200 && root.text.includes('"nodes":['));
+}
