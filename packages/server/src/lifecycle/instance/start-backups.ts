@@ -30,6 +30,7 @@ export function startBackups(
       await confirmCurrent(member);
       return openMaintenanceSnapshot(member, { member, clock, isAllowed: () => true });
     },
+    history: () => member.agreement.history()?.id ?? '',
     counters: metrics.bindBackups(settings.intervalMs),
     clock,
     logger,

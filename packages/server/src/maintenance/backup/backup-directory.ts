@@ -32,6 +32,8 @@ export class BackupDirectory {
   #path: string;
   readonly #prefix: string;
   readonly #dataDirectories: readonly string[];
+  /** Each file's history by its path, so that a file is read only once. Undefined for one that could not be read. */
+  #histories = new Map<string, string | undefined>();
 
   /** @param dataDirectories the directories whose disk a backup must not fill */
   constructor(path: string, prefix: string, dataDirectories: readonly string[]) {
@@ -58,6 +60,21 @@ export class BackupDirectory {
     return backups;
   }
 
+  /**
+   * The backups that were saved in `history`. A member that is restored, or founds its cluster again, keeps its IDs and so its
+   * file names, but the earlier files may be the last copy of other data.
+   */
+  async ofHistory(backups: Backup[], history: string, signal: AbortSignal): Promise<Backup[]> {
+    const known = new Map(backups.map(({ path }) => [path, this.#histories.get(path)]));
+    const unread = [...known.keys()].filter((path) => known.get(path) === undefined);
+    if (unread.length > 0) {
+      const found = await inThread(signal, (thread) => thread.call('histories', [unread]));
+      for (const [at, path] of unread.entries()) known.set(path, found[at]);
+    }
+    this.#histories = known;
+    return backups.filter(({ path }) => known.get(path) === history);
+  }
+
   /** Writes and closes the snapshot. @returns the path of the durable file @throws Error (rejects), leaving no partial file */
   async add(snapshot: StoreFile, wallMs: number, signal: AbortSignal): Promise<string> {
     const path = join(this.#path, `${this.#prefix}${new Date(wallMs).toISOString().replaceAll(':', '')}.db`);
@@ -69,9 +86,9 @@ export class BackupDirectory {
       await writeFileDurablyAsync(path, (file) => writeSnapshot(snapshot, file), {
         temporary: path + PARTIAL,
         exclusive: true,
-        verify: (partial) => {
+        verify: async (partial) => {
           close();
-          return verify(partial, signal);
+          this.#histories.set(path, await inThread(signal, (thread) => thread.call('verify', [partial])));
         },
       });
       return path;
@@ -110,13 +127,16 @@ async function writeSnapshot(snapshot: StoreFile, file: FileHandle): Promise<voi
   await file.writeFile(await snapshot.digest());
 }
 
-async function verify(path: string, signal: AbortSignal): Promise<void> {
+async function inThread<T>(
+  signal: AbortSignal,
+  work: (thread: TaskThread<VerifyTasks>) => Promise<T>,
+): Promise<T> {
   signal.throwIfAborted();
   const thread = new TaskThread<VerifyTasks>('backup', workerUrl('backup-verify-worker', import.meta.url));
   const close = (): void => void thread.close();
   signal.addEventListener('abort', close);
   try {
-    await thread.call('verify', [path]);
+    return await work(thread);
   } finally {
     signal.removeEventListener('abort', close);
     await thread.close();

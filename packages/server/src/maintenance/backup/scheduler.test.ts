@@ -20,7 +20,8 @@ test(
   async (t) => {
     const directory = testDirectory(t);
     const named = (hour: number): string => `a-2030-01-01T0${hour}0000.000Z.db`;
-    const foreign = ['a-notes.db', 'b-2020-01-01T000000.000Z.db'];
+    // The first is unreadable, so its history is unknown.
+    const foreign = ['a-2029-01-01T000000.000Z.db', 'a-notes.db', 'b-2020-01-01T000000.000Z.db'];
     for (const name of [...foreign, `${named(0)}.part`]) writeFileSync(join(directory, name), '');
     const counters = { lastSuccessWallMs: 0, failures: 0 };
     const errors: unknown[] = [];
@@ -35,6 +36,7 @@ test(
           await source.pin();
           return { ...(await source.plan([])), ...fault };
         },
+        history: () => '',
         counters,
         clock: { ...systemClock, wallMs: () => Date.UTC(2030, 0) + hour * HOUR_MS },
         logger: {
@@ -45,7 +47,7 @@ test(
         },
       }).run();
     const expectHours = (...hours: number[]): void =>
-      assert.deepEqual(readdirSync(directory).sort(), [...hours.map(named), ...foreign]);
+      assert.deepEqual(readdirSync(directory).sort(), [...hours.map(named), ...foreign].sort());
 
     assert.equal(await runAt(1), HOUR_MS);
     assert.equal(await runAt(1.5), HOUR_MS / 2);
@@ -76,6 +78,7 @@ test('in every small directory, rotation keeps the newest backups and all other 
   for (const { hours, keep } of combinations({ hours: subsets([1, 2, 4, 5]), keep: [0, 1, 2, 3] })) {
     for (const name of [...others, ...hours.map(named)]) writeFileSync(join(directory, name), '');
     const backups = new BackupDirectory(directory, 'a-', []);
+    backups.ofHistory = async (all) => all;
     backups.add = async () => {
       writeFileSync(join(directory, named(3)), '');
       return join(directory, named(3));
@@ -84,6 +87,7 @@ test('in every small directory, rotation keeps the newest backups and all other 
       settings: { directory, intervalMs: HOUR_MS, keep },
       directory: backups,
       openSnapshot: async () => ({ sizeBytes: 0 }) as StoreFile,
+      history: () => '',
       counters: { lastSuccessWallMs: 0, failures: 0 },
       clock: { ...systemClock, wallMs: () => Date.UTC(2030, 0, 1, 3) },
       logger: silentLogger,

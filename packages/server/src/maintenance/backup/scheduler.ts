@@ -1,5 +1,5 @@
 // Takes a backup whenever the newest one is an interval old, so restarts neither skip backups nor rotate good ones out.
-// A failure is logged and counted, and changes nothing else.
+// Only the backups of the member's own history count, and only they are removed. A failure is logged and counted, and changes nothing else.
 import { assert, type Clock, type Timer } from '@quorate/base';
 import { rm } from '@quorate/host';
 import type { BackupSettings } from '../../config/backup-settings.ts';
@@ -18,6 +18,8 @@ export interface SchedulerOptions {
   readonly settings: BackupSettings;
   readonly directory: BackupDirectory;
   readonly openSnapshot: () => Promise<StoreFile>;
+  /** The ID of the member's history. Empty in a cluster that Go etcd founded, while it has Go members. */
+  readonly history: () => string;
   readonly counters: BackupCounters;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -64,9 +66,9 @@ export class BackupScheduler {
   }
 
   async #backUpIfDue(): Promise<number> {
-    const { settings, directory, openSnapshot, counters, clock, logger } = this.#options;
+    const { settings, directory, openSnapshot, history, counters, clock, logger } = this.#options;
     const { signal } = this.#stopping;
-    const found = await directory.prepare();
+    const found = await directory.ofHistory(await directory.prepare(), history(), signal);
     const nowMs = clock.wallMs();
     // Backups dated in the future, by a clock that was wrong, must not suspend the schedule.
     const past = found.filter(({ wallMs }) => wallMs <= nowMs);
