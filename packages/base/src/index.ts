@@ -24,6 +24,7 @@ export * from './redact.ts';
 export * from './reused-memory.ts';
 export * from './steps.ts';
 export * from './string-map.ts';
+export * from './text-encoding.ts';
 export * from './throttle.ts';
 export * from './tls-socket.ts';
 export * from './turn-budget.ts';

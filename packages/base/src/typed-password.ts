@@ -1,10 +1,10 @@
 // Editors and shells save a password with a byte order mark or a final line break, which its owner did not type.
+import { encodingOf } from './text-encoding.ts';
 
+/** `stream` drops an odd last byte, which is the newline that a tool has appended to UTF-16. */
 function decode(bytes: Buffer): string {
-  const mark = bytes.toString('hex', 0, 2);
-  if (mark !== 'fffe' && mark !== 'feff') return bytes.toString();
-  const units = Buffer.from(bytes.subarray(0, bytes.length - (bytes.length % 2)));
-  return (mark === 'feff' ? units.swap16() : units).toString('utf16le');
+  const encoding = encodingOf(bytes);
+  return encoding === 'utf-8' ? bytes.toString() : new TextDecoder(encoding).decode(bytes, { stream: true });
 }
 
 /** @param saved a file's bytes, or the result of reading them as UTF-8, which preserves only the ASCII characters of UTF-16 */

@@ -9,7 +9,7 @@ import { root } from '../../setup.mjs';
  * uses a small part of age's cryptography libraries. Only Windows needs cross-spawn and its five dependencies.
  */
 const INLINED =
-  /^@quorate\/|^@opentelemetry\/(?!api$)|^(age-encryption|aws4fetch|fflate\/browser|pprof-format)$|^(cross-spawn|isexe|path-key|shebang-(command|regex)|which)$|^@(noble|scure)\//;
+  /^@quorate\/|^@opentelemetry\/(?!api$)|^(age-encryption|aws4fetch|fflate\/browser|get-east-asian-width|leven|pprof-format|sax)$|^(cross-spawn|isexe|path-key|shebang-(command|regex)|which)$|^@(noble|scure)\//;
 
 export const externalLibraries = {
   name: 'external-libraries',

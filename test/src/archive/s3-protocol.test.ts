@@ -233,7 +233,7 @@ test('a session outlasts failed renewals until it expires, and a refusal by S3 d
 
 test('a listing follows its pages, and an incomplete one is an error', async (t) => {
   const page = (key: string, isTruncated: boolean, token = ''): string =>
-    `<Key>${key}</Key><IsTruncated>${isTruncated}</IsTruncated><NextContinuationToken>${token}</NextContinuationToken></ListBucketResult>`;
+    `<ListBucketResult><Key>${key}</Key><IsTruncated>${isTruncated}</IsTruncated><NextContinuationToken>${token}</NextContinuationToken></ListBucketResult>`;
   const pages = [
     page('a&amp;&#x62;', true, 'x y'),
     page('c', false),
@@ -257,6 +257,19 @@ test('a listing follows its pages, and an incomplete one is an error', async (t)
     ['GET /b/?prefix=f%2F', 'GET /b/?prefix=f%2F&continuation-token=x%20y', 'GET /b/?prefix=', 'DELETE /b/a'],
   );
   await assert.rejects(store.put('a', Buffer.alloc(0)), /NoSuchKey$/);
+});
+
+test('a character reference beyond Unicode fails neither a listing nor the report of an error', async (t) => {
+  const keys = '<Key>&#99999999;</Key><Key> a </Key><Key><![CDATA[b&c]]></Key>';
+  const store = storeAt(
+    await serve(t, ({ method }, response) =>
+      method === 'GET'
+        ? response.end(`<ListBucketResult>${keys}<IsTruncated>false</IsTruncated></ListBucketResult>`)
+        : refuse(response, 400, 'InvalidArgument', '<Message>&#99999999; & more</Message>'),
+    ),
+  );
+  assert.deepEqual((await store.list().next()).value, ['&#99999999;', ' a ', 'b&c']);
+  await assert.rejects(store.put('a', Buffer.alloc(0)), /status 400: InvalidArgument: &#99999999; & more$/);
 });
 
 test('a listing skips ahead only in order, and repeats no name if the server ignores that', async (t) => {

@@ -22,7 +22,8 @@ test("the package declares its version and exactly the workspaces' libraries", (
     JSON.parse(readFileSync(join(projectRoot, ...path, 'package.json'), 'utf8'));
   const libraries = readdirSync(join(projectRoot, 'packages'))
     .flatMap((name) => Object.entries(manifest('packages', name).dependencies ?? {}))
-    .filter(([name]) => !name.startsWith('@quorate/'));
+    // `leven` is compiled in. Only the client that is packed alone installs it.
+    .filter(([name]) => !name.startsWith('@quorate/') && name !== 'leven');
   assert.deepEqual(manifest().dependencies, Object.fromEntries(libraries));
   assert.equal(manifest().version, QUORATE_VERSION);
 });

@@ -81,7 +81,10 @@ for (const entry of ['dist/client.js', 'dist/cjs/client.js', 'packages/client/di
       [],
     );
     const libraries = Object.keys(inputs).flatMap((path) => /(?<=node_modules\/)[^/]+/.exec(path) ?? []);
-    assert.deepEqual([...new Set(libraries)], ['croner']);
+    assert.deepEqual(
+      libraries.filter((name) => !['croner', 'leven'].includes(name)),
+      [],
+    );
   });
 }
 

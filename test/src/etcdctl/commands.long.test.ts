@@ -1,5 +1,6 @@
 // etcdctl as scripts use it, against a member of ours.
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
@@ -150,6 +151,29 @@ test('passwords can be piped in, a line each', async () => {
   assert.doesNotMatch(equal.stderr, /password/);
   const different = await etcdctl(url(), ['user', 'add', 'u'], 'pw\nwp\n');
   assert.equal(different.stderr, 'Error: given passwords are different\n');
+});
+
+test('on a terminal, a password is edited without echo, and may be typed ahead', {
+  skip: noTerminal,
+}, async () => {
+  async function type(keys: string): Promise<string> {
+    const args = [process.execPath, command('etcdctl'), `--endpoints=${url()}`, 'user', 'add', 'typed'];
+    const child = spawn('script', onTerminal(args), {
+      env: { ...process.env, TERM: 'dumb' },
+      timeout: 60_000,
+    });
+    let shown = '';
+    child.stdout.on('data', (text) => (shown += text)).once('data', () => child.stdin.write(keys));
+    await once(child, 'close');
+    return shown.replaceAll('\r', '');
+  }
+  assert.match(await type('pw\x03'), /^Password of typed: \nError: .*interrupted\n$/);
+  assert.match(await type('\x04'), /^Password of typed: \nError: .*interrupted\n$/);
+  // Ctrl-U, Ctrl-W, Backspace and an arrow key.
+  assert.equal(
+    await type('no\x15not\x17p\tä€\x7f\rp\t\x1b[Cä\r'),
+    'Password of typed: \nType password of typed again for confirmation: \nUser typed created\n',
+  );
 });
 
 test('files that are no certificates are refused', async () => {

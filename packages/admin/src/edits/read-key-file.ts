@@ -1,5 +1,6 @@
 // Reads the file of `etcdctl apply`, in YAML or JSON. People edit it, so every value stays as typed, and whatever YAML
 // would silently read as something else is an error with its line.
+import { encodingOf } from '@quorate/base/text-encoding';
 import { isAlias, isMap, isScalar, type Node, type YAMLMap } from 'yaml';
 import { type Bytes, fromText } from '../bytes.ts';
 import { HeapBudget } from './heap-budget.ts';
@@ -29,14 +30,14 @@ export interface KeyFileOptions {
   readonly heapBytes?: number;
 }
 
-/** UTF-16 is recognized by its byte order mark, or by the zero byte of a first ASCII character. */
-function encodingOf([first, second]: Uint8Array): string {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
-  return (first === 0xfe && second === 0xff) || first === 0 ? 'utf-16be' : 'utf-8';
+/** As in YAML, UTF-16 without a byte order mark is recognized by the zero byte of a first ASCII character. */
+function encodingOfFile(file: Uint8Array): string {
+  if (file[0] === 0) return 'utf-16be';
+  return file[1] === 0 ? 'utf-16le' : encodingOf(file);
 }
 
 function decode(file: Uint8Array): string {
-  const encoding = encodingOf(file);
+  const encoding = encodingOfFile(file);
   const normalize = (text: string): string => text.replace(/\r\n?/g, '\n');
   try {
     return normalize(new TextDecoder(encoding, { fatal: true }).decode(file));

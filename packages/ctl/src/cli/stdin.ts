@@ -1,6 +1,6 @@
 /** Standard input: whole, by lines, by words, and passwords without echo. */
 import { isatty } from 'node:tty';
-import { passwordWarning, typedPassword } from '@quorate/base';
+import { encodingOf, passwordWarning, typedPassword } from '@quorate/base';
 import { readStandardInput } from '@quorate/host';
 import { MAX_STDIN_BYTES } from '../limits.ts';
 import { badArgs } from './exit.ts';
@@ -8,8 +8,8 @@ import { stderr, stdout } from './output.ts';
 
 const STDIN = 0;
 const CHUNK_BYTES = 64 * 1024;
-/** The UTF-16 newline for each byte order mark. Keys and values are in hexadecimal. */
-const UTF16_NEWLINES: Readonly<Record<string, string>> = { fffe: '0a00', feff: '000a' };
+/** In hexadecimal. */
+const UTF16_NEWLINES: Readonly<Record<string, string>> = { 'utf-16le': '0a00', 'utf-16be': '000a' };
 
 /** Everything up to the end of input. Throws ExitError. */
 export function readAllStdin(): Buffer {
@@ -56,9 +56,8 @@ function readLineOfText(): Buffer {
   let utf16Newline: string | undefined;
   while (readBlocking(byte) > 0 && (utf16Newline !== undefined || byte[0] !== 0x0a)) {
     if (line.push(byte[0] as number) % 2 === 1) continue;
-    const unit = Buffer.from(line.slice(-2)).toString('hex');
-    if (unit === utf16Newline) break;
-    if (line.length === 2) utf16Newline = UTF16_NEWLINES[unit];
+    if (Buffer.from(line.slice(-2)).toString('hex') === utf16Newline) break;
+    if (line.length === 2) utf16Newline = UTF16_NEWLINES[encodingOf(line)];
   }
   return Buffer.from(line);
 }
@@ -132,66 +131,35 @@ export function warnIfOdd(password: string): string {
   return password;
 }
 
-const CTRL_C = 3;
-const CTRL_D = 4;
-const BACKSPACE = 8;
-const CTRL_U = 21;
-const DELETE = 127;
-
 /** Asks for a secret: without echo on a terminal, a plain line otherwise. Rejects when interrupted. */
 export async function askSecret(prompt: string): Promise<string> {
-  stdout.write(prompt);
-  if (!isatty(STDIN)) {
-    const line = readLine().toString('utf8');
-    stdout.write('\n');
-    return line.replace(/\r$/, '');
-  }
-  const input = process.stdin;
-  input.setRawMode(true);
+  const terminal = isatty(STDIN) ? process.stdin.setRawMode(true) : undefined;
   try {
-    return await readSecret(input);
+    stdout.write(prompt);
+    return terminal ? await editLine(terminal) : readLine().toString('utf8').replace(/\r$/, '');
   } finally {
-    input.setRawMode(false);
-    input.pause();
+    terminal?.setRawMode(false);
     stdout.write('\n');
   }
 }
 
-function readSecret(input: NodeJS.ReadStream): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const typed: number[] = [];
-    const finish = (then: () => void, unread: Buffer): void => {
-      input.off('data', receive);
-      input.off('end', ended);
-      if (unread.length > 0) input.unshift(unread);
-      then();
-    };
-    const ended = (): void => finish(() => reject(new Error('unexpected end of input')), Buffer.alloc(0));
-    const receive = (chunk: Buffer): void => {
-      for (let i = 0; i < chunk.length; i++) {
-        const byte = chunk[i] as number;
-        if (byte === 10 || byte === 13 || (byte === CTRL_D && typed.length > 0)) {
-          const secret = Buffer.from(typed).toString('utf8');
-          finish(() => resolve(secret), chunk.subarray(i + 1));
-          return;
-        }
-        if (byte === CTRL_C || byte === CTRL_D) {
-          finish(() => reject(new Error('interrupted')), Buffer.alloc(0));
-          return;
-        }
-        if (byte === BACKSPACE || byte === DELETE) dropCharacter(typed);
-        else if (byte === CTRL_U) typed.length = 0;
-        else typed.push(byte);
-      }
-    };
-    input.on('data', receive);
-    input.on('end', ended);
-    input.resume();
-  });
-}
-
-/** Removes the last UTF-8 character. */
-function dropCharacter(typed: number[]): void {
-  let last = typed.pop();
-  while (last !== undefined && (last & 0xc0) === 0x80) last = typed.pop();
+/** Node.js's line editor, without an output. It gets the keys only up to Enter, because it would drop those that are typed ahead. */
+async function editLine(terminal: NodeJS.ReadStream): Promise<string> {
+  const { createInterface } = await import('node:readline/promises');
+  const keys = new (await import('node:stream')).PassThrough();
+  const editor = createInterface({ input: keys, terminal: true }).on('SIGTSTP', () => {});
+  const forward = (chunk: Buffer): void => {
+    const end = chunk.findIndex((byte) => byte === 0x0a || byte === 0x0d) + 1;
+    if (end > 0) terminal.pause().unshift(chunk.subarray(end));
+    keys.write(end > 0 ? chunk.subarray(0, end) : chunk);
+  };
+  const hangUp = (): void => editor.close();
+  terminal.on('data', forward).on('end', hangUp).resume();
+  try {
+    for await (const line of editor) return line;
+    throw new Error('interrupted');
+  } finally {
+    terminal.off('data', forward).off('end', hangUp).pause();
+    editor.close();
+  }
 }

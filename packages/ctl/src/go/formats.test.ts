@@ -137,3 +137,8 @@ test('messages are printed as JSON with plain numbers and Go names for oneofs', 
     '{"Request":{"RequestRange":{}}}',
   );
 });
+
+test('in a table, a wide character takes two columns and a combining mark none', () => {
+  for (const text of ['漢', '🚀', '𠮷', 'e\u0301e'])
+    assert.equal(formatTable(['a'], [[text]]), `+----+\n| A  |\n+----+\n| ${text} |\n+----+\n`);
+});

@@ -1,17 +1,12 @@
 /** Formats bordered tables, with centered upper-case headers, right-aligned cells and wrapped text. */
+import { eastAsianWidth } from 'get-east-asian-width';
 import { TABLE_CELL_WIDTH } from '../limits.ts';
 
-/** Columns a text takes: wide East Asian characters count twice, combining marks not at all. */
+/** Columns a text takes: wide East Asian characters and emoji count twice, combining marks not at all. */
 function displayWidth(text: string): number {
   let width = 0;
   for (const char of text) {
-    if (/[\p{M}\p{Cf}\p{Cc}]/u.test(char)) continue;
-    width +=
-      /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6]/.test(
-        char,
-      )
-        ? 2
-        : 1;
+    if (!/[\p{M}\p{Cf}\p{Cc}]/u.test(char)) width += eastAsianWidth(char.codePointAt(0) as number);
   }
   return width;
 }

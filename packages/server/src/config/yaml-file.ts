@@ -1,6 +1,7 @@
 // Turns a config file into plain values, accepting the encodings, line ends and layouts that Go's YAML 1.1 parser does.
 
 import { TOO_DEEP, yamlTokens } from '@quorate/admin/yaml-tokens';
+import { encodingOf } from '@quorate/base';
 import { loadLibrary } from '@quorate/host';
 import type * as Yaml from 'yaml';
 
@@ -16,8 +17,7 @@ export class Unquoted {
 
 /** UTF-8, or UTF-16 with a byte order mark, which Windows PowerShell writes. */
 export function decodeText(bytes: Buffer): string {
-  const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)];
-  return new TextDecoder(encoding ?? 'utf-8').decode(bytes);
+  return new TextDecoder(encodingOf(bytes)).decode(bytes);
 }
 
 /** A key or a list dash, followed by a quote or a bracket. */

@@ -1,5 +1,7 @@
 /** txn: reads compares, then the requests of either branch, each part ended by an empty line. */
+
 import { isatty } from 'node:tty';
+import { encodingOf } from '@quorate/base';
 import { Compare, CompareResult, CompareTarget, RequestOp, TxnRequest } from '@quorate/proto';
 import { argumentBytes, bytesArgument } from '../../cli/argument-bytes.ts';
 import { type Command, findCommand, flagsOf, type Invocation } from '../../cli/command.ts';
@@ -53,8 +55,7 @@ async function readPart<T>(
 }
 
 function textOf(line: Buffer): string {
-  if (['fffe', 'feff'].includes(line.toString('hex', 0, 2)))
-    throw invalid('the input is UTF-16; save it as UTF-8');
+  if (encodingOf(line) !== 'utf-8') throw invalid('the input is UTF-16; save it as UTF-8');
   return bytesArgument(line).trim();
 }
 

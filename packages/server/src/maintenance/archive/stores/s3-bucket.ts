@@ -98,22 +98,24 @@ export class S3Bucket {
 
   /** @returns undefined for a partial listing, which would make objects look missing */
   parseListing(xml: string): ListingPage | undefined {
-    const [token] = xmlTexts(xml, 'NextContinuationToken');
-    const isLast = xmlTexts(xml, 'IsTruncated')[0] === 'false';
+    const textsOf = xmlTexts(xml);
+    const [token] = textsOf('NextContinuationToken');
+    const isLast = textsOf('IsTruncated')[0] === 'false';
     if (!xml.includes('</ListBucketResult>') || (!isLast && !token)) return undefined;
     return {
-      names: xmlTexts(xml, 'Key').map((key) => key.slice(this.prefix.length)),
+      names: textsOf('Key').map((key) => key.slice(this.prefix.length)),
       token: isLast ? undefined : token,
     };
   }
 
   /** What to do about a response that points to another region or endpoint. */
   locationAdvice({ status, headers, body }: BufferedResponse): string | undefined {
-    const region = headers['x-amz-bucket-region'] ?? xmlTexts(String(body), 'Region')[0];
+    const textsOf = xmlTexts(String(body));
+    const region = headers['x-amz-bucket-region'] ?? textsOf('Region')[0];
     if (region && region !== this.#region)
       return `the bucket is in region ${region}, not ${this.#region}: set region=${region} in ${this.#urlName}`;
     if (status >= 400) return undefined;
-    const target = xmlTexts(String(body), 'Endpoint')[0] ?? headers.location?.split('?')[0];
+    const target = textsOf('Endpoint')[0] ?? headers.location?.split('?')[0];
     return `redirects are not followed: check the region and endpoint of ${this.#urlName}${target ? ` against ${target}` : ''}`;
   }
 

@@ -75,12 +75,13 @@ export class WebIdentity {
 }
 
 function parseSession(xml: string): Session {
+  const textsOf = xmlTexts(xml);
   const [accessKeyId, secretAccessKey, sessionToken, expiration = ''] = [
     'AccessKeyId',
     'SecretAccessKey',
     'SessionToken',
     'Expiration',
-  ].map((tag) => xmlTexts(xml, tag)[0]?.trim());
+  ].map((tag) => textsOf(tag)[0]?.trim());
   const expiresAtMs = Date.parse(expiration);
   if (!accessKeyId || !secretAccessKey || !sessionToken || Number.isNaN(expiresAtMs))
     throw new PermanentError('the response holds no credentials');
