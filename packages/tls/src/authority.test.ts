@@ -1,4 +1,3 @@
-import { serverTls } from '\./index\.ts';
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
@@ -6,6 +5,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { needsUnix, testDirectory } from '@quorate/base/testing';
+import { serverTls } from './index.ts';
 import { issueCertificate, writePem } from './issue.ts';
 import { Authority, selfSignedFiles } from './issuing.ts';
 

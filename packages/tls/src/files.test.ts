@@ -1,12 +1,12 @@
 // Files and settings that stop a start, generated certificates, and the system's roots.
 
-import { earliestExpiry, matchesHost, type ServerTlsSettings, serverTls, systemRoots } from '\./index\.ts';
 import assert from 'node:assert/strict';
 import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { after, test } from 'node:test';
 import { testDirectory } from '@quorate/base/testing';
+import { earliestExpiry, matchesHost, type ServerTlsSettings, serverTls, systemRoots } from './index.ts';
 import { selfSignedFiles } from './issuing.ts';
 import { issue } from './testing/pki.ts';
 
