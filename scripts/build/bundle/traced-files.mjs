@@ -20,7 +20,12 @@ const MENTIONS = {
 /** @param outputs the text of each file in `dist`, by its path */
 export function addTracedFiles(outputs, dist, workers) {
   const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  const names = [...workers.map((name) => `../${name}.js`).sort(), ...Object.keys(dependencies), ...BINARIES];
+  const names = [
+    ...workers.map((name) => `../${name}.js`).sort(),
+    './x509.js',
+    ...Object.keys(dependencies),
+    ...BINARIES,
+  ];
   const lines = names.map((name) => `  try { require("${name}"); } catch {}\n`).join('');
   outputs.set(
     join(dist, 'cjs', 'traced-files.js'),
