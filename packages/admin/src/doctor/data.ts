@@ -149,7 +149,7 @@ function* checkSurvivors(facts: ClusterFacts): Generator<Finding> {
 
 /**
  * Reports former members that hold writes which a recovery lacks. They are in no member list, because a recovery removes the
- * other members, but a new member may have the same URL. Quorate 0.9 has no metric for them.
+ * other members, but a new member may have the same URL.
  */
 function* checkNewerSurvivors(facts: ClusterFacts): Generator<Finding> {
   const asked = (facts.waitingEndpoints ?? []).filter(({ reason }) => reason.includes(KEEPS_NEWER_WRITES));
@@ -210,10 +210,10 @@ function* checkAgreement(facts: ClusterFacts): Generator<Finding> {
   yield* checkDigests(facts);
 }
 
-/** A member keeps serving from deleted files that it has open. In Quorate 0.6 and earlier, only the failure of a hash shows that. */
+/** A member keeps serving from deleted files that it has open. */
 function* checkFiles(facts: ClusterFacts): Generator<Finding> {
   for (const member of facts.members) {
-    const { name, metrics, hashError = '' } = member;
+    const { name, metrics } = member;
     if (metrics !== undefined && isSick({ metrics }, 'files-lost')) {
       // The member itself knows whether a restart is harmless.
       const restart = metrics.sum('quorate_member_needs_restart')
@@ -232,17 +232,6 @@ function* checkFiles(facts: ClusterFacts): Generator<Finding> {
         ),
       };
     }
-    const [cause] = /\bENOENT: .*/.exec(hashError) ?? [];
-    if (cause === undefined) continue;
-    yield {
-      check: 'member-files',
-      severity: 'critical',
-      members: [name],
-      problem: `The files of ${name} were deleted or moved while it runs (${cause}).`,
-      advice:
-        'It loses its data when it stops. If the files were moved, move them back. Otherwise make sure that a quorum of the others has its files, and then replace it like a member with a lost disk.',
-      command: checkAgain(facts),
-    };
   }
 }
 

@@ -80,13 +80,6 @@ test('hashes from either side of a compaction are not compared', () => {
   assert.deepEqual(findings(member('c', {}, { hash: { scope: '7', value: 2 } })), []);
 });
 
-test('a member that cannot open its store for a hash is named, and one that refuses the request is not', () => {
-  const failing = (hashError: string) => findings(member('c', {}, { hash: undefined, hashError }));
-  const missing = "rpc error: code = Unknown desc = ENOENT: no such file or directory, open '/d/data.mdb'";
-  assert.deepEqual(failing(missing), ['member-files:c']);
-  assert.deepEqual(failing('etcdserver: permission denied'), []);
-});
-
 test('a member that only the observer cannot reach still counts towards the quorum', () => {
   const leader = member('a', { 'etcd_network_active_peers{Remote="c"}': 1 });
   assert.deepEqual(findings(member('c', {}, { metrics: undefined }), leader), ['member-unreachable:c']);
@@ -282,6 +275,7 @@ test('no compaction is suggested if a scan shows that it would free next to noth
       etcd_debugging_mvcc_current_revision: 301,
       etcd_server_quota_backend_bytes: 1000,
       etcd_mvcc_db_total_size_in_use_in_bytes: 900,
+      quorate_quota_backend_used_bytes: 900,
     });
     const total = { name: 'total', keys: 1, revisions: 2, liveBytes: 900 - historyBytes, historyBytes };
     const space = { revision: 301, total, prefixes: [], quotas: [] };
@@ -360,6 +354,7 @@ test('a full store gets the mildest step that can work, and only settings that c
     ...QUORATE,
     etcd_server_quota_backend_bytes: 1e8,
     etcd_mvcc_db_total_size_in_use_in_bytes: 1e8,
+    quorate_quota_backend_used_bytes: 1e8,
     'etcd_debugging_server_alarms{alarm_type="NOSPACE",server_id="a"}': 1,
   };
   const total = { name: '/a/', keys: 9, revisions: 9, liveBytes: 9e7, historyBytes: 0 };
@@ -382,7 +377,10 @@ test('a full store gets the mildest step that can work, and only settings that c
     step({ ...loose, ...cramped }),
     /does not fit on the disk of a \(62 MiB are missing\).* doctor$/,
   );
-  assert.match(step({ etcd_mvcc_db_total_size_in_use_in_bytes: 9e7 }), /below its quota.* disarm$/);
+  assert.match(
+    step({ etcd_mvcc_db_total_size_in_use_in_bytes: 9e7, quorate_quota_backend_used_bytes: 9e7 }),
+    /below its quota.* disarm$/,
+  );
   assert.match(step({}), /delete keys.*, or raise --quota-backend-bytes.*--prefix-quota/);
   assert.match(step(cramped), /add disk space and then raise/);
   assert.doesNotMatch(step({}, member('b', GO)), /--prefix-quota/);

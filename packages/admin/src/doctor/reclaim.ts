@@ -14,9 +14,9 @@ const WORTHWHILE_FREE_SHARE = 0.05;
 export function usageOf(member: RespondingMember): { quota: number; counted: number; inUse: number } {
   const { metrics } = member;
   const inUse = metrics.sum('etcd_mvcc_db_total_size_in_use_in_bytes');
-  // Go etcd counts the whole file against the quota, and Quorate up to 0.2 the pages in use.
+  // Go etcd counts the whole file against the quota.
   const counted = isQuorate(member)
-    ? metrics.sum('quorate_quota_backend_used_bytes') || inUse
+    ? metrics.sum('quorate_quota_backend_used_bytes')
     : metrics.sum('etcd_mvcc_db_total_size_in_bytes');
   return { quota: metrics.sum('etcd_server_quota_backend_bytes'), counted, inUse };
 }

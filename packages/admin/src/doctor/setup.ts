@@ -42,8 +42,7 @@ function* checkCertificates(facts: ClusterFacts, member: MemberFacts): Generator
   const { name, metrics, certificateExpiryMs } = member;
   const files = metrics?.samples('quorate_tls_certificate_expiry_timestamp_seconds') ?? [];
   const certificates = files.map(({ labels, value }) => ({ what: labels['file'] ?? '', atMs: value * 1000 }));
-  // Add the certificate that the client port served, because Go etcd has no such metric, and in Quorate 0.8 and earlier it
-  // describes the files on disk.
+  // Add the certificate that the client port served, because Go etcd has no such metric.
   if (certificateExpiryMs !== undefined && !certificates.some(({ atMs }) => atMs === certificateExpiryMs)) {
     certificates.push({ what: 'on the client port', atMs: certificateExpiryMs });
   }

@@ -15,7 +15,7 @@ import { call } from './gateway.ts';
 import { ApiError, isKind } from './http.ts';
 import { isGoEtcd } from './scrape.ts';
 
-const UNSUPPORTED = 'Go etcd and Quorate 0.2 record no activity.';
+const UNSUPPORTED = 'Go etcd records no activity.';
 
 export interface ActivityReport {
   /** Undefined if no member has reported. */

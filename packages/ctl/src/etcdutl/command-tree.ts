@@ -130,8 +130,8 @@ member is one of several, it also becomes a cluster of one, so do that only if e
     {
       name: 'convert',
       synopsis: '--data-dir <directory> [--store-format <number>]',
-      summary: 'Rewrite the store of a stopped member in another format.',
-      flags: [...dataDirFlags, flag('store-format', 'int', 'Format to write: 1 for Quorate 0.1, or 2.', '2')],
+      summary: 'Rewrite the store of a stopped member in the current format.',
+      flags: [...dataDirFlags, flag('store-format', 'int', 'Format to write.', '2')],
       load: async () => (await import('./convert.ts')).convert,
     },
     {

@@ -87,7 +87,7 @@ async function aged(
     );
   });
   const scan = await scanStoreFile(storeOf(dataDir), () => {});
-  await rewriteStore(dirname(storeOf(dataDir)), scan, scan.format);
+  await rewriteStore(dirname(storeOf(dataDir)), scan);
   return [dataDir, truth];
 }
 

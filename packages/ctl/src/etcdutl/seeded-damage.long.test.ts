@@ -158,8 +158,7 @@ for (const kind of ['young store', 'old store', 'store and WAL']) {
         report = await repair(dataDir, kind === 'young store' ? [] : ['--accept-data-loss']);
         // As a start does, before it opens the store.
         const scan = await scanStoreFile(store, () => {});
-        if (report === '' && scan.freeListDamage !== undefined)
-          await rewriteStore(dirname(store), scan, scan.format);
+        if (report === '' && scan.freeListDamage !== undefined) await rewriteStore(dirname(store), scan);
         const outcome =
           report === '' ? 'harmless' : report.includes('is complete') ? 'complete' : 'incomplete';
         const repaired = outcome === 'incomplete' ? await storedKeysOf(dataDir) : undefined;

@@ -22,7 +22,7 @@ export interface Target {
 
 export interface Report {
   readonly name: string;
-  /** `unsupported`: Go etcd, or Quorate 0.2 and earlier. */
+  /** `unsupported`: Go etcd. */
   readonly state: 'ok' | 'unsupported' | 'failed' | 'waiting';
   readonly error?: string;
   readonly activity?: Activity;
@@ -59,7 +59,7 @@ function reasonOf(error: unknown): string {
 
 export function failureOf(name: string, error: unknown): Report {
   return hasCode(error, GrpcCode.Unimplemented)
-    ? { name, state: 'unsupported', error: 'no data; Go etcd and Quorate 0.2 or earlier do not collect it' }
+    ? { name, state: 'unsupported', error: 'no data; Go etcd does not collect it' }
     : { name, state: 'failed', error: reasonOf(error) };
 }
 

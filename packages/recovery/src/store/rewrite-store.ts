@@ -6,9 +6,9 @@ import { LmdbBackend, rewriteStore, scanStoreFile, storeFilePath } from '@quorat
 const VERSION_KEY = Buffer.from('clusterVersion');
 
 /** @returns the format that the store had */
-export async function convertStore(directory: string, format: 1 | 2): Promise<number> {
+export async function convertStore(directory: string): Promise<number> {
   const scan = await scanStoreFile(storeFilePath(directory), () => {});
-  await rewriteStore(directory, scan, format);
+  await rewriteStore(directory, scan);
   return scan.format;
 }
 

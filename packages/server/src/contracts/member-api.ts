@@ -108,8 +108,6 @@ export interface Op<K extends string, R> {
   readonly requester: Requester | undefined;
 }
 
-export type RaftOpKind = RaftOp['kind'];
-
 /** Adds a member that will listen on these peer URLs. @throws memberExists, peerUrlExists, tooManyLearners, … */
 export interface MemberAddChange {
   readonly peerURLs: readonly string[];

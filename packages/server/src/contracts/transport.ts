@@ -15,8 +15,6 @@ export interface PeerSoftware {
   readonly version: string;
   /** Whether it is Quorate, as opposed to Go etcd. */
   readonly isOurs: boolean;
-  /** The protocol extensions that it announces. Go etcd and Quorate up to 0.2 announce none. */
-  readonly capabilities?: readonly string[];
 }
 
 /** Reaches the other members. No method throws or waits; messages may be lost. */

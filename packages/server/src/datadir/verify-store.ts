@@ -65,7 +65,7 @@ export async function rewriteIfNeeded(
     return;
   }
   try {
-    await rewriteStore(directory, store, currentStoreFormat);
+    await rewriteStore(directory, store);
     logger.info('finished rewriting the store', { path, 'current-db-size-bytes': statSync(path).size });
   } catch (cause) {
     const error = (cause as Error).message;

@@ -299,9 +299,7 @@ export class SimTransport implements PeerTransport {
   }
 
   softwareOf(id: bigint): PeerSoftware | undefined {
-    return this.#world.nodeOf(id) === undefined
-      ? undefined
-      : { version: '3.7.0', isOurs: true, capabilities: ['history', 'term-bound-proposals'] };
+    return this.#world.nodeOf(id) === undefined ? undefined : { version: '3.7.0', isOurs: true };
   }
 
   renewLease(leader: bigint, leaseId: bigint, term = 0): Promise<number> {

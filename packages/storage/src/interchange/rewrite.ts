@@ -1,10 +1,9 @@
-// Copies a store file record by record: to change its format, to repair its free list, or to restore from it.
+// Copies a store file record by record: to upgrade its format, to repair its free list, or to restore from it.
 // The source is only read, and never mapped.
 import { join } from 'node:path';
 import { nodeDisk, renameDurably, rmSync } from '@quorate/host';
 import { readUint64 } from '../backend/revision-key.ts';
 import { checkRoomForCopy, storeFilePath } from '../backend/store-directory.ts';
-import type { StoreFormat } from '../backend/store-format.ts';
 import type { BucketName } from '../backend/types.ts';
 import { type ScanOptions, type StoreScan, scanStoreFile } from '../pages/scan.ts';
 import { StoreBuilder } from './store-builder.ts';
@@ -38,16 +37,16 @@ export async function copyStoreFile(
 }
 
 /**
- * Rewrites a closed store, without its free pages. One rename replaces the file, so a crash or a failure leaves either
+ * Rewrites a closed store in the current format, without its free pages. One rename replaces the file, so a crash or a failure leaves either
  * the old store or the new one.
  * @throws Error (rejects): no room on the disk, damage
  */
-export async function rewriteStore(directory: string, scan: StoreScan, format: StoreFormat): Promise<void> {
+export async function rewriteStore(directory: string, scan: StoreScan): Promise<void> {
   const building = `${directory}.building`;
   rmSync(building, { recursive: true, force: true });
   checkRoomForCopy('rewrite the store', directory, scan.bytesInUse);
   try {
-    const builder = new StoreBuilder(building, undefined, format);
+    const builder = new StoreBuilder(building);
     try {
       await copyStoreFile(storeFilePath(directory), builder);
       await builder.finish();

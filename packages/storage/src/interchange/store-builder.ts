@@ -7,7 +7,6 @@ import { assert } from '@quorate/base';
 import { nodeDisk, syncFile } from '@quorate/host';
 import { defaultMapSizeBytes, maxKeyBytes } from '../backend/limits.ts';
 import { dataFileName, LmdbEnvironment } from '../backend/lmdb-environment.ts';
-import { currentStoreFormat, type StoreFormat } from '../backend/store-format.ts';
 import type { BucketName } from '../backend/types.ts';
 import { BUILD_TRANSACTION_BYTES, BUILD_TRANSACTION_RECORDS } from './limits.ts';
 
@@ -26,14 +25,10 @@ export class StoreBuilder {
   #waitingBytes = 0;
 
   /** Makes the directory, which must not exist. @throws file system and LMDB errors */
-  constructor(
-    directory: string,
-    mapSizeBytes = defaultMapSizeBytes,
-    format: StoreFormat = currentStoreFormat,
-  ) {
+  constructor(directory: string, mapSizeBytes = defaultMapSizeBytes) {
     mkdirSync(directory, { mode: 0o700 });
     this.#directory = directory;
-    this.#environment = new LmdbEnvironment(directory, mapSizeBytes, { format });
+    this.#environment = new LmdbEnvironment(directory, mapSizeBytes);
   }
 
   /** Adds a record whose key is the greatest of its bucket so far. The bytes must stay as they are. */

@@ -1,5 +1,14 @@
 import assert from 'node:assert/strict';
-import { closeSync, openSync, readdirSync, readFileSync, statSync, writeFileSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { seededRandom, systemClock } from '@quorate/base';
@@ -13,7 +22,7 @@ import {
   storeFilePath,
 } from '../backend/index.ts';
 import { LmdbEnvironment } from '../backend/lmdb-environment.ts';
-import { planStoreFile, rewriteStore, StoreBuilder, StoreView } from '../interchange/index.ts';
+import { planStoreFile, rewriteStore, StoreView } from '../interchange/index.ts';
 import { pageBytes } from '../testing/page-size.ts';
 import { headBytes, longPage, nodeHeadBytes, readFreeTree, readMeta, treeRootOffset } from './format.ts';
 import { nodeOf } from './packer.ts';
@@ -30,7 +39,8 @@ function open(directory: string, options: Partial<LmdbBackendOptions> = {}): Lmd
 async function createStore(t: TestContext, format: StoreFormat = 2) {
   const root = testDirectory(t);
   const directory = join(root, 'db.lmdb');
-  await new StoreBuilder(directory, undefined, format).finish();
+  mkdirSync(directory, { mode: 0o700 });
+  await new LmdbEnvironment(directory, 2 ** 26, { format }).close();
   const backend = open(directory);
   for (let main = 2; main < 100; main++) {
     const value = Buffer.from(`balance=${main};`.padEnd(main % 40 === 0 ? LONG_BYTES : SHORT_BYTES));
@@ -97,7 +107,7 @@ test('a truncated, zeroed or flipped file is refused by name, or has every recor
       continue;
     }
     if (found.freeListDamage !== undefined) {
-      await rewriteStore(directory, found, 2);
+      await rewriteStore(directory, found);
       outcomes.repaired++;
     }
     const environment = new LmdbEnvironment(directory, 2 ** 20);
@@ -242,16 +252,14 @@ test('a bit that flips under a snapshot is reported as damage, or changes nothin
   await view.close();
 });
 
-test('a rewrite changes the format in either direction, and no hash', async (t) => {
+test('a rewrite upgrades the format, and changes no hash', async (t) => {
   const { directory, file, hash } = await createStore(t, 1);
   assert.equal((await scan(file)).format, 1);
-  for (const format of [2, 1] as const) {
-    await rewriteStore(directory, await scan(file), format);
-    assert.equal((await scan(file)).format, format);
-    const backend = open(directory);
-    assert.equal(await backend.hashAll(), hash);
-    await backend.close();
-  }
+  await rewriteStore(directory, await scan(file));
+  assert.equal((await scan(file)).format, 2);
+  const backend = open(directory);
+  assert.equal(await backend.hashAll(), hash);
+  await backend.close();
 });
 
 test('a newer format is refused by name and left unchanged', async (t) => {

@@ -25,12 +25,11 @@ import { Findings } from './findings.tsx';
 
 function storageOf(member: Member): { used: number; quota: number; share: number } {
   const { metrics } = member;
-  // Go etcd counts its file size against the quota; Quorate up to 0.2 counts the pages in use.
-  const isGo = isGoEtcd(member);
+  // Go etcd counts its file size against the quota.
   const used =
-    (metrics?.sum('quorate_quota_backend_used_bytes') ||
-      metrics?.sum(isGo ? 'etcd_mvcc_db_total_size_in_bytes' : 'etcd_mvcc_db_total_size_in_use_in_bytes')) ??
-    0;
+    metrics?.sum(
+      isGoEtcd(member) ? 'etcd_mvcc_db_total_size_in_bytes' : 'quorate_quota_backend_used_bytes',
+    ) ?? 0;
   const quota = metrics?.sum('etcd_server_quota_backend_bytes') ?? 0;
   return { used, quota, share: quota > 0 ? used / quota : 0 };
 }

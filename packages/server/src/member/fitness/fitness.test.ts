@@ -60,7 +60,8 @@ function apiOf(member: Member, clock: TestClock) {
   return { router, send, watch, states, put: (headers = {}) => send(KV.Put, { key }, headers) };
 }
 
-async function startTrio(t: TestContext, options: MemberOverrides = {}, trio = new Trio()) {
+async function startTrio(t: TestContext, options: MemberOverrides = {}) {
+  const trio = new Trio();
   await trio.start(options);
   t.after(() => trio.stop());
   const [leader] = trio.leaders() as [Member];
@@ -79,8 +80,7 @@ async function startTrio(t: TestContext, options: MemberOverrides = {}, trio = n
 }
 
 test('a member may rely on the others only if another one leads, and a quorum without it is healthy', async (t) => {
-  const reporting = Object.assign(new Trio(), { capabilities: ['history'] });
-  const { trio, leader, follower, other } = await startTrio(t, {}, reporting);
+  const { trio, leader, follower, other } = await startTrio(t);
   const isLed = ({ fitness }: Member): boolean => (fitness as FitnessWatch).isLedByHealthyQuorum;
   await trio.clock.advance(3 * REPORT_POLL_MS);
   assert.deepEqual([isLed(leader), isLed(follower)], [false, true]);
@@ -157,9 +157,7 @@ for (const [compaction, expected] of [
 }
 
 test('followers that reach each other keep their keep-alive streams while they replace a silent leader', async (t) => {
-  const polling = new Trio();
-  polling.capabilities.push('history');
-  const { trio, leader, follower, other } = await startTrio(t, {}, polling);
+  const { trio, leader, follower, other } = await startTrio(t);
   const streams = [leader, follower, other].map(
     (member) => new FakeStream(apiOf(member, trio.clock).router, Lease.LeaseKeepAlive, GO),
   );
@@ -190,7 +188,6 @@ test('a new keep-alive stream is not ended before the Go client has sent its ren
 
 test('a stopping leader passes on the writes that a Go member forwarded during the handover', async (t) => {
   const { trio, leader, follower, other } = await startTrio(t);
-  trio.capabilities = [];
   trio.posesAsGo = true;
   const revision = other.revision();
   apiOf(follower, trio.clock).put();
@@ -308,9 +305,7 @@ for (const fault of ['partition', 'hung disk'] as const) {
 }
 
 test('a member whose disk hangs during an election learns from its peers that they serve', async (t) => {
-  const polling = new Trio();
-  polling.capabilities.push('history');
-  const { trio, leader, follower, other, hang } = await startTrio(t, {}, polling);
+  const { trio, leader, follower, other, hang } = await startTrio(t);
   const { put, states } = apiOf(follower, trio.clock);
   // It cannot acknowledge the new leader's first append, so it is never told a later commit index.
   const release = hang(follower);
@@ -365,9 +360,7 @@ test('a leader with a full disk hands over, and the others go on writing while i
 });
 
 async function startWithFullFollower(t: TestContext) {
-  const reporting = new Trio();
-  reporting.capabilities.push('history');
-  const { trio, leader, follower, other } = await startTrio(t, {}, reporting);
+  const { trio, leader, follower, other } = await startTrio(t);
   trio.at(other).space = space(0.9);
   await trio.clock.advance(2500);
   return { trio, leader, follower, ...apiOf(leader, trio.clock) };

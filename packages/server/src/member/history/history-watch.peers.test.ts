@@ -68,7 +68,7 @@ test('entries and votes wait for the first reports, but not for ever, and a snap
       [[MsgApp, MsgVote], true, true, responds],
     );
     admit(2n, { instance: 'first' });
-    link.capabilities = [];
+    link.isOurs = false;
     assert.ok(passes(MsgSnap));
   }
   const empty = setUp(t, { hasRun: false });
@@ -185,7 +185,7 @@ test('all that was known of a peer goes when it is removed, or connects as Go et
     const { watch, poll, tick, node, compared, cluster, link } = setUp(t);
     poll(response, {});
     if (isRemoved) cluster.removeMember(2n, true);
-    else link.capabilities = [];
+    else link.isOurs = false;
     assert.deepEqual(tick(), isRemoved ? [3n] : []);
     assert.deepEqual(
       [
@@ -199,7 +199,7 @@ test('all that was known of a peer goes when it is removed, or connects as Go et
     );
   }
   const { link, tick, passes } = setUp(t);
-  link.capabilities = [];
+  link.isOurs = false;
   assert.deepEqual([tick(0), passes(MsgVote)], [[], true]);
   link.sinceMs = undefined;
   assert.deepEqual(tick(0), [2n, 3n]);

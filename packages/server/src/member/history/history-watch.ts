@@ -186,7 +186,7 @@ export class HistoryWatch {
    */
   #mayOverwrite(leaderId: bigint): boolean {
     const peer = this.#peers.get(leaderId);
-    const isReporting = this.#context.transport.softwareOf(leaderId)?.capabilities?.includes('history');
+    const isReporting = this.#context.transport.softwareOf(leaderId)?.isOurs;
     if (!this.#hasDataAtStake || isReporting !== true || peer === undefined) return true;
     return peer.responder !== undefined && peer.responder === peer.instance;
   }
@@ -275,9 +275,7 @@ export class HistoryWatch {
       if (id === cluster.localId) continue;
       const peer = this.#peerOf(id);
       if (peer.isAsking || nowMs < peer.dueMs) continue;
-      const software = transport.softwareOf(id);
-      const isOlder = software !== undefined && software.capabilities?.includes('history') !== true;
-      if (isOlder && transport.activeSinceMs(id) !== undefined) {
+      if (transport.softwareOf(id)?.isOurs === false && transport.activeSinceMs(id) !== undefined) {
         peer.response = undefined;
         peer.isForeign = peer.wasRejected = false;
         digests.received(id, undefined);

@@ -55,9 +55,8 @@ test('after truncating its WAL, a member waits for all voters and votes for the 
 });
 
 test('a connected voter counts only once it has reported its log, unless it never will', () => {
-  const connected = (capabilities: string[]) =>
-    setUp(0, { activeSinceMs: () => 0, softwareOf: () => ({ capabilities }) });
-  assert.deepEqual([connected(['history']).mayWin(), connected([]).mayWin()], [false, true]);
+  const connected = (isOurs: boolean) => setUp(0, { activeSinceMs: () => 0, softwareOf: () => ({ isOurs }) });
+  assert.deepEqual([connected(true).mayWin(), connected(false).mayWin()], [false, true]);
 });
 
 test('a power cut that tears every WAL, or takes one machine for good, leaves no cluster waiting', () => {

@@ -88,9 +88,7 @@ export class VoteGuard {
       if (id === cluster.localId) continue;
       const theirs = this.#last.get(id);
       // A connection says nothing about a peer's log. It suffices only for a peer that will never report its log position.
-      const reports =
-        history.current?.id !== undefined &&
-        transport.softwareOf(id)?.capabilities?.includes('history') === true;
+      const reports = history.current?.id !== undefined && transport.softwareOf(id)?.isOurs === true;
       const isAbsent = theirs === undefined && (reports || transport.activeSinceMs(id) === undefined);
       if (isAbsent || (theirs !== undefined && comparePositions(theirs, last) > 0))
         return `this member has truncated its WAL, and member ${hex64(id)} may have the lost entries`;

@@ -73,7 +73,7 @@ function setUp(settings: Partial<ServerConfig> = {}) {
     },
     transport: {
       activeSinceMs: (id: bigint) => member(id)?.sinceMs,
-      softwareOf: (id: bigint) => (member(id)?.isGo ? {} : { isOurs: true, capabilities: ['history'] }),
+      softwareOf: (id: bigint) => (member(id)?.isGo ? { isOurs: false } : { isOurs: true }),
     },
     lifecycle: { isRunning: true, isReady: true },
     alarms: { corrupt: false },

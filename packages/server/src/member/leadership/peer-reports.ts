@@ -6,10 +6,9 @@ import type { MemberContext } from '../member-parts.ts';
 
 export type PeerReports = Pick<HistoryWatch, 'reportOf' | 'announce' | 'isForeign'>;
 
-/** Whether the peer is known to run Go etcd, or a release without reports. */
+/** Whether the peer is known to run Go etcd. */
 export function sendsNoReports({ transport }: MemberContext, id: bigint): boolean {
-  const software = transport.softwareOf(id);
-  return software !== undefined && software.capabilities?.includes('history') !== true;
+  return transport.softwareOf(id)?.isOurs === false;
 }
 
 /** Whether a voter is healthy and keeps up with this leader. */

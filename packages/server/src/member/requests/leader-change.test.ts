@@ -60,7 +60,7 @@ test('a forwarded write that was proposed again is not applied when its first co
 test('a write is not proposed again if its leader might have passed it on', async (t) => {
   const { trio, leader, follower, after } = await startTrio(t);
   const revision = leader.revision();
-  trio.capabilities = [];
+  trio.posesAsGo = true;
   trio.cutOff.add(leader.memberId);
   assert.equal(
     await after(4 * ELECTION_MS, request(follower, putOp('a', ''))),

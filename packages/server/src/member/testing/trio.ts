@@ -24,8 +24,6 @@ export class Trio {
   readonly disconnected = new Set<bigint>();
   /** The version that peers report. */
   version: string | undefined;
-  /** The protocol extensions that peers announce. With `history` from the start, they poll each other's reports. */
-  capabilities = ['term-bound-proposals'];
   /** Whether peers announce themselves as Go etcd. */
   posesAsGo = false;
   sent = 0;
@@ -117,7 +115,7 @@ export class Trio {
         done(isCut ? undefined : this.receivers.get(id)?.report?.());
       });
     return {
-      askReport: this.capabilities.includes('history') ? askReport : undefined,
+      askReport,
       isPostingProposal: () => false,
       streamEndedMs: () => undefined,
       batchesOverLongLink: () => false,
@@ -135,7 +133,7 @@ export class Trio {
       updatePeer() {},
       activeSinceMs: (id) => (this.disconnected.has(id) ? undefined : 0),
       versionOf: () => this.version,
-      softwareOf: () => ({ version: '3.7.0', isOurs: !this.posesAsGo, capabilities: this.capabilities }),
+      softwareOf: () => ({ version: '3.7.0', isOurs: !this.posesAsGo }),
       renewLease: (leader, id, term = 0) =>
         new Promise((resolve, reject) => {
           if (this.cutOff.has(from) || this.cutOff.has(leader)) return;

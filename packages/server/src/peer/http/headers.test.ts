@@ -36,14 +36,8 @@ test("an incompatible or invalid version, or another cluster ID, is rejected wit
 
 test('a Quorate member is distinguished from Go etcd of the same version', () => {
   const own = lower(requestHeaders(identity));
-  assert.deepEqual(softwareOf(own), {
-    version: '3.7.0',
-    isOurs: true,
-    capabilities: ['history', 'term-bound-proposals'],
-  });
-  const { 'x-quorate-capabilities': __, ...released } = own;
-  assert.deepEqual(softwareOf(released), { version: '3.7.0', isOurs: true });
-  const { 'x-server-software': _, ...go } = released;
+  assert.deepEqual(softwareOf(own), { version: '3.7.0', isOurs: true });
+  const { 'x-server-software': _, ...go } = own;
   assert.deepEqual(softwareOf(go), { version: '3.7.0', isOurs: false });
   assert.equal(softwareOf({ ...go, 'x-server-version': 'new' }), undefined);
 });

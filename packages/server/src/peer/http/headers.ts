@@ -9,7 +9,7 @@ import { encodeReport, parseReport } from '../requests/report.ts';
 
 /** etcd 2.0 sends no version headers, so a missing header means this version. */
 export const DEFAULT_VERSION = '2.0.0';
-/** Quorate extensions, which distinguish a Quorate member from Go etcd of the same version, and from earlier releases. */
+/** Quorate extensions, which distinguish a Quorate member from Go etcd of the same version. Release 0.10 reads the capabilities. */
 const OURS = {
   'X-Server-Software': 'Quorate',
   'X-Quorate-Capabilities': 'history,term-bound-proposals',
@@ -82,8 +82,7 @@ export function softwareOf(headers: Headers): PeerSoftware | undefined {
   const version = serverVersionOf(headers);
   if (version === undefined) return undefined;
   const isOurs = headerText(headers, 'x-server-software') === OURS['X-Server-Software'];
-  const capabilities = headerText(headers, 'x-quorate-capabilities');
-  return { version, isOurs, ...(capabilities === '' ? {} : { capabilities: capabilities.split(',') }) };
+  return { version, isOurs };
 }
 
 /** The sender's ID and peer URLs, if the headers carry both. */

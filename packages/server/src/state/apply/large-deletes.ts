@@ -7,9 +7,6 @@ import type { DeleteRangeResult } from '../../contracts/member-api.ts';
 import type { Lease } from '../lease/lease.ts';
 import { txnWorkExceeds } from './ranges/range-work.ts';
 
-// Re-exported because the type declarations of earlier releases export it from this path.
-export type { Steps };
-
 interface Deletion {
   readonly deleted: number;
   /** Encoded `prev_kvs` fields; undefined if they exceed the limit. */

@@ -54,7 +54,7 @@ export function setUp(
     setEligibility: (rule: object): unknown => Object.assign(node, rule),
   };
   const requests: { id: bigint; done(report?: PeerReport): void }[] = [];
-  const link = { capabilities: ['history'], sinceMs: 0 as number | undefined };
+  const link = { isOurs: true, sinceMs: 0 as number | undefined };
   const compared = new Set<bigint>();
   const lifecycle = { isRunning: true, isReady: true };
   const loop = { appliedIndex: 4, appliedTerm: 2 };
