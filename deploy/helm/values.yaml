@@ -28,8 +28,8 @@ tls:
   # A cert-manager issuer that provides ca.crt, for example {name: my-ca, kind: ClusterIssuer}.
   issuerRef: {}
 
-# Enables v3 authentication before the first client connects, and disables the v2 API, which it would not protect.
-# To undo it, clear secretName and, after the rollout, run `etcdctl auth disable`. Clearing alone only reopens the v2 API.
+# Enables v3 authentication before the first client connects.
+# To undo it, clear secretName and, after the rollout, run `etcdctl auth disable`.
 auth:
   # A Secret with root's password. To change it, run `etcdctl user passwd root`,
   # update the Secret and restart the pods.

@@ -165,6 +165,6 @@ test("the Bitnami guide's service takes over Go etcd's volume, with its password
       cwd,
       env: { ...env, PATH, ETCD_ROOT_PASSWORD },
     }),
-    /^app\nroot\n\/app\/color\nblue\n.*user name is empty.*404$/s,
+    /^app\nroot\n\/app\/color\nblue\n.*user name is empty.*401$/s,
   );
 });

@@ -109,7 +109,6 @@ spec:
             {{- end }}
             {{- if .Values.auth.secretName }}
             - --root-password-file=/run/quorate/auth/password
-            - --enable-v2=false
             {{- if not $tlsSecret }}
             - --join-user=root
             {{- end }}

@@ -72,7 +72,7 @@ const failures: Scenario = {
           .end();
       });
     assert.equal(await status(2379, '/version', tls), 200);
-    assert.equal(await status(2379, '/v2/keys', tls), 404);
+    assert.equal(await status(2379, '/v2/keys', tls), 401);
     await assert.rejects(status(2379, '/version', { ca: tls.ca }));
     await assert.rejects(status(2380, '/version', tls));
     await assert.rejects(deployment.connect(podNames(1), { tls }).kv.put('key', ''), /permission denied/);
