@@ -1,15 +1,9 @@
 /** Runs a handler on a queue's jobs, and decides what becomes of a job that fails. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { backoffMs, StringMap } from '@quorate/base';
+import { backoffMs } from '@quorate/base';
 import { linkedController, onAbort, waitBriefly } from '../../common/abort.ts';
 import { type OptionNames, warnOfIgnoredOptions } from '../../common/ignored-options.ts';
-import {
-  JOB_CANDIDATES,
-  JOB_RETRY_DELAY_MS,
-  MAX_CONCURRENCY,
-  MAX_TIMER_MS,
-  SLOW_HANDLER_MS,
-} from '../../common/limits.ts';
+import { JOB_RETRY_DELAY_MS, MAX_CONCURRENCY, MAX_TIMER_MS, SLOW_HANDLER_MS } from '../../common/limits.ts';
 import { labelOf, Reporter } from '../../connection/reporter.ts';
 import { atMost, duration, positiveInteger, type Scope } from '../../keyspace/scope.ts';
 import { ttlOf } from '../acquire.ts';
@@ -22,7 +16,7 @@ import {
   withTimeout,
 } from '../background-task.ts';
 import { bury } from './dead-letters.ts';
-import { type Delivery, DeliveryWithheldError, expedite, moveJob } from './delivery.ts';
+import { type Delivery, DeliveryWithheldError, moveJob } from './delivery.ts';
 import { takeJob } from './dispatcher.ts';
 import { Isolation, type Turn } from './isolation.ts';
 import { type Job, jobOf } from './job.ts';
@@ -76,7 +70,6 @@ export function consume<T>(
     reporter,
     concurrency: atMost('concurrency', options.concurrency ?? 1, MAX_CONCURRENCY),
     round: (stopping, draining) => consumer.handleOne(stopping, draining),
-    cleanUp: () => consumer.returnRetries(),
   });
 }
 
@@ -90,8 +83,6 @@ class Consumer<T> {
   readonly #maxDeliveries: number;
   /** Runs a job's last delivery alone after a crash. Undefined if jobs run one at a time, or if `maxDeliveries` is unset or 1. */
   readonly #isolation: Isolation | undefined;
-  /** The keys of the latest failed jobs, by ID, if they were delayed without any retry option. `returnRetries` makes them ready. */
-  readonly #retries = new StringMap<Uint8Array>();
 
   constructor(scope: Scope<T, never>, handler: JobHandler<T>, options: ConsumeOptions, reporter: Reporter) {
     const {
@@ -196,13 +187,6 @@ class Consumer<T> {
     await acknowledge(job, writer);
   }
 
-  /** On a stop, makes the jobs in `#retries` ready at once, so that 0.3 consumers, which ignore delayed jobs, see them too. */
-  returnRetries(): Promise<void> {
-    return waitBriefly(
-      Promise.allSettled([...this.#retries].map(([id, key]) => expedite(this.#scope, id, key))),
-    );
-  }
-
   async #run(job: Job<T>, stopping: AbortSignal): Promise<void> {
     const { jobTimeoutMs } = this.#options;
     const { controller, unlink } = linkedController([stopping, job.claim.signal]);
@@ -230,7 +214,7 @@ class Consumer<T> {
     const move = (signal: AbortSignal): Promise<void> =>
       deliveries >= this.#maxDeliveries
         ? bury(this.#scope, delivery, deliveries, error, signal)
-        : this.#postpone(delivery, key, signal);
+        : moveJob(this.#scope, delivery, [{ requestPut: { key, value: delivery.bytes } }], signal);
     try {
       await setAside(claim, move, writer);
     } catch (cause) {
@@ -247,15 +231,5 @@ class Consumer<T> {
       return waitBriefly(claim.release());
     }
     await claim.release();
-  }
-
-  async #postpone(delivery: Delivery, key: Uint8Array, signal: AbortSignal): Promise<void> {
-    const { id, bytes } = delivery;
-    await moveJob(this.#scope, delivery, [{ requestPut: { key, value: bytes } }], signal);
-    if (this.#options.retryDelayMs !== undefined || this.#options.maxRetryDelayMs !== undefined) return;
-    this.#retries.delete(id);
-    this.#retries.set(id, key);
-    const [oldest = id] = this.#retries.keys();
-    if (this.#retries.size > JOB_CANDIDATES) this.#retries.delete(oldest);
   }
 }

@@ -7,7 +7,6 @@ import {
   type MessageInit,
   type RequestOp,
 } from '@quorate/proto';
-import { sendRelease } from '../../connection/release.ts';
 import { isTransient } from '../../connection/request-error.ts';
 import { bytesCodec } from '../../keyspace/codec.ts';
 import { stillHeld } from '../../keyspace/transaction.ts';
@@ -113,7 +112,7 @@ export async function claimJob(
     .map(({ responseRange }) => responseRange?.kvs[0]);
   if (job === undefined) return undefined;
   if (owner === undefined && version !== undefined && counter?.version === version) {
-    // A job key that is newer than the previous delivery was written by `expedite`, so that delivery failed and was not interrupted.
+    // A job key that is newer than the previous delivery was made ready by a stopping consumer of 0.10, so that delivery failed and was not interrupted.
     const mustRunAlone = job.createRevision <= counter.modRevision;
     if (mustRunAlone && isAlone !== true) throw new DeliveryWithheldError(job, counter);
     const delivery = await claimJob(scope, session, candidate, signal, { onObstacle });
@@ -142,19 +141,5 @@ export async function moveJob(
   await scope.client.kv.txn(
     { compare: [stillHeld(claim), exists(key)], success: [{ requestDeleteRange: { key } }, ...operations] },
     { signal, idempotent: true },
-  );
-}
-
-/** Makes a delayed job ready at once, if it is still there. */
-export async function expedite(scope: QueueScope, id: string, key: Uint8Array): Promise<void> {
-  const { kv } = scope.client;
-  const delayed = await sendRelease((settings) => kv.get(key, settings));
-  if (delayed === undefined) return;
-  const success = [
-    { requestDeleteRange: { key } },
-    { requestPut: { key: keyIn(scope, 'jobs', id), value: delayed.value } },
-  ];
-  await sendRelease((settings) =>
-    kv.txn({ compare: [createdAt(key, delayed.createRevision)], success }, settings),
   );
 }

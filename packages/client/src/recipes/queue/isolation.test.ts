@@ -98,13 +98,14 @@ test('a consumer warns while it leaves its slots free for long, but not while it
   await cluster.expectIdle();
 });
 
-test('failed jobs that a stop has made ready again run together', async (t) => {
-  const { push, consume, startedIn } = workers(t);
-  for (let count = 0; count < 2; count++) await push('bad:100');
-  for (const expected of ['bad@0 bad@0', 'bad@500 bad@500']) {
-    await using _task = consume({ maxDeliveries: 2 });
-    assert.equal(await startedIn(500), expected);
+test('failed jobs that a stopping consumer of 0.10 has made ready again run together', async (t) => {
+  const { cluster, consume, startedIn } = workers(t);
+  for (const id of 'ab') {
+    cluster.write(`q/deliveries/${id}`, '');
+    cluster.write(`q/jobs/${id}`, 'bad:100');
   }
+  await using _task = consume({ maxDeliveries: 2 });
+  assert.equal(await startedIn(500), 'bad@0 bad@0');
 });
 
 test('first deliveries and the retries of failed jobs run together, even if they are the last', async (t) => {

@@ -1,5 +1,5 @@
 /**
- * The keys of a work queue, under `name/`. Clients of 0.3 use the first four and ignore the others.
+ * The keys of a work queue, under `name/`.
  * - `jobs/ID` holds the value of a job that is ready or running. IDs sort by the producer's clock.
  * - `claims/ID` exists under the consumer's lease while it has the job.
  * - `deliveries/ID` counts deliveries in its version.

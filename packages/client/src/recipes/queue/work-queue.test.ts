@@ -113,16 +113,6 @@ test('a failing job waits ever longer and becomes a dead letter, as does one tha
   assert.throws(() => queue.consume('handler' as never), TypeError);
 });
 
-test('a stop makes failed jobs ready again, unless their delay was chosen', async (t) => {
-  const { cluster, queue, consume } = queues(t);
-  for (const options of [{ retryDelayMs: 1000 }, { maxRetryDelayMs: 1000 }, {}]) {
-    await queue.push(Object.keys(options)[0] ?? 'default');
-    await using _task = consume('a', options, fail);
-    await cluster.pass();
-  }
-  assert.deepEqual([cluster.values('q/jobs/'), await queue.size()], [['default'], 3]);
-});
-
 test('a failed job that cannot be moved stays claimed for a while, and a lost one is neither moved nor deleted', async (t) => {
   const { cluster, queue, consume, handledIn, reports } = queues(t);
   await queue.push('x');
