@@ -22,7 +22,7 @@ import { call, FakeStream, start } from '../../api/v3/testing/fake-calls.ts';
 import { createMemoryMember, testWorld } from '../../api/v3/testing/memory-member.ts';
 import { MAX_WAITING_HASHES } from '../../state/auth/limits.ts';
 import { HASH_THREADS, tooManyPasswordChecks } from '../../state/auth/passwords.ts';
-import { BUSY_STORE_BYTES } from '../limits.ts';
+import { BUSY_STORE_BYTES, MAX_UNCOMMITTED_BYTES } from '../limits.ts';
 import type { Member } from '../member.ts';
 import { ELECTION_MS, Trio } from '../testing/trio.ts';
 import { HeldBack } from './held-back.ts';
@@ -178,13 +178,14 @@ test('a leader whose apply lags holds back a flood at a follower, and keeps its 
   // Apply pauses while the backend lags.
   Object.defineProperty(leader.backend, 'pendingBytes', {
     configurable: true,
-    get: () => Number.POSITIVE_INFINITY,
+    get: () => MAX_UNCOMMITTED_BYTES + 1,
   });
   const flood: Sent[] = [];
   for (let i = 0; i < 40; i++) {
     flood.push(send(KV.Put, { key, value: Buffer.alloc(200_000) }, NOISY));
     await trio.clock.advance(5);
   }
+  assert.ok(leader.isLeader());
   assert.ok(member.appliedIndex() - leader.appliedIndex() < 12);
   Reflect.deleteProperty(leader.backend, 'pendingBytes');
   await finish(flood);
