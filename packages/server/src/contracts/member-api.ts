@@ -368,7 +368,7 @@ export interface MemberObserver {
   applied(durationMs: number, entries: number): void;
   leaseTtlGranted(ttlSeconds: number): void;
   /** At start, while the store is read: revisions so far. */
-  restoring?(revisions: number): void;
+  restoring(revisions: number): void;
 }
 
 /** `/v2/stats/self`. The API formats the times as RFC 3339 with nanoseconds. */
@@ -419,7 +419,7 @@ export interface MemberApi {
   /** Whether this is a learner in a Go etcd cluster. Such a learner never changes the cluster on its own initiative. */
   isPassive(): boolean;
   /** Undefined without --witness-url. */
-  witnessStatus?(): WitnessStatus | undefined;
+  witnessStatus(): WitnessStatus | undefined;
   isStopping(): boolean;
 
   /** Adds a write to the backlog. Writes with the same `connection` keep their order. */

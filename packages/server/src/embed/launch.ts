@@ -35,7 +35,7 @@ function handleOf(started: RunningServer): LaunchedServer {
   return {
     isLeader: () => server?.isBetweenMembers === false && server.member.leaderId() === server.member.memberId,
     pairState() {
-      const status = server?.isBetweenMembers === false ? server.member.witnessStatus?.() : undefined;
+      const status = server?.isBetweenMembers === false ? server.member.witnessStatus() : undefined;
       if (status === undefined || status.state === 'not-a-pair') return undefined;
       if (status.isAlone) return 'alone';
       return status.state === 'protected' ? 'protected' : 'unprotected';

@@ -51,7 +51,7 @@ export function describeWait(
   const foreign = voters.filter(({ id }) => member.agreement.isForeign(id)).length;
   // The advice is for a member that was just restored, whose history has no ID yet. A history with an ID has had a quorum.
   const isOutvoted = voters.length - foreign < quorum && member.agreement.history()?.id === undefined;
-  const witness = member.witnessStatus?.();
+  const witness = member.witnessStatus();
   const whyNotAlone =
     witness && (witness.state === 'peer-is-holder' || witness.problem) ? [witness.text] : [];
   const reason = [`waiting for ${what}`, ...absent, ...whyNotAlone].join('; ');

@@ -161,7 +161,7 @@ export class MemoryBackend implements Backend {
   }
 
   appendRevisions(revisions: PendingRevisions): void {
-    revisions.appendTo({ appendRevision: this.appendRevision.bind(this) });
+    revisions.appendTo(this);
   }
 
   deleteRevision(main: number, sub: number, tombstone: boolean): void {

@@ -120,12 +120,7 @@ export class PendingRevisions {
       start: number,
       end: number,
     ): void;
-    appendRevisions?(revisions: PendingRevisions): void;
   }): void {
-    if (backend.appendRevisions !== undefined) {
-      backend.appendRevisions(this);
-      return;
-    }
     for (let at = 0; at < this.count; at++) {
       const subMark = this.subMark(at);
       const bytes = this.buffers[at] as Uint8Array;

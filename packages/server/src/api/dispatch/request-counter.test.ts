@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Clock, Timer } from '@quorate/base';
-import type { V3Observer } from '../v3/options.ts';
 import { RequestCounter } from './request-counter.ts';
 
 function world(): { clock: Clock; fire: () => void } {
@@ -21,29 +20,18 @@ function world(): { clock: Clock; fire: () => void } {
   };
 }
 
-const silent: Omit<V3Observer, 'clientRequest'> = {
-  watchers: () => {},
-  watchStreams: () => {},
-  watchEvents: () => {},
-  streamFailure: () => {},
-};
-
 test('gathers unary calls by version and hands them on by the clock, streams at once', () => {
   const seen: string[] = [];
   const { clock, fire } = world();
   const counter = new RequestCounter(
-    {
-      ...silent,
-      clientRequest: (type, version) => seen.push(`${type} ${version}`),
-      clientRequests: (type, version, count) => seen.push(`${type} ${version} ${count}`),
-    },
+    { clientRequests: (type, version, count) => seen.push(`${type} ${version} ${count}`) },
     clock,
   );
   for (const version of ['3.4', '3.4', '3.5', '3.4', 'unknown']) counter.unary(version);
   counter.stream('3.6');
-  assert.deepEqual(seen, ['stream 3.6']);
+  assert.deepEqual(seen, ['stream 3.6 1']);
   fire();
-  assert.deepEqual(seen.splice(0).sort(), ['stream 3.6', 'unary 3.4 3', 'unary 3.5 1', 'unary unknown 1']);
+  assert.deepEqual(seen.splice(0).sort(), ['stream 3.6 1', 'unary 3.4 3', 'unary 3.5 1', 'unary unknown 1']);
   counter.unary('3.4');
   counter.close();
   assert.deepEqual(seen.splice(0), ['unary 3.4 1']);
@@ -55,11 +43,7 @@ test('made-up versions cannot make the table grow', () => {
   const count = (version: string, more: number): void =>
     void seen.set(version, (seen.get(version) ?? 0) + more);
   const counter = new RequestCounter(
-    {
-      ...silent,
-      clientRequest: (_type, version) => count(version, 1),
-      clientRequests: (_type, version, more) => count(version, more),
-    },
+    { clientRequests: (_type, version, more) => count(version, more) },
     clock,
   );
   counter.stream('v'.repeat(100));
@@ -74,11 +58,4 @@ test('made-up versions cannot make the table grow', () => {
     [...seen.values()].reduce((sum, count) => sum + count, 0),
     10_000,
   );
-});
-
-test('an observer that counts one by one gets every call', () => {
-  let calls = 0;
-  const counter = new RequestCounter({ ...silent, clientRequest: () => calls++ }, world().clock);
-  for (let i = 0; i < 5; i++) counter.unary('3.4');
-  assert.equal(calls, 5);
 });

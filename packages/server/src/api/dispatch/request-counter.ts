@@ -1,5 +1,5 @@
 // Counts calls by client API version. A metrics library takes longer to count a call than the API takes to serve it, so unary
-// calls are reported in batches, about once a second, if the observer accepts batches.
+// calls are reported in batches, about once a second.
 import type { Clock, Timer } from '@quorate/base';
 import { maxCountedVersionLength, maxCountedVersions, requestCountIntervalMs } from './limits.ts';
 
@@ -7,10 +7,8 @@ import { maxCountedVersionLength, maxCountedVersions, requestCountIntervalMs } f
 const otherVersions = 'other';
 
 export interface CallCounts {
-  /** A call with the given `client-api-version` metadata ('unknown' without it): etcd_server_client_requests_total. */
-  clientRequest(type: 'unary' | 'stream', clientApiVersion: string): void;
-  /** The same for `count` calls at once. If it is defined, unary calls are reported about once a second, which is cheaper. */
-  clientRequests?(type: 'unary' | 'stream', clientApiVersion: string, count: number): void;
+  /** Calls with the given `client-api-version` metadata ('unknown' without it): etcd_server_client_requests_total. */
+  clientRequests(type: 'unary' | 'stream', clientApiVersion: string, count: number): void;
 }
 
 export class RequestCounter {
@@ -30,17 +28,12 @@ export class RequestCounter {
   }
 
   unary(version: string): void {
-    if (this.#observer.clientRequests === undefined) {
-      this.#observer.clientRequest('unary', this.#labelOf(version));
-    } else if (version === this.#last && this.#timer !== undefined) {
-      this.#lastCount++;
-    } else {
-      this.#switchTo(version);
-    }
+    if (version === this.#last && this.#timer !== undefined) this.#lastCount++;
+    else this.#switchTo(version);
   }
 
   stream(version: string): void {
-    this.#observer.clientRequest('stream', this.#labelOf(version));
+    this.#observer.clientRequests('stream', this.#labelOf(version), 1);
   }
 
   /** Reports the remaining counts at shutdown. */
@@ -74,7 +67,7 @@ export class RequestCounter {
   #flush(): void {
     this.#timer = undefined;
     this.#keepLast();
-    for (const [version, count] of this.#counts) this.#observer.clientRequests?.('unary', version, count);
+    for (const [version, count] of this.#counts) this.#observer.clientRequests('unary', version, count);
     this.#counts.clear();
   }
 }

@@ -10,7 +10,7 @@ export function enabledFeatures(config: ServerConfig): readonly Feature[] {
     FastLeaseKeepAlive: true,
     NonBlockingDefrag: true,
     TxnModeWriteWithSharedBuffer: true,
-    LeaseCheckpoint: config.leaseCheckpoints !== false,
+    LeaseCheckpoint: config.leaseCheckpoints,
     LeaseCheckpointPersist: true,
   };
   const names = Object.keys(FEATURE_GATES) as FeatureGate[];

@@ -75,7 +75,7 @@ export function readyzChecks(member: MemberApi): readonly Check[] {
       name: 'non_learner',
       run: async () => (member.isLearner() ? 'member is a learner' : undefined),
     },
-    ...(member.witnessStatus?.() === undefined ? [] : [witnessCheck(member)]),
+    ...(member.witnessStatus() === undefined ? [] : [witnessCheck(member)]),
   ];
 }
 
@@ -84,7 +84,7 @@ function witnessCheck(member: MemberApi): Check {
   return {
     name: 'witness',
     run: async () => {
-      const status = member.witnessStatus?.();
+      const status = member.witnessStatus();
       return status?.state === 'peer-is-holder' ? status.text : undefined;
     },
   };

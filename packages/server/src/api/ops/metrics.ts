@@ -163,7 +163,6 @@ export function createMetrics(
       return memberTimes.revisionsRestored;
     },
     v3Observer: {
-      clientRequest: (type, version) => clientRequests.add({ type, client_api_version: version }),
       clientRequests: (type, version, count) =>
         clientRequests.add({ type, client_api_version: version }, count),
       watchers: (change) => {
@@ -191,7 +190,7 @@ export function createMetrics(
       addGoComparisonMetrics(memberPart, member.goComparisons);
       addFitnessMetrics(memberPart, member.fitness);
       addPrefixQuotaMetrics(memberPart, member);
-      addWitnessMetrics(memberPart, () => member.witnessStatus?.());
+      addWitnessMetrics(memberPart, () => member.witnessStatus());
       member.onStopping(() => memberPart.clear());
     },
     bindBackups: (intervalMs) => {

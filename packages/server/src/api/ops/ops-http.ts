@@ -91,7 +91,7 @@ export function createOpsHandler(
     if (group === '/readyz' && only === '' && options.lifecycle !== undefined)
       lines.push(lifecycleLine(options.lifecycle));
     // `etcdctl doctor` reads this line. The problem does not make the member unready, because the pair serves without its witness.
-    const problem = group === '/readyz' && only === '' ? member.witnessStatus?.()?.reason : undefined;
+    const problem = group === '/readyz' && only === '' ? member.witnessStatus()?.reason : undefined;
     if (problem !== undefined) lines.push(`witness problem: ${problem}\n`);
     if (failed) {
       options.logger.warn(`serving ${group} false`, { checks: lines.join('').trim() });

@@ -29,7 +29,7 @@ async function get(path: string): Promise<string> {
 test('a member that restores its store is alive but not ready', async () => {
   assert.equal(await get('/livez'), '200 ok\n');
   assert.equal(await get('/readyz?verbose'), '503 [-]restore failed: 0 revisions read\n');
-  metrics.memberObserver.restoring?.(20_000);
+  metrics.memberObserver.restoring(20_000);
   assert.equal(await get('/readyz'), '503 [-]restore failed: 20000 revisions read\n');
   assert.equal(await get('/health'), '503 {"health":"false","reason":"STARTING:20000 revisions read"}');
   assert.match(await get('/metrics'), /^200 [\s\S]*\nprocess_start_time_seconds \d/);

@@ -24,7 +24,7 @@ export interface V3Observer extends CallCounts {
   /** A stream failed other than by client cancellation: etcd_network_server_stream_failures_total. */
   streamFailure(direction: 'receive' | 'send', stream: string): void;
   /** A learner was promoted, or its promotion failed for this reason. */
-  learnerPromoted?(failure: string | undefined): void;
+  learnerPromoted(failure: string | undefined): void;
 }
 
 /** Only the clock and the random source are required. */

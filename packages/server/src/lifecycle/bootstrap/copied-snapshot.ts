@@ -27,7 +27,7 @@ const RESTORED_SUFFIX = '.restored';
 /** @returns whether there was such a snapshot @throws FatalError (rejects) */
 export async function restoreCopiedSnapshot(config: ServerConfig, logger: Logger): Promise<boolean> {
   const paths = dataPaths(config.dataDir, config.walDir);
-  if (config.forceNewCluster !== true || config.initialClusterState !== 'new' || config.join !== undefined)
+  if (!config.forceNewCluster || config.initialClusterState !== 'new' || config.join !== undefined)
     return false;
   if (!reportingDiskErrors(() => isOnlySnapshot(paths))) return false;
   const cluster = await foundingOf({ ...config, clock: systemClock, logger });

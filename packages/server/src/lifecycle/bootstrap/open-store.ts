@@ -75,7 +75,7 @@ export async function openKv(
       }),
     onRestoreProgress: (revisions) => {
       logger.info('restoring key index', { revisions });
-      host.observer?.restoring?.(revisions);
+      host.observer?.restoring(revisions);
     },
     compactionBatchLimit: settings.compactionBatchLimit,
     compactionSleepIntervalMs: settings.compactionSleepIntervalMs,

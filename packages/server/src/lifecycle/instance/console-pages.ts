@@ -6,7 +6,7 @@ import type { MemberApi } from '../../contracts/member-api.ts';
 
 /** The page calls the v3 API through the JSON gateway. */
 function isServed(config: ServerConfig): boolean {
-  return config.enableUi !== false && config.enableGrpcGateway;
+  return config.enableUi && config.enableGrpcGateway;
 }
 
 export function clientUrlsOf(member: Pick<MemberApi, 'membership'>): string[] {

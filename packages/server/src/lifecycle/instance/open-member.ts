@@ -36,7 +36,7 @@ export async function openMember(
       resyncs: config.refillCorruptMember,
       lacksStore: config.origin?.lacksStore === true,
       defragThresholdBytes: config.bootstrapDefragThresholdBytes,
-      onProgress: (revisions) => metrics.memberObserver.restoring?.(revisions),
+      onProgress: (revisions) => metrics.memberObserver.restoring(revisions),
       attempts: resyncs,
       dataDir: config.dataDir,
       walDir: config.walDir,

@@ -52,7 +52,7 @@ export async function prepareArchive(
     maxLearners,
     heartbeatIntervalMs,
     electionTimeoutMs,
-    bcryptCost: config.auth?.bcryptCost,
+    bcryptCost: config.auth.bcryptCost,
   };
   let uploader: Uploader | undefined;
   return {

@@ -140,7 +140,7 @@ export function watchSurvivors(
         return member.reportFailure(verdict);
     }
     const found = { restored: [] as string[], recovered: [] as string[] };
-    const holder = own.members.find(({ id }) => id === member.witnessStatus?.()?.holder?.id);
+    const holder = own.members.find(({ id }) => id === member.witnessStatus()?.holder?.id);
     for (const { url, other } of peers) {
       if (other.kind === 'waiting' && holder?.peerURLs.includes(url))
         warn(`the process at ${url} has no usable data. ${lostHolderAdvice(holder, 'this member')}`);

@@ -20,8 +20,8 @@ const UNKNOWN: Reach = { voters: 0 };
 export class Connectivity {
   readonly #context: MemberContext;
   readonly #reports: PeerReports;
-  /** The peers whose software did not report `reaches` when they were last heard from. */
-  readonly #older = new Set<bigint>();
+  /** The peers that ran Go etcd, which sends no `reaches`, when they were last heard from. */
+  readonly #goPeers = new Set<bigint>();
   #voters = new Map<bigint, { readonly reach: Reach; readonly gainsSinceMs: number }>();
   /** The number of leadership offers made. Each doubles the delay before the next. */
   #offers = 0;
@@ -56,17 +56,17 @@ export class Connectivity {
 
   /** Called at a leader's every tick, with all other members. */
   observe(peers: readonly MemberStatus[], nowMs: number): void {
-    for (const id of this.#older) if (!peers.some((peer) => peer.id === id)) this.#older.delete(id);
+    for (const id of this.#goPeers) if (!peers.some((peer) => peer.id === id)) this.#goPeers.delete(id);
     for (const { id } of peers) {
       const report = this.#reports.reportOf(id);
-      if (report?.candidacy?.reaches !== undefined) this.#older.delete(id);
-      else if (report?.instance || sendsNoReports(this.#context, id)) this.#older.add(id);
+      if (report?.candidacy?.reaches !== undefined) this.#goPeers.delete(id);
+      else if (sendsNoReports(this.#context, id)) this.#goPeers.add(id);
     }
     if (nowMs - this.#lastGainMs >= RECONNECT.stableMs) this.#offers = 0;
     const earlier = this.#voters;
     this.#voters = new Map();
     const voters = peers.filter(({ isLearner }) => !isLearner);
-    if (voters.some(({ id }) => this.#older.has(id))) return;
+    if (voters.some(({ id }) => this.#goPeers.has(id))) return;
     for (const { id } of voters) {
       const reach = this.#compare(id, peers);
       const sinceMs = Math.min(earlier.get(id)?.gainsSinceMs ?? nowMs, nowMs);
@@ -93,7 +93,7 @@ export class Connectivity {
   }
 
   #compare(candidate: bigint, peers: readonly MemberStatus[]): Reach {
-    const others = peers.filter(({ id }) => id !== candidate && !this.#older.has(id));
+    const others = peers.filter(({ id }) => id !== candidate && !this.#goPeers.has(id));
     // A follower that responds to report requests counts as reached. If its disk stalls, it is silent in Raft under any leader.
     const isServed = ({ id, isResponding }: MemberStatus): boolean => isResponding || this.#reaches(id);
     const lost = others.filter((peer) => isServed(peer) && !this.#areLinked(candidate, peer.id));

@@ -44,7 +44,7 @@ export async function standingOf(
   const { clusterId, membership } = member;
   const { sickness, causes } = member.fitness;
   const recoveryPoints = member.agreement.recoveryPoints();
-  const { state, isAlone, holder } = member.witnessStatus?.() ?? {};
+  const { state, isAlone, holder } = member.witnessStatus() ?? {};
   return {
     kind: 'member',
     clusterId,

@@ -11,7 +11,7 @@ export function addSettingsMetrics(page: Exposition, config: ServerConfig): void
     cluster_version_limit: config.clusterVersionLimit || 'off',
     self_heal: onOrOff(config.selfHeal !== undefined),
     v2: onOrOff(config.enableV2),
-    v2_keys: config.hasOpenV2Keys === true ? 'open' : 'protected',
+    v2_keys: config.hasOpenV2Keys ? 'open' : 'protected',
     wal_dir: onOrOff(config.walDir !== ''),
   };
   page.gauges('quorate_settings_info', 'Which optional behaviour this member has.', () => [[labels, 1]]);

@@ -34,7 +34,7 @@ export function registerActivity(dispatcher: Dispatcher, context: ActivityContex
       ...reportHeldBack(context.queues.heldBack, { showsV2 }),
       ...(yield* reportLeases(member.lease.owned())),
       quotas: reportQuotas(member),
-      witness: member.witnessStatus?.()?.text ?? '',
+      witness: member.witnessStatus()?.text ?? '',
     });
     return TopResponse.encode(report);
   }

@@ -83,12 +83,12 @@ class PromotionSink extends CallSink<MembershipResult> {
   }
 
   override done(result: ApplyResult): void {
-    this.#observer?.learnerPromoted?.(undefined);
+    this.#observer?.learnerPromoted(undefined);
     super.done(result);
   }
 
   override failed(error: EtcdError): void {
-    this.#observer?.learnerPromoted?.(error.message);
+    this.#observer?.learnerPromoted(error.message);
     super.failed(error);
   }
 }

@@ -206,6 +206,7 @@ export async function createMemoryMember(): Promise<MemoryMember> {
     isLeader: () => state.leader === memberId,
     isLearner: () => state.learner,
     isPassive: () => false,
+    witnessStatus: () => undefined,
     isStopping: () => state.stopping,
     propose(op: RaftOp, sink: ResultSink) {
       state.proposed.push(op);

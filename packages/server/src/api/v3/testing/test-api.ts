@@ -26,7 +26,7 @@ export async function startApi(
     watchEvents: (count) => (counts.events += count),
     learnerPromoted: (failure) => promotions.push(failure),
     streamFailure() {},
-    clientRequest() {},
+    clientRequests() {},
   };
   let carry: CarryStream | undefined;
   const serve = (router: GrpcRouter) =>
