@@ -87,22 +87,19 @@ quick_tests_on_archive_runtime() {
   npm test
 }
 
-# Builds each release from this repository's history, for the tests of upgrades and of old archives.
+# Builds the last release from this repository's history, for the tests of upgrades and of its manual's programs.
 previous_release() {
-  local release commit directory
-  for release in 0.1=8ac4e0c 0.2=64801a1 0.3=e3b7ef52 0.4=49c99874 0.5=07e4b2b2 0.6=84c860e3 0.7=f743aa91 0.8=ff22cff3 0.9=d83db770 0.10=4a2b3fd3; do
-    commit=${release#*=} directory=$tools/quorate-${release%=*}
-    [ "$(cat "$directory/.built" 2>/dev/null)" != "$commit" ] || continue
-    git cat-file -e "$commit" || skip "this clone lacks the history of ${release%=*}"
-    rm -rf "$directory"
-    mkdir -p "$directory"
-    # Only `released_tests` needs the packages' tests, and adds them.
-    git archive "$commit" | tar -x -C "$directory" --exclude='packages/*.test.ts'
-    # Type checking is most of a build's time, and does not change the JavaScript.
-    sed -i 's/"composite": true,/& "noCheck": true,/' "$directory/tsconfig.base.json"
-    (cd "$directory" && npm ci --prefer-offline --ignore-scripts --no-audit --no-fund && npm run --silent build)
-    echo "$commit" >"$directory/.built"
-  done
+  local release=0.10 commit=4a2b3fd3
+  local directory=$tools/quorate-$release
+  [ "$(cat "$directory/.built" 2>/dev/null)" != "$commit" ] || return 0
+  git cat-file -e "$commit" || skip "this clone lacks the history of $release"
+  rm -rf "$directory"
+  mkdir -p "$directory"
+  git archive "$commit" | tar -x -C "$directory" --exclude='packages/*.test.ts'
+  # Type checking is most of a build's time, and does not change the JavaScript.
+  sed -i 's/"composite": true,/& "noCheck": true,/' "$directory/tsconfig.base.json"
+  (cd "$directory" && npm ci --prefer-offline --ignore-scripts --no-audit --no-fund && npm run --silent build)
+  echo "$commit" >"$directory/.built"
 }
 
 # Other steps run the excepted files, or more of the same.
@@ -177,18 +174,15 @@ outage_simulation() {
     simulate --jobs 1 --seeds 20 --settings '{"runbook":"pair-outage"}'
 }
 
-# Simulated outages, and 36 of them on real processes beside the last releases and Go etcd.
+# Simulated outages, and 36 of them on real processes beside the last release and Go etcd.
 outages() {
   offline npm run --silent simulate -- --seeds 600 --settings '{"runbook":"outage"}' &&
     offline npm run --silent simulate -- --seeds 150 --settings '{"runbook":"pair-outage"}' &&
     TEST_ROUNDS=30 TEST_TIMEOUT_SECONDS=5400 npm test -- cluster/outages.long
 }
 
-# Drawn applications of every recipe, beside the clients of the last releases.
+# Drawn applications of every recipe, beside the client of the last release.
 recipe_progress() { TEST_ROUNDS=150 TEST_TIMEOUT_SECONDS=1200 npm test -- compatibility/recipe-progress; }
-
-# What every release leaves after a restore or a kill.
-released_files() { TEST_EXHAUSTIVE=1 npm test -- snapshot/foreign-wal storage/killed-releases; }
 
 # Every pair of the problems that doctor's advice must end.
 doctor_pairs() { TEST_EXHAUSTIVE=1 TEST_TIMEOUT_SECONDS=1800 npm test -- etcdctl/pairs; }
@@ -245,29 +239,6 @@ mixed_releases() {
 trial() {
   TEST_EXHAUSTIVE=1 TEST_TIMEOUT_SECONDS=1200 npm test -- mixed/learner &&
     PATH=$tools/conda/bin:$PATH npm run --silent conformance -- trial
-}
-
-# Adds the packages' tests to the releases that have some to run. This rebuilds them, so no other step may be using them.
-released_test_files() {
-  local release
-  for release in "$tools"/quorate-0.{4,5,6,7,8,9,10}; do
-    [ ! -e "$release/.tests" ] || continue
-    git archive "$(cat "$release/.built")" | tar -x -m -C "$release" --wildcards 'packages/*.test.ts'
-    (cd "$release" && npm run --silent build)
-    touch "$release/.tests"
-  done
-}
-
-released_tests() {
-  released_test_files
-  # The tests of 0.4 and 0.5 find outside programs by these variables.
-  export QUORATE_RELEASES=$tools QUORATE_NEWER_GO_ETCD=$tools/etcd-newest
-  export QUORATE_WEED=$tools/seaweedfs/bin/weed QUORATE_MINIO=$tools/minio/bin/minio
-  local marker status=0
-  for marker in "$tools"/quorate-*/.tests; do
-    offline node scripts/test/released-tests.mjs "${marker%/*}" || status=1
-  done
-  return $status
 }
 
 etcd_robustness() { offline npm run --silent conformance -- robustness; }

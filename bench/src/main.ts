@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { find, released } from '../../test/dist/harness/tools.js';
+import { find } from '../../test/dist/harness/tools.js';
 import { conditions, measureSteal } from './conditions.ts';
 import { incidents } from './incidents.ts';
 import { pathOf } from './plots/picture.ts';
@@ -128,8 +128,6 @@ interface Side {
   readonly contender: Contender;
   /** The bin/etcd of every Quorate member that the workload starts. */
   readonly quorate: string;
-  /** An earlier release, whose figures get rows of their own. */
-  readonly release?: string;
 }
 
 const own: Side = {
@@ -151,16 +149,6 @@ function opponentOf({ id, baseline }: Section): (Side & { readonly goVersion?: s
   return undefined;
 }
 
-function releasesOf({ id, releases = [] }: Section): Side[] {
-  if (values.against !== undefined || values.only !== undefined) return [];
-  return releases.flatMap((release) => {
-    const quorate = find(released(release, 'bin', 'etcd'));
-    if (quorate !== undefined) return [{ ...own, label: `Quorate ${release}`, quorate, release }];
-    console.error(`${id}: Quorate ${release} is not installed; build it with .ci/run previous_release`);
-    return [];
-  });
-}
-
 /** The systems run each workload back to back, and take turns to go first. */
 async function measureRound(
   { workloads }: Section,
@@ -169,15 +157,13 @@ async function measureRound(
 ): Promise<Series[]> {
   const series: Series[] = [];
   for (const workload of workloads) {
-    for (const { label, column, contender, quorate, release } of round % 2 === 0
-      ? sides
-      : sides.toReversed()) {
+    for (const { label, column, contender, quorate } of round % 2 === 0 ? sides : sides.toReversed()) {
       console.error(`${workload.name}: round ${round + 1}, ${label}`);
       // Through the environment, because an incident starts its members from another process.
       process.env['BENCH_QUORATE'] = quorate;
       for (const { row = workload.name, name, unit, value } of await runOnce(workload, contender))
         series.push({
-          row: release === undefined ? row : `${row}, on ${release}`,
+          row,
           name,
           unit,
           quorate: [],
@@ -218,7 +204,7 @@ async function runSection(section: Section): Promise<void> {
     return;
   }
   const opponent = opponentOf(section);
-  const sides = [...(opponent ? [own, opponent] : [own]), ...releasesOf(section)].filter(({ contender }) =>
+  const sides = (opponent ? [own, opponent] : [own]).filter(({ contender }) =>
     contender.startsWith(values.only ?? ''),
   );
   const maySave =

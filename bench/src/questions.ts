@@ -171,8 +171,7 @@ values of 100 B to 100 KiB, and may have busy keys, leases, deleted prefixes, bu
 The longest commit is the upper bound of its histogram bucket. "Growing" can start a defragmentation, whose CPU time is included.
 A run fails unless all systems end with the same hash, and every page of Quorate's file is either used or free.
 At 1000 MB, only "growing" was run, and for one round (\`BENCH_HISTORIES=growing BENCH_MEGABYTES=1000\`, \`--rounds 1\`). It reached 3285 MiB, and then took 109 % of a core at 50 writes/s,
-against Go etcd's 2554 MiB and 14 %. Release 0.8 reached 3425 MiB and took 113 %. Release 0.9 took 109 %, and reached 3135 MiB because it
-defragmented before the end; another run of it reached 3285 MiB.`,
+against Go etcd's 2554 MiB and 14 %.`,
     layout: 'workloads',
     ratios: 'none',
     figures: [['histories', /./]],

@@ -1,6 +1,5 @@
 // The groups of workloads that are measured and stored together.
 
-import type { Release } from '../../test/dist/harness/tools.js';
 import { PLOTTED_INCIDENT } from './incidents.ts';
 import type { Contender } from './programs.ts';
 import type { AnyWorkload } from './workload.ts';
@@ -37,8 +36,6 @@ export interface Section {
   readonly id: string;
   /** What Quorate is compared with. */
   readonly baseline?: Contender;
-  /** Earlier releases that run beside it, each in rows of its own. */
-  readonly releases?: readonly Release[];
   /** A program on the PATH without which the section is skipped. */
   readonly needs?: string;
   /** The section is skipped unless the benchmark itself runs on this version of Node.js. */
@@ -69,7 +66,7 @@ export const sections: readonly Section[] = [
   { id: 'witness', baseline, needs: 'go', onDemand: true, workloads: [witness] },
   { id: 'crowd', baseline, needs: 'go', onDemand: true, workloads: [crowd] },
   { id: 'large-store', baseline, workloads: largeStores },
-  { id: 'histories', baseline, releases: ['0.8', '0.9'], onDemand: true, workloads: histories },
+  { id: 'histories', baseline, onDemand: true, workloads: histories },
   { id: 'scale', baseline, onDemand: true, workloads: [scale] },
   { id: 'leases', baseline, onDemand: true, workloads: [leases] },
   { id: 'huge-store', onDemand: true, needs: 'go', workloads: hugeStores },

@@ -51,7 +51,7 @@ if (
   files.some((file) => file.endsWith('.long.test.js'))
 ) {
   const { LAST_RELEASE, missing, released } = await import('../../test/dist/harness/tools.js');
-  if (missing(released(LAST_RELEASE, '.built'))) {
+  if (missing(released('.built'))) {
     console.error(
       `compared nothing, because Quorate ${LAST_RELEASE} is not built; run .ci/run previous_release`,
     );

@@ -32,7 +32,10 @@ export async function metric(member: TestMember, name: string): Promise<number> 
 }
 
 /** Waits until the archive can restore the member's current revision. */
-export async function archived(url: string, member: TestMember): Promise<void> {
+export async function archived(
+  url: string,
+  member: { status(): Promise<{ revision: number; raftIndex: number }> },
+): Promise<void> {
   const { revision, raftIndex } = await member.status();
   await eventually('the archive to catch up', 90_000, async () => {
     const { spans } = await ArchiveReader.open(openObjectStore(url));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { type EtcdClient, OutcomeUnknownError, ValidationError } from '@quorate/client';
-import { releasesSince } from '../harness/tools.ts';
+import { LAST_RELEASE } from '../harness/tools.ts';
 import {
   connectReleased,
   losingResponses,
@@ -98,22 +98,20 @@ onEveryServer(QUICK_MEMBER, ({ connect }) => {
     assert.equal(await etcd.get('sibling'), '1');
   });
 
-  for (const release of releasesSince('0.4')) {
-    it(`shares a key with ${release} clients`, withRelease(release), async (t) => {
-      const etcd = connect(t);
-      const older = await connectReleased(t, release, etcd);
-      for (const [former, successor] of [
-        [older, etcd],
-        [etcd, older],
-      ] as const) {
-        const replaced = await rewritten(former, 'shared');
-        const lease = await rewritten(successor, 'shared');
-        await former.lease.revoke(replaced);
-        assert.equal(await leaseOf(former, 'shared'), lease);
-        assert.equal((await etcd.lease.timeToLive(lease)).grantedTTL, expiry.ttlSeconds);
-      }
-    });
-  }
+  it(`shares a key with ${LAST_RELEASE} clients`, withRelease, async (t) => {
+    const etcd = connect(t);
+    const older = await connectReleased(t, etcd);
+    for (const [former, successor] of [
+      [older, etcd],
+      [etcd, older],
+    ] as const) {
+      const replaced = await rewritten(former, 'shared');
+      const lease = await rewritten(successor, 'shared');
+      await former.lease.revoke(replaced);
+      assert.equal(await leaseOf(former, 'shared'), lease);
+      assert.equal((await etcd.lease.timeToLive(lease)).grantedTTL, expiry.ttlSeconds);
+    }
+  });
 
   it('leaves a replaced lease usable', async (t) => {
     const [etcd, other] = [connect(t), connect(t)];

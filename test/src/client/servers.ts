@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { type ClientOptions, EtcdClient, GrpcCode, GrpcError } from '@quorate/client';
 import { connectGrpc, type GrpcChannel } from '@quorate/wire';
 import { eventually, TestCluster } from '../harness/cluster.ts';
-import { GO_ETCD, missing, NEWER_GO_ETCD, needs, type Release, released } from '../harness/tools.ts';
+import { GO_ETCD, missing, NEWER_GO_ETCD, needs, released } from '../harness/tools.ts';
 
 const SERVERS = [
   { name: 'Quorate', kind: 'ours', skip: false },
@@ -94,15 +94,11 @@ export const losingResponses: ClientOptions['dial'] = (target, options) => {
 const answered = new WeakSet<object>();
 
 /** Test options for the tests that use `connectReleased`. */
-export const withRelease = (release: Release) => needs(released(release, 'dist/client.js'));
+export const withRelease = needs(released('dist/client.js'));
 
-/** A client of an earlier release that is closed with the test. */
-export async function connectReleased(
-  t: TestContext,
-  release: Release,
-  { endpoints }: EtcdClient,
-): Promise<EtcdClient> {
-  const build = (await import(pathToFileURL(released(release, 'dist/client.js')).href)) as {
+/** A client of the last release that is closed with the test. */
+export async function connectReleased(t: TestContext, { endpoints }: EtcdClient): Promise<EtcdClient> {
+  const build = (await import(pathToFileURL(released('dist/client.js')).href)) as {
     readonly EtcdClient: typeof EtcdClient;
   };
   const client = new build.EtcdClient({ endpoints });

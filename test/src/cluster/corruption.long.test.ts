@@ -195,8 +195,8 @@ test('a follower whose log is damaged says so, and how it is replaced', async (t
   await cluster.equalHashes();
 });
 
-test('members of 0.10 and of this build resync from each other', needs(released('0.10')), async (t) => {
-  const builds = [released('0.10', 'bin/etcd'), command('etcd')] as const;
+test('members of the last release and of this build resync from each other', needs(released()), async (t) => {
+  const builds = [released('bin/etcd'), command('etcd')] as const;
   for (const [sources, own] of [builds, builds.toReversed()]) {
     const cluster = await TestCluster.start({
       kinds: ['ours', 'ours', 'ours'],

@@ -1,6 +1,6 @@
-// Drawn outages on real processes. If this build fails or needs help, the same script runs on the last releases and on Go etcd.
+// Drawn outages on real processes. If this build fails or needs help, the same script runs on the last release and on Go etcd.
 // A pair with a witness is compared with one without instead.
-// TEST_ROUNDS and TEST_SEED choose the seeds. TEST_OUTAGE replaces them, and TEST_RELEASE puts a release in this build's place.
+// TEST_ROUNDS and TEST_SEED choose the seeds. TEST_OUTAGE replaces them, and TEST_RELEASE puts the last release in this build's place.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -18,20 +18,18 @@ import {
 import { isolated, noIsolation } from '../harness/isolation.ts';
 import { launch } from '../harness/launch.ts';
 import { roundsOr, seedOr } from '../harness/settings.ts';
-import { GO_ETCD, missing, released } from '../harness/tools.ts';
+import { GO_ETCD, LAST_RELEASE, missing, released } from '../harness/tools.ts';
 import type { Build } from './outages/site.ts';
 
 const MAIN = fileURLToPath(new URL('outages/main.js', import.meta.url));
-const RELEASES = ['0.8', '0.9'] as const;
-/** Release 0.9 fails each of these: an expired lease, two lost disks, and mounts that only a restart renews. */
+/** An expired lease, two lost disks, and mounts that only a restart renews. */
 const USUAL_SEEDS = [64, 121, 208];
 /** Every such seed also draws an outage of a pair with a witness. */
 const PAIR_EVERY = 5;
 
 const subject = (process.env['TEST_RELEASE'] || 'this build') as Build;
-const others = [...RELEASES, 'Go etcd' as const].filter((build) => build !== subject);
-const skip =
-  noIsolation || missing('nsenter', 'openssl', GO_ETCD, ...RELEASES.map((one) => released(one, 'bin/etcd')));
+const others = ([LAST_RELEASE, 'Go etcd'] as const).filter((build) => build !== subject);
+const skip = noIsolation || missing('nsenter', 'openssl', GO_ETCD, released('bin/etcd'));
 
 function chooseScripts(): [name: string, script: string][] {
   const given = process.env['TEST_OUTAGE'];
@@ -41,8 +39,7 @@ function chooseScripts(): [name: string, script: string][] {
     (draw: (seed: number) => string) =>
     (seed: number): [string, string] => [`seed ${seed}: ${draw(seed)}`, draw(seed)];
   if (drawn.length === 0) return USUAL_SEEDS.map(named(drawOutage));
-  // No release has a witness.
-  const pairs = drawn.filter((seed) => subject === 'this build' && seed % PAIR_EVERY === 0);
+  const pairs = drawn.filter((seed) => subject !== 'Go etcd' && seed % PAIR_EVERY === 0);
   return [...drawn.map(named(drawOutage)), ...pairs.map(named(drawPairOutage))];
 }
 

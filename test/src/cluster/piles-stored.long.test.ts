@@ -4,7 +4,6 @@ import { test } from 'node:test';
 import { eventually } from '@quorate/base/testing';
 import { EtcdClient } from '@quorate/client';
 import { services } from '@quorate/proto';
-import { needs, released } from '../harness/tools.ts';
 import { assertReported, call, grow, type Pile, piles, start, TIMEOUT_MS } from './piles.ts';
 
 const { Auth, KV, Lease } = services;
@@ -87,11 +86,12 @@ test('leases are refused at a quarter of the memory, while renewals and revocati
   await etcd.put('a', '1', { ttlSeconds: 60 });
 });
 
-test('a directory on which 0.6 ran out of heap starts', needs(released('0.6', 'bin/etcd')), async (t) => {
-  const { member, restart } = await start(t, { etcd: released('0.6', 'bin/etcd') });
-  const { count } = await grow(member, piles.leases, 1e6, 32);
-  await member.child.prints('heap out of memory');
+test('a directory with more leases than 0.6 could hold starts', async (t) => {
+  const { member, restart } = await start(t);
+  // 0.6 runs out of heap at about 103,000 leases with a key each.
+  const { refusal, count } = await grow(member, piles.leases, 110_000, 32);
+  assert.equal(refusal, undefined);
   const channel = await restart();
-  assert.ok((await call(channel, Lease.LeaseLeases, {})).leases.length > 0.95 * count);
+  assert.equal((await call(channel, Lease.LeaseLeases, {})).leases.length, count + 1);
   await piles.leases(channel)(0);
 });

@@ -159,18 +159,18 @@ export async function grow(member: TestMember, pile: Pile, limit: number, perCon
 }
 
 /** Starts a member with a small heap, lease 1 and the user `root`. */
-export async function start(t: TestContext, { etcd = command('etcd'), nodeFlags = [] as string[] } = {}) {
+export async function start(t: TestContext, { nodeFlags = [] as string[] } = {}) {
   const directory = temporaryDirectory();
   const member = await TestMember.create('m', 'ours', directory.path);
   t.after(() => member.end('SIGKILL').then(directory.dispose));
-  const restart = async (program = command('etcd')) => {
+  const restart = async () => {
     await member.end('SIGKILL');
-    member.program = [process.execPath, '--max-old-space-size=48', ...nodeFlags, program];
+    member.program = [process.execPath, '--max-old-space-size=48', ...nodeFlags, command('etcd')];
     member.start([...initialCluster([member]), '--bcrypt-cost=4', '--enable-v2']);
     await member.healthy(TIMEOUT_MS);
     return connect(member);
   };
-  const channel = await restart(etcd);
+  const channel = await restart();
   await call(channel, Lease.LeaseGrant, { ID: 1n, TTL: 3600 });
   await call(channel, Auth.UserAdd, { name: 'root', password: 'secret' });
   await call(channel, Auth.UserGrantRole, { user: 'root', role: 'root' });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { runCommand } from '../conformance/run-command.ts';
 import { temporaryDirectory } from '../harness/process.ts';
-import { LAST_RELEASE, projectRoot, released } from '../harness/tools.ts';
+import { projectRoot, released } from '../harness/tools.ts';
 
 /** @returns its directory, which is removed after the test */
 export function createApplication(t: TestContext, build: string): string {
@@ -14,7 +14,7 @@ export function createApplication(t: TestContext, build: string): string {
   mkdirSync(modules);
   symlinkSync(build, join(modules, 'quorate'));
   symlinkSync(join(projectRoot, 'node_modules', '@types'), join(modules, '@types'));
-  symlinkSync(released(LAST_RELEASE, 'node_modules', 'zod'), join(modules, 'zod'));
+  symlinkSync(released('node_modules', 'zod'), join(modules, 'zod'));
   writeFileSync(join(path, 'package.json'), '{ "type": "module" }');
   return path;
 }

@@ -1,6 +1,6 @@
-// Follows the last release's tutorial and client guides, as that release shipped them, with this build installed.
+// Follows the last release's tutorial, client guides and examples, as that release shipped them, with this build installed.
 import assert from 'node:assert/strict';
-import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { runCommand } from '../conformance/run-command.ts';
@@ -11,7 +11,7 @@ import { LAST_RELEASE, missing, projectRoot, released } from '../harness/tools.t
 import { compile, createApplication } from './application.ts';
 import { withoutSlownessWarnings } from './slowness-warnings.ts';
 
-const baseline = released(LAST_RELEASE);
+const baseline = released();
 const skip = noIsolation || missing(baseline, 'curl', 'dnsmasq');
 
 test(`the commands of ${LAST_RELEASE}'s tutorial print what it shows`, { skip }, async (t) => {
@@ -51,6 +51,8 @@ const START_MEMBER = `etcdutl certs --dir . --member m=${JOB_HOSTS} --client app
 interface Block {
   readonly file: string;
   readonly code: string;
+  /** Replaces the command that runs it. */
+  readonly command?: string | undefined;
 }
 
 function programsOfGuides(): Block[] {
@@ -68,8 +70,12 @@ function programsOfGuides(): Block[] {
   return programs;
 }
 
+const untilPrinted = (word: string, log: string): string =>
+  `until grep -qs ^${word} ${log}; do kill -0 $! || break; sleep 0.1; done`;
+
 /** A program that runs until a signal gets it once it has done its work. */
-function commandFor({ file, code }: Block): string {
+function commandFor({ file, code, command }: Block): string {
+  if (command !== undefined) return command;
   const node = `node ${file.replace(/\.ts$/, '.js')}`;
   if (code.includes("once('SIGINT'")) {
     // Its member serves a moment before the program has installed its handler.
@@ -78,8 +84,7 @@ function commandFor({ file, code }: Block): string {
     return node.replace(' ', ` --import ${quote(hook)} `);
   }
   if (!code.includes("once('SIGTERM'")) return node;
-  const untilTick = 'until grep -qs ^wrote job.log; do kill -0 $! || break; sleep 0.1; done';
-  return `(${node} >job.log & ${untilTick}; kill $!; wait $! && head -1 job.log)`;
+  return `(${node} >job.log & ${untilPrinted('wrote', 'job.log')}; kill $!; wait $! && head -1 job.log)`;
 }
 
 /** @returns what each program prints */
@@ -119,5 +124,29 @@ test(`the programs of ${LAST_RELEASE}'s client guides print what they print on t
   const programs = programsOfGuides();
   const expected = await follow(t, baseline, programs);
   t.diagnostic(`${programs.length} programs`);
+  assert.deepEqual(await follow(t, projectRoot, programs), expected);
+});
+
+/** What these print depends on timing, as does a warning during an election, so each has a command that prints only its outcome. */
+const TIMED_EXAMPLES: Record<string, string> = {
+  // It exits once all nine squares are stored, which can be before the last one is printed.
+  'embedded-cluster.ts':
+    "(node embedded-cluster.js >cluster.log 2>&1 || ! cat cluster.log) && grep -oE 'leads|squared' cluster.log | sort -u",
+  'embedded-test.ts':
+    "env -u NODE_TEST_CONTEXT node --test-reporter=tap embedded-test.js >test.log && grep -E '^# (pass|fail)' test.log",
+  'leader-election.ts': "node leader-election.js >leaders.log && grep -o '^. leads' leaders.log | sort",
+  'live-config.ts': 'node live-config.js >config.log && tail -1 config.log',
+  'service-discovery.ts': 'node service-discovery.js >alive.log && tail -1 alive.log',
+  'service.ts': `(node service.js >service.log 2>&1 & ${untilPrinted('ended', 'service.log')}; kill $!; wait $! && grep -x 'a is ready' service.log || ! cat service.log)`,
+};
+
+test(`the examples of ${LAST_RELEASE} print what they print on that release`, { skip }, async (t) => {
+  const folder = join(baseline, 'examples');
+  const programs = readdirSync(folder).map((file) => ({
+    file,
+    code: readFileSync(join(folder, file), 'utf8'),
+    command: TIMED_EXAMPLES[file],
+  }));
+  const expected = await follow(t, baseline, programs);
   assert.deepEqual(await follow(t, projectRoot, programs), expected);
 });

@@ -1,14 +1,13 @@
-// The programs of the client's progress model, run by earlier clients too. This build must finish no less work than they do.
+// The programs of the client's progress model, run by the last release's client too. This build must finish no less work.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { isSelected, roundsOr, seedOr } from '../harness/settings.ts';
-import { needs, projectRoot, released, releasesSince } from '../harness/tools.ts';
+import { LAST_RELEASE, needs, projectRoot, released } from '../harness/tools.ts';
 
 const CLIENT = 'packages/client/dist/';
 const SEEDS = Array.from({ length: roundsOr(3) }, (_, at) => seedOr(1) + at);
-const RELEASES = releasesSince('0.8');
 
 // The model is not among the client's exports.
 const load = (name: string) =>
@@ -29,18 +28,12 @@ async function run(root: string, name: string): Promise<{ work: number; violatio
 }
 
 for (const name of Object.keys(APPLICATIONS).filter(isSelected)) {
-  test(
-    `${name} finishes no less work than in earlier releases`,
-    needs(...RELEASES.map((version) => released(version, CLIENT))),
-    async (t) => {
-      const { work, violations } = await run(projectRoot, name);
-      assert.equal(violations[0], undefined);
-      for (const version of RELEASES) {
-        const earlier = await run(released(version), name);
-        const figures = `${work} now, and ${earlier.work} in ${version}, which violates the model in ${earlier.violations.length} of ${SEEDS.length} programs`;
-        t.diagnostic(figures);
-        assert.ok(work >= earlier.work, figures);
-      }
-    },
-  );
+  test(`${name} finishes no less work than in ${LAST_RELEASE}`, needs(released(CLIENT)), async (t) => {
+    const { work, violations } = await run(projectRoot, name);
+    assert.equal(violations[0], undefined);
+    const earlier = await run(released(), name);
+    const figures = `${work} now, and ${earlier.work} in ${LAST_RELEASE}, which violates the model in ${earlier.violations.length} of ${SEEDS.length} programs`;
+    t.diagnostic(figures);
+    assert.ok(work >= earlier.work, figures);
+  });
 }

@@ -56,12 +56,10 @@ export class Hosts {
     this.#members = members;
   }
 
-  /** @param release the checkout of an earlier release, which the hosts then see as /run/release */
-  async create(release?: string): Promise<void> {
+  async create(): Promise<void> {
     const script = join(projectRoot, 'test/src/docs/hosts/network.sh');
     const steps = [
       `. ${[script, projectRoot, process.execPath, QUORATE_VERSION].map(quote).join(' ')}`,
-      ...(release === undefined ? [] : [`mkdir /run/release && mount --bind ${quote(release)} /run/release`]),
       ...[1, 2, 3, 4].map((n) => `add_host m${n} 10.0.0.${n}`),
       'add_host admin 10.0.0.100',
       "on admin 'cp /run/download/* .'",

@@ -6,7 +6,6 @@ import { test } from 'node:test';
 import { runCommand } from '../conformance/run-command.ts';
 import { isolated, noIsolation } from '../harness/isolation.ts';
 import { projectRoot, temporaryDirectory } from '../harness/process.ts';
-import { needs, released } from '../harness/tools.ts';
 import { consoleExamples, type Example, sectionOf } from './console-blocks.ts';
 import { Hosts, skip, textOf } from './hosts.ts';
 import { quote, Shell } from './shell.ts';
@@ -44,8 +43,7 @@ function setupWithoutM3(...steps: number[]): Example[] {
 test('the commands of docs/TWO-MEMBERS.md print what it shows', { skip }, async (t) => {
   const hosts = new Hosts(PAIR);
   t.after(() => hosts.end());
-  const rollBack = needs(released('0.9', 'bin/etcd'));
-  await hosts.create(rollBack.skip === false ? released('0.9') : undefined);
+  await hosts.create();
   let typed = 0;
   const follow = async (heading: string): Promise<void> => {
     for (const example of consoleExamples(sectionOf(guide, heading))) {
@@ -80,20 +78,6 @@ test('the commands of docs/TWO-MEMBERS.md print what it shows', { skip }, async 
   await follow('Replace a member');
   await follow('Remove the witness');
   assert.equal(typed, consoleExamples(guide).length);
-
-  await t.test('and the pair goes back to 0.9', rollBack, async () => {
-    const install = 'ln -sf /run/release/bin/etcd /opt/quorate/etcd';
-    await hosts.run(PAIR, `systemctl stop quorate && ${install} && systemctl start quorate`);
-    await hosts.run(
-      PAIR,
-      'curl -sf http://127.0.0.1:2381/metrics >metrics && ! grep quorate_witness metrics',
-    );
-    await hosts.type({
-      host: 'admin',
-      command: 'etcdctl get /app/color --print-value-only',
-      output: 'green',
-    });
-  });
 });
 
 for (const thread of [false, true]) {

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { runCommand } from '../conformance/run-command.ts';
 import { command, READY_MESSAGE, startMember, temporaryDirectory } from '../harness/process.ts';
-import { needs, released } from '../harness/tools.ts';
 
 async function start(t: TestContext, ...args: string[]) {
   const { path, dispose } = temporaryDirectory();
@@ -108,19 +107,16 @@ test('a UTF-16 password does not end at a character that contains the byte of a 
   for (const user of ['root', 'other']) await succeed(`--user ${user}:${password} user get ${user}`);
 });
 
-test(
-  'a password that 0.5 stored with its byte order mark logs in with the same file',
-  needs(released('0.5', 'bin/etcd')),
-  async (t) => {
-    const { path, member, succeed } = await start(t);
-    writeFileSync(join(path, 'password'), '\ufeffsecret');
-    for (const etcd of [released('0.5', 'bin/etcd'), command('etcd')]) {
-      await member.end('SIGTERM');
-      member.program = [etcd];
-      member.start([`--data-dir=${path}/old`, '--bcrypt-cost=4', `--root-password-file=${path}/password`]);
-      await member.child.prints(READY_MESSAGE);
-    }
-    await succeed('--user root user list', '\ufeffsecret');
-    await succeed('--user root:\ufeffsecret user list');
-  },
-);
+// Releases up to 0.5 stored the mark as a part of the password.
+test('a password that was stored with its byte order mark logs in with the same file', async (t) => {
+  const { path, member, succeed } = await start(t);
+  await member.call('auth/user/add', { name: 'root', password: '\ufeffsecret' });
+  await succeed('user grant-role root root');
+  await succeed('auth enable');
+  writeFileSync(join(path, 'password'), '\ufeffsecret');
+  await member.end('SIGTERM');
+  member.start(['--bcrypt-cost=4', `--root-password-file=${path}/password`]);
+  await member.child.prints(READY_MESSAGE);
+  await succeed('--user root user list', '\ufeffsecret');
+  await succeed('--user root:\ufeffsecret user list');
+});

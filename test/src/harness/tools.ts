@@ -26,15 +26,11 @@ export const NEWER_GO_ETCDCTL = tool('etcdctl');
 export const GO_RELEASES = ['3.5.5', '3.5.37', '3.6.0', '3.6.18'];
 export const goRelease = (version: string): string => tool('go-releases', version, 'etcd');
 
-/** Oldest first. The step `previous_release` names their commits. */
-export const RELEASES = ['0.1', '0.2', '0.3', '0.4', '0.5', '0.6', '0.7', '0.8', '0.9', '0.10'] as const;
-export type Release = (typeof RELEASES)[number];
-export const LAST_RELEASE = RELEASES.at(-1) as Release;
+/** The step `previous_release` builds it. What earlier releases stored is in test/testdata/releases. */
+export const LAST_RELEASE = '0.10';
 
-export const releasesSince = (first: Release): Release[] => RELEASES.slice(RELEASES.indexOf(first));
-
-/** A path in the built checkout of a release, such as `released('0.5', 'bin/etcd')`. */
-export const released = (version: Release, ...path: string[]): string => tool(`quorate-${version}`, ...path);
+/** A path in the built checkout of the last release, such as `released('bin/etcd')`. */
+export const released = (...path: string[]): string => tool(`quorate-${LAST_RELEASE}`, ...path);
 
 /** The path of an installed program or file. A bare name is looked up on the PATH. */
 export function find(program: string): string | undefined {

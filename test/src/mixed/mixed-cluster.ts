@@ -18,8 +18,6 @@ export class MixedCluster extends TestCluster {
   readonly minor: number;
   /** The root user's, while auth is enabled. */
   token: string | undefined;
-  /** Another release of Quorate, for the members that are made next. */
-  quorate: string | undefined;
   readonly #go: string;
   readonly #channels = new Map<TestMember, GrpcChannel>();
 
@@ -36,7 +34,6 @@ export class MixedCluster extends TestCluster {
   override async make(kind: TestMember['kind']): Promise<TestMember> {
     const member = await super.make(kind === 'ours' ? kind : 'newer-go');
     if (kind !== 'ours') member.program = [this.#go];
-    else if (this.quorate !== undefined) member.program = [process.execPath, this.quorate];
     return member;
   }
 

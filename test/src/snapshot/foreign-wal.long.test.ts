@@ -8,8 +8,7 @@ import { archived, run, scratch } from '../archive/tools.ts';
 import { runCommand } from '../conformance/run-command.ts';
 import { TestCluster, type TestMember } from '../harness/cluster.ts';
 import { initialCluster } from '../harness/member.ts';
-import { isExhaustive } from '../harness/settings.ts';
-import { command, GO_ETCD, GO_ETCDCTL, missing, RELEASES, released } from '../harness/tools.ts';
+import { command, GO_ETCD, GO_ETCDCTL, LAST_RELEASE, missing, released } from '../harness/tools.ts';
 
 const walOf = ({ dataDir }: TestMember): string => `${dataDir}.wal`;
 const defaultWalOf = ({ dataDir }: TestMember): string => join(dataDir, 'member/wal');
@@ -140,10 +139,7 @@ test('so is a restore from the archive, and etcdutl does not combine the two eit
 
 const otherTools = [
   ['Go etcd 3.4', GO_ETCDCTL],
-  ...RELEASES.filter((version) => isExhaustive || version === '0.2').map((version) => [
-    `Quorate ${version}`,
-    released(version, 'bin', 'etcdutl'),
-  ]),
+  [`Quorate ${LAST_RELEASE}`, released('bin/etcdutl')],
 ] as [string, string][];
 for (const [name, path] of otherTools) {
   test(`so is a restore by ${name}`, { skip: missing(path) }, async (t) => {

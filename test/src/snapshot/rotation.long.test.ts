@@ -7,7 +7,7 @@ import { scratch } from '../archive/tools.ts';
 import { TestCluster } from '../harness/cluster.ts';
 import { needs, released } from '../harness/tools.ts';
 
-const RELEASED = released('0.10', 'bin', 'etcd');
+const RELEASED = released('bin', 'etcd');
 
 test(
   "an upgraded member rotates 0.10's backups, and its empty successor keeps them",

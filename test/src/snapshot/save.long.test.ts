@@ -12,7 +12,7 @@ import { startGrpcProxy } from '../proxy/fixtures.ts';
 const FAILED = 5;
 const RESCUE = '--consistency=s';
 const STALE = /may lack acknowledged writes.*quorum.*--consistency s/;
-const RELEASED = released('0.10', 'bin', 'etcd');
+const RELEASED = released('bin', 'etcd');
 
 type Row = [name: string, cluster: ClusterOptions, test: TestOptions];
 

@@ -9,7 +9,7 @@ import { Child } from '../harness/child.ts';
 import { initialCluster, programOf, TestMember } from '../harness/member.ts';
 import { temporaryDirectory } from '../harness/process.ts';
 import { isExhaustive, isSelected } from '../harness/settings.ts';
-import { command, GO_ETCDCTL, missing, released } from '../harness/tools.ts';
+import { command, GO_ETCDCTL, missing } from '../harness/tools.ts';
 
 /** The scripts run in a directory in which `volume` is mounted at `host/mount`, and `wal-volume` at `wal`. */
 interface Event {
@@ -84,10 +84,6 @@ const EVENTS: Record<string, Event> = {
     flags: ['--self-heal'],
   },
   'the .snap file of a restore is deleted': restoreWithoutSnapFile(`"$NODE" "${command('etcdutl')}"`),
-  'the .snap file of a restore by 0.6 is deleted': {
-    ...restoreWithoutSnapFile(`"$NODE" "${released('0.6', 'bin/etcdutl')}"`),
-    skip: missing(released('0.6')),
-  },
   'the .snap file of a restore by Go etcd is deleted': {
     ...restoreWithoutSnapFile(GO_ETCDCTL),
     skip: missing(GO_ETCDCTL),

@@ -1,11 +1,11 @@
-// A false report of damage would stop a healthy member, so the scan must accept whatever a crash of any release leaves.
+// A false report of damage would stop a healthy member, so the scan must accept whatever a crash leaves.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { scanStoreFile } from '@quorate/storage';
 import { sleep, TestCluster, type TestMember } from '../harness/cluster.ts';
-import { isExhaustive, roundsOr } from '../harness/settings.ts';
-import { command, LAST_RELEASE, needs, RELEASES, released } from '../harness/tools.ts';
+import { roundsOr } from '../harness/settings.ts';
+import { command, LAST_RELEASE, needs, released } from '../harness/tools.ts';
 
 /** Writes, compacts without waiting for the end, and defragments, until the member is gone. */
 async function work(member: TestMember, onCompaction: () => void): Promise<void> {
@@ -27,7 +27,7 @@ async function work(member: TestMember, onCompaction: () => void): Promise<void>
 
 const programs = [
   ['this build', command('etcd')],
-  ...(isExhaustive ? RELEASES : [LAST_RELEASE]).map((release) => [release, released(release, 'bin/etcd')]),
+  [LAST_RELEASE, released('bin/etcd')],
 ] as [string, string][];
 
 for (const [name, program] of programs) {

@@ -8,8 +8,7 @@ import { pageBytes } from '../../../packages/storage/dist/testing/page-size.js';
 import { archived, identityOf, run, scratch } from '../archive/tools.ts';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { command, freePort } from '../harness/process.ts';
-import { isExhaustive } from '../harness/settings.ts';
-import { LAST_RELEASE, needs, RELEASES, released } from '../harness/tools.ts';
+import { needs } from '../harness/tools.ts';
 
 const storeOf = ({ dataDir }: TestMember): string => join(dataDir, 'member/snap/db.lmdb/data.mdb');
 const zeroMetaPage = (member: TestMember): void =>
@@ -288,24 +287,3 @@ test('a member add that was refused does not prevent a repair', async (t) => {
   await start();
   assert.equal(await member.get('planet'), 'mars');
 });
-
-for (const release of isExhaustive ? RELEASES : [RELEASES[0], LAST_RELEASE]) {
-  test(
-    `a damaged store of Quorate ${release} is repaired`,
-    needs(released(release, 'bin/etcd')),
-    async (t) => {
-      const { member, start } = await single(t, ['--snapshot-count=5']);
-      const { program } = member;
-      member.program = [process.execPath, released(release, 'bin/etcd')];
-      await start();
-      for (let at = 0; at < 20; at++) await member.put(`key-${at}`, 'value');
-      const hash = await member.hashKv(21);
-      await member.end('SIGTERM');
-      zeroMetaPage(member);
-      assert.match(await recover(member), /is complete/);
-      member.program = program;
-      await start();
-      assert.equal(await member.hashKv(21), hash);
-    },
-  );
-}

@@ -7,11 +7,11 @@ import { Draw } from '@quorate/simulator';
 import { verifyChain } from '../../../packages/tls/dist/verify-chain.js';
 import { runCommand } from '../conformance/run-command.ts';
 import { roundsOr, seedOr } from '../harness/settings.ts';
-import { LAST_RELEASE, needs, released, tool } from '../harness/tools.ts';
+import { needs, released, tool } from '../harness/tools.ts';
 import { type DrawnChain, drawChain } from './drawn-chains.ts';
 
 const GO_VERIFIER = tool('verifychains');
-const LAST_VERIFIER = released(LAST_RELEASE, 'packages/tls/dist/verify-chain.js');
+const LAST_VERIFIER = released('packages/tls/dist/verify-chain.js');
 /** Oddities that crypto/x509 may let pass, but not OpenSSL or Go's TLS. */
 const LENIENCE_OF_GO =
   /purposes \[\]|key usage "none"|version 1|directory:|ffff7f000001|key "(ed448|rsa768)"/;

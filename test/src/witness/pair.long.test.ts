@@ -10,14 +10,13 @@ import { archived, identityOf, scratch } from '../archive/tools.ts';
 import { runCommand } from '../conformance/run-command.ts';
 import { eventually, type MemberKind, TestCluster, type TestMember, Writer } from '../harness/cluster.ts';
 import { MockS3 } from '../harness/mock-s3.ts';
-import { NEWER_GO_ETCD, needs, released } from '../harness/tools.ts';
+import { LAST_RELEASE, NEWER_GO_ETCD, needs, released } from '../harness/tools.ts';
 import { recordIn, untilProtected, witnessReportOf } from '../harness/witness.ts';
 
 const WAIT_MS = 60_000;
 /** Longer than a member waits before it takes the record. */
 const TAKEOVER_MS = 3000;
-/** The last release that does not know the witness. */
-const OLD_ETCD = released('0.9', 'bin/etcd');
+const OLD_ETCD = released('bin/etcd');
 const OLD_PROGRAM: TestMember['program'] = [process.execPath, OLD_ETCD];
 
 // The mock accepts these too.
@@ -117,66 +116,69 @@ async function assertPlainRaft([first, second]: Pair): Promise<void> {
 
 // These tests mostly wait for timers.
 describe('a pair', { concurrency: 3 }, () => {
-  test('goes back to 0.9 after a time alone, and 0.9 restores its archive', needs(OLD_ETCD), async (t) => {
-    const archive = directoryUrl(t);
-    const plain = { flags: [`--archive-url=${archive}`] };
-    const witnessed = { flags: [...plain.flags, `--witness-url=${directoryUrl(t)}`] };
-    const { cluster, pair } = await startPair(t, plain);
-    const [holder, other] = pair;
-    // The registration follows the archive's base, so that the restore replays it.
-    await archived(archive, holder);
-    for (const member of pair) {
-      await member.end('SIGTERM');
-      start(cluster, member, witnessed);
-      await serving(pair);
-    }
-    await untilProtected(pair);
-    for (const member of pair)
-      assert.deepEqual(await tracesOf(member), { file: true, entry: true, report: true });
-
-    const writer = startWriter(t, pair);
-    await other.end('SIGKILL');
-    await moreWrites(writer);
-    // The record still names the holder when the flag is removed.
-    await holder.end('SIGTERM');
-    for (const member of pair) start(cluster, member, plain);
-    await serving(pair);
-    await writer.stop();
-    await archived(archive, holder);
-
-    const restored = new TestCluster([]);
-    t.after(() => restored.dispose());
-    const copy = await restored.make('ours');
-    const restore = [released('0.9', 'bin/etcdutl'), 'archive', 'restore', archive, ...identityOf(copy)];
-    const { code, stderr } = await runCommand(process.execPath, restore);
-    assert.equal(code, 0, stderr);
-    start(restored, copy, { program: OLD_PROGRAM });
-
-    for (const member of pair) {
-      await member.end('SIGTERM');
-      start(cluster, member, { ...plain, program: OLD_PROGRAM });
-      await serving(pair);
-    }
-    await serving([copy]);
-    await assertStored(writer, [...pair, copy]);
-    await cluster.equalHashes();
-  });
-
-  test('goes back to 0.9 one member at a time, under load', needs(OLD_ETCD), async (t) => {
-    const { cluster, pair } = await startPair(t, witnessAt(directoryUrl(t)));
-    await untilProtected(pair);
-    const writer = startWriter(t, pair);
-    for (const program of [undefined, OLD_PROGRAM]) {
+  test(
+    `gives up its witness after a time alone, and ${LAST_RELEASE} runs it and restores its archive`,
+    needs(OLD_ETCD),
+    async (t) => {
+      const archive = directoryUrl(t);
+      const plain = { flags: [`--archive-url=${archive}`] };
+      const witnessed = { flags: [...plain.flags, `--witness-url=${directoryUrl(t)}`] };
+      const { cluster, pair } = await startPair(t, plain);
+      const [holder, other] = pair;
+      // The registration follows the archive's base, so that the restore replays it.
+      await archived(archive, holder);
       for (const member of pair) {
         await member.end('SIGTERM');
-        start(cluster, member, { program });
+        start(cluster, member, witnessed);
         await serving(pair);
-        await moreWrites(writer);
       }
-    }
-    await assertStored(writer, pair);
-    await cluster.equalHashes();
-  });
+      await untilProtected(pair);
+      for (const member of pair)
+        assert.deepEqual(await tracesOf(member), { file: true, entry: true, report: true });
+
+      const writer = startWriter(t, pair);
+      await other.end('SIGKILL');
+      await moreWrites(writer);
+      // The record still names the holder when the flag is removed.
+      await holder.end('SIGTERM');
+      for (const member of pair) start(cluster, member, plain);
+      await serving(pair);
+      await writer.stop();
+      await archived(archive, holder);
+
+      const restored = new TestCluster([]);
+      t.after(() => restored.dispose());
+      const copy = await restored.make('ours');
+      const restore = [released('bin/etcdutl'), 'archive', 'restore', archive, ...identityOf(copy)];
+      const { code, stderr } = await runCommand(process.execPath, restore);
+      assert.equal(code, 0, stderr);
+      start(restored, copy, { program: OLD_PROGRAM });
+
+      for (const member of pair) {
+        await member.end('SIGTERM');
+        start(cluster, member, { ...plain, program: OLD_PROGRAM });
+        await serving(pair);
+      }
+      await serving([copy]);
+      await assertStored(writer, [...pair, copy]);
+      await cluster.equalHashes();
+    },
+  );
+
+  test(
+    `is upgraded from ${LAST_RELEASE} one member at a time, fails over, and goes back, under load`,
+    needs(OLD_ETCD),
+    async (t) => {
+      const witnessed = witnessAt(directoryUrl(t));
+      const old = { ...witnessed, program: OLD_PROGRAM };
+      const { cluster, pair } = await startPair(t, old);
+      const writer = startWriter(t, pair);
+      // Each release goes on alone while the other takes its peer's place.
+      for (const how of [witnessed, old]) await failOverBothWays(cluster, pair, how, writer);
+      await assertStored(writer, pair);
+      await cluster.equalHashes();
+    },
+  );
 
   test('grows to three voters and shrinks to two under load, and is protected again', async (t) => {
     const witnessed = witnessAt(directoryUrl(t));
@@ -220,7 +222,6 @@ describe('a pair', { concurrency: 3 }, () => {
 
   for (const [name, other, options] of [
     ['runs Go etcd', { kind: 'newer-go' }, needs(NEWER_GO_ETCD)],
-    ['runs 0.9', { program: OLD_PROGRAM }, needs(OLD_ETCD)],
     ['lacks the flag', {}, {}],
   ] as const) {
     test(`stays plain Raft and says why if one member ${name}`, options, async (t) => {

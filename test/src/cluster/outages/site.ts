@@ -1,15 +1,15 @@
-// Real processes as a site for an outage: this build or a release with --self-heal, or Go etcd.
+// Real processes as a site for an outage: this build or the last release with --self-heal, or Go etcd.
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import type { OutageSite, Setup } from '@quorate/simulator';
 import { runCommand } from '../../conformance/run-command.ts';
 import { CertificateAuthority } from '../../harness/certificates.ts';
 import { sleep } from '../../harness/cluster.ts';
 import { READY_MESSAGE } from '../../harness/process.ts';
-import { command, GO_ETCD, GO_ETCDCTL, type Release, released } from '../../harness/tools.ts';
+import { command, GO_ETCD, GO_ETCDCTL, type LAST_RELEASE, released } from '../../harness/tools.ts';
 import { readView, sendCommand, succeeds } from '../site-requests.ts';
 import { createNetwork, Host, ROOT } from './host.ts';
 
-export type Build = 'this build' | Release | 'Go etcd';
+export type Build = 'this build' | typeof LAST_RELEASE | 'Go etcd';
 
 /** Go etcd has no doctor, so its operator follows the manual. */
 const GO_MANUAL =
@@ -18,7 +18,7 @@ const LOG_LINES = 2;
 
 function programOf(build: Build, name: 'etcd' | 'etcdctl' | 'etcdutl'): string[] {
   if (build === 'Go etcd') return [name === 'etcd' ? GO_ETCD : GO_ETCDCTL];
-  return [process.execPath, build === 'this build' ? command(name) : released(build, 'bin', name)];
+  return [process.execPath, build === 'this build' ? command(name) : released('bin', name)];
 }
 
 function peerTlsFlags(hosts: readonly Host[]): string[] {

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { projectRoot } from '../../../harness/process.ts';
-import { type Release, released } from '../../../harness/tools.ts';
+import { released } from '../../../harness/tools.ts';
 import type { Pod } from './api.ts';
 
 const IMAGE = join(projectRoot, '.cache/image');
@@ -27,10 +27,9 @@ export function enterImage({ spec }: Pod, volumes: readonly string[]): string[] 
   const root = join(IMAGE, 'root');
   // /var/run is an absolute link, which would lead out of the root.
   const mounts = volumes.map((path) => path.replace(/^\/var\/run\//, '/run/'));
-  // A tag such as `released-0.3` runs that release in place of the image's commands.
-  const [, version] = spec.containers[0].image.split(':released-');
-  if (version !== undefined) {
-    mounts.push(released(version as Release), '/run/released', dirname(process.execPath), '/run/node');
+  // The tag `released` runs the last release in place of the image's commands.
+  if (spec.containers[0].image.endsWith(':released')) {
+    mounts.push(released(), '/run/released', dirname(process.execPath), '/run/node');
     config.Env.push('PATH=/run/released/bin:/run/node:/usr/bin');
   }
   const [user, group] = config.User.split(':');

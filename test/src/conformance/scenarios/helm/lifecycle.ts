@@ -340,12 +340,12 @@ const frozen: Scenario = {
 
 const manifest: Scenario = {
   title: 'deploy/kubernetes.yaml over the released one',
-  programs: [...DEPLOYMENT_PROGRAMS, join(released('0.2'), 'bin/etcd')],
+  programs: [...DEPLOYMENT_PROGRAMS, released('bin/etcd')],
   async run() {
     const deployment = new Deployment();
     await deployment.start();
-    const text = readFileSync(join(released('0.2'), 'deploy/kubernetes.yaml'), 'utf8');
-    writeFileSync('released.yaml', text.replace(/image: .*/, 'image: quorate:released-0.2'));
+    const text = readFileSync(released('deploy/kubernetes.yaml'), 'utf8');
+    writeFileSync('released.yaml', text.replace(/image: .*/g, 'image: quorate:released'));
     await inNamespace('apply', '--filename=released.yaml');
     await deployment.settle(3);
     const members = await deployment.members();
@@ -356,7 +356,7 @@ const manifest: Scenario = {
     await deployment.settle(3);
     assert.deepEqual(await deployment.members(), members);
 
-    check('a member whose volume is lost now rejoins');
+    check('a member whose volume is lost rejoins');
     assert.ok(existsSync(join(await claimDirectory('data-quorate-1'), 'data/member/wal')));
     await loseVolume(deployment, 'quorate-1', 3);
   },

@@ -1,15 +1,21 @@
 // A release must keep its name, because another name means other volumes and so an empty cluster. No pod runs here.
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
+import { mkdirSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { parseAllDocuments } from 'yaml';
-import { released } from '../../../harness/tools.ts';
+import { unpack } from '../../../stored-data/fixtures.ts';
 import { kubectl, startControlPlane } from '../control-plane.ts';
 import { check, retry, type Scenario, start } from '../scenario.ts';
 import { api, listNames, NAMESPACE } from './api.ts';
 import { CHART, DEPLOYMENT_PROGRAMS, helm } from './deployment.ts';
 import { writeParent } from './release.ts';
 
-const RELEASED_CHART = join(released('0.3'), 'deploy/helm');
+/** What an earlier chart installed keeps its names and claims through all later upgrades. */
+function chartOf(release: string): string {
+  mkdirSync(release, { recursive: true });
+  unpack(release, release, 'helm');
+  return resolve(release, 'helm');
+}
 
 /** @returns the names of all StatefulSets afterwards */
 async function deploy(release: string, chart: string, ...flags: string[]): Promise<string[]> {
@@ -19,13 +25,7 @@ async function deploy(release: string, chart: string, ...flags: string[]): Promi
 
 export const names: Scenario = {
   title: 'deploy/helm: names across upgrades',
-  programs: [
-    ...DEPLOYMENT_PROGRAMS,
-    'helm',
-    released('0.3', 'bin/etcd'),
-    released('0.4', 'bin/etcd'),
-    released('0.5', 'bin/etcd'),
-  ],
+  programs: [...DEPLOYMENT_PROGRAMS, 'helm'],
   async run() {
     await startControlPlane();
     const flags = ['--kubeconfig=super-admin.conf', '--leader-elect=false', '--secure-port=0'];
@@ -33,9 +33,9 @@ export const names: Scenario = {
     await kubectl('create', 'namespace', NAMESPACE);
 
     check('a subchart that 0.3 installed keeps its name in every later upgrade');
-    writeParent(RELEASED_CHART, 'quorate');
+    writeParent(chartOf('0.3'), 'quorate');
     assert.deepEqual(await deploy('shop', 'parent'), ['shop']);
-    writeParent(join(released('0.4'), 'deploy/helm'), 'quorate');
+    writeParent(chartOf('0.4'), 'quorate');
     assert.deepEqual(await deploy('shop', 'parent'), ['shop']);
     writeParent(CHART, 'quorate');
     assert.deepEqual(await deploy('shop', 'parent'), ['shop']);
@@ -53,7 +53,7 @@ export const names: Scenario = {
     await helm('uninstall', 'shop');
 
     check('an upgrade that would rename a release is refused, and the advice works');
-    assert.deepEqual(await deploy('db', RELEASED_CHART), ['db']);
+    assert.deepEqual(await deploy('db', chartOf('0.3')), ['db']);
     await assert.rejects(deploy('db', CHART, '--set=nameOverride=etcd'), /fullnameOverride=db\b/);
     assert.deepEqual(await deploy('db', CHART, '--set=nameOverride=etcd,fullnameOverride=db'), ['db']);
 
@@ -64,8 +64,7 @@ export const names: Scenario = {
     check("the claim template of 0.5 can be upgraded, and the new one has the API server's type fields");
     for (const isServerSide of [true, false]) {
       const name = `claims-${isServerSide}`;
-      for (const chart of [released('0.5', 'deploy/helm'), CHART])
-        await deploy(name, chart, `--server-side=${isServerSide}`);
+      for (const chart of [chartOf('0.5'), CHART]) await deploy(name, chart, `--server-side=${isServerSide}`);
       const rendered = parseAllDocuments(await helm('get', 'manifest', name)).map((document) =>
         document.toJS(),
       );

@@ -1,7 +1,6 @@
 // The chart under the tools that operators use on every chart, with its default update strategy.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { released } from '../../../harness/tools.ts';
 import { check, retry, type Scenario, writeDocuments } from '../scenario.ts';
@@ -30,17 +29,18 @@ async function assertRolledOut(deployment: Deployment): Promise<void> {
 }
 
 const rollingUpdate: Scenario = {
-  title: 'deploy/helm: from 0.3 to rolling updates, with TLS and authentication',
-  programs: [...programs, join(released('0.3'), 'bin/etcd')],
+  title: 'deploy/helm: from the last release with OnDelete to rolling updates, with TLS and authentication',
+  programs: [...programs, released('bin/etcd')],
   async run() {
     const { deployment } = await startWithTls();
     const { kubelet } = deployment;
     const values = {
       tls: { secretName: 'certificates' },
       auth: await createPassword(),
-      image: { tag: 'released-0.3' },
+      image: { tag: 'released' },
+      updateStrategy: 'OnDelete',
     };
-    await install(values, join(released('0.3'), 'deploy/helm'));
+    await install(values, released('deploy/helm'));
     await deployment.settle(3);
     const members = await deployment.members();
     const upgradeAndWait = (...flags: string[]) =>
@@ -50,7 +50,7 @@ const rollingUpdate: Scenario = {
     kubelet.failNode('quorate-0');
     await kubelet.markUnready('quorate-0');
     await inNamespace('wait', 'statefulset/quorate', '--for=jsonpath={.status.readyReplicas}=2');
-    await assert.rejects(upgrade('image.tag=new'), /a member is down/);
+    await assert.rejects(upgrade('image.tag=new,updateStrategy=RollingUpdate'), /a member is down/);
     kubelet.failedNodes.clear();
     await inNamespace(
       'wait',
@@ -60,7 +60,7 @@ const rollingUpdate: Scenario = {
     );
 
     check('`helm upgrade --wait` upgrades in place, and returns when the last member is ready');
-    await upgradeAndWait('--set=image.tag=new');
+    await upgradeAndWait('--set=image.tag=new,updateStrategy=RollingUpdate');
     await assertRolledOut(deployment);
     assert.deepEqual(await deployment.members(), members);
 

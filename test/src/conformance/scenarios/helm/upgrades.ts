@@ -1,7 +1,7 @@
-// Upgrades from the charts and members of earlier releases, in each way that the chart can be installed.
+// Upgrades from the chart and members of the last release, in each way that the chart can be installed.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
-import { released, releasesSince } from '../../../harness/tools.ts';
+import { LAST_RELEASE, released } from '../../../harness/tools.ts';
 import { check, type Scenario, writeDocuments } from '../scenario.ts';
 import { CHART, DEPLOYMENT_PROGRAMS, Deployment, helm, inNamespace } from './deployment.ts';
 import { allFeatures, createPassword, ROOT, startWithTls, writeParent } from './release.ts';
@@ -52,27 +52,25 @@ const LAYOUTS: Record<string, () => Promise<Layout>> = {
   },
 };
 
-export const upgrades: readonly Scenario[] = releasesSince('0.4').flatMap((release) =>
-  Object.entries(TOOLS).flatMap(([tool, apply]) =>
-    Object.entries(LAYOUTS).map(([layout, start]) => ({
-      title: `deploy/helm: from ${release} under ${tool}, ${layout}`,
-      programs: [...DEPLOYMENT_PROGRAMS, 'helm', released(release, 'bin/etcd')],
-      async run() {
-        const { deployment, helmArguments } = await start();
-        await apply(...helmArguments(released(release, 'deploy/helm'), `released-${release}`));
-        await deployment.settle(3);
-        const [before, members] = [await objects(), await deployment.members()];
+export const upgrades: readonly Scenario[] = Object.entries(TOOLS).flatMap(([tool, apply]) =>
+  Object.entries(LAYOUTS).map(([layout, start]) => ({
+    title: `deploy/helm: from ${LAST_RELEASE} under ${tool}, ${layout}`,
+    programs: [...DEPLOYMENT_PROGRAMS, 'helm', released('bin/etcd')],
+    async run() {
+      const { deployment, helmArguments } = await start();
+      await apply(...helmArguments(released('deploy/helm'), 'released'));
+      await deployment.settle(3);
+      const [before, members] = [await objects(), await deployment.members()];
 
-        check('no object is renamed or replaced');
-        await apply(...helmArguments(CHART, 'new'));
-        assert.equal(await objects(), before);
+      check('no object is renamed or replaced');
+      await apply(...helmArguments(CHART, 'new'));
+      assert.equal(await objects(), before);
 
-        check('the same members run the new image, with every acknowledged write');
-        await deployment.settle(3);
-        for (const { spec } of await deployment.memberPods())
-          assert.equal(spec.containers[0].image, 'quorate:new');
-        assert.deepEqual(await deployment.members(), members);
-      },
-    })),
-  ),
+      check('the same members run the new image, with every acknowledged write');
+      await deployment.settle(3);
+      for (const { spec } of await deployment.memberPods())
+        assert.equal(spec.containers[0].image, 'quorate:new');
+      assert.deepEqual(await deployment.members(), members);
+    },
+  })),
 );
