@@ -169,6 +169,8 @@ test('on a terminal, a password is edited without echo, and may be typed ahead',
   }
   assert.match(await type('pw\x03'), /^Password of typed: \nError: .*interrupted\n$/);
   assert.match(await type('\x04'), /^Password of typed: \nError: .*interrupted\n$/);
+  // A line editor takes Escape and Enter for Alt-Enter.
+  assert.match(await type('pw\x1b\rother\r'), /confirmation: \nError: given passwords are different\n$/);
   // Ctrl-U, Ctrl-W, Backspace and an arrow key.
   assert.equal(
     await type('no\x15not\x17p\tä€\x7f\rp\t\x1b[Cä\r'),

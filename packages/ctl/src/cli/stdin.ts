@@ -150,8 +150,10 @@ async function editLine(terminal: NodeJS.ReadStream): Promise<string> {
   const editor = createInterface({ input: keys, terminal: true }).on('SIGTSTP', () => {});
   const forward = (chunk: Buffer): void => {
     const end = chunk.findIndex((byte) => byte === 0x0a || byte === 0x0d) + 1;
-    if (end > 0) terminal.pause().unshift(chunk.subarray(end));
-    keys.write(end > 0 ? chunk.subarray(0, end) : chunk);
+    if (end === 0) return void keys.write(chunk);
+    terminal.pause().unshift(chunk.subarray(end));
+    // The end of its input submits the line even after Escape, when the editor ignores Enter.
+    keys.end(chunk.subarray(0, end));
   };
   const hangUp = (): void => editor.close();
   terminal.on('data', forward).on('end', hangUp).resume();
