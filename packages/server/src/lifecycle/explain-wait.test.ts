@@ -12,6 +12,7 @@ function reasonWith(foreign: bigint[], voters = [1n, 2n, 3n]): string {
     leaderId: () => 0n,
     membership: { members: () => voters.map((id) => ({ id, name: `m${id}`, peerURLs: [] })) },
     agreement: { isForeign: (id: bigint) => foreign.includes(id), history: () => undefined },
+    witnessStatus: () => undefined,
   };
   return describeWait(member as never, { remotes: [], isConnected: () => false }, []);
 }
@@ -29,6 +30,7 @@ test('a member that has moved, and reaches no quorum, says what works if all hav
     leaderId: () => 0n,
     membership: { members: () => members },
     agreement: agreementOf(),
+    witnessStatus: () => undefined,
   };
   const reasonAt = (id: number, isConnected: boolean): string =>
     describeWait(member as never, { remotes: [], isConnected: () => isConnected }, peerUrlsOf(id));
@@ -61,6 +63,7 @@ test('a waiting member names whom it waits for, and logs that only when it lasts
     leaderId: () => leaderId,
     membership: { members: () => stored },
     agreement: agreementOf(),
+    witnessStatus: () => undefined,
   };
   const end = explainWait(own, waiter as never, { remotes, isConnected: (id) => connected.includes(id) });
   const expectReason = async (reason: string): Promise<void> => {

@@ -39,6 +39,7 @@ function watching(
     membership: { members: () => view.members, isRemoved: (id: bigint) => id === 5n },
     agreement: { history: () => view.history },
     leaderId: () => leader,
+    witnessStatus: () => undefined,
   };
   const end = watchSurvivors(
     { ...own, selfHeals, formerUrls: () => peerUrlsOf(4), isConnected: (id) => id !== away },

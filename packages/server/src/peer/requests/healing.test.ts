@@ -13,6 +13,7 @@ async function requestStanding(parts: object): Promise<{ status: number; body: s
     membership: { members: () => [] },
     agreement: agreementOf(),
     fitness: fitnessOf(),
+    witnessStatus: () => undefined,
     ...parts,
   };
   const response = { statusCode: 0, setHeader() {} };
