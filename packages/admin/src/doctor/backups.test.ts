@@ -33,7 +33,10 @@ test('an archive is judged by its newest restorable point', () => {
     String(findings({ restore_point_age_seconds: 600, failures_total: 1 })),
     /^warning archive: .* 10 min old/,
   );
-  assert.match(String(findings({ lag_seconds: 90 })), /^warning archive: .* 90 s old/);
+  assert.match(
+    String(findings({ restore_point_age_seconds: 90, lag_seconds: 90 })),
+    /^warning archive: .* 90 s old/,
+  );
 });
 
 test('a second cluster in the archive is reported', () => {

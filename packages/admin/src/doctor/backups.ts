@@ -59,12 +59,9 @@ function* checkMember(
   }
 }
 
-/** The age of the newest state that can be restored from the archive. Quorate 0.3 exports only the lag. */
+/** The age of the newest state that can be restored from the archive. */
 export const restorePointAgeSeconds = (metrics: Metrics): number =>
-  Math.max(
-    metrics.sum('quorate_archive_restore_point_age_seconds'),
-    metrics.sum('quorate_archive_lag_seconds'),
-  );
+  metrics.sum('quorate_archive_restore_point_age_seconds');
 
 function archiveProblem(metrics: Metrics): string | undefined {
   const ageSeconds = restorePointAgeSeconds(metrics);

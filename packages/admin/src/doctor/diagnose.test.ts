@@ -18,7 +18,8 @@ test('a member is named if it lags, differs, is cut off or has never started', (
   assert.deepEqual(findings(member('c', { etcd_server_has_leader: 0 })), ['member-cut-off:c']);
   const unstarted = member('c', {}, { url: undefined, metrics: undefined });
   assert.deepEqual(findings(unstarted, member('a', lacks('c'))), ['member-down:c']);
-  assert.deepEqual(findings(member('c', { quorate_archive_lag_seconds: 90 })), ['archive:c']);
+  const lagging = { quorate_archive_lag_seconds: 90, quorate_archive_restore_point_age_seconds: 90 };
+  assert.deepEqual(findings(member('c', lagging)), ['archive:c']);
 });
 
 const GO = { 'etcd_server_version{server_version="3.7.5"}': 1 };

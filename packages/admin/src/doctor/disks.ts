@@ -72,7 +72,7 @@ function* checkLatency(facts: ClusterFacts, member: RespondingMember): Generator
   }
 }
 
-/** A sentence with a leading space. Quorate 0.6 and earlier only log the amount. */
+/** A sentence with a leading space. */
 function describeMissing({ metrics }: RespondingMember): string {
   const amounts = metrics
     .samples('quorate_disk_missing_bytes')

@@ -21,7 +21,7 @@ export interface Trial {
    */
   readonly hasDifference: boolean;
   readonly agreedRevision: number | undefined;
-  /** How many revisions were written after the learner had caught up, and matched Go etcd's. Quorate 0.8 does not report this. */
+  /** How many revisions were written after the learner had caught up, and matched Go etcd's. */
   readonly newRevisions: number | undefined;
   /** The time of the first comparison, in RFC 3339. */
   readonly since: string | undefined;
@@ -136,13 +136,9 @@ function describeComparisons({ comparisons, hasDifference, agreedRevision, since
  */
 function newWritesNote({ comparisons, newRevisions }: Trial): string[] {
   if (comparisons.agreed === 0 || newRevisions) return [];
-  return newRevisions === undefined
-    ? [
-        '  Its release does not report whether a comparison has covered a new write. Upgrade it before a switch.',
-      ]
-    : [
-        '  No comparison has covered a new write yet. Write a key, and run doctor again after the next one, in a minute or more.',
-      ];
+  return [
+    '  No comparison has covered a new write yet. Write a key, and run doctor again after the next one, in a minute or more.',
+  ];
 }
 
 /** The lines that `etcdctl doctor` prints. */
