@@ -124,7 +124,7 @@ export class Consensus {
 
   /**
    * Never throws.
-   * If a forwarded proposal carries a term (see `bindsProposals`), the caller must check and clear that term first.
+   * If a forwarded proposal carries a term (see `isQuorate`), the caller must check and clear that term first.
    */
   receive(message: RaftMessage): MessageProblem | undefined {
     return receive(this.#shared, this.#elections, message);
@@ -141,7 +141,7 @@ export class Consensus {
     if (!isValidBatch(batch)) return { kind: 'refused', reason: 'invalid' };
     if (leader === 0n) return { kind: 'refused', reason: 'no-leader' };
     if (this.#elections.leading !== undefined) return this.#elections.leading.propose(batch);
-    const isTermBound = this.#shared.options.bindsProposals?.(leader) === true;
+    const isTermBound = this.#shared.options.isQuorate?.(leader) === true;
     this.#shared.send(leader, Type.MsgProp, {
       term: isTermBound ? term : 0,
       entries: batch.map(({ type, data }) => newEntry(type, data)),

@@ -39,11 +39,9 @@ export interface Options {
     acknowledged: number,
     batch: readonly Entry[],
   ) => number | undefined;
-  /** Whether proposals that are forwarded to this leader carry the term. */
-  readonly bindsProposals?: (leader: bigint) => boolean;
   /**
    * Whether a peer runs Quorate. A Go etcd member is silent during its own sync, and a Go leader resends entries for each
-   * heartbeat response.
+   * heartbeat response. Only proposals that are forwarded to a Quorate leader carry the term.
    */
   readonly isQuorate?: (peer: bigint) => boolean;
 }

@@ -86,7 +86,7 @@ test('the backlog is bounded, but admits one large proposal', () => {
 });
 
 test('a forwarded proposal carries the term if the leader supports that', () => {
-  const node = new Driver({ bindsProposals: (leader) => leader === 2n });
+  const node = new Driver({ isQuorate: (leader) => leader === 2n });
   assert.deepEqual(node.propose(payload()), 'no-leader');
   node.receive(Type.MsgHeartbeat);
   assert.deepEqual([node.propose(payload()), node.sent(Type.MsgProp, 'term')], ['forwarded', [2]]);

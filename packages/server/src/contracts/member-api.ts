@@ -262,10 +262,8 @@ export interface KeepAliveSink {
 
 export interface TimeToLiveSink {
   cancelled: boolean;
-  /** `ttl` −1: no such lease (then grantedTtl is 0 and keys is empty). */
-  answered(ttl: number, grantedTtl: number, keys: readonly Uint8Array[]): void;
-  /** If present, it may be called instead, with the keys as the encoded `keys` fields of a LeaseTimeToLiveResponse. */
-  answeredEncoded?(ttl: number, grantedTtl: number, keyFields: Uint8Array): void;
+  /** `keyFields` holds the encoded `keys` fields of a LeaseTimeToLiveResponse. If there is no such lease, `ttl` is −1. */
+  answered(ttl: number, grantedTtl: number, keyFields: Uint8Array): void;
   failed(error: EtcdError): void;
 }
 

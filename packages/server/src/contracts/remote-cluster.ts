@@ -1,7 +1,6 @@
 // Queries to the members of a running cluster, made before this member joins it.
 
 import type { ClusterMember } from './cluster-member.ts';
-import type { PeerReport } from './peer-report.ts';
 
 /** A cluster as one of its members describes it. */
 export interface RemoteCluster {
@@ -20,6 +19,4 @@ export interface ClusterInquirer {
   /** The first response from any of the URLs, or undefined if none responds in time. */
   members(peerURLs: readonly string[], timeoutMs: number): Promise<RemoteCluster | undefined>;
   versions(peerURLs: readonly string[]): Promise<RemoteVersions | undefined>;
-  /** The first report from any of the URLs. Go etcd and Quorate up to 0.2 have none. */
-  report?(peerURLs: readonly string[], timeoutMs: number): Promise<PeerReport | undefined>;
 }

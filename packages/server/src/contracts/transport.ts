@@ -44,26 +44,18 @@ export interface PeerTransport {
   batchesOverLongLink(leader: bigint): boolean;
   /**
    * Asks the leader for a lease's TTL. Resolves with undefined if the lease does not exist. Rejects with an EtcdError if the
-   * response is too large, and with another error if the leader is unreachable. `keyFields` is `keys` still encoded, which is far
-   * cheaper.
+   * response is too large, and with another error if the leader is unreachable.
    */
   leaseTimeToLive(
     leader: bigint,
     leaseId: bigint,
     withKeys: boolean,
     term?: number,
-  ): Promise<
-    { ttl: number; grantedTtl: number; keys: readonly Uint8Array[]; keyFields?: Uint8Array } | undefined
-  >;
+  ): Promise<{ ttl: number; grantedTtl: number; keyFields: Uint8Array } | undefined>;
   /** Asks the leader to promote a learner. Rejects with the leader's EtcdError, or another when it cannot be reached. */
   promoteMember(leader: bigint, id: bigint, token?: string): Promise<void>;
-  /**
-   * Requests a report from the process at a peer's URLs. `done` is called in a later turn, with undefined if there is no report.
-   * The method is undefined if a program's own transport carries no reports; the member then does not wait for any.
-   */
-  readonly askReport:
-    | ((id: bigint, timeoutMs: number, done: (report: PeerReport | undefined) => void) => void)
-    | undefined;
+  /** Requests a report from the process at a peer's URLs. `done` is called in a later turn, with undefined if there is no report. */
+  askReport(id: bigint, timeoutMs: number, done: (report: PeerReport | undefined) => void): void;
   stop(): Promise<void>;
 }
 

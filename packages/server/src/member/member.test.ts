@@ -27,6 +27,7 @@ import type {
   TxnResult,
   V2Result,
 } from '../contracts/member-api.ts';
+import { keysIn } from '../state/lease/key-fields.ts';
 import type { Member } from './member.ts';
 import type { MemberOverrides } from './testing/bare-member.ts';
 import {
@@ -284,8 +285,8 @@ test('expired leases are revoked through the log, with their keys', async () => 
   let told: unknown;
   const sink = {
     cancelled: false,
-    answered: (ttl: number, grantedTtl: number, keys: readonly Uint8Array[]) => {
-      told = [ttl, grantedTtl, keys.map(String)];
+    answered: (ttl: number, grantedTtl: number, keyFields: Uint8Array) => {
+      told = [ttl, grantedTtl, Array.from(keysIn(Buffer.from(keyFields)), String)];
     },
     failed: assert.fail,
   };

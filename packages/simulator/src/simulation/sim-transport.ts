@@ -319,7 +319,7 @@ export class SimTransport implements PeerTransport {
     leaseId: bigint,
     withKeys: boolean,
     term = 0,
-  ): Promise<{ ttl: number; grantedTtl: number; keys: readonly Uint8Array[] } | undefined> {
+  ): Promise<{ ttl: number; grantedTtl: number; keyFields: Uint8Array } | undefined> {
     const forwarder = { memberId: this.#node.memberId, term };
     return this.#askAboutLease(leader, leaseId, (target, resolve, reject) => {
       target.member?.lease.timeToLive(
@@ -327,7 +327,8 @@ export class SimTransport implements PeerTransport {
         withKeys,
         {
           cancelled: false,
-          answered: (ttl, grantedTtl, keys) => resolve(ttl < 0 ? undefined : { ttl, grantedTtl, keys }),
+          answered: (ttl, grantedTtl, keyFields) =>
+            resolve(ttl < 0 ? undefined : { ttl, grantedTtl, keyFields }),
           failed: reject,
         },
         forwarder,

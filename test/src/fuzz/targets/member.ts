@@ -67,7 +67,7 @@ function transport(onSent: (message: RaftMessage) => void): PeerTransport {
     isPostingProposal: () => false,
     streamEndedMs: () => undefined,
     batchesOverLongLink: () => false,
-    askReport: undefined,
+    askReport() {},
     versionOf: () => undefined,
     softwareOf: () => undefined,
     renewLease: unreachable,

@@ -36,7 +36,7 @@ const silent: PeerTransport = {
   isPostingProposal: () => false,
   streamEndedMs: () => undefined,
   batchesOverLongLink: () => false,
-  askReport: undefined,
+  askReport() {},
   versionOf: () => undefined,
   softwareOf: () => undefined,
   renewLease: () => Promise.reject(new Error('not reached')),

@@ -56,7 +56,6 @@ export function startRaft(
     // The transport is created later.
     firstWithheld: withholdV2Entries((id) => startup.transport?.softwareOf(id)),
     isQuorate: (peer) => startup.transport?.softwareOf(peer)?.isOurs === true,
-    bindsProposals: (leader) => startup.transport?.softwareOf(leader)?.isOurs === true,
   };
   return new Consensus(core);
 }

@@ -158,7 +158,7 @@ export class FitnessWatch implements Fitness {
     if (this.#lasted(silentTicks, SICK_AFTER.noLeader)) return;
     for (const { id } of cluster.votingMembers()) {
       if (id === cluster.localId || id === node.leader) continue;
-      transport.askReport?.(id, settings.electionTimeoutMs, (report) => {
+      transport.askReport(id, settings.electionTimeoutMs, (report) => {
         if (report?.memberId === id && id !== node.leader) contact.heard(id);
       });
     }

@@ -100,7 +100,7 @@ export class HistoryWatch {
     this.#guard = new VoteGuard(context);
     context.node.setEligibility({ mayElect: (last) => this.#copies.isSettled && this.#guard.mayElect(last) });
     const { localId } = context.cluster;
-    this.#hasDataAtStake = this.#startedBefore.includes(localId) && context.transport.askReport !== undefined;
+    this.#hasDataAtStake = this.#startedBefore.includes(localId);
     const peers = this.#hasDataAtStake ? this.#startedBefore.filter((id) => id !== localId) : [];
     this.#held = new HeldMessages(peers, this.#startedMs);
     history.replaysFrom(context.snapshotIndex);
@@ -319,7 +319,6 @@ export class HistoryWatch {
 
   #ask(id: bigint, peer: Peer, nowMs: number): void {
     const { transport, lifecycle, cluster, digests, history } = this.#context;
-    if (transport.askReport === undefined) return;
     peer.isAsking = true;
     peer.askedMs = nowMs;
     peer.dueMs = nowMs + REPORT_POLL_MS;

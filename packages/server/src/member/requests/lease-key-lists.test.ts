@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { emptyBytes, errors, latin1Key } from '@quorate/base';
+import { keysIn } from '../../state/lease/key-fields.ts';
 import { setUp } from '../../state/lease/testing/fixtures.ts';
 import { noPeers } from '../testing/bare-member.ts';
 import { LeaseService } from './lease-service.ts';
@@ -52,8 +53,8 @@ class Leader {
   list(id = 1n): { cancelled: boolean } {
     const sink = {
       cancelled: false,
-      answered: (ttl: number, _granted: number, keys: readonly Uint8Array[]) =>
-        this.responses.push(ttl < 0 ? 'not found' : keys.map(latin1Key)),
+      answered: (ttl: number, _granted: number, keyFields: Uint8Array) =>
+        this.responses.push(ttl < 0 ? 'not found' : [...keysIn(keyFields)].map(latin1Key)),
       failed: (error: unknown) => this.responses.push(error),
     };
     this.#service.timeToLive(id, true, sink);

@@ -10,7 +10,6 @@ import type {
   TimeToLiveSink,
 } from '../../contracts/member-api.ts';
 import type { PeerTransport } from '../../contracts/transport.ts';
-import { keysIn } from '../../state/lease/key-fields.ts';
 import type { RenewSink } from '../../state/lease/lease.ts';
 import type { Lessor } from '../../state/lease/lessor.ts';
 import { LEADER_RETRY_MS } from '../limits.ts';
@@ -36,7 +35,7 @@ export interface LeaseServiceOptions extends KeyListOptions {
   readonly readBarrier: (sink: ReadSink) => void;
 }
 
-const NO_KEYS: readonly Uint8Array[] = [];
+const NO_KEYS = new Uint8Array(0);
 
 interface LeaseArrival extends Arrival {
   deadlineMs: number;
@@ -149,7 +148,9 @@ class TimeToLiveRequest implements LeaseRequest, KeyListRequest {
     if (lease === undefined) return void this.notFound();
     const [ttl, grantedTtl] = [lessor.remainingSeconds(lease), lease.ttlSeconds];
     if (this.withKeys)
-      this.#service.keyLists.list(lease, this, (keyFields) => this.#list(ttl, grantedTtl, keyFields));
+      this.#service.keyLists.list(lease, this, (keyFields) =>
+        this.#sink.answered(ttl, grantedTtl, keyFields),
+      );
     else this.#sink.answered(ttl, grantedTtl, NO_KEYS);
   }
 
@@ -161,20 +162,12 @@ class TimeToLiveRequest implements LeaseRequest, KeyListRequest {
     this.#service.resume(this);
   }
 
-  #list(ttl: number, grantedTtl: number, keyFields: Uint8Array): void {
-    if (this.#sink.answeredEncoded === undefined)
-      this.#sink.answered(ttl, grantedTtl, [...keysIn(keyFields)]);
-    else this.#sink.answeredEncoded(ttl, grantedTtl, keyFields);
-  }
-
   forward(transport: PeerTransport, leader: bigint, term: number): Promise<() => void> {
     return transport.leaseTimeToLive(leader, this.#id, this.withKeys, term).then(
       (response) => () => {
         if (this.cancelled) return;
         if (response === undefined) this.notFound();
-        else if (response.keyFields !== undefined)
-          this.#list(response.ttl, response.grantedTtl, response.keyFields);
-        else this.#sink.answered(response.ttl, response.grantedTtl, response.keys);
+        else this.#sink.answered(response.ttl, response.grantedTtl, response.keyFields);
       },
       (error: unknown) => {
         if (!(error instanceof EtcdError)) throw error;

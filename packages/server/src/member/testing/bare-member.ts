@@ -24,7 +24,7 @@ export const noPeers: PeerTransport = {
   isPostingProposal: () => false,
   streamEndedMs: () => undefined,
   batchesOverLongLink: () => false,
-  askReport: undefined,
+  askReport() {},
   versionOf: () => undefined,
   softwareOf: () => undefined,
   renewLease: () => Promise.reject(errors.noLeader),

@@ -112,7 +112,7 @@ export class Trio {
         const isCut = this.cutOff.has(from) || this.cutOff.has(id);
         const sender = this.receivers.get(from)?.report();
         if (!isCut && sender !== undefined) this.receivers.get(id)?.admit(sender);
-        done(isCut ? undefined : this.receivers.get(id)?.report?.());
+        done(isCut ? undefined : this.receivers.get(id)?.report());
       });
     return {
       askReport,
@@ -145,8 +145,8 @@ export class Trio {
       leaseTimeToLive: (leader, id, withKeys, term = 0) =>
         new Promise((resolve, reject) => {
           const target = this.members.find(({ memberId }) => memberId === leader);
-          const answered = (ttl: number, grantedTtl: number, keys: readonly Uint8Array[]): void =>
-            this.#carry(() => resolve(ttl < 0 ? undefined : { ttl, grantedTtl, keys }));
+          const answered = (ttl: number, grantedTtl: number, keyFields: Uint8Array): void =>
+            this.#carry(() => resolve(ttl < 0 ? undefined : { ttl, grantedTtl, keyFields }));
           const sink = { cancelled: false, answered, failed: reject };
           this.#carry(() => target?.lease.timeToLive(id, withKeys, sink, { memberId: from, term }));
         }),

@@ -7,6 +7,7 @@ import { createServer as createTcpServer } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { GrpcCode } from '@quorate/base';
 import { LeaseInternalResponse, LeaseTimeToLiveResponse } from '@quorate/proto';
+import { keysIn } from '../../state/lease/key-fields.ts';
 import { DIAL_TIMEOUT_MS, MAX_ANSWER_BYTES } from '../limits.ts';
 import { leaseTimeToLive } from '../requests/leader-requests.ts';
 import { PeerHttpClient } from './client.ts';
@@ -75,7 +76,8 @@ test('the key list of a lease may exceed the default response limit', async (t) 
   const url = await serve(t, body);
   const client = new PeerHttpClient();
   t.after(() => client.close());
-  assert.equal((await leaseTimeToLive(client, new UrlPicker([url]), 7n, true))?.keys.length, 5);
+  const response = await leaseTimeToLive(client, new UrlPicker([url]), 7n, true);
+  assert.equal(response && [...keysIn(response.keyFields)].length, 5);
 });
 
 test('a request is retried if the peer has just closed the pooled connection', async (t) => {

@@ -5,10 +5,9 @@ import type { Logger } from '../../contracts/logger.ts';
 import type { ClusterInquirer, RemoteCluster, RemoteVersions } from '../../contracts/remote-cluster.ts';
 import type { PeerHttpClient } from '../http/client.ts';
 import { headerText } from '../http/headers.ts';
-import { MEMBERS_PATH, REPORT_PATH, VERSION_PATH } from '../http/paths.ts';
+import { MEMBERS_PATH, VERSION_PATH } from '../http/paths.ts';
 import { CLUSTER_QUESTION_TIMEOUT_MS } from '../limits.ts';
 import { parseMembers } from './members-json.ts';
-import { reportIn } from './report.ts';
 
 export async function fetchMembers(
   client: PeerHttpClient,
@@ -52,14 +51,6 @@ export function createInquirer(client: PeerHttpClient, logger: Logger): ClusterI
           });
           throw error;
         }
-      });
-      return Promise.any(responses).catch(() => undefined);
-    },
-    report: async (peerURLs, timeoutMs) => {
-      const responses = peerURLs.map(async (url) => {
-        const report = reportIn(await client.fetch({ method: 'GET', url, path: REPORT_PATH, timeoutMs }));
-        if (report === undefined) throw new Error('the response has no report');
-        return report;
       });
       return Promise.any(responses).catch(() => undefined);
     },

@@ -8,7 +8,6 @@ import {
   LeaseTimeToLiveRequest,
 } from '@quorate/proto';
 import type { Forwarder } from '../../contracts/member-api.ts';
-import { keysIn } from '../../state/lease/key-fields.ts';
 import type { PeerAnswer, PeerHttpClient, PeerRequest } from '../http/client.ts';
 import { forwarderHeaders } from '../http/headers.ts';
 import { LEASES_BATCH_PATH, LEASES_INTERNAL_PATH, LEASES_PATH, PROMOTE_PATH } from '../http/paths.ts';
@@ -75,7 +74,7 @@ export async function renewLease(
   return response.TTL;
 }
 
-/** See renewal-batch.ts. Undefined from Go etcd and Quorate 0.1, which lack the route. @throws Error */
+/** See renewal-batch.ts. Undefined from Go etcd, which lacks the route. @throws Error */
 export async function renewLeases(
   client: PeerHttpClient,
   picker: UrlPicker,
@@ -100,9 +99,7 @@ export async function leaseTimeToLive(
   leaseId: bigint,
   withKeys: boolean,
   forwarder?: Forwarder,
-): Promise<
-  { ttl: number; grantedTtl: number; keys: readonly Uint8Array[]; keyFields: Uint8Array } | undefined
-> {
+): Promise<{ ttl: number; grantedTtl: number; keyFields: Uint8Array } | undefined> {
   const leaseTimeToLiveRequest = LeaseTimeToLiveRequest.create({ ID: leaseId, keys: withKeys });
   const body = LeaseInternalRequest.encode(LeaseInternalRequest.create({ leaseTimeToLiveRequest }));
   const reply = await fetchFromAnyUrl(client, picker, {
@@ -118,14 +115,7 @@ export async function leaseTimeToLive(
   const decoded = decodeLeaseResponse(reply.body);
   if (decoded?.response.ID !== leaseId) throw new Error('lease: time to live id mismatch');
   const { response, keyFields } = decoded;
-  return {
-    ttl: response.TTL,
-    grantedTtl: response.grantedTTL,
-    keyFields,
-    get keys() {
-      return [...keysIn(keyFields)];
-    },
-  };
+  return { ttl: response.TTL, grantedTtl: response.grantedTTL, keyFields };
 }
 
 /** The promotion errors that share status 412. */

@@ -41,7 +41,7 @@ test('every lease request names its forwarder, and a malformed one counts as non
   const seen: unknown[] = [];
   const { client, picker } = await serve(t, {
     keepAlive: (_id, sink, _cameMs, forwarder) => sink.renewed(seen.push(forwarder)),
-    timeToLive: (_id, _withKeys, sink, forwarder) => sink.answered(seen.push(forwarder), 60, []),
+    timeToLive: (_id, _withKeys, sink, forwarder) => sink.answered(seen.push(forwarder), 60, Buffer.alloc(0)),
   });
   const valid = { memberId: 2n ** 64n - 1n, term: 12 };
   for (const forwarder of [valid, undefined, { ...valid, term: -1 }]) {

@@ -10,7 +10,6 @@ import {
 } from '@quorate/proto';
 import { type HttpRequest, type HttpResponse, readBody } from '@quorate/wire';
 import type { Forwarder, KeepAliveSink, MemberApi, TimeToLiveSink } from '../../contracts/member-api.ts';
-import { keyFieldsOf } from '../../state/lease/key-fields.ts';
 import { forwarderIn } from '../http/headers.ts';
 import { LEASES_INTERNAL_PATH, LEASES_PATH } from '../http/paths.ts';
 import { fail, respond } from '../http/respond.ts';
@@ -90,15 +89,14 @@ function timeToLive(member: MemberApi, body: Buffer, response: HttpResponse, for
     return;
   }
   const { ID, keys: withKeys } = leaseTimeToLiveRequest;
-  const answeredEncoded = (TTL: number, grantedTTL: number, keyFields: Uint8Array): void => {
+  const answered = (TTL: number, grantedTTL: number, keyFields: Uint8Array): void => {
     const lease = LeaseTimeToLiveResponse.create({ header: ResponseHeader.create(), ID, TTL, grantedTTL });
     if (TTL < 0) fail(response, 404, LEASE_NOT_FOUND);
     else respond(response, 200, PROTOBUF, encodeLeaseResponse({ response: lease, keyFields }));
   };
   const sink: TimeToLiveSink = {
     cancelled: false,
-    answered: (TTL, grantedTTL, keys) => answeredEncoded(TTL, grantedTTL, keyFieldsOf(keys)),
-    answeredEncoded,
+    answered,
     // Report an oversized response as 507. A follower retries after any other failure, so its client would see only a timeout.
     failed: ({ code, message }) =>
       code === GrpcCode.ResourceExhausted ? fail(response, 507, message) : fail(response, 408, LEASE_TIMEOUT),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errors } from '@quorate/base';
-import { services } from '@quorate/proto';
+import { LeaseTimeToLiveResponse, services } from '@quorate/proto';
 import { GrpcRouter } from '@quorate/wire';
 import type { TimeToLiveSink } from '../../../contracts/member-api.ts';
 import { registerV3 } from '../register.ts';
@@ -15,8 +15,9 @@ test('LeaseTimeToLive is denied if the leader lists a forbidden key that was att
   t.mock.method(member.api.auth, 'checkRead', (_who: unknown, key: Uint8Array) =>
     forbidden.equals(key) ? errors.permissionDenied : undefined,
   );
+  const keys = [...Array<Buffer>(1000).fill(Buffer.from('allowed')), forbidden];
   t.mock.method(member.api.lease, 'timeToLive', (_id: bigint, _keys: boolean, sink: TimeToLiveSink) =>
-    sink.answered(5, 10, [...Array<Buffer>(1000).fill(Buffer.from('allowed')), forbidden]),
+    sink.answered(5, 10, LeaseTimeToLiveResponse.encode(LeaseTimeToLiveResponse.create({ keys }))),
   );
   const router = new GrpcRouter();
   registerV3(router, member.api, testWorld);

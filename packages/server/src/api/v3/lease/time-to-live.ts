@@ -3,7 +3,7 @@ import { type EtcdError, emptyBytes } from '@quorate/base';
 import { LeaseTimeToLiveResponse } from '@quorate/proto';
 import type { UnaryCall } from '@quorate/wire';
 import type { TimeToLiveSink } from '../../../contracts/member-api.ts';
-import { keyFieldsOf, keysIn } from '../../../state/lease/key-fields.ts';
+import { keysIn } from '../../../state/lease/key-fields.ts';
 import { KEYS_LISTED_PER_STEP } from '../../../state/lease/limits.ts';
 import type { Caller } from '../../dispatch/caller.ts';
 import type { Handler } from '../../dispatch/pending-call.ts';
@@ -49,11 +49,7 @@ export class TimeToLiveResponder implements TimeToLiveSink {
     return this.#call.cancelled;
   }
 
-  answered(ttl: number, grantedTtl: number, keys: readonly Uint8Array[]): void {
-    this.answeredEncoded(ttl, grantedTtl, keyFieldsOf(keys));
-  }
-
-  answeredEncoded(ttl: number, grantedTtl: number, keyFields: Uint8Array): void {
+  answered(ttl: number, grantedTtl: number, keyFields: Uint8Array): void {
     const steps = this.#respond(ttl, grantedTtl, keyFields);
     const step = (): boolean => !this.cancelled && steps.next().done !== true;
     if (step()) this.#context.slices.run({ caller: this.#caller, step });

@@ -1,7 +1,7 @@
 // A member without a log or disk, for API tests. A proposal is applied in the next turn.
 
 import { EtcdError, errors, hex64, seededRandom, systemClock } from '@quorate/base';
-import type { AlarmMember } from '@quorate/proto';
+import { type AlarmMember, LeaseTimeToLiveResponse } from '@quorate/proto';
 import { MemoryBackend, openMvccStore } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
 import type { ClusterMember } from '../../../contracts/cluster-member.ts';
@@ -235,7 +235,9 @@ export async function createMemoryMember(): Promise<MemoryMember> {
           sink.answered(
             lease === undefined ? -1 : lease.ttl - 1,
             lease?.ttl ?? 0,
-            keys.map((key) => Buffer.from(key, 'latin1')),
+            LeaseTimeToLiveResponse.encode(
+              LeaseTimeToLiveResponse.create({ keys: keys.map((key) => Buffer.from(key, 'latin1')) }),
+            ),
           ),
         );
       },

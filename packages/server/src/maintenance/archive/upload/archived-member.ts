@@ -9,7 +9,7 @@ export interface ArchivedMember {
   /** The ID of the member's history. It consists of lower-case letters and digits. */
   history(): string;
   /** The histories that this one was restored or recovered from. */
-  ancestors?(): readonly string[] | undefined;
+  ancestors(): readonly string[] | undefined;
   leaderId(): bigint;
   /** Whether a CORRUPT alarm casts doubt on this member's state. */
   isSuspect(): boolean;

@@ -286,7 +286,7 @@ export class Uploader {
 
   #headAt(point: Point, object?: string): Head {
     const { member, recipients = '' } = this.#context;
-    return { point, uploader: member.memberId, object, recipients, ancestors: member.ancestors?.() };
+    return { point, uploader: member.memberId, object, recipients, ancestors: member.ancestors() };
   }
 
   #advance(span: OwnSpan, point: Point): void {
