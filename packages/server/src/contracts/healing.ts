@@ -41,7 +41,7 @@ export interface WaitingStanding {
   readonly recovery?: SurvivorPosition | undefined;
   /**
    * This process holds writes that a recovery lost, so it keeps its data and waits. The value
-   * is the ID of the recovered history. Quorate 0.9 does not send it.
+   * is the ID of the recovered history.
    */
   readonly keepsWritesBeyond?: string;
 }
@@ -51,7 +51,7 @@ export interface MemberStanding {
   readonly clusterId: bigint;
   readonly members: readonly ClusterMember[];
   readonly history: History | undefined;
-  /** True after a linearizable read. Undefined for Go etcd and Quorate 0.2, which do not say. */
+  /** True after a linearizable read. Undefined for Go etcd, which does not say. */
   readonly hasQuorum: boolean | undefined;
   /** It has founded the cluster, and has not seen an election yet. */
   readonly isPristine: boolean;
@@ -59,20 +59,20 @@ export interface MemberStanding {
   readonly foundedWith: readonly string[];
   /** Its peer port requires a client certificate, and therefore accepts a `RosterChange`. */
   readonly acceptsChanges: boolean;
-  /** Go etcd and Quorate 0.3 report none of these. */
+  /** Go etcd reports none of the following. */
   readonly memberId?: bigint | undefined;
   readonly committed?: LogPosition | undefined;
   readonly recovery?: SurvivorPosition | undefined;
-  /** The IDs of the removed members. Quorate 0.4 and earlier do not report them. */
+  /** The IDs of the removed members. */
   readonly removed?: readonly bigint[] | undefined;
-  /** Differs between processes, even if they run on copies of one member's data. Quorate 0.5 and earlier report none. */
+  /** Differs between processes, even if they run on copies of one member's data. */
   readonly processToken?: string | undefined;
-  /** For --auto-defrag. Quorate 0.5 and earlier report neither. */
+  /** For --auto-defrag. */
   readonly isSick?: boolean;
   readonly isDefragmenting?: boolean;
-  /** Why it is sick. Quorate 0.9 and earlier do not say. */
+  /** Why it is sick. */
   readonly sickCauses?: readonly string[];
-  /** The recoveries that led to its history, and its --max-learners. Quorate 0.8 and earlier report neither. */
+  /** The recoveries that led to its history, and its --max-learners. */
   readonly recoveryPoints?: readonly RecoveryPoint[];
   readonly maxLearners?: number;
   /** With --witness-url: it holds the record, and so is a quorum by itself. */

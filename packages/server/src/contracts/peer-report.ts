@@ -65,7 +65,7 @@ export interface Candidacy {
   readonly syncMs: number;
   /** The target of its last `move-leader`, and for how much longer that overrides the priorities. */
   readonly pin?: { readonly id: bigint; readonly remainingMs: number } | undefined;
-  /** The peers that respond to this member's requests and also send `reaches`. Quorate 0.6 does not send it. */
+  /** The peers that respond to this member's requests and also send `reaches`. */
   readonly reaches?: readonly bigint[];
 }
 
@@ -89,25 +89,23 @@ export interface PeerReport {
   readonly term: number;
   readonly appliedIndex: number;
   readonly appliedTerm: number;
-  /** How far its log is known to be committed, and where it ends. Quorate 0.3 sends none of these three. */
+  /** How far its log is known to be committed, and where it ends. */
   readonly committed?: LogPosition | undefined;
   readonly last?: LogPosition | undefined;
   /** Its newest committed request. */
   readonly lastRequest?: EntryIdentity | undefined;
-  /** The first entries of its latest terms, and the index before which it lacks such `TermStart`s. Quorate 0.3 sends neither. */
+  /** The first entries of its latest terms, and the index before which it lacks such `TermStart`s. */
   readonly terms?: readonly TermStart[] | undefined;
   readonly wantsTermsBefore?: number | undefined;
   /** In a response: the term starts that the requesting member wants. */
   readonly earlierTerms?: readonly TermStart[] | undefined;
-  /** In a response: the recoveries that led to its history. Quorate 0.8 does not send them. */
+  /** In a response: the recoveries that led to its history. */
   readonly recoveryPoints?: readonly RecoveryPoint[];
   /** Undefined while it replays its log. */
   readonly digest?: DigestReport | undefined;
   /** Its disk is full, so it refuses writes that add data. */
   readonly isDiskFull?: boolean;
-  /** Quorate 0.4 does not send it. */
   readonly compactRevision?: number;
-  /** Quorate 0.5 does not send it. */
   readonly candidacy?: Candidacy;
   /** Only with --witness-url. */
   readonly witness?: WitnessReport | undefined;

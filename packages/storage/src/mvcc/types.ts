@@ -226,7 +226,7 @@ export interface RevisionHash {
   readonly currentRevision: number;
   /**
    * Set for a compaction that left no key. A store with the same data has another hash at the same two revisions if it
-   * has yet to compact, or runs Quorate 0.2.0.
+   * has yet to compact.
    */
   readonly isIncomparable?: boolean;
 }

@@ -63,7 +63,7 @@ function respondsWhereListed(
 
 /**
  * A member that responds at an address that its cluster does not list may have two addresses, or may run on a copy. A member that
- * joined through a copy would connect to the source. Go etcd and Quorate 0.5 and earlier have no token that tells these apart.
+ * joined through a copy would connect to the source. Go etcd has no token that tells these apart.
  * @returns why the cluster cannot be joined through this peer, if it cannot
  */
 export function misplacement({ urls, standing }: RunningPeer, peers: readonly Peer[]): string | undefined {

@@ -85,7 +85,7 @@ export class PairView {
       : undefined;
   }
 
-  /** Whether the peer is known to run Go etcd, an earlier release, or this one without the flag. */
+  /** Whether the peer is known to run Go etcd, or Quorate without the flag. */
   get isPeerPlain(): boolean {
     if (this.peer === undefined) return false;
     const report = this.#parts.reports.reportOf(this.peer);

@@ -48,7 +48,7 @@ export function requestHeaders(identity: Identity): Record<string, string> {
   };
 }
 
-/** For a lease request. Go etcd and Quorate up to 0.7 ignore the header. */
+/** For a lease request. Go etcd ignores the header. */
 export function forwarderHeaders(forwarder: Forwarder | undefined): Record<string, string> {
   return forwarder === undefined
     ? {}

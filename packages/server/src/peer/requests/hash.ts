@@ -34,7 +34,7 @@ export type HashAnswer =
       readonly kind: 'hash';
       readonly url: string;
       readonly found: PeerHash;
-      /** Go etcd and Quorate up to 0.7 do not identify the responder. */
+      /** Go etcd does not identify the responder. */
       readonly responder?: Pick<PeerReport, 'memberId' | 'history'>;
     }
   /** The member has compacted the requested revision. */

@@ -103,7 +103,7 @@ async function fetchStanding(client: PeerHttpClient, url: string): Promise<Stand
   return reply.status === 404 ? inferStanding(client, url) : parseStanding(fieldsOf(jsonOf(reply)));
 }
 
-/** For Go etcd and Quorate 0.2, which lack the route. */
+/** For Go etcd, which lacks the route. */
 async function inferStanding(client: PeerHttpClient, url: string): Promise<MemberStanding> {
   const { clusterId, members } = await fetchMembers(client, url, STANDING_TIMEOUT_MS);
   let isPristine = members.every(({ clientURLs }) => clientURLs.length === 0);

@@ -62,7 +62,7 @@ export function parseReport(text: string): PeerReport | undefined {
   }
 }
 
-/** Go etcd and earlier releases respond with 404. */
+/** Go etcd responds with 404. */
 export function reportIn(response: PeerAnswer | undefined): PeerReport | undefined {
   return response?.status === 200 ? parseReport(response.body.toString('utf8')) : undefined;
 }
