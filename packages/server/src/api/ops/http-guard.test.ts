@@ -8,6 +8,7 @@ import { after, before, test } from 'node:test';
 import { testDirectory } from '@quorate/base/testing';
 import { createServer, type HttpRequest, type HttpResponse, type WireServer } from '@quorate/wire';
 import { testKeyPair } from '../../lifecycle/tls/testing/key-pair.ts';
+import { isBrowser } from './browsers.ts';
 import { createGuard, createUpgradeGuard, type GuardOptions } from './http-guard.ts';
 
 let server: WireServer;
@@ -174,12 +175,24 @@ test('only browsers are refused under another name', () => {
     withoutLanguages: { 'user-agent': CHROMIUM['user-agent'] },
     asPowerShell: { ...powerShell, 'accept-language': '' },
     asDeno: { ...clients.deno, 'accept-encoding': 'gzip, deflate, br' },
-    withFetchMetadata: { ...clients.node, 'sec-fetch-site': 'same-origin' },
     writing: { origin },
     webSocket: { ...CHROMIUM, ...clients.webSocketLibrary },
   };
   for (const [name, headers] of Object.entries(browsers))
     assert.equal(decide(DEFAULTS, 'GET', { ...headers, host }), '421', name);
+  assert.ok(isBrowser({ ...clients.node, 'sec-fetch-site': 'same-origin' }));
+});
+
+test('the console works behind a reverse proxy that ends TLS or is on localhost, whichever Host that sends', () => {
+  const origin = 'https://front.example';
+  for (const host of ['front.example', 'upstream', '127.0.0.1:2379']) {
+    const from = (site: string) => ({ ...CHROMIUM, host, 'sec-fetch-site': site });
+    for (const site of ['none', 'cross-site', 'same-origin'])
+      assert.equal(decide(DEFAULTS, 'GET', from(site)), '200', host);
+    assert.equal(decide(DEFAULTS, 'POST', { ...from('same-origin'), origin }), `200 ${origin}`, host);
+    for (const site of ['same-site', 'cross-site', 'none'])
+      assert.equal(decide(DEFAULTS, 'POST', { ...from(site), origin: 'https://other.example' }), '403', host);
+  }
 });
 
 test("a whitelist beside same-origin need not list the member's own hosts", () => {

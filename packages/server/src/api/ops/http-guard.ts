@@ -75,12 +75,18 @@ function pageCheck(options: GuardOptions, cure: (origin: string) => string, memb
   return ({ headers, socket }) => {
     const { host } = headers;
     const origin = headers['origin']?.toString();
-    if (origin !== undefined && origin !== `http://${host}` && origin !== `https://${host}`) {
+    // A reverse proxy may replace the Host header, but passes on the browser's own verdict, which a page cannot set.
+    const site = headers['sec-fetch-site'];
+    const isSameOrigin =
+      site === 'same-origin' || origin === `http://${host}` || origin === `https://${host}`;
+    if (origin !== undefined && !isSameOrigin) {
       if (options.cors.includes(origin) || isMemberOrigin(origin, memberUrls?.() ?? [])) return undefined;
       return { status: 403, reason: `the origin ${origin} is not allowed; ${cure(origin)}` };
     }
-    // With TLS, the browser has verified the name against the certificate.
-    if (socket.encrypted === true || !isBrowser(headers) || isOwnHost(hostName(host))) return undefined;
+    // With TLS, the browser has verified the name against the certificate. It sends Sec-Fetch-Site only with TLS or to loopback
+    // (Fetch Metadata, "potentially trustworthy URL"), so that header also shows TLS that has ended at a proxy.
+    const isNameVerified = socket.encrypted === true || site !== undefined;
+    if (isNameVerified || !isBrowser(headers) || isOwnHost(hostName(host))) return undefined;
     return {
       status: 421,
       reason: `a browser may not use the host name "${hostName(host)}", which could be DNS rebinding; use an IP address or localhost, or ${cure(origin ?? `http://${host}`)}`,
