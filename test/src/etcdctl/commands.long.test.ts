@@ -85,6 +85,25 @@ test('lock fails if its command succeeds just as the lock is lost', async () => 
   assert.match(stderr, /^Error: lost the lock/m);
 });
 
+test('lock says so when it ends its command because it may no longer watch the key', async (t) => {
+  const own = temporaryDirectory();
+  const guarded = await startMember({ dataDir: own.path });
+  t.after(() => guarded.dispose().then(own.dispose));
+  for (const words of ['user add root:old', 'auth enable'])
+    await etcdctl(guarded.clientURL, words.split(' '));
+  const asRoot = [
+    process.execPath,
+    command('etcdctl'),
+    `--endpoints=${guarded.clientURL}`,
+    '--user=root:old',
+  ];
+  const job = 'echo new | "$@" user passwd root --interactive=false; sleep 20';
+  const words = ['--user=root:old', 'lock', 'l', '--', 'sh', '-c', job, '-', ...asRoot];
+  const { code, stderr } = await etcdctl(guarded.clientURL, words);
+  assert.equal(code, 1);
+  assert.match(stderr, /^Error: lost the lock.*cannot be watched.*password/m);
+});
+
 test('lock leaves its command running at the first signal, and does not leave it behind at the second', async (t) => {
   const job = 'kill $PPID; sleep 1; echo alive; kill $PPID; sleep 20; echo ran on';
   const holder = lock(t, 'signals', '--', 'sh', '-c', job);

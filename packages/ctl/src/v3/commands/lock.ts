@@ -1,6 +1,6 @@
 /** lock and elect: hold a lock or lead an election until interrupted, or while a command runs. */
 import { spawn } from 'node:child_process';
-import { Election, type EtcdClient, Mutex, Session } from '@quorate/client';
+import { describeError, Election, type EtcdClient, Mutex, Session } from '@quorate/client';
 import { bytesCodec, Claim } from '@quorate/client/internal';
 import type { RangeResponse } from '@quorate/proto';
 import { argumentBytes, bytesArgument } from '../../cli/argument-bytes.ts';
@@ -55,11 +55,11 @@ async function holdLock(
   const failure = await runCommand(command, env, Promise.race([claim.ended, secondInterruption()])).catch(
     (error: unknown) => error,
   );
-  if (!claim.held) throw lostLock();
+  if (!claim.held) throw lostLock(claim);
   if (failure === undefined) {
     // The watch may not have reported a loss yet.
     const last = await Promise.race([client.kv.get(key), claim.ended]);
-    if (last?.lease !== claim.lease) throw lostLock();
+    if (last?.lease !== claim.lease) throw lostLock(claim);
     return mutex.unlock();
   }
   // Unlock even if the command could not be started, because other clients are waiting for the lock.
@@ -67,9 +67,13 @@ async function holdLock(
   throw failure;
 }
 
-function lostLock(): ExitError {
-  const cause = 'its session expired or its key was deleted';
-  const cure = 'Check how far the command got. A longer --ttl survives a longer outage';
+function lostLock({ signal }: Claim): ExitError {
+  const watchError = (signal.reason as Error | undefined)?.cause;
+  const cause =
+    watchError === undefined
+      ? 'its session expired or its key was deleted. A longer --ttl survives a longer outage'
+      : `its key cannot be watched (${describeError(watchError)})`;
+  const cure = 'Check how far the command got';
   return new ExitError(ExitCode.Error, `lost the lock while the command ran: ${cause}. ${cure}`);
 }
 
