@@ -5,7 +5,8 @@ import { dirname, join } from 'node:path';
 import { type TestContext, type TestOptions, test } from 'node:test';
 import { run, scratch } from '../archive/tools.ts';
 import { runCommand } from '../conformance/run-command.ts';
-import { type ClusterOptions, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { type ClusterOptions, eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { freePort } from '../harness/process.ts';
 import { GO_ETCD, NEWER_GO_ETCD, NEWER_GO_ETCDCTL, needs, released } from '../harness/tools.ts';
 import { startGrpcProxy } from '../proxy/fixtures.ts';
 
@@ -88,6 +89,21 @@ test('a learner of Go etcd gives the v2 keys that Go etcd omits', needs(GO_ETCD)
   assert.ok(holds('in-v2'));
 });
 
+test('a learner gives a snapshot when its /health fails for another member, or has another port', async (t) => {
+  const { cluster, first, save, isRefused } = await setUp(t, { kinds: ['ours'] });
+  const learner = await cluster.add('ours', { learner: true });
+  await first.call('maintenance/alarm', { action: 'ACTIVATE', alarm: 'CORRUPT', memberID: '1234' });
+  await eventually('the alarm', 10_000, async () => !(await learner.isHealthy()) || undefined);
+  await save(learner);
+  await learner.end('SIGTERM');
+  const httpUrl = `http://127.0.0.1:${await freePort()}`;
+  cluster.startMember(learner, 'existing', cluster.members, [`--listen-client-http-urls=${httpUrl}`]);
+  await eventually('the learner', 30_000, async () => (await fetch(`${httpUrl}/livez`)).ok || undefined);
+  await save(learner);
+  await first.end('SIGKILL');
+  await isRefused(learner, STALE);
+});
+
 test('a Go learner gives a snapshot only while it reaches a quorum', needs(NEWER_GO_ETCD), async (t) => {
   const { cluster, first, save, isRefused } = await setUp(t, { kinds: ['newer-go'] });
   const learner = await cluster.add('newer-go', { learner: true });
@@ -121,6 +137,15 @@ test('other clients get no snapshot without the v2 root either', async (t) => {
   const { first } = await setUp(t, { kinds: ['ours'] });
   await enableV2Auth(first);
   await assert.rejects(first.call('maintenance/snapshot', {}), /v2 keys.*--v2-user root/);
+});
+
+test("without v3 authentication, Go's etcdctl logs in as the v2 root", needs(NEWER_GO_ETCDCTL), async (t) => {
+  const { first, words, holds } = await setUp(t, { kinds: ['ours'] });
+  await enableV2Auth(first);
+  const saveAs = (user: string) => runCommand(NEWER_GO_ETCDCTL, [...words(first), `--user=${user}`]);
+  assert.equal((await saveAs('root:wrong')).code, FAILED);
+  assert.equal((await saveAs('root:pw')).code, 0);
+  assert.ok(holds('in-v2'));
 });
 
 test('a gRPC proxy passes on the v2 credentials and the request for a rescue', async (t) => {

@@ -19,12 +19,16 @@ async function getPage(context: CommandContext, path: string): Promise<Page | un
 export async function confirmCurrent(context: CommandContext): Promise<void> {
   const client = await context.client();
   try {
-    await client.kv.range({ key: 'health', countOnly: true }, context.limited);
+    // The metadata lets a Quorate learner serve the read.
+    const settings = { ...context.limited, metadata: { consistency: 'l' } };
+    await client.kv.range({ key: 'health', countOnly: true }, settings);
   } catch (error) {
-    const cause = describeError(error);
+    let cause = describeError(error);
     if (cause.includes('not supported for learner')) {
-      // A learner makes such a read only for its health check.
-      if ((await getPage(context, '/health?exclude=NOSPACE'))?.status === 200) return;
+      // A learner of Go etcd or Quorate 0.10 makes such a read only for its health check.
+      const health = await getPage(context, '/health?exclude=NOSPACE');
+      if (health?.status === 200) return;
+      cause = `the learner's /health: ${health?.text.trim() ?? 'no response'}`;
     } else {
       const isOutage = hasCode(error, GrpcCode.Unavailable) || hasCode(error, GrpcCode.DeadlineExceeded);
       if (!isOutage || client.connectionError !== undefined) throw error;

@@ -31,6 +31,11 @@ export interface AdmissionOptions {
 
 const versionHeader = 'client-api-version';
 
+/** The linearizable read with which `etcdctl snapshot save` confirms that a member is current. A learner serves no other. */
+function isSnapshotCheck(method: object, call: CallContext): boolean {
+  return method === methods.KV.Range && call.header('consistency') === 'l';
+}
+
 function holds<Request>(column: Column<Request, boolean>, request: Request | undefined): boolean {
   if (typeof column === 'boolean') return column;
   assert(request !== undefined, 'the admission of a stream does not depend on its request');
@@ -111,7 +116,8 @@ export class Admission {
     const member = this.#member;
     const lacksLeader = this.lacksLeaderFor(call);
     if (method.isProbe) return lacksLeader || this.shedding.failsProbe(call) ? errors.noLeader : undefined;
-    if (member.isLearner() && !holds(method.onLearner, request)) return errors.notSupportedForLearner;
+    if (member.isLearner() && !holds(method.onLearner, request) && !isSnapshotCheck(method, call))
+      return errors.notSupportedForLearner;
     const version = call.header(versionHeader) ?? 'unknown';
     if (request === undefined) this.#counter?.stream(version);
     else this.#counter?.unary(version);

@@ -114,12 +114,7 @@ class SnapshotStream implements LeaderBound {
     if (this.#ended) return;
     if (this.#active.size >= maxSnapshots && !this.#replaceStalled()) throw errors.tooManyRequests;
     this.#active.add(this);
-    const mayReadV2 = await v2SnapshotAccess(
-      member.v2,
-      auth.passwords,
-      this.#stream.header('v2-authorization'),
-      caller,
-    );
+    const mayReadV2 = await v2SnapshotAccess(member.v2, auth.passwords, this.#v2Credentials(), caller);
     const isAllowed = (): boolean => {
       if (mayReadV2()) return true;
       if (isRescue) return false;
@@ -131,6 +126,12 @@ class SnapshotStream implements LeaderBound {
     } finally {
       snapshot.close();
     }
+  }
+
+  /** While only v2 auth is enabled, a v2 root's login gets its credentials as the token; see `V2Root`. */
+  #v2Credentials(): string | undefined {
+    const token = this.#stream.header('token');
+    return this.#stream.header('v2-authorization') ?? (token?.startsWith('Basic ') ? token : undefined);
   }
 
   async #copy(snapshot: MaintenanceSnapshot, caller: Caller): Promise<void> {
