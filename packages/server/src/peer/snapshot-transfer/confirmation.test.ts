@@ -26,3 +26,17 @@ test('a ticket is confirmed once, while its download runs, at any of the URLs', 
   });
   assert.equal(await confirms(await tickets.during(async (ticket) => ticket)), false);
 });
+
+test('a member of 0.10 confirms a download only while it fetches the store', async (t) => {
+  const port = await freePort();
+  let state = '';
+  const server = createServer((_, response) => response.writeHead(503).end(`lifecycle: ${state}`));
+  await once(server.listen(port, '127.0.0.1'), 'listening');
+  const client = new PeerHttpClient();
+  t.after(() => {
+    client.close();
+    server.close();
+  });
+  for (state of ['starting', 'resyncing: fetching the store from a'])
+    assert.equal(await confirmsDownload(client, [`http://127.0.0.1:${port}`], ''), state !== 'starting');
+});
