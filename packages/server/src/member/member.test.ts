@@ -494,6 +494,7 @@ test('a compaction responds at once, and a physical one when it is durable', asy
   assert.equal((await compact(3, false)).revision, 11);
   assert.equal((await compact(5, true)).revision, 11);
   assert.equal(member.kv.compactRevision, 5);
+  assert.equal(member.kv.compactionHashRevisions()[0], 5, 'the hash is kept even with the hash check off');
   await fails(compact(5, false), errors.compacted);
   await fails(compact(50, false), errors.futureRevision);
   assert.throws(() => member.range(rangeOf('k', { revision: 3 })), errors.compacted);
