@@ -15,3 +15,29 @@ test('a shortened value has no half characters, wherever it is cut', () => {
   }
   assert.equal(preview('\x80'.repeat(200)), `${'\\x80'.repeat(160)}…`);
 });
+
+function linesOf(before: string, after: string): string[] {
+  const stored = { key: 'k', value: before, modRevision: 1, isLeased: false };
+  return describeEdit({ key: 'k', before: stored, after }).slice(1);
+}
+
+test('an update shows every difference, however far apart and however many', () => {
+  const [gap, near] = ['x'.repeat(400), 'x'.repeat(80)];
+  assert.deepEqual(linesOf(`A${gap}B`, `C${gap}D`), [
+    `    - A${near}… …${near}B`,
+    `    + C${near}… …${near}D`,
+  ]);
+  assert.deepEqual(linesOf(`A\n${'same\n'.repeat(50)}B`, `${'same\n'.repeat(50)}C\nD`), [
+    '    - A',
+    '    - B',
+    '    + C',
+    '    + D',
+  ]);
+  for (const count of [30, 1000]) {
+    for (const separator of ['\n', gap]) {
+      const [before, after] = [...'OW'].map((mark) => Array(count).fill(mark).join(separator));
+      const shown = linesOf(before!, after!).join();
+      assert.deepEqual([shown.match(/O/g)?.length, shown.match(/W/g)?.length], [count, count]);
+    }
+  }
+});

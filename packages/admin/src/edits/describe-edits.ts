@@ -1,34 +1,82 @@
 // Edits and past changes as text. Invisible characters are escaped, so the text is safe on a terminal.
-import { type Bytes, escapeBytes, excerptOf, sharedLength } from '../bytes.ts';
+import { diffArrays, diffChars } from 'diff';
+import { type Bytes, escapeBytes, excerptOf } from '../bytes.ts';
 import { plural } from '../format.ts';
 import type { Edit } from './key-space.ts';
 import type { PastChange } from './past-changes.ts';
 
-const MAX_LINES_PER_SIDE = 20;
-const MAX_LINE_BYTES = 200;
-/** For a long line, this many bytes are shown before its first difference. */
-const CONTEXT_BYTES = 40;
+/** How much is shown of a value that is created or deleted as a whole. */
+const [MAX_LINES, MAX_LINE_BYTES] = [20, 200];
+/** In a long line, this many bytes are shown on each side of a difference. */
+const CONTEXT_BYTES = 80;
+/** Values that differ in more places are shown whole, because a comparison takes quadratic time. */
+const EFFORT = { maxEditLength: 500 };
 
-function side(sign: string, lines: readonly Bytes[], skippedBytes: number): string[] {
-  const shown = lines.slice(0, MAX_LINES_PER_SIDE).map((line, index) => {
-    const start = index === 0 && line.length > MAX_LINE_BYTES ? skippedBytes : 0;
-    return `    ${sign} ${excerptOf(line, start, start + MAX_LINE_BYTES)}`;
-  });
-  const hidden = lines.length - shown.length;
-  return hidden > 0 ? [...shown, `    ${sign} … and ${plural(hidden, 'more line')}`] : shown;
+const marked = (sign: string, lines: readonly string[]): string[] =>
+  lines.map((line) => `    ${sign} ${line}`);
+
+function startOf(value: Bytes): string[] {
+  const lines = value.split('\n');
+  const shown = lines.slice(0, MAX_LINES).map((line) => excerptOf(line, 0, MAX_LINE_BYTES));
+  return lines.length > MAX_LINES
+    ? [...shown, `… and ${plural(lines.length - MAX_LINES, 'more line')}`]
+    : shown;
 }
 
-/** The key, marked `+`, `~` or `-`, and then the lines of its value that differ. */
-export function describeEdit({ key, before, after }: Edit): string[] {
-  const [removed, added] = [before?.value.split('\n') ?? [], after?.split('\n') ?? []];
-  const head = sharedLength(removed, added);
-  const tail = sharedLength(removed.slice(head).reverse(), added.slice(head).reverse());
-  const skippedBytes = Math.max(0, sharedLength(removed[head] ?? '', added[head] ?? '') - CONTEXT_BYTES);
-  return [
-    `${after === undefined ? '-' : before === undefined ? '+' : '~'} ${escapeBytes(key)}`,
-    ...side('-', removed.slice(head, removed.length - tail), skippedBytes),
-    ...side('+', added.slice(head, added.length - tail), skippedBytes),
-  ];
+/** Two versions of a line. Only text that both have is left out. */
+function shortenPair(before: Bytes, after: Bytes): [string, string] {
+  const parts = Math.max(before.length, after.length) > MAX_LINE_BYTES && diffChars(before, after, EFFORT);
+  if (!parts) return [escapeBytes(before), escapeBytes(after)];
+  const shorten = (line: Bytes, other: 'added' | 'removed'): string => {
+    const excerpts: string[] = [];
+    let [start, at] = [0, 0];
+    for (const [index, part] of parts.entries()) {
+      if (part[other]) continue;
+      const from = index === 0 ? 0 : at + CONTEXT_BYTES;
+      at += part.value.length;
+      const to = index === parts.length - 1 ? at : at - CONTEXT_BYTES;
+      if (part.added || part.removed || to - from < CONTEXT_BYTES) continue;
+      if (from > start) excerpts.push(excerptOf(line, start, from));
+      start = to;
+    }
+    if (start < line.length) excerpts.push(excerptOf(line, start, line.length));
+    return excerpts.join(' ');
+  };
+  return [shorten(before, 'added'), shorten(after, 'removed')];
+}
+
+function replacement(removed: readonly Bytes[], added: readonly Bytes[]): string[] {
+  if (removed.length !== added.length)
+    return [...marked('-', removed.map(escapeBytes)), ...marked('+', added.map(escapeBytes))];
+  const pairs = removed.map((line, at) => shortenPair(line, added[at] as Bytes));
+  return ['-', '+'].flatMap((sign, side) =>
+    marked(
+      sign,
+      pairs.map((pair) => pair[side] as string),
+    ),
+  );
+}
+
+function differences(before: Bytes, after: Bytes): string[] {
+  const [old, current] = [before.split('\n'), after.split('\n')];
+  const parts = diffArrays(old, current, EFFORT);
+  if (parts === undefined) return replacement(old, current);
+  return parts.flatMap(({ added, removed, value }, at) => {
+    if (removed) return replacement(value, parts[at + 1]?.added ? parts[at + 1]!.value : []);
+    return added && !parts[at - 1]?.removed ? replacement([], value) : [];
+  });
+}
+
+/** The key, marked `+`, `~` or `-`. */
+export const editHeading = ({ key, before, after }: Edit): string =>
+  `${after === undefined ? '-' : before === undefined ? '+' : '~'} ${escapeBytes(key)}`;
+
+/** The heading, and then every difference of an update, or the start of a value that is created or deleted. */
+export function describeEdit(edit: Edit): string[] {
+  const { before, after } = edit;
+  if (before === undefined) return [editHeading(edit), ...marked('+', startOf(after ?? ''))];
+  if (after === undefined) return [editHeading(edit), ...marked('-', startOf(before.value))];
+  return [editHeading(edit), ...differences(before.value, after)];
 }
 
 export function summarizeEdits(edits: readonly Edit[]): string {

@@ -7,6 +7,7 @@ import type { KeyEvent } from './key-space.ts';
  * together with the first and the last.
  */
 const [MAX_CHANGES, KEPT_CHANGES] = [200_000, 1000];
+const LATEST_DELETES = 3;
 
 /** One revision, or a series of revisions that only delete, as a script that deletes key by key produces. */
 export interface PastChange {
@@ -37,6 +38,12 @@ const changedKeys = (change: PastChange): number => lostValues(change) + change.
 const isSingleDelete = (change: PastChange | undefined): boolean =>
   change?.deleted === 1 && onlyDeletes(change);
 
+/** Whether two keys are in the same folder, or under the same top-level folder. */
+function areRelated(a: Bytes, b: Bytes): boolean {
+  const shared = sharedLength(a, b);
+  return /[^/]\//.test(a.slice(0, shared)) || !(a.includes('/', shared) || b.includes('/', shared));
+}
+
 /** The changes that deleted or overwrote the most keys, preferring recent ones. Newest first. */
 export function largestChanges<Change extends PastChange>(
   changes: readonly Change[],
@@ -58,11 +65,13 @@ export class PastChanges {
   /** Whether the last of `#changes` is a series of single deletes that `#open` may continue. A range delete is a change of its own. */
   #isSeries = false;
   #dropped = 0;
-  readonly #maxPauseMs: number;
+  /** The latest revisions before `#open` that deleted keys, newest first. */
+  #deletes: PastChange[] = [];
+  readonly #maxPauseMs: number | undefined;
   #lastWallMs: number | undefined;
 
-  /** @param maxPauseMs a longer pause ends a series of deletes, if the events have times */
-  constructor(maxPauseMs = Number.POSITIVE_INFINITY) {
+  /** @param maxPauseMs a longer pause ends a series of deletes. Without it, the delete of an unrelated key does. */
+  constructor(maxPauseMs?: number) {
     this.#maxPauseMs = maxPauseMs;
   }
 
@@ -83,7 +92,10 @@ export class PastChanges {
     }
     this.#appendOpen(this.#changes);
     const pauseMs = wallMs === undefined ? 0 : wallMs - (this.#lastWallMs ?? wallMs);
-    this.#isSeries = isSingleDelete(this.#open) && pauseMs <= this.#maxPauseMs;
+    this.#isSeries =
+      isSingleDelete(this.#open) &&
+      (this.#maxPauseMs === undefined ? areRelated(this.#open!.prefix, key) : pauseMs <= this.#maxPauseMs);
+    this.#deletes = this.latestDeletes();
     this.#lastWallMs = wallMs;
     this.#open = change;
     if (this.#changes.length > MAX_CHANGES) this.#dropSmallChanges();
@@ -107,6 +119,11 @@ export class PastChanges {
       this.all().filter((change) => lostValues(change) > 0),
       count,
     );
+  }
+
+  /** The latest revisions that deleted keys, each by itself even if it is part of a series. Newest first. */
+  latestDeletes(): PastChange[] {
+    return this.#open?.deleted ? [this.#open, ...this.#deletes].slice(0, LATEST_DELETES) : this.#deletes;
   }
 
   #appendOpen(changes: PastChange[]): void {

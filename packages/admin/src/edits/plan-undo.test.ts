@@ -90,3 +90,13 @@ test('a very long history keeps its first and its largest changes', () => {
     [210_000, 1, 500],
   );
 });
+
+test('deletes of unrelated keys are separate changes, and the latest ones are listed by themselves', () => {
+  const changes = new PastChanges();
+  for (const [revision, key] of ['/x/a', '/y/a', '/y/b/c', '/y/d', '/z'].entries())
+    changes.add({ key, revision, kind: 'delete', isLeased: false });
+  changes.add({ key: '/other', revision: 9, kind: 'overwrite', isLeased: false });
+  const prefixes = (some: readonly { prefix: string }[]) => some.map(({ prefix }) => prefix);
+  assert.deepEqual(prefixes(changes.all()), ['/x/a', '/y/', '/z', '/other']);
+  assert.deepEqual(prefixes(changes.latestDeletes()), ['/z', '/y/d', '/y/b/c']);
+});

@@ -99,11 +99,23 @@ function describeChange(change: PastChange): string {
   return `${describeRevisions(change.firstRevision, change.lastRevision)}, which ${describePastChange(change)}`;
 }
 
-function printChanges(changes: readonly (PastChange & { readonly spanId?: string | undefined })[]): void {
+type ListedChange = PastChange & { readonly spanId?: string | undefined };
+
+function printChanges(changes: readonly ListedChange[]): void {
   for (const change of changes) {
     const span = change.spanId === undefined ? '' : ` --span ${change.spanId}`;
     stdout.write(`  --rev ${change.firstRevision - 1}${span}  undoes ${describeChange(change)}\n`);
   }
+}
+
+const lastDeleteOf = (changes: PastChanges): PastChange | undefined =>
+  changes.all().findLast(({ deleted }) => deleted > 0);
+
+/** A small delete is the likeliest mistake if it has only just happened. */
+function printLatestDelete(latest: ListedChange | undefined, listed: readonly ListedChange[]): void {
+  if (latest === undefined || listed.some(({ lastRevision }) => lastRevision === latest.lastRevision)) return;
+  stdout.write('The latest delete:\n');
+  printChanges([latest]);
 }
 
 function printHeading(changes: readonly PastChange[], ranges: readonly Omit<Searched, 'span'>[]): void {
@@ -119,6 +131,7 @@ async function listRecentChanges({ live, prefix, matches }: Undo): Promise<void>
   const largest = changes.largest(LISTED_PAST_CHANGES);
   printHeading(largest, [{ first, last }]);
   printChanges(largest);
+  printLatestDelete(lastDeleteOf(changes), largest);
   // The first write has revision 2.
   if (first > 2)
     stdout.write('Earlier revisions were not searched. If the cluster has an archive, pass --archive-url.\n');
@@ -126,25 +139,35 @@ async function listRecentChanges({ live, prefix, matches }: Undo): Promise<void>
 
 async function listArchivedChanges({ prefix, matches }: Undo, archive: ArchiveHistory): Promise<void> {
   const found = new Map<Searched, PastChange[]>();
+  const withSpan = (change: PastChange, { span }: Searched): ListedChange => ({
+    ...change,
+    spanId: span && archive.spanFor(change.firstRevision - 1, span),
+  });
   // Keep only the largest changes of each contiguous stretch, so that memory does not grow with the archive's gaps.
   let endStretch = (): void => {};
+  let latest: ListedChange | undefined;
   const skipped: string[] = [];
   await archive.search(prefixRange(prefix), {
     begin(searched) {
       endStretch();
       const changes = new PastChanges();
-      endStretch = () => void found.set(searched, changes.largest(LISTED_PAST_CHANGES));
+      endStretch = () => {
+        found.set(searched, changes.largest(LISTED_PAST_CHANGES));
+        const last = lastDeleteOf(changes);
+        if (last && last.lastRevision > (latest?.lastRevision ?? 0)) latest = withSpan(last, searched);
+      };
       return (event) => void (matches(event.key) && changes.add(event));
     },
     skip: (reason) => void skipped.push(reason),
   });
   endStretch();
-  const candidates = [...found].flatMap(([{ span }, changes]) =>
-    changes.map((change) => ({ ...change, spanId: span && archive.spanFor(change.firstRevision - 1, span) })),
+  const candidates = [...found].flatMap(([searched, changes]) =>
+    changes.map((change) => withSpan(change, searched)),
   );
   const largest = largestChanges(candidates, LISTED_PAST_CHANGES);
   printHeading(largest, [...found.keys()]);
   printChanges(largest);
+  printLatestDelete(latest, largest);
   if (skipped.length > 0)
     throw new ExitError(ExitCode.Error, `a part of the archive was not searched: ${skipped.join('\n')}`);
 }
@@ -237,12 +260,12 @@ async function planForTime(
   for (const change of listed) {
     const before = change.firstRevision - 1;
     stdout.write(`To undo only ${describeChange(change)}:\n`);
-    // Add --until if this change and the next consist only of deletes. Unlike --time, --rev does not split deletes at a pause, so
-    // it would treat both as one change.
+    // --rev groups deletes by their keys, and not by the pauses between them, so --until must name the end.
     const isRun = [change, all[all.indexOf(change) + 1]].every(
       (one) => one && one.created + one.overwritten === 0,
     );
-    const until = isRun ? ['--until', String(change.lastRevision)] : [];
+    const until =
+      isRun || change.lastRevision > change.firstRevision ? ['--until', String(change.lastRevision)] : [];
     printCommand(job, before, spanId && archive.spanFor(before), until);
   }
   if (differing > 0) {

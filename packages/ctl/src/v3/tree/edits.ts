@@ -44,7 +44,7 @@ export const editCommands: readonly Command[] = [
     synopsis: '[options] <prefix>',
     summary: 'Revert a mistaken change to the keys under a prefix.',
     description: `
-Without --rev or --time, lists the largest recent deletes and overwrites, each with the --rev that undoes it.
+Without --rev or --time, lists the largest recent changes and the latest delete, each with the --rev that undoes it.
 --rev undoes the first change after that revision. Keys that changed later are listed and kept.
 --time takes the keys back to that time. If several changes followed, it lists them and changes nothing, unless
 --overwrite or --until says what to revert. Leased keys are always left alone.
