@@ -88,7 +88,7 @@ export class V2Policy {
     const isAllowed =
       call.permission === 'key'
         ? state.mayAccess(username, call.rest, call.access, call.keyRequest?.recursive === true)
-        : state.isRoot(username);
+        : state.isRoot(username) || readsOwnUser(call, username);
     return isAllowed ? undefined : insufficientCredentials;
   }
 
@@ -209,6 +209,11 @@ export class V2Policy {
   #commonName(call: V2Call): string | undefined {
     return this.#needs.clientCertAuth ? call.peer.tlsCommonName : undefined;
   }
+}
+
+/** As in the v3 API, users may read their own record. The v2 API has no other way to check a password. */
+function readsOwnUser({ route, access, rest }: V2Call, username: string | undefined): boolean {
+  return username !== undefined && route.service === 'users' && access === 'read' && rest === `/${username}`;
 }
 
 function withoutV3Root({ permission }: V2Call): EtcdError {

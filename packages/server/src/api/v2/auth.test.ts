@@ -42,6 +42,16 @@ test('v2 auth', async (t) => {
     }
   });
 
+  await t.test('users may read their own record, and do nothing else with users', async () => {
+    assert.doesNotMatch(await expect(200, 'GET /v2/auth/users/app', undefined, app), /password/);
+    await expect(401, 'GET /v2/auth/users/app', undefined, basic('app:wrong'));
+    await expect(401, 'GET /v2/auth/users/undefined');
+    for (const path of ['users', 'users/root', 'roles/app'])
+      await expect(401, `GET /v2/auth/${path}`, undefined, app);
+    await expect(401, 'PUT /v2/auth/users/app', { user: 'app', grant: ['root'] }, app);
+    await expect(401, 'DELETE /v2/auth/users/app', undefined, app);
+  });
+
   await t.test('a user name cannot refer to an ordinary key', async () => {
     const value = JSON.stringify({ user: 'root', password: await new Passwords(4).hash('pw') });
     await expect(201, `PUT /v2/keys/app/user?value=${encodeURIComponent(value)}`, undefined, app);
