@@ -1,9 +1,9 @@
 // Loading data and running actions from components.
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { endpoint, isKind, sleep } from './api/http.ts';
 import { session } from './api/session.ts';
 import { MIN_REST_MS, POLL_INTERVAL_MS, REQUEST_TIMEOUT_MS, REST_FACTOR } from './limits.ts';
-import { isVisible, Shared, useShared } from './state.ts';
+import { drafts, isVisible, Shared, useShared } from './state.ts';
 
 export interface Loaded<T> {
   readonly data?: T | undefined;
@@ -13,7 +13,9 @@ export interface Loaded<T> {
 /** Fires when keys may have changed. */
 export const changes = new Shared(0);
 /** Fires after this user's own action, whose result is shown without delay. */
-const actions = new Shared(0);
+export const actions = new Shared(0);
+
+type Refresh = 'poll' | 'changes' | undefined;
 
 /**
  * Loads data, and again when `inputs` change, after an action, a failure or a failover, and as `refresh` says. The previous data
@@ -22,7 +24,7 @@ const actions = new Shared(0);
 export function useLoad<T>(
   load: (signal: AbortSignal, showPartial: (data: T) => void) => Promise<T>,
   inputs: readonly unknown[],
-  refresh?: 'poll' | 'changes',
+  refresh?: Refresh | ((data: T) => Refresh),
 ): Loaded<T> {
   const [state, setState] = useState<Loaded<T>>({});
   const visible = useShared(isVisible);
@@ -31,7 +33,7 @@ export function useLoad<T>(
       let isFirst = state.data === undefined;
       while (visible && !signal.aborted) {
         const [seen, startedMs] = [changes.value, performance.now()];
-        let isDue = refresh === 'poll';
+        let next: Refresh = 'poll';
         try {
           const data = await load(
             signal,
@@ -39,12 +41,13 @@ export function useLoad<T>(
           );
           if (!signal.aborted) setState({ data });
           isFirst = false;
+          next = typeof refresh === 'function' ? refresh(data) : refresh;
         } catch (error) {
           if (!signal.aborted) setState(({ data }) => ({ data, error: error as Error }));
           if (!isKind(error, 'unavailable')) return;
-          isDue = true;
         }
-        if (!isDue && refresh === undefined) return;
+        if (next === undefined) return;
+        const isDue = next === 'poll';
         const restMs = Math.min(REQUEST_TIMEOUT_MS, REST_FACTOR * (performance.now() - startedMs));
         await sleep(Math.max(isDue ? POLL_INTERVAL_MS : MIN_REST_MS, restMs));
         while (!isDue && changes.value === seen && !signal.aborted) await sleep(MIN_REST_MS / 5);
@@ -62,6 +65,21 @@ export function useTask(task: (signal: AbortSignal) => Promise<void>, inputs: re
     task(controller.signal).catch(reportError);
     return () => controller.abort();
   }, inputs);
+}
+
+/** Makes leaving the page ask first, whenever `isUnsaved` returns true. */
+export function useDraft(isUnsaved: () => boolean): void {
+  useLayoutEffect(() => {
+    drafts.add(isUnsaved);
+    return () => void drafts.delete(isUnsaved);
+  });
+}
+
+/** A signal that aborts when the component is removed. */
+export function useLifetime(): AbortSignal {
+  const { current: lifetime } = useRef(new AbortController());
+  useLayoutEffect(() => () => lifetime.abort(), []);
+  return lifetime.signal;
 }
 
 export interface Action {

@@ -1,17 +1,17 @@
 // Navigation, keyboard shortcuts and signing in.
 import type { VNode } from 'preact';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useLayoutEffect } from 'preact/hooks';
 import { needsSignIn, renewal } from './api/gateway.ts';
 import { status } from './api/health.ts';
 import { session, signIn, signOut } from './api/session.ts';
-import { link, type Route, route, useShared } from './state.ts';
+import { link, mayLeave, type Route, route, useShared, visit } from './state.ts';
 import { Connection, Outage } from './ui/cluster-state.tsx';
 import { Button } from './ui/controls.tsx';
-import { Credentials, Dialog, Overlays } from './ui/dialog.tsx';
+import { Credentials, Dialog, Failures, Overlays } from './ui/dialog.tsx';
 import { Icon, type IconName } from './ui/icon.tsx';
 import { Empty } from './ui/layout.tsx';
 import { askV2Credentials } from './ui/load-state.tsx';
-import { AccessView } from './views/access.tsx';
+import { AccessView } from './views/access/access.tsx';
 import { ActivityView } from './views/activity/activity.tsx';
 import { ClusterView } from './views/cluster/cluster.tsx';
 import { KeysView } from './views/keys/keys.tsx';
@@ -64,7 +64,7 @@ function SignIn(): VNode | null {
   if (!useShared(needsSignIn)) return null;
   const { user } = session.value;
   const hint = user
-    ? 'Your session has expired. Unsaved changes are kept.'
+    ? 'Your session has expired. Unsaved changes are kept if you sign in as the same user.'
     : 'This cluster requires authentication.';
   const submit = (field: (name: string) => string): Promise<void> => signIn(field('user'), field('password'));
   return (
@@ -85,7 +85,7 @@ function SignIn(): VNode | null {
   );
 }
 
-export function Shell(): VNode {
+function Frame(): VNode {
   const current = useShared(route);
   const { user, v2 } = useShared(session);
   const page = PAGES.find(({ name }) => name === current.page);
@@ -95,6 +95,9 @@ export function Shell(): VNode {
   useEffect(() => {
     document.title = `${page?.title ?? 'Not found'} · Quorate`;
   }, [page]);
+  // On the Keys page the parameters only select a key. Elsewhere they preset a filter.
+  const view = `${current.page} ${current.api} ${current.page === 'keys' ? '' : current.params}`;
+  useLayoutEffect(() => void scrollTo(0, 0), [view]);
   return (
     <div class="shell">
       <aside>
@@ -128,7 +131,7 @@ export function Shell(): VNode {
             </p>
           )}
           {!renewal.value && (user ?? v2) && (
-            <Button kind="quiet" icon="exit" onClick={signOut}>
+            <Button kind="quiet" icon="exit" onClick={() => mayLeave() && signOut()}>
               Sign out {user}
             </Button>
           )}
@@ -136,8 +139,9 @@ export function Shell(): VNode {
       </aside>
       <main>
         {!showsFindings && <Outage hasLink />}
+        <Failures />
         {page ? (
-          <page.View key={current.api} route={current} />
+          <page.View key={view} route={current} />
         ) : (
           <Empty icon="search" title="Page not found">
             Choose a page from the menu.
@@ -145,7 +149,15 @@ export function Shell(): VNode {
         )}
       </main>
       <Overlays />
-      <SignIn />
     </div>
+  );
+}
+
+export function Shell(): VNode {
+  return (
+    <>
+      <Frame key={useShared(visit)} />
+      <SignIn />
+    </>
   );
 }

@@ -79,17 +79,29 @@ export function link(page: string, api: Api = 'v3', keys: Readonly<Record<string
   return `#/${page}${query && `?${query}`}`;
 }
 
-/** True while an editor holds unsaved changes. Leaving then needs confirmation. */
-export const hasDraft = new Shared(false);
+/** Each editor and form adds a function that tells whether it holds unsaved text. Leaving then needs confirmation. */
+export const drafts = new Set<() => boolean>();
+const hasDraft = (): boolean => [...drafts].some((isUnsaved) => isUnsaved());
 export const confirmDiscard = (): boolean => confirm('Discard your unsaved changes?');
+export const mayLeave = (): boolean => !hasDraft() || confirmDiscard();
 
 addEventListener('hashchange', ({ oldURL }) => {
-  if (hasDraft.value && !confirmDiscard()) history.replaceState(null, '', oldURL);
-  else route.set(readRoute());
+  if (mayLeave()) route.set(readRoute());
+  else history.replaceState(null, '', oldURL);
 });
 addEventListener('beforeunload', (event) => {
-  if (hasDraft.value) event.preventDefault();
+  if (hasDraft()) event.preventDefault();
 });
+
+/** Counts the users of this page. Whatever holds a user's data is discarded when it changes. */
+export const visit = new Shared(0);
+
+/** Takes the place of a reload, which would fail if the member that served the page is gone. */
+export function endVisit(): void {
+  history.replaceState(null, '', link(route.value.page, route.value.api));
+  route.set(readRoute());
+  visit.set(visit.value + 1);
+}
 
 /** Hidden tabs stop polling and watching: a browser opens only six HTTP/1.1 connections to a host. */
 export const isVisible = new Shared(!document.hidden);

@@ -74,6 +74,37 @@ export class ConsolePage {
     await this.page.locator('dialog').waitFor({ state: 'detached' });
   }
 
+  /** Submits the open dialog, and waits for the text with which it refuses. */
+  async isRefused(fields: Readonly<Record<string, string>>, text: string | RegExp): Promise<void> {
+    for (const [label, value] of Object.entries(fields)) await this.fill(label, value);
+    await this.page.locator('dialog [type=submit]').click();
+    await this.page.locator('dialog').getByRole('alert').getByText(text).waitFor();
+  }
+
+  /** Does something that makes the browser ask a question, and replies. @returns the question's type and text */
+  async reply(reply: 'accept' | 'dismiss', cause: () => Promise<unknown>): Promise<string> {
+    const replied = this.page.waitForEvent('dialog').then(async (question) => {
+      await question[reply]();
+      return `${question.type()} ${question.message()}`;
+    });
+    return (await Promise.all([replied, cause()]))[0];
+  }
+
+  /** Holds back the requests to a path whose body matches, from now until `release`. */
+  async hold(path: string, body = /^/): Promise<{ arrived: Promise<void>; release(): void }> {
+    let [arrive, release] = [(): void => {}, (): void => {}];
+    const arrived = new Promise<void>((resolve) => (arrive = resolve));
+    const released = new Promise<void>((resolve) => (release = resolve));
+    await this.page.route(`**${path}`, async (route) => {
+      if (body.test(route.request().postData() ?? '')) {
+        arrive();
+        await released;
+      }
+      await route.fallback();
+    });
+    return { arrived, release };
+  }
+
   /** Chooses a file in the import dialog, and asks for the review. */
   async reviewImport(buffer: Buffer): Promise<void> {
     await this.page

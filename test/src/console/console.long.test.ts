@@ -49,7 +49,7 @@ describe('web console', { skip: withoutBrowser }, () => {
     await ui.fill('User', 'root');
     await ui.fill('Password', 'wrong');
     await ui.click('Sign in');
-    await ui.sees('authentication failed');
+    await ui.sees('The name or password is wrong.');
     await ui.capture('sign-in');
     await ui.submit({ Password: passwordOf('root') });
     await ui.sees('can survive 1 member failure');
@@ -293,7 +293,7 @@ describe('web console', { skip: withoutBrowser }, () => {
     await ui.click('Grant permission');
     await ui.submit({ 'Key or prefix': '/config/' });
     await ui.click('New user');
-    await ui.submit({ Name: 'vera', Password: 'pw' });
+    await ui.submit({ Name: 'vera', Password: 'pw', 'Repeat the password': 'pw' });
     await ui.sees('vera');
     await ui.click('Grant role');
     await ui.page.locator('select').selectOption('viewer');
@@ -345,6 +345,10 @@ describe('web console', { skip: withoutBrowser }, () => {
       body: JSON.stringify({ action: 'ACTIVATE', alarm: 'NOSPACE', memberID }),
     });
     await ui.sees('The NOSPACE alarm is raised');
+    await ui.page
+      .getByRole('alert')
+      .getByText(/alarm disarm/)
+      .waitFor();
     await ui.page.getByRole('link', { name: 'Details' }).click();
     await ui.sees(/etcdctl --endpoints \S+ .*alarm disarm/);
     for (const [action, result] of [
@@ -377,7 +381,7 @@ describe('web console', { skip: withoutBrowser }, () => {
     await ui.go('access?api=v2');
     await ui.sees('v2 authentication is off');
     await ui.click('New user');
-    await ui.submit({ Name: 'root', Password: 'v2-é' });
+    await ui.submit({ Name: 'root', Password: 'v2-é', 'Repeat the password': 'v2-é' });
     const headers = { authorization: `Basic ${btoa(`root:${passwordOf('root')}`)}` };
     assert.equal((await fetch(`${home.clientURL}/v2/auth/enable`, { method: 'PUT', headers })).status, 200);
     await ui.go('maintenance');

@@ -135,7 +135,7 @@ for (const kind of ['go', 'newer-go'] as const) {
     await ui.item('/a/').waitFor();
     await ui.sees('Not reported by this member');
     await ui.go('activity');
-    await ui.sees('record no activity');
+    await ui.sees('records no activity');
     if (kind === 'go') {
       await createKey(ui, 'v2');
       await ui.go('maintenance');

@@ -2,8 +2,8 @@
 import { decodeRange, describeRange, encodeRange, prefixRange, unescapeBytes } from '@quorate/admin';
 import { call } from './gateway.ts';
 import { ApiError, readJson } from './http.ts';
-import { permissionsOf, rolesOf } from './session.ts';
-import { pathSegment, sendV2 } from './v2-store.ts';
+import { dropV2User, followAuthChange, permissionsOf, rolesOf, signIn, signInToV2 } from './session.ts';
+import { isV2AuthEnabled, pathSegment, sendV2 } from './v2-store.ts';
 
 export const RIGHTS = { READ: 'read', WRITE: 'write', READWRITE: 'read and write' } as const;
 export type Right = keyof typeof RIGHTS;
@@ -25,6 +25,10 @@ export interface Role {
 export interface AccessControl {
   /** Undefined if the member cannot tell: etcd 3.4 has no AuthStatus. */
   isEnabled(): Promise<boolean | undefined>;
+  /** The user root must exist. */
+  enable(): Promise<unknown>;
+  disable(): Promise<unknown>;
+  signIn(name: string, password: string): Promise<void>;
   users(): Promise<User[]>;
   roles(): Promise<Role[]>;
   addUser(name: string, password: string): Promise<unknown>;
@@ -43,6 +47,12 @@ export const v3Access: AccessControl = {
       ({ enabled = false }) => enabled,
       () => undefined,
     ),
+  async enable() {
+    if (!(await rolesOf('root')).includes('root')) await v3Access.grantRole('root', 'root');
+    await call('auth/enable');
+  },
+  disable: () => call('auth/disable').then(() => followAuthChange(false)),
+  signIn,
   async users() {
     const { users = [] } = await call<{ users?: string[] }>('auth/user/list');
     return Promise.all(users.map(async (name) => ({ name, roles: await rolesOf(name) })));
@@ -97,7 +107,10 @@ function v2Permission(right: Right, pattern: string): V2Role['permissions'] {
 }
 
 export const v2Access: AccessControl = {
-  isEnabled: async () => (await readV2<{ enabled: boolean }>('enable')).enabled,
+  isEnabled: isV2AuthEnabled,
+  enable: () => sendV2('auth/enable', { method: 'PUT' }),
+  disable: () => sendV2('auth/enable', { method: 'DELETE' }).then(dropV2User),
+  signIn: signInToV2,
   async users() {
     const { users } = await readV2<{ users: { user: string; roles?: V2Role[] | null }[] | null }>('users');
     return (users ?? []).map(({ user, roles }) => ({
@@ -119,6 +132,8 @@ export const v2Access: AccessControl = {
     }));
   },
   async addUser(name, password) {
+    if (name.includes(':'))
+      throw new ApiError('refused', 'A v2 user cannot sign in with a colon in the name.');
     // Check first, because for an existing user the same PUT would change the password.
     if ((await v2Access.users()).some((user) => user.name === name))
       throw new ApiError('other', `The user ${name} already exists.`);

@@ -1,4 +1,5 @@
 // Calls to the v3 JSON gateway. It omits zero values, and sends bytes as base64 and 64-bit integers as strings.
+import { explainRefusal } from '../../src/model/refusals.ts';
 import { Shared } from '../state.ts';
 import { ApiError, isKind, type RequestOptions, readChunks, readJson, send } from './http.ts';
 
@@ -35,22 +36,25 @@ export const v2Authorization = new Shared<string | undefined>(undefined);
 
 /** Classifies by text: status codes differ between etcd versions, and a cancelled watch has none. */
 export function gatewayError(text: string, status = 0, options: RequestOptions = {}): ApiError {
-  const message = text.replace(/^etcdserver: /, '');
-  if (/user name is empty|invalid auth token|revision (of auth store|in header) is old/.test(message)) {
+  if (/user name is empty|invalid auth token|revision (of auth store|in header) is old/.test(text)) {
     if (renewal.value === undefined && !options.isOptional) needsSignIn.set(true);
     return new ApiError('unauthenticated', 'Sign in to continue.');
   }
-  if (message.includes('v2 auth is enabled'))
+  if (text.includes('v2 auth is enabled'))
     return new ApiError('v2-forbidden', 'This needs the v2 root role. Sign in to the v2 API first.');
-  if (message.includes('permission denied')) return new ApiError('forbidden', message);
-  if (message.includes('has been compacted')) return new ApiError('compacted', message);
-  return new ApiError(status >= 502 ? 'unavailable' : 'other', message);
+  const message = explainRefusal(text);
+  if (text.includes('permission denied')) return new ApiError('forbidden', message);
+  if (text.includes('has been compacted')) return new ApiError('compacted', message);
+  if (status >= 502) return new ApiError('unavailable', message);
+  // With 408 and 499, a write may still be applied.
+  return new ApiError([400, 404, 412, 413, 429].includes(status) ? 'refused' : 'other', message);
 }
 
 export async function post(method: string, body: string, options?: RequestOptions): Promise<Response> {
   const attempt = async (
     token = method === 'auth/authenticate' ? null : sessionStorage.getItem(AUTH_TOKEN),
   ): Promise<Response> => {
+    const sentToken = sessionStorage.getItem(AUTH_TOKEN);
     const response = await send(
       `/v3/${method}`,
       { method: 'POST', body, headers: token ? { authorization: token } : {} },
@@ -58,7 +62,9 @@ export async function post(method: string, body: string, options?: RequestOption
     );
     if (response.ok) return response;
     const { message = '' } = await readJson(response);
-    throw gatewayError(message, response.status, options);
+    // The user may have signed in since the request was sent.
+    const isStale = sentToken !== sessionStorage.getItem(AUTH_TOKEN);
+    throw gatewayError(message, response.status, isStale ? { isOptional: true } : options);
   };
   try {
     return await attempt();

@@ -5,10 +5,10 @@ import { AUTH_POLL_INTERVAL_MS, MAINTENANCE_TIMEOUT_MS, POLL_INTERVAL_MS } from 
 import { isVisible, Shared, servesV2 } from '../state.ts';
 import { v2Access, v3Access } from './access.ts';
 import { type Cluster, cluster } from './cluster.ts';
-import { AUTH_TOKEN, call, needsSignIn } from './gateway.ts';
+import { AUTH_TOKEN, call, needsSignIn, renewal } from './gateway.ts';
 import { endpoint, isKind, sleep } from './http.ts';
-import { hasLeader, scrapeAt } from './scrape.ts';
-import { currentConnection } from './session.ts';
+import { hasLeader, type Scrape, scrapeAt } from './scrape.ts';
+import { currentConnection, dropV2User, followAuthChange, session } from './session.ts';
 
 export interface Status {
   /** Undefined while the member list cannot be read. */
@@ -36,6 +36,8 @@ let auth: AuthState = {};
 let hashes = new Map<string, MemberFacts['hash']>();
 /** Whether the member's metrics show no leader. This is known even without the member list, which needs a login. */
 let isLeaderless = false;
+/** Rises with every change of the v3 users and roles, and when authentication is disabled. */
+let authRevision: number | undefined;
 
 function healthOf({ members, timeSeconds, isStalled }: Cluster): Health {
   const facts = members.map(
@@ -65,7 +67,11 @@ function currentStatus(): Status {
   return { health, outage, isServing: outage === undefined && !data.isStalled };
 }
 
+const authRevisionOf = ({ metrics }: Scrape = {}): number | undefined =>
+  metrics?.sum('etcd_debugging_auth_revision') ?? authRevision;
+
 function update(): void {
+  if (!needsSignIn.value) authRevision = authRevisionOf(cluster.value.data?.current);
   // Take v2 support from the member's settings if it publishes them. Otherwise it becomes known only when a v2 request fails.
   const isServed = settingsOf(cluster.value.data?.current ?? {}).servesV2;
   if (isServed !== undefined && isServed !== servesV2.value) servesV2.set(isServed);
@@ -99,7 +105,9 @@ export async function compareMembers({ members }: Cluster): Promise<{ count: num
 async function pollLeader(): Promise<never> {
   for (;;) {
     const isNeeded = isVisible.value && status.value.health === undefined;
-    isLeaderless = isNeeded && hasLeader(await scrapeAt(endpoint.value)) === false;
+    const scrape = isNeeded ? await scrapeAt(endpoint.value) : {};
+    isLeaderless = hasLeader(scrape) === false;
+    authRevision = authRevisionOf(scrape);
     if (isNeeded) update();
     await sleep(POLL_INTERVAL_MS);
   }
@@ -118,19 +126,43 @@ async function keepTokenAlive(): Promise<void> {
   );
 }
 
-/** Polls the authentication status infrequently, because Go etcd appends a log entry for each request. */
-async function pollAuth(): Promise<never> {
-  for (;;) {
-    while (!isVisible.value || !status.value.isServing) await sleep(POLL_INTERVAL_MS / 10);
-    const [v3, v2] = await Promise.all([v3Access.isEnabled(), v2Access.isEnabled().catch(() => undefined)]);
-    auth = { v3, v2 };
+/** Asks for the v3 status only after a change and at long intervals, because Go etcd appends a log entry for each request. */
+async function pollV3Auth(): Promise<never> {
+  let [seen, dueMs] = [authRevision, 0];
+  session.subscribe(() => {
+    if (auth.v3 === false && session.value.user !== undefined && !renewal.value) dueMs = 0;
+  });
+  for (; ; await sleep(POLL_INTERVAL_MS / 10)) {
+    seen ??= authRevision;
+    const hasChanged = seen !== authRevision;
+    if (!isVisible.value || !(hasChanged || (status.value.isServing && performance.now() >= dueMs))) continue;
+    [seen, dueMs] = [authRevision, performance.now() + AUTH_POLL_INTERVAL_MS];
+    const token = sessionStorage.getItem(AUTH_TOKEN);
+    const v3 = await v3Access.isEnabled();
+    auth = { ...auth, v3 };
     update();
-    await Promise.all([keepTokenAlive(), sleep(AUTH_POLL_INTERVAL_MS)]);
+    // After a new sign-in, the response may be out of date.
+    if (hasChanged && token === sessionStorage.getItem(AUTH_TOKEN)) await followAuthChange(v3);
+    await keepTokenAlive();
+  }
+}
+
+/** The v2 API has no auth revision. */
+async function pollV2Auth(): Promise<never> {
+  for (; ; await sleep(POLL_INTERVAL_MS)) {
+    while (!isVisible.value || !status.value.isServing || !servesV2.value) await sleep(POLL_INTERVAL_MS / 10);
+    const [was, { v2: user }] = [auth.v2, session.value];
+    const v2 = await v2Access.isEnabled().catch(() => was);
+    if (v2 === was) continue;
+    auth = { ...auth, v2 };
+    update();
+    if (!v2 && user === session.value.v2 && was !== undefined) dropV2User();
+    else if (was !== undefined) session.set({ ...session.value });
   }
 }
 
 export function pollHealth(): Promise<unknown> {
   cluster.subscribe(update);
   needsSignIn.subscribe(update);
-  return Promise.all([pollLeader(), pollAuth()]);
+  return Promise.all([pollLeader(), pollV3Auth(), pollV2Auth()]);
 }

@@ -29,6 +29,8 @@ export interface KeyStore {
   list(prefix: Bytes, from: Bytes, signal: AbortSignal): AsyncIterable<Child>;
   /** The names of all keys under the prefix, in batches. */
   names(prefix: Bytes, signal: AbortSignal): AsyncIterable<readonly Bytes[]>;
+  /** Those of the keys that exist. */
+  existing(keys: readonly Bytes[], signal: AbortSignal): Promise<Bytes[]>;
   /** Null if the key does not exist. */
   get(key: Bytes): Promise<Entry | null>;
   /** Compare-and-swap, by default keeping the lease or TTL. False if the key is no longer `expected` (null: absent). */

@@ -1,10 +1,18 @@
 // Who is signed in. The member enforces every permission; the console reads them only to know which keys to list.
-import { ALL_KEYS, type Connection, decodeRange, fromText, type KeyRange } from '@quorate/admin';
+import {
+  ALL_KEYS,
+  type Connection,
+  decodeRange,
+  fromText,
+  type KeyRange,
+  unescapeBytes,
+} from '@quorate/admin';
 import type { ConsoleConfig } from '../../src/model/config.ts';
 import { POLL_INTERVAL_MS } from '../limits.ts';
-import { Shared } from '../state.ts';
+import { endVisit, route, Shared } from '../state.ts';
 import { AUTH_TOKEN, call, needsSignIn, renewal, v2Authorization } from './gateway.ts';
 import { ApiError, endpoint, isKind, readJson, send, sleep } from './http.ts';
+import { isV2AuthEnabled, keyPath, pathSegment, sendV2 } from './v2-store.ts';
 
 export interface Session {
   readonly relay: boolean;
@@ -12,7 +20,7 @@ export interface Session {
   readonly user?: string | undefined;
   readonly readable: readonly KeyRange[];
   /** v2 has its own users. */
-  readonly v2?: { readonly user: string };
+  readonly v2?: { readonly user: string } | undefined;
 }
 
 export interface V3Permission {
@@ -22,6 +30,9 @@ export interface V3Permission {
 }
 
 const AUTH_USER = 'auth-user';
+
+/** The v3 user whose data the page may hold. Unlike the session's user, it stays when authentication is disabled. */
+let owner: string | undefined;
 
 export const session = new Shared<Session>({ relay: false, readable: [ALL_KEYS] });
 
@@ -50,20 +61,23 @@ async function readableRanges(user: string): Promise<KeyRange[]> {
   return permissions.filter(({ permType }) => permType !== 'WRITE').map(decodeRange);
 }
 
-async function adoptUser(user: string): Promise<void> {
-  for (;;) {
+async function readRoles(): Promise<void> {
+  const { user } = session.value;
+  while (user !== undefined && user === session.value.user) {
     // If the roles are refused, views ask for every key and show the member's response.
     const readable = await readableRanges(user).catch((error: unknown) =>
       isKind(error, 'unavailable') ? undefined : [ALL_KEYS],
     );
-    if (readable !== undefined) return session.set({ ...session.value, user, readable });
-    await sleep(POLL_INTERVAL_MS);
+    if (readable === undefined) await sleep(POLL_INTERVAL_MS);
+    else if (user === session.value.user) return session.set({ ...session.value, readable });
   }
 }
 
 /** Waits only briefly, because reading the roles needs a quorum. Without a quorum, the page must still appear and report that. */
-function adoptUserSoon(user: string): Promise<void> {
-  return Promise.race([adoptUser(user), sleep(POLL_INTERVAL_MS)]);
+function adoptUser(user: string): Promise<void> {
+  owner = user;
+  session.set({ ...session.value, user });
+  return Promise.race([readRoles(), sleep(POLL_INTERVAL_MS)]);
 }
 
 async function authenticate(credentials: object): Promise<void> {
@@ -83,22 +97,73 @@ export async function startSession(): Promise<void> {
   session.set({ ...session.value, relay, relayConnection: connection });
   if (relayUser !== undefined) renewal.set({ renew: () => authenticate({}) });
   const user = relayUser ?? sessionStorage.getItem(AUTH_USER);
-  if (user !== null) await adoptUserSoon(user);
+  if (user !== null) await adoptUser(user);
+}
+
+function dropV3User(): void {
+  sessionStorage.clear();
+  session.set({ ...session.value, user: undefined, readable: [ALL_KEYS] });
+}
+
+export function dropV2User(): void {
+  v2Authorization.set(undefined);
+  session.set({ ...session.value, v2: undefined });
 }
 
 export async function signIn(name: string, password: string): Promise<void> {
   await authenticate({ name, password });
   sessionStorage.setItem(AUTH_USER, name);
-  await adoptUserSoon(name);
+  const isAnother = owner !== undefined && owner !== name;
+  if (isAnother) dropV2User();
+  await adoptUser(name);
+  if (isAnother) endVisit();
   needsSignIn.set(false);
 }
 
-export function signInToV2(user: string, password: string): void {
-  v2Authorization.set(`Basic ${btoa(fromText(`${user}:${password}`))}`);
+/** Go etcd shows a user's record only to root, so there a user must prove the password on the key or directory that is open. */
+async function isV2Password(user: string, authorization: string): Promise<boolean> {
+  const { params } = route.value;
+  const open = unescapeBytes(params.get('key') ?? params.get('prefix') ?? '');
+  for (const path of [`auth/users/${pathSegment(user)}`, keyPath(open, '')]) {
+    try {
+      await sendV2(path, { headers: { authorization } });
+      return true;
+    } catch (error) {
+      if (!isKind(error, 'v2-forbidden')) throw error;
+    }
+  }
+  return false;
+}
+
+export async function signInToV2(user: string, password: string): Promise<void> {
+  if (!(await isV2AuthEnabled()))
+    throw new ApiError('refused', 'v2 authentication is off, so there is no need to sign in.');
+  const authorization = `Basic ${btoa(fromText(`${user}:${password}`))}`;
+  if (!(await isV2Password(user, authorization)))
+    throw new ApiError(
+      'refused',
+      'The name or password is wrong. On Go etcd, a user without the root role must first open a key that they may read.',
+    );
+  const previous = session.value.v2?.user;
+  v2Authorization.set(authorization);
   session.set({ ...session.value, v2: { user } });
+  if (previous !== undefined && previous !== user) endVisit();
 }
 
 export function signOut(): void {
-  sessionStorage.clear();
-  location.reload();
+  if (session.value.user !== undefined) needsSignIn.set(true);
+  owner = undefined;
+  dropV3User();
+  dropV2User();
+  endVisit();
+}
+
+/** Follows a change of the v3 users, roles or authentication. Every view then loads again. */
+export async function followAuthChange(isEnabled: boolean | undefined): Promise<void> {
+  if (isEnabled === false) {
+    if (renewal.value === undefined) dropV3User();
+    else session.set({ ...session.value, readable: [ALL_KEYS] });
+    needsSignIn.set(false);
+  } else if (session.value.user === undefined) session.set({ ...session.value });
+  else if (!needsSignIn.value) await Promise.race([readRoles(), sleep(POLL_INTERVAL_MS)]);
 }

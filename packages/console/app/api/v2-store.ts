@@ -3,7 +3,7 @@
 import { type Bytes, fromText, toText } from '@quorate/admin';
 import { servesV2 } from '../state.ts';
 import { AUTH_TOKEN, renewal, v2Authorization } from './gateway.ts';
-import { ApiError, type RequestOptions, readJson, send } from './http.ts';
+import { ApiError, isKind, type RequestOptions, readJson, send } from './http.ts';
 import type { Entry, KeyStore } from './key-store.ts';
 
 interface Node {
@@ -32,10 +32,7 @@ export async function sendV2(
   const sendsV3Token = path.startsWith('auth/') || keysNeedV3Root;
   const v3Token = sendsV3Token && !renewal.value ? sessionStorage.getItem(AUTH_TOKEN) : null;
   const authorization = v2Authorization.value ?? v3Token;
-  const headers = {
-    ...init.headers,
-    ...(authorization && { authorization }),
-  };
+  const headers = { ...(authorization && { authorization }), ...init.headers };
   const response = await send(`/v2/${path}`, { ...init, headers }, options);
   if (response.ok) {
     if (!servesV2.value) servesV2.set(true);
@@ -62,6 +59,10 @@ export async function sendV2(
   );
 }
 
+export async function isV2AuthEnabled(): Promise<boolean | undefined> {
+  return (await readJson<{ enabled: boolean }>((await sendV2('auth/enable')) as Response)).enabled;
+}
+
 /** Browsers resolve dot segments, which would address another resource. */
 export function pathSegment(name: string): string {
   if (name === '.' || name === '..') throw new ApiError('other', 'A v2 name cannot be "." or "..".');
@@ -74,7 +75,7 @@ function requireText(bytes: Bytes): string {
   return text;
 }
 
-function keyPath(key: Bytes, query: string): string {
+export function keyPath(key: Bytes, query: string): string {
   return `keys/${requireText(key).split('/').filter(Boolean).map(pathSegment).join('/')}?${query}`;
 }
 
@@ -105,6 +106,38 @@ async function openWatch(key: Bytes, waitIndex: number, signal: AbortSignal): Pr
   return (await sendV2(path, {}, { signal, timeoutMs: 0 })) as Response;
 }
 
+export interface Directory {
+  readonly path: Bytes;
+  readonly ttlSeconds: number;
+}
+
+/** The directories with a TTL among those that hold a path, and that the user may read. Outermost first. */
+export async function expiringDirectories(path: Bytes, signal: AbortSignal): Promise<Directory[]> {
+  const paths = Array.from(path.matchAll(/(?!^)\//g), ({ index }) => path.slice(0, index + 1));
+  const nodes = await Promise.all(
+    paths.map((one) =>
+      read(one, '', signal).catch((error: unknown) => {
+        if (!isKind(error, 'v2-forbidden')) throw error;
+      }),
+    ),
+  );
+  return nodes.flatMap((node, at) =>
+    node?.ttl === undefined ? [] : { path: paths[at]!, ttlSeconds: node.ttl },
+  );
+}
+
+/** False if the path already exists (`create`), or is no longer a directory (`update`). */
+export async function putDirectory(
+  path: Bytes,
+  action: 'create' | 'update',
+  expiry: { readonly ttlSeconds: number } | undefined,
+): Promise<boolean> {
+  // The same update would empty a key of this name.
+  if (action === 'update' && !(await read(path, 'quorum=true'))?.dir) return false;
+  const query = `dir=true&prevExist=${action === 'update'}&ttl=${expiry?.ttlSeconds ?? ''}`;
+  return (await sendV2(keyPath(path, query), { method: 'PUT' })) !== undefined;
+}
+
 export const v2Store: KeyStore = {
   api: 'v2',
 
@@ -119,6 +152,11 @@ export const v2Store: KeyStore = {
     if (!/^(\/|$)/.test(prefix) || toText(prefix) === undefined) return;
     const nodes = leaves(await read(directoryOf(prefix), 'recursive=true&sorted=true', signal));
     yield nodes.map(({ key = '' }) => fromText(key)).filter((key) => key.startsWith(prefix));
+  },
+
+  async existing(keys, signal) {
+    const nodes = await Promise.all(keys.map((key) => read(key, '', signal)));
+    return keys.filter((_, at) => nodes[at]);
   },
 
   async get(key) {

@@ -20,6 +20,7 @@ import {
 } from './gateway.ts';
 import { ApiError, isKind, readChunks } from './http.ts';
 import type { Entry, KeyStore } from './key-store.ts';
+import { readLeases } from './leases.ts';
 import { session } from './session.ts';
 
 export interface WatchEvent {
@@ -154,6 +155,11 @@ export const v3Store: KeyStore = {
     }
   },
 
+  async existing(keys, signal) {
+    const entries = await readKeys(keys, { keys_only: true }, signal);
+    return keys.filter((_, at) => entries[at]);
+  },
+
   async put(key, value, expected, expiry) {
     const write = (options: object): Promise<boolean> =>
       ifUnchanged(key, expected, putRequest(key, value, options));
@@ -161,11 +167,15 @@ export const v3Store: KeyStore = {
     if (expiry === 'never') return write({});
     if ('lease' in expiry) return write(expiry);
     const { ID } = await call<{ ID: string }>('lease/grant', { TTL: expiry.ttlSeconds });
+    const revokeUnused = async (): Promise<void> => {
+      const [lease] = await readLeases([ID]);
+      if (lease?.keys?.length === 0) await call('lease/revoke', { ID });
+    };
     // If this fails, the unused lease expires by itself.
-    const revoke = (): Promise<unknown> => call('lease/revoke', { ID }).catch(() => {});
+    const revoke = (): Promise<void> => revokeUnused().catch(() => {});
     const isWritten = await write({ lease: ID }).catch(async (error: unknown) => {
-      // After any other error the key may have been written, and revoking would delete it.
-      if (isKind(error, 'forbidden')) await revoke();
+      // After any other error the key may yet be written, and revoking would delete it.
+      if (isKind(error, 'forbidden') || isKind(error, 'refused')) await revoke();
       throw error;
     });
     if (!isWritten) await revoke();

@@ -1,6 +1,6 @@
 // The cluster's state as every page shows it, so that no page looks healthy when the cluster is not.
 
-import { plural } from '@quorate/admin';
+import { type Finding, plural } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { cluster } from '../api/cluster.ts';
 import { status } from '../api/health.ts';
@@ -24,6 +24,14 @@ export function Connection(): VNode {
   );
 }
 
+export function Advice({ finding: { advice, command } }: { readonly finding: Finding }): VNode {
+  return (
+    <span class="advice">
+      {advice} <code>{command}</code>
+    </span>
+  );
+}
+
 /** Why requests fail, or else the most serious critical finding. */
 export function Outage({ hasLink = false }: { readonly hasLink?: boolean }): VNode | null {
   const { health, outage } = useShared(status);
@@ -36,7 +44,7 @@ export function Outage({ hasLink = false }: { readonly hasLink?: boolean }): VNo
   );
   return (
     <Notice tone="bad" title={outage?.title ?? critical?.problem} actions={details}>
-      {outage?.detail ?? critical?.advice}
+      {outage?.detail ?? (critical && <Advice finding={critical} />)}
     </Notice>
   );
 }

@@ -2,11 +2,21 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { isKind } from '../api/http.ts';
-import { useAction } from '../hooks.ts';
+import { useAction, useDraft, useLifetime } from '../hooks.ts';
 import { TOAST_MS } from '../limits.ts';
-import { confirmDiscard, Shared, useShared } from '../state.ts';
+import { confirmDiscard, route, Shared, useShared, visit } from '../state.ts';
 import { Button, Field } from './controls.tsx';
 import { Notice } from './layout.tsx';
+
+type Fields = (name: string) => string;
+
+interface Context {
+  readonly data: FormData;
+  /** Aborts when the dialog closes. */
+  readonly signal: AbortSignal;
+  /** Opens a page, unless the user has closed the dialog meanwhile. */
+  readonly go: (link: string) => void;
+}
 
 export interface Form {
   readonly title: string;
@@ -17,18 +27,51 @@ export interface Form {
   /** Submitting changes nothing, so a timeout leaves no doubt about the outcome. */
   readonly isReadOnly?: boolean;
   readonly isWide?: boolean;
-  /** If it rejects, the dialog stays open and shows the error. The signal aborts when the dialog closes. */
-  readonly submit: (
-    field: (name: string) => string,
-    context: { readonly data: FormData; readonly signal: AbortSignal },
-  ) => Promise<unknown>;
+  /** `submit` writes in several steps, and stops after the current one when the dialog closes. */
+  readonly isInterruptible?: boolean;
+  /** The reads that come before `submit`. Until they end, the user can still cancel. */
+  readonly check?: (field: Fields, context: Context) => Promise<unknown>;
+  /** If it or `check` rejects, the dialog stays open and shows the error. */
+  readonly submit: (field: Fields, context: Context) => Promise<unknown>;
 }
 
 const openForm = new Shared<Form | undefined>(undefined);
 export const toast = new Shared('');
+/** Failures of work that outlived its dialog or page. They stay on every page until they are dismissed. */
+const failures = new Shared<readonly { readonly title: string; readonly error: Error }[]>([]);
+
+route.subscribe(() => openForm.set(undefined));
+visit.subscribe(() => {
+  toast.set('');
+  failures.set([]);
+});
 
 export function ask(form: Form): void {
   openForm.set(form);
+}
+
+export function reportFailure(title: string, error: Error): void {
+  failures.set([...failures.value, { title, error }]);
+}
+
+export function Failures(): VNode {
+  const all = useShared(failures);
+  return (
+    <>
+      {all.map((failure) => (
+        <Notice
+          key={failure}
+          tone="bad"
+          title={failure.title}
+          actions={
+            <Button onClick={() => failures.set(all.filter((one) => one !== failure))}>Dismiss</Button>
+          }
+        >
+          {failure.error.message}
+        </Notice>
+      ))}
+    </>
+  );
 }
 
 /** The value editor keeps its text in a hidden input. */
@@ -41,32 +84,51 @@ function textIn(dialog: HTMLDialogElement | null): string {
 export function Dialog({ form, onClose }: { readonly form: Form; readonly onClose?: () => void }): VNode {
   const dialog = useRef<HTMLDialogElement>(null);
   const action = useAction();
+  const signal = useLifetime();
+  /** True while a write is on its way, which nothing can take back. */
+  const [isSent, setSent] = useState(false);
+  const savedText = useRef('');
+  const isUnsaved = (): boolean =>
+    onClose !== undefined && dialog.current?.open === true && textIn(dialog.current) !== savedText.current;
+  useDraft(isUnsaved);
   const open = (): void => dialog.current?.showModal();
   const close = (): void => onClose && dialog.current?.close();
-  const [lifetime] = useState(() => new AbortController());
   useLayoutEffect(() => {
     open();
-    const initial = textIn(dialog.current);
+    savedText.current = textIn(dialog.current);
     // Browsers do not let a page prevent the `cancel` event twice in a row, so the key itself is intercepted.
     const guard = (event: KeyboardEvent): void => {
-      if (
-        event.key !== 'Escape' ||
-        event.defaultPrevented ||
-        event.isComposing ||
-        textIn(dialog.current) === initial
-      )
-        return;
+      if (event.key !== 'Escape' || event.defaultPrevented || event.isComposing || !isUnsaved()) return;
       event.preventDefault();
       if (confirmDiscard()) close();
     };
-    if (onClose) addEventListener('keydown', guard, { signal: lifetime.signal });
-    return () => lifetime.abort();
+    addEventListener('keydown', guard, { signal });
   }, []);
+  const run = async (data: FormData): Promise<void> => {
+    const field = (name: string): string => String(data.get(name) ?? '');
+    const context = { data, signal, go: (link: string) => void (signal.aborted || location.assign(link)) };
+    const [text, startedIn] = [textIn(dialog.current), visit.value];
+    await form.check?.(field, context);
+    if (!dialog.current?.open) return;
+    setSent(!form.isReadOnly);
+    try {
+      await form.submit(field, context);
+    } catch (error) {
+      const outcome = isKind(error, 'unavailable') ? 'The outcome is unknown' : 'Failed';
+      if (signal.aborted && !form.isReadOnly && visit.value === startedIn)
+        reportFailure(`${outcome}: ${form.title.replace(/\?$/, '')}`, error as Error);
+      throw error;
+    } finally {
+      setSent(false);
+    }
+    // The dialog stays open for whatever has been typed since.
+    savedText.current = text;
+    if (!isUnsaved()) close();
+  };
   const submit = (event: Event): void => {
     event.preventDefault();
     const data = new FormData(event.currentTarget as HTMLFormElement);
-    const field = (name: string): string => String(data.get(name) ?? '');
-    action.run(() => form.submit(field, { data, signal: lifetime.signal }).then(close));
+    action.run(() => run(data));
   };
   return (
     <dialog
@@ -81,7 +143,12 @@ export function Dialog({ form, onClose }: { readonly form: Form; readonly onClos
         {form.body}
         <ActionError error={action.error} isReadOnly={form.isReadOnly} />
         <div class="row end">
-          {onClose && <Button onClick={close}>Cancel</Button>}
+          {onClose && isSent && !form.isInterruptible && (
+            <span class="muted grow">The request has been sent, and cannot be cancelled.</span>
+          )}
+          {onClose && (
+            <Button onClick={close}>{isSent ? (form.isInterruptible ? 'Stop' : 'Close') : 'Cancel'}</Button>
+          )}
           <Button kind={form.isDestructive ? 'danger' : 'primary'} disabled={action.isBusy}>
             {form.verb}
           </Button>

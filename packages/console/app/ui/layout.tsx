@@ -91,8 +91,8 @@ export function Table({ columns, children }: Parent & { readonly columns: readon
       <table style={Object.fromEntries(labels)}>
         <thead>
           <tr>
-            {columns.map((column) => (
-              <th key={column}>{column}</th>
+            {columns.map((column, index) => (
+              <th key={index}>{column}</th>
             ))}
           </tr>
         </thead>

@@ -1,18 +1,22 @@
 // The loading, forbidden and disconnected states of a view.
 import type { ComponentChildren, VNode } from 'preact';
 import { isKind } from '../api/http.ts';
-import { signInToV2 } from '../api/session.ts';
+import { session, signInToV2 } from '../api/session.ts';
 import type { Loaded } from '../hooks.ts';
+import { mayLeave } from '../state.ts';
 import { Button } from './controls.tsx';
 import { ask, Credentials } from './dialog.tsx';
 import { Empty } from './layout.tsx';
 
 export function askV2Credentials(): void {
+  // Another user's sign-in discards this one's drafts.
+  if (session.value.v2 !== undefined && !mayLeave()) return;
   ask({
     title: 'Sign in to the v2 API',
     body: <Credentials hint="The v2 API has its own users and roles." />,
     verb: 'Sign in',
-    submit: async (field) => signInToV2(field('user'), field('password')),
+    isReadOnly: true,
+    submit: (field) => signInToV2(field('user'), field('password')),
   });
 }
 

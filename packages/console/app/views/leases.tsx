@@ -16,17 +16,44 @@ import { Show } from '../ui/load-state.tsx';
 
 const SHOWN_KEYS = 5;
 
-function askToRevoke({ id, keys }: Lease): void {
+function LeaseKeys({ keys }: Pick<Lease, 'keys'>): VNode {
+  return (
+    <div>
+      {keys?.slice(0, SHOWN_KEYS).map((key) => (
+        <div key={key}>
+          <KeyLink path={key} />
+        </div>
+      ))}
+      {!keys?.length && <span class="muted">{keys ? 'None' : 'Permission denied'}</span>}
+      {keys && keys.length > SHOWN_KEYS && (
+        <span class="muted">and {formatCount(keys.length - SHOWN_KEYS)} more</span>
+      )}
+    </div>
+  );
+}
+
+export function askToRevoke({ id, keys }: Lease): void {
   ask({
     title: `Revoke lease ${hexId(id)}?`,
     body: (
-      <p>
-        This deletes its {keys ? plural(keys.length, 'key') : 'keys'} and releases its locks. The client that
-        owns it may still be running.
-      </p>
+      <>
+        <p>
+          This deletes its {keys ? plural(keys.length, 'key') : 'keys'} and releases its locks. The client
+          that owns it may still be running.
+        </p>
+        {keys?.length ? <LeaseKeys keys={keys} /> : null}
+      </>
     ),
     verb: 'Revoke',
     isDestructive: true,
+    async check(_, { signal }) {
+      const [current] = await readLeases([id], signal);
+      const known = new Set(keys);
+      if (keys && current && (current.keys?.some((key) => !known.has(key)) ?? true))
+        throw new Error(
+          `The lease now has ${current.keys ? plural(current.keys.length, 'key') : 'keys'}, including new ones. Nothing was deleted; cancel and review it.`,
+        );
+    },
     submit: () => call('lease/revoke', { ID: id }),
   });
 }
@@ -41,15 +68,7 @@ function LeaseRow({ lease }: { readonly lease: Lease }): VNode {
         <Bar share={remainingSeconds / grantedSeconds} />
       </td>
       <td>
-        {keys?.slice(0, SHOWN_KEYS).map((key) => (
-          <div key={key}>
-            <KeyLink path={key} />
-          </div>
-        ))}
-        {!keys?.length && <span class="muted">{keys ? 'None' : 'Permission denied'}</span>}
-        {keys && keys.length > SHOWN_KEYS && (
-          <span class="muted">and {formatCount(keys.length - SHOWN_KEYS)} more</span>
-        )}
+        <LeaseKeys keys={keys} />
       </td>
       <td class="actions">
         <Button kind="danger" onClick={() => askToRevoke(lease)}>

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type SearchProgress, type SearchSource, searchKeys } from './search.ts';
+import { fromText } from '@quorate/admin';
+import { matcherOf, type SearchProgress, type SearchSource, searchKeys } from './search.ts';
 
 const KEYS = ['/a/NGINX', '/b/nginx-1', '/c/redis', '/d/\xc3\xa9', 'nginx/conf'];
 const FORBIDDEN = new Error('forbidden');
@@ -25,13 +26,21 @@ async function finish(source: SearchSource, text: string): Promise<SearchProgres
   return last;
 }
 
-test('a search lists each match once, prefixes first, and ignores only ASCII case', async () => {
+test('a search lists each match once, prefixes first, and ignores case', async () => {
   assert.deepEqual(await finish(sourceOf(), 'nginx'), {
     matches: ['nginx/conf', '/a/NGINX', '/b/nginx-1'],
     scanned: KEYS.length,
     end: 'complete',
   });
   assert.deepEqual((await finish(sourceOf(), '\xe3\xa9'))?.matches, []);
+});
+
+test('a match is located in bytes, whatever the script and also beside invalid UTF-8', () => {
+  const find = (text: string, key: string) => matcherOf(fromText(text))(fromText(key));
+  assert.deepEqual(find('ÉT(', '/語/ét(é'), [5, 9]);
+  assert.deepEqual(find('οδοσ', 'ΟΔΟΣ/οδος'), [0, 8]);
+  assert.equal(find('a.c', 'éabc'), undefined);
+  assert.deepEqual(matcherOf('KEY')('\xffkey'), [1, 4]);
 });
 
 test('a search reads no further than it is asked to', async () => {

@@ -1,4 +1,5 @@
 // Whether a text is a JSON or YAML document, and why not.
+import { type Bytes, toText } from '@quorate/admin';
 import { TOO_DEEP, yamlTokens } from '@quorate/admin/yaml-tokens';
 import { Composer, type Document, isCollection, isScalar, Lexer, Parser, visit } from 'yaml';
 import { isJson } from './json.ts';
@@ -64,4 +65,16 @@ export function guessSyntax(text: string): Syntax | undefined {
 export function syntaxOf(text: string): Syntax | undefined {
   if (/^\s*[{["]/.test(text) && isJson(withoutBom(text))) return 'JSON';
   return syntaxError(text, 'YAML') === undefined ? 'YAML' : undefined;
+}
+
+/**
+ * What is wrong with a new value, if the old one parsed, or if it newly looks like JSON.
+ * @param before empty for a new key
+ */
+export function syntaxProblem(before: Bytes, after: Bytes): { syntax: Syntax; error: string } | undefined {
+  const [old, text] = [toText(before) ?? '', toText(after)];
+  const becomesJson = guessSyntax(text ?? '') === 'JSON' && guessSyntax(old) !== 'JSON';
+  const syntax = (old && syntaxOf(old)) || (becomesJson ? 'JSON' : undefined);
+  const error = syntax && (text === undefined ? 'The value is not valid UTF-8' : syntaxError(text, syntax));
+  return error === undefined ? undefined : { syntax: syntax!, error };
 }

@@ -61,9 +61,30 @@ export function fromEditedText(text: string, original: Bytes): Bytes {
 const fieldsOf = (value: Bytes): Bytes[] =>
   value.match(isJson(value) ? /(?:"[^"\\]*(?:\\.[^"\\]*)*"|[^\n,"])*[\n,]?/g : /[^\n]*\n?/g)!.slice(0, -1);
 
+/** A word or a string, and the `:` or `=` that makes it the name of a field in JSON, YAML, INI, TOML or an env file. */
+const WORD = /(?:"([^"\\\n]*(?:\\.[^"\\\n]*)*)"|([^\s"'{}[\],:=]+))('?[ \t]*[:=])?/g;
+
+const namesIn = (items: readonly Bytes[]): Bytes[] =>
+  [...items.join('').matchAll(WORD)].flatMap(([, quoted, bare, colon]) => (colon ? (quoted ?? bare)! : []));
+
+/** Whether two changes add a field of the same name. Nesting is ignored, which can only turn a merge into a conflict. */
+function addsNameTwice(fields: readonly Bytes[], sides: readonly (readonly Hunk[])[]): boolean {
+  const [mine, theirs] = sides.map((hunks) =>
+    hunks.flatMap(({ start, end, items }) => {
+      const replaced = new Set(namesIn(fields.slice(start, end)));
+      return namesIn(items).filter((name) => !replaced.has(name));
+    }),
+  );
+  const added = new Set(mine);
+  return theirs!.some((name) => added.has(name));
+}
+
+const isSameHunk = (a: Hunk, b: Hunk): boolean =>
+  a.start === b.start && a.end === b.end && a.items.join('') === b.items.join('');
+
 /**
  * Applies the user's change, from `base` to `mine`, to what another client has stored meanwhile.
- * @returns undefined if the two changes overlap, or the values are not text
+ * @returns undefined if the two changes overlap or add the same field, or the values are not text
  */
 export function mergeValues(base: Bytes, mine: Bytes, theirs: Bytes): Bytes | undefined {
   if (theirs === base) return mine;
@@ -71,19 +92,16 @@ export function mergeValues(base: Bytes, mine: Bytes, theirs: Bytes): Bytes | un
   const values = [base, mine, theirs];
   if (values.some((value) => toEditableText(value) === undefined)) return undefined;
   const fields = fieldsOf(base);
-  const hunks = [mine, theirs]
-    .flatMap((value) => hunksOf(fields, fieldsOf(value)))
-    .sort((a, b) => a.start - b.start || a.end - b.end);
-  const merged: Hunk[] = [];
-  for (const hunk of hunks) {
-    const last = merged.at(-1);
-    if (last?.start === hunk.start && last.end === hunk.end && last.items.join('') === hunk.items.join(''))
-      continue;
+  const [myHunks, theirHunks] = [hunksOf(fields, fieldsOf(mine)), hunksOf(fields, fieldsOf(theirs))];
+  const onlyMine = myHunks.filter((hunk) => !theirHunks.some((other) => isSameHunk(hunk, other)));
+  if (addsNameTwice(fields, [onlyMine, theirHunks])) return undefined;
+  const hunks = [...onlyMine, ...theirHunks].sort((a, b) => a.start - b.start || a.end - b.end);
+  for (const [index, hunk] of hunks.entries()) {
+    const last = hunks[index - 1];
     // If an insertion touches another change, their order is ambiguous.
     const touches = last?.end === hunk.start && (last.start === last.end || hunk.start === hunk.end);
     if (touches || (last !== undefined && last.end > hunk.start)) return undefined;
-    merged.push(hunk);
   }
-  const result = applyHunks(fields, merged);
+  const result = applyHunks(fields, hunks);
   return values.every(isJson) && !isJson(result) ? undefined : result;
 }

@@ -43,6 +43,24 @@ test('a merge keeps both changes, or gives up', () => {
   }
 });
 
+test('a field that both sides add is a conflict in any format, unless both made the same change', () => {
+  for (const [base, field, first, last] of [
+    ['{"a":1,"b":2,"c":3}', /(?<=\{)|(?=\})/g, '"a b":1,', ',"a b":2'],
+    ['a: 1\nb: 2\n', /^|$/g, 'x: 1\n', "'x': 2\n"],
+    ['a=1\nb=2\n', /^|$/g, 'x=1\n', 'export x = 2\n'],
+  ] as const) {
+    const [start, end] = Array.from(base.matchAll(field), ({ index }) => index);
+    const add = (at: number | undefined, text: string): string => base.slice(0, at) + text + base.slice(at);
+    assert.equal(mergeValues(base, add(start, first), add(end, last)), undefined, base);
+    assert.notEqual(
+      mergeValues(base, add(start, first), add(end, last.replace(/x(?!p)|a b/, 'y'))),
+      undefined,
+      base,
+    );
+    assert.equal(mergeValues(base, add(start, first), add(start, first)), add(start, first));
+  }
+});
+
 test('merging the same change twice loses no byte', () => {
   const value = fc.oneof(fc.json(), fc.string({ unit: fc.constantFrom('a', ',', '"', '\\', '\n') }));
   fc.assert(

@@ -4,6 +4,7 @@ import { type Finding, plural } from '@quorate/admin';
 import type { VNode } from 'preact';
 import type { Health } from '../../../src/model/health.ts';
 import { link } from '../../state.ts';
+import { Advice } from '../../ui/cluster-state.tsx';
 import { Button } from '../../ui/controls.tsx';
 import { Icon } from '../../ui/icon.tsx';
 import { Card, Notice } from '../../ui/layout.tsx';
@@ -11,14 +12,6 @@ import { askToDisarm } from './actions.tsx';
 
 const ALARMS = ['NOSPACE', 'CORRUPT'];
 const SPACE_CHECKS = ['quota', 'compaction'];
-
-function Advice({ finding: { advice, command } }: { readonly finding: Finding }): VNode {
-  return (
-    <span class="advice">
-      {advice} <code>{command}</code>
-    </span>
-  );
-}
 
 function FindingRow({ finding }: { readonly finding: Finding }): VNode {
   const { check, severity, problem } = finding;

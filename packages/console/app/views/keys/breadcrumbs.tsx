@@ -27,3 +27,7 @@ export function Breadcrumbs({ api, path }: { readonly api: Api; readonly path: B
     </span>
   );
 }
+
+export function parentLink({ api }: { readonly api: Api }, path: Bytes): string {
+  return link('keys', api, { prefix: parentOf(path, separatorOf(api)) });
+}

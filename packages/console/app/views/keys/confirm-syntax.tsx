@@ -1,6 +1,6 @@
-// Asks before a value is saved that parsed before the edit and no longer does.
-import { type Bytes, recognizeKubernetes, toText } from '@quorate/admin';
-import { syntaxError, syntaxOf } from '../../../src/model/syntax.ts';
+// Asks before a value is saved that does not parse, although it did before or looks like JSON.
+import { type Bytes, recognizeKubernetes } from '@quorate/admin';
+import { syntaxProblem } from '../../../src/model/syntax.ts';
 import { ask, type Form } from '../../ui/dialog.tsx';
 
 type Warning = Pick<Form, 'title' | 'body'>;
@@ -20,7 +20,7 @@ function warningOf(format: string, error: string | undefined): Warning | undefin
     title: `Save invalid ${format}?`,
     body: (
       <>
-        <p>The value was valid {format} before your edit. Programs that read it may now fail.</p>
+        <p>Programs that read the value as {format} may fail.</p>
         <pre class="value">{error}</pre>
       </>
     ),
@@ -36,9 +36,8 @@ async function checkEdit(before: Bytes, after: Bytes): Promise<Warning | undefin
     const decoded = decoder.decodeKubernetes(after);
     return warningOf('Kubernetes data', decoded ? decoded.problem : 'The value is not a Kubernetes object');
   }
-  const [syntax, text] = [syntaxOf(toText(before) ?? ''), toText(after)];
-  if (syntax === undefined) return undefined;
-  return warningOf(syntax, text === undefined ? 'The value is not valid UTF-8' : syntaxError(text, syntax));
+  const problem = syntaxProblem(before, after);
+  return problem && warningOf(problem.syntax, problem.error);
 }
 
 /** Calls `save` at once if the edit broke nothing, and otherwise when the user has confirmed it. */
@@ -46,4 +45,12 @@ export async function confirmSyntax(before: Bytes, after: Bytes, save: () => Pro
   const warning = before === after ? undefined : await checkEdit(before, after);
   if (warning === undefined) return save();
   ask({ ...warning, verb: 'Save anyway', isDestructive: true, submit: save });
+}
+
+/** Asks without closing the open dialog, which holds the user's text. @throws Error if the user declines */
+export function confirmNewValue(value: Bytes): void {
+  const problem = syntaxProblem('', value);
+  if (problem === undefined) return;
+  const text = `The value is not valid ${problem.syntax}: ${problem.error}.`;
+  if (!confirm(`${text} Save it anyway?`)) throw new Error(`${text} Nothing was saved.`);
 }

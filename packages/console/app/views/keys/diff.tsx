@@ -93,7 +93,9 @@ export function Diff({ before, after }: DiffProps): VNode {
     if ([before, after].some(recognizeKubernetes)) return <ObjectDiff before={before} after={after} />;
     // Use the first form in which the values differ. Indenting would hide a change of white space alone, and plain text a change
     // of line endings.
-    const changesEndings = before && after && before.includes('\r') !== after.includes('\r');
+    const mixesEndings = [before, after].some((value) => value.includes('\r') && /(?<!\r)\n/.test(value));
+    const changesEndings =
+      before && after && (mixesEndings || before.includes('\r') !== after.includes('\r'));
     const forms = changesEndings ? [escapeLines] : [indented, toDisplayText, escapeLines];
     const show = forms.find((form) => form(before) !== form(after)) ?? indented;
     return renderDiff(show(before), show(after));

@@ -3,7 +3,7 @@
 
 import { type Bytes, fromHex, toEditableText, toHex, toText } from '@quorate/admin';
 import type { VNode } from 'preact';
-import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { indentJson } from '../../../src/model/json.ts';
 import { guessSyntax, syntaxError, syntaxOf } from '../../../src/model/syntax.ts';
 import { fromEditedText, mergeValues } from '../../../src/model/text-edit.ts';
@@ -11,9 +11,8 @@ import type { Entry, Expiry, KeyStore } from '../../api/key-store.ts';
 import { readLeases } from '../../api/leases.ts';
 import { CodeEditor } from '../../editor/code-editor.tsx';
 import type { EditorHandle } from '../../editor/codemirror.ts';
-import { useAction } from '../../hooks.ts';
+import { useAction, useDraft } from '../../hooks.ts';
 import { MAX_LIVE_CHECK_LENGTH } from '../../limits.ts';
-import { hasDraft } from '../../state.ts';
 import { Button, Choice } from '../../ui/controls.tsx';
 import { ActionError, ask, toast } from '../../ui/dialog.tsx';
 import { Badge, Notice } from '../../ui/layout.tsx';
@@ -26,7 +25,7 @@ import { readTtl, TtlField } from './ttl.tsx';
 interface EditorProps {
   readonly store: KeyStore;
   /** The key as it was when editing began. */
-  readonly original: Entry;
+  readonly entry: Entry;
   readonly onClose: () => void;
 }
 
@@ -86,8 +85,13 @@ function Conflict({ original, stored, mine, merged }: ConflictProps): VNode {
   );
 }
 
-export function Editor({ store, original, onClose }: EditorProps): VNode {
+export function Editor({ store, entry, onClose }: EditorProps): VNode {
+  /** What the draft is a change of. */
+  const [original, setOriginal] = useState(entry);
   const [draft, setDraft] = useState(() => toDraft(original.value, 'Text'));
+  const latest = useRef(draft);
+  latest.current = draft;
+  useDraft(() => tryValue(latest.current) !== original.value);
   const [syntax] = useState(() =>
     (original.value.length > MAX_LIVE_CHECK_LENGTH ? guessSyntax : syntaxOf)(toText(original.value) ?? ''),
   );
@@ -107,7 +111,6 @@ export function Editor({ store, original, onClose }: EditorProps): VNode {
   const action = useAction();
   const [editor, setEditor] = useState<EditorHandle>();
   useLayoutEffect(() => editor?.focus(), [editor]);
-  useLayoutEffect(() => () => hasDraft.set(false), []);
 
   const commit = async (value: Bytes, expected: Entry | null, expiry?: Expiry): Promise<void> => {
     if (value !== expected?.value && !(await store.put(original.key, value, expected, expiry))) {
@@ -116,7 +119,12 @@ export function Editor({ store, original, onClose }: EditorProps): VNode {
       if (found?.value !== value) return setStored(found);
     }
     toast.set(value === expected?.value ? 'No changes' : 'Saved');
-    onClose();
+    const saved = toValue(draft);
+    if (tryValue(latest.current) === saved) return onClose();
+    // The user has typed on. If the key holds more than the saved text, as after a merge, the next save must merge again.
+    const found = await store.get(original.key);
+    setOriginal(found?.value === saved ? found : { ...original, value: saved });
+    setStored(found?.value === saved ? undefined : found);
   };
   const write: typeof commit = (value, ...rest) =>
     confirmSyntax(original.value, value, () => commit(value, ...rest));
@@ -161,8 +169,8 @@ export function Editor({ store, original, onClose }: EditorProps): VNode {
       setDraft(converted);
     });
   const edit = (text: string): void => {
-    hasDraft.set(true);
-    setDraft({ ...draft, text });
+    latest.current = { ...draft, text };
+    setDraft(latest.current);
   };
   const indent = (): void =>
     action.run(async () => {

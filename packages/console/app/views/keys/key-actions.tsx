@@ -1,10 +1,9 @@
 // Copying, renaming and deleting a key, and changing its TTL. Each fails if the key has changed since its dialog opened.
 import { escapeBytes, hexId, recognizeKubernetes, unescapeBytes } from '@quorate/admin';
 import { consequenceOf } from '../../../src/model/consequences.ts';
-import { parentOf } from '../../../src/model/listing.ts';
 import type { Entry, KeyStore } from '../../api/key-store.ts';
 import { copyKey } from '../../api/v3-store.ts';
-import { link, separatorOf } from '../../state.ts';
+import { link } from '../../state.ts';
 import { Field } from '../../ui/controls.tsx';
 import { ask, toast } from '../../ui/dialog.tsx';
 import { confirmNewKey, KeyWarning } from './recipe-warning.tsx';
@@ -30,15 +29,18 @@ export function askToCopy(entry: Entry, verb: 'Copy' | 'Rename'): void {
       </>
     ),
     verb,
-    async submit(field, { signal }) {
+    async check(field, { signal }) {
       const key = unescapeBytes(field('key'));
       if (key === entry.key) throw new Error('Enter a name that differs from the current one.');
       await confirmNewKey(key, signal);
+    },
+    async submit(field, { go }) {
+      const key = unescapeBytes(field('key'));
       const outcome = await copyKey(entry, key, { deletesSource });
       if (outcome === 'changed') throw new Error(CHANGED);
       if (outcome === 'exists') throw new Error('A key with this name already exists. Nothing was saved.');
       toast.set(`${deletesSource ? 'Renamed' : 'Copied'} to ${escapeBytes(key)}`);
-      location.assign(link('keys', 'v3', { key }));
+      go(link('keys', 'v3', { key }));
     },
   });
 }
@@ -67,7 +69,8 @@ export function askForTtl(store: KeyStore, entry: Entry): void {
   });
 }
 
-export function askToDelete(store: KeyStore, entry: Entry): void {
+/** @param next the page to open afterwards */
+export function askToDelete(store: KeyStore, entry: Entry, next?: string): void {
   ask({
     title: 'Delete this key?',
     body: (
@@ -80,11 +83,11 @@ export function askToDelete(store: KeyStore, entry: Entry): void {
     ),
     verb: 'Delete',
     isDestructive: true,
-    async submit() {
+    async submit(_, { go }) {
       if (!(await store.remove(entry)))
         throw new Error('The key has changed. Nothing was deleted; cancel and review it.');
       toast.set(`Deleted ${escapeBytes(entry.key)}`);
-      location.assign(link('keys', store.api, { prefix: parentOf(entry.key, separatorOf(store.api)) }));
+      if (next !== undefined) go(next);
     },
   });
 }

@@ -10,8 +10,9 @@ import { link } from '../../state.ts';
 import { Button, Choice } from '../../ui/controls.tsx';
 import { Card, Fact } from '../../ui/layout.tsx';
 import { Show } from '../../ui/load-state.tsx';
-import { Breadcrumbs } from './breadcrumbs.tsx';
+import { Breadcrumbs, parentLink } from './breadcrumbs.tsx';
 import { DeletedKey, MissingKey } from './deleted-key.tsx';
+import { DirectoryExpiry } from './directory.tsx';
 import { Editor } from './editor.tsx';
 import { KeyHistory } from './history.tsx';
 import { askForTtl, askToCopy, askToDelete } from './key-actions.tsx';
@@ -58,7 +59,11 @@ function Details({ store, entry }: { readonly store: KeyStore; readonly entry: E
 }
 
 export function KeyPanel({ store, path }: { readonly store: KeyStore; readonly path: Bytes }): VNode {
-  const loaded = useLoad(() => store.get(path), [], 'changes');
+  const loaded = useLoad(
+    () => store.get(path),
+    [],
+    (entry) => (entry?.ttlSeconds === undefined ? 'changes' : 'poll'),
+  );
   const [editing, setEditing] = useState<Entry>();
   const lease = loaded.data?.lease;
   const remaining = useLoad(
@@ -78,7 +83,7 @@ export function KeyPanel({ store, path }: { readonly store: KeyStore; readonly p
         </>
       )}
       <Button onClick={() => askForTtl(store, data)}>Change TTL</Button>
-      <Button kind="danger" onClick={() => askToDelete(store, data)}>
+      <Button kind="danger" onClick={() => askToDelete(store, data, parentLink(store, path))}>
         Delete
       </Button>
     </>
@@ -91,8 +96,9 @@ export function KeyPanel({ store, path }: { readonly store: KeyStore; readonly p
     );
   return (
     <Card title={<Breadcrumbs api={store.api} path={path} />} actions={actions}>
+      {store.api === 'v2' && <DirectoryExpiry path={path} />}
       {editing ? (
-        <Editor store={store} original={editing} onClose={() => setEditing(undefined)} />
+        <Editor store={store} entry={editing} onClose={() => setEditing(undefined)} />
       ) : (
         <Show of={loaded}>{() => (data ? <Details store={store} entry={data} /> : missing)}</Show>
       )}

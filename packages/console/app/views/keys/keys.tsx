@@ -1,6 +1,6 @@
 // The key browser: a tree beside the selected key or prefix.
 
-import { type Bytes, escapeBytes, fromText, unescapeBytes } from '@quorate/admin';
+import { unescapeBytes } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { type Child, parentOf, SEPARATORS } from '../../../src/model/listing.ts';
@@ -9,22 +9,19 @@ import type { KeyStore } from '../../api/key-store.ts';
 import { session } from '../../api/session.ts';
 import { v2Store } from '../../api/v2-store.ts';
 import { v3Store } from '../../api/v3-store.ts';
-import { ValueField } from '../../editor/code-editor.tsx';
 import { changes, useTask } from '../../hooks.ts';
 import { MIN_REST_MS, POLL_INTERVAL_MS } from '../../limits.ts';
-import { chooseSeparator, isVisible, link, type Route, separatorOf, useShared } from '../../state.ts';
+import { chooseSeparator, isVisible, type Route, separatorOf, useShared } from '../../state.ts';
 import { Live } from '../../ui/cluster-state.tsx';
-import { ApiChoice, Button, Field, Picker, Search } from '../../ui/controls.tsx';
-import { ask } from '../../ui/dialog.tsx';
+import { ApiChoice, Button, Picker, Search } from '../../ui/controls.tsx';
 import { Page } from '../../ui/layout.tsx';
 import { askToImport } from './key-files.tsx';
 import { KeyPanel } from './key-panel.tsx';
+import { askForKey } from './new-key.tsx';
 import { PrefixPanel } from './prefix-panel.tsx';
-import { confirmNewKey } from './recipe-warning.tsx';
 import { SearchResults } from './search.tsx';
 import { Splitter } from './splitter.tsx';
 import { Tree } from './tree.tsx';
-import { readTtl, TtlField } from './ttl.tsx';
 
 /**
  * Signals `changes`. The watch closes at its first event and reopens after a rest, so a busy cluster does not stream
@@ -52,27 +49,6 @@ function useLiveUpdates(store: KeyStore): boolean {
     [visible, useShared(session), useShared(endpoint)],
   );
   return isLive;
-}
-
-function askForKey(store: KeyStore, prefix: Bytes): void {
-  ask({
-    title: `New ${store.api} key`,
-    body: (
-      <>
-        <Field label="Key" name="key" initial={escapeBytes(prefix)} isPrefix />
-        <ValueField />
-        <TtlField />
-      </>
-    ),
-    verb: 'Create',
-    async submit(field, { signal }) {
-      const key = unescapeBytes(store.api === 'v2' ? field('key').replace(/^\/?/, '/') : field('key'));
-      if (store.api === 'v3') await confirmNewKey(key, signal);
-      if (!(await store.put(key, fromText(field('value')), null, readTtl(field))))
-        throw new Error('This key already exists. Open it to change its value.');
-      location.assign(link('keys', store.api, { key }));
-    },
-  });
 }
 
 export function KeysView({ route }: { readonly route: Route }): VNode {

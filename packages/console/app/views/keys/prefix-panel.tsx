@@ -3,16 +3,15 @@
 import { type Bytes, escapeBytes, plural } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { parentOf } from '../../../src/model/listing.ts';
 import type { KeyStore } from '../../api/key-store.ts';
-import { useAction, useLoad } from '../../hooks.ts';
+import { useAction, useLifetime, useLoad } from '../../hooks.ts';
 import { MAX_SCAN_BATCH_KEYS } from '../../limits.ts';
-import { link, separatorOf } from '../../state.ts';
 import { Button } from '../../ui/controls.tsx';
 import { ActionError, ask, toast } from '../../ui/dialog.tsx';
 import { Badge, Card, Empty } from '../../ui/layout.tsx';
 import { Show } from '../../ui/load-state.tsx';
-import { Breadcrumbs } from './breadcrumbs.tsx';
+import { Breadcrumbs, parentLink } from './breadcrumbs.tsx';
+import { askForDirectoryTtl, DirectoryExpiry } from './directory.tsx';
 import { askToExport } from './key-files.tsx';
 import { PrefixWarning } from './recipe-warning.tsx';
 import { SpaceUsed } from './space.tsx';
@@ -23,8 +22,8 @@ interface PrefixProps {
   readonly prefix: Bytes;
 }
 
-async function askToDelete({ store, prefix }: PrefixProps): Promise<void> {
-  const count = await store.count(prefix);
+async function askToDelete({ store, prefix }: PrefixProps, shown: AbortSignal): Promise<void> {
+  const count = await store.count(prefix, shown);
   ask({
     title: `Delete ${plural(count, 'key')}?`,
     body: (
@@ -40,15 +39,17 @@ async function askToDelete({ store, prefix }: PrefixProps): Promise<void> {
     ),
     verb: `Delete ${plural(count, 'key')}`,
     isDestructive: true,
-    async submit() {
-      const current = await store.count(prefix);
+    async check(_, { signal }) {
+      const current = await store.count(prefix, signal);
       if (current > count)
         throw new Error(
           `The prefix now has ${plural(current, 'key')}. Nothing was deleted; cancel and review it.`,
         );
+    },
+    async submit(_, { go }) {
       await store.removePrefix(prefix);
       toast.set(`Deleted ${escapeBytes(prefix)}`);
-      location.assign(link('keys', store.api, { prefix: parentOf(prefix, separatorOf(store.api)) }));
+      go(parentLink(store, prefix));
     },
   });
 }
@@ -56,6 +57,7 @@ async function askToDelete({ store, prefix }: PrefixProps): Promise<void> {
 export function PrefixPanel(props: PrefixProps): VNode {
   const { store, prefix } = props;
   const action = useAction();
+  const shown = useLifetime();
   const [measurements, setMeasurements] = useState(0);
   // v2 can count keys only by reading them all.
   const counted = useLoad(
@@ -73,8 +75,11 @@ export function PrefixPanel(props: PrefixProps): VNode {
           <Button onClick={() => askToUndo(prefix)}>Undelete</Button>
         </>
       )}
+      {store.api === 'v2' && /[^/]/.test(prefix) && (
+        <Button onClick={() => askForDirectoryTtl(prefix)}>Change TTL</Button>
+      )}
       {prefix !== '' && (
-        <Button kind="danger" onClick={() => action.run(() => askToDelete(props))}>
+        <Button kind="danger" onClick={() => action.run(() => askToDelete(props, shown))}>
           Delete prefix
         </Button>
       )}
@@ -85,7 +90,8 @@ export function PrefixPanel(props: PrefixProps): VNode {
       title={prefix === '' ? 'All keys' : <Breadcrumbs api={store.api} path={prefix} />}
       actions={actions}
     >
-      <ActionError error={action.error} />
+      <ActionError error={action.error} isReadOnly />
+      {store.api === 'v2' && <DirectoryExpiry path={prefix} />}
       <Show of={counted}>
         {(count) => {
           if (count === 0 && measurements === 0)

@@ -3,17 +3,18 @@
 import {
   type CommitError,
   commitTxns,
-  describeEdit,
   type Edit,
+  editHeading,
+  escapeBytes,
   formatCount,
   type KeySpace,
   plural,
-  recognizeKubernetes,
   splitIntoTxns,
   summarizeEdits,
 } from '@quorate/admin';
 import type { ComponentChildren, VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
+import { syntaxProblem } from '../../../src/model/syntax.ts';
 import { ApiError } from '../../api/http.ts';
 import { openKeySpace } from '../../api/key-space.ts';
 import { PAGE_ROWS } from '../../limits.ts';
@@ -24,6 +25,8 @@ import { Bar, Notice } from '../../ui/layout.tsx';
 import { Diff } from './diff.tsx';
 import { EditsWarning } from './recipe-warning.tsx';
 
+const SHOWN_PROBLEMS = 5;
+
 export interface Review {
   readonly title: string;
   /** Called again if a key changes before it is written. */
@@ -32,21 +35,12 @@ export interface Review {
 
 function EditList({ edits }: { readonly edits: readonly Edit[] }): VNode {
   const [limit, setLimit] = useState(PAGE_ROWS);
-  const lines = edits.slice(0, limit).flatMap((edit) => {
-    const [heading, ...changes] = describeEdit(edit);
-    const [before, after] = [edit.before?.value ?? '', edit.after ?? ''];
-    const title = <b key={edit.key}>{heading}</b>;
-    if ([before, after].some(recognizeKubernetes))
-      return [title, <Diff key={`0 ${edit.key}`} before={before} after={after} />];
-    return [
-      title,
-      ...changes.map((line, index) => (
-        <span key={`${index} ${edit.key}`} class={line.trimStart().startsWith('+') ? 'good' : 'bad'}>
-          {line}
-        </span>
-      )),
-    ];
-  });
+  const lines = edits
+    .slice(0, limit)
+    .flatMap((edit) => [
+      <b key={edit.key}>{editHeading(edit)}</b>,
+      <Diff key={`0 ${edit.key}`} before={edit.before?.value ?? ''} after={edit.after ?? ''} />,
+    ]);
   return (
     <>
       <pre class="diff edits">{lines}</pre>
@@ -56,6 +50,32 @@ function EditList({ edits }: { readonly edits: readonly Edit[] }): VNode {
           <span class="muted">{plural(edits.length - limit, 'more key')}</span>
         </div>
       )}
+    </>
+  );
+}
+
+function SyntaxWarning({ edits }: { readonly edits: readonly Edit[] }): VNode | null {
+  const problems = useMemo(
+    () =>
+      edits.flatMap(({ key, before, after }) => {
+        const problem = after === undefined ? undefined : syntaxProblem(before?.value ?? '', after);
+        return problem ? `${escapeBytes(key)} is not valid ${problem.syntax}: ${problem.error}` : [];
+      }),
+    [edits],
+  );
+  if (problems.length === 0) return null;
+  return (
+    <>
+      <Notice tone="warn" title={`Programs may fail to read ${plural(problems.length, 'value')}`}>
+        {problems.slice(0, SHOWN_PROBLEMS).map((problem) => (
+          <span key={problem} class="advice">
+            {problem}
+          </span>
+        ))}
+      </Notice>
+      <Checkbox name="invalid" required>
+        Write the invalid {problems.length === 1 ? 'value' : 'values'} anyway
+      </Checkbox>
     </>
   );
 }
@@ -86,6 +106,7 @@ export async function reviewEdits(review: Review, signal: AbortSignal, interrupt
       )}
       {notes}
       <EditsWarning edits={edits} />
+      <SyntaxWarning edits={edits} />
       <p>{edits.length === 0 ? 'No changes.' : `${summarizeEdits(edits)}.`}</p>
       {edits.length > 0 && <EditList edits={edits} />}
       {txns.length > 1 && (
@@ -101,6 +122,7 @@ export async function reviewEdits(review: Review, signal: AbortSignal, interrupt
     body,
     verb: edits.length === 0 ? 'Close' : `Write ${plural(edits.length, 'change')}`,
     isWide: edits.length > 0,
+    isInterruptible: txns.length > 1,
     isDestructive: edits.some(({ after }) => after === undefined),
     async submit(_, { signal: open }) {
       if (edits.length === 0) return;
@@ -110,8 +132,8 @@ export async function reviewEdits(review: Review, signal: AbortSignal, interrupt
       } catch (error) {
         const { cause, message, written: count } = error as CommitError;
         const state = `${formatCount(count)} of ${plural(edits.length, 'change')} confirmed.`;
-        if (open.aborted) return toast.set(`Stopped. ${state}`);
-        if (cause === undefined) return reviewEdits(review, open, state);
+        if (open.aborted && cause === open.reason) throw new Error(`Stopped. ${state}`);
+        if (cause === undefined && !open.aborted) return reviewEdits(review, open, state);
         throw new ApiError(
           cause instanceof ApiError ? cause.kind : 'other',
           `${message.replace(/\.$/, '')}; ${state}`,

@@ -4,10 +4,10 @@ import { type Bytes, escapeBytes, plural } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Child } from '../../../src/model/listing.ts';
-import { indexOfMatch, type SearchProgress, searchKeys } from '../../../src/model/search.ts';
+import { matcherOf, type SearchProgress, searchKeys } from '../../../src/model/search.ts';
 import { isKind } from '../../api/http.ts';
 import type { KeyStore } from '../../api/key-store.ts';
-import { useLoad } from '../../hooks.ts';
+import { actions, useLoad } from '../../hooks.ts';
 import { PAGE_ROWS, SEARCH_BATCH_KEYS } from '../../limits.ts';
 import { link } from '../../state.ts';
 import { Button } from '../../ui/controls.tsx';
@@ -25,6 +25,10 @@ interface SearchProps {
 interface Search {
   readonly steps: AsyncIterator<SearchProgress, void>;
   readonly controller: AbortController;
+  /** The user's actions before it started. */
+  readonly actions: number;
+  /** Matches that have been deleted or renamed since they were found. */
+  readonly gone: Set<Bytes>;
   progress: SearchProgress;
 }
 
@@ -36,11 +40,36 @@ function startSearch({ store, text }: SearchProps): Search {
     names: (prefix: Bytes) => store.names(prefix, controller.signal),
     isForbidden: (error: unknown) => isKind(error, 'forbidden') || isKind(error, 'v2-forbidden'),
   };
-  return { steps: searchKeys(source, text), controller, progress: START };
+  return {
+    steps: searchKeys(source, text),
+    controller,
+    actions: actions.value,
+    gone: new Set(),
+    progress: START,
+  };
+}
+
+const isLong = ({ scanned }: SearchProgress): boolean => scanned >= SEARCH_BATCH_KEYS;
+
+const resultOf = ({ progress, gone }: Search): SearchProgress => ({
+  ...progress,
+  matches: progress.matches.filter((key) => !gone.has(key)),
+});
+
+async function dropMissing(
+  search: Search,
+  store: KeyStore,
+  limit: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const shown = resultOf(search).matches.slice(0, limit);
+  const existing = new Set(await store.existing(shown, signal));
+  for (const key of shown) if (!existing.has(key)) search.gone.add(key);
+  if (existing.size < shown.length) await dropMissing(search, store, limit, signal);
 }
 
 function Match({ store, text, selected, path }: SearchProps & { readonly path: Bytes }): VNode {
-  const at = indexOfMatch(path, text);
+  const [start, end] = matcherOf(text)(path) ?? [0, 0];
   return (
     <a
       role="treeitem"
@@ -49,9 +78,9 @@ function Match({ store, text, selected, path }: SearchProps & { readonly path: B
     >
       <Icon name="key" />
       <span>
-        {escapeBytes(path.slice(0, at))}
-        <mark>{escapeBytes(path.slice(at, at + text.length))}</mark>
-        {escapeBytes(path.slice(at + text.length))}
+        {escapeBytes(path.slice(0, start))}
+        <mark>{escapeBytes(path.slice(start, end))}</mark>
+        {escapeBytes(path.slice(end))}
       </span>
     </a>
   );
@@ -65,15 +94,17 @@ export function SearchResults(props: SearchProps): VNode {
   useEffect(() => () => current.current?.controller.abort(), []);
   const loaded = useLoad(
     async (signal) => {
-      // Only a short search is repeated to follow changes. A long one continues where it paused.
-      const isLong = (current.current?.progress.scanned ?? 0) >= SEARCH_BATCH_KEYS;
-      if (current.current === undefined || (!isLong && !isStopped)) current.current = startSearch(props);
-      const search = current.current;
+      // A short search is repeated to follow every change. A long one continues where it paused, except after the user's own action.
+      const last = current.current;
+      const continues = last && (isStopped || (isLong(last.progress) && last.actions === actions.value));
+      const search = continues ? last : startSearch(props);
+      current.current = search;
+      if (continues) await dropMissing(search, props.store, limit, signal);
       while (
         !isStopped &&
         !signal.aborted &&
         !search.progress.end &&
-        search.progress.matches.length <= limit
+        search.progress.matches.length - search.gone.size <= limit
       ) {
         const { value } = await search.steps.next().catch((error: unknown) => {
           if (current.current === search) current.current = undefined;
@@ -81,9 +112,9 @@ export function SearchResults(props: SearchProps): VNode {
         });
         if (value === undefined) break;
         search.progress = value;
-        if (value.scanned >= SEARCH_BATCH_KEYS) setPartial(value);
+        if (isLong(value)) setPartial(resultOf(search));
       }
-      if (!signal.aborted) setPartial(search.progress);
+      if (!signal.aborted) setPartial(resultOf(search));
       return true;
     },
     [limit, isStopped],
@@ -114,6 +145,12 @@ export function SearchResults(props: SearchProps): VNode {
                 </button>
               )}
             </div>
+            {isLong(partial) && (end || hasMore) && (
+              <div class="row search-state">
+                <span class="grow muted">Keys that others have added since are not listed.</span>
+                <Button onClick={() => actions.set(actions.value + 1)}>Search again</Button>
+              </div>
+            )}
             {end === 'prefix-only' && (
               <p class="search-state muted">Your roles allow a search by prefix only.</p>
             )}

@@ -1,6 +1,5 @@
-// The optional TTL of a key that is being created.
+// The optional TTL of a key or a v2 directory.
 import type { VNode } from 'preact';
-import type { Expiry } from '../../api/key-store.ts';
 import { Field } from '../../ui/controls.tsx';
 
 export function TtlField({ initial }: { readonly initial?: number | undefined }): VNode {
@@ -15,7 +14,7 @@ export function TtlField({ initial }: { readonly initial?: number | undefined })
   );
 }
 
-export function readTtl(field: (name: string) => string): Expiry | undefined {
+export function readTtl(field: (name: string) => string): { readonly ttlSeconds: number } | undefined {
   const text = field('ttl').trim();
   if (text === '') return undefined;
   if (!/^[1-9]\d{0,8}$/.test(text)) throw new Error('The TTL must be a whole number from 1 to 999999999.');

@@ -5,8 +5,10 @@ import {
   describePastChange,
   describeRevisions,
   escapeBytes,
+  type PastChange,
   planUndo,
   plural,
+  prefixRange,
   recentChanges,
   type UndoPlan,
 } from '@quorate/admin';
@@ -23,12 +25,18 @@ import { reviewEdits } from './review.tsx';
 
 const SHOWN_KEPT_KEYS = 10;
 
+const revisionsOf = ({ firstRevision, lastRevision }: PastChange): string =>
+  `${firstRevision} ${lastRevision}`;
+
+/** The latest deletes come first, because one of them is the likeliest mistake. */
+async function listChanges(prefix: Bytes, signal: AbortSignal): Promise<PastChange[]> {
+  const { changes } = await recentChanges(openKeySpace(signal), prefix);
+  const all = [...changes.latestDeletes(), ...changes.largest(LISTED_PAST_CHANGES)];
+  return [...new Map(all.map((change) => [revisionsOf(change), change])).values()];
+}
+
 function PastChanges({ prefix }: { readonly prefix: Bytes }): VNode {
-  const loaded = useLoad(
-    async (signal) =>
-      (await recentChanges(openKeySpace(signal), prefix)).changes.largest(LISTED_PAST_CHANGES),
-    [],
-  );
+  const loaded = useLoad((signal) => listChanges(prefix, signal), []);
   return (
     <Show of={loaded}>
       {(changes) =>
@@ -40,26 +48,29 @@ function PastChanges({ prefix }: { readonly prefix: Bytes }): VNode {
         ) : (
           <>
             <p class="muted">
-              The largest recent deletes and overwrites of {describePrefix(prefix)}, newest first.
+              The latest deletes of {describePrefix(prefix)}, and then the largest recent changes.
             </p>
             <div class="options">
               {changes.map((change, index) => (
-                <label key={change.firstRevision} class="check">
+                <label key={revisionsOf(change)} class="check">
                   <input
                     type="radio"
                     name="change"
-                    value={`${change.firstRevision} ${change.lastRevision}`}
+                    value={revisionsOf(change)}
                     defaultChecked={index === 0}
                     required
                   />
                   <span>
-                    <b>{describePastChange(change)}</b>
+                    <b>
+                      {describePastChange(change)}
+                      {change.lastRevision > change.firstRevision && ', one by one'}
+                    </b>
                     <small>{describeRevisions(change.firstRevision, change.lastRevision)}</small>
                   </span>
                 </label>
               ))}
             </div>
-            <Checkbox name="overwrite">Also revert the keys that changed later</Checkbox>
+            <Checkbox name="overwrite">Also revert those of its keys that changed again later</Checkbox>
           </>
         )
       }
@@ -94,7 +105,10 @@ export function askToUndo(prefix: Bytes): void {
     async submit(field, { signal }) {
       const [first, until] = field('change').split(' ').map(Number);
       if (!first || !until) throw new Error('No change is selected.');
-      const request = { prefix, revision: first - 1, until, overwrite: field('overwrite') !== '' };
+      const keys = new Set<Bytes>();
+      await openKeySpace(signal).events(prefixRange(prefix), first, until, ({ key }) => keys.add(key));
+      const matches = (key: Bytes): boolean => keys.has(key);
+      const request = { prefix, revision: first - 1, until, matches, overwrite: field('overwrite') !== '' };
       await reviewEdits(
         {
           title: `Undo ${describeRevisions(first, until)}`,

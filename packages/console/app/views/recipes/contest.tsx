@@ -3,12 +3,19 @@ import { formatCount, plural, preview } from '@quorate/admin';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { type Contest, readContest, recipeOf } from '../../../src/model/recipes.ts';
+import type { Entry } from '../../api/key-store.ts';
+import { readLeases } from '../../api/leases.ts';
 import { readContenders } from '../../api/recipes.ts';
-import { useLoad } from '../../hooks.ts';
+import { v3Store } from '../../api/v3-store.ts';
+import { useAction, useLifetime, useLoad } from '../../hooks.ts';
 import { PAGE_ROWS } from '../../limits.ts';
 import { link } from '../../state.ts';
+import { Button } from '../../ui/controls.tsx';
+import { ActionError } from '../../ui/dialog.tsx';
 import { Badge, KeyLink, Table } from '../../ui/layout.tsx';
 import { Show } from '../../ui/load-state.tsx';
+import { askToDelete } from '../keys/key-actions.tsx';
+import { askToRevoke } from '../leases.tsx';
 import { LeaseLink, RecipeCard, type RecipeProps } from './parts.tsx';
 
 /** The clients that wait for a job form a semaphore named `QUEUE/idle`, with this many permits. */
@@ -48,9 +55,18 @@ function doubtOf({ kind, permits, standings }: Contest): string | undefined {
     : 'The keys do not tell a lock from a semaphore that was taken with tryAcquire, whose callers all hold a permit.';
 }
 
+/** Revokes the caller's lease. If only its key were deleted, most clients would never learn that they have lost the lock. */
+async function askToRelease({ lease }: Entry, signal: AbortSignal): Promise<void> {
+  const [current] = await readLeases([lease!], signal);
+  if (current === undefined) throw new Error('Its lease has already ended.');
+  askToRevoke(current);
+}
+
 export function ContestCard({ name }: RecipeProps): VNode {
   const [limit, setLimit] = useState(PAGE_ROWS);
   const loaded = useLoad((signal) => readContenders(name, limit, signal), [limit], 'poll');
+  const action = useAction();
+  const shown = useLifetime();
   const { entries = [], count = 0 } = loaded.data ?? {};
   if (count === 0) {
     return (
@@ -81,9 +97,16 @@ export function ContestCard({ name }: RecipeProps): VNode {
         {() => (
           <div class="even">
             <Table
-              columns={['Position', 'Lease', 'Since revision', contest.kind === 'Election' ? 'Value' : '']}
+              columns={[
+                'Position',
+                'Lease',
+                'Since revision',
+                contest.kind === 'Election' ? 'Value' : '',
+                '',
+              ]}
             >
-              {entries.map(({ key, lease, created, value }, at) => {
+              {entries.map((entry, at) => {
+                const { key, lease, created, value } = entry;
                 const isCaller = recipeOf(key, lease)?.name === name;
                 return (
                   <tr key={key}>
@@ -102,6 +125,18 @@ export function ContestCard({ name }: RecipeProps): VNode {
                     <td class="mono">
                       {isCaller ? contest.kind === 'Election' && preview(value) : <KeyLink path={key} />}
                     </td>
+                    <td class="actions">
+                      <Button
+                        kind="danger"
+                        onClick={() =>
+                          isCaller
+                            ? action.run(() => askToRelease(entry, shown))
+                            : askToDelete(v3Store, entry)
+                        }
+                      >
+                        {isCaller ? 'Release' : 'Delete key'}
+                      </Button>
+                    </td>
                   </tr>
                 );
               })}
@@ -111,6 +146,7 @@ export function ContestCard({ name }: RecipeProps): VNode {
                 Show more
               </button>
             )}
+            <ActionError error={action.error} isReadOnly />
             {doubt && <p class="note">{doubt}</p>}
           </div>
         )}

@@ -5,6 +5,7 @@ import { useRef, useState } from 'preact/hooks';
 import { distinctRecipes } from '../../../src/model/recipes.ts';
 import { unlessForbidden } from '../../api/leases.ts';
 import { findByLeases, type Scan, scanRecipes } from '../../api/recipes.ts';
+import { type Session, session } from '../../api/session.ts';
 import { useLoad } from '../../hooks.ts';
 import { MAX_LOCK_LEASES, PAGE_ROWS, SEARCH_BATCH_KEYS } from '../../limits.ts';
 import { Command } from '../../ui/command.tsx';
@@ -41,12 +42,13 @@ function limitationOf(scan: Scan, leases: Scan): string | undefined {
 
 function Recipes({ prefix, onRestart }: { readonly prefix: Bytes; readonly onRestart: () => void }): VNode {
   const [limit, setLimit] = useState(PAGE_ROWS);
-  const kept = useRef<Scan | undefined>(undefined);
+  const kept = useRef<{ scan: Scan; session: Session } | undefined>(undefined);
   const leased = useLoad((signal) => findByLeases(prefix, signal), [], 'poll');
   const scanned = useLoad(
     async (signal) => {
-      if (!kept.current || !isFinal(kept.current)) kept.current = await scanReadable(prefix, signal);
-      return kept.current;
+      if (kept.current?.session !== session.value || !isFinal(kept.current.scan))
+        kept.current = { session: session.value, scan: await scanReadable(prefix, signal) };
+      return kept.current.scan;
     },
     [],
     'poll',

@@ -8,14 +8,15 @@ import {
   type User,
   v2Access,
   v3Access,
-} from '../api/access.ts';
-import { useLoad } from '../hooks.ts';
-import { type Route, servesV2, useShared } from '../state.ts';
-import { Command } from '../ui/command.tsx';
-import { ApiChoice, Button, Field, Select } from '../ui/controls.tsx';
-import { ask } from '../ui/dialog.tsx';
-import { Badge, Card, Empty, Notice, Page, Table } from '../ui/layout.tsx';
-import { Show } from '../ui/load-state.tsx';
+} from '../../api/access.ts';
+import { useLoad } from '../../hooks.ts';
+import { type Route, servesV2, useShared } from '../../state.ts';
+import { ApiChoice, Button, Field, Select } from '../../ui/controls.tsx';
+import { ask } from '../../ui/dialog.tsx';
+import { Badge, Card, Empty, Page, Table } from '../../ui/layout.tsx';
+import { Show } from '../../ui/load-state.tsx';
+import { Enforcement } from './enforcement.tsx';
+import { NewPassword, readName, readNewPassword } from './fields.tsx';
 
 interface AccessProps {
   readonly access: AccessControl;
@@ -48,25 +49,24 @@ function Removal({ verb, what, submit }: RemovalProps): VNode {
 }
 
 function Users({ access, users, roles }: AccessProps): VNode {
-  const password = <Field label="Password" name="password" autocomplete="new-password" />;
   const add = (): void =>
     ask({
       title: 'New user',
       body: (
         <>
           <Field label="Name" name="name" />
-          {password}
+          <NewPassword />
         </>
       ),
       verb: 'Create',
-      submit: (field) => access.addUser(field('name'), field('password')),
+      submit: (field) => access.addUser(readName(field), readNewPassword(field)),
     });
   const setPassword = ({ name }: User): void =>
     ask({
       title: `Set the password of ${name}`,
-      body: password,
+      body: <NewPassword />,
       verb: 'Save',
-      submit: (field) => access.setPassword(name, field('password')),
+      submit: (field) => access.setPassword(name, readNewPassword(field)),
     });
   const grantable = (user: User): string[] =>
     [...new Set([...roles.map(({ name }) => name), 'root'])].filter((role) => !user.roles.includes(role));
@@ -85,11 +85,11 @@ function Users({ access, users, roles }: AccessProps): VNode {
     });
   const rows = users.map((user) => (
     <tr key={user.name}>
-      <td>
+      <td class="owner">
         <b>{user.name}</b>
       </td>
       <td>
-        <div class="row">
+        <div class="row grants">
           {user.roles.map((role) => (
             <Badge key={role} tone="info">
               {role}
@@ -135,7 +135,7 @@ function Roles({ access, roles }: AccessProps): VNode {
       title: 'New role',
       body: <Field label="Name" name="name" />,
       verb: 'Create',
-      submit: (field) => access.addRole(field('name')),
+      submit: (field) => access.addRole(readName(field)),
     });
   const grant = (role: string): void =>
     ask({
@@ -165,11 +165,11 @@ function Roles({ access, roles }: AccessProps): VNode {
     });
   const rows = roles.map(({ name, permissions }) => (
     <tr key={name}>
-      <td>
+      <td class="owner">
         <b>{name}</b>
       </td>
       <td>
-        <div class="row">
+        <div class="row grants">
           {name === 'root' ? (
             <span class="muted">Full access</span>
           ) : (
@@ -215,7 +215,12 @@ function Roles({ access, roles }: AccessProps): VNode {
 export function AccessView({ route }: { readonly route: Route }): VNode {
   const access = route.api === 'v2' ? v2Access : v3Access;
   const hasV2 = useShared(servesV2);
-  const loaded = useLoad(() => Promise.all([access.isEnabled(), access.users(), access.roles()]), []);
+  const loaded = useLoad(
+    () => Promise.all([access.isEnabled(), access.users(), access.roles()]),
+    [],
+    // A change of the v3 users reloads every view.
+    route.api === 'v2' ? 'poll' : undefined,
+  );
   return (
     <Page
       title="Users and roles"
@@ -225,12 +230,7 @@ export function AccessView({ route }: { readonly route: Route }): VNode {
       <Show of={loaded}>
         {([isEnabled, users, roles]) => (
           <>
-            {isEnabled === false && (
-              <Notice tone="warn" title={`${route.api} authentication is off`}>
-                These permissions are not enforced. Create the user root, then run{' '}
-                <Command words={['auth', 'enable']} api={route.api === 'v2' ? 2 : 3} />.
-              </Notice>
-            )}
+            <Enforcement api={route.api} access={access} isEnabled={isEnabled} users={users} />
             <Users access={access} users={users} roles={roles} />
             <Roles access={access} users={users} roles={roles} />
           </>
