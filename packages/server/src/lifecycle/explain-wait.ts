@@ -18,7 +18,7 @@ export interface PeerLinks {
 }
 
 const OUTVOTED_ADVICE =
-  '. To go back to a backup, restore the other members from the same file. To keep their data, stop this member, move its data directory aside, and start it with --self-heal';
+  '. To go back to a backup, restore the other members from the same file, with the same release and flags. To keep their data, stop this member, move its data directory aside, and start it with --self-heal';
 
 const nameOf = ({ id, name, peerURLs }: ClusterMember): string => `${name || hex64(id)} (${peerURLs})`;
 

@@ -62,7 +62,7 @@ async function settingsOf(
   if (files.clientCertAuth && files.trustedCaFile === '') {
     const prefix = kind === 'peer' ? '--peer-' : '--';
     throw new FatalError(
-      `${prefix}client-cert-auth needs ${prefix}trusted-ca-file, or a certificate from any public CA would be accepted; set it to the file of your own CA`,
+      `${prefix}client-cert-auth needs ${prefix}trusted-ca-file, or a certificate from any public CA would be accepted; set it to the file of your own CA, or remove the flag if this port has no TLS`,
     );
   }
   const generated =

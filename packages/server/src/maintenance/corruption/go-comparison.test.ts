@@ -116,7 +116,9 @@ test('a Go member that was restored without the bump is reported, although it ad
   await own.compact(own.revision);
   await round(GO_RECHECK_MS);
   cluster.putAll('b', '1');
+  const error = t.mock.method(cluster.asking.logger, 'error');
   assert.equal(await round(), true);
+  assert.match(JSON.stringify(error.mock.calls[0]?.arguments), /different --bump-revision/);
 });
 
 test('a compaction is no difference', async (t) => {

@@ -119,8 +119,7 @@ export class GoComparison {
     await readBarrier(member);
     const found = (kind: Finding['kind']): Finding => ({ kind, revision, compactRevision });
     if (revision > kv.revision) return found('different');
-    // An entry adds at most one revision, so no lag explains this. The members were restored with different bumps.
-    if (kv.revision - revision > member.appliedIndex()) return found('different');
+    if (this.#differsByBump(revision)) return found('different');
     const isCurrent = revision === kv.revision;
     if (!isCurrent && revision <= kv.compactRevision) return found('unknown');
     const own = await kv.hashByRevision(isCurrent ? 0 : revision);
@@ -130,6 +129,18 @@ export class GoComparison {
     }
     if (own.hash !== hash) return found('different');
     return found(isCurrent ? 'equal' : 'behind');
+  }
+
+  /** An entry adds at most one revision, so no lag explains such a distance. */
+  #differsByBump(peerRevision: number): boolean {
+    const { member } = this.#asking;
+    return Math.abs(member.kv.revision - peerRevision) > member.appliedIndex();
+  }
+
+  #causeOf(peerRevision: number): string {
+    return this.#differsByBump(peerRevision)
+      ? 'the members were restored with different --bump-revision values; restore all of them with the same one'
+      : 'it applied an entry differently';
   }
 
   /**
@@ -157,7 +168,7 @@ export class GoComparison {
       this.#differs.set(id, true);
       logger.error('keys differ from a Go etcd member; nothing is overwritten', {
         ...fields,
-        reason: kind === 'different' ? 'it applied an entry differently' : 'it skipped a write, or is stuck',
+        reason: kind === 'different' ? this.#causeOf(revision) : 'it skipped a write, or is stuck',
         advice:
           'save a snapshot of each member with --consistency s, then follow "If members differ" in the migration guide',
       });
