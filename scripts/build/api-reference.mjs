@@ -63,7 +63,12 @@ function listing({ code }) {
 function entryPoint(name) {
   const declarations = statementsOf(name);
   const names = [...new Set(declarations.map((declaration) => declaration.name))].sort();
-  const named = (symbol) => declarations.filter((declaration) => declaration.name === symbol);
+  const named = (symbol) => {
+    const all = declarations.filter((declaration) => declaration.name === symbol);
+    // The type and the constant that export a class under its own name would seem to refer to themselves.
+    const isClass = all.some(({ kind }) => kind === 'class');
+    return isClass ? all.filter(({ kind }) => kind !== 'type' && kind !== 'const') : all;
+  };
   const index = [...new Set(Object.values(KINDS))].flatMap((title) => {
     const links = names
       .filter((symbol) => KINDS[named(symbol)[0].kind] === title)
