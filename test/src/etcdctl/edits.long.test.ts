@@ -104,6 +104,17 @@ for (const kind of ['ours', 'go', 'newer-go'] as const) {
       assert.deepEqual(await contents('/u/'), { 'c/again': 'old', 'c/gone': 'old', 'c/twice': 'old' });
     });
 
+    test('undo takes deletes in a row as one mistake in whichever folders they are', async () => {
+      const keys = ['/web/row', '/db/row', '/row'];
+      for (const key of keys) await put(key, 'old');
+      const good = await revision();
+      for (const key of keys) await client.kv.delete(key);
+      const undo = ['undo', '/', '--match=row$'];
+      assert.match((await etcdctl(0, undo)).all, new RegExp(`--rev ${good} .* deleted 3 keys`));
+      await etcdctl(0, [...undo, `--rev=${good}`, '--yes']);
+      assert.deepEqual(await Promise.all(keys.map((key) => client.get(key))), ['old', 'old', 'old']);
+    });
+
     test('undo takes deletes in a row as one mistake, and --until as its end', async () => {
       for (const name of 'abc') await put(`/s/${name}`, 'old');
       const good = await revision();

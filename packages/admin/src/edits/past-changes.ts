@@ -39,7 +39,7 @@ const isSingleDelete = (change: PastChange | undefined): boolean =>
   change?.deleted === 1 && onlyDeletes(change);
 
 /** Whether two keys are in the same folder, or under the same top-level folder. */
-function areRelated(a: Bytes, b: Bytes): boolean {
+export function areRelated(a: Bytes, b: Bytes): boolean {
   const shared = sharedLength(a, b);
   return /[^/]\//.test(a.slice(0, shared)) || !(a.includes('/', shared) || b.includes('/', shared));
 }
@@ -67,12 +67,17 @@ export class PastChanges {
   #dropped = 0;
   /** The latest revisions before `#open` that deleted keys, newest first. */
   #deletes: PastChange[] = [];
-  readonly #maxPauseMs: number | undefined;
+  readonly #maxPauseMs: number;
+  readonly #mayJoin: (a: Bytes, b: Bytes) => boolean;
   #lastWallMs: number | undefined;
 
-  /** @param maxPauseMs a longer pause ends a series of deletes. Without it, the delete of an unrelated key does. */
-  constructor(maxPauseMs?: number) {
+  /**
+   * @param maxPauseMs a longer pause ends a series of deletes, if the events have times
+   * @param mayJoin whether the deletes of two keys can be neighbors in a series
+   */
+  constructor(maxPauseMs = Number.POSITIVE_INFINITY, mayJoin: (a: Bytes, b: Bytes) => boolean = () => true) {
     this.#maxPauseMs = maxPauseMs;
+    this.#mayJoin = mayJoin;
   }
 
   /** Takes events in order. Leased keys come and go by design, so they are ignored. */
@@ -93,8 +98,7 @@ export class PastChanges {
     this.#appendOpen(this.#changes);
     const pauseMs = wallMs === undefined ? 0 : wallMs - (this.#lastWallMs ?? wallMs);
     this.#isSeries =
-      isSingleDelete(this.#open) &&
-      (this.#maxPauseMs === undefined ? areRelated(this.#open!.prefix, key) : pauseMs <= this.#maxPauseMs);
+      isSingleDelete(this.#open) && pauseMs <= this.#maxPauseMs && this.#mayJoin(this.#open!.prefix, key);
     this.#deletes = this.latestDeletes();
     this.#lastWallMs = wallMs;
     this.#open = change;

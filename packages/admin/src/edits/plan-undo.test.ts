@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { KeyEvent, KeyHistory } from './key-space.ts';
-import { PastChanges } from './past-changes.ts';
+import { areRelated, PastChanges } from './past-changes.ts';
 import { planUndo, type UndoPlan, type UndoRequest } from './plan-undo.ts';
 
 test('a key that was written again and then deleted, after the archive ends, stays deleted', async () => {
@@ -91,8 +91,8 @@ test('a very long history keeps its first and its largest changes', () => {
   );
 });
 
-test('deletes of unrelated keys are separate changes, and the latest ones are listed by themselves', () => {
-  const changes = new PastChanges();
+test('deletes of unrelated keys can be kept apart, and the latest ones are listed by themselves', () => {
+  const changes = new PastChanges(undefined, areRelated);
   for (const [revision, key] of ['/x/a', '/y/a', '/y/b/c', '/y/d', '/z'].entries())
     changes.add({ key, revision, kind: 'delete', isLeased: false });
   changes.add({ key: '/other', revision: 9, kind: 'overwrite', isLeased: false });

@@ -1,15 +1,17 @@
 // Undoes a recent delete or overwrite under a prefix, as `etcdctl undo` does.
 
 import {
+  areRelated,
   type Bytes,
   describePastChange,
   describeRevisions,
   escapeBytes,
   type PastChange,
+  PastChanges,
   planUndo,
   plural,
   prefixRange,
-  recentChanges,
+  RECENT_REVISIONS,
   type UndoPlan,
 } from '@quorate/admin';
 import type { VNode } from 'preact';
@@ -30,12 +32,15 @@ const revisionsOf = ({ firstRevision, lastRevision }: PastChange): string =>
 
 /** The latest deletes come first, because one of them is the likeliest mistake. */
 async function listChanges(prefix: Bytes, signal: AbortSignal): Promise<PastChange[]> {
-  const { changes } = await recentChanges(openKeySpace(signal), prefix);
+  const [space, range] = [openKeySpace(signal), prefixRange(prefix)];
+  const last = (await space.page(range, 0, 1)).currentRevision;
+  const changes = new PastChanges(undefined, areRelated);
+  await space.events(range, Math.max(1, last - RECENT_REVISIONS), last, (event) => changes.add(event));
   const all = [...changes.latestDeletes(), ...changes.largest(LISTED_PAST_CHANGES)];
   return [...new Map(all.map((change) => [revisionsOf(change), change])).values()];
 }
 
-function PastChanges({ prefix }: { readonly prefix: Bytes }): VNode {
+function ChangeList({ prefix }: { readonly prefix: Bytes }): VNode {
   const loaded = useLoad((signal) => listChanges(prefix, signal), []);
   return (
     <Show of={loaded}>
@@ -99,7 +104,7 @@ function Untouched({ plan: { kept, leased, until } }: { readonly plan: UndoPlan 
 export function askToUndo(prefix: Bytes): void {
   ask({
     title: 'Undelete or undo',
-    body: <PastChanges prefix={prefix} />,
+    body: <ChangeList prefix={prefix} />,
     verb: 'Review changes',
     isReadOnly: true,
     async submit(field, { signal }) {

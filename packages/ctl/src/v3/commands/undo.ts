@@ -260,12 +260,12 @@ async function planForTime(
   for (const change of listed) {
     const before = change.firstRevision - 1;
     stdout.write(`To undo only ${describeChange(change)}:\n`);
-    // --rev groups deletes by their keys, and not by the pauses between them, so --until must name the end.
+    // Add --until if this change and the next consist only of deletes. Unlike --time, --rev does not split deletes at a pause, so
+    // it would treat both as one change.
     const isRun = [change, all[all.indexOf(change) + 1]].every(
       (one) => one && one.created + one.overwritten === 0,
     );
-    const until =
-      isRun || change.lastRevision > change.firstRevision ? ['--until', String(change.lastRevision)] : [];
+    const until = isRun ? ['--until', String(change.lastRevision)] : [];
     printCommand(job, before, spanId && archive.spanFor(before), until);
   }
   if (differing > 0) {
