@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { fromText, preview } from '../bytes.ts';
 import { describeEdit } from './describe-edits.ts';
@@ -40,4 +41,23 @@ test('an update shows every difference, however far apart and however many', () 
       assert.deepEqual([shown.match(/O/g)?.length, shown.match(/W/g)?.length], [count, count]);
     }
   }
+});
+
+test('a large change leaves out the text before and after it', () => {
+  const [gap, near, block] = ['x'.repeat(5000), 'x'.repeat(80), 'N'.repeat(600)];
+  assert.deepEqual(linesOf(`${gap}O${gap}`, gap + block + gap), [
+    `    - …${near}O${near}…`,
+    `    + …${near}${block}${near}…`,
+  ]);
+  const same = 'same\n'.repeat(5000);
+  assert.deepEqual(linesOf(same + same, same + 'N\n'.repeat(600) + same), Array(600).fill('    + N'));
+});
+
+test('replaced tokens are described without a quadratic comparison', () => {
+  const token = (seed: number): string =>
+    createHash('shake256', { outputLength: 225 }).update(`${seed}`).digest('base64');
+  const start = process.cpuUsage();
+  for (let seed = 1; seed <= 2000; seed++) linesOf(token(seed), token(-seed));
+  // This takes about 0.2 s, and over 10 s if every pair is compared in full.
+  assert.ok(process.cpuUsage(start).user < 3_000_000);
 });

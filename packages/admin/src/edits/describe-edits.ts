@@ -1,6 +1,6 @@
 // Edits and past changes as text. Invisible characters are escaped, so the text is safe on a terminal.
-import { diffArrays, diffChars } from 'diff';
-import { type Bytes, escapeBytes, excerptOf } from '../bytes.ts';
+import { diffArrays } from 'diff';
+import { type Bytes, escapeBytes, excerptOf, sharedLength } from '../bytes.ts';
 import { plural } from '../format.ts';
 import type { Edit } from './key-space.ts';
 import type { PastChange } from './past-changes.ts';
@@ -9,8 +9,31 @@ import type { PastChange } from './past-changes.ts';
 const [MAX_LINES, MAX_LINE_BYTES] = [20, 200];
 /** In a long line, this many bytes are shown on each side of a difference. */
 const CONTEXT_BYTES = 80;
-/** Values that differ in more places are shown whole, because a comparison takes quadratic time. */
-const EFFORT = { maxEditLength: 500 };
+/** A comparison takes time quadratic in the number of differing lines or bytes, so it stops at this many. */
+const MAX_DIFFERENCES = 500;
+
+/** A run of lines, or of a line's bytes. With neither flag, both versions have it. */
+interface Part {
+  readonly value: ArrayLike<Bytes>;
+  readonly added?: boolean;
+  readonly removed?: boolean;
+}
+
+/** Beyond `maxEditLength` differences, everything from the first to the last counts as replaced. */
+function compare(before: Bytes | Bytes[], after: Bytes | Bytes[], maxEditLength: number): Part[] {
+  const head = sharedLength(before, after);
+  const rest = Math.min(before.length, after.length) - head;
+  let tail = 0;
+  while (tail < rest && before.at(-1 - tail) === after.at(-1 - tail)) tail++;
+  const [old = [], current = []] = [before, after].map((items) => [
+    ...items.slice(head, items.length - tail),
+  ]);
+  const middle = diffArrays(old, current, { maxEditLength }) ?? [
+    { value: old, removed: true },
+    { value: current, added: true },
+  ];
+  return [{ value: before.slice(0, head) }, ...middle, { value: before.slice(before.length - tail) }];
+}
 
 const marked = (sign: string, lines: readonly string[]): string[] =>
   lines.map((line) => `    ${sign} ${line}`);
@@ -25,8 +48,10 @@ function startOf(value: Bytes): string[] {
 
 /** Two versions of a line. Only text that both have is left out. */
 function shortenPair(before: Bytes, after: Bytes): [string, string] {
-  const parts = Math.max(before.length, after.length) > MAX_LINE_BYTES && diffChars(before, after, EFFORT);
-  if (!parts) return [escapeBytes(before), escapeBytes(after)];
+  const length = Math.max(before.length, after.length);
+  if (length <= MAX_LINE_BYTES) return [escapeBytes(before), escapeBytes(after)];
+  // The square root keeps the time for many short lines in proportion to their size.
+  const parts = compare(before, after, Math.min(MAX_DIFFERENCES, Math.sqrt(length)));
   const shorten = (line: Bytes, other: 'added' | 'removed'): string => {
     const excerpts: string[] = [];
     let [start, at] = [0, 0];
@@ -58,12 +83,11 @@ function replacement(removed: readonly Bytes[], added: readonly Bytes[]): string
 }
 
 function differences(before: Bytes, after: Bytes): string[] {
-  const [old, current] = [before.split('\n'), after.split('\n')];
-  const parts = diffArrays(old, current, EFFORT);
-  if (parts === undefined) return replacement(old, current);
-  return parts.flatMap(({ added, removed, value }, at) => {
-    if (removed) return replacement(value, parts[at + 1]?.added ? parts[at + 1]!.value : []);
-    return added && !parts[at - 1]?.removed ? replacement([], value) : [];
+  const parts = compare(before.split('\n'), after.split('\n'), MAX_DIFFERENCES);
+  const linesAt = (at: number): Bytes[] => Array.from(parts[at]!.value);
+  return parts.flatMap(({ added, removed }, at) => {
+    if (removed) return replacement(linesAt(at), parts[at + 1]?.added ? linesAt(at + 1) : []);
+    return added && !parts[at - 1]?.removed ? replacement([], linesAt(at)) : [];
   });
 }
 
