@@ -1,10 +1,13 @@
 // Whether a text is a JSON or YAML document, and why not.
-import { type Bytes, toText } from '@quorate/admin';
+import { type Bytes, type Edit, escapeBytes, toText } from '@quorate/admin';
 import { TOO_DEEP, yamlTokens } from '@quorate/admin/yaml-tokens';
 import { Composer, type Document, isCollection, isScalar, Lexer, Parser, visit } from 'yaml';
 import { isJson } from './json.ts';
 
 export type Syntax = 'JSON' | 'YAML';
+
+/** How long the check of many values runs before it lets the page respond. */
+const SLICE_MS = 100;
 
 const withoutBom = (text: string): string => text.replace(/^\ufeff/, '');
 
@@ -77,4 +80,19 @@ export function syntaxProblem(before: Bytes, after: Bytes): { syntax: Syntax; er
   const syntax = (old && syntaxOf(old)) || (becomesJson ? 'JSON' : undefined);
   const error = syntax && (text === undefined ? 'The value is not valid UTF-8' : syntaxError(text, syntax));
   return error === undefined ? undefined : { syntax: syntax!, error };
+}
+
+/** A sentence for each value that an edit breaks. YAML parses at under 1 MB/s, so a large import can take minutes. */
+export async function syntaxProblems(edits: readonly Edit[], signal: AbortSignal): Promise<string[]> {
+  const problems: string[] = [];
+  let resumedMs = performance.now();
+  for (const { key, before, after } of edits) {
+    const problem = after === undefined ? undefined : syntaxProblem(before?.value ?? '', after);
+    if (problem) problems.push(`${escapeBytes(key)} is not valid ${problem.syntax}: ${problem.error}`);
+    if (performance.now() - resumedMs < SLICE_MS) continue;
+    await new Promise((resolve) => setTimeout(resolve));
+    signal.throwIfAborted();
+    resumedMs = performance.now();
+  }
+  return problems;
 }

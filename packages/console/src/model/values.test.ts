@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toEditableText } from '@quorate/admin';
 import fc from 'fast-check';
-import { syntaxError, syntaxOf } from './syntax.ts';
+import { syntaxError, syntaxOf, syntaxProblems } from './syntax.ts';
 import { fromEditedText, mergeValues } from './text-edit.ts';
 
 const SEEDED = { seed: 1 };
@@ -85,4 +85,10 @@ test('a syntax error names its line', () => {
     assert.match(syntaxError(`a: 1\n${line}`, 'YAML')!, /^Line 2: /, line);
   assert.match(syntaxError('a 1', 'YAML')!, /not a mapping/);
   assert.match(syntaxError('{"a":1,}', 'JSON')!, /JSON/);
+});
+
+test('the syntax check of a large import lets timers run, and can be cancelled', async () => {
+  const before = { key: 'k', value: 'a: 1\nb: 2\n', modRevision: 1, isLeased: false };
+  const edits = Array(100_000).fill({ key: 'k', before, after: 'a: 2\nb: 2\n' });
+  await assert.rejects(syntaxProblems(edits, AbortSignal.timeout(1)), { name: 'TimeoutError' });
 });

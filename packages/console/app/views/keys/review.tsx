@@ -5,7 +5,6 @@ import {
   commitTxns,
   type Edit,
   editHeading,
-  escapeBytes,
   formatCount,
   type KeySpace,
   plural,
@@ -13,8 +12,8 @@ import {
   summarizeEdits,
 } from '@quorate/admin';
 import type { ComponentChildren, VNode } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
-import { syntaxProblem } from '../../../src/model/syntax.ts';
+import { useState } from 'preact/hooks';
+import { syntaxProblems } from '../../../src/model/syntax.ts';
 import { ApiError } from '../../api/http.ts';
 import { openKeySpace } from '../../api/key-space.ts';
 import { PAGE_ROWS } from '../../limits.ts';
@@ -54,15 +53,7 @@ function EditList({ edits }: { readonly edits: readonly Edit[] }): VNode {
   );
 }
 
-function SyntaxWarning({ edits }: { readonly edits: readonly Edit[] }): VNode | null {
-  const problems = useMemo(
-    () =>
-      edits.flatMap(({ key, before, after }) => {
-        const problem = after === undefined ? undefined : syntaxProblem(before?.value ?? '', after);
-        return problem ? `${escapeBytes(key)} is not valid ${problem.syntax}: ${problem.error}` : [];
-      }),
-    [edits],
-  );
+function SyntaxWarning({ problems }: { readonly problems: readonly string[] }): VNode | null {
   if (problems.length === 0) return null;
   return (
     <>
@@ -94,6 +85,7 @@ function Progress({
 /** @param interruption why an earlier attempt stopped */
 export async function reviewEdits(review: Review, signal: AbortSignal, interruption?: string): Promise<void> {
   const { edits, notes } = await review.plan(openKeySpace(signal));
+  const problems = await syntaxProblems(edits, signal);
   signal.throwIfAborted();
   const txns = splitIntoTxns(edits);
   const written = new Shared(0);
@@ -106,7 +98,7 @@ export async function reviewEdits(review: Review, signal: AbortSignal, interrupt
       )}
       {notes}
       <EditsWarning edits={edits} />
-      <SyntaxWarning edits={edits} />
+      <SyntaxWarning problems={problems} />
       <p>{edits.length === 0 ? 'No changes.' : `${summarizeEdits(edits)}.`}</p>
       {edits.length > 0 && <EditList edits={edits} />}
       {txns.length > 1 && (
