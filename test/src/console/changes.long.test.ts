@@ -90,6 +90,18 @@ describe('changes in the web console', { skip: withoutBrowser }, () => {
     assert.equal(await ui.page.getByLabel('Value').textContent(), 'typed later');
   });
 
+  test('a save that has been sent cannot be discarded', async (t) => {
+    const { client, ui } = await startConsole(t);
+    await client.put('/key', 'old');
+    await edit(ui, '/key', 'new');
+    const { arrived, release } = await ui.hold('/v3/kv/txn', /request_put/);
+    await ui.click('Save');
+    await arrived;
+    assert.ok(await ui.page.getByRole('button', { name: 'Discard' }).isDisabled());
+    release();
+    await ui.sees('Saved');
+  });
+
   test('a filled form asks before a reload or another page discards it, and closes with its page', async (t) => {
     const { ui } = await startConsole(t);
     await ui.go('keys');

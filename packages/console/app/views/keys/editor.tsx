@@ -212,7 +212,9 @@ export function Editor({ store, entry, onClose }: EditorProps): VNode {
         </div>
         {/* New buttons for each conflict, so that a repeated key press cannot confirm what the user has not seen. */}
         <div class="row" key={stored === null ? 'deleted' : stored?.modified}>
-          <Button onClick={onClose}>Discard</Button>
+          <Button disabled={action.isBusy} onClick={onClose}>
+            Discard
+          </Button>
           {!hasConflict && (
             <Button kind="primary" disabled={action.isBusy} onClick={save}>
               Save
