@@ -155,6 +155,22 @@ describe('users of the web console', { skip: withoutBrowser }, () => {
     });
   }
 
+  test(
+    'on etcd 3.4, a sign-in opens the page if authentication is off by then',
+    needs(GO_ETCD),
+    async (t) => {
+      const { client, member } = await startCluster(t, { kinds: ['go'], hasAuth: true });
+      const relay = await startEtcdctlUi([`--endpoints=${member.clientURL}`]);
+      t.after(() => relay.stop());
+      const ui = await openConsole(t, relay.url.href);
+      await ui.sees('This cluster requires authentication');
+      await client.auth.disable();
+      await ui.submit(ROOT);
+      await ui.sees('Connected to');
+      assert.equal(await ui.page.getByText('Sign out').count(), 0);
+    },
+  );
+
   test('names and passwords are checked, and refusals are explained', async (t) => {
     const { client, ui } = await startConsole(t, { hasAuth: true });
     await ui.go('access');

@@ -43,6 +43,7 @@ export function gatewayError(text: string, status = 0, options: RequestOptions =
   if (text.includes('v2 auth is enabled'))
     return new ApiError('v2-forbidden', 'This needs the v2 root role. Sign in to the v2 API first.');
   const message = explainRefusal(text);
+  if (text.includes('authentication is not enabled')) return new ApiError('auth-disabled', message);
   if (text.includes('permission denied')) return new ApiError('forbidden', message);
   if (text.includes('has been compacted')) return new ApiError('compacted', message);
   if (status >= 502) return new ApiError('unavailable', message);

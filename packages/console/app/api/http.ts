@@ -4,7 +4,14 @@ import { REQUEST_TIMEOUT_MS } from '../limits.ts';
 import { Shared } from '../state.ts';
 
 export type ErrorKind =
-  'unavailable' | 'unauthenticated' | 'forbidden' | 'v2-forbidden' | 'compacted' | 'refused' | 'other';
+  | 'unavailable'
+  | 'unauthenticated'
+  | 'auth-disabled'
+  | 'forbidden'
+  | 'v2-forbidden'
+  | 'compacted'
+  | 'refused'
+  | 'other';
 
 export class ApiError extends Error {
   readonly kind: ErrorKind;

@@ -111,7 +111,13 @@ export function dropV2User(): void {
 }
 
 export async function signIn(name: string, password: string): Promise<void> {
-  await authenticate({ name, password });
+  try {
+    await authenticate({ name, password });
+  } catch (error) {
+    // etcd 3.4 has no other way to tell, and the sign-in form cannot be closed.
+    if (isKind(error, 'auth-disabled')) return followAuthChange(false);
+    throw error;
+  }
   sessionStorage.setItem(AUTH_USER, name);
   const isAnother = owner !== undefined && owner !== name;
   if (isAnother) dropV2User();
