@@ -206,6 +206,12 @@ describe('users of the web console', { skip: withoutBrowser }, () => {
     await ui.submit(VERA);
     await ui.sees('v2 user: vera');
     await assertNothingSecret(ui);
+    await ui.click('v2 user: vera');
+    await ui.submit(ROOT);
+    await ui.item('/secret').waitFor();
+    await ui.click('Sign out');
+    await ui.page.getByRole('button', { name: 'Sign in to v2' }).first().waitFor();
+    await assertNothingSecret(ui);
   });
 
   test('with JWTs, a change of the users asks for a new login and keeps the draft', async (t) => {

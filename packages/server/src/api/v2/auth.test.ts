@@ -45,8 +45,8 @@ test('v2 auth', async (t) => {
   await t.test('users may read their own record, and do nothing else with users', async () => {
     assert.doesNotMatch(await expect(200, 'GET /v2/auth/users/app', undefined, app), /password/);
     await expect(401, 'GET /v2/auth/users/app', undefined, basic('app:wrong'));
-    await expect(401, 'GET /v2/auth/users/undefined');
-    for (const path of ['users', 'users/root', 'roles/app'])
+    for (const name of ['', 'undefined']) await expect(401, `GET /v2/auth/users/${name}`);
+    for (const path of ['users', 'users/', 'users/root', 'users/app2', 'roles/app'])
       await expect(401, `GET /v2/auth/${path}`, undefined, app);
     await expect(401, 'PUT /v2/auth/users/app', { user: 'app', grant: ['root'] }, app);
     await expect(401, 'DELETE /v2/auth/users/app', undefined, app);
