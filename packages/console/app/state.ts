@@ -58,11 +58,24 @@ export function chooseSeparator(chosen: Separator): void {
   separator = chosen;
   // A key stays selected, but a folder of the old separator no longer exists.
   const key = route.value.params.get('key');
-  history.replaceState(null, '', link('keys', 'v3', key ? { key: unescapeBytes(key) } : {}));
+  history.replaceState(visit.value, '', link('keys', 'v3', key ? { key: unescapeBytes(key) } : {}));
   route.set(readRoute());
 }
 
+/** The name in session storage of the number of users that this tab has had. Each entry of its history records that number. */
+const VISIT = 'visit';
+
+/** Whatever holds a user's data is discarded when it changes. */
+export const visit = new Shared(Number(sessionStorage.getItem(VISIT)));
+
 function readRoute(): Route {
+  // The parameters of an earlier user's page name that user's keys.
+  const isOwn = (history.state ?? visit.value) === visit.value;
+  history.replaceState(
+    visit.value,
+    '',
+    isOwn ? undefined : location.hash.replace(/\?(api=v2)?.*/, (_, api) => (api ? `?${api}` : '')),
+  );
   const [, page, query] = /^#\/([^?]*)(.*)$/.exec(location.hash) ?? [];
   const params = new URLSearchParams(query);
   separator = toSeparator(params.get('separator')) ?? separator;
@@ -87,20 +100,17 @@ export const mayLeave = (): boolean => !hasDraft() || confirmDiscard();
 
 addEventListener('hashchange', ({ oldURL }) => {
   if (mayLeave()) route.set(readRoute());
-  else history.replaceState(null, '', oldURL);
+  else history.replaceState(visit.value, '', oldURL);
 });
 addEventListener('beforeunload', (event) => {
   if (hasDraft()) event.preventDefault();
 });
 
-/** Counts the users of this page. Whatever holds a user's data is discarded when it changes. */
-export const visit = new Shared(0);
-
 /** Takes the place of a reload, which would fail if the member that served the page is gone. */
 export function endVisit(): void {
-  history.replaceState(null, '', link(route.value.page, route.value.api));
-  route.set(readRoute());
+  sessionStorage.setItem(VISIT, String(visit.value + 1));
   visit.set(visit.value + 1);
+  route.set(readRoute());
 }
 
 /** Hidden tabs stop polling and watching: a browser opens only six HTTP/1.1 connections to a host. */

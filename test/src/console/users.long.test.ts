@@ -141,6 +141,8 @@ describe('users of the web console', { skip: withoutBrowser }, () => {
       await ui.submit(twice('first'));
       await ui.sees(`${api} authentication is on`);
       assert.ok(!(await isOpen()));
+      if (api === 'v2')
+        assert.equal((await fetch(`${member.clientURL}/v2/keys/a`, { method: 'PUT' })).status, 401);
       await ui.click('Disable authentication');
       await ui.submit();
       await ui.sees(/authentication (is|may be) off/);
@@ -211,6 +213,40 @@ describe('users of the web console', { skip: withoutBrowser }, () => {
     await ui.item('/secret').waitFor();
     await ui.click('Sign out');
     await ui.page.getByRole('button', { name: 'Sign in to v2' }).first().waitFor();
+    await assertNothingSecret(ui);
+  });
+
+  for (const [kind, options] of [
+    ['ours', {}],
+    ['go', needs(GO_ETCD)],
+  ] as const) {
+    test(`a v2 user signs in at the directory of their role, and lists it (${kind})`, options, async (t) => {
+      const { member } = await startCluster(t, { kinds: [kind], args: ['--enable-v2'] });
+      await member.v2('PUT', '/app/key?value=v');
+      await putV2(member, 'users/root', { user: 'root', password: ROOT.Password });
+      for (const [role, read] of Object.entries({ guest: [], app: ['/app/*'] }))
+        await putV2(member, `roles/${role}`, { role, permissions: { kv: { read, write: [] } } });
+      await putV2(member, 'users/vera', { user: 'vera', password: VERA.Password, roles: ['app'] });
+      await putV2(member, 'enable');
+      const { url, stop } = await startEtcdctlUi([`--endpoints=${member.clientURL}`]);
+      t.after(stop);
+      const ui = await openConsole(t, `${url.href}#/keys?api=v2&prefix=/app/`);
+      await ui.click('v2 user: default');
+      await ui.submit(VERA);
+      await ui.click('Measure space');
+      await ui.page.getByRole('link', { name: '/app/key' }).waitFor();
+    });
+  }
+
+  test("Back does not lead to the last user's key", async (t) => {
+    const { ui } = await startConsole(t, { hasAuth: true });
+    await ui.go('keys?key=/secret');
+    await ui.sees('This key does not exist');
+    await ui.go('leases');
+    await ui.click('Sign out root');
+    await ui.submit(ROOT);
+    await ui.page.goBack();
+    await ui.sees('All keys');
     await assertNothingSecret(ui);
   });
 

@@ -17,7 +17,7 @@ export interface UndoRequest {
   readonly overwrite: boolean;
   /** Limits the undo to some of the prefix's keys. */
   readonly matches?: ((key: Bytes) => boolean) | undefined;
-  /** The longest pause between single-key deletes that still count as one change. Default: any, if their keys are related. */
+  /** The longest pause between single-key deletes that still count as one change. Default: no limit. */
   readonly maxPauseMs?: number | undefined;
 }
 

@@ -2,7 +2,15 @@
 import { decodeRange, describeRange, encodeRange, prefixRange, unescapeBytes } from '@quorate/admin';
 import { call } from './gateway.ts';
 import { ApiError, readJson } from './http.ts';
-import { dropV2User, followAuthChange, permissionsOf, rolesOf, signIn, signInToV2 } from './session.ts';
+import {
+  dropV2User,
+  followAuthChange,
+  permissionsOf,
+  rolesOf,
+  session,
+  signIn,
+  signInToV2,
+} from './session.ts';
 import { isV2AuthEnabled, pathSegment, sendV2 } from './v2-store.ts';
 
 export const RIGHTS = { READ: 'read', WRITE: 'write', READWRITE: 'read and write' } as const;
@@ -77,7 +85,8 @@ export const v3Access: AccessControl = {
   revokeRole: (name, role) => call('auth/user/revoke', { name, role }),
   addRole: (name) => call('auth/role/add', { name }),
   deleteRole: (role) => call('auth/role/delete', { role }),
-  grantPermission(name, permType, scope, text) {
+  async grantPermission(name, permType, scope, text) {
+    if (scope === 'key' && text === '') throw new ApiError('refused', 'Enter the key.');
     const key = unescapeBytes(text);
     const range = scope === 'prefix' ? encodeRange(prefixRange(key)) : { key: btoa(key) };
     return call('auth/role/grant', { name, perm: { permType, ...range } });
@@ -108,7 +117,11 @@ function v2Permission(right: Right, pattern: string): V2Role['permissions'] {
 
 export const v2Access: AccessControl = {
   isEnabled: isV2AuthEnabled,
-  enable: () => sendV2('auth/enable', { method: 'PUT' }),
+  async enable() {
+    // Go etcd and Quorate 0.10 would create this role with every permission.
+    if (!(await v2Access.roles()).some(({ name }) => name === 'guest')) await v2Access.addRole('guest');
+    await sendV2('auth/enable', { method: 'PUT' });
+  },
   disable: () => sendV2('auth/enable', { method: 'DELETE' }).then(dropV2User),
   signIn: signInToV2,
   async users() {
@@ -139,7 +152,10 @@ export const v2Access: AccessControl = {
       throw new ApiError('other', `The user ${name} already exists.`);
     return putV2('user', name, { password });
   },
-  setPassword: (name, password) => putV2('user', name, { password }),
+  async setPassword(name, password) {
+    await putV2('user', name, { password });
+    if (session.value.v2?.user === name) await signInToV2(name, password);
+  },
   deleteUser: (name) => sendV2(`auth/users/${pathSegment(name)}`, { method: 'DELETE' }),
   grantRole: (name, role) => putV2('user', name, { grant: [role] }),
   revokeRole: (name, role) => putV2('user', name, { revoke: [role] }),

@@ -45,7 +45,7 @@ export function adoptRelayToken(): void {
   const token = new URLSearchParams(location.search).get('token');
   if (token === null) return;
   localStorage.setItem(TOKEN_HEADER, token);
-  history.replaceState(null, '', location.pathname + location.hash);
+  history.replaceState(history.state, '', location.pathname + location.hash);
 }
 
 export function unreachable(): never {

@@ -101,7 +101,7 @@ export async function startSession(): Promise<void> {
 }
 
 function dropV3User(): void {
-  sessionStorage.clear();
+  for (const name of [AUTH_TOKEN, AUTH_USER]) sessionStorage.removeItem(name);
   session.set({ ...session.value, user: undefined, readable: [ALL_KEYS] });
 }
 
@@ -148,7 +148,7 @@ export async function signInToV2(user: string, password: string): Promise<void> 
   if (!(await isV2Password(user, authorization)))
     throw new ApiError(
       'refused',
-      'The name or password is wrong. On Go etcd, a user without the root role must first open a key that they may read.',
+      'The name or password is wrong. On Go etcd, a user without the root role must first open a key or directory that they may read.',
     );
   const previous = session.value.v2?.user;
   v2Authorization.set(authorization);

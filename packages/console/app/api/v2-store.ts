@@ -76,7 +76,9 @@ function requireText(bytes: Bytes): string {
 }
 
 export function keyPath(key: Bytes, query: string): string {
-  return `keys/${requireText(key).split('/').filter(Boolean).map(pathSegment).join('/')}?${query}`;
+  const path = requireText(key).split('/').filter(Boolean).map(pathSegment).join('/');
+  // The permission `/app/*` covers the directory only with its slash.
+  return `keys/${path}${path !== '' && key.endsWith('/') ? '/' : ''}?${query}`;
 }
 
 async function read(key: Bytes, query: string, signal?: AbortSignal): Promise<Node | undefined> {

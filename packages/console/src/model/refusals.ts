@@ -11,10 +11,7 @@ const EXPLANATIONS: readonly (readonly [text: string, explanation: string])[] = 
   ],
   ['key is not provided', 'The key must not be empty.'],
   ['mvcc: required revision is a future revision', 'The cluster has not reached that revision yet.'],
-  [
-    'invalid auth management',
-    'While authentication is on, the user root and its role root must stay. A permission needs a key or a prefix.',
-  ],
+  ['invalid auth management', 'While authentication is on, the user root and its role root must stay.'],
   ['leader changed', 'The leader changed during the request.'],
   ['requested lease not found', 'The lease has expired or was revoked.'],
   ['no leader', 'The cluster has no leader at the moment.'],

@@ -1,6 +1,6 @@
 // Turns the text of an editor into a value that differs from the stored one only where the user changed it.
 
-import { type Bytes, fromText, toEditableText } from '@quorate/admin';
+import { type Bytes, fromText, toEditableText, toText } from '@quorate/admin';
 import { diffArrays } from 'diff';
 import { isJson } from './json.ts';
 
@@ -64,8 +64,16 @@ const fieldsOf = (value: Bytes): Bytes[] =>
 /** A word or a string, and the `:` or `=` that makes it the name of a field in JSON, YAML, INI, TOML or an env file. */
 const WORD = /(?:"([^"\\\n]*(?:\\.[^"\\\n]*)*)"|([^\s"'{}[\],:=]+))('?[ \t]*[:=])?/g;
 
+/** JSON can spell a name with escapes. */
+function unquoted(name: Bytes): Bytes {
+  const json = `"${toText(name) ?? '\\'}"`;
+  return isJson(json) ? fromText(JSON.parse(json)) : name;
+}
+
 const namesIn = (items: readonly Bytes[]): Bytes[] =>
-  [...items.join('').matchAll(WORD)].flatMap(([, quoted, bare, colon]) => (colon ? (quoted ?? bare)! : []));
+  [...items.join('').matchAll(WORD)].flatMap(([, quoted, bare, colon]) =>
+    colon ? (bare ?? unquoted(quoted!)) : [],
+  );
 
 /** Whether two changes add a field of the same name. Nesting is ignored, which can only turn a merge into a conflict. */
 function addsNameTwice(fields: readonly Bytes[], sides: readonly (readonly Hunk[])[]): boolean {

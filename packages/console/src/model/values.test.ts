@@ -46,6 +46,7 @@ test('a merge keeps both changes, or gives up', () => {
 test('a field that both sides add is a conflict in any format, unless both made the same change', () => {
   for (const [base, field, first, last] of [
     ['{"a":1,"b":2,"c":3}', /(?<=\{)|(?=\})/g, '"a b":1,', ',"a b":2'],
+    ['{"a":1,"b":2,"c":3}', /(?<=\{)|(?=\})/g, '"x\xc3\xa9":1,', ',"x\\u00e9":2'],
     ['a: 1\nb: 2\n', /^|$/g, 'x: 1\n', "'x': 2\n"],
     ['a=1\nb=2\n', /^|$/g, 'x=1\n', 'export x = 2\n'],
   ] as const) {

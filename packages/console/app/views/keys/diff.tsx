@@ -11,6 +11,8 @@ import { indented } from './value.tsx';
 interface DiffProps {
   readonly before: Bytes;
   readonly after: Bytes;
+  /** After this time, the whole value counts as replaced. */
+  readonly timeoutMs?: number;
 }
 
 interface UnchangedProps {
@@ -36,9 +38,9 @@ function Unchanged({ text, head, tail }: UnchangedProps): VNode {
   );
 }
 
-function renderDiff(before: string, after: string): VNode {
+function renderDiff(before: string, after: string, timeout: number): VNode {
   const [old = '', current = ''] = [before, after].map((text) => text && `${text}\n`);
-  const parts = diffLines(old, current, { timeout: DIFF_TIMEOUT_MS }) ?? [
+  const parts = diffLines(old, current, { timeout }) ?? [
     { value: old, added: false, removed: true },
     { value: current, added: true, removed: false },
   ];
@@ -68,7 +70,7 @@ function renderDiff(before: string, after: string): VNode {
 }
 
 /** It never falls back to the stored bytes, which would show a Secret's data. */
-function ObjectDiff({ before, after }: DiffProps): VNode {
+function ObjectDiff({ before, after, timeoutMs }: Required<DiffProps>): VNode {
   const decoder = useDecoder();
   const { options, buttons } = useConcealment();
   const content = useMemo(() => {
@@ -78,7 +80,7 @@ function ObjectDiff({ before, after }: DiffProps): VNode {
     return (
       <div class="object">
         {buttons([old, current].flatMap((decoded) => decoded?.tokens ?? []))}
-        {renderDiff(old?.text ?? indented(before), current?.text ?? indented(after))}
+        {renderDiff(old?.text ?? indented(before), current?.text ?? indented(after), timeoutMs)}
         {before !== after && old?.text === current?.text && (
           <p class="note">The stored bytes differ in a way that this view cannot show.</p>
         )}
@@ -88,9 +90,10 @@ function ObjectDiff({ before, after }: DiffProps): VNode {
   return <Show of={decoder}>{() => content}</Show>;
 }
 
-export function Diff({ before, after }: DiffProps): VNode {
+export function Diff({ before, after, timeoutMs = DIFF_TIMEOUT_MS }: DiffProps): VNode {
   return useMemo(() => {
-    if ([before, after].some(recognizeKubernetes)) return <ObjectDiff before={before} after={after} />;
+    if ([before, after].some(recognizeKubernetes))
+      return <ObjectDiff before={before} after={after} timeoutMs={timeoutMs} />;
     // Use the first form in which the values differ. Indenting would hide a change of white space alone, and plain text a change
     // of line endings.
     const mixesEndings = [before, after].some((value) => value.includes('\r') && /(?<!\r)\n/.test(value));
@@ -98,6 +101,6 @@ export function Diff({ before, after }: DiffProps): VNode {
       before && after && (mixesEndings || before.includes('\r') !== after.includes('\r'));
     const forms = changesEndings ? [escapeLines] : [indented, toDisplayText, escapeLines];
     const show = forms.find((form) => form(before) !== form(after)) ?? indented;
-    return renderDiff(show(before), show(after));
+    return renderDiff(show(before), show(after), timeoutMs);
   }, [before, after]);
 }

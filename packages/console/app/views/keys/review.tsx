@@ -16,7 +16,7 @@ import { useState } from 'preact/hooks';
 import { syntaxProblems } from '../../../src/model/syntax.ts';
 import { ApiError } from '../../api/http.ts';
 import { openKeySpace } from '../../api/key-space.ts';
-import { PAGE_ROWS } from '../../limits.ts';
+import { DIFF_TIMEOUT_MS, PAGE_ROWS } from '../../limits.ts';
 import { Shared, useShared } from '../../state.ts';
 import { Button, Checkbox } from '../../ui/controls.tsx';
 import { ask, toast } from '../../ui/dialog.tsx';
@@ -38,7 +38,12 @@ function EditList({ edits }: { readonly edits: readonly Edit[] }): VNode {
     .slice(0, limit)
     .flatMap((edit) => [
       <b key={edit.key}>{editHeading(edit)}</b>,
-      <Diff key={`0 ${edit.key}`} before={edit.before?.value ?? ''} after={edit.after ?? ''} />,
+      <Diff
+        key={`0 ${edit.key}`}
+        before={edit.before?.value ?? ''}
+        after={edit.after ?? ''}
+        timeoutMs={DIFF_TIMEOUT_MS / Math.min(edits.length, 10)}
+      />,
     ]);
   return (
     <>
