@@ -39,7 +39,7 @@ test('login works on a learner, through an election and without a quorum', async
   await Promise.all([leader.end('SIGKILL'), other.end('SIGKILL')]);
   const alone = await anonymous.login('root');
   assert.equal((await alone.call(KV.Range, localRead)).count, 1);
-  await alone.stream(Maintenance.Snapshot, {}).next();
+  await alone.withMetadata({ consistency: 's' }).stream(Maintenance.Snapshot, {}).next();
   await assert.rejects(anonymous.login('root', 'wrong'), /authentication failed/);
 });
 

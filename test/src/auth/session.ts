@@ -38,10 +38,13 @@ export class Session {
   readonly #channel: GrpcChannel;
   readonly #options: CallOptions;
 
-  constructor(channel: GrpcChannel, token?: string) {
+  constructor(channel: GrpcChannel, token?: string, metadata: Readonly<Record<string, string>> = {}) {
     this.token = token;
     this.#channel = channel;
-    this.#options = { timeoutMs: TIMEOUT_MS, metadata: token === undefined ? {} : { token } };
+    this.#options = {
+      timeoutMs: TIMEOUT_MS,
+      metadata: token === undefined ? metadata : { ...metadata, token },
+    };
   }
 
   /** Sessions derived from this one share its connection. */
@@ -55,6 +58,10 @@ export class Session {
 
   withToken(token: string | undefined): Session {
     return new Session(this.#channel, token);
+  }
+
+  withMetadata(metadata: Readonly<Record<string, string>>): Session {
+    return new Session(this.#channel, this.token, metadata);
   }
 
   async login(name: string, password: string = passwordOf(name)): Promise<Session> {
