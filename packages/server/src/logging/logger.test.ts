@@ -102,3 +102,15 @@ test('a console line omits an undefined field, as a JSON line does', () => {
   const { stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' });
   assert.match(stderr, / text {2}b=0\n$/);
 });
+
+test('no text controls the terminal, or passes for a line of its own', () => {
+  const script = `
+    import { createLogger } from ${JSON.stringify(new URL('./logger.js', import.meta.url).href)};
+    const text = ${JSON.stringify('\x1b[2J\x9b\x7f\u202e')};
+    for (const format of ['console', 'json'])
+      createLogger({ level: 'info', outputs: ['stderr'], format }).info(text + '\\r\\nforged', { text, list: [text] });`;
+  const { stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' });
+  assert.doesNotMatch(stderr, /[^\n -~]|^forged/m);
+  assert.ok(stderr.includes(String.raw`text=\u001b[2J\u009b\u007f\u202e`));
+  assert.equal(JSON.parse(stderr.trim().split('\n').at(-1) ?? '').text, '\x1b[2J\x9b\x7f\u202e');
+});

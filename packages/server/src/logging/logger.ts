@@ -54,10 +54,18 @@ function toJson(value: unknown): string {
   });
 }
 
+/** Text from clients and servers must not control the terminal. These escapes are also valid in JSON. */
+function escapeControls(text: string): string {
+  return text.replace(
+    /[^\P{Cc}\n]|\p{Bidi_Control}/gu,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+}
+
 function jsonLine(level: LogLevel, caller: string, message: string, fields: LogFields): string {
   const head = toJson({ level, ts: new Date().toISOString(), caller, msg: message });
   const tail = toJson(fields);
-  return tail === '{}' ? `${head}\n` : `${head.slice(0, -1)},${tail.slice(1)}\n`;
+  return escapeControls(tail === '{}' ? `${head}\n` : `${head.slice(0, -1)},${tail.slice(1)}\n`);
 }
 
 function consoleLine(
@@ -75,9 +83,12 @@ function consoleLine(
     .map(
       ([name, value]) => `${name}=${typeof value === 'string' && !/\s/.test(value) ? value : toJson(value)}`,
     )
+    .map(escapeControls)
     .join(' ');
-  if (!colour) return `${time} ${level.toUpperCase().padEnd(5)} ${caller}  ${message}  ${details}\n`;
-  return `\u001b[90m${time}\u001b[0m ${COLOURS[level]}${level.toUpperCase().padEnd(5)}\u001b[0m \u001b[90m${caller}\u001b[0m  ${message}  \u001b[90m${details}\u001b[0m\n`;
+  // An indented line cannot pass for a log line of its own.
+  const text = escapeControls(message).replaceAll('\n', '\n  ');
+  if (!colour) return `${time} ${level.toUpperCase().padEnd(5)} ${caller}  ${text}  ${details}\n`;
+  return `\u001b[90m${time}\u001b[0m ${COLOURS[level]}${level.toUpperCase().padEnd(5)}\u001b[0m \u001b[90m${caller}\u001b[0m  ${text}  \u001b[90m${details}\u001b[0m\n`;
 }
 
 /** How lines look. */
