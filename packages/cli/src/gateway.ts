@@ -5,7 +5,7 @@ import type { Flags } from '@quorate/ctl';
 import { DIAL_TIMEOUT_MS, type PoolEndpoint, startGateway } from '@quorate/proxy';
 import type { Logger } from '@quorate/server';
 import { clientTls, connectTls } from '@quorate/tls';
-import { lookupHost } from '@quorate/wire';
+import { DIAL_OPTIONS } from '@quorate/wire';
 import { clusterEndpoints, listenUrl } from './options.ts';
 import type { Service } from './service.ts';
 
@@ -43,7 +43,7 @@ async function verified(
   const tls = clientTls({ caFile: flags.string('trusted-ca-file'), serverName: domain, logger });
   const accepted: PoolEndpoint[] = [];
   for (const endpoint of endpoints) {
-    const socket = connectTls({ ...endpoint.target, lookup: lookupHost, ...tls });
+    const socket = connectTls({ ...endpoint.target, ...DIAL_OPTIONS, ...tls });
     try {
       await once(socket, 'secureConnect', { signal: AbortSignal.timeout(DIAL_TIMEOUT_MS) });
       accepted.push(endpoint);

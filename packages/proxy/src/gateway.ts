@@ -1,7 +1,7 @@
 // The gateway forwards TCP connections to members. It does not interpret the bytes, so TLS ends at the member.
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { lookupHost } from '@quorate/wire';
+import { DIAL_OPTIONS } from '@quorate/wire';
 import { AddressBook } from './addresses.ts';
 import { EndpointPool, type PoolEndpoint } from './endpoint-pool.ts';
 import { GatewayProbe } from './health/gateway-probe.ts';
@@ -87,7 +87,7 @@ async function connectClient(client: Socket, pool: EndpointPool, health: PoolHea
     const member = connect({
       ...SOCKET_OPTIONS,
       ...endpoint.target,
-      lookup: lookupHost,
+      ...DIAL_OPTIONS,
       timeout: DIAL_TIMEOUT_MS,
     });
     member.once('timeout', () => member.destroy(new Error('dial timeout')));

@@ -5,7 +5,7 @@ import { type Clock, GrpcCode, isTlsSocket, joinHostPort, systemClock, type Time
 import { connectTls, describeTlsError } from '@quorate/tls';
 import { ClientCall } from './client/client-call.ts';
 import { ClientConnection } from './client/client-connection.ts';
-import { lookupHost } from './dns/host-lookup.ts';
+import { DIAL_OPTIONS } from './dns/dial-options.ts';
 import { DeadlineWheel } from './grpc/deadline-wheel.ts';
 import { encodeMetadata } from './grpc/metadata.ts';
 import { SocketStallTimer } from './h2/stall-timer.ts';
@@ -28,11 +28,6 @@ export type Target = { readonly host: string; readonly port: number } | { readon
 
 const DEFAULT_USER_AGENT = 'grpc-quorate/0.1';
 const CONNECT_TIMEOUT_MS = 20_000;
-/**
- * The connect timeout for each address of a host but the last.
- * Node.js's default is shorter than an intercontinental round trip.
- */
-export const ADDRESS_ATTEMPT_MS = 1000;
 
 const DIAL_FAILURES: ReadonlyMap<string | undefined, string> = new Map([
   ['ECONNREFUSED', 'connect: connection refused'],
@@ -279,8 +274,8 @@ class Channel implements GrpcChannel {
 function dial(target: Target, options: ConnectOptions): Socket {
   const address = {
     ...target,
-    autoSelectFamilyAttemptTimeout: ADDRESS_ATTEMPT_MS,
-    lookup: options.address === undefined ? lookupHost : resolvingTo(options.address),
+    ...DIAL_OPTIONS,
+    ...(options.address !== undefined && { lookup: resolvingTo(options.address) }),
   };
   const socket =
     options.tls === undefined

@@ -3,8 +3,9 @@
 export { systemRoots } from '@quorate/tls';
 export { callBack } from './client/callbacks.ts';
 export { isUnprocessed } from './client/unprocessed.ts';
-export { ADDRESS_ATTEMPT_MS, connectGrpc, type Target } from './client.ts';
-export { addressesOf, lookupHost, resolveHost } from './dns/host-lookup.ts';
+export { connectGrpc, type Target } from './client.ts';
+export { DIAL_OPTIONS } from './dns/dial-options.ts';
+export { addressesOf, resolveHost } from './dns/host-lookup.ts';
 export { namesInHostsFile } from './dns/hosts-file.ts';
 export { resolveSrv } from './dns/resolve-srv.ts';
 export { PREFIX_BYTES, packedMessages, writeMessagePrefix } from './grpc/packed-messages.ts';
@@ -27,7 +28,13 @@ export {
 export { exchange, openRequest } from './http1/node-client.ts';
 export { packetPadding } from './http1/packet-padding.ts';
 export { ResponseError, type ResponseEvents, ResponseReader } from './http1/response-reader.ts';
-export { DEFAULT_CLIENT_LIMITS, DEFAULT_LIMITS, isFragmented, type WireLimits } from './limits.ts';
+export {
+  ADDRESS_ATTEMPT_MS,
+  DEFAULT_CLIENT_LIMITS,
+  DEFAULT_LIMITS,
+  isFragmented,
+  type WireLimits,
+} from './limits.ts';
 export { setPausableTimeout } from './pausable-timeout.ts';
 export { isFromClientOnlyCertificate, peerCommonName } from './peer-common-name.ts';
 export { dropRequest, REQUEST_BUFFER_FULL, readBody } from './read-body.ts';

@@ -265,3 +265,6 @@ export const HALF_CLOSE_GRACE_MS = 50;
  * start their handshake timeouts earlier.
  */
 export const MAX_EARLY_HANDSHAKES = 64;
+
+/** The connect timeout for each address of a host but the last. Node.js's default is shorter than an intercontinental round trip. */
+export const ADDRESS_ATTEMPT_MS = 1000;

@@ -203,7 +203,6 @@ export class V2Http {
       method: request.method,
       headers,
       signal: request.signal,
-      autoSelectFamilyAttemptTimeout: ADDRESS_ATTEMPT_MS,
     };
     closeLongIdle(url.protocol === 'https:' ? this.#tlsAgent : globalAgent);
     return new Promise((resolve, reject) => {

@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { Endpoint } from '@quorate/client';
 import { connectTls } from '@quorate/tls';
-import { lookupHost } from '@quorate/wire';
+import { DIAL_OPTIONS } from '@quorate/wire';
 import { HttpTransport } from '../http/transport.ts';
 import { HEALTH_TIMEOUT_MS, PROBE_KIND_TTL_MS } from '../limits.ts';
 import { type Health, type ProbeResult, probeHttp, resultOfError } from './probe.ts';
@@ -47,7 +47,7 @@ export class GatewayProbe {
 
 /** For members that require a client certificate: starts a handshake and disconnects when the member responds. */
 function probeTlsHello({ target }: Endpoint): Promise<ProbeResult> {
-  const socket = connect({ ...target, lookup: lookupHost });
+  const socket = connect({ ...target, ...DIAL_OPTIONS });
   // The TLS client never sees the response, so the handshake cannot reach the point where the member rejects it.
   const outbound = new Duplex({
     read: () => {},

@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { connect, isIP, type NetConnectOpts, type OnReadOpts, type Socket } from 'node:net';
 import { ByteCollector } from '@quorate/base';
 import { type ClientTlsOptions, connectTls } from '@quorate/tls';
-import { lookupHost } from '../dns/host-lookup.ts';
+import { DIAL_OPTIONS } from '../dns/dial-options.ts';
 import { HTTP1_SMALL_BODY_BYTES } from '../limits.ts';
 import type { Http1Call, Http1ClientRequest, Http1Pool } from './client-pool.ts';
 
@@ -36,7 +36,7 @@ export function dialHttp1(
   tls: ClientTlsOptions | undefined,
   onread: OnReadOpts,
 ): Socket {
-  const options = { lookup: lookupHost, ...target, onread };
+  const options = { ...DIAL_OPTIONS, ...target, onread };
   const host = 'host' in target ? target.host : undefined;
   const name = host !== undefined && isIP(host) === 0 ? { servername: host } : {};
   const socket = tls === undefined ? connect(options) : connectTls({ ...options, ...name, ...tls });

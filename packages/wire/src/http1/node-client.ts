@@ -4,7 +4,7 @@ import { type Agent, type ClientRequest, type RequestOptions, request as request
 import { request as requestHttps } from 'node:https';
 import { ByteCollector } from '@quorate/base';
 import { type ClientTlsOptions, createTlsAgent } from '@quorate/tls';
-import { lookupHost } from '../dns/host-lookup.ts';
+import { DIAL_OPTIONS } from '../dns/dial-options.ts';
 import { HTTP1_WRITE_BYTES } from '../limits.ts';
 import type { BufferedResponse } from './client-fetch.ts';
 
@@ -32,7 +32,7 @@ export interface ExchangeOptions {
 
 /** Starts a request. The caller ends it, or passes it to `exchange`. @throws TypeError for an invalid address or header */
 export function openRequest({ url, tls, agent, ...rest }: OpenRequestOptions): ClientRequest {
-  const options: RequestOptions = { lookup: lookupHost, ...rest, ...tls };
+  const options: RequestOptions = { ...DIAL_OPTIONS, ...rest, ...tls };
   // Set no agent if the caller passed `createConnection`, because an agent would ignore it and make its own connection.
   if (agent !== 'global' && rest.createConnection === undefined)
     options.agent = agent ?? (tls === undefined ? false : createTlsAgent());

@@ -2,7 +2,7 @@
 import { isIP, type OnReadOpts, type Socket, type TcpSocketConnectOpts } from 'node:net';
 import { socketHost } from '@quorate/base';
 import type { ClientTlsOptions } from '@quorate/tls';
-import { ADDRESS_ATTEMPT_MS, dialHttp1 } from '@quorate/wire';
+import { dialHttp1 } from '@quorate/wire';
 
 const MAX_PORT = 65_535;
 const HTTP1_ALPN = { ALPNProtocols: ['http/1.1'] };
@@ -41,7 +41,7 @@ export function tcpTarget(
   localAddress: string | undefined,
 ): TcpSocketConnectOpts {
   const source = localAddress === undefined ? {} : { localAddress, family: isIP(localAddress) };
-  return { host, port, autoSelectFamilyAttemptTimeout: ADDRESS_ATTEMPT_MS, ...source };
+  return { host, port, ...source };
 }
 
 /** Opens a connection for HTTP/1.1. */
