@@ -8,7 +8,7 @@ import { root } from '../setup.mjs';
 
 /** A file that changes or measures its process keeps one of its own. A module named `process.js`, or a copy of the environment, does not count. */
 const USES_PROCESS =
-  /(?<![/-]|\.\.\.)process\.(?=\w)(?!platform|execPath|argv|p?pid|nextTick|env\['TEST_)|globalThis|node:v8|\/proc\/self/;
+  /(?<![/-]|\.\.\.)process\.(?=\w)(?!platform|execPath|argv|p?pid|nextTick|env\['TEST_)|globalThis|node:v8|\/proc\/self|own-network/;
 /** A larger package has several groups, which run in parallel. */
 const MAX_GROUP_FILES = 60;
 /** The files in test/ start last, and wait for their child processes. */

@@ -1,4 +1,5 @@
 // The S3 store against scripted servers on loopback: what Amazon S3 and STS do, and the other test servers do not.
+import '../harness/own-network.ts';
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -7,8 +8,10 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { needsUnix } from '@quorate/base/testing';
+import { HeadFile } from '../../../packages/server/dist/maintenance/archive/format/heads.js';
 import {
   type S3Options,
   S3Store,
@@ -257,6 +260,41 @@ test('a listing follows its pages, and an incomplete one is an error', async (t)
     ['GET /b/?prefix=f%2F', 'GET /b/?prefix=f%2F&continuation-token=x%20y', 'GET /b/?prefix=', 'DELETE /b/a'],
   );
   await assert.rejects(store.put('a', Buffer.alloc(0)), /NoSuchKey$/);
+});
+
+test('a listing that goes in a circle is an error', async (t) => {
+  const pages: ((count: number) => [key: string, token: string])[] = [
+    () => ['<Key>a</Key>', 'same'],
+    (count) => ['', `circle${count % 3}`],
+    (count) => ['<Key>a</Key>', `new${count}`],
+  ];
+  for (const page of pages) {
+    let count = 0;
+    const endpoint = await serve(t, (_, response) => {
+      const [keys, token] = page(count++);
+      response.end(
+        `<ListBucketResult>${keys}<IsTruncated>${count < 20}</IsTruncated><NextContinuationToken>${token}</NextContinuationToken></ListBucketResult>`,
+      );
+    });
+    await assert.rejects(Readable.from(storeAt(endpoint).list()).toArray(), /repeats a page/);
+  }
+});
+
+test('no response is read beyond its limit', async (t) => {
+  const piece = Buffer.alloc(2 ** 20, 'x');
+  let completed = 0;
+  const endpoint = await serve(t, ({ url }, response) => {
+    response.writeHead(url?.endsWith('error') ? 400 : 200).on('finish', () => completed++);
+    Readable.from(Array.from({ length: 64 }, () => piece)).pipe(response);
+  });
+  const store = storeAt(endpoint);
+  await assert.rejects(store.get('a/error'), /status 400$/);
+  await assert.rejects(store.list().next(), /not a complete S3 listing/);
+  await store.put('a/b', Buffer.alloc(1));
+  await store.delete('a/b');
+  // This server also has every generation of the head.
+  await assert.rejects(new HeadFile(store, 'span').read(), /heads\/span/);
+  assert.equal(completed, 0);
 });
 
 test('a character reference beyond Unicode fails neither a listing nor the report of an error', async (t) => {

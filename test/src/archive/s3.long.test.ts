@@ -1,4 +1,5 @@
 // The archive on a real S3 server, through faults.
+import '../harness/own-network.ts';
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 // A member that stops has closed its store before it uploads its last writes, and its peer port is open until then.
+import '../harness/own-network.ts';
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';

@@ -1,4 +1,5 @@
 // etcdctl doctor and top on two real members with a witness, in each state of the pair.
+import '../harness/own-network.ts';
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { testDirectory } from '@quorate/base/testing';

@@ -1,4 +1,5 @@
 // Pairs of real members: beside other releases, across membership changes, and with stores that cannot be a witness.
+import '../harness/own-network.ts';
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 // The witness's stores on real S3 servers, and under writers in several processes.
+import '../harness/own-network.ts';
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { test } from 'node:test';

@@ -1,4 +1,5 @@
 // The witness's stores in memory and on the mock S3 server, and its URL.
+import '../harness/own-network.ts';
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { until } from '@quorate/base/testing';

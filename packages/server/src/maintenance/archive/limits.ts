@@ -57,6 +57,13 @@ export const S3_MAX_RETRY_MS = 10_000;
 export const RESTORE_RETRY_MS = 15 * 60_000;
 /** An attempt fails when nothing was sent or received for this long. */
 export const S3_STALL_MS = 30_000;
+/** The largest body that is read of a response that is neither an object nor a listing, such as an error. */
+export const MAX_S3_MESSAGE_BYTES = 64 * 1024;
+/** A page of 1000 names takes less than 1 MiB. Some servers send longer pages. */
+export const MAX_S3_LISTING_BYTES = 16 * MIB;
+export const MAX_HEAD_BYTES = MIB;
+/** No release has written a larger object: the largest WAL record of 512 MiB, after the other entries of a full log object. */
+export const MAX_S3_OBJECT_BYTES = 528 * MIB;
 /** Temporary credentials are renewed this long before they expire. */
 export const CREDENTIAL_RENEWAL_MS = 300_000;
 export const S3_PARALLEL_DELETES = 8;

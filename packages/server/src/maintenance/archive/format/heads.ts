@@ -4,7 +4,7 @@
 // A versioned bucket limits the versions of an object, so the head moves to a new name, its next generation, after
 // `MAX_HEAD_WRITES`. Generation 0 is `heads/SPAN`, the only one that Quorate 0.3 knows; generation N is `heads/SPAN.N`.
 import { hex64, parseHex64 } from '@quorate/base';
-import { MAX_HEAD_WRITES } from '../limits.ts';
+import { MAX_HEAD_BYTES, MAX_HEAD_WRITES } from '../limits.ts';
 import type { ObjectStore } from '../stores/object-store.ts';
 import { isCount, malformed, parseJsonBody, seal, unseal } from './envelope.ts';
 import { parseSpanName, type SpanName } from './names.ts';
@@ -54,13 +54,14 @@ export class HeadFile {
   async read(): Promise<Head | undefined> {
     let object: Uint8Array | undefined;
     for (;;) {
-      const next = await this.#store.get(headName(this.#folder, this.#generation + 1));
-      if (next === undefined) break;
+      const next = await this.#store.get(headName(this.#folder, this.#generation + 1), MAX_HEAD_BYTES);
+      // Two generations are equal only on a server that gives the same response for every name.
+      if (next === undefined || (object !== undefined && Buffer.compare(next, object) === 0)) break;
       object = next;
       this.#generation++;
     }
     const name = headName(this.#folder, this.#generation);
-    object ??= await this.#store.get(name);
+    object ??= await this.#store.get(name, MAX_HEAD_BYTES);
     if (object === undefined) return undefined;
     const fields = parseJsonBody(name, unseal(name, object));
     this.#writes = isCount(fields['writes']) ? (fields['writes'] as number) : 1;

@@ -2,7 +2,7 @@
 // configured.
 import { readFile } from 'node:fs/promises';
 import { type BufferedResponse, exchange, openRequest } from '@quorate/wire';
-import { S3_STALL_MS } from '../limits.ts';
+import { MAX_S3_MESSAGE_BYTES, S3_STALL_MS } from '../limits.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -20,7 +20,10 @@ export interface HttpRequest {
   readonly body?: Uint8Array;
   /** Replaces the signal of the options. */
   readonly signal?: AbortSignal | undefined;
-  /** A successful response with a larger body is not read to its end, and is returned with an empty body. */
+  /**
+   * A response with a larger body is not read to its end, and is returned with an empty body. The default is
+   * `MAX_S3_MESSAGE_BYTES`, which is also the limit for every error.
+   */
   readonly maxBytes?: number;
 }
 
@@ -30,7 +33,7 @@ export class PermanentError extends Error {}
 /** @throws Error (rejects) unless a whole response arrives */
 export async function awsRequest(request: HttpRequest, options: HttpOptions): Promise<BufferedResponse> {
   const { environment, stallMs = S3_STALL_MS } = options;
-  const { method, url, body, signal = options.signal, maxBytes } = request;
+  const { method, url, body, signal = options.signal, maxBytes = MAX_S3_MESSAGE_BYTES } = request;
   if (!/^https?:\/\//i.test(url) || !URL.canParse(url))
     throw new PermanentError('the endpoint is not an http:// or https:// URL');
   const tls = /^https:/i.test(url) ? { ca: await readCaBundle(environment) } : undefined;
@@ -38,11 +41,10 @@ export async function awsRequest(request: HttpRequest, options: HttpOptions): Pr
   signal?.throwIfAborted();
   const outgoing = openRequest({ url, method, headers, signal, tls, agent: 'global' });
   const truncatedMessage = 'the connection closed during the response';
-  const limit = { maxBytes: Number.POSITIVE_INFINITY, message: 'the response is too large' };
+  const limit = { maxBytes, message: 'the response is too large' };
   let withoutBody: BufferedResponse | undefined;
   outgoing.once('response', ({ statusCode: status = 0, headers }) => {
-    if (maxBytes === undefined || status >= 300) return;
-    limit.maxBytes = maxBytes;
+    if (status >= 300) limit.maxBytes = MAX_S3_MESSAGE_BYTES;
     withoutBody = { status, headers, body: Buffer.alloc(0) };
   });
   return exchange(outgoing, { body, limit, stallMs, truncatedMessage }).catch((error: Error) => {

@@ -5,8 +5,8 @@ export type Skip = (last: string) => string | undefined;
 export interface ObjectStore {
   /** Creates or replaces an object, atomically and durably. Once that has succeeded, the caller may reuse `bytes`. */
   put(name: string, bytes: Uint8Array): Promise<void>;
-  /** Undefined if there is no such object. */
-  get(name: string): Promise<Uint8Array | undefined>;
+  /** Undefined if there is no such object. @param maxBytes a larger object is damaged, so it may be returned empty */
+  get(name: string, maxBytes?: number): Promise<Uint8Array | undefined>;
   /**
    * The names in one folder or in all, in pages and in no particular order. Listed objects may be deleted meanwhile.
    * @param skip called between pages, and only by a store that lists in ascending order

@@ -2,6 +2,7 @@
 import { createHash, subtle } from 'node:crypto';
 import type { BufferedResponse } from '@quorate/wire';
 import type { S3Location } from '../../../config/archive-settings.ts';
+import { MAX_S3_LISTING_BYTES } from '../limits.ts';
 import {
   awsRequest,
   type Environment,
@@ -59,7 +60,7 @@ export class S3Bucket {
   /** @returns undefined if the object does not exist, or else the response, which may be an error */
   async get(
     name: string,
-    limits: Pick<HttpRequest, 'signal' | 'maxBytes'> = {},
+    limits: Pick<HttpRequest, 'signal' | 'maxBytes'>,
   ): Promise<BufferedResponse | undefined> {
     const request = { method: 'GET', url: this.objectUrl(name), ...limits } as const;
     let response = await this.send(request);
@@ -121,7 +122,12 @@ export class S3Bucket {
 
   /** @throws Error (rejects) only if a retry may help */
   async #listIfAllowed(start: string, signal: AbortSignal | undefined): Promise<ListingPage | undefined> {
-    const response = await this.send({ method: 'GET', url: this.listingUrl(start), signal });
+    const response = await this.send({
+      method: 'GET',
+      url: this.listingUrl(start),
+      signal,
+      maxBytes: MAX_S3_LISTING_BYTES,
+    });
     if (response.status < 300) return this.parseListing(String(response.body));
     const error = responseError(response);
     if (error instanceof PermanentError) return undefined;

@@ -5,7 +5,14 @@ import { Backoff } from '@quorate/base';
 import type { BufferedResponse } from '@quorate/wire';
 import type { S3Location } from '../../../config/archive-settings.ts';
 import { ArchiveError } from '../archive-error.ts';
-import { S3_ATTEMPTS, S3_MAX_RETRY_MS, S3_PARALLEL_DELETES, S3_RETRY_MS } from '../limits.ts';
+import {
+  MAX_S3_LISTING_BYTES,
+  MAX_S3_OBJECT_BYTES,
+  S3_ATTEMPTS,
+  S3_MAX_RETRY_MS,
+  S3_PARALLEL_DELETES,
+  S3_RETRY_MS,
+} from '../limits.ts';
 import { type HttpOptions, type HttpRequest, PermanentError } from './aws-request.ts';
 import { errorCodeOf, responseError } from './aws-response.ts';
 import type { ObjectStore, Skip } from './object-store.ts';
@@ -37,8 +44,10 @@ export class S3Store implements ObjectStore {
     await this.#request(this.#bucket.putRequest(name, body));
   }
 
-  get(name: string): Promise<Uint8Array | undefined> {
-    return this.#request({ method: 'GET', url: this.#bucket.objectUrl(name) }, () => this.#bucket.get(name));
+  get(name: string, maxBytes: number = MAX_S3_OBJECT_BYTES): Promise<Uint8Array | undefined> {
+    return this.#request({ method: 'GET', url: this.#bucket.objectUrl(name) }, () =>
+      this.#bucket.get(name, { maxBytes }),
+    );
   }
 
   async delete(name: string): Promise<void> {
@@ -50,8 +59,17 @@ export class S3Store implements ObjectStore {
     let [position, last, skippedTo] = ['', '', ''];
     // A server that lists out of order, or ignores start-after, is read to the end.
     let isOrdered = true;
+    // The token and the last name of each page since the last skip, after which such a server starts over.
+    const seen = new Set<string>();
     for (;;) {
       const { names, token } = await this.#listPage(url + position);
+      const marks = [`token ${token}`, ...names.slice(-1).map((name) => `name ${name}`)];
+      if (token !== undefined && marks.some((mark) => seen.has(mark)))
+        throw new ArchiveError(
+          'UNAVAILABLE',
+          `GET ${url}: the listing repeats a page; check that the server, and any proxy, supports continuation-token`,
+        );
+      for (const mark of marks) seen.add(mark);
       for (const name of names) {
         isOrdered &&= name >= last;
         last = name;
@@ -60,17 +78,21 @@ export class S3Store implements ObjectStore {
       if (token === undefined) return;
       const target = isOrdered && names.length > 0 ? skip?.(last) : undefined;
       if (target === undefined || target <= last) position = `&continuation-token=${encode(token)}`;
-      else
+      else {
+        seen.clear();
         [position, last, skippedTo] = [
           `&start-after=${encode(this.#bucket.prefix + target)}`,
           target,
           target,
         ];
+      }
     }
   }
 
   async #listPage(url: string): Promise<ListingPage> {
-    const page = this.#bucket.parseListing(String(await this.#request({ method: 'GET', url })));
+    const page = this.#bucket.parseListing(
+      String(await this.#request({ method: 'GET', url, maxBytes: MAX_S3_LISTING_BYTES })),
+    );
     if (page !== undefined) return page;
     throw new ArchiveError('UNAVAILABLE', `GET ${url}: the response is not a complete S3 listing`);
   }
