@@ -22,11 +22,11 @@ for (const kind of ['ours', 'go', 'newer-go'] as const) {
       return cluster?.dispose();
     });
 
-    const etcdctl = async (exitCode: number, args: string[], input = '') => {
+    const etcdctl = async (exitCode: number, args: string[], input = '', nodeFlags: string[] = []) => {
       const flags = [`--endpoints=${client.endpoints[0]}`, '--command-timeout=30s'];
       const { code, stdout, stderr } = await runCommand(
         process.execPath,
-        [command('etcdctl'), ...flags, ...args],
+        [...nodeFlags, command('etcdctl'), ...flags, ...args],
         { input },
       );
       assert.equal(code, exitCode, stdout + stderr);
@@ -114,6 +114,59 @@ for (const kind of ['ours', 'go', 'newer-go'] as const) {
       await etcdctl(0, [...undo, `--rev=${good}`, '--yes']);
       assert.deepEqual(await Promise.all(keys.map((key) => client.get(key))), ['old', 'old', 'old']);
     });
+
+    test('a value that fits no transaction is named, and the other keys are written', async () => {
+      const large = 'x'.repeat(1536 * 1024 - 40);
+      await put('/l/a', '1');
+      await put('/l/large', large);
+      const good = await put('/l/z', '1');
+      const file = (await etcdctl(0, ['export', '/l/', '-w', 'json'])).stdout;
+      for (const args of [
+        ['undo', '/l/', `--rev=${good}`],
+        ['apply', '-'],
+      ]) {
+        await client.kv.deletePrefix('/l/');
+        const overwrite = args[0] === 'undo' ? ['--overwrite'] : [];
+        const { all } = await etcdctl(
+          1,
+          [...args, ...overwrite, '--yes', '--batches'],
+          args[0] === 'undo' ? '' : file,
+        );
+        assert.match(all, /Error: \/l\/large .*--max-request-bytes.*2 of 3 changes confirmed\n$/);
+        assert.deepEqual(await contents('/l/'), { a: '1', z: '1' });
+      }
+    });
+
+    test('a transaction that the cluster finds too large is split, but only with consent', async () => {
+      const keys = Object.fromEntries(Array.from({ length: 200 }, (_, at) => [`/t/${at}`, 'v']));
+      const file = JSON.stringify({ prefix: '/t/', keys });
+      const args = ['apply', '-', '--yes', '--max-txn-ops=200'];
+      assert.match((await etcdctl(1, args, file)).all, /0 of 200 changes confirmed; pass --batches/);
+      await etcdctl(0, [...args, '--batches'], file);
+      assert.equal(Object.keys(await contents('/t/')).length, 200);
+    });
+
+    if (kind === 'ours')
+      test('a prefix may be larger than the heap, and a change that is too is refused', async () => {
+        for (let batch = 0; batch < 6; batch++)
+          await Promise.all(
+            Array.from({ length: 100 }, (_, at) => put(`/h/${batch}/${at}`, 'x'.repeat(100_000))),
+          );
+        const good = await put('/h/color', 'blue');
+        await client.kv.delete('/h/color');
+        const small = (code: number, args: string[], input = '') =>
+          etcdctl(code, args, input, ['--max-old-space-size=48']);
+        await small(0, ['undo', '/h/', `--rev=${good}`, '--yes']);
+        const file = JSON.stringify({ prefix: '/h/', keys: { '/h/color': 'blue' } });
+        assert.equal((await small(0, ['apply', '-'], file)).all, 'No changes.\n');
+        assert.match((await small(1, ['export', '/h/'])).all, /narrower prefix/);
+        assert.match((await small(1, ['apply', '-', '--prune'], file)).all, /narrower prefix/);
+        await client.kv.deletePrefix('/h/');
+        assert.match(
+          (await small(1, ['undo', '/h/', `--rev=${good}`, '--overwrite'])).all,
+          /narrower prefix/,
+        );
+      });
 
     test('undo takes deletes in a row as one mistake, and --until as its end', async () => {
       for (const name of 'abc') await put(`/s/${name}`, 'old');

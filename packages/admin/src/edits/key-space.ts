@@ -5,6 +5,13 @@ import { type KeyRange, prefixRange } from '../key-range.ts';
 
 /** Keys per range request. A page of the largest values stays below the 2 GiB limit of a response. */
 const PAGE_KEYS = 500;
+/** Pages start small, and have as many keys as fit this size, judging by the page before. */
+const FIRST_PAGE_KEYS = 16;
+const PAGE_BYTES = 4 * 1024 * 1024;
+/** Heap bytes of a key that is held, besides its name and values. */
+const HELD_KEY_BYTES = 200;
+/** Node.js keeps a longer text outside the heap. */
+const MAX_HEAP_TEXT_BYTES = 1_000_000;
 
 export interface StoredKey {
   readonly key: Bytes;
@@ -64,19 +71,79 @@ export interface PrefixState {
   readonly keys: ReadonlyMap<Bytes, StoredKey>;
 }
 
-/** Reads page by page, all at one revision. @param revision 0 reads the newest state */
-export async function readPrefix(source: KeyHistory, prefix: Bytes, revision = 0): Promise<PrefixState> {
-  const keys = new Map<Bytes, StoredKey>();
-  let range = prefixRange(prefix);
-  let pinned = revision;
-  for (;;) {
-    const page = await source.page(range, pinned, PAGE_KEYS);
-    pinned ||= page.currentRevision;
-    for (const stored of page.keys) keys.set(stored.key, stored);
-    const last = page.keys.at(-1);
-    if (!page.more || last === undefined) return { revision: pinned, keys };
-    range = { start: `${last.key}\0`, end: range.end };
+/** Reads a prefix page by page, all at one revision, and holds one page at a time. */
+export class PrefixCursor {
+  /** Known once a key has been asked for. */
+  revision: number;
+  readonly #source: KeyHistory;
+  /** What has not been requested yet. */
+  #rest: KeyRange | undefined;
+  #limit = FIRST_PAGE_KEYS;
+  /** In descending order. */
+  #keys: StoredKey[] = [];
+
+  /** @param revision 0 reads the newest state */
+  constructor(source: KeyHistory, prefix: Bytes, revision = 0) {
+    this.#source = source;
+    this.#rest = prefixRange(prefix);
+    this.revision = revision;
   }
+
+  /** @returns undefined after the last key */
+  async next(): Promise<StoredKey | undefined> {
+    if (this.#keys.length > 0 || this.#rest === undefined) return this.#keys.pop();
+    const { keys, more, currentRevision } = await this.#source.page(this.#rest, this.revision, this.#limit);
+    this.revision ||= currentRevision;
+    const last = keys.at(-1);
+    this.#rest = more && last !== undefined ? { start: `${last.key}\0`, end: this.#rest.end } : undefined;
+    const bytes = keys.reduce((sum, { key, value }) => sum + key.length + value.length, 1);
+    this.#limit = Math.min(PAGE_KEYS, Math.ceil((keys.length * PAGE_BYTES) / bytes));
+    this.#keys = [...keys].reverse();
+    return this.#keys.pop();
+  }
+}
+
+/**
+ * Running out of heap cannot be caught, so keys that would not fit are refused first.
+ * @returns a function to call with the name and the values of each key that is held, which throws once they are too many
+ */
+export function heapGuard(heapBytes = Number.POSITIVE_INFINITY): (...texts: (Bytes | undefined)[]) => void {
+  // The rest is for the program and the pages that are being read.
+  let freeBytes = Math.max(heapBytes / 4, 0.9 * heapBytes - 6 * PAGE_BYTES);
+  return (...texts) => {
+    freeBytes -= HELD_KEY_BYTES;
+    for (const text of texts)
+      if (text !== undefined && text.length <= MAX_HEAP_TEXT_BYTES) freeBytes -= text.length;
+    if (freeBytes < 0)
+      throw new Error(
+        `the keys do not fit in a heap of ${Math.round(heapBytes / 2 ** 20)} MiB; choose a narrower prefix, or raise --max-old-space-size in NODE_OPTIONS`,
+      );
+  };
+}
+
+export interface ReadOptions {
+  /** Selects the keys to return. Default: all. */
+  readonly keeps?: (key: Bytes) => boolean;
+  /** The size of the JavaScript heap. Default: unlimited. */
+  readonly heapBytes?: number;
+}
+
+/** @param revision 0 reads the newest state */
+export async function readPrefix(
+  source: KeyHistory,
+  prefix: Bytes,
+  revision = 0,
+  { keeps = () => true, heapBytes }: ReadOptions = {},
+): Promise<PrefixState> {
+  const keys = new Map<Bytes, StoredKey>();
+  const cursor = new PrefixCursor(source, prefix, revision);
+  const hold = heapGuard(heapBytes);
+  for (let stored = await cursor.next(); stored !== undefined; stored = await cursor.next()) {
+    if (!keeps(stored.key)) continue;
+    hold(stored.key, stored.value);
+    keys.set(stored.key, stored);
+  }
+  return { revision: cursor.revision, keys };
 }
 
 export const byKey = (a: { readonly key: Bytes }, b: { readonly key: Bytes }): number =>

@@ -4,7 +4,9 @@ import {
   commitTxns,
   describeEdit,
   type Edit,
+  isTooLarge,
   type KeySpace,
+  OversizedKeysError,
   plural,
   splitIntoTxns,
   summarizeEdits,
@@ -36,11 +38,17 @@ export async function reviewAndCommit(space: KeySpace, edits: readonly Edit[], f
   if (!flags.bool('yes')) confirm('Write these changes?');
 
   const progress = new Progress('Writing', (count) => plural(count, 'key'));
-  const revision = await commitTxns(space, txns, (written) => progress.update(written, edits.length))
+  const revision = await commitTxns(space, txns, (written) => progress.update(written, edits.length), {
+    maySplit: flags.bool('batches'),
+  })
     .catch(({ cause, message, written }: CommitError) => {
       const reason = cause === undefined ? message : explainError(cause);
       const state = `${written} of ${plural(edits.length, 'change')} confirmed`;
-      throw new ExitError(ExitCode.Error, `${reason}; ${state}; run the command again to continue`);
+      if (cause instanceof OversizedKeysError) throw new ExitError(ExitCode.Error, `${message}; ${state}`);
+      const advice = isTooLarge(cause)
+        ? 'pass --batches to write it in parts'
+        : 'run the command again to continue';
+      throw new ExitError(ExitCode.Error, `${reason}; ${state}; ${advice}`);
     })
     .finally(() => progress.clear());
   stdout.write(`Wrote ${plural(edits.length, 'change')}, up to revision ${revision}.\n`);

@@ -1,12 +1,12 @@
 /** export and apply. */
 
 import { readFileSync } from 'node:fs';
-import { getHeapStatistics } from 'node:v8';
 import { type KeyFile, planApply, plural, readKeyFile, readPrefix, writeKeyFile } from '@quorate/admin';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { stderr, stdout } from '../../cli/output.ts';
 import { readAllStdin } from '../../cli/stdin.ts';
+import { heapBytes } from '../../edits/limits.ts';
 import { openKeySpace, prefixOf } from '../../edits/open-key-space.ts';
 import { reviewAndCommit } from '../../edits/review.ts';
 import { CommandContext } from '../context.ts';
@@ -18,7 +18,9 @@ export async function exportKeys(invocation: Invocation): Promise<void> {
   const format = flags.string('write-out') === 'simple' ? 'yaml' : flags.string('write-out');
   if (format !== 'yaml' && format !== 'json') throw badArgs('export writes yaml or json');
   if (flags.int('rev') < 0) throw badArgs('--rev must not be negative');
-  const state = await context.call(readPrefix(await openKeySpace(context), prefix, flags.int('rev')));
+  const state = await context.call(
+    readPrefix(await openKeySpace(context), prefix, flags.int('rev'), { heapBytes: heapBytes() }),
+  );
   const keys = [...state.keys.values()].filter(({ isLeased }) => !isLeased);
   for (const piece of writeKeyFile(prefix, keys, format)) stdout.write(piece);
   const leased = state.keys.size - keys.length;
@@ -26,14 +28,11 @@ export async function exportKeys(invocation: Invocation): Promise<void> {
   stderr.write(`Exported ${plural(keys.length, 'key')} at revision ${state.revision}${omitted}.\n`);
 }
 
-/** The part of V8's heap limit that holds only short-lived objects. */
-const YOUNG_HEAP_BYTES = 48 * 1024 * 1024;
-
 function loadKeyFile(path: string): KeyFile | undefined {
   try {
     return readKeyFile(path === '-' ? readAllStdin() : readFileSync(path), {
       name: path,
-      heapBytes: getHeapStatistics().heap_size_limit - YOUNG_HEAP_BYTES,
+      heapBytes: heapBytes(),
     });
   } catch (error) {
     throw new ExitError(ExitCode.InvalidInput, `${path}: ${(error as Error).message}`);
@@ -51,6 +50,7 @@ export async function applyFile(invocation: Invocation): Promise<void> {
     throw new ExitError(ExitCode.InvalidInput, `${path}: the file is empty, so nothing was changed${advice}`);
   }
   const space = await openKeySpace(context);
-  const current = await context.call(readPrefix(space, file.prefix));
+  const keeps = (key: string): boolean => prune || file.values.has(key);
+  const current = await context.call(readPrefix(space, file.prefix, 0, { keeps, heapBytes: heapBytes() }));
   await reviewAndCommit(space, planApply(file, current, { prune }), context.flags);
 }

@@ -28,6 +28,7 @@ import {
   ARCHIVE_POLL_MS,
   ARCHIVE_WAIT_MS,
   COMPARED_KEYS,
+  heapBytes,
   LISTED_PAST_CHANGES,
   MAX_DELETE_PAUSE_MS,
 } from '../../edits/limits.ts';
@@ -202,7 +203,15 @@ async function plan(job: Undo, past: KeyHistory, revision: number): Promise<Undo
     throw badArgs(`--until must be greater than --rev, which is ${revision}`);
   if (past !== live && !flags.changed('span')) await refuseIfDifferent(job, past, revision);
   const maxPauseMs = flags.changed('time') ? MAX_DELETE_PAUSE_MS : undefined;
-  const request = { prefix, revision, until, matches, maxPauseMs, overwrite: flags.bool('overwrite') };
+  const request = {
+    prefix,
+    revision,
+    until,
+    matches,
+    maxPauseMs,
+    overwrite: flags.bool('overwrite'),
+    heapBytes: heapBytes(),
+  };
   return planUndo(live, past, request).catch((error: unknown) => {
     if (!hasReason(error, 'compacted')) throw error;
     throw new ExitError(
