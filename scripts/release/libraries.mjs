@@ -74,7 +74,13 @@ export function bundledLibraries(lib) {
   );
   return lockedPackages()
     .filter(({ name, version }) => listed.includes(`${name} ${version}`))
-    .map((entry) => ({ ...entry, text: licenseText(join(root, entry.path)) }));
+    .map((entry) => {
+      // Some packages of AWS's SDK lack the license file that all of them share.
+      const shared = entry.name.startsWith('@aws-sdk/')
+        ? licenseText(join(root, MODULES, '@aws-sdk/core'))
+        : '';
+      return { ...entry, text: licenseText(join(root, entry.path)) || shared };
+    });
 }
 
 /** One of each name and version, in order. */

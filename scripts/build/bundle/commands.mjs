@@ -19,15 +19,17 @@ const PROGRAMS = {
 
 const CONSOLE_FILES = './packages/console/dist/assets';
 
-/** These are large and rarely used, so each is a separate script, as is each of the console's files. */
+/** These are large and rarely used, so each is a separate script, as are `AWS_PROVIDERS` and each of the console's files. */
 const OPTIONAL = ['@quorate/admin/kubernetes', 'age-encryption', 'jose', 'pprof-format', 'prom-client'];
 
-const scriptName = (path) => basename(path, '.mjs');
+const AWS_PROVIDERS = './packages/server/dist/maintenance/archive/stores/aws-providers.js';
+
+const scriptName = (path) => basename(path).replace(/\.m?js$/, '');
 
 const optionalScripts = {
   name: 'optional-scripts',
   setup({ onResolve }) {
-    const filter = new RegExp(`^(${OPTIONAL.join('|')}|\\./assets/ui-.*)$`);
+    const filter = new RegExp(`^(${OPTIONAL.join('|')}|\\./assets/ui-.*|\\./aws-providers\\.js)$`);
     onResolve({ filter }, ({ path }) => ({ path: scriptName(path), external: true }));
   },
 };
@@ -107,7 +109,9 @@ export async function buildCommands(bundle, allWorkers) {
   // Only an embedded member runs in a thread.
   const { 'member-worker': _, ...workers } = allWorkers;
   const consoleFiles = readdirSync(join(root, CONSOLE_FILES)).map((file) => `${CONSOLE_FILES}/${file}`);
-  const optional = Object.fromEntries([...OPTIONAL, ...consoleFiles].map((path) => [scriptName(path), path]));
+  const optional = Object.fromEntries(
+    [...OPTIONAL, AWS_PROVIDERS, ...consoleFiles].map((path) => [scriptName(path), path]),
+  );
   const names = [...Object.keys({ ...PROGRAMS, ...workers, ...optional }).sort(), 'lmdb'];
   const lmdbVersion = JSON.parse(readFileSync(join(root, 'node_modules/lmdb/package.json'), 'utf8')).version;
   const define = { BUILD: JSON.stringify({ names, lmdbVersion, scriptStart: SCRIPT_START }) };

@@ -7,9 +7,10 @@ import { root } from '../../setup.mjs';
 /**
  * Tracing uses a small part of the OpenTelemetry SDK, whose API package is installed anyway, for prom-client. The archive
  * uses a small part of age's cryptography libraries. Only Windows needs cross-spawn and its five dependencies.
+ * The credential providers are a small part of AWS's packages.
  */
 const INLINED =
-  /^@quorate\/|^@opentelemetry\/(?!api$)|^(age-encryption|aws4fetch|fflate\/browser|get-east-asian-width|leven|pprof-format|sax)$|^(cross-spawn|isexe|path-key|shebang-(command|regex)|which)$|^@(noble|scure)\//;
+  /^@quorate\/|^@opentelemetry\/(?!api$)|^(age-encryption|aws4fetch|fflate\/browser|get-east-asian-width|leven|pprof-format|sax)$|^(cross-spawn|isexe|path-key|shebang-(command|regex)|which)$|^@(aws|aws-sdk|noble|scure|smithy)\/|^(bowser|tslib)$/;
 
 export const externalLibraries = {
   name: 'external-libraries',
@@ -31,7 +32,9 @@ export function licenses(results) {
     .map((directory) => {
       const read = (file) => readFileSync(join(root, directory, file), 'utf8');
       const { name, version } = JSON.parse(read('package.json'));
-      const file = readdirSync(join(root, directory)).find((entry) => /^licen[cs]e/i.test(entry));
+      // Some packages of AWS's SDK lack the license file that all of them share.
+      const shared = name.startsWith('@aws-sdk/') ? '../core/LICENSE' : undefined;
+      const file = readdirSync(join(root, directory)).find((entry) => /^licen[cs]e/i.test(entry)) ?? shared;
       if (file === undefined) throw new Error(`${name} has no license file, so it cannot be bundled`);
       const notice = existsSync(join(root, directory, 'NOTICE')) ? `\n${read('NOTICE')}` : '';
       return `===== ${name} ${version} =====\n\n${read(file)}${notice}`;

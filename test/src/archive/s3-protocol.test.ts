@@ -1,49 +1,17 @@
-// The S3 store against scripted servers on loopback: what Amazon S3 and STS do, and the other test servers do not.
+// The S3 store against scripted servers on loopback: what Amazon S3 does, and the other test servers do not.
 import '../harness/own-network.ts';
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { createServer as createTlsServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { needsUnix } from '@quorate/base/testing';
 import { HeadFile } from '../../../packages/server/dist/maintenance/archive/format/heads.js';
-import {
-  type S3Options,
-  S3Store,
-} from '../../../packages/server/dist/maintenance/archive/stores/s3-store.js';
-import { CertificateAuthority, type CertificatePaths } from '../harness/certificates.ts';
-import { eventually, sleep } from '../harness/cluster.ts';
+import { CertificateAuthority } from '../harness/certificates.ts';
+import { sleep } from '../harness/cluster.ts';
 import { freePort } from '../harness/process.ts';
+import { KEYS, refuse, serve, storeAt } from './scripted-server.ts';
 import { scratch } from './tools.ts';
-
-type Handler = (request: IncomingMessage, response: ServerResponse, body: Buffer) => unknown;
-
-const KEYS = { AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'secret' };
-
-async function serve(t: TestContext, handle: Handler, tls?: CertificatePaths): Promise<string> {
-  const server = tls
-    ? createTlsServer({ cert: readFileSync(tls.cert), key: readFileSync(tls.key) })
-    : createServer();
-  server.on('request', async (request: IncomingMessage, response: ServerResponse) =>
-    handle(request, response, Buffer.concat(await request.toArray())),
-  );
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => server.close().closeAllConnections());
-  return `${tls ? 'https' : 'http'}://127.0.0.1:${(server.address() as AddressInfo).port}`;
-}
-
-function storeAt(endpoint: string, options: Partial<S3Options> = {}): S3Store {
-  const location = { bucket: 'b', prefix: '', endpoint, region: undefined, pathStyle: undefined };
-  return new S3Store({ kind: 's3', ...location }, { environment: KEYS, ...options });
-}
-
-const refuse = (response: ServerResponse, status: number, code: string, more = ''): unknown =>
-  response.writeHead(status).end(`<Error><Code>${code}</Code>${more}</Error>`);
 
 test('a put carries Content-MD5 and its length, as Object Lock requires', async (t) => {
   const endpoint = await serve(t, ({ headers }, response, body) =>
@@ -145,95 +113,6 @@ test('AWS_CA_BUNDLE names the CAs to trust', needsUnix('openssl'), async (t) => 
   await assert.rejects(get(tls.key), /holds no PEM certificate/);
 });
 
-test('a web identity token is exchanged once, and again when the session ends', async (t) => {
-  const directory = scratch(t);
-  const tokenFile = join(directory, 'token');
-  const tokens: string[] = [];
-  let lifetimeMs = 3_600_000;
-  const sts = await serve(t, (_, response, body) => {
-    const form = new URLSearchParams(String(body));
-    const token = form.get('WebIdentityToken') ?? '';
-    if (form.get('Action') !== 'AssumeRoleWithWebIdentity' || form.get('RoleArn') !== 'arn:role')
-      return refuse(response, 403, 'AccessDenied');
-    tokens.push(token);
-    const expiration = new Date(Date.now() + lifetimeMs).toISOString();
-    return response.end(
-      `<Credentials><AccessKeyId>id</AccessKeyId><SecretAccessKey>key</SecretAccessKey><SessionToken>for ${token}</SessionToken><Expiration>${expiration}</Expiration></Credentials>`,
-    );
-  });
-  let revoked = '';
-  const endpoint = await serve(t, ({ headers }, response) =>
-    headers['x-amz-security-token'] === revoked
-      ? refuse(response, 400, 'ExpiredToken')
-      : response.end(headers['x-amz-security-token']),
-  );
-  const environment = {
-    AWS_SHARED_CREDENTIALS_FILE: join(directory, 'absent'),
-    AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile,
-    AWS_ROLE_ARN: 'arn:role',
-    AWS_ENDPOINT_URL_STS: sts,
-  };
-  const store = storeAt(endpoint, { environment });
-  const session = async (): Promise<string> => String(await store.get('a/b'));
-  await assert.rejects(session(), /cannot read AWS_WEB_IDENTITY_TOKEN_FILE/);
-
-  writeFileSync(tokenFile, 'first+token\n');
-  assert.deepEqual(await Promise.all([session(), session()]), ['for first+token', 'for first+token']);
-  assert.equal(await session(), 'for first+token');
-  assert.deepEqual(tokens, ['first+token']);
-
-  writeFileSync(tokenFile, 'second');
-  [revoked, lifetimeMs] = ['for first+token', 400];
-  assert.equal(await session(), 'for second');
-  writeFileSync(tokenFile, 'third');
-  await eventually('a renewal', 30_000, async () => (await session()) === 'for third' || undefined);
-
-  const withRole = (role: string): Promise<unknown> =>
-    storeAt(endpoint, { environment: { ...environment, AWS_ROLE_ARN: role } }).get('a/b');
-  await assert.rejects(withRole(''), /AWS_ROLE_ARN is not/);
-  await assert.rejects(withRole('arn:other'), /cannot assume the role arn:other at .*AccessDenied$/);
-});
-
-test('a session outlasts failed renewals until it expires, and a refusal by S3 does not end it', async (t) => {
-  const directory = scratch(t);
-  const tokenFile = join(directory, 'token');
-  writeFileSync(tokenFile, 'token');
-  let nowMs = Date.now();
-  const expiresAtMs = nowMs + 3_600_000;
-  t.mock.method(Date, 'now', () => nowMs);
-  let exchanges = 0;
-  const sts = await serve(t, (_, response) =>
-    ++exchanges > 1
-      ? refuse(response, 403, 'AccessDenied')
-      : response.end(
-          `<Credentials><AccessKeyId>id</AccessKeyId><SecretAccessKey>key</SecretAccessKey><SessionToken>session</SessionToken><Expiration>${new Date(expiresAtMs).toISOString()}</Expiration></Credentials>`,
-        ),
-  );
-  const endpoint = await serve(t, ({ url, headers }, response) =>
-    url?.endsWith('forbidden')
-      ? refuse(response, 403, 'AccessDenied')
-      : response.end(headers['x-amz-security-token']),
-  );
-  const environment = {
-    AWS_SHARED_CREDENTIALS_FILE: join(directory, 'absent'),
-    AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile,
-    AWS_ROLE_ARN: 'arn:role',
-    AWS_ENDPOINT_URL_STS: sts,
-  };
-  const store = storeAt(endpoint, { environment });
-  await assert.rejects(store.get('a/forbidden'), /AccessDenied/);
-  assert.deepEqual([String(await store.get('a/b')), exchanges], ['session', 1]);
-
-  // A second renewal begins only after the first has failed. An unhandled rejection would fail this test, as it would crash a member.
-  nowMs = expiresAtMs - 1;
-  for (let reads = 0; exchanges < 3; reads++) {
-    assert.ok(reads < 1000, 'the renewal is repeated');
-    assert.equal(String(await store.get('a/b')), 'session');
-  }
-  nowMs = expiresAtMs;
-  await assert.rejects(store.get('a/b'), /cannot assume the role/);
-});
-
 test('a listing follows its pages, and an incomplete one is an error', async (t) => {
   const page = (key: string, isTruncated: boolean, token = ''): string =>
     `<ListBucketResult><Key>${key}</Key><IsTruncated>${isTruncated}</IsTruncated><NextContinuationToken>${token}</NextContinuationToken></ListBucketResult>`;
@@ -328,27 +207,4 @@ test('a listing skips ahead only in order, and repeats no name if the server ign
     for await (const page of storeAt(endpoint).list(undefined, () => 'f')) pages.push(page.join(''));
     assert.equal(pages.join(' '), expected);
   }
-});
-
-test('credentials come from the variables or else from the chosen profile, with their session token', async (t) => {
-  const endpoint = await serve(t, ({ headers }, response) =>
-    response.end(
-      `${/Credential=(\w+)\/\d+\/([\w-]+)/.exec(String(headers.authorization))?.slice(1)},${headers['x-amz-security-token']}`,
-    ),
-  );
-  const file = join(scratch(t), 'credentials');
-  writeFileSync(
-    file,
-    ['default', 'other']
-      .map((name) => `[${name}]\naws_access_key_id = ${name}\naws_secret_access_key = s\n`)
-      .join(''),
-  );
-  const sentWith = async (variables: object) =>
-    String(
-      await storeAt(endpoint, { environment: { AWS_SHARED_CREDENTIALS_FILE: file, ...variables } }).get('a'),
-    );
-  assert.equal(await sentWith({ ...KEYS, AWS_SESSION_TOKEN: 'token', AWS_REGION: 'a' }), 'test,a,token');
-  assert.equal(await sentWith({ AWS_ACCESS_KEY_ID: 'half', AWS_DEFAULT_REGION: 'b' }), 'default,b,undefined');
-  assert.equal(await sentWith({ AWS_PROFILE: 'other' }), 'other,us-east-1,undefined');
-  await assert.rejects(sentWith({ AWS_PROFILE: 'absent' }), /no S3 credentials/);
 });

@@ -64,7 +64,9 @@ export const MAX_S3_LISTING_BYTES = 16 * MIB;
 export const MAX_HEAD_BYTES = MIB;
 /** No release has written a larger object: the largest WAL record of 512 MiB, after the other entries of a full log object. */
 export const MAX_S3_OBJECT_BYTES = 528 * MIB;
-/** Temporary credentials are renewed this long before they expire. */
+/** The timeout of a request to a container's credentials endpoint or the instance metadata service. */
+export const CREDENTIAL_REQUEST_MS = 2000;
+/** Temporary credentials are renewed this long before they expire, and others this often. */
 export const CREDENTIAL_RENEWAL_MS = 300_000;
 export const S3_PARALLEL_DELETES = 8;
 export let LIST_PAGE_NAMES = 1000;

@@ -75,7 +75,7 @@ export class S3Witness implements WitnessStore {
   #versionOf(response: BufferedResponse): string {
     const { status, headers } = response;
     if (status !== OK) {
-      if (errorCodeOf(response) === 'ExpiredToken') this.#bucket.webIdentity.forget();
+      if (errorCodeOf(response) === 'ExpiredToken') this.#bucket.credentials.forget();
       throw responseError(response, this.#bucket.locationAdvice(response) ?? this.#adviceFor(response));
     }
     if (!headers.etag) throw new Error('the response has no ETag; check that the endpoint is an S3 server');

@@ -53,6 +53,3 @@ export function responseError(response: BufferedResponse, advice?: string): Erro
   if (isTransient) return new Error(reason);
   return new PermanentError(advice === undefined ? reason : `${reason.replace(/\.$/, '')}; ${advice}`);
 }
-
-export const awsEndpoint = (service: 's3' | 'sts', region: string): string =>
-  `https://${service}.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;

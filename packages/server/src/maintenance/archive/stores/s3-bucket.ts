@@ -10,9 +10,8 @@ import {
   type HttpRequest,
   PermanentError,
 } from './aws-request.ts';
-import { awsEndpoint, errorCodeOf, responseError, xmlTexts } from './aws-response.ts';
-import { findCredentials } from './s3-credentials.ts';
-import { WebIdentity } from './web-identity.ts';
+import { errorCodeOf, responseError, xmlTexts } from './aws-response.ts';
+import { S3Credentials } from './s3-credentials.ts';
 
 export interface ListingPage {
   readonly names: string[];
@@ -22,7 +21,7 @@ export interface ListingPage {
 
 export class S3Bucket {
   readonly prefix: string;
-  readonly webIdentity: WebIdentity;
+  readonly credentials: S3Credentials;
   hasResponded = false;
   readonly #options: HttpOptions;
   readonly #urlName: string;
@@ -39,7 +38,7 @@ export class S3Bucket {
     this.#region =
       location.region || environment['AWS_REGION'] || environment['AWS_DEFAULT_REGION'] || 'us-east-1';
     this.#url = bucketUrl(location, this.#region, environment);
-    this.webIdentity = new WebIdentity(this.#region, options);
+    this.credentials = new S3Credentials(this.#region, options);
   }
 
   objectUrl(name: string): string {
@@ -75,16 +74,18 @@ export class S3Bucket {
   }
 
   async send(request: HttpRequest): Promise<BufferedResponse> {
-    const credentials = await findCredentials(this.#options.environment, this.webIdentity);
+    const { accessKeyId, secretAccessKey, sessionToken } = await this.credentials.get();
     // The error for an invalid header would quote it.
-    if (/[^\x20-\x7e]/.test(credentials.accessKeyId + (credentials.sessionToken ?? '')))
+    if (/[^\x20-\x7e]/.test(accessKeyId + (sessionToken ?? '')))
       throw new PermanentError(
         'the S3 access key ID or session token contains a line break or another invalid character',
       );
     const { AwsV4Signer } = await import('aws4fetch');
     const digest = await subtle.digest('SHA-256', request.body ?? new Uint8Array(0));
     const { headers } = await new AwsV4Signer({
-      ...credentials,
+      accessKeyId,
+      secretAccessKey,
+      ...(sessionToken && { sessionToken }),
       method: request.method,
       url: request.url,
       headers: { ...request.headers, 'x-amz-content-sha256': Buffer.from(digest).toString('hex') },
@@ -138,7 +139,9 @@ export class S3Bucket {
 /** Path style is the default for other servers, and for dotted bucket names, which AWS's certificate does not cover. */
 export function bucketUrl(location: S3Location, region: string, environment: Environment): string {
   const custom = location.endpoint || environment['AWS_ENDPOINT_URL_S3'] || environment['AWS_ENDPOINT_URL'];
-  const endpoint = (custom || awsEndpoint('s3', region)).replace(/\/+$/, '');
+  const endpoint = (
+    custom || `https://s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`
+  ).replace(/\/+$/, '');
   const pathStyle = location.pathStyle ?? (Boolean(custom) || location.bucket.includes('.'));
   return pathStyle ? `${endpoint}/${location.bucket}` : endpoint.replace('://', `://${location.bucket}.`);
 }

@@ -135,7 +135,7 @@ export class S3Store implements ObjectStore {
     if (response === undefined || response.status < 300) return response?.body;
     const code = errorCodeOf(response);
     if (code === 'NoSuchKey' && method !== 'PUT') return undefined;
-    if (code === 'ExpiredToken' && attempt < S3_ATTEMPTS && this.#bucket.webIdentity.forget())
+    if (code === 'ExpiredToken' && attempt < S3_ATTEMPTS && this.#bucket.credentials.forget())
       throw new Error('the session has expired');
     if (code === 'InvalidObjectState')
       throw responseError(
