@@ -135,7 +135,7 @@ extraVolumeMounts: []
 updateStrategy: RollingUpdate
 # How long the preStop hook may wait. After that, Kubernetes stops the member even if that costs the quorum.
 quorumWaitSeconds: 86400
-# How long a replaced pod must be ready before a rollout takes the next.
+# How long a replaced pod must be ready before a rollout takes the next. With RollingUpdate, this needs Kubernetes 1.34.
 minReadySeconds: 10
 # How long a scale-down waits for the remaining members to be healthy before the upgrade fails.
 shrinkTimeoutSeconds: 120

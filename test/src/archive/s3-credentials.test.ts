@@ -1,14 +1,14 @@
 // Every source of S3 credentials, against mocks on loopback.
 import '../harness/own-network.ts';
 import assert from 'node:assert/strict';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { runCommand } from '../conformance/run-command.ts';
 import { CertificateAuthority } from '../harness/certificates.ts';
 import { eventually } from '../harness/cluster.ts';
 import { noIsolation as skip } from '../harness/isolation.ts';
-import { command } from '../harness/process.ts';
+import { command, projectRoot } from '../harness/process.ts';
 import { KEYS, refuse, serve, storeAt } from './scripted-server.ts';
 import { scratch } from './tools.ts';
 
@@ -138,6 +138,17 @@ test('a command has the providers, needs no home, trusts AWS_CA_BUNDLE for STS, 
   const withoutHome = ['--map-user=54321', 'env', '-u', 'HOME', process.execPath];
   const args = [...withoutHome, command('etcdutl'), 'archive', 'list', `s3://b?endpoint=${endpoint}`];
   assert.match((await runCommand('unshare', args)).stderr, /^Error: .*Signed-session\n$/);
+});
+
+test("the emergency guide gives etcdutl the member's credentials", { skip }, async (t) => {
+  const url = `s3://b?endpoint=${(await mockAws(t)).endpoint}&region=r`;
+  const settings = `ETCD_ARCHIVE_URL=${url}\nAWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=a/+b\nAWS_SESSION_TOKEN="unit"\n`;
+  const file = join(use(t, {}, { settings })['HOME'] ?? '', '.aws', 'settings');
+  const guide = readFileSync(join(projectRoot, 'docs/emergencies/LOST-CLUSTER.md'), 'utf8');
+  const [, step = ''] = /^\[m1\]# (.*AWS_.*)/m.exec(guide) ?? [];
+  const script = `${step.replace('/etc/default/quorate', file)}\n"$@"`;
+  const args = ['-c', script, '-', process.execPath, command('etcdutl'), 'archive', 'list', url];
+  assert.match((await runCommand('bash', args)).stderr, /Signed-unit\n$/);
 });
 
 test('a web identity token is exchanged once, and again when the session ends', { skip }, async (t) => {

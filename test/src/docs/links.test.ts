@@ -63,6 +63,11 @@ test('all relative Markdown links resolve', () => {
   );
 });
 
+test('the npm package has the examples to which its manual links', () => {
+  const { files } = JSON.parse(readFileSync(join(projectRoot, 'package.json'), 'utf8'));
+  assert.ok(files.includes('docs') && files.includes('examples'));
+});
+
 test('the headings that the messages of doctor name exist', () => {
   for (const [page, heading] of [
     ['AUTH.md', 'The v2 API'],
