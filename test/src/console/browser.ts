@@ -71,7 +71,8 @@ export class ConsolePage {
   async submit(fields: Readonly<Record<string, string>> = {}): Promise<void> {
     for (const [label, text] of Object.entries(fields)) await this.fill(label, text);
     await this.page.locator('dialog [type=submit]').click();
-    await this.page.locator('dialog').waitFor({ state: 'detached' });
+    // The sign-in form can appear beside it for a moment.
+    await this.page.locator('dialog').first().waitFor({ state: 'detached' });
   }
 
   /** Submits the open dialog, and waits for the text with which it refuses. */
