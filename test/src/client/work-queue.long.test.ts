@@ -166,8 +166,10 @@ onEveryServer(
     });
 
     it('keeps a failed job that is too large to move, and goes on', async (t) => {
-      const queue = connect(t).queue('large');
-      await queue.push('x'.repeat(3500));
+      const etcd = connect(t);
+      const queue = etcd.queue('large');
+      // Releases up to 0.10 accepted such a job.
+      await etcd.put('large/jobs/01700000000000000-0123456789abcdef', 'x'.repeat(3900));
       await queue.push('small');
       const errors: unknown[] = [];
       await using _ = queue.consume(({ value }) => assert.equal(value, 'small', 'y'.repeat(1000)), {

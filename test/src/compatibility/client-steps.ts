@@ -175,7 +175,7 @@ export const CLIENT_STEPS: Steps = {
     await (await queue.take()).release();
     const job = await queue.take();
     return inTurn(
-      () => [job.value, job.deliveries],
+      () => [job.value, job.deliveries, job.claim.token],
       () => queue.size(),
       () => job.ack(),
       () => queue.size(),

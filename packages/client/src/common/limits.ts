@@ -146,8 +146,25 @@ export const RELEASE_TIMEOUT_MS = 5_000;
 /** Pause before an acquisition is attempted again after an outage or a loss. */
 export const REACQUIRE_PAUSE_MS = 250;
 
-/** Unclaimed jobs that a client lists, and claims at once. */
+/**
+ * What one request carries for a work queue. With etcd's default `--max-txn-ops`, a nested txn may then have 78 operations. Smaller
+ * batches also let the client and the member work at the same time.
+ */
+export const MAX_BATCH_OPERATIONS = 50;
+export const MAX_BATCH_BYTES = 256 * 1024;
+/** The unclaimed jobs that a client lists at least and at most. A queue that fills the shorter list has a backlog. */
 export const JOB_CANDIDATES = 32;
+export const MAX_JOB_CANDIDATES = 1_024;
+/** How long a client takes jobs from one listing, and may therefore overlook a job that should come first. */
+export const JOB_LISTING_MS = 100;
+/** A job that ends sooner needs no watch on its claim. */
+export const WATCH_JOB_AFTER_MS = 100;
+/** The longest ID that a caller can give a job. */
+export const MAX_JOB_ID_BYTES = 256;
+/** Keys per request when a job is looked for among the delayed ones. */
+export const DELAYED_SCAN_KEYS = 5_000;
+/** A member accepts the requests that move a smaller job, whatever its `--max-request-bytes`, or it could not run a queue at all. */
+export const SMALL_JOB_BYTES = 1_024;
 /** How many races for a job a client may lose before it queues up with the other idle clients. */
 export const SPARE_CLAIM_ATTEMPTS = 2;
 /** How many idle clients watch a work queue. The others wait until one of those leaves. */
@@ -160,6 +177,8 @@ export const MAX_CONCURRENCY = 10_000;
 export const JOB_RETRY_DELAY_MS = 1_000;
 /** How much of its error a dead letter keeps. */
 export const DEAD_LETTER_ERROR_CHARS = 1_000;
+/** How much it keeps if the job leaves no room for more. */
+export const BRIEF_ERROR_CHARS = 80;
 export const DEAD_LETTER_CAUSES = 5;
 export const DEAD_LETTER_CAUSE_CHARS = 300;
 export const DEAD_LETTER_CODE_CHARS = 64;

@@ -23,6 +23,7 @@ import {
   type Scope,
   type Scoped,
 } from './scope.ts';
+import { checkPush, type JobOptions, type JobSink, NEW_JOB, type NewJob, paddingFor } from './transaction.ts';
 
 export interface StmOptions extends RequestOptions {
   /** Attempts before ConflictError is thrown. Default: 100. */
@@ -52,6 +53,8 @@ export interface Stm<T, Input = T> {
   /** Buffers a write. A key that the transaction has read keeps its lease unless an expiry is given; lease 0n detaches it. */
   put(key: Bytes, value: Input, options?: ExpiryOptions): void;
   delete(key: Bytes): void;
+  /** Enqueues a job if the transaction commits. The queue may belong to any keyspace of the same client. */
+  push<Value>(queue: JobSink<Value>, value: Value, options?: JobOptions): void;
   /** The same transaction, with the keys and values of another keyspace. */
   in<U, UInput>(keyspace: Scoped<U, UInput>): Stm<U, UInput>;
 }
@@ -90,6 +93,7 @@ class Attempt {
   /** Both maps are keyed by the stored key in hex. */
   readonly #reads = new StringMap<Promise<KeyValue | undefined>>();
   readonly #writes = new StringMap<Write>();
+  readonly #jobs: Promise<NewJob>[] = [];
   /** The numbers that reading has rounded, by the text that writing them back would store. */
   readonly #rounded = new StringMap<{ readonly key: Buffer; readonly stored: string }>();
   /** Fixes the revision of all other reads. */
@@ -128,6 +132,14 @@ class Attempt {
         });
       },
       delete: (relative) => this.#write({ key: scope.key(relative) }),
+      push: (queue, input, options = {}) => {
+        checkPush(scope, queue, options);
+        this.#assertOpen();
+        const job = queue[NEW_JOB](input, options);
+        // An invalid job is reported by the commit.
+        job.catch(() => {});
+        this.#jobs.push(job);
+      },
       in: (keyspace) => this.view(scope.sibling(keyspace)),
     };
   }
@@ -135,7 +147,7 @@ class Attempt {
   /** False on a conflict. */
   async commit(): Promise<boolean> {
     this.#isFinished = true;
-    if (this.#writes.size === 0) return true;
+    if (this.#writes.size + this.#jobs.length === 0) return true;
     const compare = await Promise.all(
       [...this.#reads].map(async ([id, read]) => ({
         key: Buffer.from(id, 'hex'),
@@ -155,7 +167,10 @@ class Attempt {
           success.push({ requestPut: { key, value: bytes, lease } });
         }
       }
-      const { succeeded } = await this.#client.kv.txn({ compare, success }, this.#options);
+      const jobs = await Promise.all(this.#jobs);
+      for (const { operation } of jobs) success.push(operation);
+      const failure = paddingFor(jobs);
+      const { succeeded } = await this.#client.kv.txn({ compare, success, failure }, this.#options);
       if (!succeeded) await leases.revoke();
       return succeeded;
     } catch (error) {
@@ -177,9 +192,13 @@ class Attempt {
     }
   }
 
-  #write(write: Write): void {
+  #assertOpen(): void {
     if (this.#isFinished)
       throw new Error('the transaction has finished; await all work inside the stm() callback');
+  }
+
+  #write(write: Write): void {
+    this.#assertOpen();
     this.#writes.set(write.key.toString('hex'), write);
   }
 

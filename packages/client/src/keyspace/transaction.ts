@@ -50,16 +50,44 @@ export interface DelayOption {
   readonly delayMs?: number | undefined;
 }
 
-export const DELAY_OPTION: OptionNames<DelayOption> = { delayMs: true };
+export interface JobOptions extends DelayOption {
+  /** The job's ID, of up to 256 bytes. While the queue has a job or a dead letter with this ID, nothing is enqueued. Default: a new ID. */
+  readonly id?: string | undefined;
+}
+
+export const JOB_OPTIONS: OptionNames<JobOptions> = { delayMs: true, id: true };
+
+export interface NewJob {
+  readonly id: string;
+  /** Enqueues the job, unless its ID is taken. */
+  readonly operation: MessageInit<RequestOp>;
+  readonly bytes: number;
+  /** A key that never exists. The request must be larger by its length, which leaves consumers room to move the job. */
+  readonly paddingKey: Uint8Array | undefined;
+}
+
+/** An operation without effect, if the jobs need one. One is enough for a request, because each job can be moved alone. */
+export function paddingFor(jobs: readonly NewJob[]): MessageInit<RequestOp>[] {
+  const [key] = jobs.flatMap(({ paddingKey }) => paddingKey ?? []).sort((a, b) => b.length - a.length);
+  return key === undefined ? [] : [{ requestDeleteRange: { key } }];
+}
 
 /** The method by which a work queue describes a new job to a transaction. */
 export const NEW_JOB: unique symbol = Symbol('new job');
 
 export interface JobSink<Input> extends Scoped<unknown, Input> {
-  [NEW_JOB](
-    value: Input,
-    options: DelayOption,
-  ): Promise<{ readonly key: Uint8Array; readonly value: Uint8Array }>;
+  [NEW_JOB](value: Input, options: JobOptions): Promise<NewJob>;
+}
+
+/** Checks the arguments of a transaction's `push`. */
+export function checkPush(
+  { client }: Scope<unknown, never>,
+  queue: JobSink<never>,
+  options: JobOptions,
+): void {
+  warnOfIgnoredOptions('push() in a transaction', options, JOB_OPTIONS);
+  if (queue?.[SCOPE]?.client !== client || !(NEW_JOB in queue))
+    throw new TypeError('push() needs a queue of the same client');
 }
 
 /** Encoding waits for `commit`, because a schema may be asynchronous. */
@@ -67,7 +95,7 @@ type Step =
   | { readonly kind: 'if'; readonly build: () => Promise<MessageInit<Compare>> }
   | {
       readonly kind: 'operation';
-      readonly build: (leases: WriteLeases) => Promise<MessageInit<RequestOp>>;
+      readonly build: (leases: WriteLeases, jobs: NewJob[]) => Promise<MessageInit<RequestOp>>;
       readonly codec: Codec<unknown, never>;
     }
   | { readonly kind: 'else' };
@@ -164,14 +192,13 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
   push<Value>(
     queue: JobSink<Value>,
     value: Value,
-    options: DelayOption = {},
+    options: JobOptions = {},
   ): Transaction<T, Input, Reads, Success> {
-    warnOfIgnoredOptions('push() in a transaction', options, DELAY_OPTION);
-    if (queue?.[SCOPE]?.client !== this.#scope.client || !(NEW_JOB in queue))
-      throw new TypeError('push() needs a queue of the same client');
-    return this.#operation(async () => {
+    checkPush(this.#scope, queue, options);
+    return this.#operation(async (_leases, jobs) => {
       const job = await queue[NEW_JOB](value, options);
-      return { requestPut: { key: job.key, value: job.value } };
+      jobs.push(job);
+      return job.operation;
     });
   }
 
@@ -242,15 +269,19 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
 
   async #send(success: Branch, failure: Branch, options: RequestOptions | undefined): Promise<TxnResponse> {
     const compare: MessageInit<Compare>[] = [];
+    const jobs: NewJob[] = [];
     let branch = success;
     for (const step of this.#steps) {
       if (step.kind === 'if') compare.push(await step.build());
       else if (step.kind === 'else') branch = failure;
       else {
-        branch.operations.push(await step.build(branch.leases));
+        branch.operations.push(await step.build(branch.leases, jobs));
         branch.codecs.push(step.codec);
       }
     }
+    // `--max-txn-ops` limits only the longer branch.
+    const shorter = success.operations.length < failure.operations.length ? success : failure;
+    shorter.operations.push(...paddingFor(jobs));
     return this.#scope.client.kv.txn(
       { compare, success: success.operations, failure: failure.operations },
       options,
@@ -274,7 +305,7 @@ export class Transaction<T, Input = T, Reads extends unknown[] = [], Success = u
   }
 
   #operation<Next extends unknown[]>(
-    build: (leases: WriteLeases) => Promise<MessageInit<RequestOp>>,
+    build: (leases: WriteLeases, jobs: NewJob[]) => Promise<MessageInit<RequestOp>>,
   ): Transaction<T, Input, Next, Success> {
     return this.#derive(this.#scope, [
       ...this.#steps,

@@ -132,8 +132,8 @@ export interface Loop {
   readonly reporter: Reporter;
   /** How many rounds run at a time. Default: 1. */
   readonly concurrency?: number;
-  /** `draining` aborts on any stop, and `stopping` on one that does not drain. */
-  readonly round: (stopping: AbortSignal, draining: AbortSignal) => Promise<void>;
+  /** `draining` aborts on any stop, and `stopping` on one that does not drain. `startNext` starts the next round before this one ends. */
+  readonly round: (stopping: AbortSignal, draining: AbortSignal, startNext: () => void) => Promise<void>;
   /** Runs after the last round, with the error that ended the task or the reason for its stop. Must not reject. */
   readonly cleanUp?: ((reason: unknown) => unknown) | undefined;
 }
@@ -148,9 +148,15 @@ export function startTask(client: Services, options: TaskOptions, loop: Loop): D
   const { signal } = draining;
   const failures: unknown[] = [];
   const run = async (): Promise<void> => {
-    while (!signal.aborted) {
+    let hasSuccessor = false;
+    const startNext = (): void => {
+      hasSuccessor = true;
+      openRounds++;
+      start();
+    };
+    while (!signal.aborted && !hasSuccessor) {
       try {
-        await loop.round(stopping.signal, signal);
+        await loop.round(stopping.signal, signal, startNext);
       } catch (error) {
         // Do not report an abort, or an error after the first permanent one: concurrent rounds fail for the same reason.
         if (isCausedByAbort(error, signal) || failures.length > 0) return;
@@ -168,10 +174,11 @@ export function startTask(client: Services, options: TaskOptions, loop: Loop): D
     }
   };
   let openRounds = loop.concurrency ?? 1;
+  let start!: () => void;
   // `Promise.all` would put each round's index into the stack traces of its handler.
   const roundsEnded = new Promise<void>((resolve, reject) => {
-    for (let count = openRounds; count > 0; count--)
-      run().then(() => --openRounds === 0 && resolve(), reject);
+    start = () => void run().then(() => --openRounds === 0 && resolve(), reject);
+    for (let count = openRounds; count > 0; count--) start();
   });
   const done = roundsEnded.then(async () => {
     unlink();

@@ -22,6 +22,12 @@ export class ClaimLostError extends Error {
   }
 }
 
+/** What a claim needs of its lease. Disposing of it must delete the claim's key. */
+export type ClaimLease = Pick<
+  Session,
+  'client' | 'leaseId' | 'lost' | 'lostSignal' | 'orphan' | typeof Symbol.asyncDispose
+>;
+
 const LEASE_LOST = 'its lease expired, was revoked or could not be renewed in time';
 const KEY_LOST = 'the key was deleted or overwritten';
 const UNWATCHABLE = 'the key cannot be watched';
@@ -32,17 +38,17 @@ export class Claim<Input = never> implements AsyncDisposable {
   readonly key: Uint8Array;
   /** Fencing token: greater than that of every earlier holder. */
   readonly token: number;
-  /** Keys that are put with this lease are deleted with the claim. */
+  /** Keys that are put with this lease are deleted with the claim. Jobs that a consumer has claimed together share one, until all have ended. */
   readonly lease: bigint;
   /** Resolves when `signal` aborts. */
   readonly ended: Promise<void>;
-  readonly #session: Session;
+  readonly #session: ClaimLease;
   readonly #codec: Codec<unknown, Input>;
   readonly #end = sharedController();
   #released: Promise<void> | undefined;
 
   constructor(
-    session: Session,
+    session: ClaimLease,
     codec: Codec<unknown, Input>,
     key: Uint8Array,
     token: number,

@@ -37,6 +37,13 @@ function covering({ key, rangeEnd }: Range): (name: string) => boolean {
   return (name) => (end === '' ? name === first : first <= name && name < end);
 }
 
+const putsOf = ({ success = [] }: Partial<TxnRequest>): string[] =>
+  success.flatMap(({ requestPut, requestTxn }) =>
+    requestPut ? text(requestPut.key) : putsOf(requestTxn ?? {}),
+  );
+const hasConditions = ({ compare, success = [] }: Partial<TxnRequest>): boolean =>
+  compare !== undefined || success.some(({ requestTxn }) => requestTxn?.compare !== undefined);
+
 export const START_MS = Date.UTC(2030, 0);
 
 export class MemoryCluster {
@@ -118,19 +125,12 @@ export class MemoryCluster {
       get: (key: Uint8Array, settings?: CallSettings) =>
         send('get', settings, () => this.#keys.get(text(key))),
       txn: (request: Partial<TxnRequest>, settings?: CallSettings) =>
-        send(
-          [
-            'txn',
-            ...(request.success ?? []).flatMap(({ requestPut }) => (requestPut ? text(requestPut.key) : [])),
-          ].join(' '),
-          settings,
-          () => {
-            const response = this.#txn(request);
-            if (!this.resends || request.compare === undefined) return response;
-            assert.ok(settings?.idempotent, 'the outcome is unknown');
-            return this.#txn(request);
-          },
-        ),
+        send(['txn', ...putsOf(request)].join(' '), settings, () => {
+          const response = this.#txn(request);
+          if (!this.resends || !hasConditions(request)) return response;
+          assert.ok(settings?.idempotent, 'the outcome is unknown');
+          return this.#txn(request);
+        }),
     };
     const lease = {
       grant: (TTL: number, _id: bigint, settings?: CallSettings) =>
@@ -138,6 +138,8 @@ export class MemoryCluster {
           this.leases.add(++this.#lastLease);
           return { ID: this.#lastLease, TTL };
         }),
+      timeToLive: (id: bigint) =>
+        send('timeToLive', undefined, () => ({ TTL: this.leases.has(id) ? 1 : -1 })),
       revoke: (id: bigint) => send('revoke', undefined, () => this.revoke(id)),
       keepAlive: (id: bigint, { onLost }: { onLost(): void }) => {
         const keeper = { isOverdue: false, onLost, stop: () => this.keepers.delete(id) };
@@ -213,8 +215,8 @@ export class MemoryCluster {
     return { header: { revision: this.#revision }, count: all.length, kvs: kvs.slice(0, limit || undefined) };
   }
 
-  #txn({ compare = [], success = [], failure = [] }: Partial<TxnRequest>) {
-    const succeeded = compare.every((condition) => {
+  #holds({ compare = [] }: Partial<TxnRequest>): boolean {
+    return compare.every((condition) => {
       const field = (['version', 'createRevision', 'modRevision', 'value', 'lease'] as const)[
         condition.target
       ]!;
@@ -222,18 +224,35 @@ export class MemoryCluster {
         Number(one?.[field] ?? 0),
       );
       if (condition.result === CompareResult.NOT_EQUAL) return stored !== wanted;
+      if (condition.result === CompareResult.LESS) return stored! < wanted!;
       return condition.result === CompareResult.GREATER ? stored! > wanted! : stored === wanted;
     });
-    const operations = succeeded ? success : failure;
+  }
+
+  /** Evaluates all conditions, also nested ones, before it returns the function that applies the operations. */
+  #prepare(request: Partial<TxnRequest>): (revision: number) => object {
+    const succeeded = this.#holds(request);
+    const operations = (succeeded ? request.success : request.failure) ?? [];
     if (operations.some(({ requestPut: put }) => put?.lease && !this.leases.has(put.lease)))
       throw refusal('leaseNotFound');
-    const revision = this.#revision + 1;
-    const responses = operations.map(({ requestPut, requestDeleteRange, requestRange }) => {
-      if (requestRange === undefined)
-        this.#change((requestPut ?? requestDeleteRange)!.key, requestPut, revision);
-      return { responseRange: requestRange && this.#range(requestRange) };
-    });
-    return { header: { revision: this.#revision }, succeeded, responses };
+    const nested = operations.map(({ requestTxn }) => requestTxn && this.#prepare(requestTxn));
+    return (revision) => {
+      const responses = operations.map(({ requestPut, requestDeleteRange, requestRange }, at) => {
+        const write = requestPut ?? requestDeleteRange;
+        const prevKv = requestPut?.prevKv ? this.#keys.get(text(requestPut.key)) : undefined;
+        if (write !== undefined) this.#change(write.key, requestPut, revision);
+        return {
+          responsePut: requestPut && { prevKv },
+          responseRange: requestRange && this.#range(requestRange),
+          responseTxn: nested[at]?.(revision),
+        };
+      });
+      return { header: { revision: this.#revision }, succeeded, responses };
+    };
+  }
+
+  #txn(request: Partial<TxnRequest>): object {
+    return this.#prepare(request)(this.#revision + 1);
   }
 
   #change(key: Uint8Array, put: Partial<PutRequest> | undefined, modRevision: number): void {

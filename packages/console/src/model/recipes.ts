@@ -15,7 +15,8 @@ export interface StoredKey {
   readonly lease?: string | undefined;
 }
 
-const JOB_SUFFIX = /\/(?:jobs|claims|deliveries|pushed|dead|delayed\/\d{15})\/\d{17}-[0-9a-f]{16}$/;
+const JOB_SUFFIX =
+  /\/(?:jobs|claims|deliveries|pushed|dead|delayed\/\d{15})\/\d{17}-[0-9a-f]{16}(?:\.[^/]+)?$/;
 
 /** The recipe that a key may belong to. A schedule is confirmed only by `readTick`. */
 export function recipeOf(key: Bytes, lease: string | undefined): Recipe | undefined {

@@ -5,8 +5,9 @@ import { linkedController, onAbort, waitBriefly } from '../../common/abort.ts';
 import { type OptionNames, warnOfIgnoredOptions } from '../../common/ignored-options.ts';
 import { JOB_RETRY_DELAY_MS, MAX_CONCURRENCY, MAX_TIMER_MS, SLOW_HANDLER_MS } from '../../common/limits.ts';
 import { labelOf, Reporter } from '../../connection/reporter.ts';
+import { ValidationError } from '../../keyspace/codec.ts';
 import { atMost, duration, positiveInteger, type Scope } from '../../keyspace/scope.ts';
-import { ttlOf } from '../acquire.ts';
+import { type OnObstacle, ttlOf } from '../acquire.ts';
 import {
   type DrainableTask,
   isCausedByAbort,
@@ -15,12 +16,15 @@ import {
   type TaskOptions,
   withTimeout,
 } from '../background-task.ts';
+import { DeliveryWithheldError } from './claim-job.ts';
 import { bury } from './dead-letters.ts';
-import { type Delivery, DeliveryWithheldError, moveJob } from './delivery.ts';
-import { takeJob } from './dispatcher.ts';
+import type { Delivery } from './delivery.ts';
+import { Dispatcher } from './dispatcher.ts';
 import { Isolation, type Turn } from './isolation.ts';
-import { type Job, jobOf } from './job.ts';
-import { delayedKey } from './layout.ts';
+import { type Job, jobOf, PermanentJobError } from './job.ts';
+import { publicId } from './job-id.ts';
+import { JobLeases } from './job-lease.ts';
+import { delayedKey, dueAfter } from './layout.ts';
 import { acknowledge, setAside, type Writer } from './outcome.ts';
 
 /** `signal` aborts when the job's claim is lost, its time is up, or the consumer is stopped without draining. */
@@ -68,12 +72,37 @@ export function consume<T>(
   const consumer = new Consumer(scope, handler, options, reporter);
   return startTask(scope.client, options, {
     reporter,
-    concurrency: atMost('concurrency', options.concurrency ?? 1, MAX_CONCURRENCY),
-    round: (stopping, draining) => consumer.handleOne(stopping, draining),
+    concurrency: consumer.concurrency,
+    round: (stopping, draining, startNext) => consumer.handleOne(stopping, draining, startNext),
+    cleanUp: () => consumer.dispatcher.close(),
   });
 }
 
+interface Failure {
+  /** Those that ran the handler. */
+  readonly deliveries: number;
+  readonly error: unknown;
+  /** Whether the job becomes a dead letter. */
+  readonly isLast: boolean;
+}
+
+/** Whether another delivery would fail in the same way. */
+function isHopeless(job: Job<unknown>, error: unknown): boolean {
+  try {
+    void job.value;
+  } catch (invalid) {
+    if (invalid instanceof ValidationError) return true;
+  }
+  return error instanceof PermanentJobError;
+}
+
 class Consumer<T> {
+  readonly concurrency: number;
+  readonly dispatcher: Dispatcher;
+  readonly #leases: JobLeases;
+  readonly #onObstacle: OnObstacle = (error) => this.#reporter.obstacle(error);
+  /** The rounds that have given up their slot, and wait for their acknowledgment. */
+  #finishing = 0;
   readonly #scope: Scope<T, never>;
   readonly #handler: JobHandler<T>;
   readonly #options: ConsumeOptions;
@@ -104,11 +133,14 @@ class Consumer<T> {
         ? Number.POSITIVE_INFINITY
         : positiveInteger('maxDeliveries', maxDeliveries);
     if (jobTimeoutMs !== undefined) atMost('jobTimeoutMs', jobTimeoutMs, MAX_TIMER_MS);
-    if ((options.concurrency ?? 1) > 1 && (maxDeliveries ?? 0) > 1) this.#isolation = new Isolation();
+    this.concurrency = atMost('concurrency', options.concurrency ?? 1, MAX_CONCURRENCY);
+    if (this.concurrency > 1 && (maxDeliveries ?? 0) > 1) this.#isolation = new Isolation();
+    this.#leases = new JobLeases(scope.client, ttlOf(options));
+    this.dispatcher = Dispatcher.open(scope);
   }
 
   /** After a crash, a job's last delivery runs alone, so that only the job that causes the crashes becomes a dead letter. */
-  async handleOne(stopping: AbortSignal, draining: AbortSignal): Promise<void> {
+  async handleOne(stopping: AbortSignal, draining: AbortSignal, startNext: () => void): Promise<void> {
     const turn = await this.#isolation?.enter(draining);
     let timer: NodeJS.Timeout | undefined;
     let ignoreDraining: (() => void) | undefined;
@@ -116,7 +148,7 @@ class Consumer<T> {
     try {
       const delivery = await this.#take(turn, stopping, draining);
       if (delivery === undefined) return;
-      if (!delivery.mustRunAlone) turn?.share();
+      if (!delivery.job.mustRunAlone) turn?.share();
       // Limit how long other rounds wait for this job. It may never end, or may wait for another job of this queue, which must
       // then start before this one times out.
       const { jobTimeoutMs } = this.#options;
@@ -125,12 +157,12 @@ class Consumer<T> {
         // Until the consumer stops, the rounds that wait for this turn have nothing else that keeps the process alive.
         ignoreDraining = onAbort([draining], () => timer?.unref?.());
         returned = this.#reporter.expect(
-          `no job starts because an interrupted one must run alone, and job ${delivery.id}`,
+          `no job starts because an interrupted one must run alone, and job ${publicId(delivery.job.id)}`,
           SLOW_HANDLER_MS,
           () => turn.isAwaited() && !draining.aborted,
         );
       }
-      await this.#handle(delivery, stopping, draining);
+      await this.#handle(delivery, stopping, draining, startNext);
     } finally {
       returned?.();
       ignoreDraining?.();
@@ -145,11 +177,10 @@ class Consumer<T> {
     stopping: AbortSignal,
     draining: AbortSignal,
   ): Promise<Delivery | undefined> {
-    const { controller, unlink } = linkedController([draining, turn?.yielding]);
     try {
-      return await takeJob(this.#scope, ttlOf(this.#options), stopping, {
-        draining: controller.signal,
-        onObstacle: (error) => this.#reporter.obstacle(error),
+      return await this.dispatcher.take(this.#leases, stopping, {
+        draining: [draining, turn?.yielding],
+        onObstacle: this.#onObstacle,
         isolatedDelivery: turn === undefined ? undefined : this.#maxDeliveries,
         isAlone: turn?.isAlone,
       });
@@ -158,38 +189,49 @@ class Consumer<T> {
         this.#isolation?.request((signal) => error.isWaiting(this.#scope, signal));
       else if (turn?.yielding?.aborted !== true || error !== turn.yielding.reason) throw error;
       return undefined;
-    } finally {
-      unlink();
     }
   }
 
-  async #handle(delivery: Delivery, stopping: AbortSignal, draining: AbortSignal): Promise<void> {
-    const { claim, deliveries } = delivery;
+  async #handle(
+    delivery: Delivery,
+    stopping: AbortSignal,
+    draining: AbortSignal,
+    startNext: () => void,
+  ): Promise<void> {
+    const { id, deliveries } = delivery.job;
     const writer: Writer = {
       client: this.#scope.client,
-      ttlMs: ttlOf(this.#options) * 1000,
+      ttlMs: this.#leases.ttlSeconds * 1000,
       stopping,
       draining,
-      onObstacle: (error) => this.#reporter.obstacle(error),
+      onObstacle: this.#onObstacle,
     };
     if (deliveries > this.#maxDeliveries) {
-      const error = new Error(`job ${delivery.id} was not acknowledged in ${deliveries - 1} deliveries`);
-      return this.#fail(delivery, deliveries - 1, error, writer);
+      const error = new Error(`job ${publicId(id)} was not acknowledged in ${deliveries - 1} deliveries`);
+      return this.#fail(delivery, { deliveries: deliveries - 1, error, isLast: true }, writer);
     }
     const job = await jobOf(this.#scope, delivery);
     try {
-      await this.#run(job, stopping);
+      await this.#run(job, delivery, stopping);
     } catch (error) {
-      if (!stopping.aborted) return this.#fail(delivery, deliveries, error, writer);
+      if (!stopping.aborted) {
+        const isLast = deliveries >= this.#maxDeliveries || isHopeless(job, error);
+        return this.#fail(delivery, { deliveries, error, isLast }, writer);
+      }
       if (!isCausedByAbort(error, stopping)) this.#reporter.failure('a job failed', error);
-      return claim.release();
+      return delivery.release();
     }
-    await acknowledge(job, writer);
+    const acknowledged = acknowledge(job, delivery, writer);
+    // The slot is free, so its next claim can share a request with this acknowledgment.
+    if (++this.#finishing <= this.concurrency) startNext();
+    await acknowledged.finally(() => this.#finishing--);
   }
 
-  async #run(job: Job<T>, stopping: AbortSignal): Promise<void> {
+  async #run(job: Job<T>, delivery: Delivery, stopping: AbortSignal): Promise<void> {
     const { jobTimeoutMs } = this.#options;
-    const { controller, unlink } = linkedController([stopping, job.claim.signal]);
+    const { controller, unlink } = linkedController([stopping]);
+    if (!delivery.held) controller.abort(delivery.claim.signal.reason);
+    delivery.onEnd = (reason) => controller.abort(reason);
     const returned = this.#reporter.expect(
       `the handler of job ${job.id}, which has no jobTimeoutMs,`,
       SLOW_HANDLER_MS,
@@ -203,18 +245,19 @@ class Consumer<T> {
     } finally {
       returned();
       unlink();
+      delivery.onEnd = undefined;
     }
   }
 
-  async #fail(delivery: Delivery, deliveries: number, error: unknown, writer: Writer): Promise<void> {
+  async #fail(delivery: Delivery, { deliveries, error, isLast }: Failure, writer: Writer): Promise<void> {
     const { claim } = delivery;
     this.#reporter.failure('a job failed', error);
     const delayMs = backoffMs(this.#retryDelayMs, this.#maxRetryDelayMs, deliveries - 1);
-    const key = delayedKey(this.#scope, delivery.id, delayMs);
+    const key = delayedKey(this.#scope, delivery.job.id, dueAfter(delayMs));
     const move = (signal: AbortSignal): Promise<void> =>
-      deliveries >= this.#maxDeliveries
+      isLast
         ? bury(this.#scope, delivery, deliveries, error, signal)
-        : moveJob(this.#scope, delivery, [{ requestPut: { key, value: delivery.bytes } }], signal);
+        : delivery.move([{ requestPut: { key, value: delivery.job.bytes } }], signal);
     try {
       await setAside(claim, move, writer);
     } catch (cause) {

@@ -1,9 +1,22 @@
 /** The jobs that a consumer gave up on. They stay until they are retried or discarded. */
+import { BRIEF_ERROR_CHARS } from '../../common/limits.ts';
 import type { ListOptions, RequestOptions, Scope } from '../../keyspace/scope.ts';
 import { createdAt } from '../lock-queue.ts';
-import { type Delivery, moveJob } from './delivery.ts';
+import type { Delivery } from './delivery.ts';
 import { type ErrorSummary, summarize } from './error-summary.ts';
-import { isJobId, keyIn, lazyValue, parseKey, type QueueScope } from './layout.ts';
+import { isStoredId, publicId } from './job-id.ts';
+import {
+  deletion,
+  exists,
+  isJobId,
+  isTooLarge,
+  keyIn,
+  lazyValue,
+  parseKey,
+  type QueueScope,
+  traces,
+} from './layout.ts';
+import { storedIdOf } from './locate.ts';
 
 export interface DeadLetter<T> extends ErrorSummary {
   /** What `push` returned. */
@@ -21,32 +34,29 @@ interface Header extends ErrorSummary {
   readonly failedAtMs: number;
 }
 
-export function bury(
+/** Keeps less of the error if the job leaves no room for it. */
+export async function bury(
   scope: QueueScope,
   delivery: Delivery,
   deliveries: number,
   error: unknown,
   signal: AbortSignal,
 ): Promise<void> {
-  const { id, bytes } = delivery;
-  const header: Header = {
-    ...summarize(error),
-    deliveries,
-    failedAtMs: Date.now(),
+  const { id, bytes } = delivery.job;
+  const write = (summary: ErrorSummary): Promise<void> => {
+    const header: Header = { ...summary, deliveries, failedAtMs: Date.now() };
+    const value = Buffer.concat([Buffer.from(`${JSON.stringify(header)}\n`), bytes]);
+    const requestPut = { key: keyIn(scope, 'dead', id), value };
+    return delivery.move([{ requestPut }, deletion(keyIn(scope, 'deliveries', id))], signal);
   };
-  const value = Buffer.concat([Buffer.from(`${JSON.stringify(header)}\n`), bytes]);
-  return moveJob(
-    scope,
-    delivery,
-    [
-      { requestPut: { key: keyIn(scope, 'dead', id), value } },
-      { requestDeleteRange: { key: keyIn(scope, 'deliveries', id) } },
-    ],
-    signal,
-  );
+  const summary = summarize(error);
+  await write(summary).catch((refusal: unknown) => {
+    if (!isTooLarge(refusal)) throw refusal;
+    return write({ error: summary.error.slice(0, BRIEF_ERROR_CHARS) });
+  });
 }
 
-function split(stored: Uint8Array): { readonly header: Header; readonly bytes: Uint8Array } {
+export function split(stored: Uint8Array): { readonly header: Header; readonly bytes: Uint8Array } {
   const end = stored.indexOf(0x0a);
   return {
     header: JSON.parse(Buffer.from(stored.subarray(0, end)).toString()) as Header,
@@ -54,7 +64,7 @@ function split(stored: Uint8Array): { readonly header: Header; readonly bytes: U
   };
 }
 
-/** The jobs that failed `maxDeliveries` times. */
+/** The jobs that a consumer has given up on. */
 export class DeadLetters<T> {
   readonly #scope: Scope<T, never>;
 
@@ -71,7 +81,15 @@ export class DeadLetters<T> {
   async *list(options: ListOptions = {}): AsyncGenerator<DeadLetter<T>, void> {
     const scope = this.#scope;
     const folder = scope.derive(scope.codec, 'dead/');
-    for await (const { kvs } of folder.pages('', { ...options, keysOnly: false })) {
+    let { startAfter } = options;
+    if (typeof startAfter === 'string' && startAfter !== '') {
+      startAfter = await storedIdOf(scope, startAfter, options);
+      if (!isStoredId(startAfter))
+        throw new RangeError(
+          `startAfter must be a job that still exists, or an ID that push() has generated`,
+        );
+    }
+    for await (const { kvs } of folder.pages('', { ...options, startAfter, keysOnly: false })) {
       for (const { key, value: stored } of kvs) {
         const { id } = parseKey(scope, key);
         if (!isJobId(id)) continue;
@@ -79,7 +97,7 @@ export class DeadLetters<T> {
         const value = await lazyValue(scope, bytes, key);
         const { failedAtMs, ...failure } = header;
         yield {
-          id,
+          id: publicId(id),
           get value() {
             return value();
           },
@@ -93,16 +111,21 @@ export class DeadLetters<T> {
   /** Returns a job to the queue, with its ID and a new count of deliveries. False if there is no such dead letter. */
   async retry(id: string, options?: RequestOptions): Promise<boolean> {
     const { kv } = this.#scope.client;
-    const key = keyIn(this.#scope, 'dead', id);
+    const storedId = await storedIdOf(this.#scope, id, options);
+    const key = keyIn(this.#scope, 'dead', storedId);
     const dead = await kv.get(key, options);
     if (dead === undefined) return false;
-    const requestPut = { key: keyIn(this.#scope, 'jobs', id), value: split(dead.value).bytes };
+    const requestPut = { key: keyIn(this.#scope, 'jobs', storedId), value: split(dead.value).bytes };
     const success = [{ requestDeleteRange: { key } }, { requestPut }];
     return (await kv.txn({ compare: [createdAt(key, dead.createRevision)], success }, options)).succeeded;
   }
 
   /** Deletes a dead letter. False if there is none with this ID. */
   async discard(id: string, options?: RequestOptions): Promise<boolean> {
-    return (await this.#scope.client.kv.delete(keyIn(this.#scope, 'dead', id), options)).deleted > 0;
+    const scope = this.#scope;
+    const storedId = await storedIdOf(scope, id, options);
+    const key = keyIn(scope, 'dead', storedId);
+    const txn = { compare: [exists(key)], success: [deletion(key), ...traces(scope, storedId)] };
+    return (await scope.client.kv.txn(txn, options)).succeeded;
   }
 }

@@ -1,145 +1,165 @@
-/** The transactions that claim a job, and that move a claimed job elsewhere. */
-import {
-  type Compare,
-  CompareResult,
-  CompareTarget,
-  type KeyValue,
-  type MessageInit,
-  type RequestOp,
-} from '@quorate/proto';
-import { isTransient } from '../../connection/request-error.ts';
+/**
+ * A claimed job. Most deliveries are short and end with an acknowledgment, so the `Claim`, with its watch and its signal, is made
+ * only when something needs it.
+ */
+import type { Compare, MessageInit, RequestOp } from '@quorate/proto';
+import { onAbort } from '../../common/abort.ts';
+import { WATCH_JOB_AFTER_MS } from '../../common/limits.ts';
+import { repeatRelease, sendRelease } from '../../connection/release.ts';
+import { hasKind, isTransient } from '../../connection/request-error.ts';
 import { bytesCodec } from '../../keyspace/codec.ts';
+import type { RequestOptions } from '../../keyspace/scope.ts';
 import { stillHeld } from '../../keyspace/transaction.ts';
 import type { OnObstacle } from '../acquire.ts';
-import { Claim } from '../claim.ts';
-import { createdAt } from '../lock-queue.ts';
+import { Claim, type ClaimLease } from '../claim.ts';
 import type { Session } from '../session.ts';
-import { exists, keyIn, type QueueScope } from './layout.ts';
-import type { Candidate } from './survey.ts';
+import type { ClaimedJob } from './claim-job.ts';
+import { nameIn } from './job-id.ts';
+import type { Hold, JobLease, JobLeases } from './job-lease.ts';
+import { deletion, exists, keyIn, type QueueScope, traces } from './layout.ts';
+import { sharedTxn } from './shared-txn.ts';
 
-/** A claimed job, with its value as stored. */
-export interface Delivery {
-  readonly id: string;
-  readonly deliveries: number;
-  readonly claim: Claim;
-  readonly bytes: Uint8Array;
-  readonly held: boolean;
-  /** True for an `isolatedDelivery` whose predecessor was interrupted. */
-  readonly mustRunAlone: boolean;
+export interface DeliveryParts {
+  readonly scope: QueueScope;
+  readonly leases: JobLeases;
+  readonly lease: JobLease;
+  readonly session: Session;
+  readonly hold: Hold;
+  readonly onObstacle: OnObstacle | undefined;
 }
 
-export interface ClaimSettings {
-  readonly onObstacle?: OnObstacle | undefined;
-  /** The number of a delivery that must run alone if the previous one was interrupted, as by a crash. */
-  readonly isolatedDelivery?: number | undefined;
-  /** Whether the caller runs no other job, so that it may claim such a delivery. */
-  readonly isAlone?: boolean | undefined;
-}
+export class Delivery {
+  readonly job: ClaimedJob;
+  /** Called when the delivery ends, with the ClaimLostError if that is the reason. */
+  onEnd: ((reason: unknown) => void) | undefined;
+  readonly #parts: DeliveryParts;
+  readonly #timer: NodeJS.Timeout;
+  #claim: Claim | undefined;
+  #isAcknowledged = false;
+  /** Whether an acknowledgment that deletes the claim's key was sent, and no release since. */
+  #mayHaveEndedClaim = false;
+  /** Set if it has ended without a `Claim`. */
+  #ended: Promise<void> | undefined;
 
-/** The job was not claimed, because it must run alone. */
-export class DeliveryWithheldError extends Error {
-  /** Txn conditions that stay true until the job is claimed or removed. */
-  readonly #compare: MessageInit<Compare>[];
-
-  constructor(job: KeyValue, counter: KeyValue) {
-    super('the job must run alone');
-    this.#compare = [job, counter].map(({ key, modRevision }) => ({
-      key,
-      target: CompareTarget.MOD,
-      modRevision,
-    }));
+  constructor(job: ClaimedJob, parts: DeliveryParts) {
+    this.job = job;
+    this.#parts = parts;
+    const watch = (): unknown => this.claim;
+    this.#timer = setTimeout(watch, WATCH_JOB_AFTER_MS);
+    parts.hold.onLeaseLost = watch;
   }
 
-  /**
-   * Whether the job is still queued and unclaimed. Also false after a permanent error, which the next attempt to claim a job
-   * reports.
-   */
-  isWaiting({ client }: QueueScope, signal: AbortSignal): Promise<boolean> {
-    return client.kv
-      .txn({ compare: this.#compare }, { signal })
-      .then(({ succeeded }) => succeeded, isTransient);
+  get claim(): Claim {
+    this.#claim ??= this.#parts.leases.context.run(() => this.#newClaim());
+    return this.#claim;
   }
-}
 
-/** Undefined if another consumer was faster. Throws DeliveryWithheldError. */
-export async function claimJob(
-  scope: QueueScope,
-  session: Session,
-  candidate: Candidate,
-  signal: AbortSignal,
-  { onObstacle, isolatedDelivery, isAlone }: ClaimSettings,
-): Promise<Delivery | undefined> {
-  const { kv } = scope.client;
-  const { id, key, dueMs, createRevision } = candidate;
-  const [jobKey, claimKey, counterKey] = [
-    keyIn(scope, 'jobs', id),
-    keyIn(scope, 'claims', id),
-    keyIn(scope, 'deliveries', id),
-  ];
-  const move: MessageInit<RequestOp>[] = [];
-  if (dueMs > 0) {
-    const delayed = await kv.get(key, { signal });
-    if (delayed === undefined) return undefined;
-    move.push({ requestDeleteRange: { key } }, { requestPut: { key: jobKey, value: delayed.value } });
+  get held(): boolean {
+    const isSound = this.#claim === undefined && !this.#parts.session.lost;
+    return isSound ? this.#ended === undefined : this.claim.held;
   }
-  const compare: MessageInit<Compare>[] = [createdAt(key, createRevision), createdAt(claimKey, 0)];
-  // A job that has failed waits in `delayed/`, so only one in `jobs/` can have been interrupted.
-  const version = dueMs > 0 || isolatedDelivery === undefined ? undefined : isolatedDelivery - 1;
-  if (version !== undefined)
-    compare.push({
-      key: counterKey,
-      target: CompareTarget.VERSION,
-      result: CompareResult.NOT_EQUAL,
-      version,
+
+  /** Aborts when an acknowledgment can no longer succeed. */
+  get signal(): AbortSignal {
+    return this.#claim?.signal ?? this.#parts.lease.signal;
+  }
+
+  /** Removes the job from the queue, and ends the delivery. False if the claim had ended before. */
+  async acknowledge(options?: RequestOptions): Promise<boolean> {
+    if (this.#isAcknowledged) return true;
+    clearTimeout(this.#timer);
+    const { scope, session } = this.#parts;
+    const { id, claimKey } = this.job;
+    const jobKey = keyIn(scope, 'jobs', id);
+    // A `Claim` would take the deletion of its key for a loss, so that waits for the release.
+    const endsClaim = this.#claim === undefined;
+    this.#mayHaveEndedClaim ||= endsClaim;
+    let success = [deletion(jobKey), ...traces(scope, id)];
+    if (endsClaim) success.push(deletion(claimKey));
+    // While the claim's key stays, a resent request succeeds too. By then, the job's name may belong to a new job.
+    else if (nameIn(id) !== undefined) success = [{ requestTxn: { compare: [exists(jobKey)], success } }];
+    const txn = { compare: [this.#isHeld()], success };
+    const { succeeded } = await sharedTxn(scope.client, txn, options).catch((error: unknown) => {
+      // A full store accepts deletions, but fails their batch for another job's put. The outcome is unknown, so it is not halved.
+      if (!hasKind(error, 'storeFull')) throw error;
+      return scope.client.kv.txn(txn, { ...options, idempotent: true });
     });
-  const reads = [jobKey, claimKey, counterKey].map((key) => ({ requestRange: { key } }));
-  const { responses } = await kv.txn(
-    {
-      compare,
-      success: [
-        ...move,
-        { requestPut: { key: claimKey, lease: session.leaseId } },
-        { requestPut: { key: counterKey } },
-        ...reads,
-      ],
-      // A resent request finds its own claim here.
-      failure: reads,
-    },
-    { signal, idempotent: true },
-  );
-  const [job, owner, counter] = responses
-    .slice(-reads.length)
-    .map(({ responseRange }) => responseRange?.kvs[0]);
-  if (job === undefined) return undefined;
-  if (owner === undefined && version !== undefined && counter?.version === version) {
-    // A job key that is newer than the previous delivery was made ready by a stopping consumer of 0.10, so that delivery failed and was not interrupted.
-    const mustRunAlone = job.createRevision <= counter.modRevision;
-    if (mustRunAlone && isAlone !== true) throw new DeliveryWithheldError(job, counter);
-    const delivery = await claimJob(scope, session, candidate, signal, { onObstacle });
-    return delivery && { ...delivery, mustRunAlone };
+    this.#isAcknowledged ||=
+      succeeded || (this.#mayHaveEndedClaim && (await this.#wasResent(jobKey, session, options)));
+    if (this.#isAcknowledged && this.#claim === undefined && this.#ended === undefined) {
+      this.#ended = this.#parts.lease.drop(this.#parts.hold) ?? Promise.resolve();
+      this.onEnd?.(undefined);
+    }
+    await this.release();
+    return this.#isAcknowledged;
   }
-  if (owner?.lease !== session.leaseId) return undefined;
-  const claim = new Claim(session, bytesCodec, claimKey, owner.createRevision, onObstacle);
-  return {
-    id,
-    deliveries: counter?.version ?? 1,
-    claim,
-    bytes: job.value,
-    held: claim.held,
-    mustRunAlone: false,
-  };
-}
 
-/** Takes the job out of `jobs/` together with `operations`. Does nothing if its claim has ended or it was acknowledged. */
-export async function moveJob(
-  scope: QueueScope,
-  { id, claim }: Delivery,
-  operations: readonly MessageInit<RequestOp>[],
-  signal: AbortSignal,
-): Promise<void> {
-  const key = keyIn(scope, 'jobs', id);
-  await scope.client.kv.txn(
-    { compare: [stillHeld(claim), exists(key)], success: [{ requestDeleteRange: { key } }, ...operations] },
-    { signal, idempotent: true },
-  );
+  /** Takes the job out of `jobs/` together with `operations`. Does nothing if its claim has ended or it was acknowledged. */
+  async move(operations: readonly MessageInit<RequestOp>[], signal: AbortSignal): Promise<void> {
+    const { scope } = this.#parts;
+    const key = keyIn(scope, 'jobs', this.job.id);
+    const txn = { compare: [this.#isHeld(), exists(key)], success: [deletion(key), ...operations] };
+    await sharedTxn(scope.client, txn, { signal });
+  }
+
+  /** Never rejects. */
+  release(): Promise<void> {
+    return this.#ended ?? this.claim.release();
+  }
+
+  #isHeld(): MessageInit<Compare> {
+    return stillHeld({ key: this.job.claimKey, lease: this.#parts.session.leaseId });
+  }
+
+  /** While the lease lives, no other consumer can have had the job. If it is gone, an earlier copy of the request has deleted it. */
+  async #wasResent(
+    key: Uint8Array,
+    { client, leaseId }: Session,
+    options?: RequestOptions,
+  ): Promise<boolean> {
+    const { count } = await client.kv.range({ key, countOnly: true }, options);
+    return count === 0 && (await client.lease.timeToLive(leaseId, false, options)).TTL >= 0;
+  }
+
+  #newClaim(): Claim {
+    const { lease, session, hold, onObstacle } = this.#parts;
+    clearTimeout(this.#timer);
+    lease.retire();
+    const share: ClaimLease = {
+      client: session.client,
+      leaseId: session.leaseId,
+      lostSignal: session.lostSignal,
+      get lost() {
+        return session.lost;
+      },
+      orphan() {
+        hold.isLost = true;
+        lease.orphanIfLost();
+      },
+      [Symbol.asyncDispose]: () => this.#ended ?? this.#giveUp(),
+    };
+    const claim = new Claim(share, bytesCodec, this.job.claimKey, this.job.token, onObstacle);
+    if (this.#ended === undefined) onAbort([claim.signal], (reason) => this.onEnd?.(reason));
+    else void claim.release();
+    return claim;
+  }
+
+  /** The revocation of the lease deletes the claim's key, unless other jobs still need that lease. */
+  async #giveUp(): Promise<void> {
+    const { lease, hold } = this.#parts;
+    this.#mayHaveEndedClaim = false;
+    await (lease.drop(hold) ?? this.#deleteClaim());
+  }
+
+  /** Other consumers wait for the job, so a failed request is repeated in the background. */
+  async #deleteClaim(): Promise<void> {
+    const { lease, session } = this.#parts;
+    const txn = { compare: [this.#isHeld()], success: [deletion(this.job.claimKey)] };
+    if (lease.signal.aborted) return;
+    try {
+      await sendRelease((settings) => session.client.kv.txn(txn, settings));
+    } catch (error) {
+      if (isTransient(error)) repeatRelease(session.client, () => this.#deleteClaim());
+    }
+  }
 }

@@ -1,12 +1,18 @@
 /** One delivery of a work queue's job. */
 import type { RequestOptions, Scope } from '../../keyspace/scope.ts';
-import { stillHeld } from '../../keyspace/transaction.ts';
 import { type Claim, ClaimLostError } from '../claim.ts';
 import type { Delivery } from './delivery.ts';
-import { keyIn, lazyValue, type QueueScope } from './layout.ts';
+import { publicId } from './job-id.ts';
+import { keyIn, lazyValue } from './layout.ts';
+
+/** A handler throws it to make its job a dead letter at once, whatever `maxDeliveries` is. */
+export class PermanentJobError extends Error {
+  override readonly name: string = 'PermanentJobError';
+}
 
 export async function jobOf<T>(scope: Scope<T, never>, delivery: Delivery): Promise<Job<T>> {
-  return new Job(scope, delivery, await lazyValue(scope, delivery.bytes, keyIn(scope, 'jobs', delivery.id)));
+  const { id, bytes } = delivery.job;
+  return new Job(delivery, await lazyValue(scope, bytes, keyIn(scope, 'jobs', id)));
 }
 
 /** Delivered again unless it is acknowledged before its claim ends. */
@@ -15,51 +21,39 @@ export class Job<T> implements AsyncDisposable {
   readonly id: string;
   /** 1 for the first delivery. */
   readonly deliveries: number;
-  /** For `ifHeld`, and for its `signal`. */
-  readonly claim: Claim;
-  readonly #scope: QueueScope;
+  readonly #delivery: Delivery;
   readonly #value: () => T;
-  #isAcknowledged = false;
 
-  constructor(scope: QueueScope, delivery: Delivery, value: () => T) {
-    this.id = delivery.id;
-    this.deliveries = delivery.deliveries;
-    this.claim = delivery.claim;
-    this.#scope = scope;
+  constructor(delivery: Delivery, value: () => T) {
+    this.id = publicId(delivery.job.id);
+    this.deliveries = delivery.job.deliveries;
+    this.#delivery = delivery;
     this.#value = value;
   }
 
-  /** Throws ValidationError for an invalid value. Such a job is still delivered, so that it can be acknowledged. */
+  /** For `ifHeld`, and for its `signal`. */
+  get claim(): Claim {
+    return this.#delivery.claim;
+  }
+
+  /** Throws ValidationError for an invalid value. Such a job is still delivered, and becomes a dead letter if its handler throws. */
   get value(): T {
     return this.#value();
   }
 
   get held(): boolean {
-    return this.claim.held;
+    return this.#delivery.held;
   }
 
   /** Removes the job from the queue. Throws ClaimLostError if the claim has ended, so that it may be delivered again. */
   async ack(options?: RequestOptions): Promise<void> {
-    if (this.#isAcknowledged) return;
-    // The claim's key stays until the release, so a repeated request succeeds too.
-    const { succeeded } = await this.#scope.client.kv.txn(
-      {
-        compare: [stillHeld(this.claim)],
-        success: (['jobs', 'deliveries'] as const).map((folder) => ({
-          requestDeleteRange: { key: keyIn(this.#scope, folder, this.id) },
-        })),
-      },
-      { ...options, idempotent: true },
-    );
-    this.#isAcknowledged ||= succeeded;
-    await this.release();
-    if (!this.#isAcknowledged)
+    if (!(await this.#delivery.acknowledge(options)))
       throw new ClaimLostError(this.claim.key, 'it ended before the job was acknowledged');
   }
 
   /** Returns the job to the queue, unless it is acknowledged. Never rejects. */
   release(): Promise<void> {
-    return this.claim.release();
+    return this.#delivery.release();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -9,6 +9,7 @@ import { hasKind, isOverload, isTransient } from '../../connection/request-error
 import type { Services } from '../../connection/services.ts';
 import { type OnObstacle, persevere } from '../acquire.ts';
 import { type Claim, ClaimLostError } from '../claim.ts';
+import type { Delivery } from './delivery.ts';
 import type { Job } from './job.ts';
 
 /** What a write needs of its consumer. */
@@ -28,12 +29,28 @@ export interface Writer {
  * After the first failure, a drain waits out an outage for one TTL. A stop without a drain waits only as long as the release of the
  * job would have. Neither waits for a refusal that an operator must resolve, such as an alarm.
  */
-export async function acknowledge(
+export async function acknowledge(job: Job<unknown>, delivery: Delivery, writer: Writer): Promise<void> {
+  if (!delivery.held) return finish(job, lossOf(job));
+  const ending = delivery.signal;
+  try {
+    // The first attempt has no signal of its own, so that it can share a request.
+    await new Promise<void>((resolve, reject) => {
+      delivery.onEnd = (reason) => reason instanceof ClaimLostError && reject(reason);
+      job.ack().then(resolve, reject);
+    });
+  } catch (error) {
+    await finish(job, await repeatAck(job, ending, error, writer));
+  }
+}
+
+/** @returns the error that ends the attempts, if any */
+async function repeatAck(
   job: Job<unknown>,
+  ending: AbortSignal,
+  firstError: unknown,
   { client, ttlMs, stopping, draining, onObstacle }: Writer,
-): Promise<void> {
-  const { claim } = job;
-  const { controller, unlink } = linkedController([claim.signal]);
+): Promise<unknown> {
+  const { controller, unlink } = linkedController([ending]);
   const { signal } = controller;
   let failedMs: number | undefined;
   let timer: Timer | undefined;
@@ -49,17 +66,26 @@ export async function acknowledge(
     if (!draining.aborted) return isTransient(error);
     return hasKind(error, 'outage', 'sentElsewhere') && performance.now() < sinceMs + ttlMs;
   };
+  let attempts = 0;
+  const attempt = (): Promise<void> => (attempts++ === 0 ? Promise.reject(firstError) : job.ack({ signal }));
   try {
-    await persevere(client, signal, () => job.ack({ signal }), mayRetry, onObstacle);
+    return await persevere(client, signal, attempt, mayRetry, onObstacle);
   } catch (error) {
-    if (!claim.signal.aborted || error instanceof ClaimLostError) throw error;
-    if (claim.signal.reason instanceof ClaimLostError) throw claim.signal.reason;
+    return ending.aborted && !(error instanceof ClaimLostError) ? lossOf(job) : error;
   } finally {
     ignoreStop?.();
     timer?.cancel();
     unlink();
-    await (failedMs === undefined ? job.release() : waitBriefly(job.release()));
   }
+}
+
+function lossOf({ claim }: Job<unknown>): ClaimLostError | undefined {
+  return claim.signal.reason instanceof ClaimLostError ? claim.signal.reason : undefined;
+}
+
+async function finish(job: Job<unknown>, error: unknown): Promise<void> {
+  await waitBriefly(job.release());
+  if (error !== undefined) throw error;
 }
 
 /** Moves a failed job with `write`, or throws the error of its last complete attempt. Any stop waits only for the first attempt. */

@@ -1,6 +1,5 @@
 /** Reads which jobs of a queue can be claimed, at one revision. */
 import type { KeyValue } from '@quorate/proto';
-import { JOB_CANDIDATES } from '../../common/limits.ts';
 import { revisionOf } from '../../keyspace/scope.ts';
 import { oldestOf } from '../lock-queue.ts';
 import { isJobId, parseKey, type QueueScope } from './layout.ts';
@@ -11,6 +10,8 @@ export interface Candidate {
   /** 0 unless the job is in `delayed/`. */
   readonly dueMs: number;
   readonly createRevision: number;
+  /** The revision at which it was unclaimed. */
+  readonly listedAt: number;
 }
 
 export interface Survey {
@@ -25,8 +26,13 @@ export interface Survey {
 }
 
 /** Claimed jobs stay in `jobs/`, so the listing must be longer than their number, which `claimCount` estimates. */
-export async function survey(scope: QueueScope, claimCount: number, signal: AbortSignal): Promise<Survey> {
-  const limit = claimCount + JOB_CANDIDATES;
+export async function survey(
+  scope: QueueScope,
+  wanted: number,
+  claimCount: number,
+  signal: AbortSignal,
+): Promise<Survey> {
+  const limit = claimCount + wanted;
   const ranges = [
     { ...scope.range('claims/'), keysOnly: true },
     { ...scope.range('jobs/'), keysOnly: true, limit },
@@ -40,21 +46,25 @@ export async function survey(scope: QueueScope, claimCount: number, signal: Abor
   const [claims = [], jobs = [], delayed = [], idle = []] = response.responses.map(
     ({ responseRange }) => responseRange?.kvs,
   );
-  if (claims.length > limit - JOB_CANDIDATES / 2) return survey(scope, claims.length, signal);
+  if (claims.length > limit - wanted / 2) return survey(scope, wanted, claims.length, signal);
 
+  const listedAt = revisionOf(response);
   const claimed = new Set(claims.map(({ key }) => parseKey(scope, key).id));
   const unclaimed = (kvs: readonly KeyValue[]): Candidate[] =>
     kvs
-      .map(({ key, createRevision }) => ({ ...parseKey(scope, key), key, createRevision }))
+      .map(({ key, createRevision }) => {
+        const { id, dueMs } = parseKey(scope, key);
+        return { id, key, dueMs, createRevision, listedAt };
+      })
       .filter(({ id }) => isJobId(id) && !claimed.has(id));
   const nowMs = Date.now();
   const waiting = unclaimed(delayed);
   return {
-    revision: revisionOf(response),
+    revision: listedAt,
     candidates: merge(
       unclaimed(jobs),
       waiting.filter(({ dueMs }) => dueMs <= nowMs),
-    ).slice(0, JOB_CANDIDATES),
+    ).slice(0, wanted),
     nextDueMs: waiting.find(({ dueMs }) => dueMs > nowMs)?.dueMs ?? Number.POSITIVE_INFINITY,
     firstIdle: idle[0]?.key,
     claimCount: claims.length,

@@ -123,7 +123,7 @@ test('a failed job that cannot be moved stays claimed for a while, and a lost on
     if (job.deliveries === 5) await job.ack();
     if (job.deliveries < 3) fail();
   });
-  assert.equal(await handledIn(5000), 'a:x@0 a:x@1000 a:x@1000 a:x@1250 a:x@1250');
+  assert.equal(await handledIn(5000), 'a:x@0 a:x@1000 a:x@1000 a:x@1000 a:x@1000');
   assert.match(reports(), /^.*broken\n.*space exceeded\n.*broken\nClaimLostError.*$/);
   assert.deepEqual([await queue.size(), cluster.leases.size], [0, 2]);
 });
