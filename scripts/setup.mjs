@@ -26,9 +26,8 @@ function run(command, args) {
 }
 
 function requireNode() {
-  const [major, minor] = process.versions.node.split('.').map(Number);
-  if (major > 20 || (major === 20 && minor >= 19)) return;
-  console.error(`quorate needs Node.js 20.19 or later; this is ${process.versions.node}`);
+  if (Number.parseInt(process.versions.node, 10) >= 26) return;
+  console.error(`quorate needs Node.js 26 or later; this is ${process.versions.node}`);
   process.exit(1);
 }
 

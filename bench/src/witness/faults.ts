@@ -148,7 +148,7 @@ export async function rollingRestart(cluster: RunningCluster, program: string): 
   const results = await stop();
   client.close();
   load.stdin.end();
-  const go = JSON.parse((await lines.next()).value) as IncidentResult;
+  const go = JSON.parse((await lines.next()).value as string) as IncidentResult;
   if ((await exited)[0] !== 0) throw new Error('a put was lost or applied twice');
   const errors = results.flatMap((result) => (result.status === 'rejected' ? [String(result.reason)] : []));
   console.error(`Go's client: ${go.failed} of ${go.requests} failed`, go.errors);

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { escapeBytes, fromHex, fromText, toEditableText, toHex, unescapeBytes } from './bytes.ts';
 
-test('any bytes survive escaping, a URL and hex', () => {
+test('any bytes survive escaping, a URL and hex', async () => {
   const unit = fc.oneof(
     fc.nat(255).map((byte) => String.fromCharCode(byte)),
     fc.constantFrom('\\', 'x41', '\xed\xa0\x80'),
     fc.string({ unit: 'binary' }).map(fromText),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(unit), (units) => {
       const bytes = units.join('');
       assert.equal(unescapeBytes(decodeURIComponent(encodeURIComponent(escapeBytes(bytes)))), bytes);

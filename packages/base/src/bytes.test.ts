@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { hex64, keyFromLatin1, latin1Key, prefixRangeEnd } from './bytes.ts';
 
-test('latin-1 key strings order and round-trip as their bytes do', () => {
-  fc.assert(
+test('latin-1 key strings order and round-trip as their bytes do', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), fc.uint8Array(), (a, b) => {
       const [x, y] = [latin1Key(a), latin1Key(b)];
       assert.equal(Math.sign(Buffer.compare(a, b)), x < y ? -1 : x > y ? 1 : 0);

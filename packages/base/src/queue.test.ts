@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BoundedQueue } from './queue.ts';
 
-test('behaves as an array with a bound', () => {
-  fc.assert(
+test('behaves as an array with a bound', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.option(fc.integer()), { maxLength: 200 }), (steps) => {
       const queue = new BoundedQueue<number>(40);
       const model: number[] = [];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { inspect, types } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { StringMap, StringSet } from './string-map.ts';
 import { longKey, unhashedUses } from './testing/long-keys.ts';
 
@@ -20,7 +20,7 @@ function contentsOf(collection: Map<string, number> | Set<string>): unknown[] {
   return [collection.size, visited, lists.map((list) => [...list]), keys.map((key) => collection.has(key))];
 }
 
-test('StringMap and StringSet behave like Map and Set, in insertion order', () => {
+test('StringMap and StringSet behave like Map and Set, in insertion order', async () => {
   const step = fc.tuple(fc.nat(12), fc.constantFrom(...keys));
   const property = fc.property(fc.array(step, { minLength: 15 }), (steps) => {
     const run = (map: Map<string, number>, set: Set<string>): unknown[] => [
@@ -34,7 +34,7 @@ test('StringMap and StringSet behave like Map and Set, in insertion order', () =
     ];
     assert.deepEqual(run(new StringMap(), new StringSet()), run(new Map(), new Set()));
   });
-  fc.assert(property, { seed: 1, numRuns: 40 });
+  await fc.assert(property, { seed: 1, numRuns: 40 });
 });
 
 test('no long key is left to V8 to hash', async () => {

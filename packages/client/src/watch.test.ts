@@ -161,7 +161,7 @@ test('a handler that throws keeps nothing from the other watches, nor from its o
   client.watch({ key: Buffer.from('a') }, good);
   await until(() => good.created + bad.created === 2);
   const thrown: string[] = [];
-  process.setUncaughtExceptionCaptureCallback((error) => thrown.push(error.message));
+  process.setUncaughtExceptionCaptureCallback((error) => thrown.push((error as Error).message));
   try {
     await Promise.all(['1', '2', '3'].map((value) => client.kv.put('a', value)));
     await until(() => good.values.length === 3 && bad.values.length === 3);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   AlarmMember,
   Compare,
@@ -35,9 +35,9 @@ import { allMessageTypes, readVectors } from './testing/vectors.ts';
 const types = allMessageTypes();
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(' ', ''), 'hex');
 
-test('any message survives encoding and decoding', () => {
+test('any message survives encoding and decoding', async () => {
   for (const type of types.values()) {
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryMessage(type), (message) => {
         const bytes = type.encode(message);
         const again = type.decode(bytes);
@@ -49,9 +49,9 @@ test('any message survives encoding and decoding', () => {
   }
 });
 
-test('random bytes decode or throw DecodeError, nothing else', () => {
+test('random bytes decode or throw DecodeError, nothing else', async () => {
   const list = [...types.values()];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(list.length - 1), fc.uint8Array({ maxLength: 60 }), (index, bytes) => {
       decodeOrRefuse(list[index] as (typeof list)[0], bytes);
     }),

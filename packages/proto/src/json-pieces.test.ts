@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { jsonPieces, KeyValue, RangeResponse, ResponseOp, TxnResponse, toJson } from './index.ts';
 import { arbitraryMessage } from './testing/arbitrary.ts';
 import { allMessageTypes } from './testing/vectors.ts';
 
-test('the pieces of any message are its JSON form, wherever it is cut', () => {
+test('the pieces of any message are its JSON form, wherever it is cut', async () => {
   for (const type of allMessageTypes().values()) {
     if (type.typeName.startsWith('raftpb.')) continue;
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryMessage(type), fc.nat({ max: 100 }), (message, pieceBytes) => {
         const bytes = type.encode(message);
         assert.equal([...jsonPieces(type, bytes, pieceBytes)].join(''), toJson(type, type.decode(bytes)));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   AlarmRequest,
   Compare,
@@ -98,10 +98,10 @@ test('text is escaped as Go escapes it', () => {
   );
 });
 
-test('any message survives its JSON form', () => {
+test('any message survives its JSON form', async () => {
   for (const type of allMessageTypes().values()) {
     // uint64 numbers of proto2 messages and enums of unknown number are all written as they are.
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryMessage(type), (message) => {
         assert.deepEqual(fromJson(type, toJson(type, message)), message);
         JSON.parse(toJson(type, message));
@@ -111,19 +111,19 @@ test('any message survives its JSON form', () => {
   }
 });
 
-test('the parser agrees with JSON.parse on what JSON is', () => {
+test('the parser agrees with JSON.parse on what JSON is', async () => {
   const plain = (value: ReturnType<typeof parseJson>): unknown => {
     if (value instanceof JsonNumber) return Number(value.text);
     if (value instanceof Map) return Object.fromEntries([...value].map(([key, item]) => [key, plain(item)]));
     return Array.isArray(value) ? value.map(plain) : value;
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.json(), (text) => {
       // Object.fromEntries and JSON.parse both make `__proto__` an own property.
       assert.equal(JSON.stringify(plain(parseJson(text))), JSON.stringify(JSON.parse(text)));
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom(...'{}[]":,0123eE+-.tfn \\u'), maxLength: 12 }), (text) => {
       let valid = true;
       try {

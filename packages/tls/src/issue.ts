@@ -1,5 +1,5 @@
 // Creates keys and signs certificates, for --auto-tls and `etcdutl certs`.
-import { createPublicKey, generateKeyPairSync, type KeyObject, type webcrypto } from 'node:crypto';
+import { createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { isIP } from 'node:net';
 import { nodeDisk, writeFileDurably } from '@quorate/host';
 import { TlsError } from './errors.ts';
@@ -40,7 +40,7 @@ export function writePem(path: string, contents: string | KeyObject): void {
   writeFileDurably(nodeDisk, path, [Buffer.from(pem)], { allowUnsyncedDirectory: true });
 }
 
-function signingKey(key: KeyObject): Promise<webcrypto.CryptoKey> {
+function signingKey(key: KeyObject): Promise<CryptoKey> {
   const namedCurve = CURVES[key.asymmetricKeyDetails?.namedCurve ?? ''];
   if (namedCurve === undefined && key.asymmetricKeyType !== 'rsa') {
     throw new TlsError(`cannot sign with a key of type ${key.asymmetricKeyType}; use RSA or ECDSA`);

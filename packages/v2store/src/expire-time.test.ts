@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { legacyJsonString } from '@quorate/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   expireTimeFromMs,
   expireTimeFromUnixNano,
@@ -15,8 +15,8 @@ import {
 } from './expire-time.ts';
 import { cleanPath, compareUtf8 } from './path.ts';
 
-test('UnixNano goes through a moment and its text unchanged, over the whole of int64', () => {
-  fc.assert(
+test('UnixNano goes through a moment and its text unchanged, over the whole of int64', async () => {
+  await fc.assert(
     fc.property(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), (nanos) => {
       const moment = momentFromUnixNano(nanos);
       assert.equal(unixNanoOf(moment), nanos);
@@ -37,9 +37,9 @@ test('times print as Go prints RFC3339Nano in UTC, and any offset is read', () =
   assert.throws(() => parseExpireTime('2023-11-15'), RangeError);
 });
 
-test('a ttl of n seconds reads n from the moment it was given until a second has passed', () => {
+test('a ttl of n seconds reads n from the moment it was given until a second has passed', async () => {
   const moment = fc.double({ min: 1.6e12, max: 4e12, noNaN: true });
-  fc.assert(
+  await fc.assert(
     fc.property(
       moment,
       fc.integer({ min: 1, max: 10_000 }),
@@ -56,20 +56,20 @@ test('a ttl of n seconds reads n from the moment it was given until a second has
   assert.equal(ttlSeconds({ seconds: 10, nanos: 0 }, 12_500), -2);
 });
 
-test('strings print as Go prints them', () => {
+test('strings print as Go prints them', async () => {
   assert.equal(
     legacyJsonString('a<b>&"\\/\b\f\n\r\t\u0001\u2028\u2029é😀\u007f'),
     '"a\\u003cb\\u003e\\u0026\\"\\\\/\\u0008\\u000c\\n\\r\\t\\u0001\\u2028\\u2029é😀\u007f"',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) =>
       assert.equal(JSON.parse(legacyJsonString(text)), text),
     ),
   );
 });
 
-test('strings sort as their UTF-8 bytes do', () => {
-  fc.assert(
+test('strings sort as their UTF-8 bytes do', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), fc.string({ unit: 'binary' }), (a, b) => {
       assert.equal(Math.sign(compareUtf8(a, b)), Buffer.compare(Buffer.from(a), Buffer.from(b)));
     }),

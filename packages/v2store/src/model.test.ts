@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expireTimeFromMs, V2Error, type V2Result, V2Store } from './index.ts';
 
 const now = Date.UTC(2026, 0, 1);
@@ -141,8 +141,8 @@ const step = fc.record({
   recursive: fc.boolean(),
 });
 
-test('random histories leave the same tree, indexes and errors as a naive model', () => {
-  fc.assert(
+test('random histories leave the same tree, indexes and errors as a naive model', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const store = new V2Store(['/1']);
       const model = new Model();

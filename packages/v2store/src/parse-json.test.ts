@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseJson } from './parse-json.ts';
 
 /** What a parser makes of a text: a value, or nothing where the text is refused. */
@@ -24,11 +24,11 @@ function compare(text: string): void {
   }
 }
 
-test('a text read in parts gives what it gives when read whole', () => {
+test('a text read in parts gives what it gives when read whole', async () => {
   const store = readFileSync(new URL('../testdata/go-etcd-3.4.23.store', import.meta.url));
   for (const partBytes of [0, 50, 1000, 10_000])
     assert.deepEqual(parseJson(store, partBytes), JSON.parse(store.toString()));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 5 }), fc.constantFrom('', ' ', '\n\t'), (value, indent) =>
       compare(JSON.stringify(value, undefined, indent)),
     ),
@@ -36,7 +36,7 @@ test('a text read in parts gives what it gives when read whole', () => {
   );
 });
 
-test('a text that is not JSON is refused, however it is read', () => {
+test('a text that is not JSON is refused, however it is read', async () => {
   const pieces = [
     '{',
     '}',
@@ -54,11 +54,11 @@ test('a text that is not JSON is refused, however it is read', () => {
     '.5',
     'null',
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(...pieces), { maxLength: 12 }), (text) => compare(text.join(''))),
     { numRuns: 1000 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.json({ maxDepth: 4 }), fc.nat(), fc.constantFrom('', ...pieces), (text, place, piece) => {
       const at = place % (text.length + 1);
       compare(text.slice(0, at) + piece + text.slice(at + 1));

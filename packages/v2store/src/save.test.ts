@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { eventJson, expireTimeFromMs, permanent, V2Error, V2Store } from './index.ts';
 import { inlineListingNodes, saveChunkChars, sortRunLength } from './limits.ts';
 
@@ -69,8 +69,8 @@ function apply(store: V2Store, { kind, path }: { kind: string; path: string[] },
   else store.deleteExpired(expireTimeFromMs(now + serial * 5), now);
 }
 
-test('a sliced save shows the store as it was at its beginning, whatever happens meanwhile', () => {
-  fc.assert(
+test('a sliced save shows the store as it was at its beginning, whatever happens meanwhile', async () => {
+  await fc.assert(
     fc.property(
       fc.array(change, { maxLength: 40 }),
       fc.array(change, { maxLength: 40 }),
@@ -142,8 +142,8 @@ test('a cancelled save leaves nothing behind', () => {
   assert.equal(job.step(1), true);
 });
 
-test('a sliced listing equals the one made in one go, whatever happens meanwhile', () => {
-  fc.assert(
+test('a sliced listing equals the one made in one go, whatever happens meanwhile', async () => {
+  await fc.assert(
     fc.property(
       fc.array(change, { maxLength: 40 }),
       fc.array(change, { maxLength: 30 }),
@@ -195,9 +195,9 @@ test('long values make a listing partial as many nodes do, and its steps short',
   const job = store.beginListing('/1/d', false, 2, now);
   assert.ok(!(job instanceof V2Error));
   let length = 0;
-  for (let done = false; !done; ) {
+  for (let done = false; !done;) {
     done = job.step(inlineListingNodes);
-    const text = job.take();
+    const text: string = job.take();
     assert.ok(text.length < 2_000_000, `${text.length} characters in a step`);
     length += text.length;
   }

@@ -614,7 +614,7 @@ test('an exception in a callback is rethrown separately, and other calls still g
   const client = connectGrpc({ host: '127.0.0.1', port });
   await client.ready();
   const thrown: string[] = [];
-  process.setUncaughtExceptionCaptureCallback((error) => thrown.push(error.message));
+  process.setUncaughtExceptionCaptureCallback((error) => thrown.push((error as Error).message));
   try {
     const fail = (where: string) => (): void => {
       throw new Error(where);

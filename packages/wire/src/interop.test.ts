@@ -1,7 +1,13 @@
 // Against node:http2, which is nghttp2: its client with our server, our client with its server.
 
 import assert from 'node:assert/strict';
-import { connect, constants, createServer as createHttp2Server, type Http2Server } from 'node:http2';
+import {
+  connect,
+  constants,
+  createServer as createHttp2Server,
+  type Http2Server,
+  type ServerHttp2Stream,
+} from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { connectGrpc } from './client.ts';
@@ -71,7 +77,7 @@ async function withNodeServer(
   settings: { maxConcurrentStreams?: number; initialWindowSize?: number; headerTableSize?: number } = {},
 ): Promise<void> {
   const server = createHttp2Server({ settings });
-  server.on('stream', (stream, headers) => {
+  server.on('stream', (stream: ServerHttp2Stream, headers) => {
     const path = headers[':path'];
     stream.on('error', () => undefined);
     if (path === '/t.T/Html') {

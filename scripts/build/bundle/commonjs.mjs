@@ -30,7 +30,7 @@ export function toCommonJs(chunks, directory) {
       let { code } = await transform(text, {
         format: 'cjs',
         platform: 'node',
-        target: 'node20.19',
+        target: 'node26',
         supported: { 'dynamic-import': false },
         define: { 'import.meta.url': '__moduleUrl' },
         banner: `"use strict";\n${MODULE_URL}`,

@@ -26,7 +26,7 @@ export function bundle(entryPoints, options) {
     bundle: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20.19',
+    target: 'node26',
     // Unused code can be dropped only from a library's ES modules.
     mainFields: ['module', 'main'],
     logLevel: 'warning',

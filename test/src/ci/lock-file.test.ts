@@ -25,9 +25,9 @@ test("the lock file has every platform's build of each native package", () => {
 
 // Otherwise the first `npm start` or `npm test` prints EBADENGINE.
 test('every locked package supports the oldest supported Node.js', () => {
-  assert.equal(packages['']?.engines?.node, '>=20.19');
+  assert.equal(packages['']?.engines?.node, '>=26');
   const unsupported = Object.entries(packages)
-    .filter(([, { engines }]) => !satisfies('20.19.0', engines?.node ?? '*'))
+    .filter(([, { engines }]) => !satisfies('26.0.0', engines?.node ?? '*'))
     .map(([path, { engines }]) => `${path} needs ${engines?.node}`);
   assert.deepEqual(unsupported, []);
 });

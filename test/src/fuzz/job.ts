@@ -4,7 +4,7 @@ import { fuzz } from './watch.ts';
 
 process.once('message', async (order: Omit<FuzzOrder, 'shared'>) => {
   const outcome = await fuzz(order);
-  process.send?.(outcome, undefined, undefined, () => process.disconnect());
+  process.send?.(outcome, undefined, undefined, () => process.disconnect?.());
 });
 // The parent no longer waits for the result.
 process.once('disconnect', () => process.exit());

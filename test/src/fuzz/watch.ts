@@ -61,7 +61,7 @@ export function fuzz(order: Omit<FuzzOrder, 'shared'>): Promise<FuzzOutcome> {
       // Some subjects keep the thread alive by listening or waiting.
       void worker.terminate();
     });
-    worker.on('error', (error) =>
+    worker.on('error', (error: Error) =>
       settle(() => {
         // Before the first input, the harness is at fault.
         if (Atomics.load(slots, BEGUN_SLOT) === 0) reject(error);

@@ -1,6 +1,6 @@
 // Draws certificate chains that are mostly valid, each with a few odd or invalid properties. It writes the DER itself, because
 // libraries refuse to issue many of them.
-import { constants, generateKeyPairSync, type KeyPairKeyObjectResult, sign } from 'node:crypto';
+import { constants, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import type { Draw } from '@quorate/simulator';
 import { toPem } from '../../../packages/tls/dist/pem.js';
 import { DAY_MS, encode } from '../../../packages/tls/dist/testing/pki.js';
@@ -25,9 +25,10 @@ const distinguishedName = (name: string): Buffer =>
 const time = (days: number): Buffer =>
   der(0x17, Buffer.from(new Date(Date.now() + days * DAY_MS).toISOString().replace(/^..|[-:T]|\.\d+/g, '')));
 
-const ec = (namedCurve: string) => (): KeyPairKeyObjectResult => generateKeyPairSync('ec', { namedCurve });
-const rsa = (modulusLength: number) => (): KeyPairKeyObjectResult =>
-  generateKeyPairSync('rsa', { modulusLength });
+type KeyPair = Record<'publicKey' | 'privateKey', KeyObject>;
+
+const ec = (namedCurve: string) => (): KeyPair => generateKeyPairSync('ec', { namedCurve });
+const rsa = (modulusLength: number) => (): KeyPair => generateKeyPairSync('rsa', { modulusLength });
 const KEY_KINDS = {
   p256: ec('P-256'),
   p224: ec('P-224'),
@@ -39,10 +40,10 @@ const KEY_KINDS = {
   ed25519: () => generateKeyPairSync('ed25519'),
   ed448: () => generateKeyPairSync('ed448'),
 };
-const keys = new Map<string, KeyPairKeyObjectResult>();
+const keys = new Map<string, KeyPair>();
 
 /** Each depth has its own key of each kind. They are kept, because RSA keys are slow to generate. */
-function keyAt(depth: number, kind: keyof typeof KEY_KINDS): KeyPairKeyObjectResult {
+function keyAt(depth: number, kind: keyof typeof KEY_KINDS): KeyPair {
   const key = keys.get(`${depth} ${kind}`) ?? KEY_KINDS[kind]();
   keys.set(`${depth} ${kind}`, key);
   return key;
@@ -56,7 +57,7 @@ const HASHES = {
   sha384: ['2a8648ce3d040303', '2a864886f70d01010c'],
 } as const;
 
-function signatureAlgorithm({ publicKey }: KeyPairKeyObjectResult, hash: keyof typeof HASHES): Buffer {
+function signatureAlgorithm({ publicKey }: KeyPair, hash: keyof typeof HASHES): Buffer {
   const type = publicKey.asymmetricKeyType;
   if (type === 'rsa') return sequence(oid(HASHES[hash][1]), hex('0500'));
   return sequence(oid(type === 'ec' ? HASHES[hash][0] : type === 'ed25519' ? '2b6570' : '2b6571'));
@@ -141,7 +142,7 @@ function generalName(text: string): Buffer {
 
 interface Issued {
   readonly name: string;
-  readonly key: KeyPairKeyObjectResult;
+  readonly key: KeyPair;
   readonly cert: string;
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fromText } from '../bytes.ts';
 import { readKeyFile } from './read-key-file.ts';
 import { writeKeyFile } from './write-key-file.ts';
@@ -24,14 +24,14 @@ const savers: Record<string, (text: string) => Buffer> = {
   'UTF-16BE without a BOM': (text) => Buffer.from(text, 'utf16le').swap16(),
 };
 
-test('any keys and values survive both formats, however the file is saved', () => {
+test('any keys and values survive both formats, however the file is saved', async () => {
   const files = fc.tuple(
     bytes,
     fc.array(fc.tuple(bytes, bytes), { maxLength: 5 }),
     fc.constantFrom('yaml', 'json'),
     fc.constantFrom(...Object.keys(savers)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(files, ([prefix, pairs, format, saver]) => {
       const wanted = new Map(pairs.map(([key, value]) => [prefix + key || 'k'.repeat(1500), value]));
       const keys = [...wanted].map(([key, value]) => ({ key, value }));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deflateRawSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parse } from 'yaml';
 import { fromText } from '../bytes.ts';
 import { decodeKubernetes } from './decode.ts';
@@ -112,11 +112,11 @@ test('a damaged, deep or huge value is refused with the reason', () => {
   assert.ok(body(envelope('Pod', nested)).length < 20);
 });
 
-test('the YAML parses back to the object, and has no control characters', () => {
+test('the YAML parses back to the object, and has no control characters', async () => {
   const text = fc.string({
     unit: fc.constantFrom(...' \n\r:#-\'"\\[1.é😀\x1b\x9b\u2028', 'null', 'a few words '.repeat(5)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(fc.jsonValue(), fc.dictionary(text, text))), (spec) => {
       const json = custom(JSON.stringify(spec));
       const yaml = decodeKubernetes(fromText(json))!.text;

@@ -23,7 +23,7 @@ export interface RequestTrace {
 }
 
 const connections = channel('quorate.client.connection');
-const requests = tracingChannel<unknown, RequestTrace>('quorate.client.request');
+const requests = tracingChannel<RequestTrace>('quorate.client.request');
 
 export function publishConnectionEvent(event: ConnectionEvent): void {
   connections.publish(event);

@@ -80,7 +80,7 @@ const SERVERS: [string, (stream: ServerHttp2Stream) => void, string][] = [
 for (const [name, treat, expected] of SERVERS) {
   test(`a write whose server ${name}: ${expected}`, async (t) => {
     let writes = 0;
-    const server = createServer().on('stream', (stream) => {
+    const server = createServer().on('stream', (stream: ServerHttp2Stream) => {
       stream.on('error', () => {}).resume();
       (++writes === 2 ? treat : respond)(stream);
       if (writes === 2 && name === 'never responds') abort.abort();

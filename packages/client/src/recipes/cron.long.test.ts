@@ -1,7 +1,7 @@
 // Compares generated expressions around changes of the UTC offset with a model that reads the local clock every five minutes.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Ticks } from './cron.ts';
 
 const STEP_MS = 300_000;
@@ -64,10 +64,11 @@ const fields = fc.record({
 });
 
 for (const [seed, zone] of ZONES.entries()) {
-  test(`ticks in ${zone} follow the documented rules, from any starting time`, () => {
-    for (const day of fc
-      .sample(fc.nat(3000), { seed, numRuns: 1 })
-      .flatMap((first) => [first, first + 183])) {
+  test(`ticks in ${zone} follow the documented rules, from any starting time`, async () => {
+    for (const day of (await fc.sample(fc.nat(3000), { seed, numRuns: 1 })).flatMap((first) => [
+      first,
+      first + 183,
+    ])) {
       const clock = readings(zone, Date.UTC(2025, 0, day));
       const change =
         clock.find(([timeMs, localMs]) => localMs - timeMs !== clock[0]![1] - clock[0]![0]) ?? clock[400]!;
@@ -94,11 +95,10 @@ for (const [seed, zone] of ZONES.entries()) {
           expression,
         );
       });
-      fc.assert(property, {
+      await fc.assert(property, {
         seed: day,
         numRuns: Number(process.env['TEST_ROUNDS'] ?? 15),
         endOnFailure: true,
-        includeErrorInReport: true,
       });
     }
   });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { intersect, prefixRange } from '@quorate/admin';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { indentJson } from './json.ts';
 import { childOf, listChildren, type ReadKeys, SEPARATORS } from './listing.ts';
 
@@ -18,12 +18,12 @@ const reader =
     return { keys: keys.slice(0, 3), more: keys.length > 3 };
   };
 
-test('indenting JSON changes only its white space', () => {
+test('indenting JSON changes only its white space', async () => {
   const indent = (json: string): string =>
     indentJson(json)
       .map(({ text }) => text)
       .join('');
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.jsonValue({ maxDepth: 5 }),
       (value) => indent(JSON.stringify(value)) === JSON.stringify(value, null, 2),
@@ -36,7 +36,7 @@ test('a listing equals the grouping of every readable key', async () => {
   const text = (maxLength: number): fc.Arbitrary<string> =>
     fc.string({ unit: fc.constantFrom(...SEPARATORS, 'a', '0', '\0', '\xff'), maxLength });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.uniqueArray(text(5), { size: 'medium' }),
       text(1),
       fc.array(text(2)),

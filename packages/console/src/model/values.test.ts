@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toEditableText } from '@quorate/admin';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { syntaxError, syntaxOf, syntaxProblems } from './syntax.ts';
 import { fromEditedText, mergeValues } from './text-edit.ts';
 
 const SEEDED = { seed: 1 };
 
-test('an edit keeps the line endings of the lines that it does not change', () => {
+test('an edit keeps the line endings of the lines that it does not change', async () => {
   const edit = (value: string, from: string, to: string): string =>
     fromEditedText(toEditableText(value)!.replace(from, to), value);
   assert.equal(edit('a\r\nb\r\n', 'b', 'b\nc'), 'a\r\nb\r\nc\r\n');
@@ -15,7 +15,7 @@ test('an edit keeps the line endings of the lines that it does not change', () =
   assert.equal(edit('a\r\nb\nc\r\nd\n', 'b\nc', 'B\nC'), 'a\r\nB\nC\r\nd\n');
   assert.equal(edit('\xef\xbb\xbfa\nb\r\n', 'a', 'é'), '\xef\xbb\xbf\xc3\xa9\nb\r\n');
   const text = fc.string({ unit: fc.constantFrom('a', 'b', '\n', '\r\n') });
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (value, other) => {
       assert.equal(fromEditedText(toEditableText(value)!, value), value);
       assert.equal(toEditableText(fromEditedText(toEditableText(other)!, value)), toEditableText(other));
@@ -62,9 +62,9 @@ test('a field that both sides add is a conflict in any format, unless both made 
   }
 });
 
-test('merging the same change twice loses no byte', () => {
+test('merging the same change twice loses no byte', async () => {
   const value = fc.oneof(fc.json(), fc.string({ unit: fc.constantFrom('a', ',', '"', '\\', '\n') }));
-  fc.assert(
+  await fc.assert(
     fc.property(value, value, (base, mine) => {
       fc.pre([base, mine].every((one) => /^[\n -~]*$/.test(one)));
       assert.equal(mergeValues(base, mine, mine), mine);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KeyValue, RangeRequest, RangeResponse, RequestOp, ResponseHeader, ResponseOp } from '@quorate/proto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { argumentBytes, bytesArgument } from '../cli/argument-bytes.ts';
 import { humanBytes } from './bytes-size.ts';
 import { formatDuration, parseDuration } from './duration.ts';
@@ -27,14 +27,14 @@ test('durations are written as Go writes them', () => {
   }
 });
 
-test('durations are read as Go reads them', () => {
+test('durations are read as Go reads them', async () => {
   assert.equal(parseDuration('0'), 0n);
   assert.equal(parseDuration('1h15m30.918s'), 4_530_918_000_000n);
   assert.equal(parseDuration('.5s'), 500_000_000n);
   assert.equal(parseDuration('+3us'), 3_000n);
   for (const bad of ['', '5', 's', '1x', '1 s', '--1s', '.s', '9999999h'])
     assert.equal(parseDuration(bad), undefined, bad);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.bigInt({ min: -(2n ** 62n), max: 2n ** 62n }), (ns) => {
       assert.equal(parseDuration(formatDuration(ns)), ns);
     }),
@@ -64,8 +64,8 @@ test('strings are quoted as Go quotes them', () => {
   assert.equal(quote('\u{e0001}'), '"\\U000e0001"');
 });
 
-test('quoting and unquoting returns the same bytes', () => {
-  fc.assert(
+test('quoting and unquoting returns the same bytes', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), (bytes) => {
       const quoted = quote(bytes);
       const read = unquoteAt(quoted, 0);
@@ -83,8 +83,8 @@ test('quoted strings are read up to their end', () => {
   }
 });
 
-test('bytes that are no text survive being an argument', () => {
-  fc.assert(
+test('bytes that are no text survive being an argument', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), (bytes) => {
       assert.deepEqual(argumentBytes(bytesArgument(bytes)), Buffer.from(bytes));
     }),

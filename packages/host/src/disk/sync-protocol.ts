@@ -47,7 +47,9 @@ export type FileCall =
 export type CallResult = number | StatsFs | string[] | FileSample;
 
 /** A plain object, because an Error loses its own properties in a message. */
-export type Failure = Pick<WriteFailure, 'code' | 'message' | 'syscall' | 'written'>;
+export type Failure = {
+  readonly [Field in 'code' | 'syscall' | 'written']?: WriteFailure[Field] | undefined;
+} & { readonly message: string };
 
 export type Message =
   | (typeof Signal)[keyof typeof Signal]

@@ -123,10 +123,8 @@ function makeCall(files: Files, call: FileCall): CallResult | undefined {
         files.closeSync(descriptor);
       }
     }
-    case 'statfs': {
-      const { type, bsize, blocks, bfree, bavail, files: inodes, ffree } = files.statfsSync(call[1]);
-      return { type, bsize, blocks, bfree, bavail, files: inodes, ffree };
-    }
+    case 'statfs':
+      return { ...files.statfsSync(call[1]) };
   }
 }
 

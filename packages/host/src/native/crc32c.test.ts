@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { crc32c } from './crc32c.ts';
 
 function bitwise(bytes: Uint8Array): number {
@@ -18,8 +18,8 @@ test('the check value of RFC 3720 B.4', () => {
   assert.equal(crc32c(Buffer.from('123456789')), 0xe3069283);
 });
 
-test('equals the bitwise definition, whole and in two parts', () => {
-  fc.assert(
+test('equals the bitwise definition, whole and in two parts', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(100), (bytes, cut) => {
       const at = Math.min(cut, bytes.length);
       assert.equal(crc32c(bytes), bitwise(bytes));

@@ -8,16 +8,12 @@ interface Functions {
   close(descriptor: number): number;
 }
 
-interface Ffi {
-  dlopen(library: string, signatures: object): { readonly functions: Functions };
-}
-
 function loadFunctions(): Functions {
   // The runtime is pinned, so the warning that node:ffi may change does not concern the user.
   const { emitWarning } = process;
   process.emitWarning = () => {};
   try {
-    return (process.getBuiltinModule('node:ffi') as Ffi).dlopen('libc.so.6', {
+    return process.getBuiltinModule('node:ffi').dlopen('libc.so.6', {
       memfd_create: { arguments: ['string', 'uint32'], return: 'int32' },
       close: { arguments: ['int32'], return: 'int32' },
     }).functions;

@@ -1,6 +1,6 @@
 // Keeps the resident memory of the `etcd` command close to what it uses. These measures affect the whole process, so an
 // embedded member does not take them.
-import { constants, type NodeGCPerformanceDetail, PerformanceObserver, performance } from 'node:perf_hooks';
+import { constants, PerformanceObserver, performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import {
@@ -61,7 +61,7 @@ function watchMarking(): () => boolean {
   let isMarking = false;
   new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) {
-      const { kind } = (entry as unknown as { detail: NodeGCPerformanceDetail }).detail;
+      const { kind } = (entry as unknown as { detail: { kind: number } }).detail;
       isMarking = kind === constants.NODE_PERFORMANCE_GC_INCREMENTAL;
     }
   }).observe({ type: 'gc' });

@@ -34,7 +34,7 @@ export class TaskThread<T extends Tasks, Event = never> {
       resourceLimits: { codeRangeSizeMb: WORKER_CODE_RANGE_MB, ...limits },
     });
     this.#worker.on('message', (response: Response) => this.#receive(response));
-    this.#worker.on('error', (error) => this.#fail(error));
+    this.#worker.on('error', (error: Error) => this.#fail(error));
     this.#worker.on('exit', (code) => this.#fail(new Error(`the ${name} thread exited with code ${code}`)));
     this.#exited = new Promise((resolve) => this.#worker.once('exit', resolve));
     this.#worker.unref();

@@ -1,5 +1,5 @@
 /** fast-check arbitraries for messages of any type, built from their field descriptions. For tests only. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { AnyMessageType, FieldInfo, MessageValue } from '../runtime/message-type.ts';
 
 const [FIRST_SURROGATE, SURROGATES] = [0xd800, 0x800];

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MAX_SLICE_STEPS } from '@quorate/base';
 import { type MessageInit, WatchRequest, WatchResponse } from '@quorate/proto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MAX_WATCH_BUFFER_BYTES, PACED_WATCH_RESPONSE_BYTES } from '../limits.ts';
 import { type FakeStream, fakeStream } from '../testing/fake-stream.ts';
 import { Namespace } from './namespace.ts';
@@ -91,7 +91,7 @@ function received({ sent }: FakeStream): WatchResponse[] {
   return sent.map((message) => WatchResponse.decode(message));
 }
 
-test('in any interleaving each watcher gets its events exactly once, and all end up on one feed', () => {
+test('in any interleaving each watcher gets its events exactly once, and all end up on one feed', async () => {
   const actions = fc.constantFrom(
     'put',
     'put',
@@ -104,7 +104,7 @@ test('in any interleaving each watcher gets its events exactly once, and all end
     'drain',
     'reconnect',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(actions, fc.nat(11)), { minLength: 60, maxLength: 120 }), (steps) => {
       const world = new World();
       const first = world.watch(0);

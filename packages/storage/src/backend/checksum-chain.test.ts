@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ChecksumChain } from './checksum-chain.ts';
 import { withChecksum } from './store-format.ts';
 
-test('a chain returns the values, and fails on any flipped bit in a key, value or checksum', () => {
+test('a chain returns the values, and fails on any flipped bit in a key, value or checksum', async () => {
   const chain = new ChecksumChain();
   const lengths = fc.array(fc.oneof(fc.nat(40), fc.nat(60_000)), { minLength: 1, maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(lengths, fc.nat(), fc.nat(), (sizes, which, bit) => {
       const values = sizes.map((size, at) => Buffer.alloc(size, `value ${at}`));
       const records = values.map((value, at) => {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { PendingRemovals } from './pending-removals.ts';
 
-test('removals in any order behave like a set that keeps its order', () => {
+test('removals in any order behave like a set that keeps its order', async () => {
   const removals = new PendingRemovals();
   const revisions = fc.array(fc.tuple(fc.constantFrom(1, 2, 3, 2 ** 40), fc.nat(2), fc.boolean()), {
     maxLength: 40,
@@ -21,5 +21,5 @@ test('removals in any order behave like a set that keeps its order', () => {
     removals.packInto(table);
     assert.deepEqual([...table], [...model.values()].flat());
   });
-  fc.assert(agrees, { seed: 1 });
+  await fc.assert(agrees, { seed: 1 });
 });

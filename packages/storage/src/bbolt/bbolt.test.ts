@@ -7,7 +7,7 @@ import { after, test } from 'node:test';
 import { compareBytes, seededRandom, withProbes } from '@quorate/base';
 import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type GoFiles, goFiles, needsGo } from '../testing/go-files.ts';
 import { BboltError } from './errors.ts';
 import { OUTPUT_CHUNK_BYTES } from './limits.ts';
@@ -163,7 +163,7 @@ test('a file has little padding, whatever the size of its values', () => {
   }
 });
 
-test('any tree of buckets is written and read again', () => {
+test('any tree of buckets is written and read again', async () => {
   const key = fc.string({
     unit: fc.integer({ min: 0, max: 255 }).map((code) => String.fromCharCode(code)),
     minLength: 1,
@@ -178,7 +178,7 @@ test('any tree of buckets is written and read again', () => {
       .array(fc.tuple(key, fc.oneof({ maxDepth: 3 }, bytes, tie('tree'))), { maxLength: 40 })
       .map((entries) => new Map(entries)),
   }));
-  fc.assert(
+  await fc.assert(
     fc.property(tree, (one) => {
       const file = checked(write(one));
       assert.deepEqual(dump(file.root), lines(one));
@@ -278,7 +278,7 @@ function inRuns(tree: Map<string, Uint8Array>, most: () => number): BboltBucketS
   const bytes = Buffer.alloc(2 ** 20);
   return {
     *entries(pass) {
-      for (let from = 0; from < entries.length; ) {
+      for (let from = 0; from < entries.length;) {
         const some = entries.slice(from, from + most());
         const sizes = Uint32Array.from(some.flatMap(([key, value]) => [key.length, value.length]));
         const data = Buffer.concat(some.flatMap(([key, value]) => (pass === 'bytes' ? [key, value] : [key])));

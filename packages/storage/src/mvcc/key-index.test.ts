@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareBytes, latin1Key, seededRandom } from '@quorate/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DroppedRevisions, IntList, KeyIndex } from './key-index.ts';
 import { KeySlab, SearchKey } from './key-slab.ts';
 import { RevisionHistory } from './revision-history.ts';
@@ -17,8 +17,8 @@ const keyText = fc.oneof(
     .map((tail) => `a-long-common-prefix/${tail}`),
 );
 
-test('comparing a search key with stored keys is comparing bytes', () => {
-  fc.assert(
+test('comparing a search key with stored keys is comparing bytes', async () => {
+  await fc.assert(
     fc.property(
       fc.uint8Array({ minLength: 1, maxLength: 20 }),
       fc.uint8Array({ minLength: 1, maxLength: 20 }),
@@ -91,7 +91,7 @@ test('keys that differ in bits which a multiplication would cancel out share no 
   }
 });
 
-test('sorting slots is sorting keys', () => {
+test('sorting slots is sorting keys', async () => {
   const check = (list: readonly string[]): void => {
     const slots = new SlotTable();
     const slab = new KeySlab();
@@ -107,7 +107,7 @@ test('sorting slots is sorting keys', () => {
     );
     assert.deepEqual(sorted, unique.sort());
   };
-  fc.assert(fc.property(fc.array(keyText, { maxLength: 200, size: 'max' }), check), { numRuns: 200 });
+  await fc.assert(fc.property(fc.array(keyText, { maxLength: 200, size: 'max' }), check), { numRuns: 200 });
   const random = seededRandom(9);
   check(
     Array.from(
@@ -236,8 +236,8 @@ function runModel(ops: readonly Op[]): void {
   );
 }
 
-test('the index equals a naive one under puts, deletions and compactions', () => {
-  fc.assert(
+test('the index equals a naive one under puts, deletions and compactions', async () => {
+  await fc.assert(
     fc.property(fc.array(op, { maxLength: 150, size: 'max' }), (ops) => runModel(ops)),
     { numRuns: Number(process.env['TEST_ROUNDS'] ?? 150) },
   );

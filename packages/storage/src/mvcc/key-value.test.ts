@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Event, KeyValue, varintSize } from '@quorate/proto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { StoredEvent } from './events.ts';
 import { decodeKeyValue, encodeKeyValue, keyOf } from './key-value.ts';
 import { EventType } from './types.ts';
@@ -22,8 +22,8 @@ const record = fc.record({
   lease,
 });
 
-test('key-values are written byte for byte as the generated codec writes them, and read back', () => {
-  fc.assert(
+test('key-values are written byte for byte as the generated codec writes them, and read back', async () => {
+  await fc.assert(
     fc.property(record, (fields) => {
       const { key, createRevision, modRevision, version, value } = fields;
       const encoded = encodeKeyValue(key, createRevision, modRevision, version, value, fields.lease);

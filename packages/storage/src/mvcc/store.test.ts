@@ -1,7 +1,7 @@
 // The store against a naive one: any operations, any revision, compaction, restart and crash.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeKeyValue, keyOf } from './key-value.ts';
 import {
   bytes,
@@ -336,8 +336,8 @@ function replayNaive(
 test('the store equals a naive one under any operations, compactions, restarts and crashes', async () => {
   const numRuns = Number(process.env['TEST_ROUNDS'] ?? 300);
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => run(steps)),
-    { numRuns, includeErrorInReport: true },
+    fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => run(steps)),
+    { numRuns },
   );
 });
 

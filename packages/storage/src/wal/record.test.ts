@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { crc32c } from '@quorate/host';
 import type { Entry } from '@quorate/proto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeEntry, decodeHardState, decodeSnapshotRecord } from './record-decode.ts';
 import { RecordWriter } from './record-writer.ts';
 
@@ -45,8 +45,8 @@ const anyEntry = fc.record({
 const id = fc.bigInt({ min: 0n, max: (1n << 64n) - 1n });
 const ids = fc.array(id, { maxLength: 4 });
 
-test('entries are encoded as by a plain encoder, and decoded again', () => {
-  fc.assert(
+test('entries are encoded as by a plain encoder, and decoded again', async () => {
+  await fc.assert(
     fc.property(fc.array(anyEntry, { maxLength: 20 }), fc.nat(0xffffffff), (entries, seed) => {
       const writer = new RecordWriter(seed);
       let crc = seed;
@@ -83,8 +83,8 @@ test('a record grows the buffer as far as needed, keeping what is in it', () => 
   );
 });
 
-test('hard states and snapshot marks come back as they were, ids of 64 bits included', () => {
-  fc.assert(
+test('hard states and snapshot marks come back as they were, ids of 64 bits included', async () => {
+  await fc.assert(
     fc.property(
       index,
       id,
@@ -117,8 +117,8 @@ test('hard states and snapshot marks come back as they were, ids of 64 bits incl
   );
 });
 
-test('decoding random bytes gives a value or undefined, never an exception', () => {
-  fc.assert(
+test('decoding random bytes gives a value or undefined, never an exception', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       decodeEntry(bytes, 0, bytes.length);
       decodeHardState(bytes, 0, bytes.length);

@@ -1,11 +1,5 @@
 // Certificates and revocation lists for tests, including the odd and the invalid.
-import {
-  createPrivateKey,
-  generateKeyPairSync,
-  type KeyPairKeyObjectResult,
-  sign,
-  X509Certificate,
-} from 'node:crypto';
+import { createPrivateKey, generateKeyPairSync, type KeyObject, sign, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { Extension } from '@peculiar/x509';
 import { type Element, SEQUENCE, signedFields } from '../der.ts';
@@ -23,7 +17,7 @@ export interface Profile {
   /** Default: self-signed. */
   readonly issuer?: Identity;
   /** Default: new ones on P-256, the only kind that can issue certificates. */
-  readonly keys?: KeyPairKeyObjectResult;
+  readonly keys?: { readonly publicKey: KeyObject; readonly privateKey: KeyObject };
   readonly isCa?: boolean;
   readonly pathLength?: number;
   /** Default: the loopback names, or none for a CA. */

@@ -42,7 +42,7 @@ async function link(t: TestContext) {
     },
   });
   reader.read((await once(socket, 'data'))[0].subarray(PREFACE.length));
-  socket.on('data', (chunk) => reader.read(chunk)).on('error', () => {});
+  socket.on('data', (chunk: Buffer) => reader.read(chunk)).on('error', () => {});
   clock.skip(100);
   for (const flags of [0, Flag.ack]) socket.write(frame(FrameType.settings, flags, 0, Buffer.alloc(0)));
   await channel.ready();

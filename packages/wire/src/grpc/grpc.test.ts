@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { FakeClock } from '@quorate/base/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeGrpcMessage, encodeGrpcMessage, formatTimeout, parseTimeout } from '../h2/heads.ts';
 import { message } from '../testing/raw-peer.ts';
 import { type DeadlineEntry, DeadlineWheel } from './deadline-wheel.ts';
@@ -10,7 +10,7 @@ import { MessageError, MessageReader } from './message-reader.ts';
 import { encodeMetadata } from './metadata.ts';
 import { GrpcRouter } from './router.ts';
 
-test('grpc-timeout: units, eight digits, nothing else', () => {
+test('grpc-timeout: units, eight digits, nothing else', async () => {
   assert.equal(parseTimeout('5S'), 5000);
   assert.equal(parseTimeout('1H'), 3_600_000);
   assert.equal(parseTimeout('2M'), 120_000);
@@ -20,7 +20,7 @@ test('grpc-timeout: units, eight digits, nothing else', () => {
   for (const bad of ['', 'S', '5', '5s', '-1S', '123456789S', '1.5S', ' 1S']) {
     assert.ok(Number.isNaN(parseTimeout(bad)), bad);
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.double({ min: 0, max: 1e11, noNaN: true }), (ms) => {
       const back = parseTimeout(formatTimeout(ms));
       assert.ok(
@@ -31,9 +31,9 @@ test('grpc-timeout: units, eight digits, nothing else', () => {
   );
 });
 
-test('grpc-message survives any text', () => {
+test('grpc-message survives any text', async () => {
   assert.equal(encodeGrpcMessage('etcdserver: 100% full\n'), 'etcdserver: 100%25 full%0A');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: 'grapheme' }), (text) => {
       const encoded = encodeGrpcMessage(text);
       assert.match(encoded, /^[\x20-\x7e]*$/);
@@ -90,8 +90,8 @@ function reader(maxBytes = 1 << 20, encoding = ''): { reader: MessageReader; see
   };
 }
 
-test('message reader: any cutting of the stream, with pauses, gives the same messages', () => {
-  fc.assert(
+test('message reader: any cutting of the stream, with pauses, gives the same messages', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 8 }),
       fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1, maxLength: 10 }),
@@ -163,13 +163,13 @@ test('message reader: gzip', () => {
   assert.deepEqual(seen.messages.map(String), ['hello', 'plain']);
 });
 
-test('message reader: compressed messages that wait for their turn keep their places, under any cutting and pausing', () => {
+test('message reader: compressed messages that wait for their turn keep their places, under any cutting and pausing', async () => {
   const step = fc.record({
     piece: fc.integer({ min: 1, max: 60 }),
     next: fc.constantFrom('nothing', 'work', 'pause', 'resume'),
   });
   const texts = fc.array(fc.record({ text: fc.string(), isCompressed: fc.boolean() }), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(texts, fc.array(step, { minLength: 1 }), fc.boolean(), (sent, steps, isOver) => {
       const due = new Set<() => void>();
       const messages: string[] = [];
@@ -251,8 +251,8 @@ class Entry implements DeadlineEntry {
   }
 }
 
-test('deadline wheel: never early, never more than a tick late, removed entries never', () => {
-  fc.assert(
+test('deadline wheel: never early, never more than a tick late, removed entries never', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.record({ delay: fc.integer({ min: 0, max: 60_000 }), remove: fc.boolean() }), {
         maxLength: 40,

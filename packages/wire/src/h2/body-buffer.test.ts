@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BodyBuffer } from './body-buffer.ts';
 
-test('content comes out as it went in, whatever the pieces', () => {
+test('content comes out as it went in, whatever the pieces', async () => {
   const step = fc.oneof(
     fc.uint8Array({ minLength: 1, maxLength: 40 }),
     fc.uint8Array({ minLength: 5_000, maxLength: 20_000 }),
     fc.constant('take' as const),
     fc.constant('put back' as const),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const content = new BodyBuffer();
       let expected = Buffer.alloc(0);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HpackDecoder, HpackError } from './decoder.ts';
 import { HpackEncoder, Indexing } from './encoder.ts';
 import type { HeaderField } from './header-field.ts';
@@ -132,8 +132,8 @@ test('RFC 7541 C.5, C.6: responses with eviction', () => {
   assert.equal(huffman.dynamicBytes, 215);
 });
 
-test('Huffman: every byte string survives, with the announced length', () => {
-  fc.assert(
+test('Huffman: every byte string survives, with the announced length', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       const text = Buffer.from(bytes).toString('latin1');
       const out = Buffer.alloc(huffmanLength(text));
@@ -152,7 +152,7 @@ test('Huffman: padding longer than 7 bits, padding with zeros and the end-of-str
 });
 
 // The naive model: the dynamic table as a plain array, newest first.
-test('encoder and decoder agree with each other over whole connections', () => {
+test('encoder and decoder agree with each other over whole connections', async () => {
   const name = fc.constantFrom(':path', ':status', 'x-a', 'x-b', 'content-type', 'grpc-timeout', 'te');
   const value = fc.oneof(fc.constantFrom('', '200', 'a', 'trailers', '/x'), fc.string({ maxLength: 60 }));
   const latin = value.map((text) => text.replace(/[^\0-\xff]/g, '?'));
@@ -161,7 +161,7 @@ test('encoder and decoder agree with each other over whole connections', () => {
     limit: fc.option(fc.constantFrom(0, 40, 100, 300, 4096), { freq: 5 }),
     fields: fc.array(field, { maxLength: 12 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(block, { maxLength: 30 }), (blocks) => {
       const encoder = new HpackEncoder(4096);
       const decoder = newDecoder();
@@ -195,7 +195,7 @@ test('a block repeated in the same generation decodes to the same fields', () =>
   assert.deepEqual(decode(decoder, again), decode(decoder, again));
 });
 
-test('malformed blocks are refused, whatever they are', () => {
+test('malformed blocks are refused, whatever they are', async () => {
   for (const block of [
     '80',
     'be',
@@ -211,7 +211,7 @@ test('malformed blocks are refused, whatever they are', () => {
   }
   assert.throws(() => decode(newDecoder(), hex('3fe21f')), HpackError, 'table size above the limit');
   assert.throws(() => decode(newDecoder(), hex('8220')), HpackError, 'size update after a field');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
       try {
         decode(newDecoder(), Buffer.from(bytes));

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MAX_RESPONSE_HEAD_BYTES } from '../limits.ts';
 import { ResponseError, ResponseReader } from './response-reader.ts';
 
@@ -63,8 +63,8 @@ test('a response means the same cut at any two places, and byte by byte', () => 
   }
 });
 
-test('random chunks in random pieces give the body that was sent', () => {
-  fc.assert(
+test('random chunks in random pieces give the body that was sent', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.uint8Array({ minLength: 1, maxLength: 300 })),
       fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1 }),

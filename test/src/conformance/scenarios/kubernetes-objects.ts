@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { EtcdClient } from '@quorate/client';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   assertDecodes,
   RECORDING,
@@ -22,7 +22,7 @@ const MANIFEST = [
 ];
 
 /** Strings that YAML has to quote, escape or wrap. */
-function awkwardStrings(): Record<string, string> {
+async function awkwardStrings(): Promise<Record<string, string>> {
   const pieces = [
     ...' \n\t:#-\'"\\{*01._eé😀\x1b',
     '  ',
@@ -32,7 +32,10 @@ function awkwardStrings(): Record<string, string> {
     'some words '.repeat(4),
     'x'.repeat(70),
   ];
-  const strings = fc.sample(fc.string({ unit: fc.constantFrom(...pieces) }), { seed: 1, numRuns: 1000 });
+  const strings = await fc.sample(fc.string({ unit: fc.constantFrom(...pieces) }), {
+    seed: 1,
+    numRuns: 1000,
+  });
   return Object.fromEntries(
     strings.map((text, index) => [`${'k'.repeat(index % 100 ? 1 : 130)}${index}`, text]),
   );
@@ -74,7 +77,7 @@ export const kubernetesObjects: Scenario = {
     await kubectl('label', '--namespace=shop', 'persistentvolumeclaim/web', 'updated=yes');
     await request('POST', '/api/v1/namespaces/shop/configmaps', {
       metadata: { name: 'strings' },
-      data: awkwardStrings(),
+      data: await awkwardStrings(),
     });
     const listed: Listed[] = [
       ...JSON.parse(await kubectl('get', '--output=json', ...MANIFEST)).items,

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { JsonSplitter } from './json-splitter.ts';
 
-test('values are found however the bytes are cut', () => {
-  fc.assert(
+test('values are found however the bytes are cut', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.dictionary(fc.string(), fc.json())),
       fc.integer({ min: 1, max: 20 }),

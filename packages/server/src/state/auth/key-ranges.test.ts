@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1Key } from '@quorate/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isValidRange, type KeyRange, KeyRanges } from './key-ranges.ts';
 import { unionOf } from './range-table.ts';
 
@@ -22,8 +22,8 @@ function contains({ key, rangeEnd }: KeyRange, candidate: Buffer): boolean {
   return candidate.compare(key) >= 0 && (String(rangeEnd) === '0' || candidate.compare(rangeEnd) < 0);
 }
 
-test('a range is covered exactly if each of its keys is in some permission', () => {
-  fc.assert(
+test('a range is covered exactly if each of its keys is in some permission', async () => {
+  await fc.assert(
     fc.property(fc.array(range, { maxLength: 6 }), range.filter(isValidRange), (held, asked) => {
       const expected = universe.every(
         (one) => !contains(asked, one) || held.some((grant) => contains(grant, one)),
@@ -37,13 +37,13 @@ test('a range is covered exactly if each of its keys is in some permission', () 
   );
 });
 
-test('a long common prefix changes nothing', () => {
+test('a long common prefix changes nothing', async () => {
   const prefixed = (bytes: Uint8Array): Buffer => Buffer.concat([Buffer.alloc(62, 1), bytes, bytes]);
   const long = range.map(({ key, rangeEnd }) => ({
     key: prefixed(key),
     rangeEnd: rangeEnd.length === 2 ? prefixed(rangeEnd) : Buffer.alloc(0),
   }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(long, { maxLength: 30, size: 'max' }), (held) => {
       const ranges = new KeyRanges(unionOf(held));
       for (const one of universe.map(prefixed))

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { compareBytes, emptyBytes, equalBytes, errors, utf8Bytes } from '@quorate/base';
 import { commitSeed } from '@quorate/base/testing';
 import { Permission, PermissionType, Role } from '@quorate/proto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { AuthStore } from './auth-store.ts';
 import { KeyRanges } from './key-ranges.ts';
 import { Records } from './records.ts';
@@ -24,7 +24,7 @@ test('a grant and a revocation decode a logarithmic number of permissions', (t) 
   assert.ok(length < 30, `${length} permissions`);
 });
 
-test('grants and revocations store the bytes that sorting and encoding the whole role gives', () => {
+test('grants and revocations store the bytes that sorting and encoding the whole role gives', async () => {
   const fields = fc.record({
     key: fc.constantFrom('', 'a', 'ab', 'b', 'é', 'c'.repeat(2000)),
     rangeEnd: fc.constantFrom('', 'x', '\0'),
@@ -54,7 +54,7 @@ test('grants and revocations store the bytes that sorting and encoding the whole
       assert.ok(expected.equals(Role.encode(store.role('r'))));
     }
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
 test('an edited record counts as much memory as a loaded one', () => {
@@ -117,7 +117,7 @@ test("a check of a large lease reads only the keys that were attached since the 
   assert.equal(has.mock.callCount(), 210);
 });
 
-test('a check of a large lease follows every change of its keys and of the permissions', () => {
+test('a check of a large lease follows every change of its keys and of the permissions', async () => {
   const actions = fc.array(fc.constantFrom('a1', 'a2', 'a/7', 'x', 'grant', 'read', 'write', 'write'), long);
   const property = fc.property(actions, (steps) => {
     const auth = withLargeLease();
@@ -141,5 +141,5 @@ test('a check of a large lease follows every change of its keys and of the permi
     auth.addLease(1n, 'y');
     assert.equal(auth.access.checkLease(auth.identity('ann'), 1n, 'write'), errors.permissionDenied);
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { IntervalSet } from './interval-set.ts';
 
-test('holds exactly the keys of the ranges put in', () => {
+test('holds exactly the keys of the ranges put in', async () => {
   const key = fc.string({ unit: fc.constantFrom('a', 'b', 'c'), minLength: 0, maxLength: 3 });
   const range = fc.tuple(key, fc.option(key, { nil: undefined }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(range, { maxLength: 12 }), fc.array(key, { maxLength: 20 }), (ranges, keys) => {
       const set = new IntervalSet();
       for (const [start, end] of ranges) set.add(start, end);

@@ -68,7 +68,7 @@ export function exchange(
     socket.setTimeout(timeoutMs, () =>
       socket.destroy(new Error(`no answer to ${request.method} ${request.target}`)),
     );
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       if (chunks.push(chunk) === 1) onBegin?.();
     });
     const finish = (): void => {

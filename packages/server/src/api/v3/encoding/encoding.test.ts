@@ -9,7 +9,7 @@ import {
   writeVarint,
 } from '@quorate/proto';
 import { EventType, type WatchEvent } from '@quorate/storage';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { rangeResponse } from '../kv/range-response.ts';
 import { EventsPartCache, layOutEvents } from '../watch/encoded-events.ts';
 import { controlBody, noWatchId, watchIdField } from '../watch/watch-response.ts';
@@ -18,8 +18,8 @@ import { ResponseHeaders } from './response-header.ts';
 const joined = (message: Uint8Array | readonly Uint8Array[]): Buffer =>
   message instanceof Uint8Array ? Buffer.from(message) : Buffer.concat(message as Uint8Array[]);
 
-test('varints of every size round-trip through the generated codec', () => {
-  fc.assert(
+test('varints of every size round-trip through the generated codec', async () => {
+  await fc.assert(
     fc.property(fc.maxSafeNat(), (value) => {
       const out = new Uint8Array(10);
       out[0] = 0x18; // revision
@@ -35,9 +35,9 @@ test('varints of every size round-trip through the generated codec', () => {
   }
 });
 
-test('headers equal the generated encoding, whatever the ids, revision and term', () => {
+test('headers equal the generated encoding, whatever the ids, revision and term', async () => {
   const id = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n });
-  fc.assert(
+  await fc.assert(
     fc.property(id, id, fc.maxSafeNat(), fc.maxSafeNat(), (clusterId, memberId, revision, term) => {
       const source = { clusterId, memberId, term: () => term, revision: () => revision };
       const header = ResponseHeader.create({ clusterId, memberId, revision, raftTerm: term });

@@ -81,7 +81,10 @@ export class S3Bucket {
         'the S3 access key ID or session token contains a line break or another invalid character',
       );
     const { AwsV4Signer } = await import('aws4fetch');
-    const digest = await subtle.digest('SHA-256', request.body ?? new Uint8Array(0));
+    const digest = await subtle.digest(
+      'SHA-256',
+      (request.body ?? new Uint8Array(0)) as Uint8Array<ArrayBuffer>,
+    );
     const { headers } = await new AwsV4Signer({
       accessKeyId,
       secretAccessKey,
