@@ -61,9 +61,9 @@ class Player {
 
   /** Sends transactions for as long as `next` gives writes. Of those to one key, a transaction has only the last. */
   async play(next: () => Write | undefined): Promise<void> {
-    for (let isOver = false; !isOver; ) {
+    for (let isOver = false; !isOver;) {
       const writes = new Map<string, Write>();
-      for (const end = this.bytes + TXN.bytes; writes.size < TXN.operations && this.bytes < end; ) {
+      for (const end = this.bytes + TXN.bytes; writes.size < TXN.operations && this.bytes < end;) {
         const write = next();
         isOver = write === undefined;
         if (write === undefined) break;

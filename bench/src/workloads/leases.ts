@@ -33,7 +33,7 @@ function grantAll(channel: GrpcChannel): Promise<unknown> {
 }
 
 async function grantOne(channel: GrpcChannel): Promise<unknown> {
-  for (const endMs = performance.now() + FAILOVER_TIMEOUT_MS; ; ) {
+  for (const endMs = performance.now() + FAILOVER_TIMEOUT_MS; ;) {
     try {
       return await channel.unary(path, GRANT, { timeoutMs: 100 });
     } catch (error) {

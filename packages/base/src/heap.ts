@@ -46,7 +46,7 @@ export class Heap<T extends HeapItem> {
   /** The items in order. The heap must not change meanwhile. */
   *ascending(): Generator<T> {
     const frontier = new Heap<HeapItem & { readonly item: T }>((a, b) => this.#isBefore(a.item, b.item));
-    for (let children = this.#items.slice(0, 1); ; ) {
+    for (let children = this.#items.slice(0, 1); ;) {
       for (const item of children) frontier.push({ item, heapIndex: -1 });
       const next = frontier.peek();
       if (next === undefined) return;

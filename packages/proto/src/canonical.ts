@@ -10,7 +10,7 @@ export function isCanonical(type: AnyMessageType, bytes: Uint8Array, start = 0, 
   const { fields } = type;
   let next = 0;
   let oneof: string | undefined;
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const tag = readTag(bytes, at, end);
     if (!isShortest(bytes, at)) return false;
     while (next < fields.length && (fields[next] as FieldInfo).number !== tag >>> 3) next++;

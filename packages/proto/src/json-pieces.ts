@@ -27,7 +27,7 @@ export function* jsonPieces(
   };
 
   yield '{';
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const tag = readTag(bytes, at, end);
     const contentStart = cursor.pos;
     const field = type.fields.find(({ number }) => number === tag >>> 3);

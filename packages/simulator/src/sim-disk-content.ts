@@ -179,7 +179,7 @@ export class SimContent {
         size = change.size;
         return;
       }
-      for (let at = 0; at < change.bytes.length; ) {
+      for (let at = 0; at < change.bytes.length;) {
         const position = change.position + at;
         const sector = Math.floor(position / SIM_SECTOR_BYTES);
         const end = Math.min(change.bytes.length, at + SIM_SECTOR_BYTES - (position % SIM_SECTOR_BYTES));

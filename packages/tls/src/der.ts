@@ -13,7 +13,7 @@ export interface Element {
 
 /** The consecutive elements in `bytes`. @throws Error if one is truncated */
 export function* elements(bytes: Buffer): Generator<Element> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const first = bytes.readUInt8(at + 1);
     const lengthBytes = first < 0x80 ? 0 : first - 0x80;
     const start = at + 2 + lengthBytes;

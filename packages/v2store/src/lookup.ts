@@ -49,7 +49,7 @@ export function growthOf(root: TreeNode, path: string, value: string): number {
   let bytes = node.sizeBytes;
   let growth = 0;
   // `split` would take longer than the rest of the walk.
-  for (let slash = 0; slash !== -1; ) {
+  for (let slash = 0; slash !== -1;) {
     const start = slash + 1;
     slash = clean.indexOf('/', start);
     const name = slash === -1 ? clean.slice(start) : clean.slice(start, slash);

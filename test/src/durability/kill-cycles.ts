@@ -70,7 +70,7 @@ async function runOnOneDirectory(
   let verified = 0;
   try {
     await start();
-    for (let kills = 0; kills < cycles; ) {
+    for (let kills = 0; kills < cycles;) {
       const load = await startLoad(member.clientPort, ledger);
       await sleep(random() * options.maxLoadMs);
       await kill(member);

@@ -141,7 +141,7 @@ export function v2Client(t: TestContext, name: string, url: string): FrontEnd {
     read: async (key) => ((await (await get(key)).json()) as V2Body).node?.value,
     watch: (key, from) =>
       observe(async (values) => {
-        for (let index = from; !end.signal.aborted; ) {
+        for (let index = from; !end.signal.aborted;) {
           const body = await get(`${key}?wait=true&waitIndex=${index}`)
             .then((response) => (response.status >= 500 ? undefined : (response.json() as Promise<V2Body>)))
             .catch(() => undefined);

@@ -45,7 +45,7 @@ function messageEnds(frames: readonly RawFrame[]): number[] {
     frames.filter(({ type }) => type === FrameType.data).map(({ payload }) => payload),
   );
   const ends: number[] = [];
-  for (let at = 0; at + 5 <= body.length; ) {
+  for (let at = 0; at + 5 <= body.length;) {
     at += 5 + body.readUInt32BE(at + 1);
     if (at <= body.length) ends.push(at);
   }

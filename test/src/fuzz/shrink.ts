@@ -14,7 +14,7 @@ export async function shrink(
     return true;
   };
   for (let size = best.length; size >= 1; size = Math.floor(size / 2)) {
-    for (let at = 0; at < best.length; ) {
+    for (let at = 0; at < best.length;) {
       const shorter = Buffer.concat([best.subarray(0, at), best.subarray(at + size)]);
       if (!(await tryOne(shorter))) at += size;
     }

@@ -15,7 +15,7 @@ class DiskFile {
   private readonly pending = new Map<number, Buffer[]>();
 
   write(offset: number, bytes: Buffer): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const sector = Math.floor((offset + at) / SECTOR_BYTES);
       const start = (offset + at) % SECTOR_BYTES;
       const length = Math.min(SECTOR_BYTES - start, bytes.length - at);

@@ -13,7 +13,7 @@ const HEADER_BYTES = 24;
 export function readJournal(file: string, directory: string): Operation[] {
   const journal = readFileSync(file);
   const operations: Operation[] = [];
-  for (let at = 0; at < journal.length; ) {
+  for (let at = 0; at < journal.length;) {
     const kind = journal.readUInt32LE(at);
     const pathStart = at + HEADER_BYTES;
     const pathEnd = pathStart + journal.readUInt32LE(at + 4);

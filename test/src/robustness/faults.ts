@@ -513,7 +513,7 @@ export class Faults {
 
   async run(): Promise<void> {
     const times = new Draw(this.#world.seed, 'fault times');
-    for (let number = 0; !this.#stopped; ) {
+    for (let number = 0; !this.#stopped;) {
       await sleep(times.between(0, this.#times.pauseMs));
       if (this.#stopped) return;
       const durationMs = Math.min(

@@ -56,7 +56,7 @@ for (const [name, work, filter, code] of [
     await defragment(member);
 
     let [steps, failures, unshared] = [0, 0, 0];
-    for (let failed = 'nothing'; failed !== ''; ) {
+    for (let failed = 'nothing'; failed !== '';) {
       failAt(++steps);
       const error = await work(member).then(() => undefined, String);
       failed = readFileSync(control).toString('utf8', 64).replace(/\0.*/s, '');

@@ -47,7 +47,7 @@ async function runRounds(client: object, waiting: (() => Promise<void>)[]): Prom
 
 async function sendThroughOverload<T>(send: (settings: CallSettings) => Promise<T>): Promise<T> {
   const deadlineMs = performance.now() + RELEASE_TIMEOUT_MS;
-  for (let timeoutMs = RELEASE_TIMEOUT_MS; ; ) {
+  for (let timeoutMs = RELEASE_TIMEOUT_MS; ;) {
     try {
       return await send({ timeoutMs, idempotent: true });
     } catch (error) {

@@ -109,7 +109,7 @@ interface Usage {
 }
 
 function markUsed(committed: Usage): void {
-  for (let usage = committed; usage.base !== undefined; ) {
+  for (let usage = committed; usage.base !== undefined;) {
     const { base } = usage;
     base.unusedResults--;
     usage.base = undefined;

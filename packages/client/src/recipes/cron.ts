@@ -65,7 +65,7 @@ export class Ticks {
     let tickMs = this.after(fromMs);
     if (tickMs > toMs) return undefined;
     // Invariant: there is no tick between `endMs` and `toMs`.
-    for (let endMs = toMs; this.after(tickMs) <= toMs && tickMs < endMs; ) {
+    for (let endMs = toMs; this.after(tickMs) <= toMs && tickMs < endMs;) {
       const middleMs = Math.floor((tickMs + endMs) / 2);
       const laterMs = this.after(middleMs);
       if (laterMs <= toMs) tickMs = laterMs;

@@ -151,7 +151,7 @@ class Registrar<Input> {
   async storeUpdates(signal: AbortSignal, claim: Claim<Input>): Promise<void> {
     this.#wake = () => {};
     const unsubscribe = onAbort([signal], () => this.#wake?.());
-    for (let failures = 0; !signal.aborted; ) {
+    for (let failures = 0; !signal.aborted;) {
       if (!this.#value.needsWrite) {
         failures = 0;
         await new Promise<void>((resolve) => {

@@ -201,7 +201,7 @@ export const v3Store: KeyStore = {
 
   async *scan(prefix, signal) {
     for (let { start, end } of readableParts(prefix)) {
-      for (let limit = 1; ; ) {
+      for (let limit = 1; ;) {
         const { kvs = [], more } = await readRange({ start, end }, { limit }, signal);
         const entries = kvs.map(toEntry);
         yield entries;

@@ -56,7 +56,7 @@ export function commandArguments(): string[] {
   try {
     const raw = readFileSync('/proc/self/cmdline');
     const all: string[] = [];
-    for (let start = 0; start < raw.length; ) {
+    for (let start = 0; start < raw.length;) {
       const end = raw.indexOf(0, start);
       all.push(bytesArgument(raw.subarray(start, end)));
       start = end + 1;

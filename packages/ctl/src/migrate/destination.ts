@@ -46,7 +46,7 @@ export class Destination {
 
   /** The keys whose paths start with `start`. */
   async *read(start: string): AsyncGenerator<readonly [path: string, kv: KeyValue]> {
-    for (let range = prefixRange(this.#prefix + start); ; ) {
+    for (let range = prefixRange(this.#prefix + start); ;) {
       const { kvs, more } = await this.#client.kv.range({ ...range, limit: PAGE_KEYS }, this.#settings);
       for (const kv of kvs)
         if (isUtf8(kv.key)) yield [Buffer.from(kv.key).toString().slice(this.#prefix.length), kv];

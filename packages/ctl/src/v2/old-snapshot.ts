@@ -19,7 +19,7 @@ const CHECKSUM_LINE_BYTES = 9;
 /** The nodes by depth, so that each directory precedes its contents. @throws Error if the file is not a valid snapshot */
 export function readOldSnapshot(bytes: Buffer): SnapshotNode[][] {
   const levels: SnapshotNode[][] = [];
-  for (let level = withKeys('', topLevel(bytes)); level.length > 0; ) {
+  for (let level = withKeys('', topLevel(bytes)); level.length > 0;) {
     levels.push(level.map(([key, node]) => parseNode(key, node)));
     level = level.flatMap(([key, node]) => withKeys(key, childrenOf(node)));
   }

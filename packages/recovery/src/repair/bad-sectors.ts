@@ -32,7 +32,7 @@ function readAround(
     if (!isBadSector(error)) throw error;
   }
   const total = Math.max(0, Math.min(length, file.size() - position));
-  for (let done = 0; done < total; ) {
+  for (let done = 0; done < total;) {
     const count = Math.min(total - done, PAGE_BYTES - ((position + done) % PAGE_BYTES));
     into.fill(FILLER, start + done, start + done + count);
     try {

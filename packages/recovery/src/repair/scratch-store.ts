@@ -99,7 +99,7 @@ export function* revisionsFrom(
   backend: Backend,
   main: number,
 ): Generator<ReturnType<Backend['readRevisions']>[number]> {
-  for (let next = { main, sub: 0 }; ; ) {
+  for (let next = { main, sub: 0 }; ;) {
     const records = backend.readRevisions(next.main, next.sub, Number.MAX_SAFE_INTEGER, 1000, 2 ** 22);
     const last = records.at(-1);
     if (last === undefined) return;

@@ -49,7 +49,7 @@ export function* currentEntries(directory: string, { runs }: WalScan): Generator
   const records = inspectWal(nodeDisk, directory);
   try {
     for (const { count, endIndex } of runs) {
-      for (let left = count; left > 0; ) {
+      for (let left = count; left > 0;) {
         const { done, value } = records.next();
         if (done === true) return;
         if (value.type !== 'entry') continue;

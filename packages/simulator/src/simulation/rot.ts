@@ -47,7 +47,7 @@ function inLog(disk: SimDisk, draw: Draw): Place | undefined {
   const path = `${LOG}/${name}`;
   const file = disk.open(path, 'read');
   const bodies: { readonly from: number; readonly length: number }[] = [];
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const header = wordsAt(file, at);
     if (header === undefined || header.length === 0) break;
     bodies.push({ from: at + FRAME_HEADER_BYTES, length: header.length });

@@ -92,7 +92,7 @@ async function leaveOut<Item>(
 ): Promise<void> {
   let left = items;
   for (let size = left.length; size >= 1; size = Math.floor(size / 2)) {
-    for (let at = 0; at < left.length; ) {
+    for (let at = 0; at < left.length;) {
       const kept = left.toSpliced(at, size);
       if (await stillFails(kept, left.slice(at, at + size))) left = kept;
       else at += size;

@@ -197,7 +197,7 @@ export class LmdbCopy {
   private async carryRecords(name: BucketName, first: Uint8Array | undefined): Promise<void> {
     const transaction = this.from.root.useReadTransaction();
     try {
-      for (let start = first ?? Buffer.alloc(1); ; ) {
+      for (let start = first ?? Buffer.alloc(1); ;) {
         this.controller.signal.throwIfAborted();
         const last = this.carrySlice(name, start, transaction);
         if (last === undefined) return;

@@ -175,7 +175,7 @@ async function writeFor(
   let commits = 0;
   backend.setBeforeCommit(() => commits++);
   const before = backend.counters.commits;
-  for (const endMs = clock.nowMs() + ms; clock.nowMs() < endMs; ) {
+  for (const endMs = clock.nowMs() + ms; clock.nowMs() < endMs;) {
     append(1, () => bytes);
     await clock.advanceTo(clock.nowMs() + 100, () => nextTurn());
     while (backend.counters.commits < before + commits) await nextTurn();

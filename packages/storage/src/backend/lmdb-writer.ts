@@ -341,7 +341,7 @@ export class LmdbWriter {
           performance.now() < untilMs &&
           this.committedBytes < untilBytes &&
           this.copy === undefined;
-        for (let bytes = 0; bytes < (isPaced ? pacedHashSliceBytes : hashSliceBytes); ) {
+        for (let bytes = 0; bytes < (isPaced ? pacedHashSliceBytes : hashSliceBytes);) {
           const step = steps.next();
           if (step.done === true) return step.value;
           bytes += step.value;

@@ -126,7 +126,7 @@ export function readEtcdSnapshot(
 function checkHash(source: ByteSource, path: string, databaseBytes: number): void {
   const hash = createHash('sha256');
   const chunk = Buffer.allocUnsafe(HASH_CHUNK_BYTES);
-  for (let at = 0; at < databaseBytes; ) {
+  for (let at = 0; at < databaseBytes;) {
     const count = source.read(chunk, 0, Math.min(chunk.length, databaseBytes - at), at);
     if (count === 0) throw new BboltError('CORRUPT', `${path} was truncated while being read`);
     hash.update(chunk.subarray(0, count));

@@ -16,7 +16,7 @@ async function setUp(keysPerTxn: number) {
   const fetches: (() => void)[] = [];
   const pages = new SimulatedPages(backend, clock, (finish) => fetches.push(finish));
   const store = await openTestStore(clock, backend);
-  for (let at = 0; at < 2 * KEYS; ) {
+  for (let at = 0; at < 2 * KEYS;) {
     const write = store.beginWrite();
     for (const end = at + keysPerTxn; at < end; at++)
       write.put(bytes(`k${at % KEYS}`), bytes(`${at}`), 0n, false);

@@ -52,7 +52,7 @@ export class StorePrefetcher implements Prefetcher {
     const revisions: number[] = [];
     let visited = 0;
     for (const span of spans) {
-      for (let rest: ReadSpan | undefined = span; rest !== undefined; ) {
+      for (let rest: ReadSpan | undefined = span; rest !== undefined;) {
         rest = this.#collect(rest, revisions);
         visited += this.#slots.length + 1;
         if (visited < fetchStepKeys) continue;

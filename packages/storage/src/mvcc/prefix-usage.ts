@@ -47,7 +47,7 @@ export class StorePrefixUsage implements PrefixUsage {
 
   *sizes(key: Uint8Array, end: Uint8Array | undefined): Generator<readonly [Uint8Array, number]> {
     const page = new IntList();
-    for (let from = key; ; ) {
+    for (let from = key; ;) {
       const total = this.#index.rangeLive(from, end, usageStepKeys, page);
       for (const slot of page.values.subarray(0, page.length)) {
         from = this.#index.keyOf(slot);

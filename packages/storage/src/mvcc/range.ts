@@ -162,7 +162,7 @@ export class RangeReader {
       return out;
     }
     const found: number[] = [];
-    for (let from = key; ; ) {
+    for (let from = key; ;) {
       index.rangeAll(from, end, limit, slots);
       for (let at = 0; at < slots.length && found.length < 2 * limit; at++) {
         if (index.locate(slots.values[at] as number, revision))

@@ -114,7 +114,7 @@ export class RecordArena {
   private evictOldest(): void {
     const { buffer, words, end, lastRevision, copyAllowanceBytes } = this.segments.shift() as Segment;
     const { slots } = this;
-    for (let at = 0; at < end; ) {
+    for (let at = 0; at < end;) {
       const slot = words[at >> 2] as number;
       const length = words[(at >> 2) + 1] as number;
       const start = at + HEADER_BYTES;

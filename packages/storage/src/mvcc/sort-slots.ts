@@ -69,7 +69,7 @@ class SlotSorter {
     if (to - from <= SMALL_GROUP) this.insertion(from, to);
     else this.radix(from, to);
     // Runs of equal heads.
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const head = heads[at] as number;
       let end = at + 1;
       while (end < to && heads[end] === head) end++;

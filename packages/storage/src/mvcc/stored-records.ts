@@ -12,7 +12,7 @@ export function* storedRecords(
   isClosed: () => boolean,
 ): Generator<StoredRecord[]> {
   const { revision } = source;
-  for (let next = { main: 0, sub: 0 }; ; ) {
+  for (let next = { main: 0, sub: 0 }; ;) {
     if (isClosed()) throw new MvccError(MvccErrorKind.closed);
     const read = (records: number) =>
       source.readRevisions(next.main, next.sub, revision + 1, records, watchSyncBytes);

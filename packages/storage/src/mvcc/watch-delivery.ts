@@ -34,7 +34,7 @@ export class WatchDelivery {
     let calls = 0;
     for (const group of groups) {
       const events = group.delivering as WatchEvent[];
-      for (let from = 0; from < events.length; ) {
+      for (let from = 0; from < events.length;) {
         const batch = new EventBatch(events, from, through);
         from += batch.events.length;
         for (const watchers of group.lists()) {
@@ -57,7 +57,7 @@ export class WatchDelivery {
     const events = (group.delivering ?? []).concat(group.gathered);
     const watchers = [...(group.listOf(sink) ?? [])];
     keepEvents(events);
-    for (let from = 0; from < events.length; ) {
+    for (let from = 0; from < events.length;) {
       const batch = new EventBatch(events, from, through);
       from += batch.events.length;
       this.#toSink(watchers, batch);

@@ -439,7 +439,7 @@ export class StoreWatchHub implements WatchHub {
     const stepEvents = Math.ceil(maxMatchesPerStep / members.size);
     const large = new LargeRevision(members);
     if (events === undefined) {
-      for (let sub = 0; from >= source.compactRevision; ) {
+      for (let sub = 0; from >= source.compactRevision;) {
         const portion = yield* this.history.portion(through, sub);
         if (portion.events.length === 0) break;
         yield* this.history.preparePrevious(portion.events, members);

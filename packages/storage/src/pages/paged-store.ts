@@ -44,7 +44,7 @@ export class PagedStore {
     // Filling the disk first would make the member's own commits fail.
     if (!wasSized && sizeBytes !== undefined)
       checkRoomForCopy('receive a snapshot', this.#directory, sizeBytes, 0);
-    for (let at = 0; at < pages.length; ) at += writeSync(this.#file, pages, at, pages.length - at);
+    for (let at = 0; at < pages.length;) at += writeSync(this.#file, pages, at, pages.length - at);
     this.#unsynced += pages.length;
     if (this.#unsynced < syncEveryBytes) return;
     // Sync early, so that little is left to write at the end.

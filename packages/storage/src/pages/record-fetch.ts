@@ -55,7 +55,7 @@ export class RecordFetch {
   /** @throws if the file is damaged */
   *steps({ revisions, run }: FetchRequest): Steps {
     let root: number | undefined;
-    for (let at = 0, restarts = 0; at < revisions.length; ) {
+    for (let at = 0, restarts = 0; at < revisions.length;) {
       this.#recordsLeft = run?.maxRecords ?? 1;
       this.#bytesLeft = run?.maxBytes ?? Number.POSITIVE_INFINITY;
       try {

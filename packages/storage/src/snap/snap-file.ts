@@ -77,7 +77,7 @@ export function* chunksOf(
   const chunk = Buffer.allocUnsafe(Math.min(totalBytes, SNAP_CHUNK_BYTES));
   let length = 0;
   for (const part of parts) {
-    for (let from = 0; from < part.length; ) {
+    for (let from = 0; from < part.length;) {
       const piece = part.subarray(from, from + chunk.length - length);
       chunk.set(piece, length);
       from += piece.length;

@@ -67,7 +67,7 @@ export class WalFileCheck {
 async function hasGap(path: string, from: number, to: number): Promise<boolean> {
   if (to <= from) return false;
   const bytes = (await sample({ path, offset: from }, Math.min(to - from, SEARCH_BYTES)))?.bytes;
-  for (let at = 0; bytes !== undefined && at + FRAME_HEADER_BYTES <= bytes.length; ) {
+  for (let at = 0; bytes !== undefined && at + FRAME_HEADER_BYTES <= bytes.length;) {
     const length = bytes.readUInt32LE(at);
     if (length === 0) return true;
     at += FRAME_HEADER_BYTES + length + paddingAfter(length);

@@ -314,7 +314,7 @@ export function openTail(disk: Disk, path: string, offset: number, warn?: WalWar
     assert(offset > 0 && offset <= size, 'the last record ends inside the last segment');
     const chunk = Buffer.allocUnsafe(Math.min(READ_CHUNK_BYTES, size));
     const blank = Buffer.alloc(chunk.length);
-    for (let at = 0; at < size; ) {
+    for (let at = 0; at < size;) {
       const isHeld = at < offset;
       const length = file.read(chunk, 0, Math.min(chunk.length, (isHeld ? offset : size) - at), at);
       if (length === 0) break;
@@ -380,7 +380,7 @@ function copyFile(disk: Disk, from: string, to: string): void {
     const target = disk.open(to, 'replace');
     try {
       const chunk = Buffer.allocUnsafe(Math.max(1, Math.min(READ_CHUNK_BYTES, source.size())));
-      for (let at = 0; ; ) {
+      for (let at = 0; ;) {
         const length = source.read(chunk, 0, chunk.length, at);
         if (length === 0) break;
         target.write(chunk, 0, length, at);

@@ -255,7 +255,7 @@ export class RecordReader {
 /** Whether any part of the bytes that lies within one sector of the file is all zeros. */
 function hasZeroSector(bytes: Uint8Array, start: number, length: number, fileOffset: number): boolean {
   const end = start + length;
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const inSector = SECTOR_BYTES - ((fileOffset + at - start) % SECTOR_BYTES);
     const sectorEnd = Math.min(at + inSector, end);
     let zeros = at;

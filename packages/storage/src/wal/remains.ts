@@ -110,7 +110,7 @@ export class WalRemains {
         reader.openNext();
         reader.endOffset = run.offset;
         reader.crc = run.crc;
-        for (let next = run.first; next <= Math.min(run.last, last); ) {
+        for (let next = run.first; next <= Math.min(run.last, last);) {
           if (!reader.nextInSegment())
             throw new WalError('CORRUPT', `entry ${next} is no longer readable`, { file: reader.path });
           const entry = entryOf(reader);

@@ -141,7 +141,7 @@ export class SegmentAllocator {
     // Use `createNew`, because an `open` that completes after `close` must not truncate a file of the next WAL.
     const file = yield* openStep(this.#disk, path, 'createNew');
     try {
-      for (let at = 0; at < this.#segmentBytes && !this.#closed; ) {
+      for (let at = 0; at < this.#segmentBytes && !this.#closed;) {
         const length = Math.min(ZERO_CHUNK_BYTES, this.#segmentBytes - at);
         yield (done) => file.writeAsync(zeros(), 0, length, at, done);
         at += length;

@@ -17,7 +17,7 @@ export function writeMessagePrefix(out: Uint8Array, at: number, messageBytes: nu
 /** The single messages, as views. */
 export function* packedMessages(bytes: Uint8Array): Iterable<Uint8Array> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const start = at + PREFIX_BYTES;
     at = start + view.getUint32(at + 1);
     yield bytes.subarray(start, at);

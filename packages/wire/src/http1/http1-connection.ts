@@ -237,7 +237,7 @@ export class Http1Connection implements Exchange {
       this.out.utf8(bytes);
     } else {
       // Copy a large body through the pooled buffers, because a dedicated buffer would be garbage after one use.
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         if (this.out.length >= OUTPUT_BUFFER_BYTES) this.out.flush();
         const count = Math.min(bytes.length - at, OUTPUT_BUFFER_BYTES - this.out.length);
         this.out.reserve(count);

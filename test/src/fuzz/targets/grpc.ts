@@ -34,7 +34,7 @@ function readMessages(input: Buffer): void {
   );
   const content = input.subarray(3);
   let failure: MessageError | undefined;
-  for (let at = 0; at < content.length && failure === undefined; ) {
+  for (let at = 0; at < content.length && failure === undefined;) {
     const next = Math.min(content.length, at + 1 + pieceBytes);
     failure = reader.push(content, at, next);
     at = next;

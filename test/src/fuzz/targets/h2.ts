@@ -66,7 +66,7 @@ function feed(
   clock: FakeClock,
   course: Course,
 ): void {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const next = Math.min(bytes.length, at + 1 + course.below(course.oneIn(5) ? 10 : 3000));
     connection.receive(Buffer.from(bytes.subarray(at, next)));
     at = next;

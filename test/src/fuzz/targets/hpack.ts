@@ -12,7 +12,7 @@ const ENTRY_OVERHEAD_BYTES = 32;
 function decodeBlocks(input: Buffer): void {
   const decoder = new HpackDecoder({ allowedBytes: TABLE_BYTES, maxListBytes: LIST_BYTES });
   // Each block has its length in front.
-  for (let at = 0; at < input.length; ) {
+  for (let at = 0; at < input.length;) {
     const start = at + 1;
     const end = Math.min(input.length, start + (input[at] as number));
     const fields: HeaderField[] = [];

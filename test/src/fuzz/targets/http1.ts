@@ -9,7 +9,7 @@ import { type FuzzTarget, text } from '../target.ts';
 
 function parseHead(input: Buffer): void {
   const parser = new HeadParser();
-  for (let at = 0; at < input.length; ) {
+  for (let at = 0; at < input.length;) {
     const head = parser.parse(input, at);
     if (typeof head === 'string') return;
     assert.ok(parser.end > at && parser.end <= input.length, 'the parser moves on');
@@ -57,7 +57,7 @@ function converse(input: Buffer): void {
   const content = input.subarray(2);
   const firstCut = (how >> 1) * CUT_STEP_BYTES;
   const lastCut = firstCut + MOST_PIECES * (1 + pieceBytes);
-  for (let at = 0; at < content.length; ) {
+  for (let at = 0; at < content.length;) {
     const isWhole = at < firstCut || at >= lastCut;
     const next = isWhole ? (at < firstCut ? firstCut : content.length) : at + 1 + pieceBytes;
     connection.receive(Buffer.from(content.subarray(at, next)));

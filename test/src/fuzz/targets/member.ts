@@ -229,7 +229,7 @@ async function living(): Promise<Subject> {
  */
 async function converse(input: Buffer): Promise<void> {
   let member = await living();
-  for (let at = 0; at + 2 <= input.length; ) {
+  for (let at = 0; at + 2 <= input.length;) {
     const length = input.readUInt16LE(at);
     at += 2;
     if (length === NEXT_INPUT) {
@@ -252,7 +252,7 @@ async function converse(input: Buffer): Promise<void> {
 /** The same input, with its last item truncated to the bytes that exist. */
 function closed(input: Uint8Array): Buffer {
   const bytes = Buffer.from(input);
-  for (let at = 0; at + 2 <= bytes.length; ) {
+  for (let at = 0; at + 2 <= bytes.length;) {
     const length = bytes.readUInt16LE(at);
     const start = at + 2;
     if (length >= NEXT_INPUT) at = start;

@@ -133,7 +133,7 @@ class Subject {
 /** Items of one byte each for kind and length, then a message, or what an action needs. */
 function converse(input: Buffer): void {
   const subject = new Subject(((input[0] ?? 0) & 1) === 0);
-  for (let at = 1; at + 1 < input.length; ) {
+  for (let at = 1; at + 1 < input.length;) {
     const kind = input[at] as number;
     const length = input[at + 1] as number;
     const start = at + 2;

@@ -18,7 +18,7 @@ const room = Buffer.alloc(MOST_PAGES * LARGEST_PAGE_BYTES);
 export function expandPages(input: Buffer): Buffer {
   const pageBytes = 512 << ((input[0] ?? 0) & 3);
   let size = 0;
-  for (let at = 1; at + PAGE_HEAD_BYTES <= input.length && size < MOST_PAGES * pageBytes; ) {
+  for (let at = 1; at + PAGE_HEAD_BYTES <= input.length && size < MOST_PAGES * pageBytes;) {
     const start = at + PAGE_HEAD_BYTES;
     const beginning = Math.min(input.readUInt16LE(at), pageBytes, input.length - start);
     const end = Math.min(input.readUInt16LE(at + 2), pageBytes - beginning, input.length - start - beginning);

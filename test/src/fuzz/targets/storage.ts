@@ -47,7 +47,7 @@ function framed(recipe: Buffer, crcBefore: number): { bytes: Buffer; crc: number
     walFrame(WalRecord.encode({ type: RecordKind.crc, crc: crcBefore, data: Buffer.alloc(0) })),
   ];
   let crc = crcBefore;
-  for (let at = 0; at + 1 < recipe.length; ) {
+  for (let at = 0; at + 1 < recipe.length;) {
     const type = recipe[at] as number;
     const end = Math.min(recipe.length, at + 2 + (recipe[at + 1] as number));
     const data = recipe.subarray(at + 2, end);
@@ -200,7 +200,7 @@ function expandPages(input: Buffer): Buffer {
   const how = input[0] ?? 0;
   const pageBytes = 1024 << ((how >> 1) & 3);
   let size = 0;
-  for (let at = 1; at + 2 <= input.length && size < MOST_PAGES * pageBytes; ) {
+  for (let at = 1; at + 2 <= input.length && size < MOST_PAGES * pageBytes;) {
     const length = Math.min(input.readUInt16LE(at), input.length - at - 2, pageBytes);
     input.copy(room, size, at + 2, at + 2 + length);
     room.fill(0, size + length, size + pageBytes);

@@ -59,7 +59,7 @@ let handler: ReturnType<typeof createHandler> | undefined;
 /** Whole requests, served by a member that applies them at once. It is reused, because creating one takes longer than a request. */
 async function serve(input: Buffer): Promise<void> {
   handler ??= createHandler(new DirectMember());
-  for (let at = 0; at <= input.length; ) {
+  for (let at = 0; at <= input.length;) {
     const next = input.indexOf(NEXT_REQUEST, at);
     const end = next < 0 ? input.length : next;
     await answer(handler, input.subarray(at, end));

@@ -33,7 +33,7 @@ function holders(permits: number, hold: Hold): (world: World) => Application {
             if (!instance.replica.hasCrashed) finished++;
           };
           // Retry, because an acquisition fails if an outage hits its first request.
-          for (waiting.set(name, instance); waiting.has(name) && instance.isActive; )
+          for (waiting.set(name, instance); waiting.has(name) && instance.isActive;)
             await hold(instance, body, options, world).catch(() => sleep(world.cluster.clock, 500));
         };
         workers.set(instance, (name) => calls.push(work(name)));

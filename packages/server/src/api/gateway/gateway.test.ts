@@ -235,7 +235,7 @@ function rawPost(t: TestContext, path: string, body: string | readonly string[])
   const complete: string[] = [];
   let parsed: number | undefined;
   const chunks = (): string[] => {
-    for (let at = parsed ?? received.indexOf('\r\n\r\n') + 4; at > 3; ) {
+    for (let at = parsed ?? received.indexOf('\r\n\r\n') + 4; at > 3;) {
       const start = received.indexOf('\r\n', at) + 2;
       const end = start + Number.parseInt(received.slice(at, start), 16);
       if (start < 2 || received.slice(end, end + 2) !== '\r\n') break;

@@ -36,7 +36,7 @@ export function splitResponse(message: MessageBytes): EventsResponse | undefined
     return at < 0 ? undefined : { head: Buffer.concat(message.slice(0, at)), parts: message.slice(at) };
   }
   if (message.length > JSON_AT_ONCE_BYTES) return undefined;
-  for (let at = 0; at < message.length; ) {
+  for (let at = 0; at < message.length;) {
     const tag = readTag(message, at, message.length);
     if (tag === EVENTS_TAG)
       return { head: message.subarray(0, at), parts: [message.subarray(at)], isBorrowed: true };

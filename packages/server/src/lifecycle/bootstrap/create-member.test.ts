@@ -69,11 +69,11 @@ function setUp(t: TestContext) {
     async run(options: MemberOverrides = {}): Promise<Member> {
       const starting = place.start({ ...FLAGS, logger: own.logger, walSegmentBytes: 2 ** 15, ...options });
       // A repeated --force-new-cluster first waits for the other members.
-      for (const start = outcomeOf(starting); options.forceNewCluster && !start.isSettled; )
+      for (const start = outcomeOf(starting); options.forceNewCluster && !start.isSettled;)
         await own.pass(100);
       const member = await starting;
       await own.pass(200);
-      for (const stop = outcomeOf(member.stop()); !stop.isSettled; ) await own.pass(10);
+      for (const stop = outcomeOf(member.stop()); !stop.isSettled;) await own.pass(10);
       return member;
     },
   };

@@ -91,7 +91,7 @@ function setUp(t: TestContext, ...flags: string[]) {
       undefined,
     );
   async function finish<T>(work: Promise<T>): Promise<T> {
-    for (const outcome = outcomeOf(work); !outcome.isSettled; ) await own.pass(10);
+    for (const outcome = outcomeOf(work); !outcome.isSettled;) await own.pass(10);
     return work;
   }
   async function serve(): Promise<RunningInstance> {

@@ -14,7 +14,7 @@ export async function retryWhileUnresolved<T>(
   attempt: () => Promise<{ readonly result: T; readonly unresolved: readonly string[] }>,
 ): Promise<T> {
   const deadlineMs = clock.nowMs() + RESOLVE_TIMEOUT_MS;
-  for (let logged = ''; ; ) {
+  for (let logged = ''; ;) {
     const { result, unresolved } = await attempt();
     if (unresolved.length === 0) return result;
     if (clock.nowMs() >= deadlineMs) {

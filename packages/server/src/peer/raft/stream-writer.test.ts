@@ -37,7 +37,7 @@ test('a large message does not time out while the connection makes progress', ()
   const received: Message[] = [];
   const bytes = Buffer.concat(pieces);
   const reader = new PlainReader((one) => received.push(one));
-  for (let at = 0; at < bytes.length; ) at += reader.readFrame(bytes, at);
+  for (let at = 0; at < bytes.length;) at += reader.readFrame(bytes, at);
   assert.deepEqual(
     received.map(({ entries }) => entries.length),
     [1, 0],

@@ -34,7 +34,7 @@ export function decodeLeaseResponse(bytes: Buffer): LeaseResponse | undefined {
   const keyFields = Buffer.allocUnsafe(end);
   let size = 0;
   const others: Uint8Array[] = [];
-  for (let at = cursor.pos; at < end; ) {
+  for (let at = cursor.pos; at < end;) {
     const tag = readTag(bytes, at, end);
     let next = skipField(bytes, cursor.pos, end, tag);
     // Copy consecutive keys in one call, which is much cheaper than one call for each.

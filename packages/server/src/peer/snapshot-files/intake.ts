@@ -94,7 +94,7 @@ export class StoreIntake {
 
   /** @returns false if the caller must wait for `drained` before writing more */
   write(chunk: Buffer): boolean {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (this.#filled === pieceBytes) this.#send();
       const copied = chunk.copy(this.#piece, this.#filled, at);
       this.#filled += copied;

@@ -31,7 +31,7 @@ function concernsMore(field: number): boolean {
  */
 export function concernsBackendOnly(data: Uint8Array): boolean {
   if (isBareV2(data)) return false;
-  for (let at = 0; at < data.length; ) {
+  for (let at = 0; at < data.length;) {
     at = readVarint(data, at);
     const field = varint >>> 3;
     const wireType = varint & 7;

@@ -70,7 +70,7 @@ export class LargeDeletes {
     const fields: Uint8Array[] = [];
     let room = maxPrevBytes;
     let deleted = 0;
-    for (let { key } = request; ; ) {
+    for (let { key } = request; ;) {
       const wantPrev = request.prevKv && room >= 0;
       const step = write.deleteFirst(key, request.rangeEnd, this.stepKeys, { wantPrev });
       deleted += step.deleted;

@@ -54,7 +54,7 @@ export class RangeTable {
       offsets[length++] = rows[bound]!;
       offsets[length++] = rows[bound + 1]!;
     };
-    for (let at = 0; at < count; ) {
+    for (let at = 0; at < count;) {
       append(sorted[at]! + START);
       let end = sorted[at++]! + END;
       for (; at < count && this.#compare(sorted[at]! + START, end) <= 0; at++)

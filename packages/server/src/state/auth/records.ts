@@ -136,7 +136,7 @@ export class Records<T extends { readonly name: Uint8Array }> {
     const decode = (from: number, to: number): T => this.#codec.decode(before, offsets[from], offsets[to]);
     const count = offsets.length - 1;
     let from = 0;
-    for (let high = count; from < high; ) {
+    for (let high = count; from < high;) {
       const middle = (from + high) >>> 1;
       if (order(decode(middle, middle + 1)) < 0) from = middle + 1;
       else high = middle;

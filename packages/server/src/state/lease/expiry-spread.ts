@@ -19,7 +19,7 @@ export class ExpirySpread {
     let found = second;
     for (let next = this.#next.get(found); next !== undefined; next = this.#next.get(found)) found = next;
     // Path compression: the next lookup takes one step.
-    for (let at = second; at !== found; ) {
+    for (let at = second; at !== found;) {
       const next = this.#next.get(at) as number;
       this.#next.set(at, found);
       at = next;

@@ -5,7 +5,7 @@ import { cursor, readLength } from '@quorate/proto';
 export const TAG_KEYS = (5 << 3) | 2;
 
 export function* keysIn(fields: Uint8Array): Generator<Uint8Array, void> {
-  for (let at = 0; at < fields.length; ) {
+  for (let at = 0; at < fields.length;) {
     at = readLength(fields, at + 1, fields.length) + cursor.pos;
     yield fields.subarray(cursor.pos, at);
   }

@@ -49,7 +49,7 @@ export class KeyListing {
 
   *steps(): Generator<void, ListedKeys> {
     const { length } = this.#slots;
-    for (let n = 0; n < length; ) {
+    for (let n = 0; n < length;) {
       this.copy(this.#slots[n++]!);
       if (this.#failure !== undefined) return this.#failure;
       if (n % KEYS_LISTED_PER_STEP === 0) yield;
@@ -60,7 +60,7 @@ export class KeyListing {
     );
     while (sort.step()) yield;
     const fields = Buffer.allocUnsafe(this.#fieldBytes);
-    for (let n = 0, at = 0; n < length; ) {
+    for (let n = 0, at = 0; n < length;) {
       const key = sort.sorted[n++]!;
       fields[at] = TAG_KEYS;
       at = writeVarint(fields, at + 1, starts[key + 1]! - starts[key]!);

@@ -109,7 +109,7 @@ export class EventsPartCache {
   getPieces(events: readonly WatchEvent[], withPrev: boolean): Uint8Array[] {
     const { pieces } = withPrev ? this.#withPrev : this.#plain;
     const parts: Uint8Array[] = [];
-    for (let at = 0; at < events.length; ) {
+    for (let at = 0; at < events.length;) {
       const known = pieces.get(events[at]!) ?? [];
       let piece = known.find((one) => one.events.every((event, offset) => event === events[at + offset]));
       if (piece === undefined) {

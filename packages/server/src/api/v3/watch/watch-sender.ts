@@ -286,7 +286,7 @@ export class WatchSender {
     const { prevKv } = state.watcher as Watcher;
     const maxBytes = this.#fragmentBytes() - header.length - state.idField.length - fragmentTrue.length;
     const idField = keyFromLatin1(state.idField);
-    for (let from = start; from < events.length && !this.#ended; ) {
+    for (let from = start; from < events.length && !this.#ended;) {
       let to = from + 1;
       let size = eventFieldSize(events[from] as WatchEvent, prevKv);
       while (to < events.length) {

@@ -115,7 +115,7 @@ function merge(run: Run, other: Run): void {
 /** Binary search for the first item that satisfies `holds`. All later items must satisfy it too. */
 function firstWhere<Item>(items: readonly Item[], holds: (item: Item) => boolean): number {
   let low = 0;
-  for (let high = items.length; low < high; ) {
+  for (let high = items.length; low < high;) {
     const middle = (low + high) >> 1;
     if (holds(items[middle] as Item)) high = middle;
     else low = middle + 1;

@@ -42,7 +42,7 @@ export class LogWindow {
     endIndex: number,
     onHole: (nextIndex: number) => void,
   ): AsyncGenerator<LogObject> {
-    for (let reached = index; reached < endIndex; ) {
+    for (let reached = index; reached < endIndex;) {
       const known = this.#window;
       const isKnown = known?.folder === folder && known.after <= reached && reached < known.through;
       const window = isKnown ? known : await this.#list(folder, reached, endIndex);

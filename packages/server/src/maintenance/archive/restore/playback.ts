@@ -86,7 +86,7 @@ export class Playback<State extends PlaybackState> {
     applied?: (mark: Mark) => void,
   ): Promise<void> {
     try {
-      for (let mark = this.mark; !until.isReached(mark); ) {
+      for (let mark = this.mark; !until.isReached(mark);) {
         const record = this.#records[this.#at] ?? (await this.#nextObject());
         if (record === undefined || until.isBeyond(record)) return;
         this.#apply(record);

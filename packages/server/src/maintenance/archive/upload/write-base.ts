@@ -38,7 +38,7 @@ export async function writeBase(
     const part = Buffer.allocUnsafeSlow(Math.min(OBJECT_BYTES, store.sizeBytes));
     for (let leftBytes = store.sizeBytes; leftBytes > 0; leftBytes -= part.length) {
       const body = part.subarray(0, Math.min(part.length, leftBytes));
-      for (let at = 0; at < body.length; ) {
+      for (let at = 0; at < body.length;) {
         const piece = await store.read(body.length - at);
         if (piece.length === 0) throw new Error('the snapshot ended early');
         body.set(piece, at);
