@@ -199,10 +199,6 @@ async function runSection(section: Section): Promise<void> {
     skipSection(id, `${needs} is not on the PATH`);
     return;
   }
-  if (section.nodeMajor !== undefined && section.nodeMajor !== Number.parseInt(process.versions.node, 10)) {
-    skipSection(id, `this is not Node.js ${section.nodeMajor}`);
-    return;
-  }
   const opponent = opponentOf(section);
   const sides = (opponent ? [own, opponent] : [own]).filter(({ contender }) =>
     contender.startsWith(values.only ?? ''),
@@ -211,7 +207,7 @@ async function runSection(section: Section): Promise<void> {
     !isExperiment && sections.includes(section) && (baseline === undefined || opponent !== undefined);
   const stored = maySave
     ? pool(readResults()[id], {
-        ...conditions(opponent?.goVersion, workloads[0]?.node ?? memberNode),
+        ...conditions(opponent?.goVersion, memberNode),
         command: `npm run bench -- ${id} --seconds ${seconds}`,
         workloads: workloads.map(({ name, what }) => `**${name}**: ${what}`),
         series: [],

@@ -38,7 +38,6 @@ connections × clients, and "first" means new members. A slow disk delays every 
       ['watchers', /: p99$/, 'a put reaches 100 of $'],
       ['single', /^put( 512 KiB)?:/, 'one plaintext member, $'],
       ['v2', /^v2 /, 'one plaintext member, $'],
-      ['node-20', /^first/, 'on Node.js 20, $ to the leader (1 × 1)'],
     ],
   },
   {

@@ -13,7 +13,7 @@ import { histories } from './workloads/histories.ts';
 import { hugeStores } from './workloads/huge-store.ts';
 import { incidentWorkloads, plottedIncident } from './workloads/incidents.ts';
 import { get, put, putLarge, putOneClient, range, txn } from './workloads/key-value.ts';
-import { kubeNodes, kubeNodes5k } from './workloads/kube-nodes.ts';
+import { kubeNodes } from './workloads/kube-nodes.ts';
 import { kubernetes } from './workloads/kubernetes.ts';
 import { largeStores } from './workloads/large-store.ts';
 import { leases } from './workloads/leases.ts';
@@ -38,8 +38,6 @@ export interface Section {
   readonly baseline?: Contender;
   /** A program on the PATH without which the section is skipped. */
   readonly needs?: string;
-  /** The section is skipped unless the benchmark itself runs on this version of Node.js. */
-  readonly nodeMajor?: number;
   /** Runs only when named. */
   readonly onDemand?: boolean;
   readonly workloads: readonly AnyWorkload[];
@@ -79,12 +77,4 @@ export const sections: readonly Section[] = [
   { id: 'archive', onDemand: true, workloads: archive },
   { id: 'wear', baseline, needs: 'mkfs.ext4', onDemand: true, workloads: wear },
   { id: 'idle', baseline, onDemand: true, workloads: [clusterIdle] },
-  {
-    id: 'node-20',
-    baseline,
-    nodeMajor: 20,
-    needs: 'go',
-    onDemand: true,
-    workloads: [put, get, coldStart, kubeNodes5k, start].map((one) => ({ ...one, node: process.execPath })),
-  },
 ];

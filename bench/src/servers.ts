@@ -14,8 +14,6 @@ import { buildGo, type Contender, memberNode, programOf } from './programs.ts';
 
 export interface Setup {
   readonly flags?: readonly string[];
-  /** The Node.js that runs Quorate, if not `memberNode`. */
-  readonly node?: string;
   /** Flags of Node.js, for Quorate. */
   readonly nodeFlags?: readonly string[];
   /** On the client and the peer ports. */
@@ -137,7 +135,7 @@ export async function startServer(
   const syncGate = join(dataDir, 'sync-gate');
   const volume = setup.ownVolumes === true ? new LoopVolume(join(dataDir, 'data')) : undefined;
   const member = memberAt(contender, port, dataDir, setup);
-  const node = [setup.node ?? memberNode, ...diagnosticFlags, ...(setup.nodeFlags ?? [])];
+  const node = [memberNode, ...diagnosticFlags, ...(setup.nodeFlags ?? [])];
   const [command = '', ...args] = [
     ...(setup.syncDelayMs === undefined ? [] : slowDiskCommand(`${setup.syncDelayMs}ms`)),
     ...(setup.hangsSyncs === true ? slowDiskCommand(syncGate) : []),

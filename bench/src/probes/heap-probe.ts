@@ -1,7 +1,7 @@
 // Loaded into the member under measurement (`node --import`). At SIGUSR2 it writes the resident size of each thread's
 // JavaScript heap to the file that BENCH_PROBE_FILE names.
 import { renameSync, writeFileSync } from 'node:fs';
-import { getHeapSpaceStatistics, type HeapInfo } from 'node:v8';
+import { getHeapSpaceStatistics } from 'node:v8';
 import { isMainThread, type Worker } from 'node:worker_threads';
 
 /** In bytes. */
@@ -11,10 +11,7 @@ export interface HeapReport {
   readonly workers: Readonly<Record<string, number>>;
 }
 
-/** Node.js 20 has neither. */
-type InspectableWorker = Worker & { readonly threadName: string; getHeapStatistics(): Promise<HeapInfo> };
-
-const running = new Set<InspectableWorker>();
+const running = new Set<Worker>();
 
 async function report(): Promise<void> {
   const spaces = getHeapSpaceStatistics().map((space) => [space.space_name, space.physical_space_size]);
@@ -29,8 +26,8 @@ async function report(): Promise<void> {
 
 if (isMainThread) {
   process.on('worker', (worker) => {
-    running.add(worker as InspectableWorker);
-    worker.once('exit', () => running.delete(worker as InspectableWorker));
+    running.add(worker);
+    worker.once('exit', () => running.delete(worker));
   });
   process.on('SIGUSR2', () => void report());
 }

@@ -57,9 +57,8 @@ const oneMember = (nodes: number): Workload => ({
   run: (member, seconds) => measure([member], nodes, seconds),
 });
 
-export const kubeNodes5k: Workload = oneMember(5000);
 export const kubeNodes: readonly (Workload | ClusterWorkload)[] = [
-  kubeNodes5k,
+  oneMember(5000),
   threeMembers(5000),
   oneMember(50_000),
 ];
