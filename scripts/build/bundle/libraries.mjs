@@ -15,7 +15,8 @@ const INLINED =
 export const externalLibraries = {
   name: 'external-libraries',
   setup({ onResolve }) {
-    onResolve({ filter: /^[^./]/ }, ({ path, kind }) =>
+    // A specifier with # is private to the importing package, and cannot be resolved from dist/.
+    onResolve({ filter: /^[^./#]/ }, ({ path, kind }) =>
       kind === 'entry-point' || isAbsolute(path) || INLINED.test(path) ? undefined : { path, external: true },
     );
   },

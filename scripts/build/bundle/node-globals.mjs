@@ -24,7 +24,7 @@ const SANDBOXED = [
     'crypto',
     'CryptoKey',
   ],
-  ...['fetch', 'Headers', 'Request', 'Response', 'ReadableStream', 'TransformStream'],
+  ...['fetch', 'Headers', 'Request', 'Response', 'ReadableStream', 'WritableStream', 'TransformStream'],
 ];
 
 /** Options for esbuild. */
