@@ -1,11 +1,8 @@
-/** hashkv: hashes a snapshot's key-values with the same code as a running member. */
-import { dirname, join } from 'node:path';
-import { makeScratchDirectory, rmSync } from '@quorate/host';
+/** hashkv: hashes a snapshot's key-values by the same rules as a running member. */
 import { hashFile } from '@quorate/recovery';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs } from '../cli/exit.ts';
 import { checkFormat, printRecord } from './print.ts';
-import { terminal } from './terminal.ts';
 
 export async function hashKv({ args, flags }: Invocation): Promise<void> {
   const [path] = args;
@@ -13,26 +10,15 @@ export async function hashKv({ args, flags }: Invocation): Promise<void> {
   checkFormat(flags);
   const asked = flags.int('rev');
   if (asked < 0) throw badArgs('--rev must not be negative');
-  // The file is loaded into a temporary store for hashing.
-  const scratch = makeScratchDirectory('etcdutl-hashkv-', ['.', dirname(path), '/dev/shm']);
-  try {
-    const { hash, compactRevision, hashRevision } = await hashFile(
-      path,
-      join(scratch, 'store'),
-      asked,
-      terminal,
-    );
-    printRecord(flags, [
-      { title: 'hash', field: 'Hash', jsonName: 'hash', value: hash },
-      { title: 'hash revision', field: 'Hash revision', jsonName: 'hashRevision', value: hashRevision },
-      {
-        title: 'compact revision',
-        field: 'Compact revision',
-        jsonName: 'compactRevision',
-        value: compactRevision,
-      },
-    ]);
-  } finally {
-    rmSync(scratch, { recursive: true, force: true });
-  }
+  const { hash, compactRevision, hashRevision } = await hashFile(path, asked);
+  printRecord(flags, [
+    { title: 'hash', field: 'Hash', jsonName: 'hash', value: hash },
+    { title: 'hash revision', field: 'Hash revision', jsonName: 'hashRevision', value: hashRevision },
+    {
+      title: 'compact revision',
+      field: 'Compact revision',
+      jsonName: 'compactRevision',
+      value: compactRevision,
+    },
+  ]);
 }

@@ -3,10 +3,10 @@
 import { existsSync } from 'node:fs';
 import { nodeDisk } from '@quorate/host';
 import {
-  countLiveKeys,
   type EtcdSnapshotStatus,
   etcdSnapshotStatus,
   isStoreFile,
+  LiveKeys,
   readEtcdSnapshot,
   storageVersionKey,
 } from '@quorate/storage';
@@ -37,11 +37,12 @@ export function readSnapshotStatus(path: string): { status: EtcdSnapshotStatus; 
   }
   const snapshot = readEtcdSnapshot(nodeDisk, path);
   try {
-    const steps = etcdSnapshotStatus(snapshot);
+    const live = new LiveKeys();
+    const steps = etcdSnapshotStatus(snapshot, (run) => live.add(run));
     let step = steps.next();
     while (step.done !== true) step = steps.next();
     return {
-      status: { ...step.value, totalKey: countLiveKeys(snapshot) },
+      status: { ...step.value, totalKey: live.count },
       version: snapshot.get('meta', storageVersionKey)?.toString() ?? '',
     };
   } finally {

@@ -1,71 +1,48 @@
-/** Computes HashKV of a snapshot or store file, with the code that a member uses. */
+/** Computes HashKV of a snapshot or store file, which is only read. */
 
-import { systemClock, systemRandom } from '@quorate/base';
+import { closeSync, openSync } from 'node:fs';
 import { nodeDisk } from '@quorate/host';
 import {
-  copyStoreFile,
+  checkEtcdDatabase,
+  FileView,
+  hashStored,
   isStoreFile,
-  LmdbBackend,
   MvccError,
-  openMvccStore,
   type RevisionHash,
   readEtcdSnapshot,
-  StoreBuilder,
+  scanStoreFile,
 } from '@quorate/storage';
-import type { Observer } from '../observer.ts';
 import { RecoveryError } from '../recovery-error.ts';
-import { loadStore } from './load.ts';
 
-/** @param directory for a temporary store; it must not exist */
-export async function hashFile(
-  path: string,
-  directory: string,
-  asked: number,
-  observer: Observer,
-): Promise<RevisionHash> {
-  await (isStoreFile(path) ? copyStore(path, directory) : loadSnapshot(path, directory, observer));
-  const failures: Error[] = [];
-  const onError = (error: Error): void => void failures.push(error);
-  const backend = new LmdbBackend({ directory, clock: systemClock, onError });
+/** @param asked a revision, or 0 for the newest */
+export async function hashFile(path: string, asked: number): Promise<RevisionHash> {
   try {
-    const store = await openMvccStore({
-      backend,
-      clock: systemClock,
-      random: systemRandom,
-      leases: { attach: () => {}, detach: () => {} },
-      onError,
-    });
-    try {
-      return await store.hashByRevision(asked);
-    } finally {
-      store.close();
-    }
+    return isStoreFile(path) ? await hashStoreFile(path, asked) : hashSnapshot(path, asked);
   } catch (error) {
-    if (error instanceof MvccError) throw new RecoveryError(reasonOf(error));
-    throw failures[0] ?? error;
-  } finally {
-    await backend.close();
+    throw error instanceof MvccError ? new RecoveryError(reasonOf(error)) : error;
   }
 }
 
-async function loadSnapshot(path: string, directory: string, observer: Observer): Promise<void> {
+function hashSnapshot(path: string, asked: number): RevisionHash {
   const snapshot = readEtcdSnapshot(nodeDisk, path);
   try {
-    await loadStore(snapshot, directory, observer);
+    checkEtcdDatabase(snapshot);
+    return hashStored(snapshot.runs, asked);
   } finally {
     snapshot.close();
   }
 }
 
-/** Copies the store for hashing, because opening a store writes to it and the original must not change. */
-async function copyStore(path: string, directory: string): Promise<void> {
-  const builder = new StoreBuilder(directory);
+async function hashStoreFile(path: string, asked: number): Promise<RevisionHash> {
+  const { format, bytesInUse } = await scanStoreFile(path, () => {});
+  if (bytesInUse === 0) return hashStored(() => [], asked);
+  const descriptor = openSync(path, 'r');
   try {
-    await copyStoreFile(path, builder);
-    await builder.finish();
-  } catch (error) {
-    await builder.abandon();
-    throw error;
+    const view = new FileView({ descriptor, format, path });
+    view.pin();
+    return hashStored((bucket) => view.runs(bucket, 'bytes'), asked);
+  } finally {
+    closeSync(descriptor);
   }
 }
 

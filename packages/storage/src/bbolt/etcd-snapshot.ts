@@ -4,11 +4,11 @@ import { createHash } from 'node:crypto';
 import type { Disk } from '@quorate/base';
 import { crc32c } from '@quorate/host';
 import { type BucketName, bucketNames } from '../backend/types.ts';
-import type { EntryRun } from '../entry-run.ts';
+import { type EntryRun, entriesOf } from '../entry-run.ts';
 import { BboltError } from './errors.ts';
 import { HASH_CHUNK_BYTES } from './limits.ts';
-import type { ByteSource } from './page-reader.ts';
-import { BboltBucket, BboltFile } from './reader.ts';
+import type { ByteSource, Page } from './page-reader.ts';
+import { BboltFile } from './reader.ts';
 import { type BboltBucketSource, type LayoutPass, planBbolt } from './writer.ts';
 
 /** The buckets that etcd 3.4 to 3.7 create. A database has all of them, even if they are empty. */
@@ -79,6 +79,8 @@ export interface EtcdSnapshot {
   readonly databaseBytes: number;
   /** Entries of a bucket in order; nothing if there is no such bucket. @throws BboltError CORRUPT */
   entries(bucket: EtcdBucket): Generator<readonly [Buffer, Buffer], void, void>;
+  /** The same entries in runs, which stay valid. */
+  runs(bucket: EtcdBucket): Generator<EntryRun, void, void>;
   get(bucket: EtcdBucket, key: Uint8Array): Buffer | undefined;
   close(): void;
 }
@@ -103,17 +105,17 @@ export function readEtcdSnapshot(
     const databaseBytes = hasHash ? size - SNAPSHOT_HASH_BYTES : size;
     if (hasHash && options.skipHash !== true) checkHash(source, path, databaseBytes);
     const file = BboltFile.open({ read: source.read.bind(source), size: () => databaseBytes });
+    function* runs(bucket: EtcdBucket): Generator<EntryRun, void, void> {
+      for (const page of file.bucket(bucket)?.pages() ?? []) if (page.isLeaf) yield runOf(page, bucket);
+    }
     return {
       file,
       hasHash,
       databaseBytes,
       *entries(bucket) {
-        for (const [key, value] of file.bucket(bucket)?.entries() ?? []) {
-          if (value instanceof BboltBucket)
-            throw new BboltError('CORRUPT', `bucket ${bucket} contains a nested bucket`);
-          yield [key, value];
-        }
+        for (const run of runs(bucket)) yield* entriesOf(run);
       },
+      runs,
       get: (bucket, key) => file.bucket(bucket)?.get(key),
       close: () => source.close(),
     };
@@ -121,6 +123,11 @@ export function readEtcdSnapshot(
     source.close();
     throw error;
   }
+}
+
+function runOf(leaf: Page, bucket: string | Buffer): EntryRun {
+  if (leaf.hasBuckets) throw new BboltError('CORRUPT', `bucket ${bucket} contains a nested bucket`);
+  return leaf.run();
 }
 
 function checkHash(source: ByteSource, path: string, databaseBytes: number): void {
@@ -149,32 +156,46 @@ export interface EtcdSnapshotStatus {
   readonly hash: number;
   /** Newest revision in the key bucket; 0 if there is none. */
   readonly revision: number;
-  /** Entries in all buckets, which etcd 3.4 prints. Later releases print `countLiveKeys`. */
+  /** Entries in all buckets, which etcd 3.4 prints. Later releases print the count of `LiveKeys`. */
   readonly totalKey: number;
   readonly totalSize: number;
 }
 
 /**
  * Verifies a whole snapshot and computes its status as etcd does. Yields so that the caller can pause.
+ * @param onRevisions gets the records of the bucket `key`
  * @throws BboltError CORRUPT
  */
-export function* etcdSnapshotStatus(snapshot: EtcdSnapshot): Generator<void, EtcdSnapshotStatus, void> {
-  for (const _count of snapshot.file.check()) yield;
+export function* etcdSnapshotStatus(
+  snapshot: EtcdSnapshot,
+  onRevisions?: (run: EntryRun) => void,
+): Generator<void, EtcdSnapshotStatus, void> {
   let hash = 0;
-  let revision = 0;
   let totalKey = 0;
-  for (const [name, bucket] of snapshot.file.root.entries()) {
-    if (!(bucket instanceof BboltBucket)) throw new BboltError('CORRUPT', 'found a value outside any bucket');
-    hash = crc32c(name, hash);
-    const isKeyBucket = name.toString() === 'key';
-    for (const [key, value] of bucket.entries()) {
-      if (value instanceof BboltBucket)
-        throw new BboltError('CORRUPT', `bucket ${name.toString()} contains a nested bucket`);
-      hash = crc32c(value, crc32c(key, hash));
-      totalKey++;
-      if (isKeyBucket && key.length >= 8) revision = Number(key.readBigUInt64BE(0));
-      yield;
+  let current: Buffer | undefined;
+  let isKeyBucket = false;
+  let newest: Page | undefined;
+  for (const { page, name } of snapshot.file.check()) {
+    if (name === undefined) {
+      for (let at = 0; at < page.count; at++)
+        if (!page.isBucket(at)) throw new BboltError('CORRUPT', 'found a value outside any bucket');
+      continue;
     }
+    if (name !== current) {
+      current = name;
+      isKeyBucket = name.toString() === 'key';
+      hash = crc32c(name, hash);
+    }
+    const run = runOf(page, name);
+    hash = crc32c(run.bytes, hash);
+    totalKey += run.count;
+    if (isKeyBucket && run.count > 0) {
+      newest = page;
+      onRevisions?.(run);
+    }
+    yield;
   }
+  const key = newest?.key(newest.count - 1);
+  const revision = key !== undefined && key.length >= 8 ? Number(key.readBigUInt64BE(0)) : 0;
   return { hash, revision, totalKey, totalSize: snapshot.databaseBytes };
 }

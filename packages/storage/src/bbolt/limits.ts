@@ -27,8 +27,10 @@ export const MAX_BUCKET_NESTING = 16;
 export const MAX_PAGE_RUN_BYTES = 2 ** 31;
 /** Output is emitted in chunks of this size, or of the size of a longer page run. */
 export let OUTPUT_CHUNK_BYTES = 512 * 1024;
-/** The number of pages that a reader caches. Pages with overflow are not cached. */
+/** The number of branch pages that a reader caches. Pages with overflow are not cached. */
 export let PAGE_CACHE_PAGES = 256;
+/** The most that a reader reads ahead. */
+export let READ_AHEAD_BYTES = 64 * 1024;
 /** The size of each read when a whole file is hashed. */
 export let HASH_CHUNK_BYTES = 1024 * 1024;
 
@@ -37,4 +39,5 @@ assert(MIN_PAGE_BYTES <= PAGE_BYTES && PAGE_BYTES <= MAX_PAGE_BYTES, 'what is wr
 
 tunable({ OUTPUT_CHUNK_BYTES }, (value) => (OUTPUT_CHUNK_BYTES = value));
 tunable({ PAGE_CACHE_PAGES }, (value) => (PAGE_CACHE_PAGES = value));
+tunable({ READ_AHEAD_BYTES }, (value) => (READ_AHEAD_BYTES = value));
 tunable({ HASH_CHUNK_BYTES }, (value) => (HASH_CHUNK_BYTES = value));

@@ -1,5 +1,6 @@
 // Reads the pages of a bbolt file, and validates each page completely before it is used.
 import { compareBytes } from '@quorate/base';
+import type { EntryRun } from '../entry-run.ts';
 import { BboltError } from './errors.ts';
 import {
   BRANCH_ELEMENT_BYTES,
@@ -10,7 +11,7 @@ import {
   PAGE_HEADER_BYTES,
   PageFlag,
 } from './format.ts';
-import { MAX_KEY_BYTES, MAX_PAGE_RUN_BYTES, PAGE_CACHE_PAGES } from './limits.ts';
+import { MAX_KEY_BYTES, MAX_PAGE_RUN_BYTES, PAGE_CACHE_PAGES, READ_AHEAD_BYTES } from './limits.ts';
 import { readUint64Number } from './uint64.ts';
 
 /** Where a file's bytes come from: a DiskFile, or bytes in memory. */
@@ -67,6 +68,33 @@ export class Page {
     return this.#bytes.subarray(start, start + this.#bytes.readUInt32LE(element + 12));
   }
 
+  /** The records of a leaf. They are copied only if they do not lie side by side, as bbolt writes them. */
+  run(): EntryRun {
+    const { count } = this;
+    const bytes = this.#bytes;
+    const sizes = new Uint32Array(2 * count);
+    const start = this.#element(count);
+    let end = start;
+    let isPacked = true;
+    for (let at = 0; at < count; at++) {
+      const element = this.#element(at);
+      isPacked &&= element + bytes.readUInt32LE(element + 4) === end;
+      sizes[2 * at] = bytes.readUInt32LE(element + 8);
+      sizes[2 * at + 1] = bytes.readUInt32LE(element + 12);
+      end += (sizes[2 * at] as number) + (sizes[2 * at + 1] as number);
+    }
+    if (isPacked) return { count, sizes, bytes: bytes.subarray(start, end) };
+    // Records that overlap could add up to any size.
+    if (end > bytes.length) throw corrupt(this.id, 'its elements overlap');
+    const parts = Array.from({ length: count }, (_, at) => [this.key(at), this.value(at)]);
+    return { count, sizes, bytes: Buffer.concat(parts.flat()) };
+  }
+
+  get hasBuckets(): boolean {
+    for (let at = 0; at < this.count; at++) if (this.isBucket(at)) return true;
+    return false;
+  }
+
   isBucket(at: number): boolean {
     return (this.#bytes.readUInt32LE(this.#element(at)) & BUCKET_ELEMENT_FLAG) !== 0;
   }
@@ -117,7 +145,8 @@ export function checkPage(bytes: Buffer, start: number, end: number, id: number,
   const dataStart = start + PAGE_HEADER_BYTES + count * (isLeaf ? LEAF_ELEMENT_BYTES : BRANCH_ELEMENT_BYTES);
   if (dataStart > end) throw corrupt(id, `${count} elements do not fit the page`);
   const page = new Page(bytes, id, start, isLeaf, count, overflow);
-  let before: Buffer | undefined;
+  let beforeStart = 0;
+  let beforeEnd = 0;
   for (let at = 0; at < count; at++) {
     const element = start + PAGE_HEADER_BYTES + at * (isLeaf ? LEAF_ELEMENT_BYTES : BRANCH_ELEMENT_BYTES);
     const from = element + bytes.readUInt32LE(isLeaf ? element + 4 : element);
@@ -128,10 +157,10 @@ export function checkPage(bytes: Buffer, start: number, end: number, id: number,
     }
     if (keySize === 0 || keySize > MAX_KEY_BYTES)
       throw corrupt(id, `element ${at} has a key of ${keySize} bytes`);
-    const key = page.key(at);
-    if (before !== undefined && compareBytes(before, key) >= 0)
+    if (!precedes(bytes, beforeStart, beforeEnd, from, from + keySize))
       throw corrupt(id, `element ${at} is out of order`);
-    before = key;
+    beforeStart = from;
+    beforeEnd = from + keySize;
     if (isLeaf && bytes.readUInt32LE(element) > BUCKET_ELEMENT_FLAG) {
       throw corrupt(id, `element ${at} has unknown flags`);
     }
@@ -141,6 +170,15 @@ export function checkPage(bytes: Buffer, start: number, end: number, id: number,
   }
   checkBounds(page, bounds);
   return page;
+}
+
+/** Compares two keys in place, because a view of each would cost more than all other checks. */
+function precedes(bytes: Buffer, start: number, end: number, otherStart: number, otherEnd: number): boolean {
+  let at = start;
+  let other = otherStart;
+  for (; at < end && other < otherEnd; at++, other++)
+    if (bytes[at] !== bytes[other]) return (bytes[at] as number) < (bytes[other] as number);
+  return other < otherEnd;
 }
 
 /** A page's keys must be within the bounds that its parent sets. Otherwise a cycle of pages could be walked forever. */
@@ -156,11 +194,14 @@ function checkBounds(page: Page, bounds: KeyBounds): void {
   }
 }
 
-/** Loads pages by number; keeps some of those without overflow. */
+/** Loads pages by number, and keeps some of the branch pages. */
 export class PageReader {
   readonly #source: ByteSource;
   readonly #meta: Meta;
   readonly #cache = new Map<number, Page>();
+  /** The pages that were read last. The memory is never reused, because callers keep views of it. */
+  #window: Buffer = Buffer.alloc(0);
+  #windowPage = 0;
 
   constructor(source: ByteSource, meta: Meta) {
     this.#source = source;
@@ -176,7 +217,7 @@ export class PageReader {
     }
     const bytes = this.raw(id);
     const page = checkPage(bytes, 0, bytes.length, id, bounds);
-    if (page.overflow === 0) {
+    if (!page.isLeaf && page.overflow === 0) {
       if (this.#cache.size >= PAGE_CACHE_PAGES) this.#cache.delete(this.#cache.keys().next().value as number);
       this.#cache.set(id, page);
     }
@@ -187,8 +228,7 @@ export class PageReader {
   raw(id: number): Buffer {
     const { pageSize, highWater } = this.#meta;
     if (id < 2 || id >= highWater) throw corrupt(id, `not a page of this file, which has ${highWater}`);
-    const first = Buffer.allocUnsafe(pageSize);
-    this.#readExactly(first, 0, pageSize, id);
+    const first = this.#read(id, pageSize);
     const named = readUint64Number(first, 0);
     if (named !== id) throw corrupt(id, `its header has page ID ${named}`);
     const overflow = first.readUInt32LE(12);
@@ -196,15 +236,21 @@ export class PageReader {
     if (id + overflow >= highWater || length > MAX_PAGE_RUN_BYTES) {
       throw corrupt(id, `${overflow} overflow pages reach beyond the file`);
     }
-    if (overflow === 0) return first;
-    const whole = Buffer.allocUnsafe(length);
-    first.copy(whole);
-    this.#readExactly(whole, pageSize, length - pageSize, id);
-    return whole;
+    return overflow === 0 ? first : this.#read(id, length);
   }
 
-  #readExactly(into: Buffer, start: number, length: number, id: number): void {
-    const count = this.#source.read(into, start, length, id * this.#meta.pageSize + start);
+  /** Reads ahead while pages are asked for in the file's order: twice as far each time, so at most half of the reading is wasted. */
+  #read(id: number, length: number): Buffer {
+    const { pageSize, highWater } = this.#meta;
+    const start = (id - this.#windowPage) * pageSize;
+    const held = this.#window.length;
+    if (start >= 0 && start + length <= held) return this.#window.subarray(start, start + length);
+    const ahead = start >= 0 && start <= 2 * held ? Math.min(2 * held, READ_AHEAD_BYTES) : 0;
+    const window = Buffer.allocUnsafeSlow(Math.min(Math.max(length, ahead), (highWater - id) * pageSize));
+    const count = this.#source.read(window, 0, window.length, id * pageSize);
     if (count < length) throw corrupt(id, 'the file ends before it');
+    this.#window = window.subarray(0, count);
+    this.#windowPage = id;
+    return window.subarray(0, length);
   }
 }

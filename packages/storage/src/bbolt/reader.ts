@@ -24,8 +24,12 @@ import { readUint64Number } from './uint64.ts';
 /** What a key leads to. */
 export type BboltItem = readonly [key: Buffer, value: Buffer | BboltBucket];
 
-/** Called for every page that a tree walk visits, for `check`. */
-type PageVisitor = (page: Page) => void;
+/** A leaf that `check` has read. */
+export interface CheckedLeaf {
+  readonly page: Page;
+  /** The name of its bucket; undefined for the bucket of buckets. */
+  readonly name: Buffer | undefined;
+}
 
 /** A bucket of an open file. Keys and values are views that stay valid. @throws BboltError CORRUPT from every method */
 export class BboltBucket {
@@ -54,14 +58,19 @@ export class BboltBucket {
     return found instanceof BboltBucket ? found : undefined;
   }
 
-  /** Keys from `from` on (by default all) in order, with values and buckets. */
-  *entries(from?: Uint8Array): Generator<BboltItem, void, void> {
-    yield* this.#walk(this.#rootPage(), NO_BOUNDS, from, 0, undefined);
+  /** All keys in order, with values and buckets. */
+  *entries(): Generator<BboltItem, void, void> {
+    for (const page of this.pages()) if (page.isLeaf) yield* this.itemsOf(page);
   }
 
-  /** Like `entries`, but also calls `visitor` for every page of this bucket's tree. */
-  *visit(visitor: PageVisitor): Generator<BboltItem, void, void> {
-    yield* this.#walk(this.#rootPage(), NO_BOUNDS, undefined, 0, visitor);
+  /** The pages of this bucket's tree. The leaves are in key order. */
+  pages(): Generator<Page, void, void> {
+    return this.#walk(this.#rootPage(), NO_BOUNDS, 0);
+  }
+
+  /** @param leaf one of `pages` */
+  itemsOf(leaf: Page): BboltItem[] {
+    return Array.from({ length: leaf.count }, (_, at) => [leaf.key(at), this.#item(leaf, at)]);
   }
 
   #rootPage(): Page {
@@ -83,27 +92,15 @@ export class BboltBucket {
     return this.#item(page, at);
   }
 
-  *#walk(
-    page: Page,
-    bounds: KeyBounds,
-    from: Uint8Array | undefined,
-    depth: number,
-    visitor: PageVisitor | undefined,
-  ): Generator<BboltItem, void, void> {
+  *#walk(page: Page, bounds: KeyBounds, depth: number): Generator<Page, void, void> {
     if (depth > MAX_DEPTH) throw tooDeep(page);
-    visitor?.(page);
-    let at = 0;
-    if (from !== undefined) {
-      at = Math.max(0, page.upperBound(from) - 1);
-      if (page.isLeaf && at < page.count && page.key(at).compare(from) < 0) at++;
-    }
-    for (let first = true; at < page.count; at++, first = false) {
-      if (page.isLeaf) yield [page.key(at), this.#item(page, at)];
-      else {
-        const within = childBounds(page, at, bounds);
-        const child = this.#pages.load(page.child(at), within);
-        yield* this.#walk(child, within, first ? from : undefined, depth + 1, visitor);
-      }
+    yield page;
+    if (page.isLeaf) return;
+    for (let at = 0; at < page.count; at++) {
+      const within = childBounds(page, at, bounds);
+      const child = this.#pages.load(page.child(at), within);
+      if (child.isLeaf) yield child;
+      else yield* this.#walk(child, within, depth + 1);
     }
   }
 
@@ -160,10 +157,10 @@ export class BboltFile {
   }
 
   /**
-   * Reads everything and checks that every page is either in one tree, once, or free. Steps through the file, so that
-   * the caller can pause; the value yielded counts entries. @throws BboltError CORRUPT
+   * Reads everything and checks that every page is either in one tree, once, or free. It yields each leaf, in key
+   * order and before the buckets that the leaf contains. @throws BboltError CORRUPT
    */
-  *check(): Generator<number, void, void> {
+  *check(): Generator<CheckedLeaf, void, void> {
     const used = new Uint8Array(Math.ceil(this.meta.highWater / 8));
     const claim = (id: number, what: string): void => {
       const bit = 1 << (id & 7);
@@ -175,19 +172,19 @@ export class BboltFile {
     };
     claim(0, 'a meta page');
     claim(1, 'a meta page');
-    let entries = 0;
-    const stack = [this.root];
-    for (let bucket = stack.pop(); bucket !== undefined; bucket = stack.pop()) {
-      const items = bucket.visit((page) => {
+    function* leavesOf(bucket: BboltBucket, name?: Buffer): Generator<CheckedLeaf, void, void> {
+      for (const page of bucket.pages()) {
         // An inline page has the number of its containing page, which is claimed separately.
-        if (page.isInline) return;
-        for (let more = 0; more <= page.overflow; more++) claim(page.id + more, 'the page');
-      });
-      for (const [, value] of items) {
-        if (value instanceof BboltBucket) stack.push(value);
-        yield ++entries;
+        if (!page.isInline)
+          for (let more = 0; more <= page.overflow; more++) claim(page.id + more, 'the page');
+        if (!page.isLeaf) continue;
+        yield { page, name };
+        if (!page.hasBuckets) continue;
+        for (const [key, value] of bucket.itemsOf(page))
+          if (value instanceof BboltBucket) yield* leavesOf(value, key);
       }
     }
+    yield* leavesOf(this.root);
     if (this.meta.freelistPage >= NO_FREELIST) return; // without a freelist, every page outside the trees is free
     const list = this.#freelist();
     for (let more = 0; more < list.pages; more++) claim(this.meta.freelistPage + more, 'the freelist');

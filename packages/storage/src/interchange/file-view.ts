@@ -5,17 +5,17 @@ import type { OpenStoreFile } from '../backend/lmdb-environment.ts';
 import { StoreDamageError } from '../backend/store-format.ts';
 import type { BucketName } from '../backend/types.ts';
 import type { LayoutPass } from '../bbolt/index.ts';
-import type { EntryRun } from '../entry-run.ts';
+import { type EntryRun, entriesOf } from '../entry-run.ts';
 import { bucketRuns } from '../pages/bucket-runs.ts';
 import { PagePacker, type PinnedState, pinState } from '../pages/packer.ts';
 import { isDamage } from '../pages/scan.ts';
 import { readPosition, type StorePosition } from './position.ts';
 
 export class FileView {
-  readonly #file: OpenStoreFile;
+  readonly #file: Omit<OpenStoreFile, 'inode'>;
   #state: PinnedState | undefined;
 
-  constructor(file: OpenStoreFile) {
+  constructor(file: Omit<OpenStoreFile, 'inode'>) {
     this.#file = file;
   }
 
@@ -61,16 +61,11 @@ export class FileView {
 }
 
 /** Copies of the records of a small bucket. */
-export function recordsOf(view: Pick<FileView, 'runs'>, bucket: BucketName): [key: Buffer, value: Buffer][] {
-  const records: [Buffer, Buffer][] = [];
-  for (const run of view.runs(bucket, 'bytes')) {
-    const bytes = Buffer.from(run.bytes);
-    for (let one = 0, key = 0; one < run.count; one++) {
-      const value = key + (run.sizes[2 * one] as number);
-      const end = value + (run.sizes[2 * one + 1] as number);
-      records.push([bytes.subarray(key, value), bytes.subarray(value, end)]);
-      key = end;
-    }
-  }
-  return records;
+export function recordsOf(
+  view: { runs(bucket: BucketName, pass: LayoutPass): Iterable<EntryRun> },
+  bucket: BucketName,
+): [key: Buffer, value: Buffer][] {
+  return Iterator.from(view.runs(bucket, 'bytes'))
+    .flatMap((run) => entriesOf({ ...run, bytes: Buffer.from(run.bytes) }))
+    .toArray();
 }

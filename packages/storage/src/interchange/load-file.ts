@@ -5,8 +5,8 @@ import { authRecordKey, isAuthRecordBucket } from '../backend/auth-keys.ts';
 import { maxKeyBytes } from '../backend/limits.ts';
 import { type BucketName, bucketNames } from '../backend/types.ts';
 import { BboltBucket, BboltError, type EtcdSnapshot } from '../bbolt/index.ts';
+import { entriesOf } from '../entry-run.ts';
 import { lineageKey } from '../membership/history.ts';
-import { KeyValueReader } from '../mvcc/key-value.ts';
 import { MAX_FOREIGN_BUCKETS_TOLD } from './limits.ts';
 import {
   confStateKey,
@@ -16,7 +16,7 @@ import {
   type StorePosition,
   termKey,
 } from './position.ts';
-import { RevisionOrder } from './revision-order.ts';
+import { RevisionChecker } from './revision-checker.ts';
 import { checkStorageVersion } from './storage-version.ts';
 import type { StoreBuilder } from './store-builder.ts';
 import { v2BucketName } from './v2-backup.ts';
@@ -52,34 +52,36 @@ export function* loadStoreFile(
   builder: StoreBuilder,
   options: LoadOptions = {},
 ): Generator<number, LoadedFile, void> {
-  checkStorageVersion(file);
-  const foreignBuckets = findForeignBuckets(file);
+  const foreignBuckets = checkEtcdDatabase(file);
   const checker = new RevisionChecker();
   let records = 0;
   for (const bucket of bucketNames) {
     if (options.restart?.without.includes(bucket) === true) continue;
-    for (const [key, value] of file.entries(bucket)) {
-      if (bucket === 'key') checker.check(key, value);
-      else if (key.length > maxKeyBytes && !isAuthRecordBucket(bucket)) {
-        throw new BboltError('CORRUPT', `bucket ${bucket} has a key of ${key.length} bytes`);
+    for (const run of file.runs(bucket)) {
+      if (bucket === 'key') checker.checkRun(run);
+      for (const [key, value] of entriesOf(run)) {
+        if (key.length > maxKeyBytes && !isAuthRecordBucket(bucket))
+          throw new BboltError('CORRUPT', `bucket ${bucket} has a key of ${key.length} bytes`);
+        // The voters are recorded in the log and in the .snap files. A copy in the store would only become outdated.
+        if (bucket === 'meta' && compareBytes(key, confStateKey) === 0) continue;
+        if (bucket === 'meta' && compareBytes(key, lineageKey) === 0) continue;
+        if (isAuthRecordBucket(bucket)) builder.put(bucket, authRecordKey(key), value);
+        else builder.append(bucket, key, value);
+        yield ++records;
       }
-      // The voters are recorded in the log and in the .snap files. A copy in the store would only become outdated.
-      if (bucket === 'meta' && compareBytes(key, confStateKey) === 0) continue;
-      if (bucket === 'meta' && compareBytes(key, lineageKey) === 0) continue;
-      if (isAuthRecordBucket(bucket)) builder.put(bucket, authRecordKey(key), value);
-      else builder.append(bucket, key, value);
-      yield ++records;
     }
   }
   return {
     position: settlePosition(file, builder, options),
     records,
-    revision: checker.main,
+    revision: checker.order.main,
     foreignBuckets,
   };
 }
 
-function findForeignBuckets(file: EtcdSnapshot): string[] {
+/** @returns some of the buckets that etcd does not have @throws BboltError CORRUPT, StoreFormatError */
+export function checkEtcdDatabase(file: EtcdSnapshot): string[] {
+  checkStorageVersion(file);
   const names: readonly string[] = [...bucketNames, v2BucketName];
   const foreign: string[] = [];
   for (const [key, value] of file.file.root.entries()) {
@@ -114,29 +116,4 @@ function settlePosition(file: EtcdSnapshot, builder: StoreBuilder, options: Load
     builder.put('meta', termKey, encodePositionNumber(position.term));
   }
   return position;
-}
-
-/** Validates the records of the bucket `key`, because later code relies on their format. */
-class RevisionChecker {
-  readonly #order = new RevisionOrder();
-  readonly #reader = new KeyValueReader();
-
-  get main(): number {
-    return this.#order.main;
-  }
-
-  check(key: Buffer, value: Buffer): void {
-    const order = this.#order;
-    const wrong = order.take(key, 0, key.length);
-    if (wrong !== undefined) throw new BboltError('CORRUPT', wrong);
-    try {
-      this.#reader.parse(value, 0, value.length);
-    } catch (error) {
-      const what = order.tombstone ? 'tombstone' : 'key-value';
-      throw new BboltError(
-        'CORRUPT',
-        `${what} of revision ${order.main}.${order.sub}: ${(error as Error).message}`,
-      );
-    }
-  }
 }

@@ -14,7 +14,7 @@ function encodeUint64(value: number): Uint8Array {
   return bytes;
 }
 
-function readUint64(backend: Backend, key: Uint8Array): number {
+function readUint64(backend: Pick<Backend, 'get'>, key: Uint8Array): number {
   const bytes = backend.get('meta', key);
   if (bytes === undefined || bytes.length < 8) return 0;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -29,7 +29,7 @@ export interface StoredMeta {
   readonly finishedCompact: number;
 }
 
-export function readMeta(backend: Backend): StoredMeta {
+export function readMeta(backend: Pick<Backend, 'get'>): StoredMeta {
   const scheduled = backend.get('meta', scheduledCompactKey);
   const finished = backend.get('meta', finishedCompactKey);
   return {
@@ -38,6 +38,11 @@ export function readMeta(backend: Backend): StoredMeta {
     scheduledCompact: scheduled === undefined ? -1 : mainOf(scheduled),
     finishedCompact: finished === undefined ? -1 : mainOf(finished),
   };
+}
+
+/** A compaction counts from when it was scheduled. */
+export function compactRevisionOf({ finishedCompact, scheduledCompact }: StoredMeta): number {
+  return Math.max(finishedCompact, scheduledCompact);
 }
 
 export function writeConsistentIndex(backend: Backend, index: number, term: number): void {

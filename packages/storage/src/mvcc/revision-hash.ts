@@ -18,6 +18,18 @@ export interface HashSource {
   readonly isClosed: () => boolean;
 }
 
+interface Selection {
+  readonly compactRevision: number;
+  readonly revision: number;
+  readonly purpose: 'request' | 'compaction';
+}
+
+/** @param asked a revision, or 0 for the newest @throws MvccError */
+export function checkHashable(asked: number, compactRevision: number, currentRevision: number): void {
+  if (asked > 0 && asked < compactRevision) throw new MvccError(MvccErrorKind.compacted, compactRevision);
+  if (asked > currentRevision) throw new MvccError(MvccErrorKind.futureRevision);
+}
+
 /** The hash at `revision` of a store compacted at `compactRevision`; both must be the store's own at this moment. */
 export async function hashRevisions(
   source: HashSource,
@@ -31,13 +43,12 @@ export async function hashRevisions(
   // Nothing may be deleted during the index scan. The backend fixes its view in the turn in which the scan ends.
   compaction.pause();
   try {
-    let skip: number[] = [];
+    const skip: number[] = [];
     if (compactRevision > 0) {
-      const exists = await walk(source, compactRevision, revision, skip);
-      if (!exists && purpose === 'request') {
-        skip = [];
-        await walk(source, compactRevision, compactRevision, skip);
-      }
+      const exists = await inSlices(
+        source,
+        selectRevisions(source.index, { compactRevision, revision, purpose }, skip),
+      );
       isIncomparable = !exists && purpose === 'compaction';
       compaction.pendingInto(skip);
     }
@@ -58,23 +69,41 @@ export async function hashRevisions(
   }
 }
 
-/** Collects the revisions to skip, over all keys. @returns whether any key exists at the revision */
-function walk(
-  source: HashSource,
+/** Collects the revisions to skip as (main, sub) pairs, in steps. @returns whether any key exists at the revision */
+export function* selectRevisions(
+  index: KeyIndex,
+  { compactRevision, revision, purpose }: Selection,
+  skip: number[],
+): Generator<void, boolean> {
+  const exists = yield* walk(index, compactRevision, revision, skip);
+  if (exists || purpose === 'compaction') return exists;
+  skip.length = 0;
+  yield* walk(index, compactRevision, compactRevision, skip);
+  return false;
+}
+
+function* walk(
+  index: KeyIndex,
   compactRevision: number,
   revision: number,
   skip: number[],
-): Promise<boolean> {
-  const { index } = source;
+): Generator<void, boolean> {
+  let exists = false;
+  for (let slot = 0; ; yield) {
+    for (const end = Math.min(slot + indexStepKeys, index.slots.capacity); slot < end; slot++)
+      if (!index.slots.isFree(slot) && index.supersededAt(slot, compactRevision, revision, skip))
+        exists = true;
+    if (slot >= index.slots.capacity) return exists;
+  }
+}
+
+function inSlices(source: HashSource, scan: Generator<void, boolean>): Promise<boolean> {
   const { budget } = source.compaction;
   return new Promise((resolve, reject) => {
     function* steps(): Steps {
-      let exists = false;
-      for (let slot = 0; !source.isClosed(); yield) {
-        for (const end = Math.min(slot + indexStepKeys, index.slots.capacity); slot < end; slot++)
-          if (!index.slots.isFree(slot) && index.supersededAt(slot, compactRevision, revision, skip))
-            exists = true;
-        if (slot >= index.slots.capacity) return resolve(exists);
+      for (; !source.isClosed(); yield) {
+        const step = scan.next();
+        if (step.done === true) return resolve(step.value);
         if (budget.isSpent) coverageMark('a hash scans the index over several turns');
       }
       reject(new MvccError(MvccErrorKind.closed));

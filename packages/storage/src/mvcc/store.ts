@@ -16,14 +16,14 @@ import {
   releaseMemoryRevisions,
   scanGraceMs,
 } from './limits.ts';
-import { readMeta, writeConsistentIndex, writeScheduledCompact } from './meta.ts';
+import { compactRevisionOf, readMeta, writeConsistentIndex, writeScheduledCompact } from './meta.ts';
 import { StorePrefetcher } from './prefetcher.ts';
 import { StorePrefixUsage } from './prefix-usage.ts';
 import { RangeReader } from './range.ts';
 import { type ScanSource, StoreRangeScan } from './range-scan.ts';
 import { RecordArena } from './record-arena.ts';
 import { RecordReader } from './record-reader.ts';
-import { hashRevisions } from './revision-hash.ts';
+import { checkHashable, hashRevisions } from './revision-hash.ts';
 import { none } from './slot-table.ts';
 import { storedRecords } from './stored-records.ts';
 import {
@@ -138,7 +138,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
     const meta = readMeta(this.backend);
     this.appliedIndex = meta.consistentIndex;
     this.appliedTerm = meta.term;
-    this.compactedRevision = Math.max(meta.finishedCompact, meta.scheduledCompact);
+    this.compactedRevision = compactRevisionOf(meta);
     await this.finishIndex(options);
     const { countedPrefixes = [] } = options;
     if (countedPrefixes.length > 0) this.txn.prefixUsage = new StorePrefixUsage(this.index, countedPrefixes);
@@ -342,8 +342,7 @@ class Store implements MvccStore, ScanSource, WatchSource {
     const { compactRevision, currentRevision } = this;
     const kept = this.compactionHashes?.find(asked);
     if (kept !== undefined) return { ...(await kept), currentRevision };
-    if (asked > 0 && asked < compactRevision) throw new MvccError(MvccErrorKind.compacted, compactRevision);
-    if (asked > currentRevision) throw new MvccError(MvccErrorKind.futureRevision);
+    checkHashable(asked, compactRevision, currentRevision);
     const revision = asked > 0 ? asked : currentRevision;
     const of = `${revision} ${compactRevision}`;
     if (this.hashing?.of !== of) {

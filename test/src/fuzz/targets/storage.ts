@@ -234,7 +234,11 @@ function readDatabase(input: Buffer): void {
   const bytes = expandPages(input);
   accepts(() => {
     const file = BboltFile.open(byteSource(bytes));
-    for (const entries of file.check()) assert.ok(entries < MOST_ENTRIES, 'the walk ends');
+    let entries = 0;
+    for (const { page } of file.check()) {
+      entries += 1 + page.count;
+      assert.ok(entries < MOST_ENTRIES, 'the walk ends');
+    }
   }, BboltError);
   const disk = new MemoryDisk();
   disk.put('db', bytes);
