@@ -6,6 +6,7 @@
 
 import { jsonString } from '@quorate/base';
 import { JsonError, JsonNumber, type JsonValue, parseJson } from './json-parse.ts';
+import { JsonText } from './json-text.ts';
 import { describeDepthLimit, MAX_DECODE_DEPTH } from './limits.ts';
 import type { AnyMessageType, FieldInfo, MessageType, MessageValue } from './runtime/message-type.ts';
 
@@ -14,23 +15,33 @@ const QUOTED_CHARS = 50;
 
 /** The JSON text of a message. */
 export function toJson<T>(type: MessageType<T>, message: T): string {
-  return messageText(type, message as MessageValue);
+  const text = new JsonText();
+  writeMessage(text, type, message as MessageValue);
+  return text.finish();
 }
 
-function messageText(type: AnyMessageType, message: MessageValue): string {
-  let text = '{';
+function writeMessage(text: JsonText, type: AnyMessageType, message: MessageValue): void {
+  let isEmpty = true;
   for (const field of type.fields) {
     const value = message[field.property];
     if (isOmitted(field, value)) continue;
-    if (text.length > 1) text += ',';
-    text += `"${field.name}":`;
-    if (field.repeated) {
-      text += `[${(value as unknown[]).map((item) => valueText(field, item)).join(',')}]`;
-    } else {
-      text += valueText(field, value);
-    }
+    text.ascii(isEmpty ? '{"' : ',"');
+    text.ascii(field.name);
+    text.ascii('":');
+    isEmpty = false;
+    if (field.repeated) writeList(text, field, value as unknown[]);
+    else writeValue(text, field, value);
   }
-  return `${text}}`;
+  text.ascii(isEmpty ? '{}' : '}');
+}
+
+/** @param items not empty */
+function writeList(text: JsonText, field: FieldInfo, items: readonly unknown[]): void {
+  for (let at = 0; at < items.length; at++) {
+    text.ascii(at === 0 ? '[' : ',');
+    writeValue(text, field, items[at]);
+  }
+  text.ascii(']');
 }
 
 /** Whether a field has its default value, which JSON and text formats leave out. */
@@ -42,25 +53,32 @@ export function isOmitted(field: FieldInfo, value: unknown): boolean {
   return value === 0 || value === 0n || value === '' || value === false;
 }
 
-function valueText(field: FieldInfo, value: unknown): string {
+function writeValue(text: JsonText, field: FieldInfo, value: unknown): void {
   switch (field.kind) {
     case 'message':
-      return messageText((field.message as () => AnyMessageType)(), value as MessageValue);
+      writeMessage(text, (field.message as () => AnyMessageType)(), value as MessageValue);
+      break;
     case 'enum': {
       const name = field.enum?.names[value as number];
-      return name === undefined ? String(value) : `"${name}"`;
+      text.ascii(name === undefined ? String(value) : `"${name}"`);
+      break;
     }
-    case 'bytes': {
-      const bytes = value as Uint8Array;
-      return `"${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64')}"`;
-    }
+    case 'bytes':
+      text.ascii('"');
+      text.base64(value as Uint8Array);
+      text.ascii('"');
+      break;
     case 'string':
-      return jsonString(value as string);
+      text.string(jsonString(value as string));
+      break;
     case 'int64':
     case 'uint64':
-      return `"${integerText(field, value as number | bigint)}"`;
+      text.ascii('"');
+      text.ascii(integerText(field, value as number | bigint));
+      text.ascii('"');
+      break;
     default:
-      return String(value);
+      text.ascii(String(value));
   }
 }
 

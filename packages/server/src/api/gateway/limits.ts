@@ -20,13 +20,16 @@ export let STREAM_HIGH_WATER_BYTES = 256 * 1024;
 /** Responses up to this size are converted to JSON in one step. */
 export let JSON_AT_ONCE_BYTES = 64 * 1024;
 /** Larger ones are converted in pieces of this size, so that they do not block the event loop. */
-export let JSON_PIECE_BYTES = 4 * 1024;
+export let JSON_PIECE_BYTES = 32 * 1024;
 
 /**
  * How many recent JSON lines of watch events are cached for other watchers. Several are needed, because watchers differ in their
  * filters and in `prev_kv`.
  */
 export let RECENT_WATCH_LINES = 6;
+
+/** A cached line that is longer is encoded once for all of its watchers. */
+export const ENCODED_LINE_CHARS = 4096;
 
 /** Response parts below this size must be copied, because they may change once `reply` returns (see `MessageBytes` in wire). */
 export const KEPT_PART_BYTES = 4096;

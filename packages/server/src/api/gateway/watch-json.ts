@@ -6,7 +6,7 @@ import { cursor, ExactWatchResponse, readTag, skipField, toJson } from '@quorate
 import { type MessageBytes, messageLength } from '@quorate/wire';
 import { PENDING_EVENTS_BYTES } from '../../contracts/memory.ts';
 import type { ResponseMemory } from '../v3/response-memory/response-memory.ts';
-import { JSON_AT_ONCE_BYTES, JSON_PIECE_BYTES, KEPT_PART_BYTES, RECENT_WATCH_LINES } from './limits.ts';
+import { ENCODED_LINE_CHARS, JSON_AT_ONCE_BYTES, KEPT_PART_BYTES, RECENT_WATCH_LINES } from './limits.ts';
 
 /** `events = 11`, length-delimited. */
 const EVENTS_TAG = 0x5a;
@@ -86,7 +86,7 @@ export class WatchJson {
       if (!endsWith(message, headBytes, events)) continue;
       if (!equalBytes(message.subarray(0, headBytes), head))
         return lineStart(head) + line.slice(line.indexOf(EVENTS_START) + EVENTS_START.length);
-      if (line.length > JSON_PIECE_BYTES) recent.encoded ??= Buffer.from(line);
+      if (line.length > ENCODED_LINE_CHARS) recent.encoded ??= Buffer.from(line);
       return recent.encoded ?? line;
     }
     const message = Buffer.concat([head, events]);
