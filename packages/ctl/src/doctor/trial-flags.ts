@@ -1,5 +1,6 @@
 /** Compares the settings of a trial learner (Quorate on trial in a Go etcd cluster) with those of the Go members. */
 import { isOnTrial, type MemberFacts, namesOf, softwareOf } from '@quorate/admin';
+import { lackingFlags } from '@quorate/server/internal';
 import type { GetSettings } from '../http-get.ts';
 import { readDebugVars } from './probes.ts';
 
@@ -25,7 +26,6 @@ export function withLackingFlags(
       `the settings that Go members take from variables or a config file. Give ${name} the same before a switch`,
     );
     if (!own) return learner;
-    const { lackingFlags } = await import('@quorate/server/internal');
     const commandLines = goMembers.map(({ commandLine = [] }) => commandLine);
     return { ...learner, lackingFlags: lackingFlags(commandLines, own) };
   };
