@@ -6,6 +6,7 @@
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import { renameDurablyAsync, writeFileDurablyAsync } from '@quorate/host';
+import type { SnapshotResponse } from '@quorate/proto';
 import { missingV2Text, v2BackupOf } from '@quorate/recovery';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
@@ -19,6 +20,7 @@ import { isSerializable } from '../key-requests.ts';
 import { confirmCurrent, omitsV2Keys } from './snapshot-checks.ts';
 
 const HASH_BYTES = 32;
+const WRITE_BYTES = 2 ** 20;
 const GO_OMITS_V2 = 'Go etcd leaves its v2 keys and users out of a snapshot';
 
 export async function snapshotSave(invocation: Invocation): Promise<void> {
@@ -40,6 +42,40 @@ export async function snapshotSave(invocation: Invocation): Promise<void> {
   stdout.write(`Snapshot saved at ${path}\n`);
 }
 
+/** The responses' bytes in larger chunks, because each write is a trip to another thread. A chunk is valid until the next. */
+async function* joined(
+  responses: AsyncIterable<SnapshotResponse>,
+  progress: Progress,
+): AsyncGenerator<Uint8Array> {
+  const chunk = Buffer.allocUnsafeSlow(WRITE_BYTES);
+  let size = 0;
+  for await (const { blob, remainingBytes } of responses) {
+    for (let at = 0; at < blob.length;) {
+      const part = blob.subarray(at, at + WRITE_BYTES - (size % WRITE_BYTES));
+      chunk.set(part, size % WRITE_BYTES);
+      at += part.length;
+      size += part.length;
+      if (size % WRITE_BYTES === 0) yield chunk;
+    }
+    progress.update(size, size + remainingBytes);
+  }
+  yield chunk.subarray(0, size % WRITE_BYTES);
+}
+
+/** A snapshot is a multiple of 512 bytes, followed by its hash. So only the last chunk holds the hash, and all of it. */
+async function* verified(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const hash = createHash('sha256');
+  let size = 0;
+  for await (const chunk of chunks) {
+    size += chunk.length;
+    if (chunk.length === WRITE_BYTES) hash.update(chunk);
+    else if (size % 512 !== HASH_BYTES) throw new Error(`sha256 checksum not found [bytes: ${size}]`);
+    else if (!hash.update(chunk.subarray(0, -HASH_BYTES)).digest().equals(chunk.subarray(-HASH_BYTES)))
+      throw new Error('the snapshot does not match its sha256 checksum');
+    yield chunk;
+  }
+}
+
 async function save(
   context: CommandContext,
   path: string,
@@ -52,21 +88,8 @@ async function save(
   const download = async (file: FileHandle): Promise<void> => {
     // A snapshot has no timeout unless --command-timeout is given on the command line.
     const settings = context.flags.changed('command-timeout') ? context.limited : { timeoutMs: 0 };
-    const hash = createHash('sha256');
-    let tail: Buffer = Buffer.alloc(0);
-    let size = 0;
-    for await (const { blob, remainingBytes } of client.maintenance.snapshot({ ...settings, metadata })) {
-      await file.writeFile(blob);
-      size += blob.length;
-      progress.update(size, size + remainingBytes);
-      // The last 32 bytes are the hash of all preceding bytes, and may span chunks.
-      const unread = Buffer.concat([tail, blob]);
-      const known = Math.max(0, unread.length - HASH_BYTES);
-      hash.update(unread.subarray(0, known));
-      tail = Buffer.from(unread.subarray(known));
-    }
-    if (size % 512 !== HASH_BYTES) throw new Error(`sha256 checksum not found [bytes: ${size}]`);
-    if (!hash.digest().equals(tail)) throw new Error('the snapshot does not match its sha256 checksum');
+    const responses = client.maintenance.snapshot({ ...settings, metadata });
+    await file.writeFile(verified(joined(responses, progress)));
   };
   const verify = async (partial: string): Promise<void> => {
     const v2 = v2BackupOf(partial);
