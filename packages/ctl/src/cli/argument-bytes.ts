@@ -3,6 +3,7 @@
  * bytes are taken from the kernel, and each bad byte is carried as a lone surrogate U+DC80..U+DCFF until it
  * becomes a byte again. Keys and values thus pass through unharmed.
  */
+import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
 
 const SURROGATE_BASE = 0xdc00;
@@ -22,8 +23,7 @@ export function argumentBytes(text: string): Buffer {
 /** Text that argumentBytes turns back into exactly these bytes. */
 export function bytesArgument(bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  const plain = buffer.toString('utf8');
-  if (Buffer.from(plain, 'utf8').equals(buffer)) return plain;
+  if (isUtf8(buffer)) return buffer.toString('utf8');
   let text = '';
   let position = 0;
   while (position < buffer.length) {
@@ -45,8 +45,7 @@ function validSequence(buffer: Buffer, position: number): number {
   const length =
     first < 0x80 ? 1 : first < 0xc2 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : first < 0xf5 ? 4 : 0;
   if (length === 0 || position + length > buffer.length) return 0;
-  const slice = buffer.subarray(position, position + length);
-  return Buffer.from(slice.toString('utf8'), 'utf8').equals(slice) ? length : 0;
+  return length === 1 || isUtf8(buffer.subarray(position, position + length)) ? length : 0;
 }
 
 /** The command's arguments, bad bytes preserved. */

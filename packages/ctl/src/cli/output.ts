@@ -10,6 +10,10 @@ const STDERR = 2;
 /** Exit code of a command whose reader closed the pipe (128 + SIGPIPE). */
 const BROKEN_PIPE_CODE = 141;
 
+const BATCH_BYTES = 64 * 1024;
+/** UTF-8 takes at most this many bytes for a UTF-16 code unit. */
+const MAX_UNIT_BYTES = 3;
+
 /** Where commands write; replaceable in tests. */
 export interface Output {
   write(data: string | Uint8Array): void;
@@ -17,13 +21,46 @@ export interface Output {
 
 class FileOutput implements Output {
   readonly #fd: number;
+  #batch: Buffer | undefined;
+  #batchBytes = 0;
+  #isBatching = false;
 
   constructor(fd: number) {
     this.#fd = fd;
   }
 
+  /** Joins what `print` writes into few system calls. All of it has been written when this returns or throws. */
+  batch(print: () => void): void {
+    this.#batch ??= Buffer.allocUnsafeSlow(BATCH_BYTES);
+    this.#isBatching = true;
+    try {
+      print();
+    } finally {
+      this.#isBatching = false;
+      this.#flush();
+    }
+  }
+
   write(data: string | Uint8Array): void {
-    const bytes = typeof data === 'string' ? Buffer.from(data, 'utf8') : data;
+    const isText = typeof data === 'string';
+    const most = isText ? MAX_UNIT_BYTES * data.length : data.length;
+    if (this.#batchBytes + most > BATCH_BYTES) this.#flush();
+    const batch = this.#isBatching && most <= BATCH_BYTES ? this.#batch : undefined;
+    if (batch === undefined) this.#writeNow(isText ? Buffer.from(data, 'utf8') : data);
+    else if (isText) this.#batchBytes += batch.write(data, this.#batchBytes);
+    else {
+      batch.set(data, this.#batchBytes);
+      this.#batchBytes += most;
+    }
+  }
+
+  #flush(): void {
+    const bytes = this.#batch?.subarray(0, this.#batchBytes);
+    this.#batchBytes = 0;
+    if (bytes !== undefined) this.#writeNow(bytes);
+  }
+
+  #writeNow(bytes: Uint8Array): void {
     let offset = 0;
     while (offset < bytes.length) {
       try {
@@ -44,7 +81,7 @@ class FileOutput implements Output {
   }
 }
 
-export const stdout: Output = new FileOutput(STDOUT);
+export const stdout: FileOutput = new FileOutput(STDOUT);
 export const stderr: Output = new FileOutput(STDERR);
 
 /** Escapes the control characters in text from members or their clients, which must not control the terminal. */

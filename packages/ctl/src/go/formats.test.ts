@@ -93,7 +93,7 @@ test('bytes that are no text survive being an argument', async () => {
 });
 
 test('hex form of keys', () => {
-  assert.equal(hexEscaped(Buffer.from([0x61, 0x00, 0xff])), '\\x61\\x00\\xff');
+  assert.equal(hexEscaped(Buffer.from([0x61, 0x00, 0xff])).toString(), '\\x61\\x00\\xff');
 });
 
 test('integers are read as by strconv, with its errors', () => {

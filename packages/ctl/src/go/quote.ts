@@ -13,23 +13,24 @@ const ESCAPES: Readonly<Record<number, string>> = {
   92: '\\\\',
 };
 
+const NOT_PLAIN_ASCII = /[^ !#-[\]-~]/gu;
 const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u;
 
 /** %q of a string or of bytes. */
 export function quote(value: string | Uint8Array): string {
   const text = typeof value === 'string' ? value : bytesArgument(value);
-  let quoted = '"';
-  for (const char of text) {
-    const code = char.codePointAt(0) as number;
-    const named = ESCAPES[code];
-    if (named !== undefined) quoted += named;
-    else if (code >= 0xdc80 && code <= 0xdcff) quoted += `\\x${(code - 0xdc00).toString(16)}`;
-    else if (PRINTABLE.test(char)) quoted += char;
-    else if (code < 0x20 || code === 0x7f) quoted += `\\x${code.toString(16).padStart(2, '0')}`;
-    else if (code < 0x10000) quoted += `\\u${code.toString(16).padStart(4, '0')}`;
-    else quoted += `\\U${code.toString(16).padStart(8, '0')}`;
-  }
-  return `${quoted}"`;
+  return `"${text.replace(NOT_PLAIN_ASCII, escaped)}"`;
+}
+
+function escaped(char: string): string {
+  const code = char.codePointAt(0) as number;
+  const named = ESCAPES[code];
+  if (named !== undefined) return named;
+  if (code >= 0xdc80 && code <= 0xdcff) return `\\x${(code - 0xdc00).toString(16)}`;
+  if (PRINTABLE.test(char)) return char;
+  if (code < 0x20 || code === 0x7f) return `\\x${code.toString(16).padStart(2, '0')}`;
+  if (code < 0x10000) return `\\u${code.toString(16).padStart(4, '0')}`;
+  return `\\U${code.toString(16).padStart(8, '0')}`;
 }
 
 const UNESCAPES: Readonly<Record<string, number>> = {
@@ -75,8 +76,12 @@ export function unquoteAt(text: string, start: number): { value: string; end: nu
 }
 
 /** Bytes as `\x61\x62`. */
-export function hexEscaped(bytes: Uint8Array): string {
-  let text = '';
-  for (const byte of bytes) text += `\\x${byte.toString(16).padStart(2, '0')}`;
+export function hexEscaped(bytes: Uint8Array): Buffer {
+  const digits = bytes.toHex();
+  const text = Buffer.alloc(4 * bytes.length, '\\x00');
+  for (let at = 0; at < bytes.length; at++) {
+    text[4 * at + 2] = digits.charCodeAt(2 * at);
+    text[4 * at + 3] = digits.charCodeAt(2 * at + 1);
+  }
   return text;
 }

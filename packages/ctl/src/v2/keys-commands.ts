@@ -52,7 +52,10 @@ export async function ls(context: V2Context): Promise<void> {
     return;
   }
   if (event.node.dir !== true) printNames(event.node, false);
-  else for (const node of event.node.nodes ?? []) printNames(node, flags.bool('p'));
+  else
+    stdout.batch(() => {
+      for (const node of event.node.nodes ?? []) printNames(node, flags.bool('p'));
+    });
 }
 
 async function setKey(context: V2Context, options: V2SetOptions): Promise<void> {

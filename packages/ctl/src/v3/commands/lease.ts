@@ -56,16 +56,15 @@ export async function leaseTimeToLive(invocation: Invocation): Promise<void> {
   const context = new CommandContext(invocation);
   const keys = invocation.flags.bool('keys');
   const client = await context.client();
-  context.printer.timeToLive(
-    await context.call(client.lease.timeToLive(id, keys), ExitCode.BadConnection),
-    keys,
-  );
+  const response = await context.call(client.lease.timeToLive(id, keys), ExitCode.BadConnection);
+  stdout.batch(() => context.printer.timeToLive(response, keys));
 }
 
 export async function leaseList(invocation: Invocation): Promise<void> {
   const context = new CommandContext(invocation);
   const client = await context.client();
-  context.printer.leases(await context.call(client.lease.list(), ExitCode.BadConnection));
+  const response = await context.call(client.lease.list(), ExitCode.BadConnection);
+  stdout.batch(() => context.printer.leases(response));
 }
 
 export async function leaseKeepAlive(invocation: Invocation): Promise<void> {

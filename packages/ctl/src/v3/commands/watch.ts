@@ -117,7 +117,7 @@ function show(printer: Printer, response: WatchResponse): void {
   if (!response.canceled && response.events.length === 0 && response.header !== undefined) {
     stdout.write(`progress notify: ${response.header.revision}\n`);
   }
-  printer.watch(response);
+  stdout.batch(() => printer.watch(response));
 }
 
 function execute(command: readonly string[], event: Event, response: WatchResponse): void {

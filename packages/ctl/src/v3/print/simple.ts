@@ -68,14 +68,16 @@ export class SimplePrinter implements Printer {
   }
 
   #keyValue(kv: KeyValue): void {
-    const parts: Uint8Array[] = [];
-    if (!this.valueOnly) parts.push(this.#shown(kv.key), NEWLINE);
-    parts.push(this.formatValue(kv), NEWLINE);
-    stdout.write(Buffer.concat(parts));
+    if (!this.valueOnly) {
+      stdout.write(this.#shown(kv.key));
+      stdout.write(NEWLINE);
+    }
+    stdout.write(this.formatValue(kv));
+    stdout.write(NEWLINE);
   }
 
   #shown(bytes: Uint8Array): Uint8Array {
-    return this.#hex ? Buffer.from(hexEscaped(bytes)) : bytes;
+    return this.#hex ? hexEscaped(bytes) : bytes;
   }
 
   get(response: RangeResponse): void {
