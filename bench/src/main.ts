@@ -43,8 +43,8 @@ With these, or with a workload's name in place of a section, results are printed
   --no-write
   --against PATH            Compare with another Quorate's bin/etcd, such as the last release's, in place of Go etcd
   --only quorate|go-etcd    Measure one system
-  TEST_ONLY                 Regular expression that selects phases of stalls, or rows of production or of growth,
-                            such as '^keys: KV/Range.*JSON'
+  TEST_ONLY                 Regular expression that selects phases of stalls, or rows of production, growth or
+                            interfaces, such as '^keys: KV/Range.*JSON' or '^input-(1kb|tiny): etcdutl'
   BENCH_HISTORIES           Seeds or names of the store histories
                             (survivors,objects,growing,burst,late-burst,rare-burst,reader,1,2,3)
   BENCH_MEGABYTES           Their live data, separated by commas (100)

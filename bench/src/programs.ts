@@ -39,10 +39,15 @@ export function programOf(contender: Contender): string {
   return find(NEWER_GO_ETCD) ?? buildGo('test/peers/go', 'etcd-newest') ?? programOf('go-etcd-v2');
 }
 
-export function etcdctlOf(contender: Contender, node: string): [string, ...string[]] {
-  if (contender === 'quorate') return [node, join(programOf(contender), '..', 'etcdctl')];
-  const goPackage = 'go.etcd.io/etcd/etcdctl/v3';
-  return [find(tool('etcdctl')) ?? buildGo('test/peers/go-suites', 'etcdctl', goPackage) ?? `${GO_ETCD}ctl`];
+export function ctlOf(
+  name: 'etcdctl' | 'etcdutl',
+  contender: Contender,
+  node: string,
+): [string, ...string[]] {
+  if (contender === 'quorate') return [node, join(programOf(contender), '..', name)];
+  const debian = join(GO_ETCD, '..', name);
+  if (contender === 'go-etcd-v2') return [debian];
+  return [find(tool(name)) ?? buildGo('test/peers/go-suites', name, `go.etcd.io/etcd/${name}/v3`) ?? debian];
 }
 
 /** The version of a Go etcd, or undefined if it is not installed. */

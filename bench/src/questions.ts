@@ -140,6 +140,23 @@ is a wait for its election timer, so on a slow or throttled CPU it starts sooner
     ],
   },
   {
+    title: 'Commands and the JSON gateway',
+    text: `Each system's own \`etcdctl\` and \`etcdutl\` work on one plaintext member with 100 000 keys of 1 KB. A watch is timed until its last event.
+The gateway's lists have 10 000 keys with values of 8 bytes. \`npm run bench -- interfaces --show\` prints the other commands and inputs,
+and the figures of WebSocket, the proxies, the client, \`startMember\` and the console.`,
+    layout: 'figures',
+    figures: [
+      ['interfaces', /^input-1kb: etcdutl (hashkv|snapshot status|.* serves)$/, '1 KB values'],
+      [
+        'interfaces',
+        /^input-1kb: etcdctl (snapshot save|watch .* FIRST|get (KEY|--prefix PREFIX))$/,
+        '1 KB values',
+      ],
+      ['interfaces', /^input-tiny: JSON gateway, .* list/, '8 B values'],
+      ['interfaces', /: node -e 0$/, 'for comparison'],
+    ],
+  },
+  {
     title: 'What the memory consists of',
     text: `This is one member 5 s after its start, after 20 s of the load of 5000 Kubernetes nodes, and 30 s later.
 Each round takes one sample, so compare it with the peak for 5000 nodes in the Kubernetes table, and plan with the higher figure.

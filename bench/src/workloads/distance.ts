@@ -1,7 +1,7 @@
 // Latency over long links. Each run has a network namespace of its own, for the device that delays its packets.
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { buildGo, etcdctlOf, memberNode, programOf } from '../programs.ts';
+import { buildGo, ctlOf, memberNode, programOf } from '../programs.ts';
 import type { Figure, OwnClusterWorkload } from '../workload.ts';
 
 const RUNNER = fileURLToPath(new URL('../distance-runner.js', import.meta.url));
@@ -14,7 +14,7 @@ export const distance: OwnClusterWorkload = {
     const mirror = buildGo('bench/loadgen/mirror', 'mirror') as string;
     buildGo('bench/loadgen', 'loadgen');
     programOf(contender);
-    const args = [RUNNER, contender, String(seconds), mirror, ...etcdctlOf(contender, memberNode)];
+    const args = [RUNNER, contender, String(seconds), mirror, ...ctlOf('etcdctl', contender, memberNode)];
     const { status, stdout } = spawnSync('unshare', ['-rn', process.execPath, ...args], {
       stdio: ['ignore', 'pipe', 'inherit'],
       encoding: 'utf8',

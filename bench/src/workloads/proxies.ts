@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { memberNode, programOf } from '../programs.ts';
+import { type Contender, memberNode, programOf } from '../programs.ts';
 import { cpuSecondsOf, type RunningServer, startServer } from '../servers.ts';
 import type { Figure, Workload } from '../workload.ts';
 import { get, put } from './key-value.ts';
@@ -17,11 +17,11 @@ const START_TIMEOUT_MS = 30_000;
 
 type ProxyArgs = (backend: RunningServer, address: string) => string[];
 
-const subcommand =
+export const subcommand =
   (name: string): ProxyArgs =>
   ({ port }, address) => [name, 'start', `--listen-addr=${address}`, `--endpoints=127.0.0.1:${port}`];
 
-const v2Proxy: ProxyArgs = ({ port, dataDir }, address) => [
+export const v2Proxy: ProxyArgs = ({ port, dataDir }, address) => [
   '--proxy=on',
   `--listen-client-urls=http://${address}`,
   `--initial-cluster=bench=http://127.0.0.1:${port + 1}`,
@@ -37,16 +37,32 @@ async function waitUntilHealthy(port: number): Promise<void> {
   }
 }
 
+/** Runs the contender's proxy on `port` for the time of `use`. */
+export async function withProxy<Result>(
+  contender: Contender,
+  args: ProxyArgs,
+  backend: RunningServer,
+  port: number,
+  use: (pid: number | undefined) => Promise<Result>,
+): Promise<Result> {
+  const [command = '', ...start] = [...(contender === 'quorate' ? [memberNode] : []), programOf(contender)];
+  const proxy = spawn(command, [...start, ...args(backend, `127.0.0.1:${port}`)], { stdio: 'ignore' });
+  const exited = once(proxy, 'exit');
+  try {
+    await waitUntilHealthy(port);
+    return await use(proxy.pid);
+  } finally {
+    proxy.kill('SIGKILL');
+    await exited;
+  }
+}
+
 function through(name: string, args: ProxyArgs, workload: Workload): Workload {
   const run = async ({ contender, port: firstPort }: RunningServer, seconds: number): Promise<Figure[]> => {
     const backend = await startServer('quorate', firstPort + PORT_OFFSET);
     const port = backend.port + PORT_OFFSET;
-    const [command = '', ...start] = [...(contender === 'quorate' ? [memberNode] : []), programOf(contender)];
-    const proxy = spawn(command, [...start, ...args(backend, `127.0.0.1:${port}`)], { stdio: 'ignore' });
-    const exited = once(proxy, 'exit');
-    try {
-      await waitUntilHealthy(port);
-      const cpuSeconds = (): number => cpuSecondsOf(proxy.pid);
+    return withProxy(contender, args, backend, port, async (pid) => {
+      const cpuSeconds = (): number => cpuSecondsOf(pid);
       const cpuBefore = cpuSeconds();
       const figures = await workload.run({ ...backend, port, cpuSeconds }, seconds);
       const perSecond = figures.find((figure) => figure.name === 'throughput')?.value;
@@ -54,11 +70,7 @@ function through(name: string, args: ProxyArgs, workload: Workload): Workload {
       // Includes the CPU time of the warm-up, for both contenders.
       const value = ((cpuSeconds() - cpuBefore) * 1e6) / (perSecond * seconds);
       return [...figures, { name: 'proxy CPU per request', unit: 'µs', value }];
-    } finally {
-      proxy.kill('SIGKILL');
-      await exited;
-      await backend.dispose();
-    }
+    }).finally(backend.dispose);
   };
   return { name, what: workload.what, run };
 }

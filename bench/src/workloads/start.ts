@@ -1,7 +1,7 @@
 // What it costs to start an empty member, and to run one command.
 import { execFileSync } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
-import { etcdctlOf } from '../programs.ts';
+import { ctlOf } from '../programs.ts';
 import { cpuSecondsOf, type RunningServer } from '../servers.ts';
 import { median } from '../statistics.ts';
 import type { Workload } from '../workload.ts';
@@ -10,7 +10,7 @@ const RESTARTS = 5;
 const COMMANDS = 10;
 
 function commandCpuMs({ contender, url, pid }: RunningServer): number {
-  const [command, ...args] = etcdctlOf(contender, readlinkSync(`/proc/${pid()}/exe`));
+  const [command, ...args] = ctlOf('etcdctl', contender, readlinkSync(`/proc/${pid()}/exe`));
   const before = cpuSecondsOf(process.pid, 'ended children');
   for (let count = 0; count < COMMANDS; count++)
     execFileSync(command, [...args, `--endpoints=${url}`, 'get', 'key'], { env: {} });

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { CHEAP_BCRYPT, passwordOf, Session } from '../auth/session.ts';
+import { launchBrowser, withoutBrowser } from '../harness/chromium.ts';
 import { TestCluster } from '../harness/cluster.ts';
-import { ConsolePage, launchBrowser, withoutBrowser } from './browser.ts';
+import { ConsolePage } from './browser.ts';
 
 async function start(t: TestContext) {
   const cluster = await TestCluster.start({ kinds: ['ours'], args: CHEAP_BCRYPT });

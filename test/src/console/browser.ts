@@ -1,27 +1,7 @@
 import { join } from 'node:path';
-import { type Browser, chromium, type Locator, type Page } from 'playwright-core';
+import type { Browser, Locator, Page } from 'playwright-core';
 import { Child } from '../harness/child.ts';
 import { command } from '../harness/process.ts';
-import { find, tool } from '../harness/tools.ts';
-
-const executablePath = find(tool('chromium')) ?? find('chromium') ?? find('google-chrome');
-
-export const withoutBrowser = executablePath === undefined && 'needs chromium';
-
-export function launchBrowser(): Promise<Browser> {
-  const args = [
-    '--disable-gpu',
-    '--disable-quic',
-    '--no-first-run',
-    '--disable-background-networking',
-    '--disable-component-update',
-    '--disable-sync',
-    '--no-proxy-server',
-    '--host-resolver-rules=MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost',
-    '--font-render-hinting=none',
-  ];
-  return chromium.launch({ executablePath: executablePath!, args });
-}
 
 export class ConsolePage {
   readonly page: Page;

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdClient } from '@quorate/client';
+import { withoutBrowser } from '../harness/chromium.ts';
 import { eventually } from '../harness/cluster.ts';
-import { type ConsolePage, withoutBrowser } from './browser.ts';
+import type { ConsolePage } from './browser.ts';
 import { startConsole } from './start.ts';
 
 const keyFile = (keys: Readonly<Record<string, string>>): Buffer =>

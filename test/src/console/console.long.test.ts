@@ -6,8 +6,9 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import { EtcdClient } from '@quorate/client';
 import type { Browser } from 'playwright-core';
 import { CHEAP_BCRYPT, passwordOf, Session } from '../auth/session.ts';
+import { launchBrowser, withoutBrowser } from '../harness/chromium.ts';
 import { TestCluster, type TestMember } from '../harness/cluster.ts';
-import { ConsolePage, launchBrowser, withoutBrowser } from './browser.ts';
+import { ConsolePage } from './browser.ts';
 
 const KEY = '/config/checkout/settings';
 const settings = (replicas: number): string =>

@@ -5,8 +5,9 @@ import { EtcdClient } from '@quorate/client';
 import { PermissionType } from '@quorate/proto';
 import type { Browser, Locator } from 'playwright-core';
 import { CHEAP_BCRYPT, passwordOf, Session } from '../auth/session.ts';
+import { launchBrowser, withoutBrowser } from '../harness/chromium.ts';
 import { TestCluster } from '../harness/cluster.ts';
-import { ConsolePage, launchBrowser, withoutBrowser } from './browser.ts';
+import { ConsolePage } from './browser.ts';
 import { recorded } from './kubernetes-objects.ts';
 
 const MARKUP = '<img src=x onerror=alert(1)>';

@@ -6,11 +6,12 @@ import { after, test } from 'node:test';
 import type { Browser } from 'playwright-core';
 import { CHEAP_BCRYPT, passwordOf, Session } from '../auth/session.ts';
 import { CertificateAuthority } from '../harness/certificates.ts';
+import { launchBrowser, withoutBrowser } from '../harness/chromium.ts';
 import { programOf, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { freePort, startMember, temporaryDirectory } from '../harness/process.ts';
 import { missing, NEWER_GO_ETCD } from '../harness/tools.ts';
 import { startGrpcProxy } from '../proxy/fixtures.ts';
-import { ConsolePage, launchBrowser, startEtcdctlUi, withoutBrowser } from './browser.ts';
+import { ConsolePage, startEtcdctlUi } from './browser.ts';
 
 let browser: Browser | undefined;
 after(() => browser?.close());

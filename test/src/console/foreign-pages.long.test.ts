@@ -7,9 +7,10 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Relay } from '@quorate/base/testing';
 import type { Browser, Page } from 'playwright-core';
+import { launchBrowser, withoutBrowser } from '../harness/chromium.ts';
 import { freePort, startMember, temporaryDirectory } from '../harness/process.ts';
 import { startEtcd, startV2Proxy } from '../proxy/fixtures.ts';
-import { ConsolePage, launchBrowser, withoutBrowser } from './browser.ts';
+import { ConsolePage } from './browser.ts';
 
 const KEY = btoa('key');
 const SECRET = btoa('secret');

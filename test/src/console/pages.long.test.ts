@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { scratch } from '../archive/tools.ts';
 import { CertificateAuthority } from '../harness/certificates.ts';
+import { launchBrowser, withoutBrowser } from '../harness/chromium.ts';
 import { freePort, startMember } from '../harness/process.ts';
-import { ConsolePage, launchBrowser, withoutBrowser } from './browser.ts';
+import { ConsolePage } from './browser.ts';
 import { startConsole } from './start.ts';
 
 describe('pages of the web console', { skip: withoutBrowser }, () => {

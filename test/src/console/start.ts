@@ -4,8 +4,9 @@ import { after, type TestContext } from 'node:test';
 import { EtcdClient } from '@quorate/client';
 import type { Browser } from 'playwright-core';
 import { CHEAP_BCRYPT, passwordOf, Session } from '../auth/session.ts';
+import { launchBrowser } from '../harness/chromium.ts';
 import { type MemberKind, TestCluster } from '../harness/cluster.ts';
-import { ConsolePage, launchBrowser } from './browser.ts';
+import { ConsolePage } from './browser.ts';
 
 export const ROOT = { User: 'root', Password: passwordOf('root') };
 

@@ -6,9 +6,10 @@ import { describe, test } from 'node:test';
 import type { EtcdClient } from '@quorate/client';
 import { PermissionType } from '@quorate/proto';
 import { scratch } from '../archive/tools.ts';
+import { withoutBrowser } from '../harness/chromium.ts';
 import type { TestMember } from '../harness/cluster.ts';
 import { GO_ETCD, NEWER_GO_ETCD, needs } from '../harness/tools.ts';
-import { type ConsolePage, startEtcdctlUi, withoutBrowser } from './browser.ts';
+import { type ConsolePage, startEtcdctlUi } from './browser.ts';
 import { openConsole, ROOT, startCluster, startConsole } from './start.ts';
 
 const VERA = { User: 'vera', Password: 'pw' };
