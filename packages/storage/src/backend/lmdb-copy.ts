@@ -109,7 +109,6 @@ export class LmdbCopy {
         format: from.format,
       });
       if (repacks) for (const name of bucketNames) await this.carryRecords(name, undefined);
-      this.to.beginFreePages();
       for (let round = 0; round < maxDefragmentRounds && this.touched.isMuch; round++) {
         const { touched } = this;
         this.touched = new Touched();

@@ -275,21 +275,6 @@ export class LmdbEnvironment {
     }
   }
 
-  /**
-   * Call before the first write. LMDB (of lmdb 3.5.6) cannot start its free list with more pages than fit into one record: it
-   * searches the half-built list for space, and crashes or damages the store. A compacted copy has an empty list, and a
-   * compaction frees many pages at once, so this commits a transaction that frees only a few.
-   * @throws LMDB's error if the disk is full
-   */
-  beginFreePages(): void {
-    const { meta } = this.databases;
-    if (meta.getStats().free.entryCount > 0) return;
-    transact(this.root, () => {
-      putBytes(meta, firstKey, firstKey);
-      meta.removeSync(firstKey);
-    });
-  }
-
   /** Visits up to `limit` stored revisions from a revision key on. @returns how many: 0 when there are none */
   scanRevisions(start: Uint8Array, limit: number, visit: ScanVisitor, transaction?: LmdbTransaction): number {
     return this.scanner.scan(start, limit, visit, transaction);

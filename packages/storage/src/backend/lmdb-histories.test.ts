@@ -146,6 +146,15 @@ test('a commit works on a small part of a long list of free pages', async (t) =>
   await store.check();
 });
 
+test('the first commit after a defragmentation can free more pages than one record of the free list holds', async (t) => {
+  const store = openStore(t);
+  const ids = store.append(3000, () => 0.6 * pageBytes);
+  await store.backend.forceCommit();
+  await store.backend.defragment();
+  store.remove(ids.filter((id) => id % 2 === 0));
+  await store.check();
+});
+
 test('large values reuse their own pages beside many small free ones', async (t) => {
   const store = openStore(t, TINY_FREE_LIST);
   const { backend, append, remove } = store;

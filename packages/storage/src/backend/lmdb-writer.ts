@@ -70,7 +70,6 @@ export class LmdbWriter {
     try {
       if (settings.ownerInode !== undefined && this.environment.openFile.inode !== settings.ownerInode)
         throw new Error(`${settings.directory} was deleted or replaced while it was being opened`);
-      this.environment.beginFreePages();
       this.file = this.openFile();
     } catch (error) {
       void this.environment.close();
@@ -424,7 +423,6 @@ export class LmdbWriter {
     if (!this.released) return;
     accessSync(storeFilePath(this.settings.directory));
     this.environment = this.openEnvironment();
-    this.environment.beginFreePages();
     this.file = this.openFile();
     this.released = false;
   }
