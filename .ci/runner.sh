@@ -94,5 +94,4 @@ use_archive_runtime() {
   node dist/commands/compile.js
 }
 
-# A seed has the same run on every Node.js, and is about a third cheaper on that of the release archive, if it has been built.
-simulate() { PATH=$PWD/.cache/archive/lib:$PATH offline node scripts/test/simulate.mjs "$@"; }
+simulate() { offline node scripts/test/simulate.mjs "$@"; }

@@ -33,7 +33,7 @@ jobs:
       - uses: actions/checkout@v4
         with: {persist-credentials: false}
       - uses: actions/setup-node@v4
-        with: {node-version: "24"}
+        with: {node-version: "26"}
       - run: node test/package/platforms.test.mjs
       - run: node --test test/package/windows.test.mjs
         if: ${{ !cancelled() && runner.os == 'Windows' }}

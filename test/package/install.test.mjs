@@ -1,11 +1,11 @@
 // `npm run test:package`: packs the committed tree and installs it outside the checkout in every documented way, then
-// runs the commands, the examples and the docs' programs on this Node.js and the newest LTS, and a smoke test under
-// Jest, Vitest, Bun and Deno. Needs the npm registry.
+// runs the commands, the examples and the docs' programs, and a smoke test under Jest,
+// Vitest, Bun and Deno. Needs the npm registry.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, delimiter, dirname, join } from 'node:path';
+import { basename, delimiter, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { filesUnder, root, setUp } from '../../scripts/setup.mjs';
 
@@ -13,24 +13,21 @@ setUp();
 const { isolated, noIsolation: skip } = await import('../dist/harness/isolation.js');
 
 const PLATFORM = `${process.platform}-${process.arch}`;
-const LTS_PACKAGE = `node-${PLATFORM}`;
 // The packages that hold the executables, so that no install script is needed.
 const PNPM_PACKAGE = `@pnpm/exe.${PLATFORM}`;
 const BUN_PACKAGE = `@oven/bun-${PLATFORM.replace('arm64', 'aarch64')}`;
 const DENO_PACKAGE = `@deno/${PLATFORM}${process.platform === 'linux' ? '-glibc' : ''}`;
 const TOOLS = [
   'publint@0.3.25',
-  '@arethetypeswrong/cli@0.18.5',
+  '@arethetypeswrong/cli@0.18.6',
   'jest@30.5.2',
   'npm@12.2.3',
   'oldest-typescript@npm:typescript@5.7.2',
-  `${LTS_PACKAGE}@26.10.0`,
-  `${PNPM_PACKAGE}@12.30.1`,
+  `${PNPM_PACKAGE}@12.32.0`,
   `${BUN_PACKAGE}@1.5.0`,
-  `${DENO_PACKAGE}@2.9.6`,
+  `${DENO_PACKAGE}@2.9.10`,
 ];
-/** Later major versions of Vitest and jsdom need Node.js 22. */
-const DOM_TOOLS = ['vitest@4.1.12', 'jsdom@27.4.0', 'happy-dom@21.0.4', 'jest-environment-jsdom@30.5.2'];
+const DOM_TOOLS = ['vitest@5.1.2', 'jsdom@31.3.0', 'happy-dom@21.1.2', 'jest-environment-jsdom@30.5.2'];
 const PAGES = ['README.md', 'docs/CLIENT.md', 'docs/RECIPES.md', 'docs/EMBEDDING.md'];
 /** The section of RECIPES.md whose program is compiled but not run here. */
 const JOB_SECTION = /^## Run a scheduled job\n(?:(?!^## ).)*/ms;
@@ -40,10 +37,6 @@ const scratch = mkdtempSync(join(tmpdir(), 'quorate-package-'));
 const [clone, app, tools] = ['clone', 'app', 'tools'].map((name) => join(scratch, name));
 const tarball = join(clone, `quorate-${version}.tgz`);
 const tool = (...path) => join(tools, 'node_modules', ...path);
-const nodes = {
-  'this Node.js': dirname(process.execPath),
-  'the newest LTS': tool(LTS_PACKAGE, 'bin'),
-};
 
 /** Runs a command that must succeed, with `path` in front of PATH. @returns its standard output */
 function run(cwd, file, args, path = []) {
@@ -76,7 +69,7 @@ function installAsDocumented(name, pattern) {
   const lines = readFileSync(join(clone, 'docs/DEPLOYMENT.md'), 'utf8').split('\n');
   const command = lines.find((line) => pattern.test(line)).replace('/path/to/quorate', clone);
   const project = createProject(join(scratch, name));
-  run(project, 'sh', ['-c', command], [nodes['the newest LTS'], tool(PNPM_PACKAGE), binOf(tools)]);
+  run(project, 'sh', ['-c', command], [tool(PNPM_PACKAGE), binOf(tools)]);
   return project;
 }
 
@@ -116,7 +109,7 @@ before(() => {
   run(scratch, 'git', ['clone', '--quiet', root, clone]);
   run(clone, 'npm', ['pack']);
   install(tools, '--ignore-scripts', ...TOOLS, ...DOM_TOOLS);
-  install(app, tarball, '@types/node@20', 'zod@4');
+  install(app, tarball, '@types/node@26', 'zod@4');
   cpSync(join(clone, 'test', 'package', 'smoke'), join(app, 'smoke'), { recursive: true });
 });
 after(() => rmSync(scratch, { recursive: true, force: true }));
@@ -157,9 +150,7 @@ test("the examples and the docs' programs compile under --strict and run", { ski
         `echo ${file}; timeout ${file === 'service.js' ? '--preserve-status -k 60 8' : 60} node out/${file}`,
     )
     .join('\n');
-  for (const [name, node] of Object.entries(nodes)) {
-    await t.test(`on ${name}`, () => withMember(app, [binOf(app), node], script));
-  }
+  withMember(app, [binOf(app)], script);
 });
 
 test('the program of the scheduled job compiles', () => {
@@ -170,8 +161,7 @@ test('the program of the scheduled job compiles', () => {
 });
 
 test('a local installation runs, through npx too', { skip }, () => {
-  for (const node of Object.values(nodes))
-    assertCommandsWork(app, [binOf(app), node], 'npx --offline quorate');
+  assertCommandsWork(app, [binOf(app)], 'npx --offline quorate');
 });
 
 test('a global installation runs', { skip }, () => {
@@ -182,7 +172,7 @@ test('a global installation runs', { skip }, () => {
 
 test('an installation from a git URL runs', { skip }, () => {
   const project = installAsDocumented('from-git', /^npm install .*git\+file/);
-  for (const node of Object.values(nodes)) assertCommandsWork(project, [binOf(project), node]);
+  assertCommandsWork(project, [binOf(project)]);
 });
 
 test('an installation by pnpm runs, and can be repeated from its lock file', { skip }, () => {
@@ -232,7 +222,7 @@ test('the client packs alone, with its types and no native addon, and works unde
   const project = install(
     join(scratch, 'client'),
     join(clone, `quorate-client-${version}.tgz`),
-    '@types/node@20',
+    '@types/node@26',
   );
   assertHasLegalFiles(join(project, 'node_modules', '@quorate', 'client'));
   assert.deepEqual(
