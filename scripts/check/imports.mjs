@@ -51,7 +51,6 @@ const libraries = {
   '@opentelemetry/otlp-transformer': ['server'],
   '@opentelemetry/resources': ['server'],
   '@opentelemetry/sdk-trace': ['server'],
-  '@aws-sdk/core/client': ['server'],
   '@aws-sdk/credential-providers': ['server'],
   '@aws-sdk/nested-clients/sts': ['server'],
   '@smithy/core/config': ['server'],

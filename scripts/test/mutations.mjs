@@ -14,9 +14,6 @@ import { root, setUp } from '../setup.mjs';
 
 const HINTS = join(root, 'test', 'simulation', 'mutation-seeds.json');
 const SEARCH_SEEDS = 100;
-/** Node.js 20 and 22 have no mid-tier compiler to fall back on. */
-const LIGHT_COMPILATION =
-  Number.parseInt(process.versions.node, 10) >= 24 ? '--no-turbofan' : '--no-turbo-inlining';
 
 const { values: options, positionals: names } = parseArgs({
   allowPositionals: true,
@@ -37,7 +34,7 @@ const { FULL_SIZE, MUTATIONS, profileOf, SIMULATION_NODE_OPTIONS } = await impor
 /** A process with the simulator, and with the mutation if one is given. A run stops at its first violation. */
 async function startSimulator(mutation) {
   // A mutation mostly runs one seed, which is too short to repay V8's most expensive compiler.
-  const nodeOptions = [...SIMULATION_NODE_OPTIONS, ...(mutation ? [LIGHT_COMPILATION] : [])];
+  const nodeOptions = [...SIMULATION_NODE_OPTIONS, ...(mutation ? ['--no-turbofan'] : [])];
   const { child, run } = forkSimulator(await bundleSimulator(mutation), nodeOptions);
   let queue = Promise.resolve();
   const runNow = async (seed, settings) => {

@@ -3,8 +3,6 @@ import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import { MAX_CHAIN_LENGTH } from './limits.ts';
 
-const sent = new WeakMap<TLSSocket, readonly X509Certificate[]>();
-
 /**
  * The peer's certificate and its issuers, which Node.js orders by name without checking signatures. It takes the first of two
  * issuers with one name, and may stop early if they were sent out of order.
@@ -20,13 +18,10 @@ export function presumedChain(peer: DetailedPeerCertificate): X509Certificate[] 
   return [...chain].map(({ raw }) => new X509Certificate(raw));
 }
 
-/** All certificates, in the order sent. Node.js 20 removes them from the socket, so call this last, and only if necessary. */
+/** All certificates, in the order sent. */
 export function sentChain(socket: TLSSocket): readonly X509Certificate[] {
-  const known = sent.get(socket);
-  if (known !== undefined) return known;
   const chain: X509Certificate[] = [];
   for (let next = socket.getPeerX509Certificate(); next !== undefined; next = next.issuerCertificate)
     chain.push(next);
-  sent.set(socket, chain);
   return chain;
 }

@@ -218,7 +218,7 @@ export interface ListenAddress {
   readonly tls?: ServerTlsOptions | false;
   /** With TLS: serve plain connections on the same port, too; the first byte tells them apart. */
   readonly plainToo?: boolean;
-  /** Set SO_REUSEPORT. Node.js ignores it before 22.12. */
+  /** Set SO_REUSEPORT. */
   readonly reusePort?: boolean;
   /** With the host `::`, do not accept IPv4 connections. */
   readonly ipv6Only?: boolean;

@@ -98,7 +98,7 @@ export class Sandbox {
       stdio: ['ignore', 'pipe', 'ignore'],
       env: {
         ...process.env,
-        // Node.js 22 and later then compile only the file that has changed.
+        // Node.js then compiles only the file that has changed.
         NODE_COMPILE_CACHE: join(this.path, 'compiled'),
         NODE_EXTRA_CA_CERTS: undefined,
         QUORATE_BUILT: this.path,

@@ -24,7 +24,7 @@ test('the example service runs no tick twice and loses no job under kills, freez
   const source = readFileSync(join(projectRoot, 'examples', 'service.ts'), 'utf8');
   writeFileSync(
     join(directory.path, 'service.mjs'),
-    (await transform(source, { loader: 'ts', target: 'node20' })).code,
+    (await transform(source, { loader: 'ts', target: 'node26' })).code,
   );
   mkdirSync(join(directory.path, 'node_modules'));
   symlinkSync(projectRoot, join(directory.path, 'node_modules', 'quorate'));

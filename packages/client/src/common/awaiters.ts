@@ -3,9 +3,8 @@
  *
  * V8's async stack trace lists the functions that await the running one, so each handler is called from a wrapper function of its
  * own. All wrappers have one name, so that equal errors have equal traces. A check tells them apart by renaming one for a moment.
- * `AsyncLocalStorage` would not tell an awaited call from one that the handler only started, and before Node.js 24 it slows every
- * promise of the process. The trace ends at a callback, at compiled `await` and at a promise that has several consumers, so a
- * circular wait can be missed.
+ * `AsyncLocalStorage` would not tell an awaited call from one that the handler only started. The trace ends at a callback, at
+ * compiled `await` and at a promise that has several consumers, so a circular wait can be missed.
  */
 import { systemClock } from '@quorate/base';
 import { AWAITER_CHECK_MS } from './limits.ts';

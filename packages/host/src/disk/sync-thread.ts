@@ -192,8 +192,7 @@ export class SyncThread {
 
   /** Lets the pending requests finish, and resolves when the thread has exited. It must be given no further ones. */
   async end(): Promise<void> {
-    // Wait until the thread has started, because Node.js 20 can abort the process if a thread is terminated while it requires an
-    // ES module.
+    // Wait until the thread has started, because terminating it while it requires an ES module has aborted Node.js.
     if (this.isStarting) this.#worker?.ref();
     while (this.isStarting || this.#write !== undefined || this.#call !== undefined) await this.#changed();
     const worker = this.#worker;

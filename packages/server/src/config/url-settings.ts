@@ -10,10 +10,7 @@ export const DEFAULT_PEER_URL = 'http://localhost:2380';
 export const DEFAULT_INITIAL_CLUSTER: string = `default=${DEFAULT_PEER_URL}`;
 const LAST_PORT = 65_535;
 
-export const CAN_REUSE_PORT: boolean = (() => {
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  return process.platform === 'linux' && (major > 22 || (major === 22 && minor >= 12));
-})();
+export const CAN_REUSE_PORT: boolean = process.platform === 'linux';
 
 /** Where to listen: a TCP address, or a path of a unix socket. */
 export interface ListenUrl {

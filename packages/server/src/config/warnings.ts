@@ -38,7 +38,7 @@ function* ineffective(settings: Settings, config: ServerConfig): Generator<strin
     yield '--self-heal has no effect with --join, --discovery or --discovery-endpoints';
   }
   if (settings.bool('socket-reuse-port') && !CAN_REUSE_PORT) {
-    yield '--socket-reuse-port has no effect: it needs Node.js 22.12 or later on Linux';
+    yield '--socket-reuse-port has no effect: it needs Linux';
   }
   if (retainsDurationOfRevisions(settings)) {
     yield `automatic compaction is off: --auto-compaction-retention=${settings.text('auto-compaction-retention')} is not a number of revisions; give a number, or set --auto-compaction-mode=periodic`;

@@ -36,7 +36,7 @@ export const PIPELINE_TIMEOUT_MS = 5000;
 
 /** Largest message on a stream or in a POST, as in etcd. */
 export const MAX_MESSAGE_BYTES = 512 * 1024 * 1024;
-/** Largest MsgSnap. It holds the whole v2 store, so the limit is the largest Buffer of Node.js 20. */
+/** Largest MsgSnap. It holds the whole v2 store, in one Buffer. */
 export const MAX_SNAPSHOT_MESSAGE_BYTES = 4 * 1024 * 1024 * 1024;
 /** Entries in one append message. */
 export const MAX_MESSAGE_ENTRIES = 1024 * 1024;

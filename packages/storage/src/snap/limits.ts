@@ -5,10 +5,7 @@ import { tunable } from '@quorate/base';
 export let SNAP_CHUNK_BYTES = 1024 * 1024;
 /** `purge` always keeps at least this many of the newest snapshot files. */
 export const MIN_SNAPSHOTS_KEPT = 1;
-/**
- * The largest snapshot file that is read, which is the Buffer limit of Node.js 20. The file holds the v2 tree and the
- * configuration, not the v3 store.
- */
+/** The largest snapshot file that is read. The file holds the v2 tree and the configuration, not the v3 store. */
 export const MAX_SNAP_FILE_BYTES = 4 * 1024 * 1024 * 1024;
 
 tunable({ SNAP_CHUNK_BYTES }, (value) => (SNAP_CHUNK_BYTES = value));

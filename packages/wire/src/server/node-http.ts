@@ -29,10 +29,7 @@ class NodeResponse extends ServerResponse implements HttpResponse {
   #chunkBytesLeft = 0;
   #hasClosed = false;
 
-  /**
-   * Emits `close` only once. For a destroyed response that has no socket yet, `closeWith` emits it, and so does Node.js 26, but
-   * not Node.js 20.
-   */
+  /** Emits `close` only once. For a destroyed response that has no socket yet, both `closeWith` and node:http emit it. */
   override emit(event: string | symbol, ...args: unknown[]): boolean {
     if (event === 'close') {
       if (this.#hasClosed) return false;
@@ -51,7 +48,7 @@ class NodeResponse extends ServerResponse implements HttpResponse {
 
   override write(chunk: string | Uint8Array): boolean {
     if (!this.headersSent) this.writeHead(this.statusCode);
-    // Frame each write as its own chunk. Otherwise Node.js 26 would merge the writes of one turn into one chunk, and hold them
+    // Frame each write as its own chunk. Otherwise node:http would merge the writes of one turn into one chunk, and hold them
     // back until the turn ends.
     if (this.#chunkBytesLeft === 0 && chunk.length > 0) this.beginChunk(Buffer.byteLength(chunk));
     const hasRoom = super.write(chunk);
@@ -110,8 +107,8 @@ export class NodeHttp {
       http(request, response);
     });
     if (upgrade !== undefined) {
-      // Do not treat a request with a body as an upgrade: Node.js 26 would consume the body, and the request could not be parsed
-      // again if the upgrade is declined. Node.js 20 ignores this callback.
+      // Do not treat a request with a body as an upgrade: node:http would consume the body, and the request could not be parsed
+      // again if the upgrade is declined.
       const shouldUpgradeCallback = ({ headers }: IncomingMessage): boolean =>
         headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) === 0;
       Object.assign(server, { shouldUpgradeCallback });

@@ -103,11 +103,7 @@ export const memberFlags = [
     'Close a connection that does not acknowledge a ping within this time; 0 disables the timeout.',
     { field: 'grpcKeepaliveTimeoutMs' },
   ),
-  flag.bool(
-    'socket-reuse-port',
-    false,
-    'Set SO_REUSEPORT on listeners. Needs Node.js 22.12 or later on Linux.',
-  ),
+  flag.bool('socket-reuse-port', false, 'Set SO_REUSEPORT on listeners. Needs Linux.'),
   flag.bool('socket-reuse-address', false, 'Node.js always sets SO_REUSEADDR.', noop),
   flag.duration('raft-read-timeout', '5s', 'Read timeout for peer connections; at least 5s.', {
     field: 'raftReadTimeoutMs',

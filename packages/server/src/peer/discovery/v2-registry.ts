@@ -110,7 +110,6 @@ export function parseDiscoveryUrl(text: string): URL {
   if (url.protocol !== 'http:' && url.protocol !== 'https:') throw new DiscoveryFailure(reasons.invalidUrl);
   const path = url.pathname.split('/').filter((part) => part !== '');
   if (path.length === 0) throw new DiscoveryFailure(`${reasons.invalidUrl}: missing token`);
-  // Build a new URL. Changing one in place crashes Node.js 24 if its host (http://😀xn--) is invalid when parsed again.
   return parseUrl(`/${path.join('/')}`, url);
 }
 

@@ -3,7 +3,6 @@
 // The commands load this file as a separate script, so it imports only types from the rest of Quorate.
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
-import { state } from '@aws-sdk/core/client';
 import { fromHttp, fromIni, fromInstanceMetadata } from '@aws-sdk/credential-providers';
 import { getDefaultRoleAssumerWithWebIdentity } from '@aws-sdk/nested-clients/sts';
 import type { BufferedResponse } from '@quorate/wire';
@@ -47,8 +46,7 @@ interface LibraryRequest extends Pick<HttpRequest, 'method'> {
 const SOURCE_SETTING =
   /^(aws_access_key_id|role_arn|credential_(process|source)|sso_role_name|login_session)$/;
 
-// The library must not write to a member's log. It would warn that its later versions need Node.js 22.
-state.warningEmitted = true;
+// The library must not write to a member's log.
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
 // The library fails for a user who has neither HOME nor an entry in the user database, as in some containers.
