@@ -25,7 +25,7 @@ console.log(`Not run under Wine:
 test('the smoke test passes', () => assert.match(underWine(app, 'win smoke/life-cycle.mjs'), /^restored/m));
 
 test('a cluster, the subcommands of etcd, and batch files', (t) => {
-  const printed = underWine(app, 'win C:/checkout/test/package/windows.test.mjs');
+  const printed = underWine(app, 'win --test-reporter=tap C:/checkout/test/package/windows.test.mjs');
   assert.match(printed, /^# pass [1-9]\d*\n# fail 0$/m);
   for (const [, name] of printed.matchAll(/^ok \d+ - (.*)/gm)) t.diagnostic(name);
 });
