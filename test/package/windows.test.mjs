@@ -111,6 +111,9 @@ test('lock reports a failed, unknown or refused command, and unlocks', async () 
       etcdctl('lock', 'refused', 'job', text),
       /cannot pass .* to the batch file job: cmd.exe would interpret/,
     );
+  for (const name of ['a^b.cmd', 'document.js']) writeFileSync(join(tools, name), '@exit 0\r\n');
+  await assert.rejects(etcdctl('lock', 'refused', 'a^b'), /cmd.exe would interpret a \^/);
+  await assert.rejects(etcdctl('lock', 'refused', 'document'), /spawn document ENOENT/);
   assert.equal(await etcdctl('get', '--prefix', 'refused'), '');
 });
 

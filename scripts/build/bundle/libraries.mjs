@@ -6,11 +6,11 @@ import { root } from '../../setup.mjs';
 
 /**
  * Tracing uses a small part of the OpenTelemetry SDK, whose API package is installed anyway, for prom-client. The archive
- * uses a small part of age's cryptography libraries. Only Windows needs cross-spawn and its five dependencies.
+ * uses a small part of age's cryptography libraries. Only Windows needs cross-spawn and its three dependencies.
  * The credential providers are a small part of AWS's packages.
  */
 const INLINED =
-  /^@quorate\/|^@opentelemetry\/(?!api$)|^(age-encryption|aws4fetch|fflate\/browser|get-east-asian-width|leven|pprof-format|sax)$|^(cross-spawn|isexe|path-key|shebang-(command|regex)|which)$|^@(aws|aws-sdk|noble|scure|smithy)\/|^(bowser|tslib)$/;
+  /^@quorate\/|^@opentelemetry\/(?!api$)|^(age-encryption|aws4fetch|fflate\/browser|get-east-asian-width|leven|pprof-format|sax)$|^(cross-spawn|path-key|shebang-(command|regex))$|^@(aws|aws-sdk|noble|scure|smithy)\/|^(bowser|tslib)$/;
 
 export const externalLibraries = {
   name: 'external-libraries',

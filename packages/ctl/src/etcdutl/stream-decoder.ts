@@ -1,5 +1,5 @@
 /** `dump-logs --stream-decoder`: a program that reads one hex-encoded entry per line and prints `status|text` for each. */
-import { type ChildProcessByStdio, spawn } from 'node:child_process';
+import type { ChildProcessByStdio } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { spawnable } from '../cli/batch-file.ts';
@@ -12,8 +12,8 @@ export class StreamDecoder {
 
   /** @param command the program and its arguments, separated by spaces; no shell interprets them */
   constructor(command: string) {
-    const { file, args, options } = spawnable(command.split(/ +/));
-    this.#child = spawn(file, args, { ...options, stdio: ['pipe', 'pipe', 'inherit'] });
+    const { file, args, spawn } = spawnable(command.split(/ +/));
+    this.#child = spawn(file, args, { stdio: ['pipe', 'pipe', 'inherit'] });
     const onError = ({ message }: Error): void => {
       this.#failure ??= message;
     };

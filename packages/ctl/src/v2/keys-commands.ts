@@ -1,5 +1,4 @@
 /** get, ls, set, setdir, mk, mkdir, update, updatedir, rm, rmdir, watch, exec-watch. */
-import { spawn } from 'node:child_process';
 import type { V2Client, V2Event, V2SetOptions } from '@quorate/client';
 import { spawnable } from '../cli/batch-file.ts';
 import { deafToHangups } from '../cli/hangup.ts';
@@ -181,7 +180,7 @@ export async function execWatch(context: V2Context): Promise<void> {
 
 /** Starts the command; the next event does not wait for it. */
 function execute(command: readonly string[], event: V2Event): void {
-  const { file, args, options } = spawnable(deafToHangups(command));
+  const { file, args, spawn } = spawnable(deafToHangups(command));
   const env = {
     ...process.env,
     ETCD_WATCH_ACTION: event.action,
@@ -189,7 +188,7 @@ function execute(command: readonly string[], event: V2Event): void {
     ETCD_WATCH_KEY: event.node.key,
     ETCD_WATCH_VALUE: event.node.value ?? '',
   };
-  const child = spawn(file, args, { ...options, stdio: ['ignore', 'inherit', 'inherit'], env });
+  const child = spawn(file, args, { stdio: ['ignore', 'inherit', 'inherit'], env });
   child.on('error', (error) => {
     stderr.write(error.message);
     process.exit(V2Exit.BadArgs);

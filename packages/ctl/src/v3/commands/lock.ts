@@ -1,5 +1,4 @@
 /** lock and elect: hold a lock or lead an election until interrupted, or while a command runs. */
-import { spawn } from 'node:child_process';
 import { describeError, Election, type EtcdClient, Mutex, Session } from '@quorate/client';
 import { bytesCodec, Claim } from '@quorate/client/internal';
 import type { RangeResponse } from '@quorate/proto';
@@ -90,9 +89,8 @@ async function runCommand(
   env: Record<string, string>,
   stop: Promise<void>,
 ): Promise<ExitError | undefined> {
-  const { file, args, options } = spawnable(deafToHangups(command));
+  const { file, args, spawn } = spawnable(deafToHangups(command));
   const child = spawn(file, args, {
-    ...options,
     stdio: ['ignore', 'inherit', 'inherit'],
     env: { ...process.env, ...env },
   });

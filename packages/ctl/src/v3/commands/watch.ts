@@ -1,5 +1,4 @@
 /** watch: prints events, or runs a command for each; interactively, watches are typed line by line. */
-import { spawnSync } from 'node:child_process';
 import { describeError, type EtcdClient, prefixRange } from '@quorate/client';
 import { type Event, EventTypeNames, WatchCreateRequest, type WatchResponse } from '@quorate/proto';
 import { argumentBytes, bytesArgument } from '../../cli/argument-bytes.ts';
@@ -121,9 +120,8 @@ function show(printer: Printer, response: WatchResponse): void {
 }
 
 function execute(command: readonly string[], event: Event, response: WatchResponse): void {
-  const { file, args, options } = spawnable(deafToHangups(command));
+  const { file, args, spawnSync } = spawnable(deafToHangups(command));
   const result = spawnSync(file, args, {
-    ...options,
     stdio: ['ignore', 'inherit', 'inherit'],
     env: {
       ...process.env,
