@@ -16,6 +16,7 @@ import {
 } from '@quorate/server/internal';
 import {
   bumpRevision,
+  type EtcdSnapshotPlan,
   lineageMeta,
   parseLineage,
   planStoreFile,
@@ -62,15 +63,19 @@ export async function replayArchive(
     if (hasPeers && target.kind !== 'revision') checkIsNotLate(playback, spans, into.cluster);
     describeChoice(playback, plan, options, spans);
     const bump = chooseBump(playback.mark.revision, reader.spans, { ...options, hasPeers });
-    const file = isFile ? into : workspace.path('snapshot.db');
-    await saveSnapshot(playback, workspace, file, isFile ? bump : 0);
-    // The directories are checked again, because the replay may have taken hours.
-    if (!isFile)
-      await restoreSnapshot(file, {
-        ...into,
-        target: findRestoreTarget(into.target.dataDir, into.target.walDir),
-        bump,
-      });
+    if (isFile) {
+      await saveSnapshot(playback, workspace, bump, (snapshot) =>
+        writeSnapshotFile(into, snapshot, observer),
+      );
+    } else {
+      const file = workspace.path('snapshot.db');
+      await saveSnapshot(playback, workspace, 0, (snapshot) =>
+        workspace.write(file, 'Exporting', snapshot.chunks(), snapshot.totalBytes),
+      );
+      // The directories are checked again, because the replay may have taken hours.
+      const target = findRestoreTarget(into.target.dataDir, into.target.walDir);
+      await restoreSnapshot(file, { ...into, target, bump });
+    }
     return { span: playback.span, bump };
   } finally {
     await workspace.remove();
@@ -157,8 +162,8 @@ function chooseBump(
 async function saveSnapshot(
   { state, span }: Playback,
   workspace: Workspace,
-  path: string,
   bump: number,
+  write: (snapshot: EtcdSnapshotPlan) => void | Promise<void>,
 ): Promise<void> {
   await state.settle();
   if (bump > 0) bumpRevision(state.backend, state.revision + bump);
@@ -169,7 +174,7 @@ async function saveSnapshot(
   try {
     const position = view.pin();
     const meta = [...confStateOf(view), ...lineageMeta(parseLineage(Buffer.from(span.history)))];
-    writeSnapshotFile(path, planStoreFile(view, meta, v2Bucket(v2, position, bump)), workspace.observer);
+    await write(planStoreFile(view, meta, v2Bucket(v2, position, bump)));
   } finally {
     await view.close();
   }

@@ -1,10 +1,8 @@
 /**
  * A temporary directory in which a base snapshot is loaded and the log is replayed. It holds decrypted data, so it is always
- * removed.
+ * removed. Nothing in it is read after a crash, so its writes need no sync.
  */
-import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import { systemClock } from '@quorate/base';
 import { nodeDisk, rmSync } from '@quorate/host';
 import {
@@ -56,6 +54,28 @@ export class Workspace {
     return join(this.#directory, name);
   }
 
+  /** Writes a file of the workspace, with a progress line. @throws DiskError (rejects) */
+  async write(
+    path: string,
+    activity: string,
+    chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+    totalBytes: number,
+  ): Promise<void> {
+    const file = nodeDisk.open(path, 'replace');
+    const progress = this.observer.progress(activity, 'bytes');
+    try {
+      let writtenBytes = 0;
+      for await (const chunk of chunks) {
+        file.write(chunk, 0, chunk.length, writtenBytes);
+        writtenBytes += chunk.length;
+        progress.update(writtenBytes, totalBytes);
+      }
+    } finally {
+      progress.clear();
+      file.close();
+    }
+  }
+
   /** Loads a base in place of the previous state. */
   open(reader: ArchiveReader, plan: Pick<RestorePlan, 'span' | 'bases'>): Promise<Playback> {
     return ArchivePlayback.open(reader, plan, {
@@ -97,7 +117,7 @@ export class Workspace {
     await this.closeStore();
     rmSync(this.storeDirectory, { recursive: true, force: true });
     const file = this.path('base.db');
-    await download(base, file, this.observer);
+    await this.write(file, 'Downloading the base', base.store, base.manifest.storeBytes);
     const snapshot = readEtcdSnapshot(nodeDisk, file, { skipHash: true });
     await loadStore(snapshot, this.storeDirectory, this.observer).finally(() => snapshot.close());
     rmSync(file);
@@ -105,22 +125,11 @@ export class Workspace {
     const backend = new LmdbBackend({
       directory: this.storeDirectory,
       clock: systemClock,
+      unsafeNoSync: true,
       onError: () => {},
     });
     this.#backend = backend;
     this.#state = await openReplayState(base, backend, systemClock);
     return Object.assign(this.#state, { backend });
   }
-}
-
-async function download({ store, manifest }: BaseContents, path: string, observer: Observer): Promise<void> {
-  const progress = observer.progress('Downloading the base', 'bytes');
-  const file = createWriteStream(path, { mode: 0o600 });
-  async function* parts(): AsyncGenerator<Uint8Array> {
-    for await (const part of store) {
-      yield part;
-      progress.update(file.bytesWritten, manifest.storeBytes);
-    }
-  }
-  await pipeline(parts, file).finally(() => progress.clear());
 }
