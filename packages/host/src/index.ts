@@ -21,7 +21,7 @@ export { isInPageCache, majorPageFaults, startReading } from './native/page-cach
 export * from './native/private-mapping.ts';
 export * from './native/send-queue.ts';
 export * from './native/unix-process.ts';
-export { HeapRoom, spaceFlagBytes } from './runtime/heap-room.ts';
+export { HeapRoom, oldGenerationLimitBytes, spaceFlagBytes } from './runtime/heap-room.ts';
 export * from './runtime/host-process.ts';
 export { loadLibrary } from './runtime/libraries.ts';
 export { tuneMemory } from './runtime/memory-tuning.ts';

@@ -50,3 +50,15 @@ test('an error repeats only the start of a long key', () => {
     message: /^line 1: the key "k{200}…" is outside the prefix "\/a"$/,
   });
 });
+
+test('a prefix is refused before it exhausts the heap, also if its values leave a third of each heap page unused', () => {
+  const script = `
+    const { readPrefix } = await import(process.argv[1]);
+    let count = 0;
+    const stored = () => ({ key: String(count++), value: Buffer.alloc(90_000, 'x').toString('latin1') });
+    const page = async (range, revision, length) => ({ keys: Array.from({ length }, stored), more: true });
+    await readPrefix({ page }, '', 1, { heapBytes: 128 << 20 });`;
+  const module = new URL('./key-space.js', import.meta.url).href;
+  const flags = ['--max-old-space-size=128', '--input-type=module', '-e', script, module];
+  assert.match(spawnSync(process.execPath, flags, { encoding: 'utf8' }).stderr, /choose a narrower prefix/);
+});

@@ -12,6 +12,8 @@ const PAGE_BYTES = 4 * 1024 * 1024;
 const HELD_KEY_BYTES = 200;
 /** Node.js keeps a longer text outside the heap. */
 const MAX_HEAP_TEXT_BYTES = 1_000_000;
+/** The room in a page of V8's heap. Texts of up to half this size share pages, and none spans two. */
+const HEAP_PAGE_BYTES = 255 * 1024;
 
 export interface StoredKey {
   readonly key: Bytes;
@@ -103,6 +105,11 @@ export class PrefixCursor {
   }
 }
 
+function heapBytesOf({ length }: Bytes): number {
+  if (length > MAX_HEAP_TEXT_BYTES) return 0;
+  return length > HEAP_PAGE_BYTES / 2 ? length : HEAP_PAGE_BYTES / Math.floor(HEAP_PAGE_BYTES / length);
+}
+
 /**
  * Running out of heap cannot be caught, so keys that would not fit are refused first.
  * @returns a function to call with the name and the values of each key that is held, which throws once they are too many
@@ -112,8 +119,7 @@ export function heapGuard(heapBytes = Number.POSITIVE_INFINITY): (...texts: (Byt
   let freeBytes = Math.max(heapBytes / 4, 0.9 * heapBytes - 6 * PAGE_BYTES);
   return (...texts) => {
     freeBytes -= HELD_KEY_BYTES;
-    for (const text of texts)
-      if (text !== undefined && text.length <= MAX_HEAP_TEXT_BYTES) freeBytes -= text.length;
+    for (const text of texts) freeBytes -= heapBytesOf(text ?? '');
     if (freeBytes < 0)
       throw new Error(
         `the keys do not fit in a heap of ${Math.round(heapBytes / 2 ** 20)} MiB; choose a narrower prefix, or raise --max-old-space-size in NODE_OPTIONS`,

@@ -1,10 +1,4 @@
 /** Limits of export, apply and undo. */
-import { getHeapStatistics } from 'node:v8';
-
-/** The part of V8's heap limit that holds only short-lived objects. */
-const YOUNG_HEAP_BYTES = 48 * 1024 * 1024;
-/** The heap that can hold keys and files. */
-export const heapBytes = (): number => getHeapStatistics().heap_size_limit - YOUNG_HEAP_BYTES;
 
 /** How often undo asks whether the watch that reads the history has caught up. */
 export const HISTORY_POLL_MS = 150;

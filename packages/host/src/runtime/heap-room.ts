@@ -41,16 +41,19 @@ export function spaceFlagBytes(space: 'old' | 'semi'): number {
   return Number([...flags.matchAll(pattern)].at(-1)?.[1] ?? 0) * MIB;
 }
 
-function oldGenerationLimitBytes(): number {
-  // These runtimes imitate V8's figures, or have no collector to call.
-  if ('bun' in process.versions || 'deno' in process.versions) return Number.POSITIVE_INFINITY;
+/** The heap that can hold long-lived objects. V8's limit also counts the young generation, whose size depends on the machine. */
+export function oldGenerationLimitBytes(): number {
   const total = getHeapStatistics().heap_size_limit;
   const given = spaceFlagBytes('old') || (resourceLimits.maxOldGenerationSizeMb ?? 0) * MIB;
   return Math.min(total, given || total - (3 * spaceFlagBytes('semi') || YOUNG_SHARE * total));
 }
 
 export class HeapRoom {
-  readonly #heapBytes = oldGenerationLimitBytes();
+  /** Bun and Deno imitate V8's figures, or have no collector to call. */
+  readonly #heapBytes =
+    'bun' in process.versions || 'deno' in process.versions
+      ? Number.POSITIVE_INFINITY
+      : oldGenerationLimitBytes();
   /** The usage above which the heap counts as full. */
   readonly limitBytes = Math.floor(FULL_SHARE * this.#heapBytes);
   /** The lowest usage seen since the last full collection. */

@@ -2,11 +2,11 @@
 
 import { readFileSync } from 'node:fs';
 import { type KeyFile, planApply, plural, readKeyFile, readPrefix, writeKeyFile } from '@quorate/admin';
+import { oldGenerationLimitBytes } from '@quorate/host';
 import type { Invocation } from '../../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../../cli/exit.ts';
 import { stderr, stdout } from '../../cli/output.ts';
 import { readAllStdin } from '../../cli/stdin.ts';
-import { heapBytes } from '../../edits/limits.ts';
 import { openKeySpace, prefixOf } from '../../edits/open-key-space.ts';
 import { reviewAndCommit } from '../../edits/review.ts';
 import { CommandContext } from '../context.ts';
@@ -19,7 +19,9 @@ export async function exportKeys(invocation: Invocation): Promise<void> {
   if (format !== 'yaml' && format !== 'json') throw badArgs('export writes yaml or json');
   if (flags.int('rev') < 0) throw badArgs('--rev must not be negative');
   const state = await context.call(
-    readPrefix(await openKeySpace(context), prefix, flags.int('rev'), { heapBytes: heapBytes() }),
+    readPrefix(await openKeySpace(context), prefix, flags.int('rev'), {
+      heapBytes: oldGenerationLimitBytes(),
+    }),
   );
   const keys = [...state.keys.values()].filter(({ isLeased }) => !isLeased);
   for (const piece of writeKeyFile(prefix, keys, format)) stdout.write(piece);
@@ -32,7 +34,7 @@ function loadKeyFile(path: string): KeyFile | undefined {
   try {
     return readKeyFile(path === '-' ? readAllStdin() : readFileSync(path), {
       name: path,
-      heapBytes: heapBytes(),
+      heapBytes: oldGenerationLimitBytes(),
     });
   } catch (error) {
     throw new ExitError(ExitCode.InvalidInput, `${path}: ${(error as Error).message}`);
@@ -51,6 +53,8 @@ export async function applyFile(invocation: Invocation): Promise<void> {
   }
   const space = await openKeySpace(context);
   const keeps = (key: string): boolean => prune || file.values.has(key);
-  const current = await context.call(readPrefix(space, file.prefix, 0, { keeps, heapBytes: heapBytes() }));
+  const current = await context.call(
+    readPrefix(space, file.prefix, 0, { keeps, heapBytes: oldGenerationLimitBytes() }),
+  );
   await reviewAndCommit(space, planApply(file, current, { prune }), context.flags);
 }

@@ -17,6 +17,7 @@ import {
   type UndoPlan,
 } from '@quorate/admin';
 import { hasReason } from '@quorate/client';
+import { oldGenerationLimitBytes } from '@quorate/host';
 import type { ArchiveHistory, Searched } from '@quorate/recovery';
 import { parseTime } from '../../archive/parse-time.ts';
 import { etcdctlAdvice } from '../../cli/advice.ts';
@@ -28,7 +29,6 @@ import {
   ARCHIVE_POLL_MS,
   ARCHIVE_WAIT_MS,
   COMPARED_KEYS,
-  heapBytes,
   LISTED_PAST_CHANGES,
   MAX_DELETE_PAUSE_MS,
 } from '../../edits/limits.ts';
@@ -210,7 +210,7 @@ async function plan(job: Undo, past: KeyHistory, revision: number): Promise<Undo
     matches,
     maxPauseMs,
     overwrite: flags.bool('overwrite'),
-    heapBytes: heapBytes(),
+    heapBytes: oldGenerationLimitBytes(),
   };
   return planUndo(live, past, request).catch((error: unknown) => {
     if (!hasReason(error, 'compacted')) throw error;
