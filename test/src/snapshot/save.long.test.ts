@@ -1,7 +1,10 @@
 // `snapshot save` succeeds only with a file that has every acknowledged write.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { type TestContext, type TestOptions, test } from 'node:test';
 import { run, scratch } from '../archive/tools.ts';
 import { runCommand } from '../conformance/run-command.ts';
@@ -67,6 +70,26 @@ test("Go's etcdctl fails without a quorum, instead of retrying", needs(NEWER_GO_
   const { code, stderr } = await runCommand(NEWER_GO_ETCDCTL, words(first));
   assert.equal(code, FAILED);
   assert.match(stderr, /may lack acknowledged writes/);
+});
+
+test('a snapshot that takes several writes is saved, but not with a byte that changed on its way', async (t) => {
+  const { first, save, isRefused } = await setUp(t, { kinds: ['ours'] });
+  const value = btoa('x'.repeat(900_000));
+  for (const key of ['YQ==', 'Yg==', 'Yw=='])
+    await fetch(`${first.clientURL}/v3/kv/put`, { method: 'POST', body: JSON.stringify({ key, value }) });
+  await save(first);
+  const relay = createServer((client) => {
+    const member = connect(Number(new URL(first.clientURL).port), '127.0.0.1');
+    member.on('data', (chunk: Buffer) => {
+      const at = chunk.indexOf('x'.repeat(100));
+      if (at >= 0) chunk.write('y', at + 50);
+    });
+    pipeline(client, member, client, () => {});
+  }).listen(0, '127.0.0.1');
+  t.after(() => relay.close());
+  await once(relay, 'listening');
+  const clientURL = `http://127.0.0.1:${(relay.address() as AddressInfo).port}`;
+  await isRefused({ clientURL } as TestMember, /does not match its sha256 checksum/);
 });
 
 test('NOSPACE does not stop a snapshot, and CORRUPT stops all but a rescue', async (t) => {

@@ -8,10 +8,12 @@ import { compareBytes, seededRandom, withProbes } from '@quorate/base';
 import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import * as fc from 'fast-check';
+import { entriesOf } from '../entry-run.ts';
 import { type GoFiles, goFiles, needsGo } from '../testing/go-files.ts';
 import { BboltError } from './errors.ts';
+import { PageFlag } from './format.ts';
 import { OUTPUT_CHUNK_BYTES } from './limits.ts';
-import { byteSource } from './page-reader.ts';
+import { byteSource, checkPage, NO_BOUNDS } from './page-reader.ts';
 import { BboltBucket, BboltFile } from './reader.ts';
 import { type BboltBucketSource, planBbolt } from './writer.ts';
 
@@ -337,6 +339,27 @@ test('a file is still readable with one of its metas destroyed, not with both', 
   assert.throws(() => BboltFile.open(byteSource(bytes.subarray(0, bytes.length - 4096))), {
     code: 'NOT_BBOLT',
   });
+});
+
+/** A leaf whose records have a key of one byte. Each is given as its offset in `data` and the size of its value. */
+function leaf(data: string, ...records: [offset: number, valueBytes: number][]) {
+  const table = Buffer.alloc(16 + 16 * records.length);
+  table.writeUInt16LE(PageFlag.leaf, 8);
+  table.writeUInt16LE(records.length, 10);
+  for (const [at, [offset, valueBytes]] of records.entries()) {
+    const element = 16 + 16 * at;
+    table.writeUInt32LE(table.length + offset - element, element + 4);
+    table.writeUInt32LE(1, element + 8);
+    table.writeUInt32LE(valueBytes, element + 12);
+  }
+  const bytes = Buffer.concat([table, Buffer.from(data)]);
+  return checkPage(bytes, 0, bytes.length, 2, NO_BOUNDS);
+}
+
+test('the records of a leaf may lie anywhere in it, but not repeat a key or add up to more than the page', () => {
+  assert.equal(entriesOf(leaf('b2..a11', [4, 2], [0, 1]).run()).join(' '), 'a,11 b,2');
+  assert.throws(() => leaf('a1a2', [0, 1], [2, 1]), { code: 'CORRUPT', message: /out of order/ });
+  assert.throws(() => leaf('ab..', [0, 3], [1, 2]).run(), { code: 'CORRUPT', message: /overlap/ });
 });
 
 test('mutated files are read or refused, never more', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { seededRandom } from '@quorate/base';
+import { seededRandom, withProbes } from '@quorate/base';
 import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { bucketNames } from '../backend/types.ts';
@@ -34,10 +34,12 @@ test("a file's hash at each revision, and its number of keys, are those of the s
     );
     writeFileSync(path, Buffer.concat([...plan.chunks()]));
     const file = readEtcdSnapshot(nodeDisk, path);
+    const probes = { limits: { indexPortionRecords: 1 + seed }, marks: new Set<string>() };
+    const hash = (asked: number) => withProbes(probes, () => hashStored(file.runs, asked));
     for (let asked = 0; asked <= store.revision + 1; asked++) {
       const expected = clock.until(store.hashByRevision(asked));
       assert.deepEqual(
-        await Promise.try(hashStored, file.runs, asked).catch((error) => error.kind),
+        await Promise.try(hash, asked).catch((error) => error.kind),
         await expected.catch((error) => error.kind),
         `seed ${seed}, revision ${asked}`,
       );
