@@ -1,7 +1,7 @@
 // What init systems and containers expect of the commands.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { constants, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { runCommand } from '../conformance/run-command.ts';
@@ -38,6 +38,11 @@ describe('on Linux', { skip: process.platform !== 'linux' }, async () => {
     ...['gateway', 'start', endpoints],
     `--listen-addr=127.0.0.1:${await freePort()}`,
   ];
+
+  test('a member leaves its standard output blocking, for the programs that share it', () => {
+    const flags = /^flags:\s+(\d+)/m.exec(readFileSync(`/proc/${member.pid}/fdinfo/1`, 'utf8'))?.[1];
+    assert.equal(Number(`0o${flags}`) | constants.O_NONBLOCK, Number(`0o${flags}`) + constants.O_NONBLOCK);
+  });
 
   test('a member is named etcd, and its flags stay visible', () => {
     assert.equal(readFileSync(`/proc/${member.pid}/comm`, 'utf8'), 'etcd\n');

@@ -63,6 +63,9 @@ function startWorker(memory: SyncMemory, events: ThreadEvents): Thread | undefin
       name: 'sync',
       execArgv: [],
       env: {},
+      // Forwarding its output would make the standard output non-blocking, also for other programs on that pipe.
+      stdout: true,
+      stderr: true,
       // The caller closes the files that this thread opens.
       trackUnmanagedFds: false,
       resourceLimits: { maxYoungGenerationSizeMb: 1, codeRangeSizeMb: WORKER_CODE_RANGE_MB },

@@ -33,7 +33,14 @@ export class ManagedWorker extends Worker {
     const execArgv = deletedDirectoryFlags();
     const restorePreloads = isCommand ? undefined : hidePreloads();
     try {
-      super(url, { execArgv, ...options, workerData: { ...options.workerData, quorateThread: shared } });
+      // Forwarding a thread's output would make the standard output non-blocking, also for other programs on that pipe.
+      super(url, {
+        execArgv,
+        stdout: isCommand,
+        stderr: isCommand,
+        ...options,
+        workerData: { ...options.workerData, quorateThread: shared },
+      });
     } finally {
       restorePreloads?.();
     }
