@@ -84,7 +84,7 @@ function isAddressAllowed(
   excluded: readonly Buffer[],
 ): boolean {
   const contains = (range: Buffer): boolean => isInRange(content, range);
-  // As in Go, a range of IPv6 addresses such as ::/0 does not permit an IPv4 address in IPv6 notation.
+  // A range of IPv6 addresses such as ::/0 does not permit an IPv4 address in IPv6 notation.
   const permits = (range: Buffer): boolean => contains(range) && isMapped(range) === isMapped(content);
   return !excluded.some(contains) && (permitted.length === 0 || permitted.some(permits));
 }

@@ -24,13 +24,13 @@ test('a version 1 certificate may sign only as a self-signed anchor', async () =
   assert.match(problem([await issue({ issuer: selfSignedLeaf })], selfSignedLeaf), /not authorized to sign/);
 });
 
-test('an IPv4 address in IPv6 notation is permitted only by a range in that notation', async () => {
+test('an IPv4 address in IPv6 notation is permitted only by a range in that notation, and excluded by any', async () => {
   const mapped = `${'00'.repeat(10)}ffff7f000001`;
-  const under = async (range: string): Promise<string> => {
+  const under = async (range: string, list = 'a0'): Promise<string> => {
     const issuer = await issue({
       subject: 'CN=ca',
       isCa: true,
-      critical: { '2.5.29.30': `3026a02430228720${range}` },
+      critical: { '2.5.29.30': `3026${list}2430228720${range}` },
     });
     return problem(
       [await issue({ issuer, hosts: [], critical: { '2.5.29.17': `30128710${mapped}` } })],
@@ -39,4 +39,8 @@ test('an IPv4 address in IPv6 notation is permitted only by a range in that nota
   };
   assert.equal(await under(`${mapped}${'ff'.repeat(16)}`), '');
   assert.match(await under('00'.repeat(32)), /not authorized to sign for this name/);
+  const EXCLUDED = 'a1';
+  for (const range of [`${mapped}${'ff'.repeat(16)}`, '00'.repeat(32)])
+    assert.match(await under(range, EXCLUDED), /not authorized to sign for this name/);
+  assert.equal(await under('ff'.repeat(32), EXCLUDED), '');
 });

@@ -13,8 +13,7 @@ import { type DrawnChain, drawChain } from './drawn-chains.ts';
 const GO_VERIFIER = tool('verifychains');
 const LAST_VERIFIER = released('packages/tls/dist/verify-chain.js');
 /** Oddities that crypto/x509 may let pass, but not OpenSSL or Go's TLS. */
-const LENIENCE_OF_GO =
-  /purposes \[\]|key usage "none"|version 1|directory:|ffff7f000001|key "(ed448|rsa768)"/;
+const LENIENCE_OF_GO = /purposes \[\]|key usage "none"|version 1|directory:|key "(ed448|rsa768)"/;
 
 function isAcceptedBy(verify: typeof verifyChain, { presented, trusted, purpose }: DrawnChain): boolean {
   const parse = (certs: readonly string[]): X509Certificate[] =>

@@ -101,7 +101,8 @@ const NAMES = [
   'dns:',
   'ip:7f000001',
   'ip:0a000001',
-  'ip:00000000000000000000ffff7f000001',
+  // Go cannot parse an IPv4 address in IPv6 notation, so verify-chain.test.ts covers those.
+  'ip:00000000000000000000fffe7f000001',
   'ip:00000000000000000000000000000001',
   'email:a@example.com',
   'email:example.com',
@@ -124,7 +125,7 @@ const SUBTREES = [
   'ip:0000000000000000',
   'ip:7f000001ff00ff00',
   `ip:${'0'.repeat(64)}`,
-  `ip:${'0'.repeat(20)}ffff7f000000${'f'.repeat(26)}000000`,
+  `ip:${'0'.repeat(20)}fffe7f000000${'f'.repeat(26)}000000`,
   'email:example.com',
   'email:.example.com',
   'email:a@example.com',
