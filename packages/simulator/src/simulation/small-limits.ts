@@ -77,7 +77,7 @@ export const UNSIMULATED_LIMITS: Choices = {
   ),
   ...each(
     `STREAM_HIGH_WATER_BYTES JSON_AT_ONCE_BYTES JSON_PIECE_BYTES maxCachedLineBytes STREAM_BATCH_BYTES MIN_FRAME_BUFFER_BYTES
-    MAX_ANNOUNCED_BYTES MAX_CACHED_CHARACTERS minCommitBufferBytes maxReusedCommitBytes hashSliceBytes pacedHashSliceBytes
+    ENCODED_LINE_CHARS MAX_ANNOUNCED_BYTES MAX_CACHED_CHARACTERS minCommitBufferBytes maxReusedCommitBytes hashSliceBytes pacedHashSliceBytes
     maxPacedHashCommitBytes defragmentSliceBytes checksumChainBytes maxChainedRecordBytes BUILD_TRANSACTION_BYTES entryRunBytes`,
     [1, 200, 2000],
   ),

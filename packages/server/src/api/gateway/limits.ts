@@ -29,7 +29,7 @@ export let JSON_PIECE_BYTES = 32 * 1024;
 export let RECENT_WATCH_LINES = 6;
 
 /** A cached line that is longer is encoded once for all of its watchers. */
-export const ENCODED_LINE_CHARS = 4096;
+export let ENCODED_LINE_CHARS = 4096;
 
 /** Response parts below this size must be copied, because they may change once `reply` returns (see `MessageBytes` in wire). */
 export const KEPT_PART_BYTES = 4096;
@@ -46,4 +46,5 @@ export const HEARTBEAT_GAP_MS = 100;
 tunable({ STREAM_HIGH_WATER_BYTES }, (value) => (STREAM_HIGH_WATER_BYTES = value));
 tunable({ JSON_AT_ONCE_BYTES }, (value) => (JSON_AT_ONCE_BYTES = value));
 tunable({ JSON_PIECE_BYTES }, (value) => (JSON_PIECE_BYTES = value));
+tunable({ ENCODED_LINE_CHARS }, (value) => (ENCODED_LINE_CHARS = value));
 tunable({ RECENT_WATCH_LINES }, (value) => (RECENT_WATCH_LINES = value));
