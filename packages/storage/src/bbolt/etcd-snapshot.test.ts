@@ -92,7 +92,7 @@ test("Go's status agrees with ours on a snapshot of ours; a changed one is refus
   const snapshot = readEtcdSnapshot(nodeDisk, file, { requireHash: true });
   const ours = statusOf(snapshot);
   const theirs = JSON.parse(await etcdctl('snapshot', 'status', file, '-w', 'json')) as EtcdSnapshotStatus;
-  assert.deepEqual({ ...ours, totalSize: 0 }, { ...theirs, totalSize: 0 });
+  assert.deepEqual(ours, theirs);
   assert.equal(ours.revision, 2999);
   assert.equal(ours.totalKey, 2999);
   assert.equal(snapshot.get('meta', Buffer.from('consistent_index'))?.length, 8);

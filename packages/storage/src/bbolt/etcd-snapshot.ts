@@ -197,5 +197,7 @@ export function* etcdSnapshotStatus(
   }
   const key = newest?.key(newest.count - 1);
   const revision = key !== undefined && key.length >= 8 ? Number(key.readBigUInt64BE(0)) : 0;
-  return { hash, revision, totalKey, totalSize: snapshot.databaseBytes };
+  // The file of a Go member is longer than its pages.
+  const { highWater, pageSize } = snapshot.file.meta;
+  return { hash, revision, totalKey, totalSize: highWater * pageSize };
 }
