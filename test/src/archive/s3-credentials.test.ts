@@ -1,7 +1,7 @@
 // Every source of S3 credentials, against mocks on loopback.
 import '../harness/own-network.ts';
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { runCommand } from '../conformance/run-command.ts';
@@ -111,6 +111,15 @@ test('a source that fails or hangs is reported, and not passed over', { skip }, 
     storeAt(endpoint, { environment, stallMs: 20 }).get('a'),
     /container.*no response within/,
   );
+});
+
+test('a credential_process that hangs is ended', { skip }, async (t) => {
+  const pidFile = join(scratch(t), 'pid');
+  const config = `[default]\ncredential_process=echo $$ >${pidFile} && exec sleep 20\n`;
+  const store = storeAt(await serve(t, () => {}), { environment: use(t, {}, { config }), stallMs: 1000 });
+  await assert.rejects(store.get('a'), /the profile default: no response within/);
+  const pid = readFileSync(pidFile, 'utf8').trim();
+  await eventually('its end', 5000, async () => !existsSync(`/proc/${pid}`) || undefined);
 });
 
 test('rotated keys in the file take effect at once', { skip }, async (t) => {

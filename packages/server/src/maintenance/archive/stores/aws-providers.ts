@@ -1,12 +1,14 @@
 // Chooses among the credential providers of AWS's library. The library's default chain would ask the instance metadata service unbidden,
 // prefer a profile to the variables, and hide a source's failure behind the next source.
 // The commands load this file as a separate script, so it imports only types from the rest of Quorate.
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { type ExecOptions, exec } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { fromHttp, fromIni, fromInstanceMetadata } from '@aws-sdk/credential-providers';
 import { getDefaultRoleAssumerWithWebIdentity } from '@aws-sdk/nested-clients/sts';
 import type { BufferedResponse } from '@quorate/wire';
-import { loadSharedConfigFiles } from '@smithy/core/config';
+import { externalDataInterceptor, loadSharedConfigFiles } from '@smithy/core/config';
 import type { Environment, HttpRequest } from './aws-request.ts';
 
 export interface Credentials {
@@ -28,7 +30,8 @@ export interface ProviderOptions {
 export interface Source {
   /** What errors call it. */
   readonly name: string;
-  fetch(): Promise<Credentials>;
+  /** @param signal ends a `credential_process` */
+  fetch(signal: AbortSignal): Promise<Credentials>;
 }
 
 /** What the library passes to a request handler. */
@@ -55,6 +58,14 @@ try {
 } catch {
   process.env['HOME'] = '/';
 }
+
+// The library takes no signal, and would leave one hung `credential_process` behind for each attempt.
+const signals = new AsyncLocalStorage<AbortSignal>();
+externalDataInterceptor.interceptToken(
+  'exec',
+  (command: string, options: ExecOptions, done: (error: Error | null, result: object) => void) =>
+    exec(command, { ...options, signal: signals.getStore() }, (error, stdout) => done(error, { stdout })),
+);
 
 function clientConfigOf({ send }: ProviderOptions) {
   const handle = async ({ protocol, hostname, port, path, query, method, headers, body }: LibraryRequest) => {
@@ -111,7 +122,7 @@ export async function findSource(profile: string, options: ProviderOptions): Pro
         roleAssumerWithWebIdentity: assumeRole,
       })();
     };
-    return { name: `the profile ${profile}`, fetch };
+    return { name: `the profile ${profile}`, fetch: (signal) => signals.run(signal, fetch) };
   }
 
   if (

@@ -70,9 +70,9 @@ export class S3Credentials {
     const source = await findSource(profile, this.#providerOptions());
     if (source === undefined)
       throw new PermanentError(
-        `no S3 credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or make the profile [${profile}] readable in ${path}, or set AWS_EC2_METADATA_DISABLED=false to use an EC2 instance's role`,
+        `no S3 credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or make the profile [${profile}] readable in ${path} or ~/.aws/config, or set AWS_EC2_METADATA_DISABLED=false to use an EC2 instance's role`,
       );
-    const credentials = await this.#inTime(source.fetch()).catch((error: Error) => {
+    const credentials = await this.#inTime(source.fetch).catch((error: Error) => {
       const Failure = error instanceof PermanentError ? PermanentError : Error;
       throw new Failure(`cannot get S3 credentials from ${source.name}: ${error.message.trim()}`);
     });
@@ -85,20 +85,22 @@ export class S3Credentials {
     return this.#session;
   }
 
-  /** The library takes no signal, and waits for a `credential_process` without a limit. */
-  #inTime<T>(work: Promise<T>): Promise<T> {
+  /** The library has no time limit for a source as a whole. */
+  #inTime<T>(work: (ended: AbortSignal) => Promise<T>): Promise<T> {
     const { signal, stallMs = S3_STALL_MS } = this.#options;
+    const ended = new AbortController();
     return new Promise((resolve, reject) => {
       const end = (error?: unknown): void => {
         clearTimeout(timer);
         signal?.removeEventListener('abort', abort);
         reject(error);
+        ended.abort();
       };
       const abort = (): void => end(new Error('the request was aborted'));
       const timer = setTimeout(() => end(new Error(`no response within ${stallMs} ms`)), stallMs);
       signal?.addEventListener('abort', abort);
       if (signal?.aborted) abort();
-      work.then(resolve).then(end, end);
+      work(ended.signal).then(resolve).then(end, end);
     });
   }
 }
