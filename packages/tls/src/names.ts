@@ -52,10 +52,19 @@ export function hasClientOnlyCertificate(socket: object): boolean {
   return isTlsSocket(socket) && socket.authorized && verifiedPeer(socket)?.isOnlyClient !== false;
 }
 
+/** The subject alternative names as Node.js lists them. Empty if they are malformed, for which it throws. */
+export function alternativeNamesText(certificate: X509Certificate): string {
+  try {
+    return certificate.subjectAltName ?? '';
+  } catch {
+    return '';
+  }
+}
+
 /** The DNS names and IP addresses among the subject alternative names. */
 export function alternativeNames(certificate: X509Certificate): { hosts: string[]; addresses: string[] } {
   // Node.js escapes commas inside a name, so one name cannot pose as two.
-  const entries = (certificate.subjectAltName ?? '').split(', ');
+  const entries = alternativeNamesText(certificate).split(', ');
   const ofType = (prefix: string): string[] =>
     entries.filter((entry) => entry.startsWith(prefix)).map((entry) => entry.slice(prefix.length));
   return { hosts: ofType('DNS:'), addresses: ofType('IP Address:') };

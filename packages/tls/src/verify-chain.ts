@@ -3,12 +3,14 @@
 // OpenSSL ignores policy constraints, lets a wildcard cover an excluded host, and accepts more algorithms and usages. It also takes a
 // leaf that has its CA's subject and no key identifier for self-signed, does not honour anyExtendedKeyUsage, applies name
 // constraints to a client's common name, and cannot pin a leaf or an intermediate.
+
 import type { X509Certificate } from 'node:crypto';
 import { isSecureKey, isSecureSignature } from './algorithms.ts';
 import { EXTENSIONS, extensionOf, fieldsOf, itemsOf } from './certificate-fields.ts';
 import { BIT_STRING, BOOLEAN, firstContent, INTEGER, objectId, unsigned } from './der.ts';
 import { MAX_ISSUER_CHECKS } from './limits.ts';
 import { hasOtherForms, isKnownForm, isWellFormed, permitsNames } from './name-constraints.ts';
+import { alternativeNamesText } from './names.ts';
 import { satisfiesPolicies } from './policies.ts';
 
 /** The role in which a certificate is presented. */
@@ -90,7 +92,7 @@ function isCopy(one: X509Certificate, other: X509Certificate): boolean {
   return (
     a.subject.equals(b.subject) &&
     a.publicKey.equals(b.publicKey) &&
-    one.subjectAltName === other.subjectAltName
+    alternativeNamesText(one) === alternativeNamesText(other)
   );
 }
 
