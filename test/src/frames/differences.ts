@@ -50,6 +50,8 @@ export const DIFFERENCES: readonly Difference[] = [
 
 /** Go's proxy fails these, or replaces their code with Unknown. Quorate's must respond as a Go member does. */
 export const LOST_BY_GO_PROXY: readonly CallName[] = [
+  // It sometimes drops one of the responses.
+  'renewals',
   'failing get',
   'failing get with a subtype',
   'health check',
