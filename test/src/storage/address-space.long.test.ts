@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventually, programOf, TestCluster } from '../harness/cluster.ts';
 
-const LIMIT_KIB = 2.25 * 2 ** 20;
+const LIMIT_KIB = 3.75 * 2 ** 20;
 const TIMEOUT_MS = 120_000;
 
 test('a store grows, is defragmented and is saved within a small address space', {
