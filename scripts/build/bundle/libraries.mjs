@@ -10,7 +10,7 @@ import { root } from '../../setup.mjs';
  * The credential providers are a small part of AWS's packages.
  */
 const INLINED =
-  /^@quorate\/|^@opentelemetry\/(?!api$)|^(age-encryption|aws4fetch|fflate\/browser|get-east-asian-width|leven|pprof-format|sax)$|^(cross-spawn|path-key|shebang-(command|regex))$|^@(aws|aws-sdk|noble|scure|smithy)\/|^(bowser|tslib)$/;
+  /^@quorate\/|^@opentelemetry\/(?!api$)|^(age-encryption|aws4fetch|diff|fflate\/browser|get-east-asian-width|leven|pprof-format|sax)$|^(cross-spawn|path-key|shebang-(command|regex))$|^@(aws|aws-sdk|noble|scure|smithy)\/|^(bowser|tslib)$/;
 
 export const externalLibraries = {
   name: 'external-libraries',
