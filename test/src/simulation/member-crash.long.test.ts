@@ -74,7 +74,21 @@ function unlessPowerIsLost(fn: () => void): void {
 interface World {
   readonly disk: SimDisk;
   backend: MemoryBackend | undefined;
+  processes: number;
   stopLooking: () => void;
+}
+
+/** The clock of one process. What it has left to do must not touch the disk once another process has started. */
+function processClock(world: World): Clock {
+  const own = ++world.processes;
+  const ifAlive = (fn: () => void) => (): void => {
+    if (world.processes === own) fn();
+  };
+  return {
+    ...clock,
+    setTimer: (delayMs, fn) => clock.setTimer(delayMs, ifAlive(fn)),
+    defer: (fn) => clock.defer(ifAlive(fn)),
+  };
 }
 
 function start(world: World): Promise<Member> {
@@ -85,7 +99,7 @@ function start(world: World): Promise<Member> {
     maxWals: 2,
     maxSnapshots: 2,
     walSegmentBytes: 4096,
-    clock,
+    clock: processClock(world),
     random: seededRandom(1),
     disk: world.disk,
     logger: silentLogger,
@@ -164,7 +178,7 @@ async function run(world: World, together: number): Promise<number> {
 
 function newWorld(seed: number): World {
   const disk = new SimDisk({ random: seededRandom(seed), clock, latencyMs: 0 });
-  return { disk, backend: undefined, stopLooking: () => {} };
+  return { disk, backend: undefined, processes: 0, stopLooking: () => {} };
 }
 
 /** The states that may be seen: after each request of an undisturbed run. */
