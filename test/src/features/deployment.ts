@@ -65,7 +65,12 @@ export class Deployment {
     mkdirSync(this.pathOf(member, 'backups'), { recursive: true });
     const flags: Record<keyof Features, readonly string[]> = {
       tls,
-      auth: [`--root-password-file=${join(this.#directory, 'password')}`, '--bcrypt-cost=4'],
+      // The v2 clients have no credentials.
+      auth: [
+        `--root-password-file=${join(this.#directory, 'password')}`,
+        '--bcrypt-cost=4',
+        '--enable-v2=true',
+      ],
       audit: [
         `--audit-log=${join(this.pathOf(member, 'audit'), 'audit.log')}`,
         `--audit-log-level=${features.audit}`,
