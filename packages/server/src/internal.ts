@@ -74,6 +74,7 @@ export {
 } from './maintenance/archive/restore/plan.ts';
 export { type BaseContents, Playback } from './maintenance/archive/restore/playback.ts';
 export {
+  ancestorsOf,
   describeChoices,
   isRestorable,
   type Timeline,

@@ -4,6 +4,7 @@ import { mkdtempSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { makeScratchDirectory, rmSync } from '@quorate/host';
 import {
+  ancestorsOf,
   describeChoices,
   describeMark,
   isRestorable,
@@ -63,13 +64,14 @@ export async function replayArchive(
     if (hasPeers && target.kind !== 'revision') checkIsNotLate(playback, spans, into.cluster);
     describeChoice(playback, plan, options, spans);
     const bump = chooseBump(playback.mark.revision, reader.spans, { ...options, hasPeers });
+    const lineage = lineageOfSpan(playback.span, reader.spans);
     if (isFile) {
-      await saveSnapshot(playback, workspace, bump, (snapshot) =>
+      await saveSnapshot(playback, workspace, { bump, lineage }, (snapshot) =>
         writeSnapshotFile(into, snapshot, observer),
       );
     } else {
       const file = workspace.path('snapshot.db');
-      await saveSnapshot(playback, workspace, 0, (snapshot) =>
+      await saveSnapshot(playback, workspace, { bump: 0, lineage }, (snapshot) =>
         workspace.write(file, 'Exporting', snapshot.chunks(), snapshot.totalBytes),
       );
       // The directories are checked again, because the replay may have taken hours.
@@ -159,10 +161,16 @@ function chooseBump(
   return given;
 }
 
+/** The span's history and its ancestors. Empty if it has no history ID, because the first ID must name the source. */
+function lineageOfSpan(span: ReadSpan, all: readonly ReadSpan[]): string[] {
+  const lineage = parseLineage(Buffer.from([span.history, ...ancestorsOf([span], all)].join()));
+  return lineage[0] === span.history ? lineage : [];
+}
+
 async function saveSnapshot(
-  { state, span }: Playback,
+  { state }: Playback,
   workspace: Workspace,
-  bump: number,
+  { bump, lineage }: { readonly bump: number; readonly lineage: readonly string[] },
   write: (snapshot: EtcdSnapshotPlan) => void | Promise<void>,
 ): Promise<void> {
   await state.settle();
@@ -173,7 +181,7 @@ async function saveSnapshot(
   const view = new StoreView(workspace.storeDirectory);
   try {
     const position = view.pin();
-    const meta = [...confStateOf(view), ...lineageMeta(parseLineage(Buffer.from(span.history)))];
+    const meta = [...confStateOf(view), ...lineageMeta(lineage)];
     await write(planStoreFile(view, meta, v2Bucket(v2, position, bump)));
   } finally {
     await view.close();

@@ -9,12 +9,12 @@ import { errors } from '@quorate/base';
 import { testDirectory } from '@quorate/base/testing';
 import { GrpcError } from '@quorate/client';
 import { ArchiveError, dataPaths, type Target } from '@quorate/server/internal';
-import { mainOf, StoreView } from '@quorate/storage';
+import { lineageKey, mainOf, parseLineage, StoreView } from '@quorate/storage';
 import type { RestoreOptions } from '../restore/restore-snapshot.ts';
 import { openSnapshot } from '../restore/restore-source.ts';
 import { findRestoreTarget } from '../restore/restore-target.ts';
 import { archiveOf, type SpanPlan } from '../testing/fake-archive.ts';
-import { grant, logOf, memberOf, observerOf, put, remove } from '../testing/member-files.ts';
+import { grant, HISTORY, logOf, memberOf, observerOf, put, remove } from '../testing/member-files.ts';
 import { ArchiveHistory } from './archive-history.ts';
 import { BUMP_STEP } from './bump.ts';
 import { replayArchive } from './replay-archive.ts';
@@ -217,4 +217,20 @@ test('a restore says what it has chosen, and raises the revision above all that 
   Object.assign(archive.spans[0]!.end, { revision: BUMP_STEP });
   await assert.rejects(restore(newest, undefined, [2, 1]), /every member needs the same bump/);
   assert.match(await restore(newest, undefined), /Using --bump-revision 2000000000.*\nat 2,3,2000000003$/);
+});
+
+test('a restore hands on the ancestors of its source, also those that only an earlier span names', async (t) => {
+  const third = { ...RESTORED, history: '3'.repeat(16), startMs: 40_000 };
+  const archive = await archiveOf(t, WHOLE, RESTORED, third);
+  Object.assign(archive.spans[2]!.head, { ancestors: [RESTORED.history] });
+  const into = join(testDirectory(t), 'result');
+  const selected = { ...archive, spans: archive.spans.slice(2) };
+  await replayArchive(selected, { target: { kind: 'newest' }, bump: 0, into, observer: observerOf() });
+  const snapshot = openSnapshot(into);
+  t.after(() => snapshot.close());
+  assert.deepEqual(parseLineage(snapshot.get('meta', lineageKey)), [
+    third.history,
+    RESTORED.history,
+    HISTORY.id,
+  ]);
 });

@@ -164,7 +164,7 @@ function expectOneMeaning(
   const timelines = timelinesOf(spans);
   const own = timelines.find((one) => one.spans.includes(chosen)) as Timeline;
   const rivals = timelines.filter((one) => one !== own && isRestorable(one) && one.first.wallMs <= wallMs);
-  const doubt = rivals.map((rival) => doubtAboutSuccession(rival, own, nowMs)).find(Boolean);
+  const doubt = rivals.map((rival) => doubtAboutSuccession(rival, own, timelines, nowMs)).find(Boolean);
   if (doubt === undefined) return;
   const choices = rivals.flatMap(
     (rival) =>

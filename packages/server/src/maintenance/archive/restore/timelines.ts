@@ -19,7 +19,11 @@ export interface Timeline {
 export function timelinesOf(spans: readonly ReadSpan[]): Timeline[] {
   const timelines: Timeline[] = [];
   for (const span of spans) {
-    const timeline = timelines.findLast(({ newest }) => continues(span, newest));
+    // A log without a history ID is not continued by the descendant of a later one, however far that has come.
+    const parentAt = timelines.findLastIndex((one) => isAmong(one, recordedAncestors(span) ?? []));
+    const timeline = timelines.findLast(
+      ({ newest }, at) => continues(span, newest) && (at > parentAt || newest.history === span.history),
+    );
     if (timeline === undefined) timelines.push({ spans: [span], first: startOf(span), newest: span });
     else timeline.spans.push(span);
     if (timeline !== undefined && span.end.index >= timeline.newest.end.index) timeline.newest = span;
@@ -38,27 +42,63 @@ function continues(span: ReadSpan, earlier: ReadSpan): boolean {
   return start.wallMs <= end.wallMs || !wentBack;
 }
 
-const ancestorsOf = ({ spans }: Timeline): string[] =>
-  spans.flatMap(({ head }) => (head instanceof ArchiveError ? [] : (head.ancestors ?? [])));
+const recordedAncestors = ({ head }: ReadSpan): readonly string[] | undefined =>
+  head instanceof ArchiveError ? undefined : head.ancestors;
 
-const recordsAncestors = ({ newest: { head } }: Timeline): boolean =>
-  !(head instanceof ArchiveError) && head.ancestors !== undefined;
+/**
+ * The histories that `own` descends from, newest first. A head may name only some of them: a history names its last 16, and a
+ * restore from the archive by Quorate 0.10 or earlier named only its source. The heads of those histories name the rest.
+ * @param all the spans of the archive
+ */
+export function ancestorsOf(own: readonly ReadSpan[], all: readonly ReadSpan[]): string[] {
+  const found = new Set(own.flatMap((span) => recordedAncestors(span) ?? []));
+  for (const id of found)
+    for (const span of all.filter(({ history }) => history === id))
+      for (const ancestor of recordedAncestors(span) ?? []) found.add(ancestor);
+  return [...found];
+}
 
-/** The reason to doubt that `later` replaced `earlier`, or undefined if there is none. */
-export function doubtAboutSuccession(earlier: Timeline, later: Timeline, nowMs: number): string | undefined {
-  const { end, clusterId, history } = earlier.newest;
-  if (end.wallMs > later.first.wallMs && end.wallMs <= nowMs + CLOCK_TOLERANCE_MS)
+const isAmong = ({ spans }: Timeline, ids: readonly string[]): boolean =>
+  spans.some(({ history }) => ids.includes(history));
+
+/**
+ * The reason to doubt that `own` replaced `rival`, or undefined if there is none. A chain of recoveries and restores is one cluster,
+ * so the links of the chain that began after the rival are judged together.
+ *
+ * For example, A has no history ID. B is restored from it under another cluster ID, and C is recovered from B. Nothing connects C
+ * with A, but B began at a higher revision. If B had started empty instead, its recovery would not make C hold the data of A.
+ * @param timelines all of the archive's, in the order in which they began
+ */
+export function doubtAboutSuccession(
+  rival: Timeline,
+  own: Timeline,
+  timelines: readonly Timeline[],
+  nowMs: number,
+): string | undefined {
+  const all = timelines.flatMap(({ spans }) => spans);
+  const ancestors = ancestorsOf(own.spans, all);
+  const links = timelines.slice(timelines.indexOf(rival) + 1).filter((one) => isAmong(one, ancestors));
+  const { end } = rival.newest;
+  const overlaps = [...links, own].some(({ first }) => end.wallMs > first.wallMs);
+  if (overlaps && end.wallMs <= nowMs + CLOCK_TOLERANCE_MS)
     return 'different clusters wrote to the archive at the same time';
-  const ancestors = ancestorsOf(later);
-  if ([history, ...ancestorsOf(earlier)].some((id) => ancestors.includes(id))) return undefined;
+  const isRelated =
+    isAmong(rival, ancestors) || ancestorsOf(rival.spans, all).some((id) => ancestors.includes(id));
+  return isRelated ? undefined : doubtWithoutLineage(rival, links[0] ?? own);
+}
+
+/** Go etcd's snapshots, store files and clusters without a history ID leave no lineage, so the positions in the logs must decide. */
+function doubtWithoutLineage(earlier: Timeline, { spans, first, newest }: Timeline): string | undefined {
+  const { end, clusterId } = earlier.newest;
+  const hasAncestors = spans.some((span) => (recordedAncestors(span) ?? []).length > 0);
   // An entry adds one revision at most, so a cluster whose revision exceeds its index did not start empty.
-  const isRestored = ancestors.length > 0 || later.first.revision > later.first.index;
-  const isAhead = later.first.revision > end.revision;
-  if (clusterId !== later.newest.clusterId)
-    return isRestored && isAhead && ancestors.length === 0 ? undefined : 'the archive holds several clusters';
+  const isRestored = hasAncestors || first.revision > first.index;
+  const isAhead = first.revision > end.revision;
+  if (clusterId !== newest.clusterId)
+    return isRestored && isAhead && !hasAncestors ? undefined : 'the archive holds several clusters';
   // If the archive records no ancestors, a log that simply continues is the only sign of --force-new-cluster.
   const keptTheLog =
-    !recordsAncestors(later) && later.first.index > end.index && later.first.revision >= end.revision;
+    recordedAncestors(newest) === undefined && first.index > end.index && first.revision >= end.revision;
   return isRestored || keptTheLog
     ? undefined
     : 'the newest cluster started empty, and does not hold the data of the one before it';
