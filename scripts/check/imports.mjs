@@ -38,7 +38,7 @@ const mayImport = {
   cli: ['base', 'host', 'tls', 'wire', 'client', 'ctl', 'proxy', 'server'],
   admin: ['base'],
   console: ['admin'],
-  testing: ['base', 'host', 'server', 'client'],
+  testing: ['admin', 'base', 'host', 'server', 'client'],
   simulator: [...below, 'server', 'client', 'admin'],
 };
 /** Packages from the registry that the product may use, and where. */

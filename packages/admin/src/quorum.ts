@@ -1,6 +1,6 @@
 // How many failures a cluster can survive, in plain words.
 import { plural } from './format.ts';
-import { countVoters } from './voters.ts';
+import { Quorum } from './voters.ts';
 
 export interface Verdict {
   readonly tone: 'good' | 'warn' | 'bad';
@@ -8,20 +8,19 @@ export interface Verdict {
   readonly detail: string;
 }
 
+const isUp = (member: { readonly isUp: boolean }): boolean => member.isUp;
+
 /** A member that `servesAlone` holds the witness's record. */
 export function assessQuorum(
   members: readonly { readonly isLearner: boolean; readonly isUp: boolean; readonly servesAlone?: boolean }[],
   { hasLeader }: { readonly hasLeader: boolean },
 ): Verdict {
-  const { voters, quorum, working } = countVoters(
-    members,
-    ({ isUp }) => (isUp ? 'working' : 'failed'),
-    ({ servesAlone = false }) => servesAlone,
-  );
-  const up = working.length;
-  const detail = `${up} of ${plural(voters.length, 'voting member')} ${up === 1 ? 'is' : 'are'} up, and a quorum needs ${quorum}.`;
-  if (up < quorum) {
-    const advice = `Writes fail until you bring back ${plural(quorum - up, 'member')}.`;
+  const quorum = new Quorum(members, ({ servesAlone = false }) => servesAlone);
+  const { voters } = quorum;
+  const [up, needed] = [voters.filter(isUp).length, quorum.neededOf(isUp)];
+  const detail = `${up} of ${plural(voters.length, 'voting member')} ${up === 1 ? 'is' : 'are'} up, and a quorum needs ${needed}.`;
+  if (!quorum.canServe(isUp)) {
+    const advice = `Writes fail until you bring back ${plural(needed - up, 'member')}.`;
     return { tone: 'bad', title: 'The cluster has lost quorum', detail: `${detail} ${advice}` };
   }
   if (!hasLeader) {
@@ -32,8 +31,9 @@ export function assessQuorum(
     };
   }
   const isComplete = up === voters.length;
-  if (up > quorum) {
-    const title = `The cluster can survive ${plural(up - quorum, 'member failure')}`;
+  const failures = quorum.failuresSurvived(isUp);
+  if (failures > 0) {
+    const title = `The cluster can survive ${plural(failures, 'member failure')}`;
     return { tone: isComplete ? 'good' : 'warn', title, detail };
   }
   return isComplete

@@ -1,5 +1,60 @@
-// The one count of working voters. `doctor`, the console, `etcdutl recover` and self-healing each observe the members in their own
-// way, and all count them here.
+// The one model of a quorum: who can serve without whom, for a majority and for a pair with a witness. Each caller observes the
+// members in its own way, and asks here. Only the Raft core and etcd's checks of a membership change count for themselves.
+
+type Member = object & { readonly isLearner?: boolean };
+type Test<T> = (voter: T) => boolean;
+
+export class Quorum<T extends Member> {
+  readonly voters: readonly T[];
+  /** How many voters can serve together, whichever they are. */
+  readonly majority: number;
+  readonly #holders: readonly T[];
+
+  /** @param isHolder whether a voter holds the witness's record, which makes it a quorum by itself if there are two voters */
+  constructor(members: readonly T[], isHolder: Test<T>) {
+    this.voters = members.filter(({ isLearner }) => isLearner !== true);
+    this.majority = voteAmong(this.voters.length).needed;
+    this.#holders = this.voters.length === 2 ? this.voters.filter(isHolder) : [];
+  }
+
+  /** Whether these voters can elect a leader and commit without the others. */
+  canServe(isUp: Test<T>): boolean {
+    return this.voters.filter(isUp).length >= this.neededOf(isUp);
+  }
+
+  canServeWithout(isAway: Test<T>): boolean {
+    return this.canServe((voter) => !isAway(voter));
+  }
+
+  /** How many voters a quorum needs while these are up. */
+  neededOf(isUp: Test<T>): number {
+    return this.#holders.some(isUp) ? 1 : this.majority;
+  }
+
+  /** How many of these voters may fail, whichever they are, while the rest can serve. It assumes that the record stays where it is. */
+  failuresSurvived(isUp: Test<T>): number {
+    return Math.max(0, this.voters.filter(isUp).length - this.majority);
+  }
+}
+
+/** The quorum of a caller that does not look at the witness. To it, neither member of a pair can serve alone. */
+export function majorityOf<T extends Member>(members: readonly T[]): Quorum<T> {
+  return new Quorum(members, () => false);
+}
+
+export interface Vote {
+  readonly needed: number;
+  isWonBy(agreeing: number): boolean;
+}
+
+/**
+ * A vote on whose data or history is right. It is no quorum: the caller chooses who takes part, learners too, and no witness breaks
+ * a tie. One member of a pair therefore never wins against the other.
+ */
+export function voteAmong(members: number): Vote {
+  const needed = Math.floor(members / 2) + 1;
+  return { needed, isWonBy: (agreeing) => agreeing >= needed };
+}
 
 /**
  * What a member contributes to a quorum. `degraded`: it still votes and appends entries, but refuses some writes, as with a full disk.
@@ -9,8 +64,6 @@ export type Ability = 'working' | 'degraded' | 'failed';
 
 export interface VoterCount<T> {
   readonly voters: readonly T[];
-  /** How many voters a quorum needs: a majority, or 1 if the holder of a witness's record replicates. */
-  readonly quorum: number;
   readonly working: readonly T[];
   /** The working and the degraded voters. */
   readonly replicating: readonly T[];
@@ -26,25 +79,21 @@ export function abilityOfRunning(isSick: (reason: string) => boolean): Ability {
   return isSick('disk-full') ? 'degraded' : 'working';
 }
 
-/** @param isHolder whether a voter holds the witness's record, which makes it a quorum by itself if there are two voters */
-export function countVoters<T extends { readonly isLearner: boolean }>(
+/** Asks the `Quorum` about the voters that work, and about those that replicate. */
+export function countVoters<T extends Member>(
   members: readonly T[],
   abilityOf: (voter: T) => Ability,
-  isHolder: (voter: T) => boolean = () => false,
+  isHolder: Test<T>,
 ): VoterCount<T> {
-  const voters = members.filter(({ isLearner }) => !isLearner);
-  const abilities = voters.map((voter) => abilityOf(voter));
-  const working = voters.filter((_voter, at) => abilities[at] === 'working');
-  const replicating = voters.filter((_voter, at) => abilities[at] !== 'failed');
-  const quorumAmong = (some: readonly T[]): number =>
-    voters.length === 2 && some.some(isHolder) ? 1 : (voters.length >> 1) + 1;
-  const quorum = quorumAmong(replicating);
+  const quorum = new Quorum(members, isHolder);
+  const abilities = new Map(quorum.voters.map((voter) => [voter, abilityOf(voter)]));
+  const works = (voter: T): boolean => abilities.get(voter) === 'working';
+  const replicates = (voter: T): boolean => abilities.get(voter) !== 'failed';
   return {
-    voters,
-    quorum,
-    working,
-    replicating,
-    hasQuorum: working.length >= quorumAmong(working),
-    canCommit: replicating.length >= quorum,
+    voters: quorum.voters,
+    working: quorum.voters.filter(works),
+    replicating: quorum.voters.filter(replicates),
+    hasQuorum: quorum.canServe(works),
+    canCommit: quorum.canServe(replicates),
   };
 }

@@ -1,7 +1,9 @@
 /** One member of a test cluster. Clients and each of its peers reach it through links of their own. */
+
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
+import { majorityOf } from '@quorate/admin/voters';
 import { EtcdClient } from '@quorate/client';
 import type { RunningMember } from '@quorate/server';
 import { type ServerConfig, startAdjustedMember } from '@quorate/server/internal';
@@ -72,9 +74,11 @@ export class ClusterMember implements TestClusterMember {
 
   /** Whether this member has a quorum as it is connected now. With a witness, one member of two can be a quorum. */
   get hasQuorum(): boolean {
-    const members = [...this.#peerLinks.keys()];
     const state = this.#running?.pairState;
-    if (state === undefined) return members.length > 2 * this.#isolatedFrom.size;
+    if (state === undefined)
+      return majorityOf([...this.#peerLinks.keys()]).canServeWithout((member) =>
+        this.#isolatedFrom.has(member),
+      );
     return !this.#awaitsProtection && (state === 'alone' || this.#reachesAll);
   }
 

@@ -1,6 +1,6 @@
 // Findings about members that do not work, and about the quorum.
 import { formatCount, formatSize, plural } from '../format.ts';
-import { countVoters } from '../voters.ts';
+import { Quorum } from '../voters.ts';
 import { AS_TABLE, atCluster, checkAgain, statusTable, topAt } from './commands.ts';
 import {
   bytesPerSecondFrom,
@@ -347,12 +347,9 @@ function outage(facts: ClusterFacts, absent: readonly MemberFacts[]): Finding {
   const causes = absent.flatMap(
     (member) => describe(facts, member, conditionOf(facts, member))?.problem ?? [],
   );
-  const others = countVoters(
-    facts.members,
-    (member) => (absent.includes(member) ? 'failed' : 'working'),
-    servesAlone,
-  );
-  const otherwise = others.hasQuorum
+  const otherwise = new Quorum(facts.members, servesAlone).canServeWithout((member) =>
+    absent.includes(member),
+  )
     ? 'The others are enough for a quorum once they work and reach each other.'
     : recoveryAdvice(facts);
   const witnessFirst = restoreWitnessAdvice(facts);

@@ -1,6 +1,8 @@
 // Decides whether a member whose pod has been deleted may stop. Kubernetes' RollingUpdate deletes the pod with the highest
 // ordinal even if another member is down, but the member keeps voting for as long as its preStop hook runs.
 
+import { majorityOf } from '@quorate/admin/voters';
+
 /** What a pod has just observed of another voting member. */
 export interface Voter {
   readonly name: string;
@@ -25,15 +27,16 @@ export function decideStop(
 ): StopDecision {
   if (previous?.isFinal) return previous;
   if (others.length === 0) return { mayStop: true, reason: 'no other member votes' };
-  const quorum = Math.floor((others.length + 1) / 2) + 1;
+  const quorum = majorityOf([{ name: self, isReady: true, isStopping: true }, ...others]);
   const ready = others.filter(({ isReady }) => isReady);
   // Members that are deleted together stop in descending order of name, so one with a lower name stays until this one has
   // stopped.
   const staying = ready.filter(({ name, isStopping }) => !isStopping || name < self);
-  if (staying.length >= quorum) return { mayStop: true, reason: 'the other members have a quorum' };
+  if (quorum.canServe((voter) => staying.includes(voter)))
+    return { mayStop: true, reason: 'the other members have a quorum' };
   // The last member of a pair goes on alone and stays ready, so it must remember that its peer was deleted with it.
   const isPair = others.length === 1 && witnessState !== undefined;
-  if (ready.length + 1 >= quorum && ready.every(({ isStopping }) => isStopping))
+  if (quorum.canServe(({ isReady }) => isReady) && ready.every(({ isStopping }) => isStopping))
     return { mayStop: true, reason: 'the whole cluster is shutting down', isFinal: isPair };
   if (isPair)
     return witnessState === 'protected' && ready.length === 1

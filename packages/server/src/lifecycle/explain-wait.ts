@@ -1,6 +1,6 @@
 // Reports which peers and conditions a member is waiting for between its start and serving. Its client ports are closed then, so
 // an operator can see only the lifecycle's reason and the log.
-import { countVoters } from '@quorate/admin/voters';
+import { majorityOf } from '@quorate/admin/voters';
 import { hex64, type Timer } from '@quorate/base';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
 import type { MemberApi } from '../contracts/member-api.ts';
@@ -41,16 +41,16 @@ export function describeWait(
       ? undefined
       : `${nameOf(voter)} is not connected`;
   };
-  const { voters, quorum, hasQuorum } = countVoters(members, (voter) =>
-    absenceOf(voter) ? 'failed' : 'working',
-  );
-  const absent = voters.flatMap((voter) => absenceOf(voter) ?? []);
+  const quorum = majorityOf(members);
+  const hasQuorum = quorum.canServe((voter) => absenceOf(voter) === undefined);
+  const absent = quorum.voters.flatMap((voter) => absenceOf(voter) ?? []);
   const what = hasQuorum
     ? 'the election of a leader'
-    : `a quorum of ${quorum} of the ${voters.length} voters`;
-  const foreign = voters.filter(({ id }) => member.agreement.isForeign(id)).length;
+    : `a quorum of ${quorum.majority} of the ${quorum.voters.length} voters`;
   // The advice is for a member that was just restored, whose history has no ID yet. A history with an ID has had a quorum.
-  const isOutvoted = voters.length - foreign < quorum && member.agreement.history()?.id === undefined;
+  const isOutvoted =
+    !quorum.canServeWithout(({ id }) => member.agreement.isForeign(id)) &&
+    member.agreement.history()?.id === undefined;
   const witness = member.witnessStatus();
   const whyNotAlone =
     witness && (witness.state === 'peer-is-holder' || witness.problem) ? [witness.text] : [];

@@ -1,5 +1,6 @@
 // Which of two clusters that share addresses has replaced the other. A newer history alone says nothing: operators restore one
 // member to repair it, and restore or copy data to try something out. No I/O and no state.
+import { majorityOf, voteAmong } from '@quorate/admin/voters';
 import { compareHistories, computeClusterId } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { MemberStanding } from '../../contracts/healing.ts';
@@ -27,8 +28,7 @@ export const hasStarted = ({ clientURLs }: Pick<ClusterMember, 'clientURLs'>): b
 /** Whether members of `other` have started at the addresses of most of the voters of `own`, which thus has no quorum left. */
 export function displaces(other: ClusterView, own: ClusterView): boolean {
   const started = { members: other.members.filter(hasStarted) };
-  const voters = own.members.filter(({ isLearner }) => !isLearner);
-  return 2 * voters.filter(({ peerURLs }) => lists(started, peerURLs)).length > voters.length;
+  return majorityOf(own.members).canServe(({ peerURLs }) => lists(started, peerURLs));
 }
 
 function* subsets(ids: readonly bigint[], size: number): Generator<bigint[]> {
@@ -48,7 +48,7 @@ function* subsets(ids: readonly bigint[], size: number): Generator<bigint[]> {
  */
 export function fewFounders(clusterId: bigint, ids: readonly bigint[], voters: number): bigint[] | undefined {
   let guesses = 0;
-  for (let size = 1; size >> 1 < voters >> 1; size++) {
+  for (let size = 1; !voteAmong(voters).isWonBy(voteAmong(size).needed); size++) {
     for (const founders of subsets([...new Set(ids)], size)) {
       if (computeClusterId(founders) === clusterId) return founders;
       if (++guesses === MAX_FOUNDER_GUESSES) return [];
@@ -61,11 +61,7 @@ export function fewFounders(clusterId: bigint, ids: readonly bigint[], voters: n
 function isRestoredMajority(other: ClusterView, own: ClusterView): boolean {
   if (!displaces(other, own)) return false;
   const ids = [...other.members.flatMap(({ id }) => id ?? []), ...(other.removed ?? [])];
-  const founders = fewFounders(
-    other.clusterId,
-    ids,
-    own.members.filter(({ isLearner }) => !isLearner).length,
-  );
+  const founders = fewFounders(other.clusterId, ids, majorityOf(own.members).voters.length);
   const members = other.members.filter(({ id = 0n }) => founders?.includes(id) ?? true);
   return displaces({ ...other, members }, own);
 }

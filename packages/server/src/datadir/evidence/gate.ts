@@ -1,5 +1,6 @@
 // The one gate for steps that can cost data or a member's identity. A caller states what it has observed; the gate decides
 // whether that is proof, and logs it. No I/O and no state. See ../../lifecycle/DESIGN.md.
+import { voteAmong } from '@quorate/admin/voters';
 import { assert, hex64 } from '@quorate/base';
 import type { HistoryRelation } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
@@ -108,7 +109,9 @@ export function objectionTo(step: Step): string | undefined {
     case 'discard an unfinished join':
       return step.isListed ? 'the cluster still lists this member' : undefined;
     case 'resync':
-      return step.isDamaged || 2 * step.agreeing > step.members ? undefined : 'no majority has other data';
+      return step.isDamaged || voteAmong(step.members).isWonBy(step.agreeing)
+        ? undefined
+        : 'no majority has other data';
     case 'give way':
       if (step.witnesses.length === 0) return 'no peer has responded';
       return step.survivor && objectionToSurvivor(step.survivor);

@@ -1,4 +1,5 @@
 // Decides from reports whether two members may exchange Raft messages, and whether this member must stop. No I/O and no state.
+import { voteAmong } from '@quorate/admin/voters';
 import { compareHistories, type History, historyHash } from '@quorate/storage';
 import type { EntryIdentity, PeerReport, Rejection, TermStart } from '../../contracts/peer-report.ts';
 import {
@@ -92,6 +93,7 @@ export function verdictOf(
   rescue: () => string = () => '',
   knownIds: () => readonly bigint[] = () => own.started,
 ): WrongHistoryError | undefined {
+  const vote = voteAmong(voters);
   const against: bigint[] = [];
   let isFork = false;
   for (const [id, { report, rejection }] of responses) {
@@ -105,7 +107,7 @@ export function verdictOf(
     if (rejection === 'successor' && report.history?.kind === 'restored') {
       // Members that have joined a restored minority give it no authority.
       const founders = fewFounders(own.clusterId, [...report.started, ...knownIds()], voters);
-      if (founders && 2 * founders.filter((one) => report.started.includes(one)).length <= voters) continue;
+      if (founders && !vote.isWonBy(founders.filter((one) => report.started.includes(one)).length)) continue;
     }
     if (isNamed && report.memberId === id && replaces(report, own, voters))
       return superseded(id, unrecovered(own, report, rescue));
@@ -121,7 +123,7 @@ export function verdictOf(
     if (isOther || hasForked || report.rejection === 'stranger') against.push(id);
     isFork ||= hasForked && compareHistories(own.history, report.history) === 'same';
   }
-  if (2 * against.length <= voters) return undefined;
+  if (!vote.isWonBy(against.length)) return undefined;
   return isFork ? forked(against, rescue()) : outvoted(against);
 }
 
@@ -153,7 +155,7 @@ function replaces(
   { history: own }: PeerReport,
   voters: number,
 ): boolean {
-  if (other?.kind === 'restored' && 2 * started.length <= voters) return false;
+  if (other?.kind === 'restored' && !voteAmong(voters).isWonBy(started.length)) return false;
   const relation = compareHistories(own, other);
   if (relation !== 'unrelated' || own?.id === undefined || other === undefined)
     return relation === 'successor';

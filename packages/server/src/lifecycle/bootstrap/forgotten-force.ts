@@ -3,6 +3,7 @@
 //
 // The marker file `member/forced` exists from a start with the flag until the next start without it.
 
+import { majorityOf } from '@quorate/admin/voters';
 import { type Disk, FatalError, hex64, sleep } from '@quorate/base';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Logger } from '../../contracts/logger.ts';
@@ -74,9 +75,8 @@ export async function checkForceIsNew(
   }
   // No member responds. If the others form a quorum, they may have committed writes that this member lacks. With --self-heal they
   // would rejoin automatically, and those writes would be lost without an error.
-  const voters = members.filter(({ isLearner }) => !isLearner);
-  const others = voters.filter((voter) => voter.id !== memberId && hasStarted(voter));
-  if (!selfHeals || 2 * others.length <= voters.length) return;
+  if (!selfHeals || !majorityOf(members).canServe((voter) => voter.id !== memberId && hasStarted(voter)))
+    return;
   marker.write(REFUSED);
   throw new FatalError(
     `--force-new-cluster has already acted on member ${hex64(memberId)}, and the members at ${urls.join(', ')} may have newer writes, although they do not respond: remove the flag. If they are lost for good, delete ${marker.path} and start again`,

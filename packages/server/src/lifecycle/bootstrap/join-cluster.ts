@@ -1,5 +1,6 @@
 // Joins a running cluster, or checks before founding one that it is not already running.
 
+import { voteAmong } from '@quorate/admin/voters';
 import { coverageMark, FatalError, hex64, MIN_CLUSTER_VERSION } from '@quorate/base';
 import type { FoundedCluster } from '@quorate/storage';
 import type { ServerConfig } from '../../config/index.ts';
@@ -111,13 +112,13 @@ function firstTrustedListing(requests: readonly Promise<MemberListing>[]): Promi
         if (local.clientURLs.length === 0) return resolve(response);
         coverageMark('a peer lists a joining member as started before');
         const others = cluster.members.filter(({ id, isLearner }) => id !== local.id && !isLearner).length;
-        const majority = Math.floor(others / 2) + 1;
+        const vote = voteAmong(others);
         const confirmed = (confirmations.get(local.id) ?? 0) + (isVoter ? 1 : 0);
         confirmations.set(local.id, confirmed);
-        if (confirmed >= majority) return resolve(response);
+        if (vote.isWonBy(confirmed)) return resolve(response);
         end(
           new FatalError(
-            `member ${hex64(local.id)} has been started before, and only ${confirmed} of the ${majority} required peers confirmed its membership; if its data is lost, remove it and add it again`,
+            `member ${hex64(local.id)} has been started before, and only ${confirmed} of the ${vote.needed} required peers confirmed its membership; if its data is lost, remove it and add it again`,
           ),
         );
       }, end);

@@ -1,5 +1,6 @@
 // The steps that --join and --self-heal share: a member is added as a learner, and promoted once it has caught up and its peers
 // can reach it. A learner has no vote, so no failure before the promotion can cost the cluster its quorum.
+import { majorityOf } from '@quorate/admin/voters';
 import { assert, hex64 } from '@quorate/base';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { RosterChange } from '../../contracts/healing.ts';
@@ -45,10 +46,9 @@ export async function promote(
   while (learner.member.isLearner()) {
     await retry(pacer, signal, async () => {
       if (!learner.member.isLearner()) return;
-      const voters = learner.member.membership.members().filter(({ isLearner }) => !isLearner);
       // Wait until most voters have dialled this member. A learner with a wrong peer URL still catches up, over the connections
       // that it opens itself.
-      if (2 * voters.filter(({ id }) => learner.wasDialledBy(id)).length <= voters.length)
+      if (!majorityOf(learner.member.membership.members()).canServe(({ id }) => learner.wasDialledBy(id)))
         throw new NotYet(unreachable(peerURLs));
       await request();
       await pacer.pause();

@@ -1,7 +1,7 @@
 // If a minority of a cluster is restored and empty members join it, it serves separately from the old cluster's survivors. Raft
 // connects neither side to the other, so both look for the other side and report it. Only a person can choose between them. A
 // recovered cluster likewise reports the former members that wait with newer writes, because it no longer lists them.
-import { countVoters } from '@quorate/admin/voters';
+import { majorityOf } from '@quorate/admin/voters';
 import { Throttle, type Timer } from '@quorate/base';
 import { compareHistories, type History } from '@quorate/storage';
 import { type Standing, type Survivors, UnusableData } from '../../contracts/healing.ts';
@@ -75,14 +75,15 @@ function mayElect(
   memberId: bigint,
   peers: readonly { url: string; other: Standing }[],
 ): boolean {
-  return countVoters(own.members, ({ id, peerURLs }) => {
-    if (id === memberId) return 'working';
+  return majorityOf(own.members).canServe(({ id, peerURLs }) => {
+    if (id === memberId) return true;
     for (const { url, other } of peers) {
       if (other.kind !== 'member' || other.clusterId !== own.clusterId || !peerURLs.includes(url)) continue;
-      if (['same', 'unknown'].includes(compareHistories(own.history, other.history))) return abilityIn(other);
+      if (['same', 'unknown'].includes(compareHistories(own.history, other.history)))
+        return abilityIn(other) !== 'failed';
     }
-    return 'failed';
-  }).canCommit;
+    return false;
+  });
 }
 
 /**

@@ -1,5 +1,6 @@
 // Finds the members whose data differs from the rest, by a pure comparison of their hashes.
 
+import { voteAmong } from '@quorate/admin/voters';
 import type { PeerHash } from '../../peer/requests/hash.ts';
 import { UNKNOWN_MEMBER } from './alarm.ts';
 
@@ -57,7 +58,7 @@ export function outvoted(votes: ReadonlyMap<bigint, number>, members: number): b
     else same.push(id);
   }
   if (groups.size <= 1) return [];
-  const majority = [...groups.values()].find((ids) => ids.length > members / 2);
+  const majority = [...groups.values()].find((ids) => voteAmong(members).isWonBy(ids.length));
   if (majority === undefined) return [UNKNOWN_MEMBER];
   return [...groups.values()].filter((ids) => ids !== majority).flat();
 }

@@ -1,5 +1,6 @@
 // Decides whether a member's data matches the cluster's, by comparing the members' current hashes. No member has more than one
 // vote.
+import { voteAmong } from '@quorate/admin/voters';
 import type { DigestStatus } from '../../contracts/agreement.ts';
 import type { PeerHash } from '../../peer/requests/hash.ts';
 
@@ -29,9 +30,10 @@ export function judge(
     else same.push(id);
   }
   const withUs = groups.get(textOf(own)) ?? [];
-  if (withUs.length + 1 > members / 2) return { kind: 'sound' };
+  const vote = voteAmong(members);
+  if (vote.isWonBy(withUs.length + 1)) return { kind: 'sound' };
   const votes = (ids: bigint[]): number => new Set(ids.map((id) => (runsGo(id) ? 'go' : id))).size;
-  const agreeing = [...groups.values()].find((ids) => ids !== withUs && votes(ids) > members / 2);
+  const agreeing = [...groups.values()].find((ids) => ids !== withUs && vote.isWonBy(votes(ids)));
   return agreeing === undefined ? { kind: 'unclear' } : { kind: 'corrupt', agreeing };
 }
 

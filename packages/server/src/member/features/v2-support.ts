@@ -1,5 +1,6 @@
 // The v2 API in clusters with Go etcd 3.6 or later, which removed it. Such a member crashes on an entry for a v2 key, at every
 // restart, and its snapshots omit v2 keys. So a cluster can have v2 keys or such members, but not both.
+import { majorityOf } from '@quorate/admin/voters';
 import { EtcdError, GrpcCode, hex64 } from '@quorate/base';
 import type { V2Request } from '@quorate/proto';
 import { type Entry, EntryType, type Options } from '@quorate/raft';
@@ -61,11 +62,9 @@ export function v2MustWait({
   readonly v2: V2Store;
 }): boolean {
   if (features.check(V2_ENTRIES).state !== 'unknown' || hasV2Data(v2)) return false;
-  const voters = cluster.votingMembers();
-  const unstarted = voters.filter(
+  return !majorityOf(cluster.members()).canServeWithout(
     ({ id, name }) => name === '' && id !== cluster.localId && transport.softwareOf(id) === undefined,
   );
-  return 2 * unstarted.length >= voters.length;
 }
 
 /** Withholds entries for v2 keys from members without the v2 API, and from those that have yet to say what they run. */

@@ -1,6 +1,6 @@
 // Decides at every tick whether this member is sick, and whether the others are better off. See DESIGN.md.
 
-import { countVoters } from '@quorate/admin/voters';
+import { majorityOf, Quorum } from '@quorate/admin/voters';
 import type { DiskSpace } from '@quorate/base';
 import { type Fitness, SICK_CAUSES, type SickCause, type Sickness } from '../../contracts/fitness.ts';
 import type { ReadSink } from '../../contracts/member-api.ts';
@@ -102,7 +102,7 @@ export class FitnessWatch implements Fitness {
   get isQuorumFull(): boolean {
     const { cluster, node } = this.#context;
     if (this.fullVoters.length === 0 || node.isQuorumAlone) return false;
-    return 2 * this.fullVoters.length >= cluster.votingMembers().length;
+    return !majorityOf(cluster.members()).canServeWithout(({ id }) => this.fullVoters.includes(id));
   }
 
   /** Whether another member leads, and it and a quorum without this member are known to be healthy. */
@@ -298,11 +298,9 @@ export class FitnessWatch implements Fitness {
   /** Whether an election could succeed here. Peers that have a leader do not respond to this member's campaigns. */
   #reachesQuorum(withinTimeouts: number): boolean {
     const { cluster, contact } = this.#context;
-    const voters = cluster.votingMembers();
-    const electors = voters.filter(
+    return majorityOf(cluster.members()).canServe(
       ({ id }) => id === cluster.localId || !this.#lasted(contact.silentTicksOf(id), withinTimeouts),
     );
-    return 2 * electors.length > voters.length;
   }
 
   #hasRoom(id: bigint): boolean {
@@ -311,11 +309,11 @@ export class FitnessWatch implements Fitness {
 
   #othersAreQuorum(counts: (id: bigint) => boolean): boolean {
     const { cluster, witness } = this.#context;
-    if (witness()?.isPeerHolder === true)
-      return cluster.votingMembers().some(({ id }) => id !== cluster.localId && counts(id));
-    return countVoters(cluster.votingMembers(), ({ id }) =>
-      id !== cluster.localId && counts(id) ? 'working' : 'failed',
-    ).hasQuorum;
+    const quorum = new Quorum(
+      cluster.members(),
+      ({ id }) => id !== cluster.localId && witness()?.isPeerHolder === true,
+    );
+    return quorum.canServe(({ id }) => id !== cluster.localId && counts(id));
   }
 
   #lasted(ticks: number, electionTimeouts: number): boolean {

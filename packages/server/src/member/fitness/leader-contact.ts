@@ -1,5 +1,6 @@
 // Measures for how long a follower has not heard from its leader, or a leader from a quorum. It counts ticks instead of time, so
 // that a pause of this process is not mistaken for the silence of others.
+import { majorityOf } from '@quorate/admin/voters';
 import type { MemberParts } from '../member-parts.ts';
 
 export class LeaderContact {
@@ -55,10 +56,10 @@ export class LeaderContact {
   #quorumTick(): number | undefined {
     const { node, cluster } = this.#parts;
     if (node.isQuorumAlone) return this.#ticks;
-    const ticks = cluster
-      .votingMembers()
+    const { voters, majority } = majorityOf(cluster.members());
+    const ticks = voters
       .map(({ id }) => (id === node.id ? this.#ticks : (this.#heard.get(id) ?? 0)))
       .sort((a, b) => b - a);
-    return ticks[ticks.length >> 1];
+    return ticks[majority - 1];
   }
 }

@@ -1,4 +1,5 @@
 // Remembers the digests of the v3 and v2 stores after recent entries, and compares them with the peers' at equal indexes.
+import { voteAmong } from '@quorate/admin/voters';
 import { hex64 } from '@quorate/base';
 import type { DigestStatus } from '../../contracts/agreement.ts';
 import type { DigestReport, PeerReport } from '../../contracts/peer-report.ts';
@@ -95,19 +96,19 @@ export class Digests {
 
   status(): DigestStatus {
     const { cluster } = this.#parts;
-    const isMajority = (count: number): boolean => 2 * count > cluster.members().length;
+    const vote = voteAmong(cluster.members().length);
     const equal = this.#peersWhere(({ last }) => last?.differs === undefined);
     const different = this.#peersWhere(({ last }) => last?.differs !== undefined);
     const groups = different.map((id) =>
       different.filter((other) => other === id || this.#peers.get(id)?.last?.agreesWith.includes(other)),
     );
-    const isBacked = isMajority(equal.length + 1);
+    const isBacked = vote.isWonBy(equal.length + 1);
     const hasLasted = this.#peersWhere(({ rounds }) => rounds >= ROUNDS_UNTIL_DOUBT).length > 0;
     return {
       equal,
       different,
-      outvotedBy: groups.find((group) => isMajority(group.length)) ?? [],
-      isInDoubt: isMajority(different.length) || (!isBacked && hasLasted),
+      outvotedBy: groups.find((group) => vote.isWonBy(group.length)) ?? [],
+      isInDoubt: vote.isWonBy(different.length) || (!isBacked && hasLasted),
       isV2Disputed: !isBacked && this.#peersWhere(({ last }) => last?.differs === 'v2').length > 0,
     };
   }

@@ -1,6 +1,7 @@
 // Exchanges reports with the peers. It rejects peers with another history, spreads the history's ID, passes on the peers'
 // digests, and stops this member if its own history is the wrong one.
 
+import { voteAmong } from '@quorate/admin/voters';
 import { coverageMark, hex64, Throttle } from '@quorate/base';
 import { type Message, MessageType } from '@quorate/raft';
 import { compareHistories, historyHash } from '@quorate/storage';
@@ -394,7 +395,7 @@ export class HistoryWatch {
       if (response !== undefined) responses.set(id, response);
       if (clock.nowMs() - duplicateSinceMs >= DUPLICATE_EXIT_MS) duplicates++;
     }
-    if (duplicates > 0 && 2 * duplicates >= others) return duplicate(own.memberId);
+    if (duplicates > 0 && !voteAmong(others).isWonBy(others - duplicates)) return duplicate(own.memberId);
     const knownIds = (): bigint[] => [...cluster.members().map(({ id }) => id), ...cluster.removedIds()];
     return verdictOf(own, voters.length, responses, () => rescueAdvice(history.paths), knownIds);
   }

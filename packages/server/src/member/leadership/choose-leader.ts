@@ -1,5 +1,6 @@
 // The one function that decides who should lead. It is pure: succession.ts gathers its input and acts on the result.
 // An election costs at least two syncs, so leadership moves only on evidence that the other member would do better.
+import { majorityOf } from '@quorate/admin/voters';
 import { LEADER_CHOICE, PRIORITY } from '../limits.ts';
 
 /** What a leader knows about another voter. */
@@ -56,8 +57,10 @@ export type Choice =
 
 export function chooseLeader(situation: Situation): Choice {
   const { others, stalledMs, syncMs, electionTimeoutMs } = situation;
+  // The situation stands for the leader, which is a voter too.
+  const quorum = majorityOf([situation, ...others]);
   const isQuorum = (counts: (voter: Voter) => boolean): boolean =>
-    2 * others.filter(counts).length > others.length + 1;
+    quorum.canServe((voter) => 'id' in voter && counts(voter));
   const transfer = (reason: Reason, qualifies: (voter: Voter) => boolean): Choice => {
     const [best] = rank(others.filter(isConnected).filter(qualifies), situation);
     return best === undefined ? { action: 'stay' } : { action: 'transfer', to: best.id, reason };
@@ -66,7 +69,7 @@ export function chooseLeader(situation: Situation): Choice {
 
   const stalledTimeouts = stalledMs / electionTimeoutMs;
   if (stalledTimeouts >= LEADER_CHOICE.transferAfter) {
-    const isCutOff = 2 * others.filter(({ isLost }) => isLost).length > others.length;
+    const isCutOff = !quorum.canServeWithout((voter) => 'id' in voter && voter.isLost);
     if (isCutOff && stalledTimeouts >= LEADER_CHOICE.transferAfter + LEADER_CHOICE.offerFor)
       return { action: 'step-down' };
     const isFaster = (voter: Voter): boolean => outpaces(voter.lagMs, stalledMs);

@@ -1,5 +1,6 @@
 // Campaigns early when no other leader can exist, and transfers leadership at shutdown or on request.
 
+import { majorityOf } from '@quorate/admin/voters';
 import { type Clock, errors, hex64, type Random, sleep } from '@quorate/base';
 import type { Consensus } from '@quorate/raft';
 import type { ServerConfig } from '../../config/index.ts';
@@ -61,9 +62,8 @@ export class Elections {
     const { leadership, cluster } = this.#options;
     if (!this.#firstIsDue || leadership.leaderSinceMs !== 0) return;
     this.#reached.add(id);
-    const voters = cluster.votingMembers();
-    const present = voters.filter((voter) => voter.id === cluster.localId || this.#reached.has(voter.id));
-    if (2 * present.length <= voters.length) return;
+    if (!majorityOf(cluster.members()).canServe(({ id }) => id === cluster.localId || this.#reached.has(id)))
+      return;
     this.#firstIsDue = false;
     this.#campaignSoon(EARLY_CAMPAIGNS);
   }

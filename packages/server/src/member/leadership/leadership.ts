@@ -1,4 +1,5 @@
 // Tracks the leader, promotes and demotes the lessor, and decides whether reads need a quorum.
+import { voteAmong } from '@quorate/admin/voters';
 import { type Clock, type EtcdError, errors } from '@quorate/base';
 import type { ConfState, Consensus } from '@quorate/raft';
 import type { ServerConfig } from '../../config/index.ts';
@@ -100,6 +101,7 @@ export class Leadership {
     if (!this.isLocal) return connected(this.leaderId) ? errors.timeout : errors.timeoutDueToConnectionLost;
     const members = cluster.members();
     const reached = members.filter(({ id }) => id === cluster.localId || connected(id)).length;
-    return reached >= Math.floor(members.length / 2) + 1 ? errors.timeout : errors.timeoutDueToConnectionLost;
+    // As in etcd, learners count here.
+    return voteAmong(members.length).isWonBy(reached) ? errors.timeout : errors.timeoutDueToConnectionLost;
   }
 }

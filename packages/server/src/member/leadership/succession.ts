@@ -1,4 +1,5 @@
 // Gathers the evidence for `chooseLeader`, and carries out its choice. See DESIGN.md.
+import { majorityOf } from '@quorate/admin/voters';
 import { emptyBytes, hex64 } from '@quorate/base';
 import { EntryType, type MemberStatus } from '@quorate/raft';
 import type { Fitness } from '../../contracts/fitness.ts';
@@ -111,11 +112,11 @@ export class Succession {
     if (abstains !== this.#abstains) node.setEligibility({ mayLead: !abstains });
     this.#abstains = abstains;
     if (files.shouldHandOver && node.isLeader && node.obstacle('entry') === undefined) {
-      const voters = cluster.votingMembers().map(({ id }) => id);
-      const unfit = voters.filter(
-        (id) => id === node.id || this.#reports.reportOf(id)?.candidacy?.isHealthy === false,
-      );
-      const to = 2 * unfit.length < voters.length ? this.successor(unfit) : undefined;
+      const quorum = majorityOf(cluster.members());
+      const unfit = quorum.voters
+        .map(({ id }) => id)
+        .filter((id) => id === node.id || this.#reports.reportOf(id)?.candidacy?.isHealthy === false);
+      const to = quorum.canServeWithout(({ id }) => unfit.includes(id)) ? this.successor(unfit) : undefined;
       if (to !== undefined) node.handOver(to);
     }
     return files.isLost;

@@ -418,6 +418,7 @@ export function storedMembers(backend: Backend): ClusterMember[] {
     .map(({ value }) => parseMemberContext(utf8Text(value)).member);
 }
 
+/** For etcd's --strict-reconfig-check, which counts the membership that a change would leave, and must refuse as Go members do. */
 function quorum(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
