@@ -81,6 +81,7 @@ export function realOutageSite(build: Build, setup: Setup, trace: (line: string)
   };
 
   return {
+    outlivesVolume: !isGo,
     cutOffWitness,
     peerUrl: (host) => memberAt(host).peerURL,
     exitedAtMs: (host) => hosts[host]!.exitedAtMs,

@@ -12,7 +12,7 @@ import {
   type WrongHistoryError,
 } from '../../state/membership/wrong-history.ts';
 import { fewFounders } from './authority.ts';
-import { appliedBeyond, pointFor } from './unrecovered-writes.ts';
+import { appliedBeyond, pointFor, storedBeyond } from './unrecovered-writes.ts';
 
 /** What the rules need of this member beyond its report. */
 export interface LocalView {
@@ -131,7 +131,9 @@ export function verdictOf(
 function unrecovered(own: PeerReport, successor: PeerReport, rescue: () => string): string {
   const point = pointFor(own.history?.id, successor.recoveryPoints);
   const applied = own.lastRequest ?? own.committed;
-  const loss = point && applied && appliedBeyond(point, applied);
+  // The mark of a commit follows the acknowledgement, so the end of the log counts too.
+  const open = own.last !== undefined && own.last.index > (own.committed?.index ?? 0) ? own.last : undefined;
+  const loss = point && ((applied && appliedBeyond(point, applied)) ?? (open && storedBeyond(point, open)));
   return loss === undefined ? '' : `It ${loss}, so it may have their only copy. ${rescue()} `;
 }
 

@@ -9,7 +9,6 @@ import { diagnosisOf, RelocatedData } from '../../contracts/healing.ts';
 import { hasData, reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { permit } from '../../datadir/evidence/gate.ts';
-import { storedBeyond } from '../../datadir/evidence/unrecovered-writes.ts';
 import { expectNoEarlierMember } from '../../datadir/inventory.ts';
 import { sidePath } from '../../datadir/side-files.ts';
 import { CALLER_MEMORY_MS, FOREIGN_DATA_WAIT_MS, LISTEN_MS, MAX_LEARNED_PEERS } from '../limits.ts';
@@ -22,7 +21,7 @@ import { decide } from './decide.ts';
 import { addLearner } from './engine.ts';
 import { isCopy } from './home.ts';
 import { isJoining, knownPeers, rememberPeers } from './known-peers.ts';
-import { type Decision, type Observation, type Peer, recoveryOf } from './observation.ts';
+import type { Decision, Observation, Peer } from './observation.ts';
 import { Trust } from './trust.ts';
 
 export const RESTART: MemberOrigin = { identity: undefined, foundedWith: [] };
@@ -131,7 +130,6 @@ class Search {
             continue;
           }
           const origin = await this.#act(decide(seen), signal);
-          if (origin?.identity !== undefined) this.#warnOfLoss(seen);
           if (origin !== undefined) return origin;
         } catch (error) {
           if (error instanceof FatalError || error instanceof AssertionError) throw error;
@@ -143,16 +141,6 @@ class Search {
     } finally {
       close();
     }
-  }
-
-  /** Unapplied entries do not prevent the join, but get a warning, because a lost leader may have acknowledged them. */
-  #warnOfLoss(seen: Observation): void {
-    const recovery = recoveryOf(seen, seen.peers);
-    const loss = recovery && seen.writes && storedBeyond(recovery, seen.writes.last);
-    if (loss !== undefined)
-      this.#parts.logger.warn(
-        `self-heal: the data that is set aside ${loss}; "etcdutl dump-logs" shows them`,
-      );
   }
 
   #plan(): Seeds['plan'] {

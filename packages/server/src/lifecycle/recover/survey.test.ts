@@ -99,11 +99,15 @@ test('any other request counts as a write, even if it cannot be decoded', (t) =>
     assert.deepEqual(lastWrites(t, [payload, payload, v2('QGET', '/1/a')]), [1, 2]);
 });
 
-test('once the old cluster has committed beyond a recovery, each write that it may lack holds a member back', (t) => {
+test('each write that a recovery may lack holds a member back, unless a later leader shows that it was not committed', (t) => {
   // The recovered log ends at index 2. In each log, w is a write and r a read.
   for (const [log, terms, commit, recoveredTerm, waits] of [
     ['wwrr', [2, 2, 2, 2], 4, 2, false],
-    ['wwrw', [2, 2, 2, 2], 2, 2, false],
+    ['wwrr', [2, 2, 2, 2], 1, 2, false],
+    ['wwrw', [2, 2, 2, 2], 2, 2, true],
+    ['wwww', [2, 2, 2, 2], 1, 3, false],
+    ['wwr', [2, 2, 4], 1, 3, true],
+    ['wrr', [2, 2, 4], 1, 3, false],
     ['wwrw', [2, 2, 2, 2], 3, 2, true],
     ['wrr', [2, 3, 4], 3, 3, false],
     ['wwr', [2, 2, 4], 3, 3, true],

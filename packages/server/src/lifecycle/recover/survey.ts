@@ -6,6 +6,7 @@ import { compareHistories, type History, readHistory, readMemberLog, WalError } 
 import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
 import type { LastWrites } from '../../datadir/evidence/unrecovered-writes.ts';
 import { readRecoveryRecord } from '../../datadir/recovery-record.ts';
+import { readWitnessFacts } from '../../datadir/witness-file.ts';
 import { isAboutKeys } from '../../member/features/v2-support.ts';
 import { decodeEntry } from '../../state/apply/entry-decode.ts';
 import { rolesOf } from '../../state/membership/roles.ts';
@@ -83,8 +84,9 @@ function isWrite({ type, data, index }: Entry): boolean {
 /** A snapshot counts as a write, because it may contain some. Undefined if the WAL is missing or damaged. @throws WalError, DiskError if it cannot be read */
 export function surveyWrites(
   disk: Disk,
-  { walDir, snapDir }: DataPaths,
+  paths: DataPaths,
 ): (LastWrites & { readonly memberId: bigint }) | undefined {
+  const { walDir, snapDir, memberDir } = paths;
   try {
     const { contents, snapshot, committed } = readMemberLog(disk, walDir, snapDir, { ignoresTornTail: true });
     const lastUpTo = (limit: number, counts = isWrite): LastWrites['last'] => {
@@ -93,11 +95,18 @@ export function surveyWrites(
       return { index, term };
     };
     const memberId = WalMetadata.decode(contents.metadata).nodeID;
+    // Two voters without a witness commit only what both have, so the recovered one has every acknowledged write.
+    const roles = [...rolesOf(snapshot?.metadata.confState, contents.entries).values()];
+    const needsBoth =
+      String(roles.filter((role) => role !== 'removed')) === 'voter,voter' &&
+      contents.entries.every(({ index, type }) => index <= committed || type === EntryType.EntryNormal) &&
+      readWitnessFacts(disk, paths, readHistory(disk, memberDir)?.history.id) === undefined;
     return {
       memberId,
       applied: lastUpTo(committed),
       last: lastUpTo(Number.POSITIVE_INFINITY),
       committed: lastUpTo(committed, () => true),
+      end: lastUpTo(needsBoth ? committed : Number.POSITIVE_INFINITY, () => true),
       terms: new Set(contents.entries.map(({ term }) => term)).add(snapshot?.metadata.term ?? 0),
     };
   } catch (error) {

@@ -11,7 +11,6 @@ import type { Machine } from './machine.ts';
 
 /** Matches the log message of a member that has applied writes which the recovery did not know of. */
 export const KEEPS_NEWER_WRITES = /(has|may have) applied writes up to index \d+.* It keeps its data/;
-const NAMES_LOST_WRITES = /writes up to index \d+.* the recovery knew of none after index \d+/;
 /** Long enough for the members to notice what has happened, and to say so. */
 const PATIENCE_MS = 10_000;
 const LAG_MS = 4000;
@@ -55,8 +54,11 @@ export class Operator {
     const kept = new Set(keysOf(members[0]!));
     for (const [machine, keys] of this.#held) {
       const lost = keys.find((key) => !kept.has(key));
-      if (lost !== undefined && !machine.warnings.some((text) => NAMES_LOST_WRITES.test(text)))
-        world.report('acknowledged-lost', `${machine.name} had ${lost}, and no warning names its loss`);
+      if (lost !== undefined && !machine.warnings.some((text) => KEEPS_NEWER_WRITES.test(text)))
+        world.report(
+          'acknowledged-lost',
+          `${machine.name} had ${lost}, and gave it up without waiting for the operator`,
+        );
     }
   }
 

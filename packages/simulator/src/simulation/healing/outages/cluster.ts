@@ -29,11 +29,13 @@ export class Cluster {
   /** What was read from each host that accepted the last write. */
   views = new Map<number, View>();
   readonly #flags: StartFlags[];
+  readonly #stopped: Set<number>;
   #writes = 0;
 
   constructor(site: OutageSite, size: number) {
     this.site = site;
     this.hosts = Array.from({ length: size }, (_, host) => host);
+    this.#stopped = new Set(this.hosts);
     this.held = this.hosts.map(() => []);
     const initialCluster = this.#listOf(this.hosts);
     this.#flags = this.hosts.map((host) => ({
@@ -45,10 +47,11 @@ export class Cluster {
   }
 
   start(hosts: readonly number[]): void {
-    for (const host of hosts) this.site.start(host, () => this.#flags[host]!);
+    for (const host of hosts) if (this.#stopped.delete(host)) this.site.start(host, () => this.#flags[host]!);
   }
 
   async stop(hosts: readonly number[]): Promise<void> {
+    for (const host of hosts) this.#stopped.add(host);
     await Promise.all(hosts.map((host) => this.site.stop(host)));
   }
 
@@ -71,6 +74,16 @@ export class Cluster {
     for (const [host, { keys }] of this.views) this.held[host] = keys;
     for (const key of written)
       if (this.held.filter((keys) => keys.includes(key)).length < 2) this.writtenAlone.add(key);
+  }
+
+  /** Stops these hosts as soon as they have acknowledged a write, before their logs mark it as committed. */
+  async writeAndCrash(hosts: readonly number[]): Promise<void> {
+    const key = `key-${this.#writes++}-last`;
+    const isAcknowledged = await this.site.put(hosts[0]!, key);
+    await this.stop(hosts);
+    if (!isAcknowledged) return;
+    this.owed.add(key);
+    for (const host of hosts) this.held[host] = [...this.held[host]!, key];
   }
 
   /** A host of the largest cluster that took the last write. */

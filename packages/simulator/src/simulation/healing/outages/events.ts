@@ -17,10 +17,15 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
   readonly unmounted = new Set<number>();
   /** The hosts that never reach the witness again. */
   withoutWitness: readonly number[] = [];
+  /** The hosts that all exited or failed their probes while only their processes held some keys. */
+  endedLastCopy: readonly number[] = [];
   readonly #cluster: Cluster;
   readonly #backup: Snapshot;
   readonly #oldVolumes = new Map<number, () => void>();
   #cut: readonly number[] = [];
+  #crashed: readonly number[] = [];
+  /** The hosts whose processes alone hold some keys, because no other host has them and their own volumes are absent. */
+  #lastCopy: { readonly hosts: readonly number[]; readonly sinceMs: number } | undefined;
   /** The keys from before a restore of too few members. A recovery of one of those must not discard them in silence. */
   #unrestored: readonly string[] = [];
 
@@ -34,7 +39,10 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
   }
 
   async absent({ hosts, variant }: Step<Event>): Promise<void> {
-    const { site } = this.#cluster;
+    const { site, held, views } = this.#cluster;
+    const elsewhere = new Set(held.filter((_, host) => !hosts.includes(host)).flat());
+    const holders = hosts.filter((host) => views.has(host) && held[host]!.some((key) => !elsewhere.has(key)));
+    if (site.outlivesVolume && holders.length > 0) this.#lastCopy = { hosts: holders, sinceMs: site.nowMs() };
     for (const host of hosts) {
       if (variant === 'for-good') this.#loseVolume(host);
       else site.detach(host, { isRenewedAtStart: variant === 'until-restart' });
@@ -42,7 +50,17 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
     }
     await site.pause(BRIEFLY_MS);
     if (variant === 'long') await site.pause(LONG_MS - BRIEFLY_MS);
-    if (variant === 'briefly' || variant === 'long') for (const host of hosts) site.attach(host);
+    if (variant !== 'briefly' && variant !== 'long') return;
+    this.checkLastCopy();
+    for (const host of hosts) site.attach(host);
+  }
+
+  /** To be called before a volume returns or the operator acts. */
+  checkLastCopy(): void {
+    if (this.#lastCopy === undefined) return;
+    const { hosts, sinceMs } = this.#lastCopy;
+    this.#lastCopy = undefined;
+    if (hosts.every((host) => this.#cluster.site.exitedAtMs(host) > sinceMs)) this.endedLastCopy = hosts;
   }
 
   wipe({ hosts }: Step<Event>): Promise<void> {
@@ -59,15 +77,18 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
 
   async cut({ hosts, variant }: Step<Event>): Promise<void> {
     const cluster = this.#cluster;
-    await cluster.site.lease(cluster.endpoint ?? 0, LEASE_SECONDS);
+    if (variant !== 'crash') await cluster.site.lease(cluster.endpoint ?? 0, LEASE_SECONDS);
     // Let the leased key reach every member. Otherwise it would be a newer write on one side, which the search does not track.
     await cluster.site.pause(REPLICATION_MS);
     cluster.site.partition(hosts);
     this.#cut = hosts;
-    if (variant === 'idle') cluster.withoutClients = hosts;
+    if (variant !== 'busy') cluster.withoutClients = hosts;
     // Wait for three TTLs, because an election extends the lease.
     await cluster.site.pause(3 * LEASE_SECONDS * 1000);
     await cluster.write();
+    if (variant !== 'crash') return;
+    await cluster.writeAndCrash(hosts);
+    this.#crashed = hosts;
   }
 
   recover({ hosts: [host] }: Step<Event>): Promise<void> {
@@ -101,6 +122,7 @@ export class Events implements Record<Event, (step: Step<Event>) => Promise<void
     const { site, withoutClients } = this.#cluster;
     site.partition([]);
     site.cutOffWitness(this.withoutWitness);
+    this.#cluster.start(this.#crashed);
     if (withoutClients.length > 0) await site.pause(RECONNECT_MS);
     this.#cluster.withoutClients = this.#cut = [];
   }

@@ -13,6 +13,10 @@ export interface Ending {
   readonly lost: readonly string[];
   /** Of those, the keys that were still on a volume. */
   readonly discarded: readonly string[];
+  /** The hosts that all exited or failed their probes while only their processes held some acknowledged keys. */
+  readonly endedLastCopy?: readonly number[];
+  /** How often a member waited for the operator because it could not tell whether a write in its log was acknowledged. */
+  readonly waitsInDoubt?: number;
   /** With a witness: the lost keys that one member acknowledged alone. */
   readonly writtenAlone?: readonly string[];
   /** With a witness that both members reach: they serve, but would not survive a failure. */
@@ -35,17 +39,23 @@ export function judgeOutage(ending: Ending, report: Report): void {
   const isWarned = hasGivenUp || help.includes('move data aside');
   if (idle.length > 0) fail('outage-stays', 'the advice does not restore the cluster');
   else if (discarded.length > 0 && !isWarned) fail('outage-loses-write', `${discarded[0]} is gone`);
-  else if (discarded.length === 0 && hasGivenUp)
+  else if (discarded.length === 0 && hasGivenUp && !ending.waitsInDoubt)
     fail('outage-needless-wait', 'a member has waited to keep writes, but had none to lose');
+  if (ending.endedLastCopy?.length)
+    fail('outage-ends-last-copy', `${ending.endedLastCopy.map((host) => `m${host}`)} did not keep running`);
   if (ending.staysUnprotected) fail('outage-unprotected', 'the pair does not use its witness again');
   if (unreported.length > 0) fail('outage-unreported', `doctor does not name m${unreported[0]}`);
 }
 
 export const isWhole = ({ idle, lost }: Ending): boolean => idle.length + lost.length === 0;
 
-/** Wherever the other build ends with all members serving and nothing lost, so must this one, with no more help. */
+/**
+ * Wherever the other build ends with all members serving and nothing lost, so must this one, with no more help. A build that has
+ * staked the last copy on a restart sets no standard.
+ */
 export function compareEndings(own: Ending, other: Ending, name: string, report: Report): void {
-  if (isWhole(other) && (!isWhole(own) || own.help.length > other.help.length))
+  if (other.endedLastCopy?.length) return;
+  if (isWhole(other) && (!isWhole(own) || own.help.length - (own.waitsInDoubt ?? 0) > other.help.length))
     report('outage-regresses', `${describeEnding(own)}; but on ${name}: ${describeEnding(other)}`);
 }
 

@@ -12,8 +12,8 @@ test('the seeds draw one to five members, one to three events, and every variant
   assert.deepEqual(distinct(drawn.map(({ events }) => events.length)), [1, 2, 3]);
   const kinds = drawn.flatMap(({ events }) => events.map(({ verb, variant }) => `${verb} ${variant}`.trim()));
   assert.deepEqual(distinct(kinds), [
-    ...['absent briefly', 'absent for-good', 'absent long', 'absent until-restart', 'cut busy', 'cut idle'],
-    ...['readd', 'recover', 'restore', 'restore onto-empty-wal-dir', 'restore without-wal-dir'],
+    ...['absent briefly', 'absent for-good', 'absent long', 'absent until-restart', 'cut busy', 'cut crash'],
+    ...['cut idle', 'readd', 'recover', 'restore', 'restore onto-empty-wal-dir', 'restore without-wal-dir'],
     ...['return', 'wipe'],
   ]);
 });
@@ -27,10 +27,12 @@ test('each bad ending fails its checker', () => {
     [{ help: ['recover'], lost: ['key'] }, []],
     [{ idle: [1] }, ['outage-stays']],
     [{ staysUnprotected: true }, ['outage-unprotected']],
+    [{ endedLastCopy: [1] }, ['outage-ends-last-copy']],
     [{ unreported: [1] }, ['outage-unreported']],
     [{ discarded: ['key'] }, ['outage-loses-write']],
     [{ discarded: ['key'], help: ['give up newer writes'] }, []],
     [{ help: ['give up newer writes'] }, ['outage-needless-wait']],
+    [{ help: ['give up newer writes'], waitsInDoubt: 1 }, []],
   ];
   for (const [ending, expected] of cases) {
     const failed: string[] = [];
@@ -47,6 +49,7 @@ test('only a build that ends whole sets a standard, in service, keys and help', 
     [{ help: ['recover'] }, { help: ['replace a member'] }, false],
     [{ help: ['recover'] }, { lost: ['key'] }, false],
     [{ idle: [0] }, { idle: [1] }, false],
+    [{ help: ['put the files back'] }, { endedLastCopy: [0] }, false],
   ];
   for (const [own, other, regresses] of cases) {
     let hasFailed = false;

@@ -34,6 +34,7 @@ export async function performOutage(
   for (const [at, step] of steps.entries()) {
     // Do not wait after a partition, because it changes nothing by lasting longer.
     if (at > 0 && steps[at - 1]!.verb !== 'cut') await cluster.serves(events.reachable, BETWEEN_EVENTS_MS);
+    events.checkLastCopy();
     trace(`${step.verb} ${step.hosts} ${step.variant}`);
     await events[step.verb](step);
   }
@@ -43,7 +44,9 @@ export async function performOutage(
   const help: RemedyName[] = [];
   const unreported = new Set<number>();
   let words = '';
+  let waitsInDoubt = 0;
   while (!(await cluster.serves(cluster.hosts, PATIENCE_MS))) {
+    events.checkLastCopy();
     const [{ idle }, findings] = [cluster, await site.doctor()];
     const logs = cluster.hosts.map((host) => site.log(host));
     words = [`doctor: ${findings}`, ...idle.map((host) => `m${host}: ${logs[host]}`)].join('\n');
@@ -61,12 +64,24 @@ export async function performOutage(
     if (!remedy) break;
     trace(`remedy: ${remedy}`);
     help.push(remedy);
+    if (remedy === 'give up newer writes' && !/has applied writes/.test(words)) waitsInDoubt++;
   }
+  events.checkLastCopy();
 
   const views = [...cluster.views.values()].map(({ keys }) => new Set(keys));
   const lost = [...cluster.owed].filter((key) => views.some((keys) => !keys.has(key)));
   const discarded = lost.filter((key) => !events.destroyed.has(key));
-  const ending = { idle: cluster.idle, help, unreported: [...unreported], lost, discarded, words };
+  const { endedLastCopy } = events;
+  const ending = {
+    idle: cluster.idle,
+    help,
+    unreported: [...unreported],
+    lost,
+    discarded,
+    endedLastCopy,
+    waitsInDoubt,
+    words,
+  };
   if (!setup.hasWitness) return ending;
   const mayRegister = ending.idle.length === 0 && events.withoutWitness.length === 0;
   return {

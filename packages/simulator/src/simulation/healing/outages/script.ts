@@ -6,6 +6,7 @@ import type { Setup } from './site.ts';
 
 const PLAIN_SETUPS = ['', 'tls', 'wal-dir', 'tls+wal-dir'];
 const PAIR_SETUPS = ['witness', 'tls+witness', 'wal-dir+witness', 'tls+wal-dir+witness'];
+const CUTS = ['idle', 'busy'] as const;
 
 const VARIANTS = {
   /** The first step, which also takes the backup. Its hosts are numbered from 0. */
@@ -22,9 +23,10 @@ const VARIANTS = {
   readd: [''],
   /**
    * These hosts are partitioned from the others and from the operator until the faults stop, while a lease expires. With `busy`,
-   * clients keep writing to them.
+   * clients keep writing to them. With `crash`, there is no lease: they lose power as they acknowledge one write, and stay down until
+   * the faults stop.
    */
-  cut: ['idle', 'busy'],
+  cut: [...CUTS, 'crash'],
   /** The operator stops the survivors within reach, recovers this one, and starts them. */
   recover: [''],
   /**
@@ -99,7 +101,8 @@ function drawEvents(draw: Draw, size: number, setup: string): string {
       restore: 2,
       unreachable: hasWitness ? 3 : 0,
     })!;
-    const variant = event === 'restore' && !setup.includes('wal-dir') ? '' : draw.pick(VARIANTS[event]);
+    const variants = event === 'cut' ? CUTS : VARIANTS[event];
+    let variant: string = event === 'restore' && !setup.includes('wal-dir') ? '' : draw.pick(variants);
     const chosen = {
       absent: () => some(hosts),
       wipe: () => some(hosts),
@@ -111,6 +114,8 @@ function drawEvents(draw: Draw, size: number, setup: string): string {
       unreachable: () => some(hosts),
     }[event]();
     if (event === 'cut') cut = chosen;
+    // Only if they are exactly a quorum is each of them known to hold the write.
+    if (variant === 'busy' && chosen.length === (size >> 1) + 1 && left % 2 === 0) variant = 'crash';
     if (event === 'wipe' || (event === 'absent' && variant === 'for-good'))
       emptied = [...new Set([...emptied, ...chosen])];
     if (event === 'return') emptied = emptied.filter((host) => !chosen.includes(host));

@@ -44,6 +44,7 @@ export function simOutageSite(
   };
 
   return {
+    outlivesVolume: false,
     peerUrl: (host) => site.peerUrl(host),
     start: (host, flags) => site.start(host, flags),
     stop: (host) => site.stop(host),

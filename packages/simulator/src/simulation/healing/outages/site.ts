@@ -20,6 +20,8 @@ export type Restore = (
 
 export interface OutageSite
   extends Pick<Site, 'peerUrl' | 'start' | 'stop' | 'recover' | 'command' | 'put' | 'read' | 'pause'> {
+  /** Whether a member goes on running, with its files open, when its volume is removed. */
+  readonly outlivesVolume: boolean;
   nowMs(): number;
   /** Leaves a read-only mount point until `attach`, or until the next start if `isRenewedAtStart`. */
   detach(host: number, options: { readonly isRenewedAtStart: boolean }): void;
