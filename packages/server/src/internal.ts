@@ -50,7 +50,13 @@ export {
   recoverMember,
   unusedCopyName,
 } from './lifecycle/recover/recover.ts';
-export { checkQuorumIsLost, expectNoQuorum, recordFormerPeers } from './lifecycle/recover/running-quorum.ts';
+export {
+  checkQuorumIsLost,
+  expectNoQuorum,
+  type FormerPeers,
+  NO_FORMER_PEERS,
+  recordFormerPeers,
+} from './lifecycle/recover/running-quorum.ts';
 export { watchSiblings } from './lifecycle/recover/sibling-watch.ts';
 export { chooseSurvivor, needsRecovery, type Survivor, surveyMember } from './lifecycle/recover/survey.ts';
 export { completeRecovery, recordRecovery, survivorPosition } from './lifecycle/recover/survivor-position.ts';

@@ -213,22 +213,22 @@ function* checkAgreement(facts: ClusterFacts): Generator<Finding> {
 /** A member keeps serving from deleted files that it has open. */
 function* checkFiles(facts: ClusterFacts): Generator<Finding> {
   for (const member of facts.members) {
-    const { name, metrics } = member;
+    const { id, name, metrics } = member;
     if (metrics !== undefined && isSick({ metrics }, 'files-lost')) {
       // The member itself knows whether a restart is harmless.
       const restart = metrics.sum('quorate_member_needs_restart')
-        ? 'Restart it if that mounts its volume again: it cannot found an empty cluster. '
+        ? 'Restart it if that mounts its volume again: another member has all its writes. '
         : '';
       yield {
         check: 'member-files',
         severity: 'critical',
         members: [name],
         problem: `The files of ${name} were deleted or replaced while it runs, so it refuses writes.`,
-        advice: `${restart}It recovers if they were moved or unmounted and you put them back. It may hold the last copy of the data. If they are gone for good, save a snapshot before you stop it, and restore that if no other member has its files.`,
+        advice: `${restart}It recovers if they were moved or unmounted and you put them back. It may hold the last copy of the data. If they are gone for good, save a snapshot before you stop it, and restore the one with the highest revision if no other member has its files.`,
         command: atMembers(
           facts,
           [member],
-          ['snapshot', 'save', '--consistency=s', `backup-${Math.floor(facts.nowMs / 1000)}.db`],
+          ['snapshot', 'save', '--consistency=s', `backup-${id}-${Math.floor(facts.nowMs / 1000)}.db`],
         ),
       };
     }

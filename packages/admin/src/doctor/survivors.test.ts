@@ -99,6 +99,13 @@ test('doctor advises restarting a member without its files only if the member of
   assert.doesNotMatch(report(lost('a'))[0]!.advice, /restart/i);
 });
 
+test('doctor saves each member without its files to a file of its own', () => {
+  const files = report(lost('a'), lost('b'))
+    .filter(({ check }) => check === 'member-files')
+    .map(({ command }) => /\S+\.db/.exec(command ?? '')?.[0]);
+  assert.equal(new Set(files).size, 2);
+});
+
 test('doctor learns from the cluster of a former member that waits with newer writes', () => {
   const [finding] = report(
     member('a', { 'quorate_history_recovery_survivor{peer_url="https://b:2380"}': 1 }),

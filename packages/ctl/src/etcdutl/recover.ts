@@ -78,14 +78,14 @@ async function recoverHeld(
     throw badArgs(
       `--backup and --archive-url repair a damaged member, but ${dataDir} is undamaged and one of several`,
     );
-  const unchecked = await checkSurvivor(chosen, member);
+  const running = await checkSurvivor(chosen, member);
   const unseen = chosen.others.filter(
     (id) => !peers.some(({ memberId, damage }) => memberId === id && damage?.log === undefined),
   );
   const aloneWrites = isRecovering ? undefined : aloneWritesOf(chosen.paths, chosen, unseen);
   const plan = isRecovering
     ? [`The recovery of ${dataDir} was interrupted, and continues.`]
-    : planOf({ ...chosen, unseen, unchecked, aloneWrites });
+    : planOf({ ...chosen, ...running, unseen, aloneWrites });
   stdout.write(`${choice}${plan.join('\n')}\n`);
   if (!flags.bool('yes')) {
     if (!isRecovering)

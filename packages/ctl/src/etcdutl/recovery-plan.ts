@@ -5,8 +5,11 @@ import type { QuorumRecovery } from '@quorate/recovery';
 export const AFTER_RECOVERY =
   'Start it with its usual flags. The other members rejoin with --self-heal, or empty with --join.';
 
+const SAVE_FIRST =
+  'Before you stop them, run "etcdctl snapshot save --consistency s" on each, with a file name of its own.';
+
 export function planOf(recovery: QuorumRecovery): string[] {
-  const { others, unseen, unchecked, lastIndex, committedIndex, aloneWrites } = recovery;
+  const { others, unseen, unchecked, withoutFiles, lastIndex, committedIndex, aloneWrites } = recovery;
   return [
     `It becomes the only member, and these are removed: ${others.map(hex64).join(', ')}.`,
     lastIndex > committedIndex
@@ -19,9 +22,12 @@ export function planOf(recovery: QuorumRecovery): string[] {
     unseen.length > 0
       ? 'If one of them still has its data, copy it here and pass --data-dir for each, to find the most up-to-date one.'
       : '',
+    withoutFiles.length > 0
+      ? `Warning: these members run without their files, and may hold the only copy of newer writes: ${withoutFiles.join(', ')}. ${SAVE_FIRST} If a snapshot has newer writes, restore it instead of recovering this member.`
+      : '',
     'Stop the other members first. If it finds a majority of them running, or one that has applied more, it refuses to start.',
     unchecked.length > 0
-      ? `Warning: could not check whether these members are running: ${unchecked.join(', ')}. Make sure that the quorum is lost. The first start asks them again, with the member's certificates.`
+      ? `Warning: could not check whether these members are running: ${unchecked.join(', ')}. Make sure that the quorum is lost. The first start asks them again, with the member's certificates. If one runs without its files, save a snapshot of it before you stop it.`
       : '',
   ].filter(Boolean);
 }

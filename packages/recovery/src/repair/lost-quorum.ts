@@ -6,6 +6,8 @@ import {
   checkQuorumIsLost,
   type DataPaths,
   describeAloneWrites,
+  type FormerPeers,
+  NO_FORMER_PEERS,
   type Recovery,
   recoverMember,
   type Survivor,
@@ -16,11 +18,12 @@ import type { StoppedMember } from '../stopped-member.ts';
 
 /**
  * Checks that an undamaged survivor's cluster has no quorum.
- * @returns the members that could not be asked
  * @throws FatalError (rejects)
  */
-export async function checkSurvivor(survivor: Survivor, member: StoppedMember): Promise<readonly string[]> {
-  return survivor.isRecovering ? [] : checkQuorumIsLost(survivor.memberId, await memberRecords(member));
+export async function checkSurvivor(survivor: Survivor, member: StoppedMember): Promise<FormerPeers> {
+  return survivor.isRecovering
+    ? NO_FORMER_PEERS
+    : checkQuorumIsLost(survivor.memberId, await memberRecords(member));
 }
 
 /** What the survivor of a pair knows of the writes that the `unseen` members made alone. @throws DiskError */

@@ -3,7 +3,14 @@
 import { existsSync, mkdirSync, realpathSync } from 'node:fs';
 import type { Disk } from '@quorate/base';
 import { rmSync } from '@quorate/host';
-import { ArchiveError, BACKUP_SUFFIX, type DataPaths, expectNoQuorum } from '@quorate/server/internal';
+import {
+  ArchiveError,
+  BACKUP_SUFFIX,
+  type DataPaths,
+  expectNoQuorum,
+  type FormerPeers,
+  NO_FORMER_PEERS,
+} from '@quorate/server/internal';
 import { compareHistories, StoreRemains, storeFilePath } from '@quorate/storage';
 import type { OpenArchive } from '../archive/workspace.ts';
 import { Workspace } from '../archive/workspace.ts';
@@ -47,11 +54,11 @@ export interface RepairReport {
 }
 
 /** The consequences of making a member a cluster of one. */
-export interface QuorumRecovery extends Pick<Candidate, 'others' | 'lastIndex' | 'committedIndex'> {
+export interface QuorumRecovery
+  extends FormerPeers,
+    Pick<Candidate, 'others' | 'lastIndex' | 'committedIndex'> {
   /** The other members that may have later writes. */
   readonly unseen: readonly bigint[];
-  /** The members that may be running but could not be asked. */
-  readonly unchecked: readonly string[];
   /** For a pair with a witness: what is known of the writes that the peer made alone. */
   readonly aloneWrites?: string | undefined;
 }
@@ -140,7 +147,7 @@ async function planRecovery(
     aloneWrites: aloneWritesOf(paths, remains, unseen),
     lastIndex,
     committedIndex: wal.hardState.commit,
-    unchecked: isInterrupted ? [] : await expectNoQuorum(memberId, members, RESYNC_ADVICE),
+    ...(isInterrupted ? NO_FORMER_PEERS : await expectNoQuorum(memberId, members, RESYNC_ADVICE)),
   };
 }
 

@@ -214,7 +214,8 @@ function recordRefusal(
     'refused',
     `this member was ${kind}, but ${objection}. It will not start until you decide.${undo} ` +
       `To keep their data, move ${describeMemberFiles(paths)} aside and start this member with --self-heal, or remove it from the cluster and use --join. ` +
-      `To replace their data with this member's, ${clear}, delete ${sidePath(paths, 'superseded')} and start this member first`,
+      `To replace their data with this member's, ${clear}, delete ${sidePath(paths, 'superseded')} and start this member first. ` +
+      'If one of them runs without its files, save a snapshot of it before you stop it',
   );
   markSuperseded(disk, memberDir, error);
   return error;

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeMember } from '@quorate/storage';
+import { toPeerJson } from '../../contracts/peer-json.ts';
 import type { RemoteCluster } from '../../contracts/remote-cluster.ts';
 import { PeerHttpClient } from '../../peer/http/client.ts';
-import { memberOf, peerUrlsOf } from '../testing/fixtures.ts';
+import { memberOf, peerUrlsOf, standingOf } from '../testing/fixtures.ts';
 import { expectNoQuorum, runningQuorum } from './running-quorum.ts';
 
 /** A member that lists the others counts even if it gives no standing. */
@@ -66,8 +67,19 @@ test('an offline recovery is refused beside a majority, and names the peers that
   for (const code of ['ECONNREFUSED', 'ETIMEDOUT']) {
     failures = { [String(peerUrlsOf(3))]: code };
     assert.deepEqual(
-      await expectNoQuorum(1n, members, ''),
+      (await expectNoQuorum(1n, members, '')).unchecked,
       code === 'ETIMEDOUT' ? [`${peerUrlsOf(3)} (${code})`] : [],
     );
   }
+});
+
+test('an offline recovery names the peers that run without their files', async (t) => {
+  const members = [1, 2, 3].map((id) => memberOf(id));
+  t.mock.method(PeerHttpClient.prototype, 'fetch', async ({ url, path }: { url: string; path: string }) => {
+    const sickCauses = url === String(peerUrlsOf(2)) ? ['files-lost'] : [];
+    const standing = toPeerJson(standingOf(members, { sickCauses }));
+    const body = Buffer.from(path === '/members' ? `[${members.map(encodeMember)}]` : standing);
+    return { status: 200, headers: { 'x-etcd-cluster-id': '9' }, body };
+  });
+  assert.deepEqual(await expectNoQuorum(1n, members, ''), { unchecked: [], withoutFiles: peerUrlsOf(2) });
 });

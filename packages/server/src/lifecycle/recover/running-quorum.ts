@@ -82,13 +82,25 @@ export async function runningQuorum(
   return (await Promise.all(majorities)).find((running) => running.length > 0) ?? [];
 }
 
+/** What a recovery has learned of the other members, by their peer URLs. */
+export interface FormerPeers {
+  /** Those that may be running but could not be asked, each with the reason. */
+  readonly unchecked: readonly string[];
+  /** Those that run without their files. Stopping one destroys its copy of the data. */
+  readonly withoutFiles: readonly string[];
+}
+
+export const NO_FORMER_PEERS: FormerPeers = { unchecked: [], withoutFiles: [] };
+
 /**
  * For `etcdutl recover`. It has no certificates, so it does not verify the peers' either: a response can only stop the recovery.
  * @param records the values of the survivor's `members` bucket
- * @returns the peers that may be running but could not be asked, each with the reason
  * @throws FatalError (rejects)
  */
-export async function checkQuorumIsLost(memberId: bigint, records: readonly Uint8Array[]): Promise<string[]> {
+export async function checkQuorumIsLost(
+  memberId: bigint,
+  records: readonly Uint8Array[],
+): Promise<FormerPeers> {
   const members = records.map((record) => parseMemberContext(utf8Text(record)).member);
   return expectNoQuorum(memberId, members, 'Start this member as usual');
 }
@@ -98,7 +110,7 @@ export async function expectNoQuorum(
   memberId: bigint,
   members: readonly ClusterMember[],
   advice: string,
-): Promise<string[]> {
+): Promise<FormerPeers> {
   const own = urlsOf(members.filter(({ id }) => id === memberId));
   const others = members.filter(({ id }) => id !== memberId);
   const client = new PeerHttpClient(clientTls({ insecureSkipVerify: true }));
@@ -110,13 +122,19 @@ export async function expectNoQuorum(
   ]);
   client.close();
   if (running.length === 0) {
-    return standings.flatMap((standing, at) =>
+    const unchecked = standings.flatMap((standing, at) =>
       standing.kind === 'silent' && standing.sign !== 'refused'
         ? [
             `${others[at]?.peerURLs} (${/:SSL routines:[^:]*:([^:]+)/.exec(standing.reason)?.[1] ?? standing.reason.trim()})`,
           ]
         : [],
     );
+    const withoutFiles = standings.flatMap((standing, at) =>
+      standing.kind === 'member' && standing.sickCauses?.includes('files-lost')
+        ? String(others[at]?.peerURLs)
+        : [],
+    );
+    return { unchecked, withoutFiles };
   }
   throw new FatalError(
     `the quorum is not lost: a majority of the members is running (${running.join(', ')}), and their newer writes would be lost; nothing was changed. ${advice}. To replace their data with this member's, stop them first. To make a separate copy, use "etcdutl export" and "etcdutl snapshot restore"`,
