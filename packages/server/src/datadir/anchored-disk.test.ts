@@ -1,6 +1,6 @@
 // A volume goes away before each disk operation in turn. A link to an empty directory stands for its mount point.
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type DiskCallback, systemClock } from '@quorate/base';
@@ -134,33 +134,3 @@ test('files that were absent when they were anchored can return', needsUnix('sym
   assert.equal(await disk.resumeIf(async () => true), true);
   wal.close();
 });
-
-for (const { cuts, sync, loss } of combinations({
-  cuts: [0, 3],
-  sync: ['blocking', 'background'],
-  loss: ['none', 'the volume', 'the last segment'],
-})) {
-  test(
-    `after ${cuts} ${sync} cuts and a purge, the WAL counts as deleted only without its last segment; lost: ${loss}`,
-    needsUnix('symbolic links'),
-    async (t) => {
-      const { disk, wal, mount } = setUp(t, 'data');
-      for (let index = 1; index <= cuts; index++) {
-        const entry = { index, term: 1, type: EntryType.EntryNormal, data: new Uint8Array(2 ** 22) };
-        wal.save({ term: 1, vote: 0n, commit: index }, [entry]);
-        if (sync === 'blocking') wal.sync();
-        else assert.ifError(await new Promise((resolve) => wal.syncAsync(resolve)));
-      }
-      wal.releaseTo(cuts + 2);
-      const purged = wal.purge(1);
-      assert.equal(purged.length > 0, cuts > 0);
-      await until(() => purged.every((name) => !existsSync(join(wal.directory, name))));
-      if (loss === 'the volume') mount('empty');
-      if (loss === 'the last segment') rmSync(wal.end?.path ?? '');
-      assert.equal(disk.isWalDeleted, loss === 'the last segment');
-      disk.stopWaiting();
-      assert.equal(disk.isWalDeleted, loss === 'the last segment', 'after the stop');
-      wal.close();
-    },
-  );
-}

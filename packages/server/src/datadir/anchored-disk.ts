@@ -2,7 +2,7 @@
 //
 // For example, the volume of --wal-dir is detached just before a segment is full. A new segment in the empty mount point would take
 // acknowledged writes, and be hidden when the volume returns. Here its creation waits, as on a stalled disk.
-import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { normalize } from 'node:path';
 import {
   type Disk,
@@ -21,7 +21,7 @@ import { type DataPaths, hasStore } from './data-dir.ts';
 /** Every method of the real disk. */
 const real = nodeDisk;
 
-/** A path, and the inode that it must lead to. The member holds that open, so its number is stable. */
+/** A path, and the inode that it must lead to. The member holds that open, or a file in it, so its number is stable. */
 interface Anchor {
   readonly path: string;
   readonly identity: string | undefined;
@@ -39,35 +39,6 @@ function anchorAt(path: string): Anchor {
 
 const holds = ({ path, identity }: Anchor): boolean =>
   identity !== undefined && anchorAt(path).identity === identity;
-
-/** Keeps a file or directory open, because its link count tells a deletion from an absent volume. */
-class DeletionCheck {
-  #descriptor: number | undefined;
-
-  get isOpen(): boolean {
-    return this.#descriptor !== undefined;
-  }
-
-  get isDeleted(): boolean {
-    try {
-      return this.#descriptor !== undefined && fstatSync(this.#descriptor).nlink === 0;
-    } catch {
-      return false;
-    }
-  }
-
-  /** Closes the previous path. */
-  follow(path: string | undefined): void {
-    const previous = this.#descriptor;
-    this.#descriptor = undefined;
-    try {
-      if (previous !== undefined) closeSync(previous);
-      if (path !== undefined) this.#descriptor = openSync(path, 'r');
-    } catch {
-      // A deletion then counts as an absence.
-    }
-  }
-}
 
 const absence = (path: string): DiskError =>
   new DiskError('ENOENT', 'access', path, { detail: 'the files of this member are missing' });
@@ -95,7 +66,7 @@ export class AnchoredDisk implements Disk {
   readonly space: Disk['space'] = (path) => real.space(path);
   readonly spaceAsync: Disk['spaceAsync'] = (path, done) => real.spaceAsync(path, done);
 
-  readonly #paths: DataPaths;
+  readonly paths: DataPaths;
   readonly #snapDir: string;
   readonly #directories: readonly string[];
   /** Until this is set, the object behaves as the plain disk. */
@@ -107,26 +78,12 @@ export class AnchoredDisk implements Disk {
 
   /** Set between `expectFiles` and `anchor`. */
   #restart: { hasMissedFiles: boolean } | undefined;
-  /** For the anchored segment and the store's directory. They are open until the member stops. */
-  readonly #deletions = { segment: new DeletionCheck(), snapDir: new DeletionCheck() };
-  #wasDeleted = false;
 
   constructor(paths: DataPaths) {
     const { memberDir, snapDir, walDir } = paths;
-    this.#paths = paths;
+    this.paths = paths;
     this.#snapDir = snapDir;
     this.#directories = [memberDir, snapDir, walDir].map((path) => normalize(`${path}/`));
-  }
-
-  /** Whether the WAL's last segment has no name left, so that no remount brings it back. */
-  get isWalDeleted(): boolean {
-    const { segment } = this.#deletions;
-    return segment.isOpen ? segment.isDeleted : this.#wasDeleted;
-  }
-
-  /** Whether the directory of the running member's store has no name left. */
-  get isStoreDeleted(): boolean {
-    return this.#deletions.snapDir.isDeleted;
   }
 
   /** Whether the directory of the store is the one that the member has opened. */
@@ -134,12 +91,16 @@ export class AnchoredDisk implements Disk {
     return this.#anchors !== undefined && holds(this.#anchors.snapDir);
   }
 
+  /** Reports an absence to `onAbsent` now, instead of at the next operation. */
+  noticeAbsence(): void {
+    this.#isAbsent(this.#snapDir);
+  }
+
   /**
    * For a restart within the process. Until `anchor`, every operation fails while the files are absent, also one that only reads:
    * the start would take the empty mount point for a new member's directory.
    */
   expectFiles(): { readonly hasMissedFiles: boolean } {
-    this.#hold(undefined);
     this.#anchors = undefined;
     this.#waiting = [];
     this.#restart = { hasMissedFiles: false };
@@ -155,7 +116,6 @@ export class AnchoredDisk implements Disk {
     this.#checkedInRestart(segment);
     this.#restart = undefined;
     this.#anchors = { segment: anchorAt(segment), snapDir: anchorAt(this.#snapDir), onAbsent };
-    this.#hold(segment);
   }
 
   /**
@@ -170,7 +130,6 @@ export class AnchoredDisk implements Disk {
     if (anchors.segment.identity === undefined) anchors.segment = anchorAt(anchors.segment.path);
     if (!holds(anchors.segment)) return false;
     anchors.snapDir = snapDir;
-    this.#hold(anchors.segment.path);
     for (const attempt of this.#waiting?.splice(0) ?? []) attempt();
     return this.#waiting?.length === 0;
   }
@@ -179,8 +138,6 @@ export class AnchoredDisk implements Disk {
   stopWaiting(): void {
     const waiting = this.#waiting ?? [];
     this.#waiting = undefined;
-    this.#wasDeleted = this.isWalDeleted;
-    this.#hold(undefined);
     for (const attempt of waiting) attempt();
   }
 
@@ -264,13 +221,6 @@ export class AnchoredDisk implements Disk {
   #renamed(source: Anchor | undefined, path: string): void {
     if (source === undefined || this.#anchors === undefined) return;
     this.#anchors.segment = { path, identity: anchorAt(path).identity ?? source.identity };
-    this.#hold(path);
-  }
-
-  #hold(segment: string | undefined): void {
-    const isRunning = segment !== undefined && this.#waiting !== undefined;
-    this.#deletions.segment.follow(isRunning ? segment : undefined);
-    this.#deletions.snapDir.follow(isRunning ? this.#snapDir : undefined);
   }
 
   /** Only an operation that did not find its path is repeated, never a write or a sync that the disk has failed. */
@@ -310,7 +260,7 @@ export class AnchoredDisk implements Disk {
   }
 
   #isAbsent(path: string): boolean {
-    if (this.#restart !== undefined && !hasFiles(this.#paths)) {
+    if (this.#restart !== undefined && !hasFiles(this.paths)) {
       this.#restart.hasMissedFiles = true;
       return true;
     }

@@ -4,15 +4,18 @@ import assert from 'node:assert/strict';
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { setTimeout } from 'node:timers/promises';
 import { eventually, freePort, testDirectory, until } from '@quorate/base/testing';
-import { LmdbBackend } from '@quorate/storage';
+import { LmdbBackend, Wal, WalError } from '@quorate/storage';
 import { silentLogger } from '../contracts/logger.ts';
+import { RESTART_AFTER_MS } from '../datadir/evidence/restart-verdict.ts';
 import type { StartOptions } from './member-settings.ts';
 import { startMember } from './start-member.ts';
 
 const STORE = 'member/snap/db.lmdb/data.mdb';
 const SEGMENT = 'member/wal/0000000000000000-0000000000000000.wal';
 const TIMEOUT_MS = 60_000;
+const RESCUE = { 'grpc-metadata-consistency': 's' };
 
 async function start(
   t: TestContext,
@@ -38,6 +41,7 @@ async function start(
     send(`/v3/${path}`, { method: 'POST', body: JSON.stringify(body), headers });
   return {
     member,
+    options,
     dataDir: member.dataDir,
     lines,
     send,
@@ -49,6 +53,8 @@ async function start(
     },
   };
 }
+
+type Started = Awaited<ReturnType<typeof start>>;
 
 const remove = (path: string): void => rmSync(path, { recursive: true, maxRetries: 5 });
 
@@ -164,7 +170,7 @@ async function startThree(t: TestContext, volume = testDirectory()) {
   return all.sort((a, b) => Number(b.member.isLeader) - Number(a.member.isLeader));
 }
 
-test('a leader whose files are deleted hands over, counts for no quorum, and stops after 30 s', async (t) => {
+test('a leader whose files are deleted hands over, counts for no quorum, and stops after 30 s once the others serve', async (t) => {
   const [lost, other, third] = await startThree(t);
   const beganMs = performance.now();
   remove(lost!.dataDir);
@@ -177,9 +183,57 @@ test('a leader whose files are deleted hands over, counts for no quorum, and sto
   assert.equal((await lost!.send('/livez')).ok, true);
   await third!.member.stop();
   assert.equal(await put(), false);
+  await start(t, third!.options);
   assert.ok((await stopped) - beganMs >= 30_000);
   await lost!.member.stop();
   assert.equal(existsSync(lost!.dataDir), false);
+});
+
+test('members that hold the last copy keep running, also after a recovery that lacks it', async (t) => {
+  const [first, second, survivor] = await startThree(t);
+  await survivor!.member.stop();
+  await first!.member.client.put('key', 'the last copy');
+  assert.equal(await second!.member.client.get('key'), 'the last copy');
+  const lost = [first!, second!];
+  for (const { dataDir } of lost) remove(dataDir);
+  for (const { logs } of lost) await logs('until they return');
+  const waited = setTimeout(RESTART_AFTER_MS + 5000);
+  await start(t, { ...survivor!.options, flags: { 'force-new-cluster': true } });
+  for (const { logs } of lost) await logs('the member stays open');
+  await Promise.race([waited, ...lost.map(({ member }) => member.stopped)]);
+  for (const { send, snapshot } of lost) {
+    assert.equal((await send('/livez')).ok, true);
+    assert.match(await snapshot(RESCUE), /the last copy/);
+  }
+  // The former leader stops while its peer still runs.
+  await first!.member.stop();
+  await first!.member.stopped;
+});
+
+test('a member whose write fails while its volume is absent still saves a snapshot, and restarts when it is back', async (t) => {
+  const [leader, { member, dataDir, logs, snapshot }] = (await startThree(t)) as [Started, Started];
+  await member.client.put('key', 'the last copy');
+  const { syncAsync } = Wal.prototype;
+  const { mock } = t.mock.method(
+    Wal.prototype,
+    'syncAsync',
+    function (this: Wal, ...[done]: Parameters<Wal['syncAsync']>) {
+      if (!this.directory.startsWith(dataDir)) return syncAsync.call(this, done);
+      mock.restore();
+      syncAsync.call(this, () => {
+        renameSync(dataDir, `${dataDir}-away`);
+        done(new WalError('DISK', 'input/output error'));
+      });
+    },
+  );
+  await eventually('the failure', TIMEOUT_MS, async () => {
+    await leader.member.client.put('other', '');
+    return !existsSync(dataDir) || undefined;
+  });
+  await logs('the member stays open');
+  assert.match(await snapshot(RESCUE), /the last copy/);
+  renameSync(`${dataDir}-away`, dataDir);
+  await eventually('a write', TIMEOUT_MS, () => member.client.put('key', '').then(() => true));
 });
 
 test('members whose volume is absent acknowledge nothing, recover when it returns, and can be stopped meanwhile', async (t) => {
@@ -246,7 +300,7 @@ test('a member that loses the volume at the very end of a defragmentation restar
   );
   await member.client.put('a', '1');
   await post('maintenance/defragment', {}).catch(() => {});
-  await logs('so it waits for them');
+  await logs('the member stays open');
   assert.equal(existsSync(dataDir), false);
   renameSync(`${dataDir}-away`, dataDir);
   assert.equal(await eventually('a read', TIMEOUT_MS, () => member.client.get('a')), '1');

@@ -9,7 +9,6 @@ import type { DataPaths } from '../datadir/data-dir.ts';
 import { checkForceIsNew, forcesNewCluster, recordForce } from './bootstrap/forgotten-force.ts';
 import type { OpenedLog } from './bootstrap/open-log.ts';
 import type { Startup } from './bootstrap/startup.ts';
-import { hasHealthyQuorum } from './instance/await-files.ts';
 import { runningQuorum } from './recover/running-quorum.ts';
 import { standingOf } from './testing/fixtures.ts';
 
@@ -87,8 +86,6 @@ test('the holder of a pair is a quorum while it serves alone and has its files',
     [{ waitsForHolder: 0n }, false],
   ] as const) {
     const standing = standingOf(members, fields);
-    const own = { memberId: 0n, clusterId: 9n, membership: { members: () => members } };
     assert.equal((await runningQuorum(inquirer, ['0'], ['1'], async () => standing)).length > 0, isQuorum);
-    assert.equal(await hasHealthyQuorum(own as never, async () => standing), isQuorum);
   }
 });

@@ -4,10 +4,12 @@ import type { Entry } from '@quorate/raft';
 import type { Backend, BackendOptions, IndexBuilder, StorePosition } from '@quorate/storage';
 import type { Logger } from '../contracts/logger.ts';
 import type { MemberObserver } from '../contracts/member-api.ts';
+import type { LogPosition } from '../contracts/peer-report.ts';
 import type { ClusterInquirer } from '../contracts/remote-cluster.ts';
 import type { Discover, StartingMember } from '../contracts/startup.ts';
 import type { PeerReceiver, PeerTransport, TransportCluster } from '../contracts/transport.ts';
 import type { WitnessStore } from '../contracts/witness-store.ts';
+import type { RestartVerdict } from '../datadir/evidence/restart-verdict.ts';
 import type { PasswordHasher } from '../state/auth/passwords.ts';
 
 /** `--witness-url`. */
@@ -54,6 +56,8 @@ export interface MemberHost extends MemberSizes {
    * Undefined without an archive.
    */
   readonly onApplied: ((entry: Entry, revision: number) => void) | undefined;
+  /** For a member whose files are lost, and whose log ends at `last`. Never rejects. */
+  readonly judgeRestart: (last: LogPosition) => Promise<RestartVerdict>;
   /** Called once when a snapshot from the leader is durable. The member has halted; call `stop()` and create it again. */
   readonly onReplaced: () => void;
   /**

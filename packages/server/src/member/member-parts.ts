@@ -40,9 +40,7 @@ export interface MemberParts {
   readonly node: Consensus;
   readonly wal: Wal;
   readonly snapshotter: Snapshotter;
-  /** Whether its files are on this process's file system, where something else may delete them. */
-  readonly hasRealFiles?: boolean;
-  /** The disk of its WAL and snapshots, if it is an `AnchoredDisk`, which waits for missing files to return. */
+  /** The disk of its WAL and snapshots, if they are on this process's file system, where something else may delete them. */
   readonly anchoredDisk?: AnchoredDisk | undefined;
   readonly reserves: readonly SpaceReserve[];
   readonly backend: Backend;
@@ -61,6 +59,7 @@ export interface MemberParts {
   readonly createTransport: (receiver: PeerReceiver) => PeerTransport;
   readonly witnessAccess?: WitnessAccess | undefined;
   readonly onApplied: MemberHost['onApplied'];
+  readonly judgeRestart: MemberHost['judgeRestart'];
   readonly onReplaced: () => void;
   readonly onFatal: (error: FatalError) => void;
   /** Position of the snapshot that was loaded; 0 without one. */
@@ -97,6 +96,7 @@ export interface MemberContext extends MemberParts {
   readonly room: DiskRoom;
   readonly files: {
     readonly isLost: boolean;
+    readonly hasFailed: boolean;
     readonly lostSinceMs: number | undefined;
     readonly needsRestart: boolean;
     readonly holdsWrites: boolean;

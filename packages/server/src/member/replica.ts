@@ -67,7 +67,7 @@ export class Replica {
             snapshots.takeNow(loop.appliedIndex, loop.appliedTerm)
           );
         },
-        othersServe: () => this.fitness.isLedByHealthyQuorum,
+        lastEntry: () => this.historyWatch.committed.last,
         fail: (cause) => this.shutdown.fail(cause),
       },
     );
@@ -115,6 +115,7 @@ export class Replica {
       backlog,
       proposals,
       isDowngrading: () => cluster.downgradeInfo().enabled && !this.#files.isLost,
+      holdsBack: (error) => this.#files.holdsBack(error),
       halt: () => this.#halt(),
     });
     this.#roster = new PeerRoster({ ...context, elections, shutdown: this.shutdown });
@@ -135,6 +136,7 @@ export class Replica {
     this.#scheduleTick();
     this.upkeep.housekeeping.start();
     this.historyWatch.tick(this.context.clock.nowMs());
+    this.#files.start();
   }
 
   #logHooks(): LogHooks {
@@ -163,7 +165,7 @@ export class Replica {
         this.queues.shed(INSTALLING_SNAPSHOT);
         this.shutdown.replaced();
       },
-      failed: (error) => this.#files.writeFailed(error),
+      failed: (error) => this.shutdown.fail(error),
       membership: {
         memberAdded: (member) => this.#roster.memberAdded(member),
         memberUpdated: (member) => this.#roster.memberUpdated(member),

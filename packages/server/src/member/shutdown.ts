@@ -36,6 +36,8 @@ export interface ShutdownOptions extends Pick<MemberContext, 'cluster' | 'settin
   readonly clock: Clock;
   readonly logger: Logger;
   readonly isDowngrading: () => boolean;
+  /** Whether the member must stay open in spite of this error, because it may hold the last copy of its data. */
+  readonly holdsBack: (error: FatalError) => boolean;
   /** Stops ticks and apply, and fails every waiting request. */
   readonly halt: () => void;
   readonly onReplaced: (() => void) | undefined;
@@ -46,6 +48,8 @@ export class Shutdown {
   readonly #options: ShutdownOptions;
   #stopPromise: Promise<void> | undefined;
   #endPoll: (() => void) | undefined;
+  /** The fatal error in spite of which the member has stayed open. */
+  #heldBack: FatalError | undefined;
 
   constructor(options: ShutdownOptions) {
     this.#options = options;
@@ -64,16 +68,20 @@ export class Shutdown {
 
   /** Halts on a fatal error. Nothing is acknowledged afterwards. */
   fail(cause: unknown): void {
-    const { lifecycle, driver, lessor, logger, halt, onFatal } = this.#options;
+    const { lifecycle, driver, lessor, logger, holdsBack, halt, onFatal } = this.#options;
     if (lifecycle.isOver) return;
     if (cause instanceof AssertionError) throw cause;
     const error =
       cause instanceof FatalError
         ? cause
         : new FatalError(isError(cause) ? cause.message : String(cause), { cause });
-    lifecycle.failed(error);
+    const staysOpen = holdsBack(error);
+    if (staysOpen) this.#heldBack ??= error;
+    // A stop that is under way must not wait for a transfer or a request that can no longer end.
+    if (!staysOpen || this.#stopPromise !== undefined) lifecycle.failed(error);
     driver.stop();
     lessor.demote();
+    if (staysOpen) return;
     // Log only the diagnosis. The advice is logged when the process exits, which may not be necessary.
     logger.error('fatal error; stopping member', { error: diagnosisOf(error) });
     halt();
@@ -92,6 +100,8 @@ export class Shutdown {
     const { lifecycle, succession, elections, requests, snapshots, clock } = this.#options;
     // Do not wait for disk space during a stop: whatever the backend cannot commit is still in the WAL.
     this.#options.backend.setWaitsForSpace(false);
+    // Such a member has left Raft, so it could neither transfer its leadership nor finish a request.
+    if (this.#heldBack !== undefined && lifecycle.isRunning) lifecycle.failed(this.#heldBack);
     if (lifecycle.isRunning) {
       // Without a transferee there is no `await` here, so requests are rejected from this turn on.
       const transferee = succession.successor();

@@ -53,6 +53,17 @@ export class WalFileCheck {
     return undefined;
   }
 
+  /**
+   * Whether the last segment's path leads to everything that was written, perhaps in a copy. The previous sample shows that it is
+   * this WAL, and an older copy has zeros where the last write began.
+   */
+  async isWhole(): Promise<boolean> {
+    const [last, end] = [this.#last, this.#wal.end];
+    if (end === undefined) return false;
+    if (last !== undefined && (await sample(last))?.bytes.equals(last.bytes) !== true) return false;
+    return (await sample(end))?.bytes.some(Boolean) === true && this.#wal.end?.offset === end.offset;
+  }
+
   /** Whether all segments exist that a start from the snapshot at `index` reads. */
   async reachesBackTo(index: number): Promise<boolean> {
     const segments = (await probeNames(this.#wal.directory))

@@ -81,7 +81,7 @@ export function realOutageSite(build: Build, setup: Setup, trace: (line: string)
   };
 
   return {
-    outlivesVolume: !isGo,
+    outlivesVolume: true,
     cutOffWitness,
     peerUrl: (host) => memberAt(host).peerURL,
     exitedAtMs: (host) => hosts[host]!.exitedAtMs,

@@ -1,7 +1,7 @@
 // /health, /livez and /readyz, with the rules and messages of etcd 3.4 to 3.7.
 import { sickText, unreadiness } from '../../contracts/fitness.ts';
 import type { MemberApi, ReadSink } from '../../contracts/member-api.ts';
-import { NEEDS_RESTART } from '../../datadir/restart-verdict.ts';
+import { NEEDS_RESTART } from '../../datadir/evidence/restart-verdict.ts';
 
 /** Alarm types by their number in the API. */
 const ALARM_NAMES: Readonly<Record<number, string>> = { 1: 'NOSPACE', 2: 'CORRUPT' };

@@ -2,7 +2,7 @@
 // mistaken for a hung process.
 import type { HttpHandler, HttpRequest, HttpResponse } from '@quorate/wire';
 import { lifecycleLine } from '../../contracts/lifecycle.ts';
-import { NEEDS_RESTART } from '../../datadir/restart-verdict.ts';
+import { NEEDS_RESTART } from '../../datadir/evidence/restart-verdict.ts';
 import type { Metrics } from './metrics.ts';
 import { respond } from './ops-http.ts';
 

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, renameSync, symlinkSync, unlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
-import { eventually, needsUnix } from '@quorate/base/testing';
-import type { MemberStanding } from '../../contracts/healing.ts';
-import type { MemberApi } from '../../contracts/member-api.ts';
+import { eventually } from '@quorate/base/testing';
 import { AnchoredDisk } from '../../datadir/anchored-disk.ts';
 import { makeDataDirs } from '../../datadir/data-dir.ts';
-import { memberOf, outcomeOf, peerUrlsOf, standingOf, testProcess } from '../testing/fixtures.ts';
-import { hasHealthyQuorum, reopenWithFiles } from './await-files.ts';
+import type { RestartVerdict } from '../../datadir/evidence/restart-verdict.ts';
+import { outcomeOf, testProcess } from '../testing/fixtures.ts';
+import { reopenWithFiles } from './await-files.ts';
 
 function setUp(t: TestContext) {
   const own = testProcess(t);
@@ -18,14 +17,16 @@ function setUp(t: TestContext) {
   const world = {
     ...own,
     disk: new AnchoredDisk(own.paths),
-    isLed: false,
+    verdict: 'wait' as RestartVerdict,
     surveys: 0,
     probes: { needsRestart: false },
     signal: new AbortController().signal,
   };
   return Object.assign(world, {
-    othersServe: async () => ++world.surveys > 0 && world.isLed,
-    /** The verdict reads real directories. */
+    async judgeRestart() {
+      world.surveys++;
+      return world.verdict;
+    },
     passUntil: (holds: () => boolean) =>
       eventually('the condition', 10_000, async () => {
         await own.pass(1000);
@@ -38,7 +39,7 @@ function setUp(t: TestContext) {
 
 test('a restart within the process waits for its files, and exits after 30 s only if the others serve', async (t) => {
   for (const isLed of [false, true]) {
-    const world = Object.assign(setUp(t), { isLed });
+    const world = Object.assign(setUp(t), { verdict: isLed ? 'exit' : 'wait' });
     world.detach();
     const outcome = outcomeOf(reopenWithFiles(world, async () => {}));
     await world.pass(29_000);
@@ -51,26 +52,20 @@ test('a restart within the process waits for its files, and exits after 30 s onl
   }
 });
 
-test(
-  'on a path that it cannot write, it fails its liveness probe 30 s after the loss, and still recovers',
-  needsUnix('symbolic links'),
-  async (t) => {
-    const world = setUp(t);
-    const lostSinceMs = world.clock.nowMs();
-    world.detach();
-    symlinkSync(`${world.paths.dataDir}-unmounted`, world.paths.dataDir);
-    await world.pass(30_000);
-    const outcome = outcomeOf(reopenWithFiles({ ...world, lostSinceMs }, async () => {}));
-    await world.pass();
-    assert.equal(world.surveys, 1);
-    await world.passUntil(() => world.probes.needsRestart);
-    assert.match(world.state.reason, /restart it/);
-    unlinkSync(world.paths.dataDir);
-    world.attach();
-    await world.passUntil(() => outcome.isSettled);
-    assert.deepEqual([outcome.error, world.probes.needsRestart], [undefined, false]);
-  },
-);
+test('if a peer runs without a quorum, it fails its liveness probe 30 s after the loss, and still recovers', async (t) => {
+  const world = Object.assign(setUp(t), { verdict: 'offer' });
+  const lostSinceMs = world.clock.nowMs();
+  world.detach();
+  await world.pass(30_000);
+  const outcome = outcomeOf(reopenWithFiles({ ...world, lostSinceMs }, async () => {}));
+  await world.pass();
+  assert.equal(world.surveys, 1);
+  await world.passUntil(() => world.probes.needsRestart);
+  assert.match(world.state.reason, /restart it/);
+  world.attach();
+  await world.passUntil(() => outcome.isSettled);
+  assert.deepEqual([outcome.error, world.probes.needsRestart], [undefined, false]);
+});
 
 test('a restart that loses its files midway creates nothing, and is repeated', async (t) => {
   const world = setUp(t);
@@ -91,38 +86,4 @@ test('a restart that loses its files midway creates nothing, and is repeated', a
     reopenWithFiles(world, () => Promise.reject(new Error('damaged'))),
     /damaged/,
   );
-});
-
-test('peers that are silent, sick or without a quorum do not make a restart harmless', async () => {
-  const members = [1, 2, 3].map((id) => memberOf(id));
-  const own = { memberId: 1n, clusterId: 9n, membership: { members: () => members } } as unknown as MemberApi;
-  const withThird = (fields: Partial<MemberStanding> | undefined): Promise<boolean> =>
-    hasHealthyQuorum(own, async (urls) => {
-      if (urls !== members[2]!.peerURLs) return standingOf(members);
-      return fields === undefined ? { kind: 'silent', reason: '' } : standingOf(members, fields);
-    });
-  const cases = [{}, undefined, { isSick: true }, { hasQuorum: false }, { clusterId: 8n }];
-  assert.deepEqual(await Promise.all(cases.map(withThird)), [true, false, false, false, false]);
-});
-
-test('a cluster that went on without the member is counted by its present voters', async () => {
-  const old = [1, 2, 3].map((id) => memberOf(id));
-  const own = { memberId: 1n, clusterId: 9n, membership: { members: () => old } } as unknown as MemberApi;
-  const serves = (listed: number[], running = listed): Promise<boolean> =>
-    hasHealthyQuorum(own, async (urls) =>
-      running.some((id) => String(peerUrlsOf(id)) === String(urls))
-        ? standingOf(listed.map((id) => memberOf(id)))
-        : { kind: 'silent', reason: '' },
-    );
-  assert.deepEqual(await Promise.all([serves([2]), serves([2, 4, 5]), serves([2, 4, 5], [2])]), [
-    true,
-    true,
-    false,
-  ]);
-});
-
-test('half of the voters do not make a restart harmless', async () => {
-  const members = [1, 2].map((id) => memberOf(id));
-  const own = { memberId: 1n, clusterId: 9n, membership: { members: () => members } } as unknown as MemberApi;
-  assert.equal(await hasHealthyQuorum(own, async () => standingOf(members)), false);
 });

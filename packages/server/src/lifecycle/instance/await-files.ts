@@ -1,24 +1,17 @@
 // A restart within the process, as after a received snapshot, must not take an absent volume for an empty data directory.
 import { type Clock, sleep } from '@quorate/base';
 import { isGone } from '@quorate/storage';
-import type { ClusterMember } from '../../contracts/cluster-member.ts';
-import type { Standing } from '../../contracts/healing.ts';
 import type { Logger } from '../../contracts/logger.ts';
-import type { MemberApi } from '../../contracts/member-api.ts';
 import { type AnchoredDisk, hasFiles } from '../../datadir/anchored-disk.ts';
 import type { DataPaths } from '../../datadir/data-dir.ts';
-import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import {
-  contentsAt,
   FilesLostError,
-  judgeRestart,
-  lostFilesText,
   NEEDS_RESTART,
   RESTART_AFTER_MS,
-} from '../../datadir/restart-verdict.ts';
+  type RestartVerdict,
+} from '../../datadir/evidence/restart-verdict.ts';
 import { SURVEY_INTERVAL_MS } from '../limits.ts';
 import type { LifecycleState } from '../state.ts';
-import { type Response, votersOf } from '../working-voters.ts';
 
 const POLL_MS = 100;
 const WAITING =
@@ -35,8 +28,8 @@ export interface RestartParts {
   readonly probes: { needsRestart: boolean };
   /** When the previous member lost its files, if it has. */
   readonly lostSinceMs?: number | undefined;
-  /** See `RestartFacts`. Never rejects. */
-  othersServe(): Promise<boolean>;
+  /** Never rejects. */
+  judgeRestart(): Promise<RestartVerdict>;
 }
 
 /**
@@ -75,45 +68,11 @@ async function awaitFiles(parts: RestartParts, lostSinceMs = parts.clock.nowMs()
   state.enter('resyncing', 'the files of this member are back');
 }
 
-async function followVerdict({ paths, logger, state, probes, othersServe }: RestartParts): Promise<void> {
-  const facts = { othersServe: await othersServe(), contents: await contentsAt(paths) };
-  if (facts.contents === 'complete' || hasFiles(paths)) return;
-  // The member has closed its files.
-  const verdict = judgeRestart({
-    ...facts,
-    isWalDeleted: false,
-    isStoreDeleted: false,
-    mayHoldLastCopy: false,
-  });
-  if (verdict === 'exit') throw new FilesLostError(lostFilesText(paths.dataDir));
+async function followVerdict({ paths, logger, state, probes, judgeRestart }: RestartParts): Promise<void> {
+  const verdict = await judgeRestart();
+  if (hasFiles(paths)) return;
+  if (verdict === 'exit') throw new FilesLostError(paths.dataDir);
   if (verdict === 'offer' && !probes.needsRestart) logger.error(NEEDS_RESTART);
   probes.needsRestart = verdict === 'offer';
   state.explain(probes.needsRestart ? NEEDS_RESTART : WAITING);
-}
-
-/**
- * Whether the cluster of a stopped member has a quorum of working voters. It counts the voters that the peers list now, because the
- * cluster may have gone on without this member, after a recovery or a removal.
- */
-export async function hasHealthyQuorum(
-  { memberId, clusterId, membership }: Pick<MemberApi, 'memberId' | 'clusterId' | 'membership'>,
-  ask: (peerURLs: readonly string[]) => Promise<Standing>,
-): Promise<boolean> {
-  const survey = (members: readonly ClusterMember[]): Promise<Response[]> =>
-    Promise.all(
-      members.flatMap(({ id, peerURLs: urls }) =>
-        id === memberId ? [] : ask(urls).then((standing) => ({ urls, standing })),
-      ),
-    );
-  const isServing = ({ standing }: Response): boolean =>
-    standing.kind === 'member' && standing.clusterId === clusterId && standing.hasQuorum !== false;
-  const former = await survey(membership.members());
-  const views = former
-    .filter(isServing)
-    .flatMap(({ standing }) => (standing.kind === 'member' ? [standing] : []));
-  const added = views
-    .flatMap(({ members }) => members)
-    .filter(({ peerURLs }) => !former.some(({ urls }) => sharesUrl(urls, peerURLs)));
-  const serving = [...former, ...(await survey(added))].filter(isServing);
-  return views.some((view) => votersOf(view, serving).hasQuorum);
 }

@@ -6,18 +6,23 @@ import { type DiskLock, type FatalError, hex64 } from '@quorate/base';
 import { enabledFeatures } from '../../api/ops/features.ts';
 import { createOpsHandler } from '../../api/ops/ops-http.ts';
 import { StartPages } from '../../api/ops/start-pages.ts';
+import type { LogPosition } from '../../contracts/peer-report.ts';
 import { AnchoredDisk, anchorable, hasFiles } from '../../datadir/anchored-disk.ts';
 import { type DataPaths, dataPaths, lockDataDir } from '../../datadir/data-dir.ts';
-import { FilesLostError } from '../../datadir/restart-verdict.ts';
+import {
+  FilesLostError,
+  FilesReturnedError,
+  type RestartVerdict,
+} from '../../datadir/evidence/restart-verdict.ts';
 import type { Member } from '../../member/member.ts';
 import { exportForDowngrade } from '../../peer/snapshot-files/downgrade-export.ts';
 import { explainWait } from '../explain-wait.ts';
 import { isJoining } from '../join/known-peers.ts';
 import { MAX_CALLERS } from '../limits.ts';
-import { asUnusable } from '../local-data.ts';
 import { DamageResponse } from '../resync/damage-response.ts';
 import type { Instance, InstanceEvents } from '../route.ts';
-import { hasHealthyQuorum, reopenWithFiles } from './await-files.ts';
+import { askForCopies } from './ask-for-copies.ts';
+import { reopenWithFiles } from './await-files.ts';
 import { ClientApi } from './client-api.ts';
 import { ClientGate } from './client-gate.ts';
 import { ensureAuth, readRootPassword } from './initial-auth.ts';
@@ -188,7 +193,7 @@ export class RunningInstance implements Instance {
     const received = replaced === undefined ? undefined : replaced.#network.stagedIndex;
     const { disk, clock } = platform;
     if (replaced === undefined || !(disk instanceof AnchoredDisk)) return this.#lockAndOpen(received);
-    const othersServe = RunningInstance.#quorumCheck(replaced, network);
+    const judgeRestart = this.#verdictFor(replaced);
     const lostSinceMs = replaced.#member.fitness.filesLostSinceMs;
     await reopenWithFiles(
       {
@@ -200,7 +205,7 @@ export class RunningInstance implements Instance {
         signal: this.#events.signal,
         probes: pages,
         lostSinceMs,
-        othersServe,
+        judgeRestart,
       },
       // A failed attempt may have left the received store half installed, so the next attempt verifies the files that it finds.
       (isFirst) => this.#lockAndOpen(isFirst ? received : undefined),
@@ -208,8 +213,10 @@ export class RunningInstance implements Instance {
   }
 
   /** This is a separate function, because the port's handler outlives the start, and must not keep the replaced member alive. */
-  static #quorumCheck(replaced: RunningInstance, network: InstanceNetwork): () => Promise<boolean> {
-    return () => hasHealthyQuorum(replaced.#member, (urls) => network.askStanding(urls));
+  #verdictFor(instance: RunningInstance): (last?: LogPosition) => Promise<RestartVerdict> {
+    const { config } = this.#parts;
+    const ask: InstanceNetwork['askStanding'] = (urls) => this.#network.askStanding(urls);
+    return (last) => askForCopies({ member: instance.#member, config, ask }, last);
   }
 
   async #lockAndOpen(received: MemberWiring['received']): Promise<void> {
@@ -222,6 +229,7 @@ export class RunningInstance implements Instance {
       signal: this.#events.signal,
       received,
       onApplied: this.#archive?.onApplied,
+      judgeRestart: this.#verdictFor(this),
       onReplaced: () => this.#replace(),
       onFatal: (error) => this.#fail(error),
     });
@@ -277,14 +285,13 @@ export class RunningInstance implements Instance {
   /** Whether the member's paths lead nowhere, although its files may return. */
   get #isVolumeAbsent(): boolean {
     const { disk } = this.#parts.platform;
-    return disk instanceof AnchoredDisk && !disk.isWalDeleted && !hasFiles(this.#paths);
+    return disk instanceof AnchoredDisk && !hasFiles(this.#paths);
   }
 
   #fail(error: FatalError): void {
-    // If the member has failed while its volume is absent, restart it in this process once the files are back. If the process
-    // exited, its supervisor would restart it on the bare mount point.
-    const isVerdict = error instanceof FilesLostError || asUnusable(error)?.trouble === 'removed';
-    if (!isVerdict && this.#isVolumeAbsent) {
+    // Restart it in this process once the files are back. If the process exited, its supervisor might restart it on the bare mount
+    // point.
+    if (error instanceof FilesReturnedError || (this.#isVolumeAbsent && !(error instanceof FilesLostError))) {
       // If the member is still being opened, that call throws the error instead.
       this.#awaitsFiles = this.#member !== undefined;
       if (this.#awaitsFiles) this.#replace();
@@ -314,7 +321,7 @@ export class RunningInstance implements Instance {
       if (!this.#isReplaced && member.failure === undefined && !member.fitness.hasLostFiles)
         await exportForDowngrade(member.membership, this.#paths, logger);
     } catch (error) {
-      if (!this.#isReplaced || !this.#isVolumeAbsent) throw error;
+      if (!this.#awaitsFiles && !(this.#isReplaced && this.#isVolumeAbsent)) throw error;
     } finally {
       await this.#release();
       this.#ports.close();

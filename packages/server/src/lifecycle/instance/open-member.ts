@@ -14,7 +14,7 @@ import { listedUrls } from './membership-warning.ts';
 import type { InstanceNetwork } from './platform.ts';
 import type { InstanceParts } from './shared.ts';
 
-export interface MemberWiring extends Pick<MemberHost, 'onApplied' | 'onFatal'> {
+export interface MemberWiring extends Pick<MemberHost, 'onApplied' | 'onFatal' | 'judgeRestart'> {
   readonly network: InstanceNetwork;
   readonly damage: DamageResponse;
   /** The key index of the store that the previous instance received in a snapshot. */

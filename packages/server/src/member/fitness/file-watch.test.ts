@@ -1,123 +1,131 @@
 // What a member does whose files stay away. `embed/deleted-files.long.test.ts` has the rest, with whole members.
 import assert from 'node:assert/strict';
-import { cpSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { FatalError } from '@quorate/base';
 import { FakeClock, needsUnix, testDirectory, until } from '@quorate/base/testing';
-import { Snapshotter, Wal } from '@quorate/storage';
+import { EntryType } from '@quorate/proto';
+import { Snapshotter, storeFilePath, Wal } from '@quorate/storage';
 import { silentLogger } from '../../contracts/logger.ts';
 import { AnchoredDisk } from '../../datadir/anchored-disk.ts';
 import { type DataPaths, dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
-import { RESTART_AFTER_MS } from '../../datadir/restart-verdict.ts';
+import {
+  FilesLostError,
+  RESTART_AFTER_MS,
+  type RestartVerdict,
+} from '../../datadir/evidence/restart-verdict.ts';
 import { Lifecycle } from '../lifecycle.ts';
 import { FileWatch } from './file-watch.ts';
 
-type Outcome = 'exits' | 'fails its liveness probe' | 'goes on waiting';
+type Outcome = 'exits' | 'opens its files again' | 'fails its liveness probe' | 'goes on waiting';
 
 interface Loss {
-  readonly lose: (paths: DataPaths) => void;
+  /** @param write appends an entry to the open WAL */
+  readonly lose: (paths: DataPaths, write: () => void) => void;
   readonly outcome: Outcome;
-  readonly othersServe?: boolean;
-  readonly hasWalDir?: boolean;
-  readonly voters?: bigint[];
+  readonly verdict?: RestartVerdict;
+  /** After the loss, the member has a fatal error, and then this happens. */
+  readonly afterFailure?: (paths: DataPaths) => void;
 }
 
 const detach = ({ dataDir }: DataPaths): void => renameSync(dataDir, `${dataDir}-away`);
+const attach = ({ dataDir }: DataPaths): void => renameSync(`${dataDir}-away`, dataDir);
 const remove = ({ dataDir }: DataPaths): void => rmSync(dataDir, { recursive: true });
-/** Unlike a mode, a link to an absent volume stops root too. */
-const unwritable =
-  (lose: Loss['lose']): Loss['lose'] =>
-  (paths) => {
-    lose(paths);
-    symlinkSync(`${paths.dataDir}-unmounted`, paths.dataDir);
-  };
+function replaceByCopy(paths: DataPaths): void {
+  detach(paths);
+  cpSync(`${paths.dataDir}-away`, paths.dataDir, { recursive: true });
+}
 
 const LOSSES: Record<string, Loss> = {
   'its volume is absent': { lose: detach, outcome: 'goes on waiting' },
-  'its volume is absent, and the others serve': { lose: detach, othersServe: true, outcome: 'exits' },
-  'its volume is absent, and its path cannot be written': {
-    lose: unwritable(detach),
-    outcome: 'fails its liveness probe',
+  'its files were deleted': { lose: remove, outcome: 'goes on waiting' },
+  'a quorum has its writes': { lose: detach, verdict: 'exit', outcome: 'exits' },
+  'a peer has its writes': { lose: detach, verdict: 'offer', outcome: 'fails its liveness probe' },
+  'a current copy has taken the place of its files': {
+    lose: replaceByCopy,
+    outcome: 'opens its files again',
   },
-  'the path of the only voter cannot be written': {
-    lose: unwritable(detach),
-    voters: [1n],
-    outcome: 'fails its liveness probe',
-  },
-  'only the volume of its store is absent': { lose: detach, hasWalDir: true, outcome: 'goes on waiting' },
-  'only the volume of its WAL is absent': {
-    lose: ({ walDir }) => renameSync(walDir, `${walDir}-away`),
-    hasWalDir: true,
-    outcome: 'fails its liveness probe',
-  },
-  'its files were deleted': { lose: remove, outcome: 'exits' },
-  'the files of the only voter were deleted': { lose: remove, voters: [1n], outcome: 'goes on waiting' },
-  'the files of the only voter were deleted, and its path cannot be written': {
-    lose: unwritable(remove),
-    voters: [1n],
-    outcome: 'goes on waiting',
-  },
-  'its store was deleted, but not its WAL, and its path cannot be written': {
-    lose: unwritable(remove),
-    hasWalDir: true,
-    outcome: 'goes on waiting',
-  },
-  'the store of the only voter was deleted, but not its WAL, and its path cannot be written': {
-    lose: unwritable(remove),
-    hasWalDir: true,
-    voters: [1n],
-    outcome: 'goes on waiting',
-  },
-  'only the volume of its store is absent, and that path cannot be written': {
-    lose: unwritable(detach),
-    hasWalDir: true,
-    outcome: 'fails its liveness probe',
-  },
-  'a copy has taken the place of its files': {
-    lose(paths) {
-      detach(paths);
-      cpSync(`${paths.dataDir}-away`, paths.dataDir, { recursive: true });
+  'that copy lacks a write': {
+    lose(paths, write) {
+      replaceByCopy(paths);
+      write();
     },
+    outcome: 'goes on waiting',
+  },
+  'that copy lacks the store': {
+    lose(paths) {
+      replaceByCopy(paths);
+      rmSync(storeFilePath(paths.backendDir));
+    },
+    outcome: 'goes on waiting',
+  },
+  'it fails while its volume is absent': { lose: detach, afterFailure() {}, outcome: 'goes on waiting' },
+  'its volume returns after it has failed': {
+    lose: detach,
+    afterFailure: attach,
+    outcome: 'opens its files again',
+  },
+  'it fails, and a quorum has its writes': {
+    lose: remove,
+    afterFailure() {},
+    verdict: 'exit',
     outcome: 'exits',
   },
 };
 
 async function outcomeAfter(t: TestContext, loss: Loss): Promise<Outcome> {
-  const root = testDirectory(t);
-  const paths = dataPaths(join(root, 'data'), loss.hasWalDir ? join(root, 'wal') : undefined);
+  const paths = dataPaths(join(testDirectory(t), 'data'), undefined);
   const [disk, clock, lifecycle] = [new AnchoredDisk(paths), new FakeClock(), new Lifecycle()];
   makeDataDirs(disk, paths);
   mkdirSync(paths.backendDir);
+  writeFileSync(storeFilePath(paths.backendDir), 'a store');
   const wal = Wal.create(disk, paths.walDir, new Uint8Array(1), { clock, segmentBytes: 4096 });
-  const cluster = { localId: 1n, votingMembers: () => (loss.voters ?? [1n, 2n, 3n]).map((id) => ({ id })) };
+  let [index, verdicts] = [0, 0];
+  const write = (): void => {
+    const entry = { index: ++index, term: 1, type: EntryType.EntryNormal, data: new Uint8Array(8) };
+    wal.save({ term: 1, vote: 0n, commit: 0 }, [entry]);
+    wal.sync();
+  };
+  const judgeRestart = async (): Promise<RestartVerdict> => {
+    verdicts++;
+    return loss.verdict ?? 'wait';
+  };
   const snapshotter = new Snapshotter(disk, paths.snapDir);
-  const node = { isQuorumAlone: false };
-  const logger = silentLogger;
-  const parts = { wal, snapshotter, cluster, node, lifecycle, clock, logger, anchoredDisk: disk };
-  const seen = { overdueChecks: 0, hasExited: false };
-  const watch = new FileWatch(
-    { ...parts, hasRealFiles: true } as unknown as ConstructorParameters<typeof FileWatch>[0],
-    {
-      snapshotIndex: () => 0,
-      takeSnapshot: () => false,
-      othersServe: () => ++seen.overdueChecks > 0 && loss.othersServe === true,
-      fail: () => Object.assign(seen, { hasExited: true }),
-    },
-  );
-  lifecycle.ready();
-  loss.lose(paths);
-  disk.list(paths.snapDir);
+  const parts = {
+    wal,
+    snapshotter,
+    lifecycle,
+    clock,
+    logger: silentLogger,
+    anchoredDisk: disk,
+    judgeRestart,
+  };
+  const watch = new FileWatch(parts as unknown as ConstructorParameters<typeof FileWatch>[0], {
+    snapshotIndex: () => 0,
+    takeSnapshot: () => false,
+    lastEntry: () => ({ index, term: 1 }),
+    fail: (error) => watch.holdsBack(error as FatalError) || lifecycle.failed(error as FatalError),
+  });
+  watch.start();
+  write();
+  assert.equal(watch.holdsBack(new FatalError('a failure with the files in place')), false);
+  loss.lose(paths, write);
+  if (loss.afterFailure === undefined) disk.noticeAbsence();
+  else assert.ok(watch.holdsBack(new FatalError('a write has failed')));
   assert.ok(watch.isLost);
+  loss.afterFailure?.(paths);
   clock.advance(RESTART_AFTER_MS);
   // A check begins only when the previous one has ended.
   await until(() => {
     clock.advance(1000);
     watch.tick(clock.nowMs());
-    return seen.hasExited || seen.overdueChecks > 1;
+    return lifecycle.hasFailed || verdicts > 1;
   });
+  const { failure } = lifecycle;
   lifecycle.beginStopping();
   wal.close();
-  if (seen.hasExited) return 'exits';
+  if (failure !== undefined) return failure instanceof FilesLostError ? 'exits' : 'opens its files again';
   return watch.needsRestart ? 'fails its liveness probe' : 'goes on waiting';
 }
 

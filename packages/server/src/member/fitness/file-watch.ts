@@ -1,17 +1,18 @@
-// Notices that the files of the running member are missing or replaced, and that they are back. See DESIGN.md.
+// Notices that the files of the running member are missing or replaced, and that they are back. Meanwhile it keeps the
+// member open, because its open files may be the last copy. See DESIGN.md.
 
-import { FatalError, joinPath } from '@quorate/base';
+import { type FatalError, joinPath } from '@quorate/base';
 import { probeNames, probeSize } from '@quorate/host';
 import { isGone, LmdbBackend, snapFileIndex, storeFilePath, WalFileCheck } from '@quorate/storage';
+import { diagnosisOf } from '../../contracts/healing.ts';
+import type { LogPosition } from '../../contracts/peer-report.ts';
 import {
-  contentsAt,
   FILES_LOST,
   FilesLostError,
-  judgeRestart,
-  lostFilesText,
+  FilesReturnedError,
   NEEDS_RESTART,
   RESTART_AFTER_MS,
-} from '../../datadir/restart-verdict.ts';
+} from '../../datadir/evidence/restart-verdict.ts';
 import type { MemberContext } from '../member-parts.ts';
 
 const CHECK_INTERVAL_MS = 1000;
@@ -20,18 +21,12 @@ const HAND_OVER_AFTER_MS = 1500;
 /** Writes wait for this long, and are then refused, before their clients time out. */
 const HOLD_WRITES_MS = 3000;
 
+const SAVE_FIRST =
+  'It may hold the last copy: run "etcdctl snapshot save --consistency s" before you stop it. If no member has its files, run "etcdutl snapshot restore" on the newest such snapshot';
+
 type Parts = Pick<
   MemberContext,
-  | 'wal'
-  | 'backend'
-  | 'snapshotter'
-  | 'cluster'
-  | 'node'
-  | 'lifecycle'
-  | 'logger'
-  | 'hasRealFiles'
-  | 'anchoredDisk'
-  | 'clock'
+  'wal' | 'backend' | 'snapshotter' | 'lifecycle' | 'logger' | 'judgeRestart' | 'anchoredDisk' | 'clock'
 >;
 
 interface FileHooks {
@@ -39,23 +34,29 @@ interface FileHooks {
   snapshotIndex(): number;
   /** @returns whether a snapshot was started */
   takeSnapshot(): boolean;
-  /**
-   * Whether another member leads a quorum of healthy voters. If this member
-   * restarted empty, they would tell it that its cluster exists.
-   */
-  othersServe(): boolean;
+  lastEntry(): LogPosition;
   fail(cause: unknown): void;
+}
+
+interface Loss {
+  readonly sinceMs: number;
+  readonly detail: string;
+  needsRestart?: boolean;
+  /** The member has had a fatal error, so it cannot go on without opening its files again. */
+  hasFailed?: boolean;
 }
 
 export class FileWatch {
   readonly #parts: Parts;
   readonly #hooks: FileHooks;
   readonly #walCheck: WalFileCheck;
-  #loss: { readonly sinceMs: number; readonly detail: string; needsRestart?: boolean } | undefined;
+  #loss: Loss | undefined;
+  #isStarted = false;
   #nextCheckMs = Number.NEGATIVE_INFINITY;
   #checkedBytes = 0;
   /** Only one check runs at a time, so a hung disk blocks at most one. */
   #isChecking = false;
+  #isAsking = false;
   #hasWarned = false;
 
   constructor(parts: Parts, hooks: FileHooks) {
@@ -68,9 +69,19 @@ export class FileWatch {
     lifecycle.onStopping(() => anchoredDisk.stopWaiting());
   }
 
+  /** Until now, a fatal error fails the start. */
+  start(): void {
+    this.#isStarted = true;
+  }
+
   /** The member then appends no writes, casts no votes and takes no snapshots. */
   get isLost(): boolean {
     return this.#loss !== undefined;
+  }
+
+  /** The member then takes no part in Raft, and only serves what it has. */
+  get hasFailed(): boolean {
+    return this.#loss?.hasFailed === true;
   }
 
   get lostSinceMs(): number | undefined {
@@ -90,14 +101,14 @@ export class FileWatch {
   }
 
   tick(nowMs: number): void {
-    const { hasRealFiles, wal } = this.#parts;
-    if (this.#isChecking || !hasRealFiles) return;
+    const { anchoredDisk, wal } = this.#parts;
+    if (this.#isChecking || anchoredDisk === undefined) return;
     const isDue = nowMs >= this.#nextCheckMs || this.holdsWrites;
     if (!isDue && wal.bytesWritten === this.#checkedBytes) return;
     if (isDue) this.#nextCheckMs = nowMs + CHECK_INTERVAL_MS;
     this.#checkedBytes = wal.bytesWritten;
     this.#isChecking = true;
-    void (this.isLost ? this.#checkLoss(nowMs) : isDue ? this.#check() : this.#checkSegment())
+    void (this.#loss ? this.#checkLoss(this.#loss, nowMs) : isDue ? this.#check() : this.#checkSegment())
       .catch((error: NodeJS.ErrnoException | undefined) => this.#checkFailed(error))
       .finally(() => {
         this.#isChecking = false;
@@ -105,14 +116,20 @@ export class FileWatch {
   }
 
   /**
-   * Handles a failed write. If files are missing, the member marks them as lost instead of
-   * exiting when it may hold the last copy of the data, or is already stopping.
+   * Whether a fatal error must not close the member, because its files are lost. That holds for every cause, such as a failed write,
+   * a recovery that replaces its history, or its removal.
    */
-  writeFailed(error: unknown): void {
-    const { hasRealFiles, lifecycle } = this.#parts;
-    if (!hasRealFiles || !isGone(error)) this.#hooks.fail(error);
-    else if (this.#mayHoldLastCopy || !lifecycle.isRunning) this.#lost((error as Error).message);
-    else this.#hooks.fail(new FatalError(lostFilesText((error as Error).message)));
+  holdsBack(error: FatalError): boolean {
+    const { anchoredDisk, logger } = this.#parts;
+    if (anchoredDisk === undefined || !this.#isStarted) return false;
+    if (error instanceof FilesLostError || error instanceof FilesReturnedError) return false;
+    anchoredDisk.noticeAbsence();
+    if (isGone(error)) this.#lost(error.message);
+    if (this.#loss === undefined) return false;
+    if (!this.hasFailed)
+      logger.error(`fatal error; the member stays open. ${SAVE_FIRST}`, { error: diagnosisOf(error) });
+    this.#loss.hasFailed = true;
+    return true;
   }
 
   /**
@@ -127,12 +144,6 @@ export class FileWatch {
 
   get #appliesNow(): boolean {
     return this.#parts.lifecycle.isRunning;
-  }
-
-  get #mayHoldLastCopy(): boolean {
-    const { cluster, lifecycle, node } = this.#parts;
-    const isAlone = node.isQuorumAlone || cluster.votingMembers().every(({ id }) => id === cluster.localId);
-    return lifecycle.isReady && isAlone;
   }
 
   #hasLasted(durationMs: number): boolean {
@@ -155,39 +166,51 @@ export class FileWatch {
   }
 
   /** @param nowMs the start of the check, so that a pause of the process does not count */
-  async #checkLoss(nowMs: number): Promise<void> {
-    const isOverdue = nowMs - (this.#loss?.sinceMs ?? nowMs) >= RESTART_AFTER_MS;
-    // Checked first, or files that return between the two checks would count as replaced.
-    const verdict = isOverdue ? await this.#judgeRestart() : 'wait';
+  async #checkLoss(loss: Loss, nowMs: number): Promise<void> {
+    const isOverdue = nowMs - loss.sinceMs >= RESTART_AFTER_MS;
     try {
-      await this.#checkReturn();
+      // Checked first, or files that return between the two checks would count as a copy.
+      const mayReopen = (isOverdue || this.hasFailed) && (await this.#arePathsWhole());
+      if (!this.hasFailed && (await this.#haveReturned())) this.#loss = undefined;
+      else if (mayReopen && this.#appliesNow)
+        this.#hooks.fail(new FilesReturnedError('the files of this member are back, so it opens them again'));
     } finally {
-      const loss = this.#loss;
-      if (loss !== undefined && this.#appliesNow) {
-        if (verdict === 'exit') this.#hooks.fail(new FilesLostError(lostFilesText(loss.detail)));
-        if (verdict === 'offer' && !this.needsRestart) this.#parts.logger.error(NEEDS_RESTART);
-        loss.needsRestart = verdict === 'offer';
-      }
+      // Not awaited, because a silent peer must not delay the check for the files.
+      if (isOverdue && this.#loss === loss && this.#appliesNow) void this.#followVerdict(loss);
     }
   }
 
-  async #judgeRestart(): Promise<ReturnType<typeof judgeRestart>> {
-    const { anchoredDisk, wal, snapshotter } = this.#parts;
-    const paths = { snapDir: snapshotter.directory, walDir: wal.directory };
-    return judgeRestart({
-      contents: await contentsAt(paths, { hasOwnSnapDir: anchoredDisk?.hasOwnSnapDir }),
-      isWalDeleted: anchoredDisk?.isWalDeleted === true,
-      isStoreDeleted: anchoredDisk?.isStoreDeleted === true,
-      mayHoldLastCopy: this.#mayHoldLastCopy,
-      othersServe: this.#hooks.othersServe(),
-    });
+  async #followVerdict(loss: Loss): Promise<void> {
+    if (this.#isAsking) return;
+    this.#isAsking = true;
+    const verdict = await this.#parts.judgeRestart(this.#hooks.lastEntry());
+    this.#isAsking = false;
+    if (this.#loss !== loss || !this.#appliesNow) return;
+    if (verdict === 'exit') this.#hooks.fail(new FilesLostError(loss.detail));
+    if (verdict === 'offer' && !this.needsRestart) this.#parts.logger.error(NEEDS_RESTART);
+    loss.needsRestart = verdict === 'offer';
   }
 
-  async #checkReturn(): Promise<void> {
-    const { anchoredDisk, wal } = this.#parts;
+  /** Whether a start would find every write of this member, in its own files or in a current copy. */
+  async #arePathsWhole(): Promise<boolean> {
+    const { anchoredDisk, backend } = this.#parts;
+    try {
+      if (anchoredDisk === undefined || (await probeSize(storeFilePath(anchoredDisk.paths.backendDir))) === 0)
+        return false;
+      // A store that was replaced by itself may be older than the snapshot file beside it. A failed store cannot be asked.
+      const mayAskStore = anchoredDisk.hasOwnSnapDir && !this.hasFailed && backend instanceof LmdbBackend;
+      if (mayAskStore && (await backend.isFileLost())) return false;
+      return (await this.#walCheck.isWhole()) && (await this.#canStartFrom(this.#hooks.snapshotIndex()));
+    } catch (error) {
+      if (isGone(error)) return false;
+      throw error;
+    }
+  }
+
+  async #haveReturned(): Promise<boolean> {
     const areSame = async (): Promise<boolean> =>
-      (await this.#findLost()) === undefined && this.#appliesNow && wal.failure === undefined;
-    if (await (anchoredDisk?.resumeIf(areSame) ?? areSame())) this.#loss = undefined;
+      (await this.#findLost()) === undefined && this.#appliesNow && !this.hasFailed;
+    return (await this.#parts.anchoredDisk?.resumeIf(areSame)) === true && !this.hasFailed;
   }
 
   async #check(): Promise<void> {
@@ -215,9 +238,6 @@ export class FileWatch {
     if (this.isLost) return;
     const { clock, logger } = this.#parts;
     this.#loss = { sinceMs: clock.nowMs(), detail };
-    const outlook = this.#mayHoldLastCopy
-      ? 'It may hold the last copy: run "etcdctl snapshot save --consistency s" before you stop it, and then "etcdutl snapshot restore"'
-      : `After ${RESTART_AFTER_MS / 1000} s it exits or fails /livez, unless a restart might found an empty cluster`;
-    logger.error(`${FILES_LOST}, so it accepts no writes until they return. ${outlook}`, { detail });
+    logger.error(`${FILES_LOST}, so it accepts no writes until they return. ${SAVE_FIRST}`, { detail });
   }
 }

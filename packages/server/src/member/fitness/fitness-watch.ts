@@ -105,20 +105,6 @@ export class FitnessWatch implements Fitness {
     return !majorityOf(cluster.members()).canServeWithout(({ id }) => this.fullVoters.includes(id));
   }
 
-  /** Whether another member leads, and it and a quorum without this member are known to be healthy. */
-  get isLedByHealthyQuorum(): boolean {
-    const { node, transport, contact } = this.#context;
-    const isHealthy = (id: bigint): boolean => {
-      const report = this.#reportOf(id);
-      if (report !== undefined) return report.candidacy?.isHealthy !== false;
-      // Go etcd sends no reports.
-      return transport.softwareOf(id)?.isOurs === false && transport.activeSinceMs(id) !== undefined;
-    };
-    const hasLeader =
-      node.leader !== 0n && !node.isLeader && !this.#lasted(contact.silentTicks, SICK_AFTER.noLeader);
-    return hasLeader && isHealthy(node.leader) && this.#othersAreQuorum(isHealthy);
-  }
-
   onChange(listener: () => void): () => void {
     return this.#changed.add(listener);
   }

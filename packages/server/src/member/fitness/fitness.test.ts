@@ -14,14 +14,12 @@ import { checkHealth } from '../../api/ops/health.ts';
 import { registerV3 } from '../../api/v3/register.ts';
 import { FakeStream, start } from '../../api/v3/testing/fake-calls.ts';
 import { sickText } from '../../contracts/fitness.ts';
-import { REPORT_POLL_MS } from '../limits.ts';
 import type { Member } from '../member.ts';
 import type { MemberOverrides } from '../testing/bare-member.ts';
 import { TestPlace } from '../testing/fixtures.ts';
 import { type Interference, interferingDisk } from '../testing/interfering-disk.ts';
 import { TestClock } from '../testing/test-clock.ts';
 import { ELECTION_MS, Trio } from '../testing/trio.ts';
-import type { FitnessWatch } from './fitness-watch.ts';
 
 const { Auth, KV, Watch, Lease, Health, Maintenance } = services;
 const key = Buffer.from('k');
@@ -78,16 +76,6 @@ async function startTrio(t: TestContext, options: MemberOverrides = {}) {
   };
   return { trio, leader, follower, other, hang };
 }
-
-test('a member may rely on the others only if another one leads, and a quorum without it is healthy', async (t) => {
-  const { trio, leader, follower, other } = await startTrio(t);
-  const isLed = ({ fitness }: Member): boolean => (fitness as FitnessWatch).isLedByHealthyQuorum;
-  await trio.clock.advance(3 * REPORT_POLL_MS);
-  assert.deepEqual([isLed(leader), isLed(follower)], [false, true]);
-  trio.cutOff.add(other.memberId);
-  await trio.clock.advance(3 * REPORT_POLL_MS);
-  assert.deepEqual([isLed(follower), isLed(other)], [false, false]);
-});
 
 for (const role of ['leader', 'follower'] as const) {
   test(`a partitioned ${role} sends retrying clients elsewhere, but never a write that it has proposed`, async (t) => {

@@ -465,7 +465,8 @@ export class HistoryWatch {
   }
 
   #stop(error: WrongHistoryError | undefined, witnesses: readonly bigint[]): void {
-    if (error === undefined || !this.#context.lifecycle.isRunning) return;
+    const { lifecycle, files } = this.#context;
+    if (error === undefined || !lifecycle.isRunning || files.hasFailed) return;
     permit(this.#context.logger, { step: 'give way', reason: error.reason, witnesses });
     if (REMEMBERED.includes(error.reason)) this.#context.history.markSuperseded(error);
     this.#fail(error);

@@ -99,7 +99,7 @@ export class PeerInbox implements PeerReceiver {
 
   #accept(message: Message): void {
     const { lifecycle, log, queues, context } = this.#replica;
-    if (lifecycle.isOver) return;
+    if (lifecycle.isOver || context.files.hasFailed) return;
     // Take no part in elections without files: a vote that is written to a deleted WAL would be lost at a restart.
     if (context.files.isLost && BALLOTS.includes(message.type)) return;
     if (message.type === MessageType.MsgProp && this.#mustWait(message)) {

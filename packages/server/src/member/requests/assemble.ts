@@ -85,7 +85,8 @@ export function assembleRequests(
     changes: new MembershipChanges(context),
   });
   const reads: ReadBarriers = new ReadBarriers(cluster.localId, clock, requestTimeoutMs(settings), {
-    ownReadIndex: () => leadership.ownReadIndex(),
+    // A member that has failed may have been replaced, even if it was the only voter.
+    ownReadIndex: () => (context.files.hasFailed ? undefined : leadership.ownReadIndex()),
     requestReadIndex: (readContext) => node.read(readContext),
     appliedIndex: () => loop.appliedIndex,
     settled: () => lease.leadershipSettled(),

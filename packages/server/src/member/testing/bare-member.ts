@@ -51,6 +51,7 @@ export function startBareMember(overrides: MemberOverrides & { readonly dataDir:
       stagedIndex: undefined,
       beforeStart: async () => {},
       onApplied: undefined,
+      judgeRestart: async () => 'wait',
       onReplaced: () => assert.fail('the member has received a snapshot'),
       onFatal: assert.ifError,
       ...overrides,

@@ -8,7 +8,7 @@ export function addFitnessMetrics(page: Exposition, fitness: Fitness): void {
   );
   page.gauge(
     'quorate_member_needs_restart',
-    'Whether its files are missing, and a restart is safe and may help.',
+    'Whether its files are missing, another member has all its writes, and a restart may help.',
     () => Number(fitness.needsRestart),
   );
   page.gauges('quorate_disk_free_bytes', 'Free space on the file system of the data directory.', () =>

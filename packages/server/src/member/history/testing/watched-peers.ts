@@ -66,6 +66,7 @@ export function setUp(
     cluster,
     node,
     lifecycle,
+    files: { hasFailed: false },
     snapshotIndex,
     snapshotTerm: log.termAt(snapshotIndex) ?? 0,
     digests: {

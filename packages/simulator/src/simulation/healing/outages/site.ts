@@ -20,7 +20,7 @@ export type Restore = (
 
 export interface OutageSite
   extends Pick<Site, 'peerUrl' | 'start' | 'stop' | 'recover' | 'command' | 'put' | 'read' | 'pause'> {
-  /** Whether a member goes on running, with its files open, when its volume is removed. */
+  /** Whether a process still has its files open when its volume is removed. A simulated one does not. */
   readonly outlivesVolume: boolean;
   nowMs(): number;
   /** Leaves a read-only mount point until `attach`, or until the next start if `isRenewedAtStart`. */
