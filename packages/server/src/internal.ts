@@ -39,7 +39,6 @@ export { listenAll } from './lifecycle/instance/listeners.ts';
 export type { InstanceNetwork, InstancePorts, Platform } from './lifecycle/instance/platform.ts';
 export { createShared } from './lifecycle/instance/shared.ts';
 export { archivedMember } from './lifecycle/instance/start-archive.ts';
-export { flagsRoute } from './lifecycle/join/flags-route.ts';
 export { HealRoute } from './lifecycle/join/heal-route.ts';
 export type { RunningPeer } from './lifecycle/join/observation.ts';
 export type { HealNetwork, Reception, Seeds } from './lifecycle/parts.ts';

@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { EtcdClient } from '@quorate/client';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { initialCluster } from '../harness/member.ts';
 import { archived, identityOf, metric, run, scratch } from './tools.ts';
 
 test('undo and restore name the choices instead of guessing', async (t) => {
@@ -91,7 +92,16 @@ test('undo and restore name the choices instead of guessing', async (t) => {
   });
 
   await t.test('an empty successor is not restored in place of the lost cluster', async () => {
-    await restart(wipe);
+    await restart(async () => {
+      wipe();
+      cluster.startMember(member, 'new');
+      assert.equal(await member.child.ended, 1);
+      assert.match(member.log, /the archive holds data/);
+      // It founds an empty cluster only while it does not see the archive.
+      member.start(initialCluster([member], 'new'));
+      await cluster.healthy();
+      await member.end('SIGTERM');
+    });
     await eventually('a third span', 60_000, async () => {
       return (
         (await run('etcdutl', ['archive', 'list', url, '-w', 'json'])).includes('"span":"3-') || undefined

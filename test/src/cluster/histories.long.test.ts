@@ -91,7 +91,7 @@ test('a restored or refounded cluster keeps out the members of every earlier one
   await t.test('two wiped founders do not mix with the third', async () => {
     await end([a, b]);
     for (const member of [a, b]) cluster.wipe(member);
-    await run(cluster, a, b);
+    await cluster.foundWithout(c);
     copy(image, c.dataDir);
     await isKeptOut(cluster, c, /has another history/);
     await a.put('still', 'serving');

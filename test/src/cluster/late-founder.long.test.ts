@@ -13,13 +13,12 @@ for (const kind of ['go', 'newer-go'] as const) {
   }, async (t) => {
     const cluster = new TestCluster([]);
     t.after(() => cluster.dispose());
-    const [first, second, late] = [
+    const [first, , late] = [
       await cluster.make('ours'),
       await cluster.make('ours'),
       await cluster.make(kind),
     ];
-    for (const member of [first, second]) cluster.startMember(member, 'new');
-    await cluster.healthy();
+    await cluster.foundWithout(late);
     const write = (path: string, body: unknown) => eventually(path, 30_000, () => first.call(path, body));
     const { ID: lease } = await write('lease/grant', { TTL: 600 });
     for (let batch = 0; batch < 8; batch++) {

@@ -56,7 +56,7 @@ test('doctor does not call a waiting member down, although no member can list it
   );
   assert.match(
     stdout.replace(/\s+/g, ' '),
-    /is running, but waiting .* lost \(http:\/\/127\.0\.0\.2:2380\) is not connected/,
+    /is running, but waiting .* http:\/\/127\.0\.0\.2:2380 does not respond/,
   );
   assert.doesNotMatch(stdout, /is down/);
 });

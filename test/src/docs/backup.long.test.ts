@@ -142,6 +142,7 @@ const PAGES: Record<string, Page> = {
         'etcdutl archive restore',
         `kill $(jobs -p); wait; archive=file://$PWD/other-archive
         solo; archived 1; etcdctl put /app/color red; archived 2; kill -9 $!; wait; rm -r solo.etcd
+        archive=file://$PWD/bare-mount-point solo; kill $!; wait
         solo; archived 1; kill $!; wait`,
       ],
     ],

@@ -1,6 +1,8 @@
 // Clusters of real processes, of Quorate and of Go etcd.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { rmSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '@quorate/base/testing';
@@ -62,6 +64,30 @@ export class TestCluster {
   ): void {
     const ours = member.kind === 'ours' ? this.#ourArgs : [];
     member.start([...initialCluster(list, state), ...this.#args, ...ours, ...more]);
+  }
+
+  /** Founds the cluster as if `absent` had answered the others as an empty founder, and had then stopped. */
+  async foundWithout(absent: TestMember): Promise<void> {
+    const others = this.members.filter((member) => member !== absent);
+    let standing: object | undefined;
+    const standIn = createServer(async ({ url }, response) => {
+      if (url === '/self-heal' && standing === undefined) {
+        const seen = await fetch(`${others[0]!.peerURL}${url}`).then(
+          (answer) => answer.json().catch(() => ({})) as Promise<object>,
+          () => ({}),
+        );
+        if ('founds' in seen) standing = { ...seen, token: absent.name };
+      }
+      if (url === '/self-heal' && standing !== undefined) response.end(JSON.stringify(standing));
+      else response.destroy();
+    });
+    await once(standIn.listen(absent.peerPort, '127.0.0.1'), 'listening');
+    try {
+      for (const member of others) this.startMember(member, 'new');
+      await this.healthy(others);
+    } finally {
+      standIn.close().closeAllConnections();
+    }
   }
 
   /** Adds a member to the running cluster and starts it. */

@@ -126,6 +126,8 @@ describe('a pair', { concurrency: 3 }, () => {
       const witnessed = { flags: [...plain.flags, `--witness-url=${directoryUrl(t)}`] };
       const { cluster, pair } = await startPair(t, plain);
       const [holder, other] = pair;
+      // A follower's status can lag behind the last write until a read has passed through it.
+      await holder.get('serving');
       // The registration follows the archive's base, so that the restore replays it.
       await archived(archive, holder);
       for (const member of pair) {

@@ -30,13 +30,15 @@ export interface SurvivorPosition {
   readonly isUnchanged?: boolean;
 }
 
-/** A process that runs --self-heal and has no member yet. */
+/** A process that has no member yet. */
 export interface WaitingStanding {
   readonly kind: 'waiting';
   /** Random, and new for each wait: while a process responds with the same token, it has not voted. */
   readonly token: string;
   /** The ID of the cluster that it is prepared to found. Undefined if it has data, or may only join. */
   readonly founds: bigint | undefined;
+  /** Set while a restored member starts for the first time, and its flags name members that its data lacks. */
+  readonly isRestored?: boolean;
   /** Set while a recovered member starts. */
   readonly recovery?: SurvivorPosition | undefined;
   /**
@@ -110,13 +112,23 @@ export interface NewIdentity extends OpenedIdentity {
   readonly remotes: readonly ClusterMember[];
 }
 
-/** Replaces --initial-cluster and discovery. */
+/** What the flags permit a start to do. */
+export interface Permits {
+  /** --self-heal: it may remove its former identity, add a learner, set data aside and change its peer URL. */
+  readonly mayReplace: boolean;
+  /** An empty member does not ask whether a cluster exists: an operator or a discovery service has given it its place, or it has no peers. */
+  readonly isAssigned: boolean;
+}
+
+/** How a member comes by its identity. */
 export interface MemberOrigin {
-  /** Undefined for a restart, which then fails with `UnusableData` unless the WAL has entries. */
+  /** See `Permits`. */
+  readonly isAssigned?: boolean;
+  /** Undefined for a restart, which then fails with `UnusableData` unless the WAL has entries or the member `isAssigned`. */
   readonly identity: NewIdentity | undefined;
   readonly foundedWith: readonly string[];
-  /** The data directory is not the one in which this member last served, but a copy of its files. */
-  readonly isCopy?: boolean;
+  /** Whether the directory is the one in which this member last served. Undefined once the peers have confirmed its place. */
+  readonly directory?: 'original' | 'copy';
   /** There is only a separate WAL. The start then fails with `UnusableData` if that has entries. */
   readonly lacksStore?: boolean;
   /** Called when the WAL is open. */
@@ -153,10 +165,13 @@ export class UnusableData extends FatalError {
 /** The data is a copy, at another peer URL. Either the member has moved, or it is about to restart on the original data. */
 export class RelocatedData extends UnusableData {
   readonly member: ClusterMember;
+  /** All that the data lists. */
+  readonly members: readonly ClusterMember[];
 
-  constructor(member: ClusterMember, reason: string) {
+  constructor(member: ClusterMember, reason: string, members: readonly ClusterMember[] = [member]) {
     super('relocated', reason);
     this.member = member;
+    this.members = members;
   }
 }
 

@@ -52,8 +52,12 @@ test('peers that are refused are found in the log', async (t) => {
 });
 
 test('a member that fails before it is ready ends the start, and leaves nothing behind', async (t) => {
-  // The other member says that this one has been removed.
-  const other = createServer((_request, response) => response.writeHead(410).end('removed member'));
+  // The other member agrees to found the cluster, and then says that this one has been removed.
+  const other = createServer(async ({ url }, response) => {
+    if (url !== '/self-heal') return void response.writeHead(410).end('removed member');
+    const standing = (await (await fetch(`http://127.0.0.1:${ports.peer}${url}`)).json()) as object;
+    response.end(JSON.stringify({ ...standing, token: 'other' }));
+  });
   t.after(() => other.close());
   await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
   const { port } = other.address() as AddressInfo;

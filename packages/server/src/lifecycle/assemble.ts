@@ -1,5 +1,6 @@
 // Builds the supervisor of a real server: what its members share, the host that runs them, and the route that the flags choose.
 
+import { existsSync } from 'node:fs';
 import { type FatalError, systemClock, systemRandom } from '@quorate/base';
 import { exemptFromWatchdog, nodeDisk } from '@quorate/host';
 import { createMetrics } from '../api/ops/metrics.ts';
@@ -8,15 +9,15 @@ import { dataPaths } from '../datadir/data-dir.ts';
 import { identifyDirectory } from '../datadir/directory-identity.ts';
 import type { Logger } from '../logging/logger.ts';
 import { inspectBeforeFounding } from '../maintenance/archive/holds-data.ts';
+import { EncryptionThread } from '../maintenance/archive/upload/encryption-thread.ts';
 import { restoreCopiedSnapshot } from './bootstrap/copied-snapshot.ts';
 import { forcesNewCluster, recordForce } from './bootstrap/forgotten-force.ts';
 import { RunningInstance } from './instance/instance.ts';
 import { logStart } from './instance/log-start.ts';
-import { listedUrls } from './instance/membership-warning.ts';
+import { listedIn, listedUrls } from './instance/membership-warning.ts';
 import { nodePlatform } from './instance/node-platform.ts';
 import { startRequestObservers } from './instance/request-observers.ts';
 import { createShared, type Shared } from './instance/shared.ts';
-import { flagsRoute } from './join/flags-route.ts';
 import { RealHealNetwork } from './join/heal-network.ts';
 import { HealRoute } from './join/heal-route.ts';
 import { deleteJoinRecord } from './join/join-record.ts';
@@ -45,6 +46,7 @@ export async function assembleServer(
   const metrics = createMetrics(tls.expiries, state, tls.reloadFailures);
   metrics.bindSettings(config);
   const isRestored = await exemptFromWatchdog(() => restoreCopiedSnapshot(config, logger));
+  await checkRecipients(config);
   const route = chooseRoute(config, { logger, tls, metrics, state });
   const observers = await startRequestObservers(config, metrics.audit, logger);
   const profiling = config.enablePprof
@@ -67,6 +69,12 @@ export async function assembleServer(
     return observers.close();
   };
   return { supervisor: new Supervisor({ host, route, state, onFatal }), close };
+}
+
+/** An empty member may wait long for its peers before it opens the archive. @throws FatalError (rejects) */
+async function checkRecipients({ archive, dataDir }: ServerConfig): Promise<void> {
+  if (archive === undefined || archive.recipients.length === 0 || existsSync(dataDir)) return;
+  await (await EncryptionThread.start(archive.recipients)).close();
 }
 
 function createHost(
@@ -101,23 +109,39 @@ function chooseRoute(
 ): Route<RunningInstance> {
   const { selfHeal, join, archive } = config;
   const { logger, state } = shared;
-  if (selfHeal === undefined)
-    return join ? joinRoute({ config, settings: join, logger, state }) : flagsRoute();
   const parts: HealParts = {
+    mayReplace: selfHeal !== undefined,
+    isAssigned: selfHeal === undefined && isAssigned(config),
     name: config.name,
     peerURLs: config.initialAdvertisePeerUrls,
     listed: listedUrls(config.initialCluster),
     maxLearners: config.maxLearners,
-    mayFound: config.initialClusterState === 'new',
+    mayFound: config.initialClusterState === 'new' && join === undefined,
     paths: dataPaths(config.dataDir, config.walDir),
     disk: nodeDisk,
     clock: systemClock,
     random: systemRandom,
-    logger: logger.named('server/self-heal'),
+    logger: logger.named(selfHeal ? 'server/self-heal' : 'server/lifecycle'),
     state,
-    network: new RealHealNetwork({ ...shared, config }, selfHeal.credentials),
+    network: new RealHealNetwork({ ...shared, config }, selfHeal?.credentials),
     identifyDirectory,
     archiveHoldsData: archive && ((cancel) => inspectBeforeFounding(archive.url, cancel)),
   };
-  return new HealRoute(parts, selfHeal.whenRemoved);
+  return (
+    (join && joinRoute({ config, settings: join, logger, state })) ??
+    new HealRoute(parts, selfHeal?.whenRemoved ?? 'fail')
+  );
+}
+
+/** See `Permits`. A discovery service has waited for every founder itself. */
+function isAssigned({
+  initialClusterState,
+  join,
+  discovery,
+  initialCluster,
+  archive,
+}: ServerConfig): boolean {
+  if (initialClusterState === 'existing' || join !== undefined) return true;
+  if (discovery.kind !== 'none') return discovery.kind !== 'srv';
+  return listedIn(initialCluster).size <= 1 && archive === undefined;
 }

@@ -17,6 +17,8 @@ export interface PeerLinks {
   isConnected(id: bigint): boolean;
 }
 
+export const NOT_SERVING = 'this member does not serve clients yet';
+
 const OUTVOTED_ADVICE =
   '. To go back to a backup, restore the other members from the same file, with the same release and flags. To keep their data, stop this member, move its data directory aside, and start it with --self-heal';
 
@@ -73,7 +75,7 @@ export function explainWait(
     state.explain(describeWait(member, links, peerURLs));
     const [{ reason }, atMs] = [state, clock.nowMs()];
     if (atMs - logged.atMs >= (reason === logged.reason ? REMINDER_INTERVAL_MS : QUIET_WAIT_MS)) {
-      logger.warn('this member does not serve clients yet', { reason });
+      logger.warn(NOT_SERVING, { reason });
       logged = { reason, atMs };
     }
     timer = clock.setTimer(EXPLAIN_INTERVAL_MS, explain);

@@ -12,6 +12,8 @@ export const SLOW_SURVEY_AFTER_MS = 20_000;
 export const REMINDER_INTERVAL_MS = 30_000;
 /** An empty member listens this long before it founds a cluster. The members of an existing one redial twice a second. */
 export const LISTEN_MS = 1500;
+/** Without --self-heal, an empty member waits this long to learn whether the archive holds data. */
+export const ARCHIVE_CHECK_MS = 5000;
 /** A member that has dialled this one is surveyed for this long. */
 export const CALLER_MEMORY_MS = 10_000;
 /** Peers in one survey, beyond those in the configuration. */

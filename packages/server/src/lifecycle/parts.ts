@@ -1,8 +1,8 @@
-// All external dependencies of --self-heal. The server and the simulator each provide them.
+// All external dependencies of a member's route into its cluster. The server and the simulator each provide them.
 import type { Clock, Disk, Random } from '@quorate/base';
 import type { FoundedCluster } from '@quorate/storage';
 import type { ClusterMember } from '../contracts/cluster-member.ts';
-import type { RosterChange, Standing, WaitingStanding } from '../contracts/healing.ts';
+import type { Permits, RosterChange, Standing, WaitingStanding } from '../contracts/healing.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { DataPaths } from '../datadir/data-dir.ts';
 import type { RunningPeer } from './join/observation.ts';
@@ -38,7 +38,7 @@ export interface HealNetwork {
   disconnect(): void;
 }
 
-export interface HealParts {
+export interface HealParts extends Permits {
   readonly name: string;
   /** --initial-advertise-peer-urls */
   readonly peerURLs: readonly string[];

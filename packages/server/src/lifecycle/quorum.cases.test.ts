@@ -60,7 +60,7 @@ test('a left-in --force-new-cluster removes no running member, and no quorum tha
     open: (...args: Parameters<Disk['open']>) => Object.assign(nodeDisk.open(...args), { dataSync() {} }),
   });
   const clock = { setTimer: (_: number, done: () => void) => done() };
-  const settings = { forceNewCluster: true, selfHeal: true, origin: {} };
+  const settings = { forceNewCluster: true, selfHeal: true };
   // Each case writes files, so only one order of the peers is tried.
   const sorted = peerLists.filter((peers) => String(peers) === String(peers.toSorted()));
   for (const { states, members, inquirer, count } of sorted.map(clusterOf)) {

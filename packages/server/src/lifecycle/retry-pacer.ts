@@ -1,6 +1,9 @@
 // Paces the retries of a step, and logs why it waits.
 import { type Clock, sleep } from '@quorate/base';
+import type { Permits } from '../contracts/healing.ts';
+import { NOT_SERVING } from './explain-wait.ts';
 import {
+  QUIET_WAIT_MS,
   REMINDER_INTERVAL_MS,
   SLOW_SURVEY_AFTER_MS,
   SLOW_SURVEY_INTERVAL_MS,
@@ -14,16 +17,25 @@ export class RetryPacer {
   readonly #state: LifecycleState;
   readonly #log: (reason: string) => void;
   readonly #startedMs: number;
+  readonly #quietMs: number;
   #reason = '';
   #loggedMs = 0;
 
   constructor(
-    { clock, logger, state }: Pick<HealParts, 'clock' | 'logger' | 'state'>,
-    log: (reason: string) => void = (reason) => logger.warn('self-heal: waiting', { reason }),
+    {
+      clock,
+      logger,
+      state,
+      mayReplace = true,
+    }: Pick<HealParts, 'clock' | 'logger' | 'state'> & Partial<Permits>,
+    log: (reason: string) => void = (reason) =>
+      logger.warn(mayReplace ? 'self-heal: waiting' : NOT_SERVING, { reason }),
   ) {
     this.#clock = clock;
     this.#state = state;
     this.#log = log;
+    // The members of a new cluster usually start within seconds of each other.
+    this.#quietMs = mayReplace ? 0 : QUIET_WAIT_MS;
     this.#startedMs = clock.nowMs();
   }
 
@@ -38,7 +50,8 @@ export class RetryPacer {
 
   wait(reason: string): Promise<void> {
     this.#state.explain(reason);
-    if (reason !== this.#reason || this.waitedMs - this.#loggedMs >= REMINDER_INTERVAL_MS) {
+    const isDue = reason !== this.#reason || this.waitedMs - this.#loggedMs >= REMINDER_INTERVAL_MS;
+    if (isDue && this.waitedMs >= this.#quietMs) {
       this.#log(reason);
       this.#reason = reason;
       this.#loggedMs = this.waitedMs;

@@ -121,6 +121,8 @@ export class SimNode {
   /** Valid while `router` is set. */
   http: HttpHandler | undefined;
   receiver: PeerReceiver | undefined;
+  /** What the peer port reports until the member is open. */
+  announcesRestore = false;
   /** The members from which the current member has received a message. It can respond to them before its log names them. */
   readonly heard = new Set<bigint>();
   /** The heartbeat interval and election timeout of the current process. */
@@ -471,6 +473,7 @@ export class SimNode {
     this.instance = undefined;
     this.member = undefined;
     this.receiver = undefined;
+    this.announcesRestore = false;
   }
 
   #syncMs(): number {

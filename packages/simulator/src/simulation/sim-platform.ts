@@ -76,6 +76,10 @@ function simPeers(world: NodeWorld, node: SimNode, askStanding: AskStanding): In
     },
     askHash: ({ urls, revision }) => askHash(world, node, urls[0] ?? '', revision),
     askStanding,
+    announceRestore: () => {
+      node.announcesRestore = true;
+      return node.name;
+    },
     handler: notSimulated('the peer HTTP protocol'),
     fetchSnapshot: notSimulated('a resync'),
     rejectedUrls: new Set(),

@@ -8,16 +8,17 @@ import { respond } from './ops-http.ts';
 
 const TEXT = 'text/plain; charset=utf-8';
 
+type Phase = 'restore' | 'join' | 'self-heal';
 type Pages = (request: HttpRequest, response: HttpResponse) => boolean;
 
 export class StartPages {
   /** Set while an in-process restart is waiting for missing files, which restarting the whole process may bring back. */
   needsRestart = false;
   readonly #metrics: Metrics;
-  readonly #phase: 'restore' | 'self-heal';
+  readonly #phase: Phase;
   #pages: Pages | undefined;
 
-  constructor(metrics: Metrics, phase: 'restore' | 'self-heal' = 'restore') {
+  constructor(metrics: Metrics, phase: Phase = 'restore') {
     this.#phase = phase;
     this.#metrics = metrics;
   }
@@ -34,7 +35,7 @@ export class StartPages {
   };
 
   readonly #starting: Pages = (request, response) => {
-    const path = (request.url ?? '/').split('?', 1)[0] as string;
+    const [path, query] = (request.url ?? '/').split('?');
     const progress =
       this.#phase === 'restore'
         ? `${this.#metrics.revisionsRestored} revisions read`
@@ -54,14 +55,13 @@ export class StartPages {
           `[-]${this.#phase} failed: ${progress}\n${lifecycle ? lifecycleLine(lifecycle) : ''}`,
         );
         return true;
-      case '/health':
-        respond(
-          response,
-          503,
-          'application/json',
-          JSON.stringify({ health: 'false', reason: `STARTING:${progress}` }),
-        );
+      case '/health': {
+        // The serializable form serves as a liveness probe, and a restart does not shorten a wait for peers.
+        const isLive = this.#phase !== 'restore' && new URLSearchParams(query).get('serializable') === 'true';
+        const body = { health: String(isLive), reason: isLive ? '' : `STARTING:${progress}` };
+        respond(response, isLive ? 200 : 503, 'application/json', JSON.stringify(body));
         return true;
+      }
       case '/metrics':
         this.#metrics.render().then(
           ({ contentType, body }) => respond(response, 200, contentType, body),

@@ -7,11 +7,11 @@ import { sameAddresses } from './resolve.ts';
 
 /**
  * etcd ignores --name and the --initial-* flags after the first start, so they may be outdated. Without --self-heal, the flags
- * therefore prove a copy only if they match another member's name and peer URL.
+ * therefore prove a copy only if they match another member's name and peer URL. Any other sign of a copy makes the member ask its peers.
  * @throws UnusableData (rejects)
  */
 export async function checkIdentity(
-  { name, initialAdvertisePeerUrls: peerURLs, origin, dataDir, initialCluster }: ServerConfig,
+  { name, initialAdvertisePeerUrls: peerURLs, origin, dataDir, initialCluster, selfHeal }: ServerConfig,
   memberId: bigint,
   members: readonly ClusterMember[],
 ): Promise<void> {
@@ -24,12 +24,14 @@ export async function checkIdentity(
   const isRenamed = own.name !== '' && own.name !== name;
   const namesOther = members.some((member) => member.name === name && isAtOwnUrl(member));
   const hasCompany = members.length > 1 || own.peerURLs.some((url) => initialCluster.includes(`=${url}`));
-  const isCopy = origin === undefined ? namesOther && isRenamed : namesOther || (isRenamed && hasCompany);
-  const isRelocated = origin?.isCopy === true && members.length > 1;
+  const isCopy = selfHeal ? namesOther || (isRenamed && hasCompany) : namesOther && isRenamed;
+  // A clone of a whole volume passes for the original directory.
+  const isSuspect = origin?.directory === 'copy' || (origin?.directory === 'original' && isRenamed);
+  const isRelocated = isSuspect && members.length > 1;
   if (!(isCopy || isRelocated) || (await sameAddresses(own.peerURLs, peerURLs))) return;
   if (!isCopy) {
     const reason = `${dataDir} is a copy of the data of member ${hex64(memberId)} at ${own.peerURLs}, but this process is at ${peerURLs}`;
-    throw new RelocatedData(own, reason);
+    throw new RelocatedData(own, reason, members);
   }
   throw new UnusableData(
     'copied',

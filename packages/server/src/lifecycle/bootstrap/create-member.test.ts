@@ -149,13 +149,16 @@ test('--self-heal learns why its data is unusable, and its identity replaces the
   file('terms').remove();
   assert.deepEqual([(await run({ origin })).memberId, onOpened.mock.callCount()], [1n, 1]);
   await assert.rejects(run({ origin }), { trouble: 'no store' });
-  await assert.rejects(run({ origin: RESTART, name: 'm2', initialAdvertisePeerUrls: peerUrlsOf(2) }), {
-    trouble: 'copied',
-  });
+  await assert.rejects(
+    run({ origin: RESTART, selfHeal: {} as never, name: 'm2', initialAdvertisePeerUrls: peerUrlsOf(2) }),
+    {
+      trouble: 'copied',
+    },
+  );
 });
 
 test('data counts as a copy only if the flags name another member, or --self-heal has more evidence', async () => {
-  const COPY = { ...RESTART, isCopy: true };
+  const COPY: MemberOrigin = { ...RESTART, directory: 'copy' };
   const pair = [memberOf(1), memberOf(2)];
   // A member that has just joined has not published its name.
   const unnamed = [memberOf(1, { name: '' }), memberOf(2)];
@@ -178,11 +181,35 @@ test('data counts as a copy only if the flags name another member, or --self-hea
   ];
   for (const [name, url, origin, members, trouble] of cases) {
     const checking = checkIdentity(
-      { name, initialAdvertisePeerUrls: peerUrlsOf(url), origin, initialCluster: '' } as never,
+      {
+        name,
+        initialAdvertisePeerUrls: peerUrlsOf(url),
+        origin,
+        selfHeal: origin,
+        initialCluster: '',
+      } as never,
       1n,
       members,
     );
     await (trouble === undefined ? checking : assert.rejects(checking, { trouble }));
+  }
+});
+
+test('without --self-heal, a renamed member or a copy at another URL asks its peers, unless it is alone', async () => {
+  for (const [name, directory, members, asks] of [
+    ['m9', 'original', 2, true],
+    ['m1', 'copy', 2, true],
+    ['m1', 'original', 2, false],
+    ['m9', 'copy', 1, false],
+    // The peers have confirmed its place.
+    ['m9', undefined, 2, false],
+  ] as const) {
+    const checking = checkIdentity(
+      { name, initialAdvertisePeerUrls: peerUrlsOf(9), origin: { directory }, initialCluster: '' } as never,
+      1n,
+      [memberOf(1), memberOf(2)].slice(0, members),
+    );
+    await (asks ? assert.rejects(checking, { trouble: 'relocated' }) : checking);
   }
 });
 
@@ -197,7 +224,7 @@ test('a superseded member starts only by force, which begins a history once, and
   await assert.rejects(
     run({
       forceNewCluster: true,
-      origin: RESTART,
+      selfHeal: {} as never,
       inquirer: { members: async () => ({ clusterId: 9n }) } as never,
     }),
     /would now remove .* first, and delete/,

@@ -16,7 +16,7 @@ for (const [voters, selfHeal, acts] of [
   test(`a left-in --force-new-cluster ${acts ? 'acts' : 'does not act'} while the rest of ${voters} voters is silent (--self-heal=${selfHeal})`, async (t) => {
     const paths = { memberDir: testDirectory(t) } as DataPaths;
     recordForce(nodeDisk, paths, silentLogger);
-    const settings = { forceNewCluster: true, selfHeal, origin: selfHeal ? {} : undefined };
+    const settings = { forceNewCluster: true, selfHeal };
     const host = {
       disk: nodeDisk,
       clock: { setTimer: (_: number, done: () => void) => done() },

@@ -62,7 +62,7 @@ export async function checkForceIsNew(
   if (!settings.forceNewCluster || urls.length === 0) return;
   const marker = sideFile(disk, paths, 'forced');
   if (!marker.exists()) return;
-  const selfHeals = settings.origin !== undefined;
+  const selfHeals = Boolean(settings.selfHeal);
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     if (attempt > 0) await sleep(clock, ATTEMPT_MS);
     const clusters = await Promise.all(urls.map((url) => inquirer.members([url], ATTEMPT_MS)));

@@ -123,10 +123,15 @@ function readOrAdvise<T>(disk: Disk, paths: DataPaths, read: () => T): T {
   }
 }
 
+/** Whether the route surveys the peers for an empty member's identity. */
+function isDecided(origin: MemberOrigin | undefined): origin is MemberOrigin {
+  return origin !== undefined && origin.isAssigned !== true;
+}
+
 /** @param resuming whether an empty WAL exists */
 async function findIdentity(startup: Startup, resuming: boolean): Promise<NewIdentity> {
   const { host, settings } = startup;
-  if (settings.origin !== undefined) return decidedIdentity(startup, settings.origin);
+  if (isDecided(settings.origin)) return decidedIdentity(startup, settings.origin);
   const { clock, logger, inquirer } = host;
   const seeker = { ...settings, ...(await host.discover?.(resuming)), clock, logger, inquirer };
   const { name } = seeker;
@@ -156,7 +161,7 @@ export async function foundingOf(
   return foundCluster(initial, seeker.initialClusterToken, name);
 }
 
-/** @throws UnusableData if --self-heal expected a WAL with entries */
+/** @throws UnusableData if the route expected a WAL with entries */
 function decidedIdentity(
   { host: { stagedIndex }, paths: { dataDir } }: Startup,
   { identity }: MemberOrigin,
@@ -172,7 +177,11 @@ function decidedIdentity(
 
 async function resumeAs(startup: Startup, memberId: bigint, clusterId: bigint): Promise<NewIdentity> {
   const { host, settings, paths } = startup;
-  if (settings.initialClusterState === 'existing' && (host.discover ?? settings.origin) === undefined) {
+  if (
+    settings.initialClusterState === 'existing' &&
+    host.discover === undefined &&
+    !isDecided(settings.origin)
+  ) {
     // Membership was verified when the WAL was created. --initial-cluster may be out of date by now, and so may the member list
     // of a peer that has just restarted.
     const remotes = await joinedMembers({ ...settings, ...host }, clusterId);

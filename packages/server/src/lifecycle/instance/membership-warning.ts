@@ -53,7 +53,7 @@ export async function warnAboutMembership(
 export const listedUrls = (text: string): string[] => [...listedIn(text).values()].flat();
 
 /** A restart does not validate the flag. */
-function listedIn(text: string): InitialCluster {
+export function listedIn(text: string): InitialCluster {
   try {
     return parseInitialCluster(text);
   } catch {

@@ -8,7 +8,8 @@ import { requestTimeoutMs } from '../../member/timeouts.ts';
 import { createDiscovery } from '../../peer/discovery/discover.ts';
 import type { StagedIndex } from '../../peer/snapshot-files/index.ts';
 import { createMember } from '../bootstrap/create-member.ts';
-import { checkFirstStart } from '../recover/first-start.ts';
+import { checkFirstStart, type FirstStartParts } from '../recover/first-start.ts';
+import { checkSeparateRestores } from '../recover/separate-restores.ts';
 import type { DamageResponse } from '../resync/damage-response.ts';
 import { listedUrls } from './membership-warning.ts';
 import type { InstanceNetwork } from './platform.ts';
@@ -70,20 +71,19 @@ export async function openMember(
     inquirer: network.inquirer,
     openBackend: (directory, options) => store.open(directory, options, (error) => damage.found(error)),
     beforeStart: async (starting) => {
-      await checkFirstStart(
-        {
-          disk,
-          paths: dataPaths(config.dataDir, config.walDir),
-          inquirer: network.inquirer,
-          clock,
-          logger: logger.named('server/lifecycle'),
-          signal,
-          peerURLs: config.initialAdvertisePeerUrls,
-          listed: listedUrls(config.initialCluster),
-          ask: (urls) => network.askStanding(urls),
-        },
-        starting.members,
-      );
+      const parts: FirstStartParts = {
+        disk,
+        paths: dataPaths(config.dataDir, config.walDir),
+        inquirer: network.inquirer,
+        clock,
+        logger: logger.named('server/lifecycle'),
+        signal,
+        peerURLs: config.initialAdvertisePeerUrls,
+        listed: listedUrls(config.initialCluster),
+        ask: (urls) => network.askStanding(urls),
+      };
+      await checkSeparateRestores(parts, config, starting.members, () => network.announceRestore());
+      await checkFirstStart(parts, starting.members);
       if (config.initialCorruptCheck)
         await checkInitially(starting, { ...hashing, logger: logger.named('server/corruption') });
     },

@@ -67,6 +67,7 @@ export class PeerNetwork {
   readonly #tickets = new DownloadTickets();
   #transport: EtcdTransport | undefined;
   #isOpen = false;
+  #restoreToken: string | undefined;
   #remotes: TransportCluster['remotes'] = [];
   #snapshotServer: SnapshotServer | undefined;
   #receiver: PeerReceiver | undefined;
@@ -83,16 +84,24 @@ export class PeerNetwork {
 
   readonly handler: HttpHandler = (request, response) => {
     if (this.#tickets.serve(request, response)) return;
-    const recovery = !this.#isOpen && request.url === HEAL_PATH ? this.#recovery() : undefined;
-    if (recovery === undefined) return this.#port.handler(request, response);
+    const isAsked = !this.#isOpen && request.url === HEAL_PATH;
+    const recovery = isAsked ? this.#recovery() : undefined;
+    const token = recovery?.historyId ?? this.#restoreToken;
+    if (!isAsked || token === undefined) return this.#port.handler(request, response);
     request.resume();
     respondWithStanding(response, {
       kind: 'waiting',
-      token: recovery.historyId,
+      token,
       founds: undefined,
-      recovery,
+      ...(recovery ? { recovery } : { isRestored: true }),
     });
   };
+
+  /** See `checkSeparateRestores`. */
+  announceRestore(): string {
+    this.#restoreToken = randomUUID();
+    return this.#restoreToken;
+  }
 
   askStanding(peerURLs: readonly string[]): Promise<Standing> {
     return askStanding(this.#client, peerURLs);

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { inspect } from 'node:util';
 import { hex64 } from '@quorate/base';
+import { combinations } from '@quorate/base/testing';
 import { foundCluster, type History } from '@quorate/storage';
 import { type MemberStanding, RelocatedData, type Standing, UnusableData } from '../../contracts/healing.ts';
 import { historyOf } from '../testing/fixtures.ts';
@@ -37,7 +39,7 @@ function seeing(b: Standing, c: Standing, rest: Partial<Observation> = {}, more:
     { role: 'founder', urls: url('c'), standing: c },
     ...more,
   ];
-  const own = { name: 'a', token: 'a', unusable: undefined, history: undefined, plan };
+  const own = { mayReplace: true, name: 'a', token: 'a', unusable: undefined, history: undefined, plan };
   return { ...own, peers, previous: peers, hasListened: true, archive: 'empty', ...rest };
 }
 
@@ -420,4 +422,116 @@ test('a voter keeps its identity while no place is free for a learner', () => {
   assert.equal(beside({ members: [...named('b', 'c'), learner] }, { maxLearners: 1 }), 'join, replacing []');
   const own = { ...learner, peerURLs: url('a') };
   assert.equal(beside({ members: [...named('b', 'c'), own], maxLearners: 1 }), 'join, replacing [7]');
+});
+
+const DEFAULTS = { mayReplace: false };
+const withoutStartOfA = started.map((one) => (one.name === 'a' ? plan.local : one));
+
+test('without --self-heal, an empty member founds only once all have answered, and says how to do without one', () => {
+  assert.equal(outcome(seeing(empty('b'), empty('c'), DEFAULTS)), 'found');
+  assert.match(
+    outcome(seeing(empty('b'), silent, DEFAULTS)),
+    /^wait.*c:2380 does not respond.*leave them out of --initial-cluster/,
+  );
+  // An election has begun, but nobody has served.
+  const history = { ...historyOf(1), id: undefined };
+  const electing = member({ hasQuorum: false, history, members: plan.members });
+  assert.equal(outcome(seeing(electing, empty('c'), DEFAULTS)), 'found');
+  const restored = { ...electing, history: { ...history, kind: 'restored' as const } };
+  assert.match(outcome(seeing(restored, empty('c'), DEFAULTS)), /^wait.*no quorum/);
+});
+
+test('without --self-heal, an empty member takes only a place that has never been used', () => {
+  const late = member({ members: withoutStartOfA });
+  assert.equal(outcome(seeing(late, silent, DEFAULTS)), 'take place');
+  assert.match(
+    outcome(seeing({ ...late, hasQuorum: false }, silent, DEFAULTS)),
+    /^wait.*no quorum.*--initial-cluster-state existing/,
+  );
+  assert.match(outcome(seeing(late, member({ hasQuorum: false }), DEFAULTS)), /^exit.*its data is gone/);
+  assert.match(
+    outcome(seeing(member({ members: named('b', 'c') }), silent, DEFAULTS)),
+    /^exit.*removed.*--join/,
+  );
+  assert.match(
+    outcome(seeing(member({ clusterId: 7n, members: named('b') }), silent, DEFAULTS)),
+    /^wait: cluster 7 .* is not the one/,
+  );
+});
+
+test('a copy starts if a peer without a quorum has recorded its move', () => {
+  const source = { ...named('a')[0]!, peerURLs: url('old') };
+  const copy = { ...DEFAULTS, unusable: new RelocatedData(source, 'a copy') };
+  assert.equal(outcome(seeing(member({ hasQuorum: false }), silent, copy)), 'restart');
+  const unmoved = member({ hasQuorum: false, members: [...named('b', 'c'), source] });
+  assert.match(outcome(seeing(unmoved, silent, copy)), /^wait/);
+});
+
+test('every combination of data, flags and peers keeps the invariants', () => {
+  const recovered: History = { ...historyOf(2), kind: 'recovered', ancestors: [historyOf(1).id!] };
+  const standings = (name: string): Standing[] => [
+    silent,
+    empty(name),
+    empty(name, 7n),
+    { kind: 'waiting', token: name, founds: undefined },
+    { ...pristine, members: plan.members },
+    ...combinations({
+      hasQuorum: [true, false, undefined],
+      members: [started, withoutStartOfA, named('b', 'c')],
+      history: [undefined, historyOf(1), historyOf(3), recovered],
+    }).map(member),
+  ];
+  const source = { ...named('a')[0]!, peerURLs: url('old') };
+  const troubles = ['damaged log', 'damaged store', 'superseded', 'removed', 'copied', 'reverted'] as const;
+  const relocated = new RelocatedData(source, 'a copy');
+  const actions = new Set<string>();
+  for (const { b, c, mayReplace, unusable, archive } of combinations({
+    b: standings('b'),
+    c: standings('c'),
+    mayReplace: [false, true],
+    unusable: [undefined, relocated, ...troubles.map((trouble) => new UnusableData(trouble, trouble))],
+    archive: ['empty', 'holds data'],
+  })) {
+    // Without --self-heal, any other trouble ends the start before a survey.
+    if (!mayReplace && unusable !== undefined && unusable !== relocated) continue;
+    const history = unusable && historyOf(1);
+    const decision = decide(seeing(b, c, { mayReplace, unusable, history, archive, homePath: 'home' }));
+    actions.add(decision.action);
+    const peers = [b, c];
+    const members = peers.filter((peer) => peer.kind === 'member');
+    const holds = (condition: boolean, rule: string): void => {
+      if (!condition)
+        assert.fail(`${rule}: ${inspect({ b, c, mayReplace, unusable, decision }, { depth: 3 })}`);
+    };
+    if (decision.action === 'found') {
+      holds(
+        unusable === undefined && archive === 'empty',
+        'only an empty member with an empty archive founds',
+      );
+      holds(
+        peers.every((peer) =>
+          peer.kind === 'member' ? peer.isPristine : peer.kind === 'waiting' && !!peer.founds,
+        ),
+        'every founder has answered, and has no data',
+      );
+    }
+    if (decision.action === 'join' || decision.action === 'take place') {
+      holds(
+        members.some(({ hasQuorum }) => hasQuorum !== false),
+        'only a quorum gives an identity',
+      );
+      holds(mayReplace || (decision.action === 'take place' && !unusable), 'only --self-heal replaces');
+      holds(
+        unusable === undefined || members.some((peer) => peer.history?.id !== historyOf(3).id),
+        'data is never given up for an unrelated history',
+      );
+    }
+    if (decision.action === 'restart' && unusable === relocated)
+      holds(
+        members.some((peer) => peer.members.some(({ id }) => id === source.id)),
+        'a copy runs only where its cluster lists it',
+      );
+    if ('reason' in decision) holds(!/undefined|\[object/.test(decision.reason), 'the reason is complete');
+  }
+  assert.deepEqual([...actions].sort(), ['exit', 'found', 'join', 'restart', 'take place', 'wait']);
 });

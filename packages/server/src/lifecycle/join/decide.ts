@@ -14,8 +14,8 @@ import {
 import { type Claim, objectionTo, type Step } from '../../datadir/evidence/gate.ts';
 import { lostHolderAdvice } from '../../datadir/evidence/lost-holder.ts';
 import { acknowledgedBeyond } from '../../datadir/evidence/unrecovered-writes.ts';
-import { ALL_MOVED_ADVICE, shellWord } from '../../state/membership/replacement.ts';
-import { setUrlBack } from '../../state/membership/wrong-history.ts';
+import { ALL_MOVED_ADVICE, replacementAdvice, shellWord } from '../../state/membership/replacement.ts';
+import { duplicate, setUrlBack } from '../../state/membership/wrong-history.ts';
 import { abilityIn, votersOf } from '../working-voters.ts';
 import {
   type Decision,
@@ -35,6 +35,10 @@ const DEFAULT_NAME = 'default';
 export const UNRELATED =
   'The running cluster does not continue the history of this data, so --self-heal leaves it alone. It may be the only copy of its writes. To join that cluster, move the data directory aside';
 const SECOND_CLUSTER = 'To make a separate cluster from a copy, start it with --force-new-cluster instead';
+const START_WITHOUT =
+  'Start every member. To found a new cluster without the missing ones, leave them out of --initial-cluster or the SRV records on all the others, and add them later';
+const JOIN_INSTEAD =
+  'To join it, start this member with --join, or run "etcdctl member add" and start it with --initial-cluster-state existing';
 const AGAIN: Decision = { action: 'survey again' };
 
 const wait = (reason: string): Decision => ({ action: 'wait', reason });
@@ -55,8 +59,11 @@ export function decide(seen: Observation): Decision {
     return { action: 'wait', reason, keepsWritesBeyond: recovery.historyId };
   }
   const quorate = withQuorum(running).filter((peer) => eligible.includes(peer));
-  const relocation = seen.unusable instanceof RelocatedData && relocate(seen, seen.unusable.member, quorate);
+  // Hearsay is enough here: only an operator can have made those peers list this address.
+  const listing = running.filter((peer) => peer.role === 'hearsay' || eligible.includes(peer));
+  const relocation = seen.unusable instanceof RelocatedData && relocate(seen, seen.unusable.member, listing);
   if (relocation) return relocation;
+  if (!seen.mayReplace) return keepIdentity(seen, others, quorate);
   const joinable = quorate.filter(({ standing }) => objectionTo(settingAside(seen, standing)) === undefined);
   if (joinable.length > 0) return join(seen, joinable);
   if (quorate.length > 0 && !hasSuccessor(seen.history, running))
@@ -93,6 +100,40 @@ export function decide(seen: Observation): Decision {
   // If no peer returns with a cluster, the operator must repair this member's own files.
   const repair = unusable.trouble === 'damaged log' ? `. This member cannot start: ${unusable.message}` : '';
   return wait(`no peer has a cluster to join; ${describeAll(others)}${repair}`);
+}
+
+/** Without --self-heal, a member has only the identity that its data or its flags give it. */
+function keepIdentity(seen: Observation, others: readonly Peer[], quorate: readonly RunningPeer[]): Decision {
+  const { plan, unusable } = seen;
+  if (unusable !== undefined)
+    return { action: 'exit', reason: `${unusable.message}. The cluster no longer has that member` };
+  if (typeof plan === 'string') return wait(plan);
+  const { id } = plan.local;
+  const running = others.filter(isRunning);
+  const ownIn = ({ standing }: RunningPeer) => standing.members.find((member) => member.id === id);
+  if (running.map(ownIn).some((own) => own !== undefined && hasStarted(own))) {
+    const reason = `member ${hex64(id)} has already been bootstrapped, but its data is gone. Check that its volume is mounted. ${replacementAdvice(id)}`;
+    return { action: 'exit', reason };
+  }
+  // Without a quorum the list may be outdated, and empty members might outvote those that have the data.
+  const via = quorate.find(({ standing }) => standing.clusterId === plan.clusterId);
+  if (via !== undefined) {
+    const place = ownIn(via);
+    // It starts with an empty log. The founding entries would match those of a restored cluster, which would then send no snapshot.
+    if (place !== undefined) return { action: 'take place', via, place };
+    const reason = `member ${hex64(id)} has been permanently removed from the cluster at ${via.urls}. ${JOIN_INSTEAD}`;
+    return { action: 'exit', reason };
+  }
+  const established = running.find(({ standing }) => !isFounding(seen, standing));
+  if (established === undefined) return found(seen, others);
+  const { urls, standing } = established;
+  if (standing.clusterId === plan.clusterId)
+    return wait(
+      `${noQuorum(seen, established)}. If you know that this member has never run, start it with --initial-cluster-state existing`,
+    );
+  return wait(
+    `cluster ${hex64(standing.clusterId)} at ${urls} is not the one that --initial-cluster and its token describe. ${JOIN_INSTEAD}`,
+  );
 }
 
 /** The peers whose cluster may be joined, and one that is left out because it is a restored minority. */
@@ -139,10 +180,14 @@ export function withQuorum(peers: readonly Peer[]): RunningPeer[] {
 function relocate(
   seen: Observation,
   stored: ClusterMember,
-  quorate: readonly RunningPeer[],
+  running: readonly RunningPeer[],
 ): Decision | undefined {
   const { id } = stored;
-  const listed = quorate[0] === undefined ? stored : quorate[0].standing.members.find((one) => one.id === id);
+  const quorate = withQuorum(running);
+  const entryIn = ({ standing }: RunningPeer) => standing.members.find((one) => one.id === id);
+  // The quorum may have ended when the member stopped, after the cluster had recorded its move.
+  const moved = running.map(entryIn).find((one) => one && sharesUrl(one.peerURLs, ownUrlsOf(seen)));
+  const listed = quorate[0] === undefined ? (moved ?? stored) : entryIn(quorate[0]);
   if (listed === undefined) return undefined;
   const asked = seen.peers.filter(({ urls }) => sharesUrl(urls, listed.peerURLs));
   const proof: Step = { step: 'run a copy', id, leadsHere: asked.some((peer) => isSelf(seen, peer)) };
@@ -150,9 +195,11 @@ function relocate(
   if (objection === undefined) return { action: 'restart', proof };
   if (!seen.hasListened) return AGAIN;
   if (asked.some(({ standing }) => standing.kind === 'member' && (standing.memberId ?? id) === id))
-    return wait(
-      `member ${hex64(id)} is running at ${listed.peerURLs}, and this data directory is a copy of its own. To add a member, change --name. ${SECOND_CLUSTER}`,
-    );
+    return seen.mayReplace
+      ? wait(
+          `member ${hex64(id)} is running at ${listed.peerURLs}, and this data directory is a copy of its own. To add a member, change --name. ${SECOND_CLUSTER}`,
+        )
+      : { action: 'exit', reason: `${duplicate(id).message}. ${SECOND_CLUSTER}` };
   const ownUrls = shellWord(String(seen.peers.find(({ role }) => role === 'own')?.urls));
   const remedy =
     quorate.length > 0
@@ -185,8 +232,18 @@ function isSelf({ token }: Observation, { role, standing }: Peer): boolean {
   return standing.kind === 'waiting' && standing.token === token;
 }
 
-function isFounding({ plan }: Observation, standing: MemberStanding): boolean {
-  return typeof plan !== 'string' && standing.isPristine && standing.clusterId === plan.clusterId;
+/**
+ * Whether the peer has founded the cluster of this member's flags, and has nothing to lose. After an election has begun, this
+ * member may have voted in it. --self-heal then gets a new identity, but without it the founding one is all there is.
+ */
+function isFounding({ plan, mayReplace }: Observation, standing: MemberStanding): boolean {
+  const { clusterId, isPristine, history, members } = standing;
+  const hasNeverServed = history?.kind === 'founded' && history.id === undefined && !members.some(hasStarted);
+  return (
+    typeof plan !== 'string' &&
+    clusterId === plan.clusterId &&
+    (isPristine || (hasNeverServed && !mayReplace))
+  );
 }
 
 /** A founder that saw this very process empty proves that the founding ID has never voted, even if a leader exists by now. */
@@ -292,17 +349,18 @@ function found(seen: Observation, others: readonly Peer[]): Decision {
   );
   if (missing.length > 0) {
     const isUnknown = missing.some(({ standing }) => standing.kind === 'silent');
-    const reason = isUnknown
-      ? 'cannot tell yet whether a cluster exists'
-      : 'the empty members do not agree on a new cluster';
-    return wait(`${reason}; ${describeAll(missing)}`);
+    return wait(
+      isUnknown
+        ? `cannot tell yet whether a cluster exists; ${describeAll(missing)}. ${START_WITHOUT}`
+        : `the empty members do not agree on a new cluster; ${describeAll(missing)}`,
+    );
   }
   const founders = others.filter(({ role }) => role === 'founder');
   const tokens = founders.flatMap(({ standing }) => (standing.kind === 'waiting' ? [standing.token] : []));
   if (new Set(tokens).size + founders.filter(isRunning).length !== plan.members.length - 1)
     return wait('several peer URLs of the initial cluster lead to the same process');
   // The responses of one survey are from different moments. Two equal surveys prove a moment at which all of them held.
-  if (!seen.hasListened || !others.every((peer) => isUnchanged(peer, seen.previous))) return AGAIN;
+  if (!seen.hasListened || !others.every((peer) => isUnchanged(peer, seen))) return AGAIN;
   if (archive === 'unknown') return { action: 'inspect archive' };
   if (archive === 'holds data') {
     const reason =
@@ -313,10 +371,10 @@ function found(seen: Observation, others: readonly Peer[]): Decision {
   return { action: 'found', cluster: plan, foundedWith: tokens };
 }
 
-function isUnchanged({ urls, standing }: Peer, previous: readonly Peer[]): boolean {
-  const before = previous.find((peer) => sharesUrl(peer.urls, urls))?.standing;
+function isUnchanged({ urls, standing }: Peer, seen: Observation): boolean {
+  const before = seen.previous.find((peer) => sharesUrl(peer.urls, urls))?.standing;
   if (standing.kind === 'waiting') return before?.kind === 'waiting' && before.token === standing.token;
-  return before?.kind === 'member' && before.isPristine;
+  return before?.kind === 'member' && isFounding(seen, before);
 }
 
 function noQuorum(seen: Observation, { urls, standing }: RunningPeer): string {

@@ -11,7 +11,14 @@ import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { permit } from '../../datadir/evidence/gate.ts';
 import { expectNoEarlierMember } from '../../datadir/inventory.ts';
 import { sidePath } from '../../datadir/side-files.ts';
-import { CALLER_MEMORY_MS, FOREIGN_DATA_WAIT_MS, LISTEN_MS, MAX_LEARNED_PEERS } from '../limits.ts';
+import { RESOLVE_TIMEOUT_MS } from '../../peer/discovery/limits.ts';
+import {
+  ARCHIVE_CHECK_MS,
+  CALLER_MEMORY_MS,
+  FOREIGN_DATA_WAIT_MS,
+  LISTEN_MS,
+  MAX_LEARNED_PEERS,
+} from '../limits.ts';
 import { checkRoomBeside, setAside, watchAbsentFiles } from '../local-data.ts';
 import type { HealParts, Seeds } from '../parts.ts';
 import { surveyMember, surveyWrites } from '../recover/survey.ts';
@@ -52,10 +59,11 @@ export async function findPlace(
   if (founding !== undefined) reportingDiskErrors(() => expectNoEarlierMember(disk, paths));
   // Keep a WAL without entries if it has the same member ID, because it may still hold this member's vote.
   const resumes =
-    isBlank &&
-    founding === undefined &&
-    Wal.exists(disk, paths.walDir) &&
-    surveyMember(disk, paths.dataDir, paths.walDir).memberId === memberId;
+    !parts.mayReplace ||
+    (isBlank &&
+      founding === undefined &&
+      Wal.exists(disk, paths.walDir) &&
+      surveyMember(disk, paths.dataDir, paths.walDir).memberId === memberId);
   // The data is set aside only now that the cluster has committed this member's new identity.
   if (!resumes && hasData(disk, paths))
     logger.warn('self-heal: set the old data aside', { path: setAside(disk, paths, clock.wallMs()) });
@@ -92,7 +100,7 @@ class Search {
     this.#parts = parts;
     this.#unusable = unusable;
     this.#stored = unusable && readHistory(parts.disk, parts.paths.memberDir);
-    const source = unusable instanceof RelocatedData ? [unusable.member.peerURLs] : [];
+    const source = unusable instanceof RelocatedData ? unusable.members.map(({ peerURLs }) => peerURLs) : [];
     const { confirmed, candidates } = knownPeers(parts);
     this.#known = [...confirmed, ...candidates, ...source];
     this.#trust = new Trust(confirmed.flat(), candidates.flat());
@@ -120,7 +128,8 @@ class Search {
       for (;;) {
         signal.throwIfAborted();
         try {
-          const seen = await this.#survey(this.#pacer.waitedMs - listeningSinceMs >= LISTEN_MS);
+          const listenMs = this.#parts.mayReplace ? LISTEN_MS : 0;
+          const seen = await this.#survey(this.#pacer.waitedMs - listeningSinceMs >= listenMs);
           if (signal.aborted) continue;
           // Every decision assumes the files that the start has found.
           const files = newFiles();
@@ -159,9 +168,22 @@ class Search {
       this.#callers.set(key, this.#parts.clock.nowMs());
   }
 
+  /** Without --self-heal, as in etcd, a member with data ignores errors in its --initial-* flags, and an empty one gives up on a name. */
+  async #readSeeds(): Promise<Seeds> {
+    const { network, peerURLs, mayReplace } = this.#parts;
+    try {
+      return await network.seeds();
+    } catch (error) {
+      if (mayReplace) throw error;
+      const { message } = error as Error;
+      if (this.#unusable !== undefined) return { ownUrls: peerURLs, others: [], plan: message };
+      throw this.#pacer.waitedMs >= RESOLVE_TIMEOUT_MS ? new FatalError(message, { cause: error }) : error;
+    }
+  }
+
   async #survey(hasListened: boolean): Promise<Observation> {
     const { name, peerURLs, network, clock } = this.#parts;
-    const seeds = await network.seeds();
+    const seeds = await this.#readSeeds();
     this.#seeds = seeds;
     const previous = this.#peers;
     const targets: Omit<Peer, 'standing'>[] = [
@@ -175,8 +197,9 @@ class Search {
       if (targets.length < limit && !targets.some((target) => sharesUrl(target.urls, urls)))
         targets.push({ role: 'hearsay', urls });
     }
+    // A sole founder may advertise a URL that leads elsewhere, because nobody dials it.
     const surveyed = await Promise.all(
-      targets.map(async (target): Promise<Peer> => {
+      (this.#parts.mayReplace || targets.length > 1 ? targets : []).map(async (target): Promise<Peer> => {
         const standing = await network.ask(target.urls);
         if (standing.kind !== 'silent') return { ...target, standing };
         const before = previous.find(({ urls }) => sharesUrl(urls, target.urls));
@@ -199,6 +222,7 @@ class Search {
     const own = {
       ...this.#log,
       choice: survivorChoice(paths, this.#stored?.history.id, 'recovered', histories),
+      mayReplace: this.#parts.mayReplace,
       maxLearners,
       name,
       token: this.#token,
@@ -231,7 +255,7 @@ class Search {
       case 'found': {
         const { cluster: founding, foundedWith } = decision;
         const { clusterId, local } = founding;
-        this.#parts.logger.info('self-heal: founding a new cluster', { 'cluster-id': hex64(clusterId) });
+        this.#parts.logger.info('founding a new cluster', { 'cluster-id': hex64(clusterId) });
         return { identity: { memberId: local.id, clusterId, founding, remotes: [] }, foundedWith };
       }
       case 'join':
@@ -245,7 +269,7 @@ class Search {
         this.#archive = (await this.#inspectArchive(signal)) ? 'holds data' : 'empty';
         return undefined;
       case 'survey again':
-        await this.#pacer.pause();
+        await this.#pacer.pause(this.#parts.mayReplace ? undefined : 0);
         return undefined;
       case 'wait':
         this.#keepsWritesBeyond = decision.keepsWritesBeyond ?? this.#keepsWritesBeyond;
@@ -261,10 +285,16 @@ class Search {
   }
 
   async #inspectArchive(signal: AbortSignal): Promise<boolean> {
+    const { archiveHoldsData, mayReplace, logger } = this.#parts;
+    const cancel = mayReplace ? signal : AbortSignal.any([signal, AbortSignal.timeout(ARCHIVE_CHECK_MS)]);
     try {
-      return (await this.#parts.archiveHoldsData?.(signal)) === true;
+      return (await archiveHoldsData?.(cancel)) === true;
     } catch (error) {
-      throw new Error(`cannot tell whether the archive holds data: ${(error as Error).message}`);
+      const reason = `cannot tell whether the archive holds data: ${(error as Error).message}`;
+      if (mayReplace || signal.aborted) throw new Error(reason);
+      // Writes never wait for the archive, and what it holds stays there as a history of its own.
+      logger.warn('founding a cluster without a look at its archive', { error: reason });
+      return false;
     }
   }
 
@@ -276,7 +306,7 @@ class Search {
       permit(logger, keepsData);
     }
     if (place.isLearner) this.#recordJoin(place);
-    logger.info('self-heal: taking the place that was added for this member', {
+    logger.info('taking the place that the cluster lists for this member', {
       'local-member-id': hex64(place.id),
     });
     const { clusterId, members: remotes } = via.standing;

@@ -1,5 +1,5 @@
-// The real network of --self-heal: DNS, the peers' ports, and this member's own ports while it waits.
-import { hex64, parseHex64 } from '@quorate/base';
+// The real network of a member that looks for its place: DNS, the peers' ports, and this member's own ports while it waits.
+import { assert, hex64, parseHex64 } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import type { HttpHandler } from '@quorate/wire';
 import type { Metrics } from '../../api/ops/metrics.ts';
@@ -23,11 +23,12 @@ import { readSeeds } from './seeds.ts';
 
 export class RealHealNetwork implements HealNetwork {
   readonly #parts: PortParts & { readonly metrics: Metrics };
-  readonly #credentials: JoinCredentials;
+  /** Only --self-heal has them, and changes the membership. */
+  readonly #credentials: JoinCredentials | undefined;
   readonly #client: PeerHttpClient;
   #changes = 0;
 
-  constructor(parts: PortParts & { readonly metrics: Metrics }, credentials: JoinCredentials) {
+  constructor(parts: PortParts & { readonly metrics: Metrics }, credentials: JoinCredentials | undefined) {
     const { config, tls } = parts;
     this.#parts = parts;
     this.#credentials = credentials;
@@ -52,6 +53,7 @@ export class RealHealNetwork implements HealNetwork {
     { urls, standing }: RunningPeer,
     change: RosterChange,
   ): Promise<readonly ClusterMember[]> {
+    assert(this.#credentials !== undefined, 'only --self-heal changes the membership');
     const { members, clusterId } = standing;
     const responder = members.filter(({ peerURLs }) => sharesUrl(peerURLs, urls));
     // The URLs come from a peer that may not be authenticated, so with a CA the password goes only to verified servers.
@@ -72,7 +74,10 @@ export class RealHealNetwork implements HealNetwork {
     const { config, metrics } = this.#parts;
     const ports = new Ports(this.#parts);
     try {
-      await ports.open(waitingHandler(reception), new StartPages(metrics, 'self-heal').handler);
+      await ports.open(
+        waitingHandler(reception),
+        new StartPages(metrics, config.selfHeal ? 'self-heal' : 'join').handler,
+      );
       const lock = lockDataDir(nodeDisk, dataPaths(config.dataDir, config.walDir));
       return () => {
         ports.close();

@@ -94,6 +94,8 @@ function setUp(
     {
       ...own,
       network,
+      mayReplace: true,
+      isAssigned: false,
       mayFound: true,
       archiveHoldsData: undefined,
       identifyDirectory: () => '5',
@@ -358,7 +360,7 @@ test('a member with data restarts without asking, and learns whether it is a cop
     world.file('home').write(isOdd ? '6' : '5');
     const { origin } = (await world.attempt()).settings;
     assert.deepEqual(
-      [origin?.identity, origin?.isCopy, origin?.lacksStore, world.asked],
+      [origin?.identity, origin?.directory === 'copy', origin?.lacksStore, world.asked],
       [undefined, isOdd, isOdd, []],
     );
   }

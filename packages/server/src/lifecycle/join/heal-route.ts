@@ -1,4 +1,4 @@
-// --self-heal: a member restarts on its data, or gets a new identity if it has none or cannot use it.
+// A member restarts on its data. If it has none or cannot use it, it surveys its peers, and does what `Permits` allows.
 
 import { type FatalError, hex64 } from '@quorate/base';
 import type { MemberOrigin, OpenedIdentity, UnusableData } from '../../contracts/healing.ts';
@@ -27,7 +27,14 @@ export class HealRoute implements Route {
   }
 
   heals(error: FatalError): boolean {
-    return asUnusable(error) !== undefined;
+    return this.#curable(error) !== undefined;
+  }
+
+  /** The failure, if this route has a cure for it. */
+  #curable(failure: unknown): UnusableData | undefined {
+    const unusable = asUnusable(failure);
+    const keepsIdentity = unusable?.trouble === 'blank' || unusable?.trouble === 'relocated';
+    return keepsIdentity || this.#parts.mayReplace ? unusable : undefined;
   }
 
   async next(context: AttemptContext<Instance>): Promise<Attempt> {
@@ -35,9 +42,12 @@ export class HealRoute implements Route {
     // Finish writing `member/home` first, because the directory may be set aside next.
     await this.#homeWrites;
     const origin = await this.#origin(context).finally(() => parts.network.disconnect());
+    const { mayReplace, isAssigned } = parts;
+    const founds = isAssigned ? parts.mayFound : origin.identity?.founding !== undefined;
     const watch = watchStart(parts, context);
     let isFollowing = origin.identity !== undefined;
     const onOpened = (identity: OpenedIdentity): void => {
+      if (!mayReplace) return;
       watch.begin(identity);
       if (!isFollowing)
         void followMove(parts, identity.memberId, homeUrls(parts), context.instance, context.signal, () =>
@@ -47,13 +57,17 @@ export class HealRoute implements Route {
     };
     return {
       settings: {
-        origin: { ...origin, onOpened },
-        initialClusterState: origin.identity?.founding ? 'new' : 'existing',
+        origin: { ...origin, isAssigned, onOpened },
+        initialClusterState: founds ? 'new' : 'existing',
       },
+      reportsEarlyFailure: !mayReplace,
       complete: async (learner) => {
         watch.end();
         const listed = learner.member.membership.member(learner.member.memberId)?.peerURLs ?? [];
-        await this.#recordHome(sharesUrl(listed, parts.peerURLs) ? parts.peerURLs : undefined);
+        const recorded = this.#recordHome(sharesUrl(listed, parts.peerURLs) ? parts.peerURLs : undefined);
+        // The start ends without waiting, because a signal during a start ends the process without a clean stop.
+        if (!mayReplace) return;
+        await recorded;
         context.signal.throwIfAborted();
         const paths = setAsideDirectories(parts.disk, parts.paths);
         if (paths.length > 0) {
@@ -94,7 +108,7 @@ export class HealRoute implements Route {
   /** @throws the failure (rejects), unless a new identity is the remedy */
   async #origin({ failure, hasServed, signal }: AttemptContext<Instance>): Promise<MemberOrigin> {
     const parts = this.#parts;
-    const unusable: UnusableData | undefined = asUnusable(failure);
+    const unusable = this.#curable(failure);
     if (failure !== undefined && unusable === undefined) throw failure;
     if (unusable?.trouble === 'removed' && hasServed) {
       // An operator has removed the running member. Joining again would undo that, and so would a supervisor's restart.
@@ -102,9 +116,11 @@ export class HealRoute implements Route {
       throw failure;
     }
     if (unusable?.trouble === 'damaged log') expectWalDirectory(parts.disk, parts.paths);
-    const restarts = unusable === undefined && hasData(parts.disk, parts.paths);
+    const restarts = unusable === undefined && (parts.isAssigned || hasData(parts.disk, parts.paths));
     const place = restarts ? undefined : await findPlace(parts, unusable, signal);
-    return place ?? { ...RESTART, isCopy: isCopy(parts), lacksStore: lacksStore(parts.disk, parts.paths) };
+    if (place !== undefined) return place;
+    const directory = isCopy(parts) ? 'copy' : 'original';
+    return { ...RESTART, directory, lacksStore: parts.mayReplace && lacksStore(parts.disk, parts.paths) };
   }
 
   /** Serves the probes until the server stops. */

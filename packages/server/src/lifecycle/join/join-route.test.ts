@@ -62,13 +62,15 @@ function setUp(t: TestContext, ...listed: ClusterMember[]) {
     initialCluster: 'as configured',
   } as unknown as ServerConfig;
   const settings = { endpoints: ['http://127.0.0.1:1'], timeoutMs: 60_000 } as unknown as JoinSettings;
+  const route = () => joinRoute({ ...own, config, settings });
   return {
     ...own,
+    route,
     cluster,
     instance,
     failures,
     async begin(failure?: Error): Promise<Attempt> {
-      const attempt = await joinRoute({ ...own, config, settings }).next({
+      const attempt = await route()!.next({
         failure,
         hasServed: false,
         signal: t.signal,
@@ -113,11 +115,11 @@ test("a join takes nobody's name, URL or data", async (t) => {
   for (const fields of [{ name: 'other' }, { isLearner: false }, { peerURLs: [1, 4].flatMap(peerUrlsOf) }])
     await assert.rejects(setUp(t, learner(fields)).begin(), /member 7 already has this --initial-advertise/);
   await assert.rejects(setUp(t, memberOf(7, { name: 'm1' })).begin(), /member 7 already has this --name/);
-  const { begin, paths, receive, kept, cluster } = setUp(t);
+  const { begin, route, paths, receive, kept, cluster } = setUp(t);
   writeFileSync(paths.boltPath, '');
   await assert.rejects(begin(), /holds data without a WAL/);
   receive();
-  assert.deepEqual((await begin()).settings, { initialClusterState: 'existing' });
+  assert.equal(route(), undefined);
   assert.deepEqual([kept(), cluster.changes], [[true, true, true], []]);
 });
 

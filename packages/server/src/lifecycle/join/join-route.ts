@@ -14,7 +14,6 @@ import { RetryPacer } from '../retry-pacer.ts';
 import type { Attempt, AttemptContext, Route } from '../route.ts';
 import type { LifecycleState } from '../state.ts';
 import { addLearner, NotYet, promote, retry, unreachable } from './engine.ts';
-import { flagsRoute } from './flags-route.ts';
 import { JoinClient, type Roster } from './join-client.ts';
 import {
   deleteJoinRecordInBackground,
@@ -36,13 +35,13 @@ interface JoinParts {
   readonly state: LifecycleState;
 }
 
-/** @throws FatalError */
-export function joinRoute(parts: JoinParts): Route<RunningInstance> {
+/** Undefined if the member has joined before. @throws FatalError */
+export function joinRoute(parts: JoinParts): Route<RunningInstance> | undefined {
   const paths = dataPaths(parts.config.dataDir, parts.config.walDir);
   makeDataDirs(nodeDisk, paths);
   if (readJoinRecord(paths) === undefined && Wal.exists(nodeDisk, paths.walDir)) {
     parts.logger.info('ignoring --join because the data directory already belongs to a cluster');
-    return flagsRoute({ initialClusterState: 'existing' });
+    return undefined;
   }
   return {
     heals: () => false,

@@ -23,6 +23,8 @@ export interface RunningPeer extends Peer {
 }
 
 export interface Observation {
+  /** --self-heal. Without it, no decision changes the membership or sets data aside. */
+  readonly mayReplace: boolean;
   readonly name: string;
   readonly token: string;
   /** Why this member's data cannot be used. Undefined if it has none. */

@@ -30,17 +30,25 @@ function resolver(known: string[]): DnsResolver {
 }
 
 test('SRV records describe a cluster to found only once all of them resolve', async () => {
-  assert.match(String((await readSeeds(config, resolver([]))).plan), /lookup a.test: no such host/);
+  const healing = { ...config, selfHeal: {} as never };
+  assert.match(String((await readSeeds(healing, resolver([]))).plan), /lookup a.test: no such host/);
+  await assert.rejects(readSeeds(config, resolver([])), { name: 'Error', message: /no such host/ });
   assert.match(String((await readSeeds(config, resolver(['a.test']))).plan), /incomplete: lookup b.test/);
   const { plan, others } = await readSeeds(config, resolver(['a.test', 'b.test']));
   assert.deepEqual(others, [['http://b.test:2380']]);
   assert.equal(typeof plan === 'object' && plan.members.length, 2);
 });
 
-test('a member that --initial-cluster omits may only join, and a wrong entry is an error', async () => {
-  const listing = (initialCluster: string) =>
-    readSeeds({ ...config, initialCluster, discovery: { kind: 'none' } });
-  assert.equal((await listing('b=http://10.0.0.2:2380')).plan, 'this member is not in --initial-cluster');
+test('a member that --initial-cluster omits may only join, with --self-heal, and a wrong entry is an error', async () => {
+  const listing = (selfHeal?: object) =>
+    readSeeds({
+      ...config,
+      selfHeal: selfHeal as never,
+      initialCluster: 'b=http://10.0.0.2:2380',
+      discovery: { kind: 'none' },
+    });
+  assert.equal((await listing({})).plan, 'this member is not in --initial-cluster');
+  await assert.rejects(listing(), /couldn't find local name "me"/);
   await assert.rejects(
     readSeeds({
       ...config,

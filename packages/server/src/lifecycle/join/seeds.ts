@@ -1,4 +1,5 @@
-// Reads --initial-cluster or the SRV records for --self-heal.
+// Reads --initial-cluster or the SRV records.
+import { FatalError } from '@quorate/base';
 import { foundCluster } from '@quorate/storage';
 import type { ServerConfig } from '../../config/index.ts';
 import { silentLogger } from '../../logging/logger.ts';
@@ -10,13 +11,14 @@ import type { Seeds } from '../parts.ts';
 type SeedConfig = Pick<
   ServerConfig,
   'name' | 'initialAdvertisePeerUrls' | 'initialCluster' | 'initialClusterToken' | 'discovery'
->;
+> &
+  Partial<Pick<ServerConfig, 'selfHeal'>>;
 
 /** @throws Error (rejects) while this member's name does not resolve; FatalError if the flags contradict each other */
 export async function readSeeds(config: SeedConfig, resolver?: DnsResolver): Promise<Seeds> {
   const { name, discovery, initialClusterToken } = config;
   const advertised = parseMemberUrls(config.initialAdvertisePeerUrls);
-  const { initialCluster, unresolved } =
+  const { initialCluster, unresolved, unknownHosts, failure } =
     discovery.kind === 'srv'
       ? await srvMembers({
           ...discovery,
@@ -25,11 +27,17 @@ export async function readSeeds(config: SeedConfig, resolver?: DnsResolver): Pro
           resolver: resolver ?? dnsResolver(),
           logger: silentLogger,
         })
-      : { initialCluster: config.initialCluster, unresolved: [] };
+      : { initialCluster: config.initialCluster, unresolved: [], unknownHosts: [], failure: undefined };
   const initial = parseInitialCluster(initialCluster);
   const listed = initial.get(name);
   const others = [...initial].flatMap(([other, urls]) => (other === name ? [] : [urls]));
   if (listed === undefined) {
+    // Only --self-heal can add a member that the flag does not list.
+    if (config.selfHeal === undefined) {
+      if (failure === undefined) verifyInitialCluster(initial, name, advertised);
+      const message = `error setting up initial cluster: ${failure}`;
+      throw unknownHosts.length > 0 ? new Error(message) : new FatalError(message);
+    }
     const source = discovery.kind === 'srv' ? 'the SRV records' : '--initial-cluster';
     return {
       ownUrls: advertised,

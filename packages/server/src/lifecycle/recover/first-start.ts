@@ -190,7 +190,7 @@ export function giveWayTo(
   return error;
 }
 
-function recordRefusal(
+export function recordRefusal(
   { disk, paths }: FirstStartParts,
   kind: 'recovered' | 'restored',
   objection: string,

@@ -161,6 +161,7 @@ function parseStanding(value: Fields): Standing {
       founds: founds === undefined ? undefined : idOf(founds),
       ...(recovery && { recovery }),
       ...(typeof keepsWritesBeyond === 'string' && { keepsWritesBeyond }),
+      ...(value['isRestored'] === true && { isRestored: true }),
     };
   if (kind !== 'member') throw new SyntaxError('unknown standing');
   return {

@@ -54,6 +54,8 @@ export class SimHealNetwork implements HealNetwork {
           node.state === 'down' || node.disk.crashed ? undefined : survivorPosition(node.disk, paths);
         if (node.member === undefined && recovery !== undefined)
           return { kind: 'waiting', token: '', founds: undefined, recovery };
+        if (node.member === undefined && node.announcesRestore)
+          return { kind: 'waiting', token: node.name, founds: undefined, isRestored: true };
         if (node.member === undefined) throw new Error('connection refused');
         const processToken = `${node.index}/${node.clock.life}`;
         return standingOf(

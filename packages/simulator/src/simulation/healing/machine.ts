@@ -6,7 +6,6 @@ import type { MemberLogger } from '@quorate/server';
 import type { ServerConfig } from '@quorate/server/internal';
 import {
   type DataPaths,
-  flagsRoute,
   forcesNewCluster,
   HealRoute,
   type Instance,
@@ -189,11 +188,14 @@ export class Machine {
     }
     const state = new LifecycleState({ info: (message, fields) => node.logger.info(message, fields) });
     this.state = state;
+    const mayFound = this.unit?.state !== 'existing' && !this.wasAdded;
     const parts = {
+      mayReplace: selfHeal,
+      isAssigned: !selfHeal && !mayFound,
       state,
       name: this.name,
       peerURLs: [this.url],
-      mayFound: this.unit?.state !== 'existing' && !this.wasAdded,
+      mayFound,
       paths,
       disk: node.disk,
       clock,
@@ -205,7 +207,7 @@ export class Machine {
     };
     new Supervisor({
       state,
-      route: selfHeal ? new HealRoute(parts, 'wait') : flagsRoute(),
+      route: new HealRoute(parts, 'wait'),
       host: { open: ({ origin }, events, replaced) => this.#open(origin, events, replaced !== undefined) },
       onFatal: exit,
     })

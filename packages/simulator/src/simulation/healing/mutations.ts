@@ -34,8 +34,8 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   mutation(
     'a member with data does not restart',
     'join/heal-route',
-    '&& hasData(parts.disk, parts.paths)',
-    '&& false',
+    '|| hasData(parts.disk, parts.paths)',
+    '|| false',
     'wipe',
   ),
   mutation('empty members never found a cluster', 'join/decide', '!seen.hasListened ||', 'true ||', 'wipe'),
@@ -171,8 +171,8 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   mutation(
     'a copy with the name of its source takes its place',
     'join/heal-route',
-    'isCopy: isCopy(parts)',
-    'isCopy: false',
+    'directory = isCopy(parts)',
+    'directory = false',
     'copyElsewhere',
   ),
   mutation(
