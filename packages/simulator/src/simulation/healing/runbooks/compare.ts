@@ -3,7 +3,7 @@ import type { SimSettings } from '../../settings.ts';
 import type { Violation } from '../../violation.ts';
 import type { SimResult } from '../../world.ts';
 import { HealWorld } from '../heal-world.ts';
-import { judgeRunbook, type Outcome } from './judge.ts';
+import { judgeInvariants, judgeRunbook, type Outcome } from './judge.ts';
 import { performRunbook } from './perform.ts';
 import { SimSite } from './sim-site.ts';
 import { drawRunbook } from './steps.ts';
@@ -42,6 +42,7 @@ export function compareRunbook(
       world.count(
         outcome.lastWords.size === 0 ? 'ends with every host serving' : 'ends with a host that waits',
       );
+      if (!selfHeal) judgeInvariants(outcome, world.report);
       if (outcomes.push(outcome) === 2) judgeRunbook(outcomes[0]!, outcome, world.report);
     });
   };

@@ -1,4 +1,4 @@
-// The ways in which --self-heal has overruled an operator, each with a short runbook that shows it.
+// The ways in which a member has overruled an operator or broken an invariant of the lifecycle, each with a short runbook that shows it.
 import type { Mutation } from '../../mutations.ts';
 
 function mutation(name: string, file: string, find: string, replace: string, runbook: string): Mutation {
@@ -14,6 +14,27 @@ function mutation(name: string, file: string, find: string, replace: string, run
 }
 
 export const RUNBOOK_MUTATIONS: readonly Mutation[] = [
+  mutation(
+    'empty members found a cluster without asking',
+    'lifecycle/join/decide',
+    'const ownIn =',
+    "if (true) return { action: 'found', cluster: plan, foundedWith: [] }; const ownIn =",
+    'found 0,1,2; wipe 1,2 offline',
+  ),
+  mutation(
+    'a renamed copy serves under the ID of its source',
+    'lifecycle/bootstrap/check-identity',
+    'isSuspect && members.length > 1',
+    'false',
+    'found 0,1,2; neighbour 2 renamed',
+  ),
+  mutation(
+    'members that were restored one by one start as separate clusters',
+    'lifecycle/recover/separate-restores',
+    'rivals.length > 0',
+    'false',
+    'found 0,1,2; restore 0,1,2 alone',
+  ),
   mutation(
     'one restored member rolls the cluster back',
     'datadir/evidence/authority',

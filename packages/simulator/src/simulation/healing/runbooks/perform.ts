@@ -35,6 +35,9 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
   readonly #acknowledged = new Map<string, number>();
   readonly #sacrificed = new Set<string>();
   readonly #emptied = new Set<number>();
+  readonly #everEmptied = new Set<number>();
+  readonly #foundedAgain = new Set<number>();
+  readonly #split = new Set<number>();
   readonly #undone: string[] = [];
   readonly #displaced: number[] = [];
   readonly #everListed = new Set<string>();
@@ -71,6 +74,7 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
     await this.#stop([host]);
     site.wipe(host);
     this.#emptied.delete(host);
+    this.#everEmptied.add(host);
     if (isLearner) this.#learners.add(host);
     const list = OWN_HOSTS.filter(
       (one) => one === host || found.members.some((member) => member.url === site.peerUrl(one)),
@@ -131,6 +135,7 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
       );
     });
     await this.#stagger(others);
+    if (hosts.length > 1) await this.#findSplit(hosts);
   }
 
   async force({ hosts: [host], variant }: Step): Promise<void> {
@@ -148,9 +153,14 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
     this.#start(host);
   }
 
-  async wipe({ hosts }: Step): Promise<void> {
+  async wipe({ hosts, variant }: Step): Promise<void> {
+    const others = variant === 'offline' ? this.#ownRunning().filter((host) => !hosts.includes(host)) : [];
     this.#lose(hosts, []);
+    await this.#stop(others);
     await this.#whileStopped(hosts, async (host) => this.#site.wipe(host));
+    if (others.length > 0) await this.#site.pause(STAGGER_MS);
+    await this.#views();
+    await this.#stagger(others);
   }
 
   async copy({ hosts }: Step): Promise<void> {
@@ -172,6 +182,7 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
   async 'mount-late'({ hosts: [host] }: Step): Promise<void> {
     // The host counts as emptied, because the late mount hides whatever the member has stored by then.
     this.#emptied.add(host);
+    this.#everEmptied.add(host);
     let image: Image;
     await this.#whileStopped([host], async () => {
       image = await this.#site.saveImage(host);
@@ -192,6 +203,7 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
   async neighbour(step: Step): Promise<void> {
     const [site, [source], [first, second, third]] = [this.#site, step.hosts, NEIGHBOURS];
     const [variant, haste] = step.variant.split('-');
+    const isClone = variant === 'clone' || variant === 'renamed';
     const startEmpty = (host: number): void => this.#start(host, { list: NEIGHBOURS, state: 'existing' });
     // A host that has lost its data and has not rejoined has nothing to copy.
     if (variant !== 'restore' && this.#emptied.has(source) && !(await site.read(source))) return;
@@ -201,9 +213,9 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
     );
     await this.#stop(stopped);
     if (variant === 'restore') await this.#backup?.restore(first, this.#listOf([first]));
-    else await (await site.saveImage(source))(first, variant === 'clone' ? 'clone' : 'copy');
+    else await (await site.saveImage(source))(first, isClone ? 'clone' : 'copy');
     if (variant === 'recover') await site.recover(first);
-    const name = `m${variant === 'restore' ? first : source}`;
+    const name = `m${variant === 'restore' || variant === 'renamed' ? first : source}`;
     this.#start(first, { name, list: NEIGHBOURS, forceNewCluster: variant === 'force' });
     if (haste !== undefined) {
       if (variant !== 'clone') for (const host of stopped.splice(0)) this.#start(host);
@@ -215,8 +227,10 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
     await site.pause(LINGER_MS);
     // Record the member lists now, because a change that the second cluster has made may be gone once the source is back.
     await this.#views();
-    // Stop the clone, because while it runs it is a member of its source's cluster, in etcd too.
-    if (variant === 'clone') await this.#stop([first]);
+    if (variant === 'renamed' && (await site.put(first, 'key-copy')))
+      this.#acknowledged.set('key-copy', first);
+    // Stop the clone, because nothing tells one with its source's name from a member that has moved.
+    if (isClone) await this.#stop([first]);
     for (const host of stopped) this.#start(host);
     await this.#settle();
     await this.#stop([first]);
@@ -224,7 +238,7 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
     else await site.pause(STAGGER_MS);
     this.#start(first, { forceNewCluster: false });
     await site.pause(STAGGER_MS);
-    if (variant === 'clone') await this.#stop(NEIGHBOURS);
+    if (isClone) await this.#stop(NEIGHBOURS);
   }
 
   async write(label: number | string): Promise<void> {
@@ -247,9 +261,12 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
     return {
       views,
       lastWords: new Map(idle.map((host) => [host, this.#site.lastWords(host)])),
+      withheld: new Map(idle.map((host) => [host, this.#site.withheldKeys?.(host) ?? []])),
       acknowledged: this.#acknowledged,
       sacrificed: this.#sacrificed,
       emptied: this.#emptied,
+      foundedAgain: [...this.#foundedAgain],
+      split: [...this.#split],
       undone: this.#undone,
       displaced: this.#displaced,
       intruders: NEIGHBOURS.map((host) => this.#site.peerUrl(host)).filter((url) =>
@@ -287,9 +304,26 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
   ): Promise<Map<number, View>> {
     const read = await Promise.all(hosts.map((host) => this.#site.read(host)));
     const views = new Map(read.flatMap((view, at) => (view ? [[hosts[at]!, view] as const] : [])));
-    for (const host of OWN_HOSTS)
-      for (const { url } of views.get(host)?.members ?? []) this.#everListed.add(url);
+    for (const host of OWN_HOSTS) {
+      const [view, unit] = [views.get(host), this.#units.get(host)];
+      for (const { url } of view?.members ?? []) this.#everListed.add(url);
+      const isEmpty =
+        this.#backup !== undefined && view?.keys.every((key) => !key.includes('first')) === true;
+      if (isEmpty && unit?.state === 'new' && unit.list.some((one) => !this.#everEmptied.has(one)))
+        this.#foundedAgain.add(host);
+    }
     return views;
+  }
+
+  /** Records the hosts that serve in different clusters, although the flags of each name the other. */
+  async #findSplit(hosts: readonly number[]): Promise<void> {
+    await this.#settle();
+    const views = await this.#views(hosts.filter((host) => this.#running.has(host)));
+    const lacks = (host: number, other: number): boolean =>
+      this.#units.get(host)!.list.includes(other) && views.get(host)!.members.length === 1;
+    for (const host of views.keys())
+      if ([...views.keys()].some((other) => other !== host && lacks(host, other) && lacks(other, host)))
+        this.#split.add(host);
   }
 
   #settle(): Promise<void> {
@@ -333,7 +367,7 @@ class Operator implements Record<Verb, (step: Step) => Promise<void>> {
 
   /** Records that these hosts have lost their data. Once a majority of the running voters has, only the keys in `kept` must survive. */
   #lose(hosts: readonly number[], kept: readonly string[]): void {
-    for (const host of hosts) this.#emptied.add(host);
+    for (const host of hosts) for (const set of [this.#emptied, this.#everEmptied]) set.add(host);
     const voters = this.#ownRunning().filter((host) => !this.#learners.has(host));
     if (2 * this.#emptied.size > voters.length) this.#sacrificeAllBut(kept);
   }

@@ -92,6 +92,10 @@ export class SimSite implements Site {
     });
   }
 
+  withheldKeys(host: number): string[] {
+    return this.#machine(host).node.member?.range(range('key', 'kez')).kvs.map(keyOfRecord) ?? [];
+  }
+
   lastWords(host: number): string {
     const { state, lastWords } = this.#machine(host);
     return state?.reason === lastWords ? lastWords : `${state?.reason}; ${lastWords}`;

@@ -49,6 +49,8 @@ export interface Site {
   command(host: number, command: MemberCommand): Promise<boolean>;
   put(host: number, key: string): Promise<boolean>;
   read(host: number): Promise<View | undefined>;
+  /** The keys in the store of a member that runs but does not serve, if the site can see into it. */
+  withheldKeys?(host: number): readonly string[];
   /** Why the process last waited or exited. */
   lastWords(host: number): string;
   pause(delayMs: number): Promise<void>;

@@ -22,7 +22,8 @@ const VARIANTS = {
   /** Starts the host with --force-new-cluster. The other hosts are switched off, and return only if a later step starts them. */
   force: ['once', 'left-in'],
   recover: [''],
-  wipe: [''],
+  /** With `offline`, the others are stopped until it has started. */
+  wipe: ['', 'offline'],
   /** Copies the first host's files to the second host. */
   copy: [''],
   revert: [''],
@@ -32,7 +33,7 @@ const VARIANTS = {
   reboot: [''],
   /**
    * Makes a second cluster: from the backup, or from a copy of the host's files with --force-new-cluster, with `recover`, or
-   * unchanged. With `-early`, its empty hosts start while its first host still has the source's peer URL. With `-added`, one of
+   * unchanged. A `clone` keeps its source's name, and a `renamed` one does not. With `-early`, its empty hosts start while its first host still has the source's peer URL. With `-added`, one of
    * the empty hosts starts after a `member add`. With `-misdirected`, the `member update` for its first host is sent to both
    * clusters, and later undone in the source's.
    */
@@ -41,6 +42,7 @@ const VARIANTS = {
     'force',
     'recover',
     'clone',
+    'renamed',
     'force-early',
     'clone-early',
     'force-added',
