@@ -125,6 +125,8 @@ export interface DiskLock {
 
 /** A file system. @throws DiskError from every method */
 export interface Disk {
+  /** What one process keeps in memory about these files is keyed by this object, or else by the disk. A wrapper passes it on. */
+  readonly identity?: object;
   open(path: string, mode: DiskOpenMode): DiskFile;
   openAsync(
     path: string,

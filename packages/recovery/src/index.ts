@@ -7,6 +7,7 @@ export { replayArchive } from './archive/replay-archive.ts';
 export { verifySpans } from './archive/verify-spans.ts';
 export type { OpenArchive } from './archive/workspace.ts';
 export { Workspace } from './archive/workspace.ts';
+export { editRecord } from './edit-record.ts';
 export type { LogFields, Observer } from './observer.ts';
 export { keepOwnership } from './ownership.ts';
 export { RecoveryError } from './recovery-error.ts';

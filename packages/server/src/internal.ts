@@ -23,12 +23,19 @@ export { type DataPaths, dataPaths, lockDataDir } from './datadir/data-dir.ts';
 export { describeAloneWrites } from './datadir/evidence/lost-holder.ts';
 export { contentsOf } from './datadir/evidence/sibling-rules.ts';
 export { expectNoLoss, takeInventory } from './datadir/inventory.ts';
-export { LogDoubt } from './datadir/log-doubt.ts';
 export { readLog } from './datadir/read-log.ts';
-export { expectNoRecovery, readRecoveryRecord, writeRecoveryRecord } from './datadir/recovery-record.ts';
-export { sideFile } from './datadir/side-files.ts';
+export {
+  CLEARABLE,
+  migrateRecord,
+  readHistory,
+  readRecord,
+  readRecordIfIntact,
+  updateRecord,
+  updateRecordInBackground,
+} from './datadir/record.ts';
+export type { MemberRecord } from './datadir/record-fields.ts';
+export { expectNoRecovery, expectNotSuperseded } from './datadir/refusal.ts';
 export { type StoreFacts, scanFacts } from './datadir/store-facts.ts';
-export { expectNotSuperseded } from './datadir/superseded.ts';
 export { type RunningServer, startServer } from './embed/server.ts';
 export { startAdjustedMember } from './embed/start-member.ts';
 export { forcesNewCluster, recordForce } from './lifecycle/bootstrap/forgotten-force.ts';
@@ -54,7 +61,6 @@ export {
   expectNoQuorum,
   type FormerPeers,
   NO_FORMER_PEERS,
-  recordFormerPeers,
 } from './lifecycle/recover/running-quorum.ts';
 export { watchSiblings } from './lifecycle/recover/sibling-watch.ts';
 export { chooseSurvivor, needsRecovery, type Survivor, surveyMember } from './lifecycle/recover/survey.ts';

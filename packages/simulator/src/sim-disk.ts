@@ -85,6 +85,8 @@ function partsOf(path: string): string[] {
 }
 
 export class SimDisk implements Disk {
+  /** Each process has its own. */
+  identity: object = {};
   /** Mutating operations so far. */
   operations = 0;
   /** The operation, counted as `operations`, at which power is lost; 0 for never. */
@@ -193,6 +195,7 @@ export class SimDisk implements Disk {
   }
 
   #forgetProcess(): void {
+    this.identity = {};
     this.#locked = new Set();
     this.#waiting = [];
     this.crashAt = 0;

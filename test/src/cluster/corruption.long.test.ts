@@ -200,13 +200,18 @@ test('members of the last release and of this build resync from each other', nee
   for (const [sources, own] of [builds, builds.toReversed()]) {
     const cluster = await TestCluster.start({
       kinds: ['ours', 'ours', 'ours'],
-      ourProgram: [process.execPath, sources!],
+      ourProgram: [process.execPath, builds[0]],
     });
     t.after(() => cluster.dispose());
-    const { follower } = await falsifiedFollower(cluster, (member) => {
-      member.program = [process.execPath, own!];
-      return falsify(member, 'key/7', 'wrong');
-    });
+    // A member cannot return to the last release, so all begin on it. The first one restarts last, which makes it the follower.
+    for (const member of cluster.members.toReversed()) {
+      await member.end('SIGTERM');
+      member.program = [process.execPath, member === cluster.members[0] ? own! : sources!];
+      cluster.startMember(member, 'new');
+      await cluster.healthy();
+    }
+    const { follower } = await falsifiedFollower(cluster);
+    assert.equal(follower, cluster.members[0]);
     await eventually(
       'the resync',
       60_000,

@@ -2,7 +2,7 @@
 // TEST_SEED chooses their order and their victims.
 
 import assert from 'node:assert/strict';
-import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { seededRandom } from '@quorate/base';
@@ -12,6 +12,7 @@ import { passwordOf, prefix } from '../auth/session.ts';
 import { Child } from '../harness/child.ts';
 import { eventually, type TestMember } from '../harness/cluster.ts';
 import { freePort, projectRoot } from '../harness/process.ts';
+import { recordOf } from '../harness/record.ts';
 import { utl } from '../snapshot/tools.ts';
 import { enableAuth, JOINED, logs, READY, setUp } from './healing-cluster.ts';
 
@@ -197,12 +198,11 @@ test(`mistakes lose no acknowledged write (seed ${SEED})`, async (t) => {
       renameSync(join(c.dataDir, 'member'), join(c.dataDir, 'forked'));
       await run(c);
       // It has joined through a snapshot, and must be able to recognize the next fork all the same.
-      const terms = ({ dataDir }: TestMember) =>
-        JSON.parse(readFileSync(join(dataDir, 'member/terms'), 'utf8').split('\n')[1]!);
+      const firstTerm = (member: TestMember) => recordOf(member).terms?.starts.split(',')[0];
       await eventually(
         'the earlier terms',
         30_000,
-        async () => terms(c)[0].index === terms(a)[0].index || undefined,
+        async () => (firstTerm(c) !== undefined && firstTerm(c) === firstTerm(a)) || undefined,
       );
     },
     "a copy with its source's name leaves the restarting source its place": async (a, b) => {
@@ -325,9 +325,11 @@ test('a survivor with newer writes waits after the stale one was recovered, unti
   await utl('recover', '--data-dir', stale.dataDir, '--yes');
   for (const member of [stale, lost]) start(member);
   await logs(lost, JOINED);
-  const pointsOf = ({ dataDir }: TestMember): string =>
-    readFileSync(join(dataDir, 'member/recovery-points'), 'utf8');
-  assert.equal(await eventually('the recovery point', 30_000, async () => pointsOf(lost)), pointsOf(stale));
+  const pointsOf = (member: TestMember) => recordOf(member).recoveryPoints;
+  assert.deepEqual(
+    await eventually('the recovery point', 30_000, async () => pointsOf(lost)),
+    pointsOf(stale),
+  );
 
   start(newer, '--self-heal=false');
   await newer.ended();

@@ -1,9 +1,10 @@
 // Restores, wiped disks, old disk images and copies: members with different data never serve as one cluster.
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { recordOf } from '../harness/record.ts';
 import { utl } from '../snapshot/tools.ts';
 
 async function start(t: TestContext, size: number): Promise<TestCluster> {
@@ -65,12 +66,12 @@ test('a restored or refounded cluster keeps out the members of every earlier one
     await isKeptOut(cluster, c, /restored or recovered without this member/);
     assert.ok(existsSync(join(c.dataDir, 'member', 'snap', 'db.lmdb')));
     await a.put('new', '1');
-    await isKeptOut(cluster, c, /delete .*superseded instead/);
+    await isKeptOut(cluster, c, /etcdutl record .* --clear refusal" instead/);
   });
 
   await t.test('so does one whose data is older than histories', async () => {
     copy(image, c.dataDir);
-    rmSync(join(c.dataDir, 'member', 'history'));
+    rmSync(join(c.dataDir, 'member', 'record'));
     await isKeptOut(cluster, c, /a majority of the members .* has another history/);
   });
 
@@ -127,8 +128,7 @@ test('a wiped founder stops when the cluster that grew from it still exists', as
   const cluster = await start(t, 1);
   const [founder] = three(cluster);
   const other = await cluster.add('ours');
-  const historyOf = ({ dataDir }: TestMember) =>
-    /"id":"\w+"/.exec(readFileSync(join(dataDir, 'member', 'history'), 'utf8'))?.[0];
+  const historyOf = (member: TestMember) => recordOf(member).history?.history.id;
   await eventually(
     'the ID to spread',
     30_000,
@@ -195,11 +195,11 @@ test('neither a recovery nor a restore of one member overrules a running quorum'
   await end([b, c]);
   copy(recovered, a.dataDir);
   await isKeptOut(cluster, a, /It will not start until you decide/);
-  rmSync(join(a.dataDir, 'member', 'superseded'));
+  await utl('record', '--data-dir', a.dataDir, '--clear', 'refusal');
   await run(cluster, a);
   cluster.startMember(c, 'new');
   await exits(c, /restored or recovered without this member/);
-  assert.ok(!existsSync(join(a.dataDir, 'member', 'former-peers')));
+  assert.equal(recordOf(a).formerPeers, undefined);
 });
 
 test('a member says when its flags contradict its data, and a forgotten --force-new-cluster evicts nobody', async (t) => {
@@ -222,8 +222,7 @@ test('a member says when its flags contradict its data, and a forgotten --force-
 
   const second = await cluster.add('ours');
   // Until a new member has learned the history, it is told only that it was removed.
-  const history = join(second.dataDir, 'member', 'history');
-  await eventually('the history', 60_000, async () => existsSync(history) || undefined);
+  await eventually('the history', 60_000, async () => recordOf(second).history);
   await restart('--force-new-cluster');
   await exits(first, /--force-new-cluster has already acted.*remove the flag/);
   await restart();

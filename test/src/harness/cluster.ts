@@ -121,6 +121,16 @@ export class TestCluster {
     await member.end('SIGKILL');
   }
 
+  /** Gives a member a new identity and an empty data directory, as a rollback does. The caller starts it as `existing`. */
+  async replace(member: TestMember): Promise<void> {
+    await this.remove(member);
+    this.wipe(member);
+    const asked = this.live()[0] as TestMember;
+    await eventually(`adding ${member.name}`, 15_000, () =>
+      asked.call('cluster/member/add', { peerURLs: [member.peerURL] }),
+    );
+  }
+
   live(): TestMember[] {
     return this.members.filter(({ running }) => running);
   }

@@ -1,13 +1,14 @@
 // `etcdutl recover` on damaged members, with real processes. The tests in packages/ctl/src/etcdutl cover the kinds of damage.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, lstatSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, lstatSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pageBytes } from '../../../packages/storage/dist/testing/page-size.js';
 import { archived, identityOf, run, scratch } from '../archive/tools.ts';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { command, freePort } from '../harness/process.ts';
+import { recordOf } from '../harness/record.ts';
 import { needs } from '../harness/tools.ts';
 
 const storeOf = ({ dataDir }: TestMember): string => join(dataDir, 'member/snap/db.lmdb/data.mdb');
@@ -277,11 +278,7 @@ test('a member add that was refused does not prevent a repair', async (t) => {
   await member.end('SIGTERM');
   zeroMetaPage(member);
   cluster.startMember(member, 'new');
-  await eventually(
-    'a resync',
-    60_000,
-    async () => existsSync(join(member.dataDir, 'member/refill.json')) || undefined,
-  );
+  await eventually('a resync', 60_000, async () => recordOf(member).resync);
   await member.end('SIGKILL');
   assert.match(await recover(member), /is complete/);
   await start();

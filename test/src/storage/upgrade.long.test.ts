@@ -1,9 +1,13 @@
 // Upgrades from the last release, which `.ci/run previous_release` builds.
 import assert from 'node:assert/strict';
+import { renameSync } from 'node:fs';
+import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { archived, restored, scratch } from '../archive/tools.ts';
+import { archived, identityOf, restored, scratch } from '../archive/tools.ts';
+import { runCommand } from '../conformance/run-command.ts';
 import { eventually, TestCluster, type TestMember, Writer } from '../harness/cluster.ts';
-import { LAST_RELEASE, needs, released } from '../harness/tools.ts';
+import { recordOf } from '../harness/record.ts';
+import { command, LAST_RELEASE, needs, released } from '../harness/tools.ts';
 import { utl } from '../snapshot/tools.ts';
 
 const needsRelease = needs(released('dist'));
@@ -82,7 +86,28 @@ test(
     const { cluster, a, start, expectAllData } = await rollingUpgrade(t);
     const history = await agreedHistory(cluster);
     await a.end('SIGTERM');
-    start(a, 'old');
+    const record = recordOf(a);
+    a.program = [process.execPath, released('bin/etcd')];
+    for (const flags of [[], ['--self-heal'], ['--force-new-cluster']]) {
+      a.log = '';
+      cluster.startMember(a, 'new', cluster.members, flags);
+      await a.ended();
+      assert.match(a.log, /has upgraded this data directory.*replace the member or restore a snapshot/);
+    }
+    const recovery = await runCommand(process.execPath, [
+      released('bin/etcdutl'),
+      'recover',
+      '--data-dir',
+      a.dataDir,
+      '--yes',
+    ]);
+    assert.match(recovery.stderr, /has format 2.*Use the version that wrote it/);
+    assert.deepEqual(recordOf(a), record);
+
+    // The way back of docs/UPGRADE.md.
+    renameSync(join(a.dataDir, 'member'), join(a.dataDir, 'member.upgraded'));
+    cluster.startMember(a, 'new', cluster.members, ['--self-heal']);
+    await a.child.prints('self-heal: joined the cluster as a voting member');
     await cluster.healthy();
     await expectAllData();
     await a.put('rolled', 'back');
@@ -92,6 +117,38 @@ test(
     for (const { log } of cluster.members) assert.doesNotMatch(log, /rejected a peer|data differs/);
   },
 );
+
+test(`${LAST_RELEASE} restores a snapshot that an upgraded member has saved`, needsRelease, async (t) => {
+  const cluster = await TestCluster.start({ kinds: ['ours'] });
+  t.after(() => cluster.dispose());
+  const member = cluster.members[0] as TestMember;
+  await member.put('key', 'kept');
+  await member.v2('PUT', '/tree?value=kept');
+  const file = join(scratch(t), 'backup.db');
+  const saved = await runCommand(process.execPath, [
+    command('etcdctl'),
+    `--endpoints=${member.clientURL}`,
+    'snapshot',
+    'save',
+    file,
+  ]);
+  assert.equal(saved.code, 0, saved.stderr);
+  await member.end('SIGTERM');
+  cluster.wipe(member);
+  const restore = await runCommand(process.execPath, [
+    released('bin/etcdutl'),
+    'snapshot',
+    'restore',
+    file,
+    ...identityOf(member),
+  ]);
+  assert.equal(restore.code, 0, restore.stderr);
+  member.program = [process.execPath, released('bin/etcd')];
+  cluster.startMember(member, 'new');
+  await cluster.healthy();
+  assert.equal(await member.get('key'), 'kept');
+  assert.match(await member.v2('GET', '/tree'), /kept/);
+});
 
 test(
   `an archive that ${LAST_RELEASE} wrote restores whole, also after an upgraded member has continued it`,

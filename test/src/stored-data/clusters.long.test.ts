@@ -1,10 +1,11 @@
 // What the members of a cluster stored in each release keeps its meaning.
 import assert from 'node:assert/strict';
-import { cpSync, renameSync } from 'node:fs';
+import { cpSync, existsSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { nodeDisk } from '@quorate/host';
-import { sideFile } from '../../../packages/server/dist/datadir/side-files.js';
+import { migrateRecord } from '../../../packages/server/dist/datadir/record.js';
 import { GoDisputes } from '../../../packages/server/dist/maintenance/corruption/go-disputes.js';
 import { GO_ETCD, needs } from '../harness/tools.ts';
 import { MixedCluster } from '../mixed/mixed-cluster.ts';
@@ -13,7 +14,7 @@ import { Unpacked } from './unpacked.ts';
 
 for (const release of recordedSince('0.5')) {
   describe(`the data of ${release}`, { concurrency: 3 }, () => {
-    test('member/forced and member/home still protect the cluster', async (t) => {
+    test("a forced start and the directory's identity still protect the cluster", async (t) => {
       const files = new Unpacked(t, release);
       const [forced, added] = [await files.socketMember('forced'), await files.socketMember('added')];
       added.startWith([forced, added], 'existing', '--self-heal');
@@ -43,10 +44,13 @@ for (const release of recordedSince('0.5')) {
       await member.child.prints('"release":"none"');
     });
 
-    test('member/go-disputes names the same members', (t) => {
+    test('the disputes with Go etcd name the same members', (t) => {
       const files = new Unpacked(t, release);
-      const file = sideFile(nodeDisk, { memberDir: files.path('.') }, 'go-disputes');
-      const disputes = new GoDisputes(file, { warn: assert.fail });
+      const memberDir = files.path('disputes');
+      // Releases up to 0.10 have the one file.
+      if (!existsSync(memberDir)) cpSync(files.path('go-disputes'), join(memberDir, 'go-disputes'));
+      migrateRecord(nodeDisk, { memberDir });
+      const disputes = new GoDisputes(nodeDisk, { memberDir }, { warn: assert.fail });
       const ids = [...files.expected<string[]>('go-disputes').map(BigInt), 1n];
       assert.deepEqual(
         ids.map((id) => disputes.has(id)),

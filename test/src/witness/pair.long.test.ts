@@ -1,7 +1,7 @@
 // Pairs of real members: beside other releases, across membership changes, and with stores that cannot be a witness.
 import '../harness/own-network.ts';
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
@@ -11,6 +11,7 @@ import { archived, identityOf, scratch } from '../archive/tools.ts';
 import { runCommand } from '../conformance/run-command.ts';
 import { eventually, type MemberKind, TestCluster, type TestMember, Writer } from '../harness/cluster.ts';
 import { MockS3 } from '../harness/mock-s3.ts';
+import { recordOf } from '../harness/record.ts';
 import { LAST_RELEASE, NEWER_GO_ETCD, needs, released } from '../harness/tools.ts';
 import { recordIn, untilProtected, witnessReportOf } from '../harness/witness.ts';
 
@@ -93,6 +94,19 @@ async function failOverBothWays(cluster: TestCluster, pair: Pair, how: Start, wr
   await untilProtected(pair);
 }
 
+/** The last release refuses an upgraded directory, so a member on that release takes this one's place. */
+async function rollBack(
+  cluster: TestCluster,
+  pair: Pair,
+  member: TestMember,
+  { flags }: Start,
+): Promise<void> {
+  await cluster.replace(member);
+  member.program = OLD_PROGRAM;
+  cluster.startMember(member, 'existing', pair, flags);
+  await serving(pair);
+}
+
 function hasRegistration({ dataDir }: TestMember): boolean {
   const wal = join(dataDir, 'member/wal');
   const segments = readdirSync(wal).filter((name) => name.endsWith('.wal'));
@@ -101,7 +115,7 @@ function hasRegistration({ dataDir }: TestMember): boolean {
 
 async function tracesOf(member: TestMember): Promise<Record<'file' | 'entry' | 'report', boolean>> {
   return {
-    file: existsSync(join(member.dataDir, 'member/witness')),
+    file: recordOf(member).witness !== undefined,
     entry: hasRegistration(member),
     report: (await witnessReportOf(member)) !== undefined,
   };
@@ -158,9 +172,7 @@ describe('a pair', { concurrency: 3 }, () => {
       start(restored, copy, { program: OLD_PROGRAM });
 
       for (const member of pair) {
-        await member.end('SIGTERM');
-        start(cluster, member, { ...plain, program: OLD_PROGRAM });
-        await serving(pair);
+        await rollBack(cluster, pair, member, plain);
       }
       await serving([copy]);
       await assertStored(writer, [...pair, copy]);
@@ -176,8 +188,10 @@ describe('a pair', { concurrency: 3 }, () => {
       const old = { ...witnessed, program: OLD_PROGRAM };
       const { cluster, pair } = await startPair(t, old);
       const writer = startWriter(t, pair);
-      // Each release goes on alone while the other takes its peer's place.
-      for (const how of [witnessed, old]) await failOverBothWays(cluster, pair, how, writer);
+      // Each release goes on alone while its peer is upgraded.
+      await failOverBothWays(cluster, pair, witnessed, writer);
+      for (const member of pair) await rollBack(cluster, pair, member, witnessed);
+      await failOverBothWays(cluster, pair, old, writer);
       await assertStored(writer, pair);
       await cluster.equalHashes();
     },

@@ -1,12 +1,13 @@
 // A recovery or a restore of one member of a pair, while the other is away.
 import assert from 'node:assert/strict';
-import { cpSync, readFileSync, renameSync } from 'node:fs';
+import { cpSync, renameSync } from 'node:fs';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { logs, READY, setUp } from '../cluster/healing-cluster.ts';
 import { runCommand } from '../conformance/run-command.ts';
 import { eventually, type TestMember } from '../harness/cluster.ts';
 import { command, temporaryDirectory } from '../harness/process.ts';
+import { recordOf } from '../harness/record.ts';
 
 test('a recovery is refused while the holder serves, names its writes, and keeps it from serving again', async (t) => {
   const { cluster, start: startWith } = await setUp(t, ['ours', 'ours']);
@@ -32,9 +33,7 @@ test('a recovery is refused while the holder serves, names its writes, and keeps
   const { revision } = await holder.status();
   await holder.end('SIGKILL');
   start(other);
-  await eventually('a note of the holder', 30_000, async () =>
-    readFileSync(`${other.dataDir}/member/witness`, 'utf8').includes('peerAlone') ? true : undefined,
-  );
+  await eventually('a note of the holder', 30_000, async () => recordOf(other).witness?.peerAlone);
   await other.end('SIGKILL');
   cpSync(other.dataDir, `${other.dataDir}-before`, { recursive: true });
   const loss = `had held it since .* only on its disk. It had reached at least revision ${revision} `;

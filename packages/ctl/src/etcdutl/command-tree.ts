@@ -106,6 +106,21 @@ member is one of several, it also becomes a cluster of one, so do that only if e
       load: async () => (await import('./recover.ts')).recover,
     },
     {
+      name: 'record',
+      synopsis: '--data-dir <directory> [--clear <field>] [--reset]',
+      summary: "Print a member's record as JSON, or clear one of its fields.",
+      description: `
+The record holds what a member remembers beside its WAL and its store, such as its history or a refusal to start.
+Change it only when a message or a guide says so. The member must be stopped for a change.
+`,
+      flags: [
+        flag('data-dir', 'string', 'Data directory of the member.'),
+        flag('clear', 'list', 'Field to clear: refusal, forced, home or catchUp.'),
+        flag('reset', 'bool', 'Replace a damaged record with a new one. The WAL and the store are kept.'),
+      ],
+      load: async () => (await import('./record.ts')).record,
+    },
+    {
       name: 'hashkv',
       synopsis: '<filename>',
       summary: 'Print the hash of the key history in a snapshot or store file.',

@@ -8,9 +8,10 @@ import { seededRandom } from '@quorate/base';
 import { commitSeed, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { AuthUserAddRequest, CompactionRequest, DeleteRangeRequest } from '@quorate/proto';
-import { findRestoreTarget, restoreSnapshot } from '@quorate/recovery';
+import { editRecord, findRestoreTarget, restoreSnapshot } from '@quorate/recovery';
 import type { Member } from '@quorate/server/internal';
-import { foundCluster, readHistory, rewriteStore, scanStoreFile, writeHistory } from '@quorate/storage';
+import { readHistory, updateRecord } from '@quorate/server/internal';
+import { foundCluster, rewriteStore, scanStoreFile } from '@quorate/storage';
 import { terminal } from './terminal.ts';
 import {
   backUp,
@@ -246,7 +247,7 @@ test('an imported database has no hash, and is trusted only where the import lef
   assert.deepEqual(liveKeys(await withMember(other, contentsOf)), liveKeys(truth));
 });
 
-test('a damaged history file leaves the right backups usable, also after the member has adopted a new ID', async () => {
+test('a damaged record, once it is reset, leaves the right backups usable, also after the member has adopted a new ID', async () => {
   const damaged = await restored(backup, 0);
   await writeMore(damaged);
   const own = await backUp(damaged);
@@ -255,12 +256,19 @@ test('a damaged history file leaves the right backups usable, also after the mem
   const stored = readHistory(nodeDisk, join(adopted, 'member'));
   assert.ok(stored);
   const id = '0123456789abcdef';
-  writeHistory(nodeDisk, join(adopted, 'member'), {
-    ...stored,
-    originIndex: 0,
-    history: { kind: 'adopted', id, origin: id, ancestors: [], beganMs: 1 },
-  });
-  writeFileSync(join(damaged, 'member/history'), '');
+  updateRecord(
+    nodeDisk,
+    { memberDir: join(adopted, 'member') },
+    {
+      history: {
+        ...stored,
+        originIndex: 0,
+        history: { kind: 'adopted', id, origin: id, ancestors: [], beganMs: 1 },
+      },
+    },
+  );
+  writeFileSync(join(damaged, 'member/record'), '');
+  editRecord(damaged, { clear: [], reset: true }, terminal);
   for (const from of [damaged, adopted])
     for (const file of [backup, own]) {
       const dataDir = copy(from);

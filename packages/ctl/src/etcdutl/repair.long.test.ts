@@ -7,6 +7,7 @@ import { type Disk, DiskError, seededRandom } from '@quorate/base';
 import { freePort, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { AlarmAction, AlarmRequest, AlarmType, AuthUserAddRequest } from '@quorate/proto';
+import { readRecord } from '@quorate/server/internal';
 import {
   backUp,
   type Contents,
@@ -272,7 +273,10 @@ for (const kind of ['a complete repair', 'an incomplete repair', 'the repair of 
       if (steps > 0) await assert.rejects(withMember(dataDir, contentsOf), /was interrupted/);
       await repair(dataDir, ACCEPT);
       assert.deepEqual(filesOf(join(dataDir, 'before-recover-1')), filesOf(damaged));
-      assert.equal(fs.existsSync(join(dataDir, 'member/former-peers')), hasLearner);
+      assert.equal(
+        readRecord(nodeDisk, { memberDir: join(dataDir, 'member') }).formerPeers !== undefined,
+        hasLearner,
+      );
       const found = await withMember(dataDir, contentsOf);
       assert.deepEqual(
         [found.revision, found.keys.get('late-99'), found.v2],

@@ -10,12 +10,8 @@ import {
   type Disk,
   type DiskCallback,
   DiskError,
-  type DiskSteps,
   isDirectorySyncUnsupported,
-  openStep,
   parentPath,
-  renameDurablySteps,
-  runDiskSteps,
 } from '@quorate/base';
 import { rename, rm } from './busy-retry.ts';
 import { nodeDisk } from './disk-node.ts';
@@ -142,29 +138,10 @@ export async function writeFileDurablyAsync(
   }
 }
 
-/**
- * `writeFileDurably` off the event loop. A failure may leave the temporary file.
- * @throws DiskError (rejects)
- */
-export function replaceSmallFile(disk: Disk, path: string, bytes: Uint8Array): Promise<void> {
-  return completion((done) => runDiskSteps(replaceSteps(disk, path, bytes), done));
-}
-
 /** Removes a file and syncs its directory, off the event loop. @throws DiskError (rejects) */
 export async function removeDurablyAsync(disk: Disk, path: string): Promise<void> {
   await completion((done) => disk.removeAsync(path, done));
   await syncDirectoryAsync(disk, parentPath(path));
-}
-
-function* replaceSteps(disk: Disk, path: string, bytes: Uint8Array): DiskSteps {
-  const file = yield* openStep(disk, `${path}.tmp`, 'replace');
-  try {
-    yield (done) => file.writeAsync(bytes, 0, bytes.length, 0, done);
-    yield (done) => file.dataSyncAsync(done);
-  } finally {
-    file.close();
-  }
-  yield* renameDurablySteps(disk, file.path, path);
 }
 
 function completion(start: (done: DiskCallback) => void): Promise<void> {

@@ -6,7 +6,7 @@ import {
   chooseSurvivor,
   type DataPaths,
   dataPaths,
-  readRecoveryRecord,
+  readRecord,
   type Survivor,
   surveyMember,
 } from '@quorate/server/internal';
@@ -23,7 +23,7 @@ export interface Inspection extends FileCheck {
 /** @throws FatalError, DiskError (rejects) */
 export async function inspectMember(dataDir: string, walDirectory: string): Promise<Inspection> {
   const paths = dataPaths(dataDir, walDirectory);
-  const record = readRecoveryRecord(nodeDisk, paths);
+  const record = readRecord(nodeDisk, paths).recovering;
   const copy = record && join(dataDir, record.copy);
   const source = copy !== undefined && existsSync(copy) ? dataPaths(copy, undefined) : paths;
   const check = await checkFiles(source);

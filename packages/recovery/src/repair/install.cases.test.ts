@@ -7,8 +7,9 @@ import { type Disk, DiskError, emptyBytes } from '@quorate/base';
 import { combinations, subsets, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { AlarmMember, AlarmType, ClusterMemberAttrSetRequest, Entry, V2Request } from '@quorate/proto';
-import { dataPaths, sideFile, storedMembers } from '@quorate/server/internal';
-import { readHistory, readMemberLog, storeFilePath } from '@quorate/storage';
+import type { MemberRecord } from '@quorate/server/internal';
+import { dataPaths, readHistory, readRecord, storedMembers, updateRecord } from '@quorate/server/internal';
+import { readMemberLog, storeFilePath } from '@quorate/storage';
 import {
   filesOf,
   HISTORY,
@@ -57,9 +58,12 @@ test('an installation keeps the old files wherever it fails, and only an exact, 
     const isInterrupted = isExact === isAlone && log === undefined;
     for (let failsAt = isInterrupted ? 0 : -1, hasFailed = true; hasFailed; failsAt++) {
       const paths = dataPaths(testDirectory(t), undefined);
-      const file = (name: Parameters<typeof sideFile>[2]) => sideFile(nodeDisk, paths, name);
+      const record = (): MemberRecord => readRecord(nodeDisk, paths);
       cpSync(template.dataDir, paths.dataDir, { recursive: true });
-      for (const name of ['refill.json', 'superseded'] as const) writeFileSync(file(name).path, '');
+      updateRecord(nodeDisk, paths, {
+        resync: { memberId: 1n, clusterId: 9n, others: [] },
+        refusal: { reason: 'superseded', message: '' },
+      });
       const members = (isAlone ? [1] : [1, 2]).map((id) => memberOf(id));
       const rebuilt = {
         members,
@@ -87,7 +91,7 @@ test('an installation keeps the old files wherever it fails, and only an exact, 
         hasFailed = false;
       } catch (error) {
         assert.match(String(error), /EIO/);
-        isResumed = file('recovering').exists();
+        isResumed = record().recovering !== undefined;
         if (!isResumed) assert.deepEqual(filesOf(paths.dataDir), before);
         copy = run(failingDisk(-1));
       }
@@ -105,11 +109,12 @@ test('an installation keeps the old files wherever it fails, and only an exact, 
         [keepsWal ? 2 : 4, keepsWal ? 2 : 0, { term: 3, vote: 1n, commit: 4 }],
       );
       assert.equal(readdirSync(paths.snapDir).filter((name) => name.endsWith('.snap')).length, 1);
-      assert.deepEqual(
-        [file('recovering').exists(), file('refill.json').exists(), file('superseded').exists()],
-        [false, false, isAlone],
-      );
-      const { last, lastWrite, peers } = JSON.parse(file('recovered-from').read() ?? '{}');
+      assert.deepEqual([record().recovering, record().resync, record().refusal].map(Boolean), [
+        false,
+        false,
+        isAlone,
+      ]);
+      const { last, lastWrite, peers } = record().recoveredFrom ?? {};
       assert.deepEqual(
         [last?.index, lastWrite?.index, peers?.length],
         isAlone ? Array(3).fill(undefined) : [isExact ? 3 : 0, 3, 2],

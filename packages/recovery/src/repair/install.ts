@@ -9,13 +9,11 @@ import {
   copyMember,
   type DataPaths,
   openHistory,
-  readRecoveryRecord,
-  recordFormerPeers,
+  readRecord,
   recordRecovery,
-  sideFile,
   silentLogger,
   unusedCopyName,
-  writeRecoveryRecord,
+  updateRecord,
 } from '@quorate/server/internal';
 import { Snapshotter, storeFilePath, Wal } from '@quorate/storage';
 import { pastBadSectors } from './bad-sectors.ts';
@@ -36,7 +34,7 @@ export interface Installation {
 export function install(installation: Installation): string {
   const { disk, paths, damage, remains, rebuilt, storeDirectory } = installation;
   const { dataDir, backendDir } = paths;
-  const earlier = readRecoveryRecord(disk, paths);
+  const earlier = readRecord(disk, paths).recovering;
   const leavesCluster = rebuilt.members.length > 1;
   const keepsHistory = rebuilt.doubts.length === 0 && !leavesCluster;
   // Keep the WAL if possible, because a long one is the best base for the next repair. An interrupted run may have begun to
@@ -53,7 +51,7 @@ export function install(installation: Installation): string {
       copy,
       (source, target) => isReplaced(source) && link(disk, source, target),
     );
-    writeRecoveryRecord(disk, paths, record);
+    updateRecord(disk, paths, { recovering: record });
   }
   if (!keepsHistory) {
     const options = { disk, clock: systemClock, random: systemRandom, logger: silentLogger };
@@ -62,8 +60,8 @@ export function install(installation: Installation): string {
       history.recover(rebuilt.members, leavesCluster ? lastVouchedFor(rebuilt) : undefined);
     if (leavesCluster) recordSurvivor(installation, history.current?.id ?? '', record.from);
   }
-  // Create the store directory first. Otherwise a crash while there is no WAL would leave only small state files such as the
-  // history, and the next start would treat the member as reset.
+  // Create the store directory first. Otherwise a crash while there is no WAL would leave only the record, and the next
+  // start would treat the member as reset.
   makeDirectoryDurable(disk, backendDir);
   if (keepsWal) extendLog(installation);
   else replaceLog(installation);
@@ -71,8 +69,8 @@ export function install(installation: Installation): string {
   disk.removeTree(join(backendDir, 'lock.mdb'));
   renameDurably(disk, storeFilePath(storeDirectory), storeFilePath(backendDir));
   // Cancel any pending resync. An earlier start may have scheduled one from a member whose addition was refused.
-  sideFile(disk, paths, 'refill.json').remove();
-  sideFile(disk, paths, 'recovering').remove();
+  updateRecord(disk, paths, { resync: undefined, ...(!leavesCluster && { recovering: undefined }) });
+  if (leavesCluster) completeRecovery(disk, paths, rebuilt.contents);
   return copy;
 }
 
@@ -99,10 +97,12 @@ function recordSurvivor(
   let lastWrite = end;
   for (const { index, term, data } of wal.entries(snapshot?.metadata?.index ?? 0, end.index))
     if (data.length > 0 && wal.lastIndex === end.index) lastWrite = { index, term };
-  recordFormerPeers(disk, paths, rebuilt.members);
-  recordRecovery(disk, paths, { historyId, predecessor, last: lastVouchedFor(rebuilt), lastWrite });
-  completeRecovery(disk, paths, rebuilt.contents);
-  sideFile(disk, paths, 'superseded').remove();
+  recordRecovery(disk, paths, rebuilt.members, {
+    historyId,
+    predecessor,
+    last: lastVouchedFor(rebuilt),
+    lastWrite,
+  });
 }
 
 /** Hard-links a file instead of copying it, which needs no space and does not fail on a bad sector. Returns false if it cannot. */

@@ -11,6 +11,7 @@ import {
 import { combinations, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { ConfChange, ConfChangeType, ConfState, type Entry } from '@quorate/proto';
+import { updateRecord } from '@quorate/server/internal';
 import {
   type EtcdSnapshot,
   encodeRevisionKey,
@@ -21,7 +22,6 @@ import {
   type Salvage,
   Snapshotter,
   type StoreRemains,
-  writeHistory,
 } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
 import { openSnapshot } from '../restore/restore-source.ts';
@@ -154,7 +154,7 @@ test("a missing WAL or another member's is refused, and a snapshot of another lo
     { memberId: 2n, clusterId: 9n },
     { memberId: 1n, clusterId: 8n },
   ]) {
-    writeHistory(nodeDisk, paths.memberDir, { ...ids, history: HISTORY, originIndex: 0 });
+    updateRecord(nodeDisk, paths, { history: { ...ids, history: HISTORY, originIndex: 0 } });
     assert.throws(() => readRemains(paths), /belongs to another member/);
   }
   assert.throws(() => readRemains({ ...paths, walDir: testDirectory(t) }), /no usable WAL/);

@@ -4,7 +4,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve, sep } from 'node:path';
 import { makeDirectoryDurable } from '@quorate/base';
 import { nodeDisk, rmSync } from '@quorate/host';
-import { historyPath } from '@quorate/storage';
+import { RECORD_FILES } from '@quorate/storage';
 import type { Observer } from '../observer.ts';
 import { keepOwnership } from '../ownership.ts';
 import { RecoveryError } from '../recovery-error.ts';
@@ -49,7 +49,7 @@ export async function fillRestoreTarget(
     const made = [
       ...contentsOf(walDir).filter((path) => /\.(wal|tmp)$/.test(path)),
       ...contentsOf(snapDir).filter((path) => !leadsTo(path, walDir)),
-      historyPath(dirname(snapDir)),
+      ...RECORD_FILES.map((name) => join(dirname(snapDir), name)),
       ...missing,
     ];
     for (const path of made) rmSync(path, { recursive: true, force: true });

@@ -2,6 +2,7 @@
 
 import { dirname } from 'node:path';
 import { nodeDisk, writeFileDurably } from '@quorate/host';
+import { readRecordIfIntact } from '@quorate/server/internal';
 import {
   checkStoreFile,
   confStateKey,
@@ -11,7 +12,6 @@ import {
   lineageOf,
   type MemberLog,
   planStoreFile,
-  readHistory,
   readMemberLog,
   StoreView,
   storeFilePath,
@@ -32,7 +32,8 @@ export async function exportSnapshot(
   try {
     const { index } = view.pin();
     if (!skipLogCheck) expectWhole(index, walDirectory, dirname(storeDirectory), observer);
-    const lineage = lineageOf(readHistory(nodeDisk, dirname(dirname(storeDirectory)))?.history);
+    const record = readRecordIfIntact(nodeDisk, { memberDir: dirname(dirname(storeDirectory)) });
+    const lineage = lineageOf(record?.history?.history);
     writeSnapshotFile(path, planStoreFile(view, [...confStateOf(view), ...lineageMeta(lineage)]), observer);
   } finally {
     await view.close();

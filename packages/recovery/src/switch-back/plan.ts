@@ -11,9 +11,10 @@ import {
   type LogPosition,
   openReplayState,
   type ReplayState,
+  readHistory,
   type Version,
 } from '@quorate/server/internal';
-import { type Backend, MemoryBackend, readHistory, readMemberLog, readPosition } from '@quorate/storage';
+import { type Backend, MemoryBackend, readMemberLog, readPosition } from '@quorate/storage';
 
 /** The number of entries to apply before the store gets a chance to commit. */
 const APPLY_BATCH_ENTRIES = 1000;

@@ -20,8 +20,8 @@ import {
   expectNotSuperseded,
   exportDatabase,
   hasUnfinishedInstall,
-  LogDoubt,
   readLog,
+  readRecord,
   scanFacts,
   takeInventory,
   type Version,
@@ -63,7 +63,7 @@ export async function switchBack(options: SwitchOptions): Promise<Switched> {
   const { paths, target } = options;
   expectNoRecovery(nodeDisk, paths);
   expectNotSuperseded(nodeDisk, paths.memberDir);
-  if (new LogDoubt(nodeDisk, paths.memberDir).index !== undefined) {
+  if (readRecord(nodeDisk, paths).catchUp !== undefined) {
     refuse('the WAL may lack entries that the member has acknowledged. Start it and let it catch up');
   }
   // An interrupted move of the store may have left its directory without the data file.

@@ -19,7 +19,7 @@ import {
   V2Request,
   WalMetadata,
 } from '@quorate/proto';
-import { type ClusterMember, type DataPaths, dataPaths } from '@quorate/server/internal';
+import { type ClusterMember, type DataPaths, dataPaths, updateRecord } from '@quorate/server/internal';
 import {
   bucketNames,
   encodeMember,
@@ -35,7 +35,6 @@ import {
   v2Bucket,
   Wal,
   writeConsistentIndex,
-  writeHistory,
 } from '@quorate/storage';
 import type { Observer } from '../observer.ts';
 import { type MemberRemains, readRemains } from '../repair/member-remains.ts';
@@ -152,7 +151,7 @@ export async function writeMember(t: TestContext, files: MemberFiles): Promise<D
   const { log, stored = log, purgedTo = 0, snapshotAt = purgedTo, history = HISTORY, memberId = 1n } = files;
   const paths = dataPaths(testDirectory(t), undefined);
   mkdirSync(paths.snapDir, { recursive: true });
-  writeHistory(nodeDisk, paths.memberDir, { memberId, clusterId: 9n, history, originIndex: 0 });
+  updateRecord(nodeDisk, paths, { history: { memberId, clusterId: 9n, history, originIndex: 0 } });
   const identity = WalMetadata.encode(WalMetadata.create({ nodeID: memberId, clusterID: 9n }));
   const wal = Wal.create(nodeDisk, paths.walDir, identity, { clock: systemClock, segmentBytes: 2 ** 15 });
   if (purgedTo > 0)

@@ -10,13 +10,14 @@ import { EntryType, SnapshotMetadata } from '@quorate/proto';
 import { isGone, Snapshotter, Wal } from '@quorate/storage';
 import { AnchoredDisk } from './anchored-disk.ts';
 import { dataPaths, makeDataDirs } from './data-dir.ts';
-import { sideFile } from './side-files.ts';
+import { readRecord, updateRecord, updateRecordInBackground } from './record.ts';
 
 function setUp(t: TestContext, mounted: string) {
   const root = testDirectory(t);
   const paths = dataPaths(join(root, 'data'), undefined);
   const disk = new AnchoredDisk(paths);
   makeDataDirs(disk, paths);
+  updateRecord(disk, paths, { hasRun: true });
   const wal = Wal.create(disk, paths.walDir, new Uint8Array(1), { clock: systemClock, segmentBytes: 4096 });
   const snapshotter = new Snapshotter(disk, paths.snapDir);
   const mount = (target: string): void => {
@@ -46,16 +47,16 @@ function setUp(t: TestContext, mounted: string) {
       );
       assert.equal(snapshotter.loadNewest()?.metadata.index, 1);
     },
-    'a side file': async () => {
-      await sideFile(disk, paths, 'terms').writeInBackground('text');
-      assert.equal(sideFile(disk, paths, 'terms').read(), 'text');
+    'the record': async () => {
+      await updateRecordInBackground(disk, paths, { catchUp: 7 });
+      assert.deepEqual(readRecord(disk, paths), { hasRun: true, catchUp: 7 });
     },
   };
   return { disk, wal, snapshotter, state, work, mount, created: () => readdirSync(join(root, 'empty')) };
 }
 
 for (const { job, mounted } of combinations({
-  job: ['a new segment', 'a snapshot', 'a side file'],
+  job: ['a new segment', 'a snapshot', 'the record'],
   mounted: ['data', 'data/member', 'data/member/wal', 'data/member/snap'],
 })) {
   test(
@@ -98,7 +99,7 @@ test(
     mount('empty');
     wal.releaseTo(1);
     assert.deepEqual([wal.purge(1), snapshotter.purge(1)], [[], []]);
-    const written = work['a side file']();
+    const written = work['the record']();
     assert.equal(await disk.resumeIf(async () => true), false);
     disk.stopWaiting();
     await assert.rejects(written, isGone);
@@ -121,7 +122,7 @@ test(
         done(error);
       });
     });
-    await work['a side file']();
+    await work['the record']();
     wal.close();
   },
 );

@@ -58,6 +58,7 @@ export function anchorable(disk: Disk, paths: DataPaths): Disk {
 }
 
 export class AnchoredDisk implements Disk {
+  readonly identity: object = real;
   readonly stat: Disk['stat'] = (path) => real.stat(this.#checkedInRestart(path));
   readonly makeDirectory: Disk['makeDirectory'] = (path) => real.makeDirectory(this.#checked(path));
   readonly remove: Disk['remove'] = (path) => real.remove(this.#checked(path));

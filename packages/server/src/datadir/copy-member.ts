@@ -2,8 +2,8 @@
 
 import { type Disk, FatalError, joinPath, makeDirectoryDurable, parentPath, tunable } from '@quorate/base';
 import { renameDurably, writeFileDurably } from '@quorate/host';
+import { RECORD_FILES } from '@quorate/storage';
 import { type DataPaths, dataPaths } from './data-dir.ts';
-import { sideFilesOf, sidePath } from './side-files.ts';
 
 let COPY_CHUNK_BYTES = 2 ** 20;
 tunable({ COPY_CHUNK_BYTES }, (value) => (COPY_CHUNK_BYTES = value));
@@ -26,7 +26,9 @@ export function copyMember(
   const files = [
     ...filesIn(disk, from.snapDir, to.snapDir),
     ...filesIn(disk, from.walDir, to.walDir),
-    ...sideFilesOf('log', 'work').flatMap((name) => filesIn(disk, sidePath(from, name), sidePath(to, name))),
+    ...RECORD_FILES.flatMap((name) =>
+      filesIn(disk, joinPath(from.memberDir, name), joinPath(to.memberDir, name)),
+    ),
   ].filter(({ source, target }) => link?.(source, target) !== true);
   const neededBytes = files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const { freeBytes } = disk.space(parentPath(directory));

@@ -40,7 +40,7 @@ export function hasSeparateWal({ memberDir, walDir }: DataPaths): boolean {
   return namedPath(walDir) !== namedPath(joinPath(memberDir, 'wal'));
 }
 
-/** Whether there is anything to restart from. Only a start can tell whether it is usable. Side files alone are not data. */
+/** Whether there is anything to restart from. Only a start can tell whether it is usable. A record alone is not data. */
 export function hasData(disk: Disk, paths: DataPaths): boolean {
   return Wal.exists(disk, paths.walDir) || hasStore(disk, paths);
 }

@@ -6,7 +6,6 @@
 import { type Disk, FatalError, hex64 } from '@quorate/base';
 import { type Entry, EntryType, InternalRaftRequest, WalMetadata } from '@quorate/proto';
 import {
-  readHistory,
   type StoredHistory,
   snapFileIndex,
   Wal,
@@ -17,7 +16,7 @@ import {
 import { UnusableData } from '../contracts/healing.ts';
 import { rolesOf } from '../state/membership/roles.ts';
 import { type DataPaths, dataPaths, hasSeparateWal } from './data-dir.ts';
-import { sideFile } from './side-files.ts';
+import { readHistory, readRecord } from './record.ts';
 import type { StoreFacts } from './store-facts.ts';
 
 /** A WAL from its last committed snapshot record on. */
@@ -29,7 +28,7 @@ export interface LogEnd extends WalContents {
 export type KnownStore = Pick<StoreFacts, 'position' | 'removed'>;
 
 /**
- * @param store undefined if it is damaged or not yet read; only the history file then shows a restore
+ * @param store undefined if it is damaged or not yet read; only the record then shows a restore
  * @throws FatalError, DiskError
  */
 export function expectOwnLog(disk: Disk, paths: DataPaths, store: KnownStore | undefined): void {
@@ -140,7 +139,7 @@ function restoredIndex(stored: StoredHistory | undefined): number | undefined {
 }
 
 function hasRun(disk: Disk, paths: DataPaths, stored: StoredHistory | undefined): boolean {
-  return stored?.history.id !== undefined || sideFile(disk, paths, 'terms').exists();
+  return stored?.history.id !== undefined || readRecord(disk, paths).hasRun === true;
 }
 
 /** Undefined if the WAL is missing or damaged. */

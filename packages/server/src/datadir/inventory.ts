@@ -5,7 +5,7 @@ import { assert, type Disk, FatalError, hex64, joinPath } from '@quorate/base';
 import { ConfChange, EntryType, WalMetadata } from '@quorate/proto';
 import {
   findNewestSnapshot,
-  readHistory,
+  recordPath,
   StoreDamageError,
   snapFileIndex,
   storeFilePath,
@@ -20,7 +20,7 @@ import { type DataPaths, describeMemberFiles, hasData } from './data-dir.ts';
 import { expectNoRestoredLog, expectOwnLog, unusedWalDir } from './foreign-log.ts';
 import { explainUnreadableLog, LOST_WAL_ADVICE, repairAdvice } from './loss-advice.ts';
 import { type HeldLog, peekLog } from './read-log.ts';
-import { sideFile, sidePath } from './side-files.ts';
+import { readHistory, readRecord } from './record.ts';
 import type { StoreFacts } from './store-facts.ts';
 import { judgeDirectory, type LogFacts, type LogFault, requiredIndex } from './verdict.ts';
 
@@ -110,18 +110,20 @@ export function expectNoLoss({ log, lostStore, lostLog }: Inventory): void {
 
 /**
  * Refuses to found a cluster if the files show that this member had data, because the new cluster would pass for the lost one. A
- * joining member needs no such check: it gets its data back. A deliberate reset leaves side files behind, so they count only
+ * joining member needs no such check: it gets its data back. A deliberate reset leaves the record behind, so it counts only
  * beside an emptied WAL or store.
  * @throws FatalError, DiskError
  */
 export function expectNoEarlierMember(disk: Disk, paths: DataPaths): void {
   if (!hasData(disk, paths)) return;
-  const history = readHistory(disk, paths.memberDir)?.history;
+  const { history: stored, hasRun } = readRecord(disk, paths);
+  const history = stored?.history;
   const names = disk.stat(paths.snapDir) === undefined ? [] : disk.list(paths.snapDir);
   const [trace] = [
     // A founder writes its history before its first entries, and the ID after them.
-    ...(history?.id !== undefined || history?.kind === 'restored' ? [sidePath(paths, 'history')] : []),
-    ...(sideFile(disk, paths, 'terms').exists() ? [sidePath(paths, 'terms')] : []),
+    ...(history?.id !== undefined || history?.kind === 'restored' || hasRun
+      ? [recordPath(paths.memberDir)]
+      : []),
     ...names
       .filter((name) => /\.(snap|go-etcd-backup)$/.test(name))
       .map((name) => joinPath(paths.snapDir, name)),

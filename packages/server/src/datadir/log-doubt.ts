@@ -1,22 +1,20 @@
-// The file `member/catch-up`. It exists while the WAL may lack entries that this member has acknowledged, and holds the highest
+// The record's `catchUp`. It is set while the WAL may lack entries that this member has acknowledged, and holds the highest
 // such index, or 0 if that is unknown because a torn tail was truncated.
 
-import { type Disk, FatalError } from '@quorate/base';
-import { type SideFile, sideFile } from './side-files.ts';
+import type { Disk } from '@quorate/base';
+import { reportingDiskErrors } from './data-dir.ts';
+import { type Place, readRecord, updateRecord, updateRecordInBackground } from './record.ts';
 
 export class LogDoubt {
-  readonly path: string;
-  readonly #file: SideFile;
+  readonly #disk: Disk;
+  readonly #place: Place;
   #index: number | undefined;
 
   /** @throws FatalError */
   constructor(disk: Disk, memberDir: string) {
-    this.#file = sideFile(disk, { memberDir }, 'catch-up');
-    this.path = this.#file.path;
-    this.#guarded(() => {
-      const text = this.#file.read();
-      if (text !== undefined) this.#index = Number.parseInt(text, 10) || 0;
-    });
+    this.#disk = disk;
+    this.#place = { memberDir };
+    this.#index = reportingDiskErrors(() => readRecord(disk, this.#place).catchUp);
   }
 
   /** Undefined if there is no doubt. */
@@ -27,29 +25,17 @@ export class LogDoubt {
   /** @throws FatalError */
   raise(index: number): void {
     this.#index = Math.max(index, this.#index ?? 0);
-    this.#guarded(() => this.#file.write(`${this.#index}\n`));
+    reportingDiskErrors(() => updateRecord(this.#disk, this.#place, { catchUp: this.#index }));
   }
 
-  /** @throws FatalError */
-  clear(): void {
-    if (this.#index === undefined) return;
+  /** For a caller that has cleared the field. */
+  forget(): void {
     this.#index = undefined;
-    this.#guarded(() => this.#file.remove());
   }
 
-  /** Clears `index` at once. A crash may leave the file, which only delays a vote. @throws DiskError, FatalError (rejects) */
-  async clearInBackground(): Promise<void> {
-    this.#index = undefined;
-    await this.#file.removeInBackground();
-    // The removal may have overtaken a later `raise`.
-    if (this.index !== undefined) this.raise(this.index);
-  }
-
-  #guarded(work: () => void): void {
-    try {
-      work();
-    } catch (cause) {
-      throw new FatalError(`cannot access ${this.path}: ${(cause as Error).message}`, { cause });
-    }
+  /** Clears `index` at once. A crash may leave the field, which only delays a vote. @throws DiskError (rejects) */
+  clearInBackground(): Promise<void> {
+    this.forget();
+    return updateRecordInBackground(this.#disk, this.#place, { catchUp: undefined });
   }
 }

@@ -1,14 +1,11 @@
 // What an operator can do about a member that has lost some of its files. A refusal is one sentence of diagnosis and one of advice.
 import { type Disk, FatalError, isBadSector, joinPath } from '@quorate/base';
-import { readHistory, WalError, WalRemains } from '@quorate/storage';
-import { shellWord } from '../state/membership/replacement.ts';
+import { WalError, WalRemains } from '@quorate/storage';
+import { REPLACE, REPLACE_ADVICE, shellWord } from '../state/membership/replacement.ts';
 import { type DataPaths, hasSeparateWal } from './data-dir.ts';
 import { isAboutPosition } from './read-log.ts';
+import { readRecordIfIntact } from './record.ts';
 
-const REPLACE =
-  'other members have a quorum, replace this one: "etcdctl member remove", move its data directory and any --wal-dir away, ' +
-  '"etcdctl member add", and start it with --initial-cluster-state existing';
-export const REPLACE_ADVICE: string = `If ${REPLACE}`;
 const RESTORE_ADVICE = 'otherwise run "etcdutl snapshot restore" on a backup';
 
 /** The advice for a lost WAL. It does not suggest `etcdutl recover`, because that command needs a WAL. */
@@ -23,7 +20,10 @@ export function repairAdvice(paths: DataPaths): string {
 /** `etcdutl recover` takes the member's ID from its history or from a WAL segment. It can read past a bad sector. */
 function isIdentified(disk: Disk, { memberDir, walDir }: DataPaths): boolean {
   try {
-    return (readHistory(disk, memberDir) ?? new WalRemains(disk, walDir).metadata) !== undefined;
+    return (
+      (readRecordIfIntact(disk, { memberDir })?.history ?? new WalRemains(disk, walDir).metadata) !==
+      undefined
+    );
   } catch (error) {
     return isBadSector(error);
   }

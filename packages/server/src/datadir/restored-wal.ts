@@ -11,7 +11,7 @@ import type { Logger } from '../contracts/logger.ts';
 import { parseInitialCluster } from '../state/membership/urls.ts';
 import { type DataPaths, reportingDiskErrors } from './data-dir.ts';
 import { expectOwnLog, type KnownStore, readEnd, unusedRestoredWal } from './foreign-log.ts';
-import { sideFile } from './side-files.ts';
+import { updateRecord } from './record.ts';
 
 /**
  * Makes sure that a WAL in --wal-dir is this store's, before a start opens it. A missing WAL is left to the inventory.
@@ -36,7 +36,7 @@ export function claimWal(
         fields,
       );
       // Record that the member has run before it can vote. Otherwise only the WAL shows that, until a request is applied.
-      sideFile(disk, paths, 'terms').write('');
+      updateRecord(disk, paths, { hasRun: true });
     } else if (restoredDir !== undefined) {
       if (initialCluster !== undefined) expectAllMembers(disk, paths, restoredDir, initialCluster);
       try {

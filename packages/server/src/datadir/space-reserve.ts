@@ -6,13 +6,13 @@ import {
   DiskError,
   type DiskSpace,
   type DiskSteps,
+  joinPath,
   openStep,
   parentPath,
   runDiskSteps,
   tunable,
 } from '@quorate/base';
 import type { DataPaths } from './data-dir.ts';
-import { sidePath } from './side-files.ts';
 
 let MAX_RESERVE_BYTES = 32 * 1024 * 1024;
 tunable({ MAX_RESERVE_BYTES }, (value) => (MAX_RESERVE_BYTES = value));
@@ -37,7 +37,7 @@ export class SpaceReserve {
   constructor(disk: Disk, directory: string) {
     this.#disk = disk;
     this.directory = directory;
-    this.#path = sidePath({ memberDir: directory }, 'reserve');
+    this.#path = joinPath(directory, 'reserve');
   }
 
   /** @throws DiskError */

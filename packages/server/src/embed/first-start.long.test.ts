@@ -67,7 +67,7 @@ test('a member on free ports starts after a kill at each step of its first start
   t.mock.restoreAll();
   await first.stop();
 
-  assert.ok(steps.some(([state]) => /\.wal /.test(state) && !state.includes('history')));
+  assert.ok(steps.some(([state]) => /\.wal /.test(state) && !state.includes('record')));
   for (const [state, dataDir] of steps) {
     await using member = await startMember({ ...options, dataDir }).catch((error) =>
       assert.fail(`${error.message}\nafter ${state}`),

@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { needsUnix, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { loadCommand } from '../config/index.ts';
-import { expectNotSuperseded, markSuperseded } from '../datadir/superseded.ts';
+import { expectNotSuperseded, markSuperseded } from '../datadir/refusal.ts';
 import { LifecycleState } from '../lifecycle/state.ts';
 import { memberTls } from '../lifecycle/tls/tls.ts';
 import { silentLogger } from '../logging/logger.ts';

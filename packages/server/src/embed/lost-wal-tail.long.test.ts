@@ -1,15 +1,18 @@
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { testDirectory, until } from '@quorate/base/testing';
+import { nodeDisk } from '@quorate/host';
 import { silentLogger } from '../contracts/logger.ts';
+import { readRecord } from '../datadir/record.ts';
 import { startMember } from './start-member.ts';
 
 test('a sole member whose WAL has lost its tail starts from its store, and again afterwards', async (t) => {
   const dataDir = testDirectory(t);
   const [wal, earlier] = [join(dataDir, 'member', 'wal'), join(dataDir, 'earlier')];
-  const isInDoubt = (): boolean => existsSync(join(dataDir, 'member', 'catch-up'));
+  const isInDoubt = (): boolean =>
+    readRecord(nodeDisk, { memberDir: join(dataDir, 'member') }).catchUp !== undefined;
   /** For each start from the store, whether the truncation had been recorded. */
   const repairs: boolean[] = [];
   const warn = (message: string) => message.includes('starting from the store') && repairs.push(isInDoubt());

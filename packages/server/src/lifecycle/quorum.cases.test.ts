@@ -5,7 +5,7 @@ import type { Disk } from '@quorate/base';
 import { sequences, testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { silentLogger } from '../contracts/logger.ts';
-import type { DataPaths } from '../datadir/data-dir.ts';
+import { dataPaths, makeDataDirs } from '../datadir/data-dir.ts';
 import { checkForceIsNew, forcesNewCluster, recordForce } from './bootstrap/forgotten-force.ts';
 import type { OpenedLog } from './bootstrap/open-log.ts';
 import type { Startup } from './bootstrap/startup.ts';
@@ -54,7 +54,8 @@ test('a recovery is refused exactly if the running voters that have their files 
 });
 
 test('a left-in --force-new-cluster removes no running member, and no quorum that may have newer writes', async (t) => {
-  const paths = { memberDir: testDirectory(t) } as DataPaths;
+  const paths = dataPaths(testDirectory(t), undefined);
+  makeDataDirs(nodeDisk, paths);
   const disk: Disk = Object.assign(Object.create(nodeDisk), {
     syncDirectory() {},
     open: (...args: Parameters<Disk['open']>) => Object.assign(nodeDisk.open(...args), { dataSync() {} }),

@@ -75,7 +75,7 @@ export interface WitnessHooks {
   applied(entry: Entry): void;
   saveRegistration(): Promise<void>;
   leave(): boolean;
-  close(): Promise<void>;
+  close(): void;
 }
 
 /** The parts, and what the replica adds before it assembles its components. */

@@ -175,9 +175,8 @@ export class Shutdown {
     if (failed) closeLog();
     await transport.stop();
     await snapshots.stop();
+    this.#options.witness()?.close();
     await this.#options.history.settled();
-    const witness = this.#options.witness();
-    if (witness !== undefined) await witness.close();
     try {
       kv.close();
     } catch (error) {

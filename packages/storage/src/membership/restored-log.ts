@@ -1,4 +1,4 @@
-// The history and the log of a restored member: one addition for each member, all committed, and the snapshot that covers them.
+// The record and the log of a restored member: one addition for each member, all committed, and the snapshot that covers them.
 
 import { type Disk, hex64, parentPath, utf8Bytes, utf8Text } from '@quorate/base';
 import { ConfChange, ConfState, type Entry, WalMetadata } from '@quorate/proto';
@@ -7,7 +7,7 @@ import { Wal, type WalOptions } from '../wal/index.ts';
 import { type ClusterMember, encodeRaftAttributes } from './cluster-member.ts';
 import { type FoundedCluster, foundingEntries } from './founding.ts';
 import type { History } from './history.ts';
-import { writeHistory } from './history-file.ts';
+import { type StoredHistory, writeRecordFile } from './record-file.ts';
 
 export interface RestoredCluster extends Pick<History, 'origin' | 'ancestors'> {
   readonly cluster: FoundedCluster;
@@ -55,12 +55,13 @@ export function writeRestoredLog(
 ): void {
   const { members, local, clusterId } = cluster;
   const { index, term } = restoredPosition(cluster);
-  writeHistory(disk, parentPath(snapDir), {
+  const history: StoredHistory = {
     memberId: local.id,
     clusterId,
     history: { kind: 'restored', origin, id: undefined, ancestors, beganMs: 0 },
     originIndex: index,
-  });
+  };
+  writeRecordFile(disk, parentPath(snapDir), { history });
   const mark = { index, term, confState: ConfState.create({ voters: members.map(({ id }) => id) }) };
   new Snapshotter(disk, snapDir).save({ data: v2, metadata: mark });
   const metadata = WalMetadata.encode(WalMetadata.create({ nodeID: local.id, clusterID: clusterId }));

@@ -1,9 +1,11 @@
-// Reset and restore scripts that were written for Go etcd, and know nothing of side files or v2 data.
+// Reset and restore scripts that were written for Go etcd, and know nothing of the record or v2 data.
 import assert from 'node:assert/strict';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { testDirectory } from '@quorate/base/testing';
+import { nodeDisk } from '@quorate/host';
+import { updateRecord } from '@quorate/server/internal';
 import { TestMember } from '../../harness/member.ts';
 import { readImage, writeImage } from './losses.ts';
 import { Site } from './site.ts';
@@ -20,13 +22,30 @@ function remove({ subject: { dataDir } }: Site, pattern: RegExp): void {
   writeImage(dataDir, new Map([...readImage(dataDir)].filter(([name]) => !pattern.test(name))));
 }
 
-test('no side file prevents the start after a reset', async (t) => {
+test('no record prevents the start after a reset, not even a damaged one', async (t) => {
   const site = await setUp(t);
   await site.run();
-  for (const flags of [[], ['--self-heal']]) {
+  const memberDir = join(site.subject.dataDir, 'member');
+  for (const [flags, isDamaged] of [
+    [[], false],
+    [['--self-heal'], false],
+    [[], true],
+    [['--self-heal'], true],
+  ] as const) {
     remove(site, /^(wal|snap)\//);
-    for (const name of ['superseded', 'catch-up', 'recovering', 'refill.json', 'former-peers', 'forced'])
-      writeFileSync(join(site.subject.dataDir, 'member', name), '1\n');
+    updateRecord(
+      nodeDisk,
+      { memberDir },
+      {
+        refusal: { reason: 'superseded', message: '' },
+        catchUp: 1,
+        recovering: { copy: '', from: '' },
+        resync: { memberId: 1n, clusterId: 1n, others: [] },
+        formerPeers: ['1'],
+        forced: 'acted',
+      },
+    );
+    if (isDamaged) writeFileSync(join(memberDir, 'record'), '1\n');
     await site.start(site.members, flags);
     assert.match(site.warnings.join(), /starting empty/);
     assert.deepEqual(await site.contents(), { v3: [], v2: [] });
@@ -53,7 +72,7 @@ test('a restored member without its .snap file has the v2 index of its peers, an
   });
   site.peers = [];
   await site.restore();
-  remove(site, /\.snap$|^history/);
+  remove(site, /\.snap$|^record/);
   await assert.rejects(site.start(), /restored v2 keys and users\. (?!.*\. ).*etcdutl recover/);
 });
 

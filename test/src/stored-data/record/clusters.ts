@@ -52,10 +52,19 @@ export async function recordGoRelease(recorder: Recorder): Promise<void> {
 export async function recordGoDisputes(recorder: Recorder): Promise<void> {
   const server = 'packages/server/dist';
   const layer = existsSync(join(recorder.checkout, server, 'maintenance')) ? 'maintenance/' : '';
-  const { sideFile } = await recorder.load(`${server}/datadir/side-files.js`);
   const { GoDisputes } = await recorder.load(`${server}/${layer}corruption/go-disputes.js`);
-  const file = sideFile(nodeDisk, { memberDir: recorder.output }, 'go-disputes');
-  const disputes = new GoDisputes(file, { warn: assert.fail });
+  const place: unknown[] = [];
+  if (existsSync(join(recorder.checkout, server, 'datadir/side-files.js'))) {
+    const { sideFile } = await recorder.load(`${server}/datadir/side-files.js`);
+    place.push(sideFile(nodeDisk, { memberDir: recorder.output }, 'go-disputes'));
+  } else {
+    const { migrateRecord } = await recorder.load(`${server}/datadir/record.js`);
+    const memberDir = join(recorder.output, 'disputes');
+    mkdirSync(memberDir);
+    migrateRecord(nodeDisk, { memberDir });
+    place.push(nodeDisk, { memberDir });
+  }
+  const disputes = new GoDisputes(...place, { warn: assert.fail });
   const ids = [0xabn, 2n ** 64n - 1n];
   for (const id of ids) await disputes.record(id, true);
   recorder.expect('go-disputes', ids.map(String));

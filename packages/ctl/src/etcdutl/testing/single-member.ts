@@ -19,7 +19,7 @@ import {
   V2Request,
 } from '@quorate/proto';
 import { inspectMember, writeSnapshotFile } from '@quorate/recovery';
-import { dataPaths, type Member, silentLogger } from '@quorate/server/internal';
+import { dataPaths, type Member, readHistory, silentLogger } from '@quorate/server/internal';
 import { startBareMember } from '@quorate/server/testing';
 import {
   decodeKeyValue,
@@ -29,7 +29,6 @@ import {
   lineageOf,
   mainOf,
   planStoreFile,
-  readHistory,
   StoreView,
   snapFileIndex,
   storeFilePath,

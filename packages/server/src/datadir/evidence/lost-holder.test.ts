@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { dataPaths, makeDataDirs } from '../data-dir.ts';
-import { sideFile } from '../side-files.ts';
-import { encodeWitnessFacts, type WitnessFacts } from '../witness-file.ts';
+import { updateRecord } from '../record.ts';
+import type { WitnessFacts } from '../record-fields.ts';
 import { describeAloneWrites } from './lost-holder.ts';
 
 test("a survivor says no more about its peer's writes than it has read in the record", (t) => {
@@ -13,16 +13,16 @@ test("a survivor says no more about its peer's writes than it has read in the re
   const describe = (index: number, unseen = [2n]): string | undefined =>
     describeAloneWrites(nodeDisk, paths, { historyId: 'h', last: { index, term: 3 }, unseen });
   const save = (peerAlone: WitnessFacts['peerAlone']): void =>
-    sideFile(nodeDisk, paths, 'witness').write(
-      encodeWitnessFacts({
+    updateRecord(nodeDisk, paths, {
+      witness: {
         history: 'h',
         directory: '',
         verifiedUrl: '',
         registration: undefined,
         appliedIndex: 1,
         peerAlone,
-      }),
-    );
+      },
+    });
   assert.equal(describe(9), undefined);
   save(undefined);
   assert.match(describe(9)!, /no note that 2 held.*may have served alone/);

@@ -3,7 +3,7 @@ import { type Disk, hex64 } from '@quorate/base';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { LogPosition } from '../../contracts/peer-report.ts';
 import type { DataPaths } from '../data-dir.ts';
-import { readWitnessFacts } from '../witness-file.ts';
+import { readRecord } from '../record.ts';
 import { mayHold } from './log-position.ts';
 
 /** @param survivor names the other member of the pair */
@@ -32,8 +32,8 @@ export function describeAloneWrites(
   paths: DataPaths,
   { historyId, last, unseen }: GivenUp,
 ): string | undefined {
-  const facts = readWitnessFacts(disk, paths, historyId);
-  if (facts === undefined) return undefined;
+  const facts = readRecord(disk, paths).witness;
+  if (facts === undefined || facts.history !== historyId) return undefined;
   const { holder, floor } = facts.peerAlone ?? {};
   if (holder === undefined || floor === undefined || !unseen.includes(holder.id))
     return unseen.length === 1

@@ -4,7 +4,7 @@ import { FatalError } from '@quorate/base';
 import { compareHistories, type History } from '@quorate/storage';
 import type { MemberStanding } from '../../contracts/healing.ts';
 import type { LogPosition } from '../../contracts/peer-report.ts';
-import { REPLACE_ADVICE } from '../loss-advice.ts';
+import { REPLACE_ADVICE } from '../../state/membership/replacement.ts';
 import { comparePositions, mayHold } from './log-position.ts';
 import { pointFor } from './unrecovered-writes.ts';
 

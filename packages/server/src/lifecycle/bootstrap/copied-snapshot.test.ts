@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { combinations } from '@quorate/base/testing';
 import { WalMetadata } from '@quorate/proto';
-import { foundCluster, type History, readHistory, readMemberLog } from '@quorate/storage';
+import { foundCluster, type History, readMemberLog } from '@quorate/storage';
 import { lockDataDir } from '../../datadir/data-dir.ts';
+import { readHistory } from '../../datadir/record.ts';
 import { stagedPath } from '../../peer/snapshot-files/install.ts';
 import { describeStore, makeFile, stayAwake } from '../../peer/snapshot-files/testing/fixtures.ts';
 import { configOf, historyOf, peerUrlsOf, testProcess } from '../testing/fixtures.ts';
@@ -96,7 +97,7 @@ test('a restore, also after an interrupted one, keeps the snapshot and leaves no
     const snapshot = readFileSync(paths.boltPath);
     const unrelated = join(paths.snapDir, 'notes');
     writeFileSync(unrelated, 'kept');
-    own.file('superseded').write('');
+    own.setRecord({ refusal: { reason: 'superseded', message: '' } });
     assert.equal(await own.restore(), true);
 
     const log = readMemberLog(disk, paths.walDir, paths.snapDir);
@@ -111,7 +112,7 @@ test('a restore, also after an interrupted one, keeps the snapshot and leaves no
       [
         disk.list(paths.snapDir).filter((name) => name.endsWith('.snap')).length,
         readHistory(disk, paths.memberDir)?.history.kind,
-        own.file('superseded').exists(),
+        own.record().refusal !== undefined,
         readFileSync(unrelated, 'utf8'),
         readFileSync(`${paths.boltPath}.restored`).equals(snapshot),
       ],

@@ -7,7 +7,6 @@ import {
   lineageKey,
   parseLineage,
   readEtcdSnapshot,
-  readHistory,
   readV2Backup,
   restoredOrigin,
   v2MembersOf,
@@ -18,7 +17,7 @@ import { restoreV2 } from '@quorate/v2store';
 import type { ServerConfig } from '../../config/index.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import { type DataPaths, dataPaths, lockDataDir, reportingDiskErrors } from '../../datadir/data-dir.ts';
-import { sideFile, sideFilesOf } from '../../datadir/side-files.ts';
+import { discardRecord, readHistory } from '../../datadir/record.ts';
 import { stagedPath, stageSnapshot } from '../../peer/snapshot-files/install.ts';
 import { foundingOf } from './open-log.ts';
 
@@ -64,7 +63,7 @@ async function restore(paths: DataPaths, cluster: FoundedCluster, logger: Logger
     disk.syncDirectory(directory);
   }
   const loaded = await stageSnapshot(boltPath, backendDir, { restoredFor: cluster });
-  for (const name of sideFilesOf('log', 'work')) sideFile(disk, paths, name).remove();
+  discardRecord(disk, paths);
   const file = readEtcdSnapshot(disk, boltPath, { skipHash: true });
   try {
     const saved = readV2Backup(file);

@@ -12,7 +12,6 @@ import {
   foundCluster,
   foundingEntries,
   MemoryBackend,
-  readHistory,
   readMemberLog,
   Snapshotter,
   Wal,
@@ -22,8 +21,7 @@ import {
 import { V2Store } from '@quorate/v2store';
 import type { MemberOrigin } from '../../contracts/healing.ts';
 import { readLog } from '../../datadir/read-log.ts';
-import { RecoveryPoints } from '../../datadir/recovery-points.ts';
-import { writeRecoveryRecord } from '../../datadir/recovery-record.ts';
+import { readHistory, readRecord, updateRecord } from '../../datadir/record.ts';
 import { silentLogger } from '../../logging/logger.ts';
 import type { Member } from '../../member/member.ts';
 import type { MemberOverrides } from '../../member/testing/bare-member.ts';
@@ -80,7 +78,7 @@ function setUp(t: TestContext) {
 }
 
 test('a founder needs flags that agree, and no sign that it has run before', async (t) => {
-  const { run, file, disk, paths } = setUp(t);
+  const { run, disk, paths } = setUp(t);
   const initialCluster = `${FLAGS.initialCluster},m2=${peerUrlsOf(2)}`;
   const { local } = foundCluster(parseInitialCluster(initialCluster), 'etcd-cluster', 'm1');
   const listing = (clientURLs: string[]) => ({
@@ -96,23 +94,30 @@ test('a founder needs flags that agree, and no sign that it has run before', asy
   await assert.rejects(run({ name: 'other', initialClusterState: 'existing' }), /local name/);
   await assert.rejects(run({ initialClusterState: 'existing' }), /cannot fetch cluster info/);
   await assert.rejects(run(listing(['client'])), /already been bootstrapped/);
-  file('terms').write('');
+  updateRecord(disk, paths, { hasRun: true });
   disk.makeDirectory(paths.backendDir);
   await assert.rejects(run(), /had data/);
   assert.equal(Wal.exists(disk, paths.walDir), false);
   disk.removeTree(paths.backendDir);
-  for (const name of ['superseded', 'catch-up', 'recovering'] as const) file(name).write('');
+  updateRecord(disk, paths, {
+    refusal: { reason: 'superseded', message: '' },
+    catchUp: 0,
+    recovering: { copy: '', from: '' },
+  });
   await assert.rejects(
     run({ initialCluster, openBackend: () => assert.fail('EIO') }),
     /cannot open the key-value store/,
   );
   await assert.rejects(run(), /belongs to member .* but --initial-cluster/);
   assert.equal((await run(listing([]))).memberId, local.id);
-  assert.deepEqual([file('catch-up').exists(), readHistory(disk, paths.memberDir)?.originIndex], [false, 2]);
+  assert.deepEqual(
+    [readRecord(disk, paths).catchUp !== undefined, readHistory(disk, paths.memberDir)?.originIndex],
+    [false, 2],
+  );
 });
 
 test("a sole founder's empty WAL keeps its IDs at another URL, unless it has had data or gains founders", async (t) => {
-  const { run, file, disk, paths, clock } = setUp(t);
+  const { run, disk, paths, clock } = setUp(t);
   const { local, clusterId } = foundCluster(parseInitialCluster(FLAGS.initialCluster), 'etcd-cluster', 'm1');
   const metadata = WalMetadata.encode(WalMetadata.create({ nodeID: local.id, clusterID: clusterId }));
   Wal.create(disk, paths.walDir, metadata, { clock, segmentBytes: 2 ** 15 }).close();
@@ -121,15 +126,15 @@ test("a sole founder's empty WAL keeps its IDs at another URL, unless it has had
     run({ ...moved, initialCluster: `${moved.initialCluster},m2=${peerUrlsOf(2)}` }),
     /belongs to member/,
   );
-  file('terms').write('');
+  updateRecord(disk, paths, { hasRun: true });
   await assert.rejects(run(moved), /had data/);
-  file('terms').remove();
+  updateRecord(disk, paths, { hasRun: undefined });
   const member = await run(moved);
   assert.deepEqual([member.memberId, member.clusterId], [local.id, clusterId]);
 });
 
 test('--self-heal learns why its data is unusable, and its identity replaces the flags', async (t) => {
-  const { run, writeWal, file } = setUp(t);
+  const { disk, paths, run, writeWal } = setUp(t);
   const onOpened = t.mock.fn();
   const identity = {
     memberId: 1n,
@@ -144,9 +149,9 @@ test('--self-heal learns why its data is unusable, and its identity replaces the
     run({ origin: RESTART, stagedIndex: { position: { index: 1, term: 1 } } as StagedIndex }),
     FatalError,
   );
-  file('terms').write('');
+  updateRecord(disk, paths, { hasRun: true });
   await assert.rejects(run({ origin }), /had data/);
-  file('terms').remove();
+  updateRecord(disk, paths, { hasRun: undefined });
   assert.deepEqual([(await run({ origin })).memberId, onOpened.mock.callCount()], [1n, 1]);
   await assert.rejects(run({ origin }), { trouble: 'no store' });
   await assert.rejects(
@@ -214,11 +219,11 @@ test('without --self-heal, a renamed member or a copy at another URL asks its pe
 });
 
 test('a superseded member starts only by force, which begins a history once, and an interrupted recovery never', async (t) => {
-  const { run, writeWal, setHistory, file, disk, paths, logged } = setUp(t);
+  const { run, writeWal, setHistory, disk, paths, logged } = setUp(t);
   writeWal(1n, foundingEntries([memberOf(1), memberOf(2)]));
   setHistory(historyOf(1));
   assert.equal((await run()).membership.members().length, 2);
-  file('superseded').write('');
+  updateRecord(disk, paths, { refusal: { reason: 'superseded', message: '' } });
   await assert.rejects(run(), WrongHistoryError);
   recordForce(disk, paths, silentLogger);
   await assert.rejects(
@@ -227,7 +232,7 @@ test('a superseded member starts only by force, which begins a history once, and
       selfHeal: {} as never,
       inquirer: { members: async () => ({ clusterId: 9n }) } as never,
     }),
-    /would now remove .* first, and delete/,
+    /would now remove .* first, and run .* --clear forced/,
   );
   assert.equal(forcesNewCluster(disk, paths, silentLogger, { forceNewCluster: true, selfHeal: {} }), false);
   for (const forceNewCluster of [true, true, false])
@@ -239,7 +244,7 @@ test('a superseded member starts only by force, which begins a history once, and
     ],
     [[historyOf(1).id], 1, 1, 0],
   );
-  writeRecoveryRecord(disk, paths, { copy: 'before-recover-1', from: '' });
+  updateRecord(disk, paths, { recovering: { copy: 'before-recover-1', from: '' } });
   await assert.rejects(run({ forceNewCluster: true }), /interrupted/);
 });
 
@@ -248,25 +253,25 @@ test("another member's history is ignored, and Go etcd's database is never passe
   writeWal(2n, foundingEntries([memberOf(1), memberOf(2, { name: '' })]));
   setHistory(historyOf(1));
   await run({ discover: () => assert.fail() });
-  assert.deepEqual([/ignored a history file/, /discovery is ignored/].map(logged), [1, 1]);
+  assert.deepEqual([/ignored a history/, /discovery is ignored/].map(logged), [1, 1]);
   await assert.rejects(run({ openBackend: () => assert.fail('EIO') }), /cannot open the key-value store/);
   writeFileSync(paths.boltPath, '');
   await assert.rejects(run(), /must be imported/);
 });
 
 test('a torn WAL leaves a doubt, and one that lacks what the store has applied is refused in a cluster', async (t) => {
-  const { run, writeWal, disk, paths, file } = setUp(t);
+  const { run, writeWal, disk, paths } = setUp(t);
   const founders = foundingEntries([memberOf(1), memberOf(2)]);
   writeWal(1n, [...founders, putAt(3)]);
   await run();
-  assert.equal(file('catch-up').exists(), false);
+  assert.equal(readRecord(disk, paths).catchUp !== undefined, false);
   const segment = join(paths.walDir, disk.list(paths.walDir).find((name) => name.endsWith('.wal'))!);
   const { wal } = Wal.openAndRead(disk, paths.walDir, { index: 0, term: 0 }, { clock: systemClock });
   wal.save({ term: 2, vote: 2n, commit: 3 }, [putAt(4)]);
   wal.close();
   truncateSync(segment, readFileSync(segment).indexOf('key-4'));
   await run();
-  assert.equal(file('catch-up').read(), '0\n');
+  assert.equal(readRecord(disk, paths).catchUp, 0);
   rmSync(segment);
   writeWal(1n, founders);
   await assert.rejects(run(), /the log has lost entries/);
@@ -381,18 +386,18 @@ test('URLs are the same if each stands for an address of the other list', async 
   }
 });
 
-test('a WAL that appears while an empty member asks its peers keeps its side files', async (t) => {
+test('a WAL that appears while an empty member asks its peers keeps its record', async (t) => {
   const initialCluster = `${FLAGS.initialCluster},m2=${peerUrlsOf(2)}`;
   for (const initialClusterState of ['existing', 'new'] as const) {
-    const { run, file, writeWal } = setUp(t);
+    const { disk, paths, run, writeWal } = setUp(t);
     const members = async () => {
-      if (!file('terms').exists()) writeWal();
-      file('terms').write('kept');
+      if (!readRecord(disk, paths).hasRun) writeWal();
+      updateRecord(disk, paths, { hasRun: true });
       return { clusterId: 9n, members: [memberOf(1, { name: '', clientURLs: [] }), memberOf(2)] };
     };
     const inquirer = { members, versions: async () => ({ cluster: '3.5.0' }) } as never;
     const outcome = await run({ initialCluster, initialClusterState, inquirer }).catch(String);
-    assert.equal(file('terms').read(), 'kept');
+    assert.equal(readRecord(disk, paths).hasRun, true);
     assert.match(String(outcome), /a WAL has appeared/);
   }
 });
@@ -416,7 +421,7 @@ for (const { commit, snapshotAt } of combinations({ commit: [3, 4, 5, 6], snapsh
     wal.save({ term: 5, vote: 0n, commit }, entries.slice(3));
     wal.close();
     await run({ forceNewCluster: true });
-    const points = new RecoveryPoints(disk, paths).all;
+    const points = readRecord(disk, paths).recoveryPoints ?? [];
     assert.deepEqual(
       points.map(({ predecessor, last }) => [predecessor, last]),
       [[historyOf(1).id, { index: commit, term: entries[commit - 1]?.term }]],

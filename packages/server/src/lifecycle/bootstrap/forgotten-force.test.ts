@@ -34,7 +34,7 @@ for (const [voters, selfHeal, acts] of [
       { memberId: 1n, clusterId: 9n } as OpenedLog,
       members,
     );
-    await (acts ? check : assert.rejects(check, /has already acted.*delete .*forced/));
+    await (acts ? check : assert.rejects(check, /has already acted.*etcdutl record .* --clear forced/));
     assert.equal(forcesNewCluster(nodeDisk, paths, silentLogger, settings), acts);
   });
 }

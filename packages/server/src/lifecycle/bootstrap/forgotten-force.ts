@@ -1,33 +1,32 @@
 // Detects a --force-new-cluster that was left in the configuration. The flag removes all other members at every start. For example,
 // an operator recovers A with it and adds B and C. A's next restart would remove both, and lose the writes that A has not received.
 //
-// The marker file `member/forced` exists from a start with the flag until the next start without it.
+// The record's `forced` is set from a start with the flag until the next start without it.
 
 import { majorityOf } from '@quorate/admin/voters';
 import { type Disk, FatalError, hex64, sleep } from '@quorate/base';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Logger } from '../../contracts/logger.ts';
-import type { DataPaths } from '../../datadir/data-dir.ts';
+import { type DataPaths, lockDataDir } from '../../datadir/data-dir.ts';
 import { hasStarted } from '../../datadir/evidence/authority.ts';
-import { sideFile } from '../../datadir/side-files.ts';
+import { clearAdvice, readRecord, updateRecord } from '../../datadir/record.ts';
 import type { OpenedLog } from './open-log.ts';
 import type { Startup } from './startup.ts';
 
 /** The other members are asked several times, because after a power failure they may be starting too. */
 const ATTEMPTS = 5;
 const ATTEMPT_MS = 1000;
-const REFUSED = 'refused\n';
 
 export function recordForce(disk: Disk, paths: DataPaths, logger: Logger): void {
   try {
-    sideFile(disk, paths, 'forced').write('');
+    updateRecord(disk, paths, { forced: 'acted' });
   } catch (error) {
     logger.warn('cannot record that --force-new-cluster has acted', { error: String(error) });
   }
 }
 
 /**
- * Whether --force-new-cluster acts at this start of the process. With --self-heal, the marker file records a refusal, and the flag
+ * Whether --force-new-cluster acts at this start of the process. With --self-heal, a refusal is recorded, and the flag
  * is ignored from then on. Otherwise a retry could succeed while the other members reboot, and they would replace their data with this member's.
  */
 export function forcesNewCluster(
@@ -36,12 +35,18 @@ export function forcesNewCluster(
   logger: Logger,
   flags: { readonly forceNewCluster?: boolean | undefined; readonly selfHeal?: unknown },
 ): boolean {
-  const marker = sideFile(disk, paths, 'forced');
   try {
-    if (flags.forceNewCluster !== true) marker.remove();
-    else if (flags.selfHeal && marker.read() === REFUSED) {
+    const { forced } = readRecord(disk, paths);
+    if (flags.forceNewCluster !== true && forced !== undefined) {
+      const lock = lockDataDir(disk, paths);
+      try {
+        updateRecord(disk, paths, { forced: undefined });
+      } finally {
+        lock.release();
+      }
+    } else if (flags.selfHeal && forced === 'refused') {
       logger.warn(
-        `--force-new-cluster has already acted on this member, and is ignored: remove the flag. To use it again on purpose, delete ${marker.path}`,
+        `--force-new-cluster has already acted on this member, and is ignored: remove the flag. To use it again on purpose, stop this member and ${clearAdvice(paths, 'forced')}`,
       );
       return false;
     }
@@ -60,25 +65,25 @@ export async function checkForceIsNew(
   const { disk, clock, inquirer } = host;
   const urls = members.flatMap(({ id, peerURLs }) => (id === memberId ? [] : peerURLs));
   if (!settings.forceNewCluster || urls.length === 0) return;
-  const marker = sideFile(disk, paths, 'forced');
-  if (!marker.exists()) return;
+  if (readRecord(disk, paths).forced === undefined) return;
+  const clear = clearAdvice(paths, 'forced');
   const selfHeals = Boolean(settings.selfHeal);
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     if (attempt > 0) await sleep(clock, ATTEMPT_MS);
     const clusters = await Promise.all(urls.map((url) => inquirer.members([url], ATTEMPT_MS)));
     const at = clusters.findIndex((cluster) => cluster?.clusterId === clusterId);
     if (at < 0) continue;
-    if (selfHeals) marker.write(REFUSED);
+    if (selfHeals) updateRecord(disk, paths, { forced: 'refused' });
     throw new FatalError(
-      `--force-new-cluster has already acted on member ${hex64(memberId)}, and would now remove the running member at ${urls[at]}: remove the flag. To use it again on purpose, stop the other members first${selfHeals ? `, and delete ${marker.path}` : ''}`,
+      `--force-new-cluster has already acted on member ${hex64(memberId)}, and would now remove the running member at ${urls[at]}: remove the flag. To use it again on purpose, stop the other members first${selfHeals ? `, and ${clear}` : ''}`,
     );
   }
   // No member responds. If the others form a quorum, they may have committed writes that this member lacks. With --self-heal they
   // would rejoin automatically, and those writes would be lost without an error.
   if (!selfHeals || !majorityOf(members).canServe((voter) => voter.id !== memberId && hasStarted(voter)))
     return;
-  marker.write(REFUSED);
+  updateRecord(disk, paths, { forced: 'refused' });
   throw new FatalError(
-    `--force-new-cluster has already acted on member ${hex64(memberId)}, and the members at ${urls.join(', ')} may have newer writes, although they do not respond: remove the flag. If they are lost for good, delete ${marker.path} and start again`,
+    `--force-new-cluster has already acted on member ${hex64(memberId)}, and the members at ${urls.join(', ')} may have newer writes, although they do not respond: remove the flag. If they are lost for good, ${clear} and start again`,
   );
 }

@@ -1,10 +1,9 @@
 // Reads a member's history, or begins one for a founder.
 
-import { historyPath, readHistory, Wal } from '@quorate/storage';
+import { recordPath, Wal } from '@quorate/storage';
 import { reportingDiskErrors } from '../../datadir/data-dir.ts';
-import { expectNoRecovery } from '../../datadir/recovery-record.ts';
-import { sideFile } from '../../datadir/side-files.ts';
-import { expectNotSuperseded } from '../../datadir/superseded.ts';
+import { migrateRecord, readHistory, readRecord, updateRecord } from '../../datadir/record.ts';
+import { expectNoRecovery, expectNotSuperseded } from '../../datadir/refusal.ts';
 import { OwnHistory } from '../../member/history/own-history.ts';
 import type { MemberHost } from '../../member/host.ts';
 import type { OpenedLog } from './open-log.ts';
@@ -15,13 +14,13 @@ export function checkHistoryFiles({ host: { disk }, settings, paths }: Startup):
   const { memberDir, walDir } = paths;
   reportingDiskErrors(() => {
     expectNoRecovery(disk, paths);
-    const hasLog = Wal.exists(disk, walDir);
-    if (hasLog && !settings.forceNewCluster) expectNotSuperseded(disk, memberDir);
-    sideFile(disk, paths, 'superseded').remove();
+    if (!Wal.exists(disk, walDir)) return;
+    if (!settings.forceNewCluster) expectNotSuperseded(disk, memberDir);
+    else if (readRecord(disk, paths).refusal !== undefined) updateRecord(disk, paths, { refusal: undefined });
   });
 }
 
-/** @throws FatalError */
+/** Also migrates the files of earlier releases, so the caller holds the directory's lock. @throws FatalError */
 export function openHistory(
   {
     host,
@@ -35,12 +34,10 @@ export function openHistory(
   const { memberDir } = paths;
   const found = reportingDiskErrors(() => readHistory(disk, memberDir));
   const stored = found?.memberId === memberId && found.clusterId === clusterId ? found : undefined;
-  if (stored === undefined && disk.stat(historyPath(memberDir)) !== undefined) {
-    logger.warn('ignored a history file that is damaged or belongs to another member', {
-      path: historyPath(memberDir),
-    });
-  }
+  if (stored !== found)
+    logger.warn('ignored a history that belongs to another member', { path: recordPath(memberDir) });
   const history = new OwnHistory({ disk, paths, clock, random, logger, memberId, clusterId, stored });
   if (founding !== undefined && stored === undefined) history.found(founding.members.length);
+  reportingDiskErrors(() => migrateRecord(disk, paths));
   return history;
 }

@@ -20,8 +20,8 @@ import { expectNoEarlierMember } from '../../datadir/inventory.ts';
 import { LogDoubt } from '../../datadir/log-doubt.ts';
 import { explainUnreadableLog, LOST_WAL_ADVICE } from '../../datadir/loss-advice.ts';
 import { readLog } from '../../datadir/read-log.ts';
+import { discardRecord } from '../../datadir/record.ts';
 import { claimWal } from '../../datadir/restored-wal.ts';
-import { sideFile, sideFilesOf } from '../../datadir/side-files.ts';
 import type { MemberHost } from '../../member/host.ts';
 import { parseInitialCluster, parseMemberUrls, verifyInitialCluster } from '../../state/membership/urls.ts';
 import { checkNotBootstrapped, joinCluster, joinedMembers } from './join-cluster.ts';
@@ -85,7 +85,7 @@ export async function openLog(startup: Startup, snapshotter: Snapshotter): Promi
       entries: contents.entries.length,
     });
     const isEmpty = snapshot === undefined && contents.entries.length === 0;
-    // Do not replay a WAL without its store. The `history` and `superseded` files were lost with the store, and the WAL of a
+    // Do not replay a WAL without its store. The record was lost with the store, and the WAL of a
     // recovered member would make this member a cluster of its own.
     if (!isEmpty && settings.origin?.lacksStore === true) {
       throw new UnusableData('no store', `${paths.walDir} holds a WAL, but ${paths.dataDir} has no store`);
@@ -207,17 +207,16 @@ async function createLog(startup: Startup, walOptions: WalOptions): Promise<Open
   const { disk, logger } = startup.host;
   const { memberId, clusterId, founding, remotes } = await findIdentity(startup, false);
   reportingDiskErrors(() => {
-    // Check again before deleting side files as leftovers, because a volume may have been mounted while the peers were asked.
+    // Check again before discarding the record as a leftover, because a volume may have been mounted while the peers were asked.
     if (Wal.exists(disk, paths.walDir))
       throw new FatalError(`a WAL has appeared in ${paths.walDir} during the start; start this member again`);
     if (founding !== undefined) expectNoEarlierMember(disk, paths);
-    const files = sideFilesOf('log', 'work').filter((name) => sideFile(disk, paths, name).exists());
-    if (files.length > 0)
-      logger.warn('the WAL of an earlier member is gone; discarding its side files and starting empty', {
+    const fields = discardRecord(disk, paths);
+    if (fields.length > 0)
+      logger.warn('the WAL of an earlier member is gone; discarding its record and starting empty', {
         path: paths.memberDir,
-        files,
+        fields,
       });
-    for (const name of files) sideFile(disk, paths, name).remove();
   });
   const metadata = WalMetadata.encode(WalMetadata.create({ nodeID: memberId, clusterID: clusterId }));
   const wal = Wal.create(disk, paths.walDir, metadata, walOptions);

@@ -10,6 +10,7 @@ import { permanent, V2Store } from '@quorate/v2store';
 import type { HttpHandler } from '@quorate/wire';
 import { createMetrics } from '../../api/ops/metrics.ts';
 import type { ServerConfig } from '../../config/server-config.ts';
+import { updateRecord } from '../../datadir/record.ts';
 import { readCatalog, restorableRanges } from '../../maintenance/archive/catalog.ts';
 import { MemoryStore } from '../../maintenance/archive/stores/memory-store.ts';
 import { BackupDirectory } from '../../maintenance/backup/backup-directory.ts';
@@ -22,7 +23,7 @@ import { readAll } from '../../peer/snapshot-files/testing/fixtures.ts';
 import { SnapshotReceiveCounters } from '../../peer/snapshot-transfer/receive-counters.ts';
 import { EtcdTransport } from '../../peer/transport.ts';
 import { Cluster } from '../../state/membership/cluster.ts';
-import { recordFormerPeers } from '../recover/running-quorum.ts';
+import { urlsOf } from '../recover/running-quorum.ts';
 import type { ReadyStoreOptions } from '../resync/ready-store.ts';
 import { configOf, memberOf, outcomeOf, peerUrlsOf, testProcess } from '../testing/fixtures.ts';
 import { banner } from './banner.ts';
@@ -106,7 +107,7 @@ test('an instance locks its directory and runs its services, and leaves neither 
   const backups = ['start', 'stop'].map((name) =>
     t.mock.method(BackupScheduler.prototype, name as 'start', () => {}),
   );
-  const { serve, open, finish, pass, steps, objects, clock, file, logged, wired, parts } = setUp(
+  const { serve, open, finish, pass, steps, objects, clock, record, logged, wired, parts } = setUp(
     t,
     '--archive-url=file:///unused',
     '--backup-dir=/unused',
@@ -144,7 +145,7 @@ test('an instance locks its directory and runs its services, and leaves neither 
   );
   const [span] = (await readCatalog(objects)).spans;
   assert.deepEqual(
-    [restorableRanges(span!).at(-1)?.last.index, file('archive-point').exists()],
+    [restorableRanges(span!).at(-1)?.last.index, record().archivePoint !== undefined],
     [member.appliedIndex(), true],
   );
   await finish((await serve()).stop());
@@ -297,7 +298,7 @@ test('a recovered member does not start beside a running majority of its former 
     askStanding: async () => ({ kind: 'silent', reason: '' }),
   });
   writeWal(1n, foundingEntries(members.slice(0, 1)));
-  recordFormerPeers(disk, paths, members);
+  updateRecord(disk, paths, { formerPeers: urlsOf(members) });
   await assert.rejects(open(), { reason: 'refused' });
 });
 

@@ -94,7 +94,7 @@ export class RunningInstance implements Instance {
     const { config, logger, platform, state, resyncs } = parts;
     this.#events = events;
     this.#paths = dataPaths(config.dataDir, config.walDir);
-    // The services write side files too, so they share the member's disk.
+    // The services write the record too, so they share the member's disk.
     const disk = anchorable(platform.disk, this.#paths);
     this.#parts = disk === platform.disk ? parts : { ...parts, platform: { ...platform, disk } };
     this.#rootPassword = readRootPassword(config.rootPasswordFile, logger);

@@ -5,12 +5,12 @@ import { historyHash, LmdbBackend } from '@quorate/storage';
 import type { ServerConfig } from '../../config/index.ts';
 import { parseWitnessUrl } from '../../config/witness-url.ts';
 import { identifyDirectory } from '../../datadir/directory-identity.ts';
+import { updateRecord } from '../../datadir/record.ts';
 import { openObjectStore } from '../../maintenance/archive/stores/open-store.ts';
 import { bucketUrl } from '../../maintenance/archive/stores/s3-bucket.ts';
 import { openWitnessStore } from '../../maintenance/witness/open-witness-store.ts';
 import { bcryptHasher } from '../../state/auth/passwords.ts';
 import { readyStore } from '../resync/ready-store.ts';
-import { writeOrder } from '../resync/resync-order.ts';
 import type { MemberTls } from '../tls/tls.ts';
 import { PeerNetwork } from './peer-network.ts';
 import type { Platform } from './platform.ts';
@@ -31,7 +31,7 @@ export function nodePlatform(tls: MemberTls, { unsafeNoStoreSync }: ServerConfig
           onDamage,
           unsafeNoSync: unsafeNoStoreSync,
         }),
-      orderResync: writeOrder,
+      orderResync: (disk, paths, resync) => updateRecord(disk, paths, { resync }),
     },
     passwordHasher: bcryptHasher,
     createPorts: (config, logger, state) => new Ports({ config, tls, logger, state }),

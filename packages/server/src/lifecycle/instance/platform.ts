@@ -3,13 +3,14 @@ import type { Clock, Disk, Random } from '@quorate/base';
 import type { Backend, BackendOptions, StoreDamageError } from '@quorate/storage';
 import type { ServerConfig } from '../../config/index.ts';
 import type { LifecycleView } from '../../contracts/lifecycle.ts';
+import type { Place } from '../../datadir/record.ts';
+import type { ResyncOrder } from '../../datadir/record-fields.ts';
 import type { Logger } from '../../logging/logger.ts';
 import type { ObjectStore } from '../../maintenance/archive/stores/object-store.ts';
 import type { MemberHost, MemberSizes, WitnessAccess } from '../../member/host.ts';
 import type { StagedIndex } from '../../peer/snapshot-files/index.ts';
 import type { PasswordHasher } from '../../state/auth/passwords.ts';
 import type { ReadyStoreOptions } from '../resync/ready-store.ts';
-import type { writeOrder } from '../resync/resync-order.ts';
 import type { PeerNetwork } from './peer-network.ts';
 import type { Ports } from './ports.ts';
 
@@ -21,7 +22,7 @@ interface StoreFiles {
   /** See `readyStore`. */
   ready(options: ReadyStoreOptions, received: StagedIndex | undefined): Promise<StagedIndex | undefined>;
   open(directory: string, options: BackendOptions, onDamage: (error: StoreDamageError) => void): Backend;
-  readonly orderResync: typeof writeOrder;
+  orderResync(disk: Disk, paths: Place, order: ResyncOrder): void;
 }
 
 export interface Platform {

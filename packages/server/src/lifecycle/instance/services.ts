@@ -2,7 +2,6 @@
 // search for former members that still run on the data from before a recovery or a restore.
 
 import { dataPaths } from '../../datadir/data-dir.ts';
-import { sideFile } from '../../datadir/side-files.ts';
 import { warnAboutMemoryLimits } from '../../logging/memory-warnings.ts';
 import { AutoDefrag } from '../../maintenance/compactor/auto-defrag.ts';
 import type { Asking } from '../../maintenance/corruption/ask-all.ts';
@@ -17,7 +16,6 @@ import { watchSiblings } from '../recover/sibling-watch.ts';
 import { survivorPosition } from '../recover/survivor-position.ts';
 import { watchSurvivors } from '../recover/survivor-watch.ts';
 import { Quarantine } from '../resync/quarantine.ts';
-import { orderPath } from '../resync/resync-order.ts';
 import { listedUrls } from './membership-warning.ts';
 import type { InstanceNetwork } from './platform.ts';
 import type { InstanceParts } from './shared.ts';
@@ -60,7 +58,7 @@ export function startServices(
     },
     clock,
   );
-  const disputes = new GoDisputes(sideFile(disk, paths, 'go-disputes'), asking.logger);
+  const disputes = new GoDisputes(disk, paths, asking.logger);
   const comparison = new GoComparison({ ...asking, member }, clock, member.goDifferences, (id, differs) =>
     disputes.record(id, differs),
   );
@@ -71,7 +69,7 @@ export function startServices(
         resyncs: resyncs.count,
         holdsGoData: (id) => member.runsGo(id) || disputes.has(id),
         resync: (order) => {
-          store.orderResync(orderPath(paths.memberDir), order);
+          store.orderResync(disk, paths, order);
           restart();
         },
       })

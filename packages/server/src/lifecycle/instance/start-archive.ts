@@ -6,6 +6,7 @@ import type { ArchiveSettings } from '../../config/archive-settings.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
+import { readRecordIfIntact, updateRecordInBackground } from '../../datadir/record.ts';
 import type { ApplySettings } from '../../maintenance/archive/format/manifest.ts';
 import { NO_HISTORY } from '../../maintenance/archive/format/names.ts';
 import type { ArchivedMember } from '../../maintenance/archive/upload/archived-member.ts';
@@ -13,7 +14,6 @@ import { EncryptionThread } from '../../maintenance/archive/upload/encryption-th
 import { EntryBuffer } from '../../maintenance/archive/upload/entry-buffer.ts';
 import { objectWriter } from '../../maintenance/archive/upload/object-writer.ts';
 import { recipientsDigest } from '../../maintenance/archive/upload/recipients.ts';
-import { readStopPoint, writeStopPoint } from '../../maintenance/archive/upload/stop-point.ts';
 import { Uploader } from '../../maintenance/archive/upload/uploader.ts';
 import { hasCorruptAlarm, UNKNOWN_MEMBER } from '../../maintenance/corruption/alarm.ts';
 import { readBarrier } from '../../maintenance/corruption/ask-all.ts';
@@ -44,7 +44,7 @@ export async function prepareArchive(
   const thread = recipients.length === 0 ? undefined : await EncryptionThread.start(recipients);
   const buffer = new EntryBuffer(clock, {
     ...sizes?.archiveBuffer,
-    stoppedAt: readStopPoint(disk, memberDir),
+    stoppedAt: readRecordIfIntact(disk, { memberDir })?.archivePoint,
   });
   const counters = metrics.bindArchive();
   const { maxLearners, heartbeatIntervalMs, electionTimeoutMs } = config;
@@ -79,7 +79,7 @@ export async function prepareArchive(
       await thread?.close();
       const point = buffer.pointAt(buffer.lastIndex);
       if (point === undefined) return;
-      await writeStopPoint(disk, memberDir, point).catch((error: Error) =>
+      await updateRecordInBackground(disk, { memberDir }, { archivePoint: point }).catch((error: Error) =>
         logger.warn('cannot record the archive position', { error: error.message }),
       );
     },

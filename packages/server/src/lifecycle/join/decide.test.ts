@@ -139,13 +139,16 @@ test('a new member removes nobody, and a namesake is removed only for its own UR
 test('a copy at another address runs only once the cluster lists it there', () => {
   const source = { ...plan.local, peerURLs: url('old') };
   const others = plan.members.filter(({ name }) => name !== 'a');
-  const copy = { unusable: new RelocatedData(source, 'a copy'), homePath: '/data/member/home' };
+  const copy = { unusable: new RelocatedData(source, 'a copy'), clearHome: 'clear home' };
   const seen = (peer: Standing, old: Standing) =>
     outcome(seeing(peer, silent, copy, [{ role: 'learned', urls: url('old'), standing: old }]));
   const listing = member({ members: [...others, source] });
   assert.match(seen(listing, silent), /^wait.*"etcdctl member update \w+ --peer-urls=http:\/\/a:2380"/);
   assert.match(seen(listing, silent), /separate cluster.*--force-new-cluster/);
-  assert.match(seen({ ...listing, hasQuorum: false }, silent), /^wait.*delete \/data\/member\/home/);
+  assert.match(
+    seen({ ...listing, hasQuorum: false }, silent),
+    /^wait.*stop this member, clear home and start it again/,
+  );
   assert.match(seen(listing, listing), /^wait.*is running/);
   assert.equal(seen(listing, empty('a')), 'restart');
   assert.equal(seen(member(), silent), 'restart');
@@ -495,7 +498,7 @@ test('every combination of data, flags and peers keeps the invariants', () => {
     // Without --self-heal, any other trouble ends the start before a survey.
     if (!mayReplace && unusable !== undefined && unusable !== relocated) continue;
     const history = unusable && historyOf(1);
-    const decision = decide(seeing(b, c, { mayReplace, unusable, history, archive, homePath: 'home' }));
+    const decision = decide(seeing(b, c, { mayReplace, unusable, history, archive, clearHome: 'home' }));
     actions.add(decision.action);
     const peers = [b, c];
     const members = peers.filter((peer) => peer.kind === 'member');

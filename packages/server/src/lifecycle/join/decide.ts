@@ -204,7 +204,7 @@ function relocate(
   const remedy =
     quorate.length > 0
       ? `run "etcdctl member update ${hex64(id)} --peer-urls=${ownUrls}"`
-      : `delete ${seen.homePath} and restart this member, because it has found no quorum to record the move`;
+      : `stop this member, ${seen.clearHome} and start it again, because it has found no quorum to record the move`;
   return wait(
     `${objection}. If it has moved here, make sure that it never starts at ${listed.peerURLs} again, and ${remedy}. ${quorate.length > 0 ? '' : `${ALL_MOVED_ADVICE}. `}${SECOND_CLUSTER}`,
   );

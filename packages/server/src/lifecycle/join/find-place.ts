@@ -2,7 +2,7 @@
 // After a crash at any step, the next start finds that step's result in the member list.
 
 import { AssertionError, assert, DiskError, FatalError, hex64 } from '@quorate/base';
-import { readHistory, type StoredHistory, Wal } from '@quorate/storage';
+import { type StoredHistory, Wal } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { MemberOrigin, UnusableData } from '../../contracts/healing.ts';
 import { diagnosisOf, RelocatedData } from '../../contracts/healing.ts';
@@ -10,7 +10,7 @@ import { hasData, reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { permit } from '../../datadir/evidence/gate.ts';
 import { expectNoEarlierMember } from '../../datadir/inventory.ts';
-import { sidePath } from '../../datadir/side-files.ts';
+import { clearAdvice, readRecordIfIntact } from '../../datadir/record.ts';
 import { RESOLVE_TIMEOUT_MS } from '../../peer/discovery/limits.ts';
 import {
   ARCHIVE_CHECK_MS,
@@ -99,7 +99,7 @@ class Search {
   constructor(parts: HealParts, unusable: UnusableData | undefined) {
     this.#parts = parts;
     this.#unusable = unusable;
-    this.#stored = unusable && readHistory(parts.disk, parts.paths.memberDir);
+    this.#stored = unusable && readRecordIfIntact(parts.disk, parts.paths)?.history;
     const source = unusable instanceof RelocatedData ? unusable.members.map(({ peerURLs }) => peerURLs) : [];
     const { confirmed, candidates } = knownPeers(parts);
     this.#known = [...confirmed, ...candidates, ...source];
@@ -229,7 +229,7 @@ class Search {
       unusable: this.#unusable,
       history: this.#stored?.history,
       diskOwner: isCopy(this.#parts) ? undefined : this.#stored?.memberId,
-      homePath: sidePath(this.#parts.paths, 'home'),
+      clearHome: clearAdvice(this.#parts.paths, 'home'),
       formerId: this.#stored?.memberId,
       isJoining: isJoining(this.#parts),
       wasAdded: !this.#parts.mayFound,

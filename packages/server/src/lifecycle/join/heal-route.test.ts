@@ -172,7 +172,7 @@ test('empty members found a cluster once they have listened, and offer that only
   }
 });
 
-test('side files alone do not keep a member from founding a cluster', async (t) => {
+test('a record alone does not keep a member from founding a cluster', async (t) => {
   const world = setUp(t);
   world.setHistory(HISTORY);
   world.peersAreEmpty();
@@ -263,7 +263,7 @@ test('a member at another URL is replaced by the owner of its disk, and not by a
   for (const isOriginal of [true, false]) {
     const world = setUp(t);
     world.writeData();
-    world.file('home').write(isOriginal ? '5' : '6');
+    world.setRecord({ home: { directory: isOriginal ? '5' : '6', peerURLs: [] } });
     world.members[0] = memberOf(1, { peerURLs: peerUrlsOf(4) });
     world.peersRun();
     world.next(DAMAGED);
@@ -357,7 +357,7 @@ test('a member with data restarts without asking, and learns whether it is a cop
   for (const isOdd of [false, true]) {
     const world = setUp(t, { hasSeparateWal: isOdd });
     world.writeData();
-    world.file('home').write(isOdd ? '6' : '5');
+    world.setRecord({ home: { directory: isOdd ? '6' : '5', peerURLs: [] } });
     const { origin } = (await world.attempt()).settings;
     assert.deepEqual(
       [origin?.identity, origin?.directory === 'copy', origin?.lacksStore, world.asked],
@@ -447,7 +447,7 @@ test('a survivor keeps its data beside a restored minority that has grown, and g
 function afterMove(t: TestContext) {
   const world = setUp(t);
   world.writeData();
-  world.file('home').write(`5\n${peerUrlsOf(4)}`);
+  world.setRecord({ home: { directory: '5', peerURLs: peerUrlsOf(4) } });
   world.members[0] = memberOf(1, { peerURLs: peerUrlsOf(4) });
   world.standings.set(1, standingOf([], { memberId: 1n, history: HISTORY }));
   return world;
@@ -495,7 +495,11 @@ test('it changes its URL only if nothing suggests a clone or an order of the ope
     ],
     ['it is alone', (world) => world.members.splice(1), 'moves'],
     ['the settings name no member', (world) => world.members.splice(1, 2, memberOf(5)), 'warns'],
-    ['the operator has set the URL', (world) => world.file('home').write(`5\n${peerUrlsOf(1)}`), 'warns'],
+    [
+      'the operator has set the URL',
+      (world) => world.setRecord({ home: { directory: '5', peerURLs: peerUrlsOf(1) } }),
+      'warns',
+    ],
     [
       'its new URL leads elsewhere',
       (world) => world.standings.set(1, standingOf([], { memberId: 5n })),

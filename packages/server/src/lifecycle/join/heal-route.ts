@@ -39,7 +39,7 @@ export class HealRoute implements Route {
 
   async next(context: AttemptContext<Instance>): Promise<Attempt> {
     const parts = this.#parts;
-    // Finish writing `member/home` first, because the directory may be set aside next.
+    // Finish recording the home first, because the directory may be set aside next.
     await this.#homeWrites;
     const origin = await this.#origin(context).finally(() => parts.network.disconnect());
     const { mayReplace, isAssigned } = parts;

@@ -8,6 +8,7 @@ import { nodeDisk } from '@quorate/host';
 import { silentLogger } from '../../contracts/logger.ts';
 import { dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
 import { identifyDirectory } from '../../datadir/directory-identity.ts';
+import { migrateRecord } from '../../datadir/record.ts';
 import { homeUrls, isCopy, recordHome } from './home.ts';
 import { knownPeers, rememberPeers } from './known-peers.ts';
 
@@ -30,7 +31,8 @@ function setUp(t: TestContext) {
 }
 
 test('a birth time that is the change time or zero neither shows a copy nor hides one', async (t) => {
-  const { seen } = setUp(t);
+  const { paths, seen } = setUp(t);
+  migrateRecord(nodeDisk, paths);
   await recordHome(seen(100n, 100n), ['url']);
   assert.equal(isCopy(seen(200n, 200n)), false);
   await recordHome(seen(0n, 100n), undefined);
@@ -62,6 +64,6 @@ test('a restart does not confirm a peer that was only listed', (t) => {
 test('a record that cannot be read stops the start with a plain error', needsUnix('symbolic links'), (t) => {
   const { paths, seen } = setUp(t);
   // Permissions would not stop root.
-  symlinkSync('home', join(paths.memberDir, 'home'));
+  symlinkSync('record', join(paths.memberDir, 'record'));
   assert.throws(() => isCopy(seen(100n, 300n)), FatalError);
 });

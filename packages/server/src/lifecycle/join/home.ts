@@ -1,30 +1,26 @@
-// The file `member/home`: where this member last served. Its first line is how the file system identifies the directory. One that
-// was renamed, or mounted on another host, keeps that identity. A copy does not, and its original may still be in use. The second
-// line has the peer URLs on which the flags and the cluster last agreed.
-import { DiskError, FatalError } from '@quorate/base';
+// The record's `home`: where this member last served. A directory that was renamed, or mounted on another host, keeps its identity
+// in the file system. A copy does not, and its original may still be in use.
+import { DiskError } from '@quorate/base';
+import { reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { isSameDirectory } from '../../datadir/directory-identity.ts';
-import { sideFile } from '../../datadir/side-files.ts';
+import { readRecordIfIntact, updateRecordInBackground } from '../../datadir/record.ts';
+import type { MemberRecord } from '../../datadir/record-fields.ts';
 import type { HealParts } from '../parts.ts';
 
 type Parts = Pick<HealParts, 'disk' | 'paths' | 'logger' | 'identifyDirectory'>;
 
-/** False for data of 0.3 or earlier, which has no record. @throws FatalError */
-export function isCopy(parts: Parts): boolean {
-  return !isSameDirectory(recordedIdentity(parts), parts.identifyDirectory?.(parts.paths.memberDir) ?? '');
-}
+/** A damaged record is left for the start to report. */
+const homeOf = ({ disk, paths }: Parts): MemberRecord['home'] => readRecordIfIntact(disk, paths)?.home;
 
-function recordedIdentity(parts: Parts): string {
-  try {
-    return fileOf(parts).lines()[0] ?? '';
-  } catch (cause) {
-    if (!(cause instanceof DiskError)) throw cause;
-    throw new FatalError(`cannot access data directory: ${cause.message}`, { cause });
-  }
+/** False if no home is recorded, as in data of 0.3 or earlier. @throws FatalError */
+export function isCopy(parts: Parts): boolean {
+  const recorded = reportingDiskErrors(() => homeOf(parts))?.directory ?? '';
+  return !isSameDirectory(recorded, parts.identifyDirectory?.(parts.paths.memberDir) ?? '');
 }
 
 /** Empty if they are not recorded. */
 export function homeUrls(parts: Parts): string[] {
-  return fileOf(parts).lines()[1]?.split(',') ?? [];
+  return [...(homeOf(parts)?.peerURLs ?? [])];
 }
 
 /** Calls must not overlap. @param agreedUrls undefined to keep the recorded ones */
@@ -32,8 +28,10 @@ export async function recordHome(parts: Parts, agreedUrls: readonly string[] | u
   const directory = parts.identifyDirectory?.(parts.paths.memberDir);
   if (directory === undefined) return;
   try {
-    const text = `${directory}\n${agreedUrls ?? homeUrls(parts)}\n`;
-    if (text !== fileOf(parts).read()) await fileOf(parts).writeInBackground(text);
+    const recorded = homeOf(parts);
+    const home = { directory, peerURLs: agreedUrls ?? recorded?.peerURLs ?? [] };
+    if (JSON.stringify(home) !== JSON.stringify(recorded))
+      await updateRecordInBackground(parts.disk, parts.paths, { home });
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     parts.logger.warn('self-heal: cannot record the identity of the data directory', {
@@ -41,5 +39,3 @@ export async function recordHome(parts: Parts, agreedUrls: readonly string[] | u
     });
   }
 }
-
-const fileOf = ({ disk, paths }: Parts) => sideFile(disk, paths, 'home');

@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { hex64 } from '@quorate/base';
 import { nodeDisk, rmSync } from '@quorate/host';
 import type { DataPaths } from '../../datadir/data-dir.ts';
-import { type SideFile, sideFile, sideFilesOf } from '../../datadir/side-files.ts';
+import { JoinFile } from '../../datadir/join-file.ts';
+import { discardRecord } from '../../datadir/record.ts';
 
 export interface JoinRecord {
   readonly clusterId: bigint;
@@ -16,8 +17,8 @@ export interface JoinRecord {
 const RECORD_NAME = /^joining-([0-9a-f]+)-([0-9a-f]+)$/;
 
 const list = (directory: string): string[] => (existsSync(directory) ? readdirSync(directory) : []);
-const fileOf = (paths: DataPaths, { clusterId, memberId }: JoinRecord): SideFile =>
-  sideFile(nodeDisk, paths, 'joining', `-${hex64(clusterId)}-${hex64(memberId)}`);
+const fileOf = (paths: DataPaths, { clusterId, memberId }: JoinRecord): JoinFile =>
+  new JoinFile(nodeDisk, paths, `joining-${hex64(clusterId)}-${hex64(memberId)}`);
 
 export function readJoinRecord({ dataDir }: DataPaths): JoinRecord | undefined {
   const match = list(dataDir)
@@ -51,6 +52,6 @@ export function discardJoin(paths: DataPaths): void {
   for (const name of list(walDir)) if (/^[0-9a-f-]+\.(wal|tmp)$/.test(name)) rmSync(join(walDir, name));
   for (const name of list(snapDir)) if (!/lock/i.test(name)) rmSync(join(snapDir, name), { recursive: true });
   for (const directory of [walDir, snapDir].filter(existsSync)) nodeDisk.syncDirectory(directory);
-  for (const name of sideFilesOf('log')) sideFile(nodeDisk, paths, name).remove();
+  discardRecord(nodeDisk, paths);
   deleteJoinRecord(paths);
 }

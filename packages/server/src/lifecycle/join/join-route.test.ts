@@ -88,7 +88,7 @@ function setUp(t: TestContext, ...listed: ClusterMember[]) {
     kept: (): boolean[] => [
       Wal.exists(own.disk, own.paths.walDir),
       hasStoredData(own.paths),
-      own.file('history').exists(),
+      own.record().history !== undefined,
     ],
   };
 }

@@ -4,12 +4,12 @@
 // unconfirmed addresses (`candidates` in trust.ts). Every function throws DiskError.
 
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
-import { sideFile } from '../../datadir/side-files.ts';
+import { JoinFile } from '../../datadir/join-file.ts';
 import type { HealParts } from '../parts.ts';
 
 type Parts = Pick<HealParts, 'disk' | 'paths' | 'peerURLs'>;
 
-const fileOf = ({ disk, paths }: Parts) => sideFile(disk, paths, 'self-heal-peers');
+const fileOf = ({ disk, paths }: Parts) => new JoinFile(disk, paths, 'self-heal-peers');
 
 type UrlLists = readonly (readonly string[])[];
 

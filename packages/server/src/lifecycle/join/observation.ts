@@ -45,8 +45,8 @@ export interface Observation {
   readonly wasAdded?: boolean;
   /** The member that last served in that directory. Undefined for a copy. */
   readonly diskOwner?: bigint | undefined;
-  /** The path of `member/home`, the file that reveals whether the data directory is a copy. */
-  readonly homePath?: string;
+  /** The step that makes a copied data directory count as the original. */
+  readonly clearHome?: string;
   /** The clusters whose members have dialled this process. */
   readonly dialledBy?: readonly bigint[];
   /** The cluster that the configuration describes, or the reason why this member cannot found one. */

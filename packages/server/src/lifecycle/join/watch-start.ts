@@ -1,13 +1,13 @@
 // Asks the configured peers about a member that does not become ready. The members that its own log names may all have been
 // replaced, and then nobody would tell it that it was removed or superseded.
 
-import { readHistory } from '@quorate/storage';
 import type { OpenedIdentity } from '../../contracts/healing.ts';
 import {
   isGrownMinority,
   isRestoredMinority,
   restoredMinorityAdvice,
 } from '../../datadir/evidence/authority.ts';
+import { readHistory } from '../../datadir/record.ts';
 import { START_WATCH_INTERVAL_MS } from '../limits.ts';
 import type { HealParts } from '../parts.ts';
 import { survivorAdvice } from '../recover/survivor-watch.ts';

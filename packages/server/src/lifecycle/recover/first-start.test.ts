@@ -3,14 +3,13 @@ import { type TestContext, test } from 'node:test';
 import { systemClock } from '@quorate/base';
 import { testDirectory } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
-import { type History, writeHistory } from '@quorate/storage';
+import type { History } from '@quorate/storage';
 import type { MemberStanding, Standing, SurvivorPosition } from '../../contracts/healing.ts';
 import { silentLogger } from '../../contracts/logger.ts';
 import { dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
-import { RecoveryPoints } from '../../datadir/recovery-points.ts';
-import { expectNotSuperseded } from '../../datadir/superseded.ts';
+import { readRecord, updateRecord } from '../../datadir/record.ts';
+import { expectNotSuperseded } from '../../datadir/refusal.ts';
 import { checkFirstStart } from './first-start.ts';
-import { recordFormerPeers } from './running-quorum.ts';
 import { recordRecovery } from './survivor-position.ts';
 
 const [OLD, OWN, OTHER] = ['0', '1', '2'].map((digit) => digit.repeat(16)) as [string, string, string];
@@ -43,14 +42,10 @@ async function firstStart(
     isLearner: false,
   }));
   makeDataDirs(nodeDisk, paths);
-  writeHistory(nodeDisk, paths.memberDir, {
-    memberId: 1n,
-    clusterId: 9n,
-    history: historyOf(OWN),
-    originIndex: 0,
+  updateRecord(nodeDisk, paths, {
+    history: { memberId: 1n, clusterId: 9n, history: historyOf(OWN), originIndex: 0 },
   });
-  recordFormerPeers(nodeDisk, paths, members);
-  recordRecovery(nodeDisk, paths, positionOf(OWN, 10, false));
+  recordRecovery(nodeDisk, paths, members, positionOf(OWN, 10, false));
   const parts = {
     disk: nodeDisk,
     clock: systemClock,
@@ -79,7 +74,7 @@ test('one running member that has applied more refuses a recovery, without any m
 test('the writes that a refusal has named count as given up', async (t) => {
   const paths = dataPaths(testDirectory(t), undefined);
   await firstStart(t, running(OLD, { committed: at(11) }), paths);
-  assert.deepEqual(new RecoveryPoints(nodeDisk, paths).all, [
+  assert.deepEqual(readRecord(nodeDisk, paths).recoveryPoints, [
     { historyId: OWN, predecessor: OLD, last: at(11) },
   ]);
 });

@@ -3,19 +3,21 @@
 // because a later start could pass by luck, for example while one of them reboots.
 
 import { type Clock, type Disk, joinPath, sleep } from '@quorate/base';
-import { type History, readHistory } from '@quorate/storage';
+import type { History } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Standing, SurvivorPosition } from '../../contracts/healing.ts';
 import type { Logger } from '../../contracts/logger.ts';
+import type { RecoveryPoint } from '../../contracts/peer-report.ts';
 import { type DataPaths, describeMemberFiles, hasSeparateWal } from '../../datadir/data-dir.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { type ComparedLogs, objectionTo, permit, type Step } from '../../datadir/evidence/gate.ts';
 import { areSiblings } from '../../datadir/evidence/history-rules.ts';
 import { comparePositions, mayHold } from '../../datadir/evidence/log-position.ts';
 import { outranks } from '../../datadir/evidence/sibling-rules.ts';
-import { RecoveryPoints } from '../../datadir/recovery-points.ts';
-import { sideFile, sidePath } from '../../datadir/side-files.ts';
-import { markSuperseded } from '../../datadir/superseded.ts';
+import { clearAdvice, readRecord, updateRecord } from '../../datadir/record.ts';
+import type { MemberRecord } from '../../datadir/record-fields.ts';
+import { withRecoveryPoints } from '../../datadir/recovery-points.ts';
+import { markSuperseded } from '../../datadir/refusal.ts';
 import { WrongHistoryError } from '../../state/membership/wrong-history.ts';
 import { rememberPeers } from '../join/known-peers.ts';
 import { SURVEY_INTERVAL_MS } from '../limits.ts';
@@ -52,13 +54,13 @@ export async function checkFirstStart(
   members: readonly ClusterMember[],
 ): Promise<void> {
   const { disk, paths, logger, listed } = parts;
-  const file = sideFile(disk, paths, 'former-peers');
-  const isRecovered = file.exists();
-  const history = readHistory(disk, paths.memberDir)?.history;
+  const { formerPeers, history: stored, recoveryPoints = [] } = readRecord(disk, paths);
+  const isRecovered = formerPeers !== undefined;
+  const history = stored?.history;
   if (!isRecovered && (history?.kind !== 'restored' || history.id !== undefined)) return;
   // A restore without its flags stores a default peer URL, by which the old cluster does not know this host.
   const own = [...urlsOf(members), ...parts.peerURLs];
-  const former = file.lines();
+  const former = formerPeers ?? [];
   const position = survivorPosition(disk, paths);
   const others = ownFormerPeers(parts, former).filter((url) => !own.includes(url));
   const [majority, peers] = await Promise.all([
@@ -71,36 +73,33 @@ export async function checkFirstStart(
   const step: Step = { step: 'replace a history', majority, ahead };
   const objection = objectionTo(step);
   if (objection !== undefined) {
-    const refusal = recordRefusal(parts, isRecovered ? 'recovered' : 'restored', objection);
-    if (position !== undefined) extendPoint(parts, position, majority, peers);
-    throw refusal;
+    const changes = position && { recoveryPoints: extendPoint(recoveryPoints, position, majority, peers) };
+    throw recordRefusal(parts, isRecovered ? 'recovered' : 'restored', objection, changes);
   }
   if (position !== undefined) checkSiblings(parts, position, history, peers);
   permit(logger, step);
-  file.remove();
+  if (isRecovered) updateRecord(disk, paths, { formerPeers: undefined });
 }
 
 /**
- * After a refusal, extends the `RecoveryPoint` over the writes that the refusal names. An operator who lifts the refusal gives
+ * For a refusal, extends the `RecoveryPoint` over the writes that the refusal names. An operator who lifts the refusal gives
  * those writes up, so the members that hold them need not wait for a second decision. A running majority keeps writing, so in
  * that case the point is deleted, which gives up all of its writes.
- * @throws DiskError
  */
 function extendPoint(
-  { disk, paths }: FirstStartParts,
+  points: readonly RecoveryPoint[],
   position: SurvivorPosition,
   majority: readonly string[],
   peers: readonly FormerPeer[],
-): void {
+): readonly RecoveryPoint[] {
   const { historyId, predecessor } = position;
-  const points = new RecoveryPoints(disk, paths);
   const [last] = peers
     .flatMap(({ standing }) =>
       standing.kind === 'member' && hasAppliedMore(standing, position) ? (standing.committed ?? []) : [],
     )
     .sort((a, b) => comparePositions(b, a));
-  if (majority.length > 0) points.forget(historyId);
-  else if (last !== undefined) points.record({ historyId, predecessor, last });
+  if (majority.length > 0) return points.filter((point) => point.historyId !== historyId);
+  return last === undefined ? points : withRecoveryPoints(points, [{ historyId, predecessor, last }]);
 }
 
 /** The stored peers that belong to this process's cluster. At another address, they may be those of a cluster that it was copied from. */
@@ -194,6 +193,7 @@ export function recordRefusal(
   { disk, paths }: FirstStartParts,
   kind: 'recovered' | 'restored',
   objection: string,
+  changes: MemberRecord = {},
 ): WrongHistoryError {
   const { dataDir, memberDir, walDir } = paths;
   const copy = disk
@@ -214,9 +214,9 @@ export function recordRefusal(
     'refused',
     `this member was ${kind}, but ${objection}. It will not start until you decide.${undo} ` +
       `To keep their data, move ${describeMemberFiles(paths)} aside and start this member with --self-heal, or remove it from the cluster and use --join. ` +
-      `To replace their data with this member's, ${clear}, delete ${sidePath(paths, 'superseded')} and start this member first. ` +
+      `To replace their data with this member's, ${clear}, ${clearAdvice(paths, 'refusal')} and start this member first. ` +
       'If one of them runs without its files, save a snapshot of it before you stop it',
   );
-  markSuperseded(disk, memberDir, error);
+  markSuperseded(disk, memberDir, error, changes);
   return error;
 }

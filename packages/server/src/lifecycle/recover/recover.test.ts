@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type Disk, emptyBytes, seededRandom, systemClock } from '@quorate/base';
@@ -16,7 +16,7 @@ import {
 } from '@quorate/storage';
 import { silentLogger } from '../../contracts/logger.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
-import { readRecoveryRecord } from '../../datadir/recovery-record.ts';
+import { readRecord, updateRecord } from '../../datadir/record.ts';
 import { noPeers } from '../../member/testing/bare-member.ts';
 import { putOp, rangeOf, request, TestPlace, whenReady } from '../../member/testing/fixtures.ts';
 import { memberOf, peerUrlsOf, testProcess } from '../testing/fixtures.ts';
@@ -62,12 +62,14 @@ function recover(place: TestPlace, disk: Disk = nodeDisk) {
 function killedAt(step: number): Disk {
   let steps = 0;
   return new Proxy(nodeDisk, {
-    get:
-      (disk, name: keyof Disk) =>
-      (...args: unknown[]) => {
+    get: (disk, name: keyof Disk) => {
+      const method = disk[name];
+      if (typeof method !== 'function') return method;
+      return (...args: unknown[]) => {
         if (['rename', 'remove', 'removeTree'].includes(name) && ++steps >= step) throw new Error('killed');
-        return Reflect.apply(disk[name]!, disk, args);
-      },
+        return Reflect.apply(method, disk, args);
+      };
+    },
   });
 }
 
@@ -83,7 +85,7 @@ test('a recovery keeps every entry, bumps the revision once, and can be repeated
       () => false,
     );
     assert.ok(step < 50 && (!isWhole || step > 8), `step ${step}`);
-    if (existsSync(join(place.directory, 'member', 'recovering'))) {
+    if (readRecord(nodeDisk, dataPaths(place.directory, undefined)).recovering !== undefined) {
       await assert.rejects(place.start(SETTINGS), /run "etcdutl recover" on it again/);
     }
     if (!isWhole) assert.equal((await recover(place))?.revision, 1003, `step ${step}`);
@@ -112,14 +114,17 @@ test('a recovery keeps every entry, bumps the revision once, and can be repeated
   }
 });
 
-test('the copy keeps the files that hold a member back, so that an undo does not lift a refusal', async (t) => {
+test('the copy keeps the record, so that an undo does not lift a refusal', async (t) => {
   const keepAlive = setInterval(() => {}, 60_000);
   t.after(() => clearInterval(keepAlive));
   const place = await withoutQuorum(t);
-  const kept = ['catch-up', 'home', 'superseded', 'terms'];
-  for (const name of [...kept, 'reserve']) writeFileSync(join(place.directory, 'member', name), '1\n');
-  const copy = join((await recover(place))!.copy, 'member');
-  assert.deepEqual(readdirSync(copy).sort(), [...kept, 'history', 'wal'].sort());
+  const paths = dataPaths(place.directory, undefined);
+  updateRecord(nodeDisk, paths, { catchUp: 1, refusal: { reason: 'superseded', message: '' } });
+  const kept = readRecord(nodeDisk, paths);
+  writeFileSync(join(paths.memberDir, 'reserve'), '1\n');
+  const memberDir = join((await recover(place))!.copy, 'member');
+  assert.deepEqual(readdirSync(memberDir).sort(), ['history', 'record', 'refill.json', 'wal']);
+  assert.deepEqual(readRecord(nodeDisk, { memberDir }), kept);
 });
 
 test('a survivor whose last WAL record was torn by a power failure is recovered without it', async (t) => {
@@ -162,7 +167,7 @@ test('the survivor with the newest history and then the most up-to-date log is c
 
 test("a recovery records the last write, drops the others' alarms and a refusal, and refuses a log that has lost entries", async (t) => {
   const own = testProcess(t);
-  const { disk, paths, clock, file } = own;
+  const { disk, paths, clock } = own;
   const alarms = [1n, 2n].map((memberID) =>
     InternalRaftRequest.encode(
       InternalRaftRequest.create({
@@ -174,7 +179,7 @@ test("a recovery records the last write, drops the others' alarms and a refusal,
     ...foundingEntries([memberOf(1), memberOf(2)]),
     ...[...alarms, emptyBytes].map((data, at) => Entry.create({ index: 3 + at, term: 2, data })),
   ]);
-  file('superseded').write('');
+  updateRecord(disk, paths, { refusal: { reason: 'superseded', message: '' } });
   async function recoverAt(applied: number, bumpRevision: number): Promise<Backend> {
     const backend = new MemoryBackend({ clock, onError: assert.ifError });
     const closes = t.mock.method(backend, 'close');
@@ -194,7 +199,7 @@ test("a recovery records the last write, drops the others' alarms and a refusal,
       last.index,
       lastWrite.index,
       backend.range('key', emptyBytes, undefined, 0),
-      readRecoveryRecord(disk, paths),
+      readRecord(disk, paths).recovering,
     ],
     [5, 4, [], undefined],
   );

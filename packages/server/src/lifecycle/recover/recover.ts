@@ -11,12 +11,8 @@ import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
 import { contentsOf } from '../../datadir/evidence/sibling-rules.ts';
 import { expectNoLoss, takeInventory } from '../../datadir/inventory.ts';
 import { readLog } from '../../datadir/read-log.ts';
-import {
-  type RecoveryRecord,
-  readRecoveryRecord,
-  writeRecoveryRecord,
-} from '../../datadir/recovery-record.ts';
-import { sideFile } from '../../datadir/side-files.ts';
+import { readRecord, updateRecord } from '../../datadir/record.ts';
+import type { UnfinishedRecovery } from '../../datadir/record-fields.ts';
 import { factsOf } from '../../datadir/store-facts.ts';
 import type { MemberHost } from '../../member/host.ts';
 import { withV2Snapshot } from '../../peer/snapshot-files/rebuild-v2.ts';
@@ -27,7 +23,6 @@ import { openHistory } from '../bootstrap/open-history.ts';
 import type { OpenedLog } from '../bootstrap/open-log.ts';
 import { openBackend } from '../bootstrap/open-store.ts';
 import { openReplayState } from '../bootstrap/replay-state.ts';
-import { recordFormerPeers } from './running-quorum.ts';
 import { chooseSurvivor, needsRecovery, surveyMember } from './survey.ts';
 import { completeRecovery, recordRecovery } from './survivor-position.ts';
 
@@ -59,7 +54,7 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery |
   const paths = dataPaths(dataDir, walDir);
   const survivor = chooseSurvivor([surveyMember(disk, dataDir, walDir)]);
   if (!needsRecovery(survivor)) return undefined;
-  const earlier = readRecoveryRecord(disk, paths);
+  const earlier = readRecord(disk, paths).recovering;
   const record = earlier ?? { copy: unusedCopyName(options), from: survivor.history?.id ?? '' };
   const copy = joinPath(dataDir, record.copy);
   if (earlier === undefined) copyMember(disk, paths, copy);
@@ -67,14 +62,14 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery |
   const snapshotter = new Snapshotter(disk, paths.snapDir);
   const segments = walSegmentBytes === undefined ? {} : { segmentBytes: walSegmentBytes };
   const read = readLog(disk, paths.walDir, snapshotter, { clock, ...segments });
-  let revision: number;
+  let result: Rewritten;
   try {
     const { nodeID: memberId, clusterID: clusterId } = WalMetadata.decode(read.contents.metadata);
     const log = { ...read, memberId, clusterId, founding: undefined, remotes: [] };
     // A failed commit also rejects whatever waits for it.
     const backend = await openBackend(options, defaultConfig(), paths, () => {});
     try {
-      revision = await rewrite({ options, paths, record, backend, snapshotter }, log);
+      result = await rewrite({ options, paths, record, backend, snapshotter }, log);
     } catch (error) {
       backend.abandon();
       await backend.close().catch(() => {});
@@ -84,9 +79,8 @@ export async function recoverMember(options: RecoverOptions): Promise<Recovery |
   } finally {
     read.wal.close();
   }
-  sideFile(disk, paths, 'superseded').remove();
-  sideFile(disk, paths, 'recovering').remove();
-  return { copy, revision };
+  completeRecovery(disk, paths, result.contents);
+  return { copy, revision: result.revision };
 }
 
 /** For the copy of a member's files in its data directory. */
@@ -99,16 +93,21 @@ export function unusedCopyName({ disk, dataDir }: Pick<RecoverOptions, 'disk' | 
 interface Work {
   readonly options: RecoverOptions;
   readonly paths: DataPaths;
-  readonly record: RecoveryRecord;
+  readonly record: UnfinishedRecovery;
   readonly backend: Backend;
   readonly snapshotter: Snapshotter;
 }
 
-/** @returns the new revision */
+interface Rewritten {
+  readonly revision: number;
+  /** The result of `contentsOf`. */
+  readonly contents: string;
+}
+
 async function rewrite(
   { options, paths, record, backend, snapshotter }: Work,
   opened: OpenedLog,
-): Promise<number> {
+): Promise<Rewritten> {
   const { disk, clock, logger } = options;
   const { memberId, clusterId, wal } = opened;
   const applied = readMeta(backend).consistentIndex;
@@ -123,13 +122,13 @@ async function rewrite(
     ) => ({ index, term });
     const last = positionOf(entries.at(-1));
     const history = openHistory({ host: options, paths }, found);
-    writeRecoveryRecord(disk, paths, record);
+    updateRecord(disk, paths, { recovering: record });
     // The store lags behind the WAL, and a member that only the WAL has may be running too.
     const unapplied = entries.filter(({ index }) => index > applied);
-    recordFormerPeers(disk, paths, [...storedMembers(backend), ...addedMembers(unapplied)]);
+    const members = [...storedMembers(backend), ...addedMembers(unapplied)];
     if ((history.current?.id ?? '') === record.from) history.recover(storedMembers(backend), last);
     const lastWrite = positionOf(entries.findLast(({ data }) => data.length > 0));
-    recordRecovery(disk, paths, {
+    recordRecovery(disk, paths, members, {
       historyId: history.current?.id ?? '',
       predecessor: record.from,
       last,
@@ -156,7 +155,7 @@ async function rewrite(
   const revision = record.revision ?? state.revision + options.bumpRevision;
   if (state.revision < revision) {
     if (!Number.isSafeInteger(revision)) throw new FatalError('--bump-revision is too large');
-    writeRecoveryRecord(disk, paths, { ...record, revision });
+    updateRecord(disk, paths, { recovering: { ...record, revision } });
     bumpRevision(backend, revision);
   }
   // Delete the alarms of the removed members, because nobody would disarm them.
@@ -164,7 +163,7 @@ async function rewrite(
     if (AlarmMember.decode(key).memberID !== memberId) backend.delete('alarm', key);
   }
   await backend.forceCommit();
-  completeRecovery(disk, paths, contentsOf(revision, state.v2, backend));
+  const contents = contentsOf(revision, state.v2, backend);
 
   // The bump is in no entry, so new members must get a snapshot instead of the log.
   const last = log.contents.entries.at(-1);
@@ -177,5 +176,5 @@ async function rewrite(
     snapshotter.save({ data: state.v2.save(), metadata });
     wal.saveSnapshot(metadata);
   }
-  return revision;
+  return { revision, contents };
 }

@@ -2,14 +2,12 @@
 // they acknowledged would vanish. So the new history must not begin while that quorum runs. See ../../member/history/DESIGN.md.
 
 import { type Ability, countVoters } from '@quorate/admin/voters';
-import { type Disk, FatalError, utf8Text } from '@quorate/base';
+import { FatalError, utf8Text } from '@quorate/base';
 import { clientTls } from '@quorate/tls';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Standing } from '../../contracts/healing.ts';
 import { silentLogger } from '../../contracts/logger.ts';
 import type { ClusterInquirer, RemoteCluster } from '../../contracts/remote-cluster.ts';
-import type { DataPaths } from '../../datadir/data-dir.ts';
-import { sideFile } from '../../datadir/side-files.ts';
 import { PeerHttpClient } from '../../peer/http/client.ts';
 import { createInquirer } from '../../peer/requests/cluster-inquirer.ts';
 import { askStanding } from '../../peer/requests/healing.ts';
@@ -139,10 +137,4 @@ export async function expectNoQuorum(
   throw new FatalError(
     `the quorum is not lost: a majority of the members is running (${running.join(', ')}), and their newer writes would be lost; nothing was changed. ${advice}. To replace their data with this member's, stop them first. To make a separate copy, use "etcdutl export" and "etcdutl snapshot restore"`,
   );
-}
-
-/** A resumed recovery keeps the list of its first run, because it may have removed members since. @throws DiskError */
-export function recordFormerPeers(disk: Disk, paths: DataPaths, members: readonly ClusterMember[]): void {
-  const file = sideFile(disk, paths, 'former-peers');
-  if (!file.exists()) file.write(urlsOf(members).join('\n'));
 }

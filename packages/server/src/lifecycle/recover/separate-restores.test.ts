@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { MemberStanding, Standing } from '../../contracts/healing.ts';
-import { expectNotSuperseded } from '../../datadir/superseded.ts';
+import { expectNotSuperseded } from '../../datadir/refusal.ts';
 import { historyOf, memberOf, peerUrlsOf, testProcess } from '../testing/fixtures.ts';
 import { checkSeparateRestores } from './separate-restores.ts';
 

@@ -2,10 +2,10 @@
 // the cluster's --initial-cluster. One restored member that the others join later has the same files and flags, so it may start.
 
 import { FatalError } from '@quorate/base';
-import { readHistory } from '@quorate/storage';
 import type { ServerConfig } from '../../config/index.ts';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
+import { readHistory } from '../../datadir/record.ts';
 import { listedIn } from '../instance/membership-warning.ts';
 import { type FirstStartParts, recordRefusal } from './first-start.ts';
 import { urlsOf } from './running-quorum.ts';

@@ -14,7 +14,6 @@ import { isJoining } from '../join/known-peers.ts';
 import { SIBLING_WATCH_INTERVAL_MS, SURVEY_INTERVAL_MS } from '../limits.ts';
 import { historyOf, memberOf, outcomeOf, standingOf, testProcess } from '../testing/fixtures.ts';
 import { checkFirstStart, ownFormerPeers } from './first-start.ts';
-import { recordFormerPeers } from './running-quorum.ts';
 import { watchSiblings } from './sibling-watch.ts';
 import { completeRecovery, recordRecovery, survivorPosition } from './survivor-position.ts';
 
@@ -48,12 +47,9 @@ function setUp(t: TestContext, options = {}) {
     reportFailure: ({ reason }: WrongHistoryError) => failures.push(reason),
   };
   own.setHistory(OWN);
-  recordFormerPeers(
-    own.disk,
-    own.paths,
-    [1, 2, 3].map((id) => memberOf(id)),
-  );
-  for (const index of [10, 99]) recordRecovery(own.disk, own.paths, positionOf(index, { historyId: OWN.id }));
+  const former = [1, 2, 3].map((id) => memberOf(id));
+  for (const index of [10, 99])
+    recordRecovery(own.disk, own.paths, former, positionOf(index, { historyId: OWN.id }));
   completeRecovery(own.disk, own.paths, contentsOf(5, member.v2, member.backend));
   const start = (running?: RemoteCluster) =>
     checkFirstStart({ ...own, signal: t.signal, inquirer: { members: async () => running } }, [memberOf(1)]);
@@ -79,7 +75,7 @@ test('a serving survivor rejoins a sibling only if that has all its writes, and 
     own.member.kv.revision += writes;
     for (const [at, peer] of peers.entries()) own.standings.set(2 + at, peer);
     await own.pass(2 * SIBLING_WATCH_INTERVAL_MS);
-    assert.deepEqual([own.failures, own.file('superseded').lines()[0]], [reason ? [reason] : [], reason]);
+    assert.deepEqual([own.failures, own.record().refusal?.reason], [reason ? [reason] : [], reason]);
     assert.deepEqual(
       [isJoining(own), own.logged(/evidence give way/) === 1, !survivorPosition(own.disk, own.paths)],
       Array(3).fill(reason !== undefined),
@@ -122,7 +118,7 @@ test('a survivor that cannot compare its data for another reason than the disk s
   own.watch();
   await own.pass(2 * SIBLING_WATCH_INTERVAL_MS);
   assert.deepEqual(
-    [reportFailure.mock.calls.map((call) => call.arguments[0]), own.file('superseded').exists()],
+    [reportFailure.mock.calls.map((call) => call.arguments[0]), own.record().refusal !== undefined],
     [[error], false],
   );
 });
@@ -160,7 +156,7 @@ test('beside a running majority, a recovery names the copy that undoes it, and a
     const own = setUp(t, { hasSeparateWal });
     await assert.rejects(
       own.start(running),
-      /was recovered, .* until you decide\. To keep .* stop them, delete/,
+      /was recovered, .* until you decide\. To keep .* stop them, run .* --clear refusal/,
     );
     for (const number of [9, 10, 11])
       own.disk.makeDirectory(join(own.paths.dataDir, `before-recover-${number}`));
@@ -170,7 +166,7 @@ test('beside a running majority, a recovery names the copy that undoes it, and a
       own.start(running),
       hasSeparateWal ? /-11.member in its place, and exchange/ : /-11.member in its place\./,
     );
-    own.file('former-peers').remove();
+    own.setRecord({ formerPeers: undefined });
     own.setHistory({ ...OWN, kind: 'restored', id: undefined });
     await assert.rejects(
       own.start(running),

@@ -8,8 +8,8 @@ import { describeMemberFiles } from '../../datadir/data-dir.ts';
 import { permit, type ServingSurvivor } from '../../datadir/evidence/gate.ts';
 import { areSiblings } from '../../datadir/evidence/history-rules.ts';
 import { contentsOf, siblingVerdict } from '../../datadir/evidence/sibling-rules.ts';
-import { sidePath } from '../../datadir/side-files.ts';
-import { markSuperseded } from '../../datadir/superseded.ts';
+import { clearAdvice } from '../../datadir/record.ts';
+import { markSuperseded } from '../../datadir/refusal.ts';
 import { rescueAdvice, WrongHistoryError } from '../../state/membership/wrong-history.ts';
 import { rememberPeers } from '../join/known-peers.ts';
 import { SIBLING_WATCH_INTERVAL_MS } from '../limits.ts';
@@ -93,7 +93,7 @@ function stopFor(
     'refused',
     `another survivor was recovered too and is serving (${url}), and this member may have the only copy of acknowledged writes. ` +
       `This member's data is unchanged. ${rescueAdvice(paths)} Then move ${describeMemberFiles(paths)} aside, and start this member with --self-heal or --join. ` +
-      `To keep this member's data instead, stop the other cluster, move its data directories aside, and delete ${sidePath(paths, 'superseded')}`,
+      `To keep this member's data instead, stop the other cluster, move its data directories aside, and ${clearAdvice(paths, 'refusal')}`,
   );
   rememberPeers({ disk, paths, peerURLs }, [[url]]);
   markSuperseded(disk, paths.memberDir, error);

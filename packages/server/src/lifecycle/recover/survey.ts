@@ -2,11 +2,10 @@
 import { type Disk, FatalError } from '@quorate/base';
 import { AlarmAction, WalMetadata } from '@quorate/proto';
 import { type Entry, EntryType } from '@quorate/raft';
-import { compareHistories, type History, readHistory, readMemberLog, WalError } from '@quorate/storage';
+import { compareHistories, type History, readMemberLog, WalError } from '@quorate/storage';
 import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
 import type { LastWrites } from '../../datadir/evidence/unrecovered-writes.ts';
-import { readRecoveryRecord } from '../../datadir/recovery-record.ts';
-import { readWitnessFacts } from '../../datadir/witness-file.ts';
+import { readRecord } from '../../datadir/record.ts';
 import { isAboutKeys } from '../../member/features/v2-support.ts';
 import { decodeEntry } from '../../state/apply/entry-decode.ts';
 import { rolesOf } from '../../state/membership/roles.ts';
@@ -33,7 +32,7 @@ export function surveyMember(disk: Disk, dataDir: string, walDir?: string): Surv
   const log = readMemberLog(disk, paths.walDir, paths.snapDir, { ignoresTornTail: true });
   const { entries, metadata } = log.contents;
   const { nodeID: memberId, clusterID: clusterId } = WalMetadata.decode(metadata);
-  const stored = readHistory(disk, paths.memberDir);
+  const { history: stored, recovering } = readRecord(disk, paths);
   const last = entries.at(-1) ?? log.snapshot?.metadata ?? { index: 0, term: 0 };
   const members = rolesOf(log.snapshot?.metadata?.confState, entries);
   return {
@@ -46,7 +45,7 @@ export function surveyMember(disk: Disk, dataDir: string, walDir?: string): Surv
     committedIndex: log.committed,
     others: [...members].flatMap(([id, standing]) => (id === memberId || standing === 'removed' ? [] : [id])),
     standing: members.get(memberId) ?? 'joining',
-    isRecovering: readRecoveryRecord(disk, paths) !== undefined,
+    isRecovering: recovering !== undefined,
   };
 }
 
@@ -86,7 +85,7 @@ export function surveyWrites(
   disk: Disk,
   paths: DataPaths,
 ): (LastWrites & { readonly memberId: bigint }) | undefined {
-  const { walDir, snapDir, memberDir } = paths;
+  const { walDir, snapDir } = paths;
   try {
     const { contents, snapshot, committed } = readMemberLog(disk, walDir, snapDir, { ignoresTornTail: true });
     const lastUpTo = (limit: number, counts = isWrite): LastWrites['last'] => {
@@ -97,10 +96,11 @@ export function surveyWrites(
     const memberId = WalMetadata.decode(contents.metadata).nodeID;
     // Two voters without a witness commit only what both have, so the recovered one has every acknowledged write.
     const roles = [...rolesOf(snapshot?.metadata.confState, contents.entries).values()];
+    const { witness, history } = readRecord(disk, paths);
     const needsBoth =
       String(roles.filter((role) => role !== 'removed')) === 'voter,voter' &&
       contents.entries.every(({ index, type }) => index <= committed || type === EntryType.EntryNormal) &&
-      readWitnessFacts(disk, paths, readHistory(disk, memberDir)?.history.id) === undefined;
+      (witness === undefined || witness.history !== history?.history.id);
     return {
       memberId,
       applied: lastUpTo(committed),

@@ -4,9 +4,9 @@ import { ConfChange, ConfChangeType, EntryType, WalMetadata } from '@quorate/pro
 import { MemoryBackend } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
 import type { HeldLog } from '../../datadir/read-log.ts';
+import type { ResyncOrder } from '../../datadir/record-fields.ts';
 import { Cluster } from '../../state/membership/cluster.ts';
 import { parseMemberContext } from '../../state/membership/cluster-member.ts';
-import type { ResyncOrder } from './resync-order.ts';
 
 /** Undefined if the member is alone. */
 export function damageOrder(clock: Clock, { contents, snapshot }: HeldLog): ResyncOrder | undefined {

@@ -5,6 +5,7 @@ import { FakeClock } from '@quorate/base/testing';
 import { AlarmType, ConfChange, ConfChangeType, Entry, EntryType, WalMetadata } from '@quorate/proto';
 import { type ClusterMember, encodeMember, MemoryBackend, StoreDamageError } from '@quorate/storage';
 import { V2Store } from '@quorate/v2store';
+import { readRecord, updateRecord } from '../../datadir/record.ts';
 import { silentLogger } from '../../logging/logger.ts';
 import {
   DAMAGE_ALARM_TRIES,
@@ -15,7 +16,6 @@ import { Cluster } from '../../state/membership/cluster.ts';
 import { memberOf, peerUrlsOf, testProcess } from '../testing/fixtures.ts';
 import { damageOrder } from './damage-order.ts';
 import { DamageResponse } from './damage-response.ts';
-import { orderPath, readOrder, writeOrder } from './resync-order.ts';
 
 const DAMAGE = new StoreDamageError('path', 'detail');
 
@@ -73,7 +73,7 @@ test('a member that fails on damage restarts once, and any other failure stays o
 });
 
 test('the sources for a damaged store are the other members of the snapshot and the WAL, at all their URLs', (t) => {
-  const { clock, paths } = testProcess(t);
+  const { clock, disk, paths } = testProcess(t);
   const v2 = new V2Store();
   const cluster = new Cluster({
     localId: 1n,
@@ -106,7 +106,7 @@ test('the sources for a damaged store are the other members of the snapshot and 
     order,
     { memberId: 1n, clusterId: 9n, others: [{ id: 2n, urls: [], isSource: false }] },
   ]) {
-    writeOrder(orderPath(paths.memberDir), written);
-    assert.deepEqual(readOrder(orderPath(paths.memberDir)), written);
+    updateRecord(disk, paths, { resync: written });
+    assert.deepEqual(readRecord(disk, paths).resync, written);
   }
 });

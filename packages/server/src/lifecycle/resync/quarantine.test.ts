@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MvccStore } from '@quorate/storage';
+import type { ResyncOrder } from '../../datadir/record-fields.ts';
 import { raiseCorruptAlarm } from '../../maintenance/corruption/alarm.ts';
 import { MAX_RESYNCS, QUARANTINE_INTERVAL_MS } from '../../maintenance/corruption/limits.ts';
 import {
@@ -13,7 +14,6 @@ import {
 import { judge } from '../../maintenance/corruption/verdict.ts';
 import { TestClock } from '../../member/testing/test-clock.ts';
 import { Quarantine } from './quarantine.ts';
-import type { ResyncOrder } from './resync-order.ts';
 
 const at = (hash: number, revision = 5, compactRevision = -1) => ({ hash, revision, compactRevision });
 const judged = (own: ReturnType<typeof at>, others: ReturnType<typeof at>[], members = others.length + 1) =>

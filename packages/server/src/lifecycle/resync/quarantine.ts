@@ -1,12 +1,12 @@
 // A member named by a CORRUPT alarm compares its hash with the others'. If a majority of all members agree on a different hash,
 // it resyncs. If it matches the majority, it disarms the alarm. Otherwise the alarm stays, for an operator to resolve.
 import { type Clock, hex64, type Timer } from '@quorate/base';
+import type { ResyncOrder } from '../../datadir/record-fields.ts';
 import { hasCorruptAlarm, lowerCorruptAlarm } from '../../maintenance/corruption/alarm.ts';
 import { type Asking, askAll, readBarrier } from '../../maintenance/corruption/ask-all.ts';
 import { MAX_RESYNCS, QUARANTINE_INTERVAL_MS } from '../../maintenance/corruption/limits.ts';
 import { judge, withDigests } from '../../maintenance/corruption/verdict.ts';
 import type { PeerHash } from '../../peer/requests/hash.ts';
-import type { ResyncOrder } from './resync-order.ts';
 
 export interface QuarantineOptions extends Asking {
   readonly clock: Clock;

@@ -5,14 +5,14 @@ import { assert } from '@quorate/base';
 import { StoreDamageError, snapFileIndex, storeFilePath, storePlacement, Wal } from '@quorate/storage';
 import { type DataPaths, dataPaths, hasData } from '../../datadir/data-dir.ts';
 import { expectNoLoss, takeInventory } from '../../datadir/inventory.ts';
-import { expectNoRecovery } from '../../datadir/recovery-record.ts';
+import { updateRecord } from '../../datadir/record.ts';
+import { expectNoRecovery } from '../../datadir/refusal.ts';
 import { claimWal } from '../../datadir/restored-wal.ts';
 import { rewriteIfNeeded, type VerifiedStore, verifyStore } from '../../datadir/verify-store.ts';
 import { prepareStore, type StagedIndex } from '../../peer/snapshot-files/index.ts';
 import { needsPreparation } from '../../peer/snapshot-files/prepare.ts';
 import { damageOrder } from './damage-order.ts';
 import { type ResyncOptions, resyncIfOrdered } from './resync.ts';
-import { orderPath, writeOrder } from './resync-order.ts';
 
 export interface ReadyStoreOptions extends Omit<ResyncOptions, 'step'> {
   /** Whether a damaged store is replaced by a copy from another member. */
@@ -90,7 +90,7 @@ async function verifyOrResync(
     logger.error('the store is CORRUPT', { path: storeFilePath(paths.backendDir), damage: lostStore.detail });
     const order = options.resyncs && log !== undefined ? damageOrder(clock, log) : undefined;
     if (order !== undefined) {
-      writeOrder(orderPath(paths.memberDir), order);
+      updateRecord(disk, paths, { resync: order });
       if (await resyncIfOrdered(options)) return verifyStore(paths, onProgress);
     }
   }

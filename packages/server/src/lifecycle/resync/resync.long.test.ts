@@ -19,7 +19,8 @@ import { V2Store } from '@quorate/v2store';
 import { silentLogger } from '../../contracts/logger.ts';
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { readLog } from '../../datadir/read-log.ts';
-import { writeRecoveryRecord } from '../../datadir/recovery-record.ts';
+import { readRecord, updateRecord } from '../../datadir/record.ts';
+import type { ResyncOrder } from '../../datadir/record-fields.ts';
 import { interferingDisk } from '../../member/testing/interfering-disk.ts';
 import type { HashAnswer } from '../../peer/requests/hash.ts';
 import { buildStore } from '../../peer/snapshot-files/build.ts';
@@ -29,7 +30,6 @@ import { describeStore, makeFile, makeStore, scratch } from '../../peer/snapshot
 import { memberOf, testProcess } from '../testing/fixtures.ts';
 import { type ReadyStoreOptions, readyStore } from './ready-store.ts';
 import { type ResyncOptions, type ResyncStep, resyncIfOrdered } from './resync.ts';
-import { orderPath, type ResyncOrder, readOrder, writeOrder } from './resync-order.ts';
 
 const CONF_STATE = {
   voters: [1n, 2n, 3n],
@@ -63,13 +63,15 @@ async function makeMember(applied: number): Promise<ReturnType<typeof dataPaths>
   wal.sync();
   wal.close();
   await makeStore(paths.backendDir, applied, 10, 'old');
-  writeOrder(orderPath(paths.memberDir), {
-    memberId: 1n,
-    clusterId: 7n,
-    others: [
-      { id: 2n, urls: ['two'], isSource: true },
-      { id: 3n, urls: ['three-a', 'three-b'], isSource: true },
-    ],
+  updateRecord(nodeDisk, paths, {
+    resync: {
+      memberId: 1n,
+      clusterId: 7n,
+      others: [
+        { id: 2n, urls: ['two'], isSource: true },
+        { id: 3n, urls: ['three-a', 'three-b'], isSource: true },
+      ],
+    },
   });
   return paths;
 }
@@ -155,7 +157,7 @@ async function found(paths: ReturnType<typeof dataPaths>) {
     snapshot: snapshot?.metadata.index,
     entries: contents.entries.map(({ index }) => index),
     hardState: contents.hardState,
-    isOrdered: readOrder(orderPath(paths.memberDir)) !== undefined,
+    isOrdered: readRecord(nodeDisk, paths).resync !== undefined,
   };
 }
 
@@ -228,7 +230,7 @@ for (const step of ['fetched', 'verified', 'recorded', 'switched'] as const) {
         silent: ['three-a', 'three-b'],
       });
       await resyncIfOrdered(ending).catch(() => {});
-      if (readOrder(orderPath(paths.memberDir)) !== undefined) {
+      if (readRecord(nodeDisk, paths).resync !== undefined) {
         assert.equal(await resyncIfOrdered(optionsFor(paths, { index })), true);
       }
       const { store, snapshot, isOrdered } = await found(paths);
@@ -279,11 +281,11 @@ test('a store that differs from the majority is rejected, and the next source is
 
 test('an order counts whether or not somebody gives a store', async () => {
   const paths = await makeMember(15);
-  const order = readOrder(orderPath(paths.memberDir)) as ResyncOrder;
+  const order = readRecord(nodeDisk, paths).resync as ResyncOrder;
   const options = optionsFor(paths, { index: 30, silent: ['two', 'three-a', 'three-b'] });
   assert.equal(await resyncIfOrdered(options), false);
   assert.equal(options.attempts.count, 1);
-  writeOrder(orderPath(paths.memberDir), order);
+  updateRecord(nodeDisk, paths, { resync: order });
   assert.equal(
     await resyncIfOrdered({ ...optionsFor(paths, { index: 30 }), attempts: options.attempts }),
     true,
@@ -300,18 +302,20 @@ test('a source that gives nothing is passed over', async () => {
 test('a snapshot that is older than the one the log begins with is not taken', async () => {
   const paths = await makeMember(15);
   assert.equal(await resyncIfOrdered(optionsFor(paths, { index: 12 })), true);
-  writeOrder(orderPath(paths.memberDir), {
-    memberId: 1n,
-    clusterId: 7n,
-    others: [
-      { id: 2n, urls: ['two'], isSource: true },
-      { id: 3n, urls: ['three-a'], isSource: true },
-    ],
+  updateRecord(nodeDisk, paths, {
+    resync: {
+      memberId: 1n,
+      clusterId: 7n,
+      others: [
+        { id: 2n, urls: ['two'], isSource: true },
+        { id: 3n, urls: ['three-a'], isSource: true },
+      ],
+    },
   });
-  const order = readOrder(orderPath(paths.memberDir))!;
+  const order = readRecord(nodeDisk, paths).resync!;
   assert.equal(await resyncIfOrdered(optionsFor(paths, { index: 11 })), false);
   assert.equal((await found(paths)).snapshot, 12);
-  writeOrder(orderPath(paths.memberDir), order);
+  updateRecord(nodeDisk, paths, { resync: order });
   assert.equal(await resyncIfOrdered(optionsFor(paths, { index: 12 })), true, 'one of the same age is');
 });
 
@@ -345,7 +349,8 @@ test('a start resyncs a lost store only if it may and has a peer, and opens no d
     if (store.includes('damaged')) truncateSync(storeFilePath(paths.backendDir), 5000);
     if (store.includes('install')) mkdirSync(`${paths.backendDir}.building`);
     if (store.includes('install')) await makeStore(stagedPath(paths.backendDir), 9, 10, 'staged');
-    if (store.includes('recovery')) writeRecoveryRecord(disk, paths, { copy: 'before-recover-1', from: '' });
+    if (store.includes('recovery'))
+      updateRecord(disk, paths, { recovering: { copy: 'before-recover-1', from: '' } });
     if (store.includes('snapshot')) {
       const snapshotter = new Snapshotter(disk, paths.snapDir);
       const metadata = { index: 4, term: 2, confState: ConfState.create({ voters: [1n] }) };

@@ -9,9 +9,11 @@ import { rmSync } from '@quorate/host';
 import type { Message, Snapshot } from '@quorate/raft';
 import { LmdbBackend, openMvccStore, Snapshotter, storeFilePath } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
-import { type DataPaths, dataPaths } from '../../datadir/data-dir.ts';
+import { type DataPaths, dataPaths, reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { objectionTo, permit, type Step } from '../../datadir/evidence/gate.ts';
 import { readLog } from '../../datadir/read-log.ts';
+import { readRecord, updateRecord } from '../../datadir/record.ts';
+import type { ResyncOrder } from '../../datadir/record-fields.ts';
 import { RESYNC_PAUSE_MS, RESYNC_ROUNDS } from '../../maintenance/corruption/limits.ts';
 import { type AskHash, hashTimeoutMs, type PeerHash } from '../../peer/requests/hash.ts';
 import { buildStore } from '../../peer/snapshot-files/build.ts';
@@ -25,7 +27,6 @@ import {
   switchStore,
 } from '../../peer/snapshot-files/install.ts';
 import { resyncShortage } from '../local-data.ts';
-import { orderPath, type ResyncOrder, readOrder, removeOrder } from './resync-order.ts';
 
 /** The local disk has no room for the new store, so trying another source member would not help. */
 class NoRoom extends Error {}
@@ -61,8 +62,7 @@ export interface ResyncOptions {
  */
 export async function resyncIfOrdered(options: ResyncOptions): Promise<boolean> {
   const paths = dataPaths(options.dataDir, options.walDir);
-  const path = orderPath(paths.memberDir);
-  const order = readOrder(path);
+  const order = reportingDiskErrors(() => readRecord(options.disk, paths).resync);
   if (order === undefined) return false;
   options.attempts.count++;
   const { logger } = options;
@@ -79,7 +79,7 @@ export async function resyncIfOrdered(options: ResyncOptions): Promise<boolean> 
       'old-store': paths.backendDir + keepOldAs,
     });
   }
-  removeOrder(path);
+  updateRecord(options.disk, paths, { resync: undefined });
   return isNew;
 }
 

@@ -7,13 +7,13 @@ import { type Disk, type DiskCallback, seededRandom } from '@quorate/base';
 import { testDirectory, threadlessDisk, threadlessFile } from '@quorate/base/testing';
 import { nodeDisk } from '@quorate/host';
 import { type Entry, WalMetadata } from '@quorate/proto';
-import { type ClusterMember, type History, lineageOf, Wal, writeHistory } from '@quorate/storage';
+import { type ClusterMember, type History, lineageOf, Wal } from '@quorate/storage';
 import { loadCommand } from '../../config/load.ts';
 import type { MemberStanding, Standing } from '../../contracts/healing.ts';
 import { dataPaths, makeDataDirs } from '../../datadir/data-dir.ts';
-import { type SideFile, type SideFileName, sideFile } from '../../datadir/side-files.ts';
+import { migrateRecord, readRecord, updateRecord } from '../../datadir/record.ts';
+import type { MemberRecord } from '../../datadir/record-fields.ts';
 import { type Logger, silentLogger } from '../../logging/logger.ts';
-
 import { TestClock } from '../../member/testing/test-clock.ts';
 import type { InstanceParts } from '../instance/shared.ts';
 import { LifecycleState } from '../state.ts';
@@ -100,6 +100,7 @@ export function testProcess(t: TestContext, { hasSeparateWal = false } = {}) {
   const paths = dataPaths(join(root, 'data'), hasSeparateWal ? join(root, 'wal') : undefined);
   const [disk, clock] = [promptDisk(), new TestClock()];
   makeDataDirs(disk, paths);
+  migrateRecord(disk, paths);
   const log: string[] = [];
   const record = (message: string, fields = {}): void =>
     void log.push([message, ...Object.values(fields)].join(' '));
@@ -124,9 +125,10 @@ export function testProcess(t: TestContext, { hasSeparateWal = false } = {}) {
       return standings.get(id) ?? { kind: 'silent', reason: 'refused' };
     },
     logged: (pattern: RegExp): number => log.filter((line) => pattern.test(line)).length,
-    file: (name: SideFileName): SideFile => sideFile(disk, paths, name),
+    record: (): MemberRecord => readRecord(disk, paths),
+    setRecord: (changes: MemberRecord): void => updateRecord(disk, paths, changes),
     setHistory: (history: History): void =>
-      writeHistory(disk, paths.memberDir, { memberId: 1n, clusterId: 9n, history, originIndex: 0 }),
+      updateRecord(disk, paths, { history: { memberId: 1n, clusterId: 9n, history, originIndex: 0 } }),
     /** Writes the WAL of a member of cluster 9. */
     writeWal(nodeID = 1n, entries: Entry[] = []): void {
       const wal = Wal.create(

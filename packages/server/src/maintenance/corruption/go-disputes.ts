@@ -1,49 +1,41 @@
-// The file `member/go-disputes` lists the members whose keys differed from this one's while they ran Go
+// The record's `goDisputes` lists the members whose keys differed from this one's while they ran Go
 // etcd. In a corruption verdict, all Go members share one vote. A listed member keeps sharing it after
 // a switch to Quorate, which does not make its data more credible.
-import { hex64 } from '@quorate/base';
+import type { Disk } from '@quorate/base';
 import type { Logger } from '../../contracts/logger.ts';
-import type { SideFile } from '../../datadir/side-files.ts';
+import type { Place } from '../../datadir/record.ts';
+import { readRecord, updateRecordInBackground } from '../../datadir/record.ts';
 
 export class GoDisputes {
-  readonly #file: SideFile;
+  readonly #disk: Disk;
+  readonly #place: Place;
   readonly #logger: Pick<Logger, 'warn'>;
-  /** Undefined until the file has been read. */
-  #ids: Set<string> | undefined;
+  readonly #ids: Set<bigint>;
   #isSaved = true;
 
-  constructor(file: SideFile, logger: Pick<Logger, 'warn'>) {
-    this.#file = file;
+  /** @throws FatalError, DiskError */
+  constructor(disk: Disk, place: Place, logger: Pick<Logger, 'warn'>) {
+    this.#disk = disk;
+    this.#place = place;
     this.#logger = logger;
-    try {
-      this.#load();
-    } catch (error) {
-      logger.warn('cannot read which Go etcd members have differed', { error: String(error) });
-    }
+    this.#ids = new Set(readRecord(disk, place).goDisputes);
   }
 
-  /** @throws DiskError while the file is unreadable */
   has(id: bigint): boolean {
-    return this.#load().has(hex64(id));
+    return this.#ids.has(id);
   }
 
-  /** Calls must not overlap. After a failed write the change holds in memory, and the next call writes it again. */
+  /** After a failed write the change holds in memory, and the next call writes it again. */
   async record(id: bigint, differs: boolean): Promise<void> {
+    if (this.has(id) === differs && this.#isSaved) return;
+    if (differs) this.#ids.add(id);
+    else this.#ids.delete(id);
+    this.#isSaved = true;
     try {
-      if (this.has(id) === differs && this.#isSaved) return;
-      const ids = this.#load();
-      if (differs) ids.add(hex64(id));
-      else ids.delete(hex64(id));
-      this.#isSaved = false;
-      await this.#file.writeInBackground([...ids, ''].join('\n'));
-      this.#isSaved = true;
+      await updateRecordInBackground(this.#disk, this.#place, { goDisputes: [...this.#ids] });
     } catch (error) {
+      this.#isSaved = false;
       this.#logger.warn('cannot record which Go etcd members have differed', { error: String(error) });
     }
-  }
-
-  #load(): Set<string> {
-    this.#ids ??= new Set(this.#file.lines());
-    return this.#ids;
   }
 }

@@ -6,11 +6,12 @@ import { emptyBytes } from '@quorate/base';
 import { combinations } from '@quorate/base/testing';
 import { Entry } from '@quorate/proto';
 import { EntryType, MessageType } from '@quorate/raft';
-import { historyHash, readHistory } from '@quorate/storage';
+import { historyHash } from '@quorate/storage';
 import type { PeerReport } from '../../contracts/peer-report.ts';
 import { survivorHash } from '../../datadir/evidence/history-rules.ts';
 import { fingerprintOf } from '../../datadir/evidence/log-position.ts';
-import { sideFile } from '../../datadir/side-files.ts';
+import { readHistory, readRecord } from '../../datadir/record.ts';
+import { packTermStarts } from '../../datadir/record-fields.ts';
 import { historyOf, memberOf, peerUrlsOf } from '../../lifecycle/testing/fixtures.ts';
 import {
   DUPLICATE_EXIT_MS,
@@ -213,11 +214,11 @@ test('a member on the wrong side stops, and remembers what only a person can lif
     [[other, other], 'outvoted', false],
   ];
   for (const [responses, reason, isRemembered] of cases) {
-    const { poll, failures, file, logged } = setUp(t);
+    const { poll, failures, record, logged } = setUp(t);
     poll(...responses.slice(1));
     assert.deepEqual(failures, []);
     poll(...responses);
-    assert.deepEqual([failures, file('superseded').exists()], [[reason], isRemembered]);
+    assert.deepEqual([failures, record().refusal !== undefined], [[reason], isRemembered]);
     assert.equal(logged(responses.length === 1 ? /give way.*\["2"\]/ : /give way.*\["2","3"\]/), 1);
   }
 });
@@ -273,13 +274,13 @@ test('a second process is a duplicate only while the first has stayed connected 
 
 test('a member exits if it is called a duplicate, or meets a recovered copy, for long and without a break', (t) => {
   for (const response of [{ rejection: 'duplicate' as const }, COPY]) {
-    const { poll, failures, file, node, logged } = setUp(t);
+    const { poll, failures, record, node, logged } = setUp(t);
     poll(response, {});
     poll({}, {});
     for (let ms = 0; ms < DUPLICATE_EXIT_MS; ms += REPORT_POLL_MS) poll(response, {});
     assert.deepEqual([failures, node.mayElect(at(5)), logged(/rejected/)], [[], response !== COPY, 0]);
     poll(response, {});
-    assert.deepEqual([failures, file('superseded').exists()], [['duplicate'], false]);
+    assert.deepEqual([failures, record().refusal !== undefined], [['duplicate'], false]);
   }
 });
 
@@ -321,7 +322,7 @@ test('an ID and earlier terms are learned only under the same leader, once the l
   lifecycle.isReady = true;
   assert.deepEqual(await learned({ rejection: 'stranger' }), [HISTORY, []]);
   assert.deepEqual(await learned({ history: { ...HISTORY, beganMs: 5 } }), [HISTORY, earlierTerms]);
-  assert.ok(sideFile(disk, paths, 'terms').exists());
+  assert.ok(readRecord(disk, paths).terms);
 
   const joiner = setUp(t, { isNamed: false, hasRun: false });
   joiner.lifecycle.isReady = false;
@@ -397,7 +398,7 @@ test('a founder is fresh until it has more than its own entries, and the first r
 });
 
 test('the doubt about a log ends when the member is ready and has committed what it had lost', async (t) => {
-  const { history, tick, poll, lifecycle, node, file, cluster, logged } = setUp(t);
+  const { history, tick, poll, lifecycle, node, record, cluster, logged } = setUp(t);
   lifecycle.isReady = false;
   history.doubt.raise(0);
   for (const third of [{}, undefined, undefined]) {
@@ -414,7 +415,7 @@ test('the doubt about a log ends when the member is ready and has committed what
   node.log.committed = 6;
   tick();
   await history.settled();
-  assert.equal(file('catch-up').exists(), false);
+  assert.equal(record().catchUp, undefined);
 });
 
 test('an error while a response is judged stops the member, instead of leaving the verdict out', (t) => {
@@ -457,5 +458,5 @@ test("earlier terms that first arrive together with the history's ID are saved",
     poll({ history: HISTORY, earlierTerms });
     await Promise.all([...learn.mock.calls, ...save.mock.calls].map(({ result }) => result));
   }
-  assert.equal(sideFile(disk, history.paths, 'terms').lines()[1], JSON.stringify(earlierTerms));
+  assert.equal(readRecord(disk, history.paths).terms?.starts, packTermStarts(earlierTerms));
 });

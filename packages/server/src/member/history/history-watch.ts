@@ -14,11 +14,11 @@ import {
   verdictOf,
   verdictOnUnknown,
 } from '../../datadir/evidence/history-rules.ts';
-import { REMEMBERED } from '../../datadir/superseded.ts';
 import { storedMembers } from '../../state/membership/cluster.ts';
 import {
   copiedOrRecovered,
   duplicate,
+  REMEMBERED,
   rescueAdvice,
   setUrlBack,
   type WrongHistoryError,

@@ -3,23 +3,17 @@
 
 import { type Clock, type Disk, FatalError, hex64, type Random } from '@quorate/base';
 import { type Entry, EntryType } from '@quorate/raft';
-import {
-  encodeHistory,
-  type History,
-  historyHash,
-  lineageOf,
-  MAX_ANCESTORS,
-  type StoredHistory,
-} from '@quorate/storage';
+import { type History, historyHash, lineageOf, MAX_ANCESTORS, type StoredHistory } from '@quorate/storage';
 import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { RecoveryPoint } from '../../contracts/peer-report.ts';
 import { type DataPaths, reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { survivorHash } from '../../datadir/evidence/history-rules.ts';
 import { LogDoubt } from '../../datadir/log-doubt.ts';
-import { RecoveryPoints } from '../../datadir/recovery-points.ts';
-import { type SideFile, sideFile } from '../../datadir/side-files.ts';
-import { markSuperseded } from '../../datadir/superseded.ts';
+import { readRecord, recordSettled, updateRecord, updateRecordInBackground } from '../../datadir/record.ts';
+import type { MemberRecord } from '../../datadir/record-fields.ts';
+import { withRecoveryPoints } from '../../datadir/recovery-points.ts';
+import { markSuperseded } from '../../datadir/refusal.ts';
 import type { WrongHistoryError } from '../../state/membership/wrong-history.ts';
 import { TermStarts } from './term-starts.ts';
 
@@ -38,18 +32,15 @@ export class OwnHistory {
   readonly doubt: LogDoubt;
   readonly terms: TermStarts;
   readonly #options: OwnHistoryOptions;
-  readonly #file: SideFile;
-  readonly #points: RecoveryPoints;
+  #points: readonly RecoveryPoint[];
   #current: History | undefined;
   #originIndex: number;
   #isDeriving = false;
   #saving: Promise<void> | undefined;
-  #clearingDoubt: Promise<void> | undefined;
 
   constructor(options: OwnHistoryOptions) {
     this.#options = options;
-    this.#file = sideFile(options.disk, options.paths, 'history');
-    this.#points = reportingDiskErrors(() => new RecoveryPoints(options.disk, options.paths));
+    this.#points = reportingDiskErrors(() => readRecord(options.disk, options.paths).recoveryPoints ?? []);
     this.doubt = new LogDoubt(options.disk, options.paths.memberDir);
     this.terms = new TermStarts(options.disk, options.paths.memberDir, options.logger);
     this.#current = options.stored?.history;
@@ -66,7 +57,7 @@ export class OwnHistory {
 
   /** The recovery points of the recoveries that led to the current history. */
   get recoveryPoints(): RecoveryPoint[] {
-    return this.#points.all.filter(({ historyId }) => lineageOf(this.#current).includes(historyId));
+    return this.#points.filter(({ historyId }) => lineageOf(this.#current).includes(historyId));
   }
 
   /** Whether an ID is about to come from the log, or is being written. Meanwhile, no member may draw another. */
@@ -118,9 +109,13 @@ export class OwnHistory {
     return this.#saveInBackground(history);
   }
 
+  /** Takes the points of a peer if one of them is new. */
   learnRecoveryPoints(points: readonly RecoveryPoint[]): void {
-    this.#points.learn(points, (error) =>
-      this.#options.logger.warn('cannot record where the cluster was recovered', { error: String(error) }),
+    if (points.every(({ historyId }) => this.#points.some((known) => known.historyId === historyId))) return;
+    this.#points = withRecoveryPoints(this.#points, points);
+    updateRecordInBackground(this.#options.disk, this.paths, { recoveryPoints: this.#points }).catch(
+      (error) =>
+        this.#options.logger.warn('cannot record where the cluster was recovered', { error: String(error) }),
     );
   }
 
@@ -142,7 +137,7 @@ export class OwnHistory {
     const id = this.#randomId();
     const beganMs = this.#options.clock.wallMs();
     this.#originIndex = 0;
-    this.doubt.clear();
+    this.doubt.forget();
     const ancestors = lineageOf(this.#current);
     const listed = members.find((member) => member.id === this.#options.memberId);
     const earlier = this.#current?.survivors ?? [];
@@ -153,21 +148,24 @@ export class OwnHistory {
     const predecessor = source ?? this.#current?.id ?? '';
     if (last !== undefined) {
       const known = source === undefined ? last : { index: 0, term: 0 };
-      reportingDiskErrors(() => this.#points.record({ historyId: id, predecessor, last: known }));
+      this.#points = withRecoveryPoints(this.#points, [{ historyId: id, predecessor, last: known }]);
     }
-    this.#save({ kind: 'recovered', origin: id, id, ancestors, beganMs, ...(survivors && { survivors }) });
+    this.#save(
+      { kind: 'recovered', origin: id, id, ancestors, beganMs, ...(survivors && { survivors }) },
+      { recoveryPoints: this.#points, catchUp: undefined },
+    );
   }
 
   /** Clears the record of possibly lost entries. Call it once the log again holds every entry that this member has acknowledged. */
   endDoubt(): void {
-    this.#clearingDoubt = this.doubt.clearInBackground().catch((error) => {
+    this.doubt.clearInBackground().catch((error) => {
       this.#options.logger.warn('cannot record that this member has caught up', { error: String(error) });
     });
   }
 
-  /** Waits for the writes in flight, which must not land in the next member's directory. */
+  /** Waits for all background writes of the record, which must not land in the next member's directory. */
   async settled(): Promise<void> {
-    await Promise.allSettled([this.#saving, this.#clearingDoubt, this.#points.settled()]);
+    await recordSettled(this.#options.disk, this.paths);
   }
 
   /** Makes later starts fail with this error. */
@@ -185,9 +183,9 @@ export class OwnHistory {
     return historyHash(random.nextUint32(), random.nextUint32(), clock.wallMs());
   }
 
-  #save(history: History): void {
+  #save(history: History, changes: MemberRecord = {}): void {
     try {
-      this.#file.write(this.#encode(history));
+      updateRecord(this.#options.disk, this.paths, { ...changes, history: this.#stored(history) });
     } catch (cause) {
       cannotRecord(cause);
     }
@@ -195,15 +193,17 @@ export class OwnHistory {
   }
 
   async #saveInBackground(history: History): Promise<void> {
-    this.#saving = this.#file.writeInBackground(this.#encode(history));
+    this.#saving = updateRecordInBackground(this.#options.disk, this.paths, {
+      history: this.#stored(history),
+    });
     await this.#saving.catch(cannotRecord);
     this.#saving = undefined;
     this.#announce(history);
   }
 
-  #encode(history: History): string {
+  #stored(history: History): StoredHistory {
     const { memberId, clusterId } = this.#options;
-    return encodeHistory({ memberId, clusterId, history, originIndex: this.#originIndex });
+    return { memberId, clusterId, history, originIndex: this.#originIndex };
   }
 
   #announce(history: History): void {

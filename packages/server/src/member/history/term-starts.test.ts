@@ -1,6 +1,4 @@
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { DiskError } from '@quorate/base';
 import { testDirectory } from '@quorate/base/testing';
@@ -10,6 +8,7 @@ import { EntryType } from '@quorate/raft';
 import { silentLogger } from '../../contracts/logger.ts';
 import { type PeerReport, stoppedReport } from '../../contracts/peer-report.ts';
 import { rejectionOf } from '../../datadir/evidence/history-rules.ts';
+import { migrateRecord } from '../../datadir/record.ts';
 import { testProcess } from '../../lifecycle/testing/fixtures.ts';
 import { encodeReport, parseReport } from '../../peer/requests/report.ts';
 import { MAX_TERM_STARTS } from '../limits.ts';
@@ -50,8 +49,9 @@ function seesFork(own: string, peer: string): boolean {
 }
 
 function scratch(t: TestContext): string {
-  const directory = testDirectory(t);
-  return directory;
+  const memberDir = testDirectory(t);
+  migrateRecord(nodeDisk, { memberDir });
+  return memberDir;
 }
 
 const MAJORITY = '1 1 2 2a 3 3b 3c 3d 4 5 5e 6 7 7f 8';
@@ -69,7 +69,7 @@ test('no prefix of a log looks like a fork, from either side', () => {
   }
 });
 
-test('the file counts only if it is intact, of this history, and reaches the snapshot', async (t) => {
+test('the recorded starts count only if they are of this history, and reach the snapshot', async (t) => {
   const directory = scratch(t);
   await memberWith('1 1 2 2a 3 3b', directory).terms.save('own');
   const loaded = (historyId: string, index: number, term: number): number[] => {
@@ -80,9 +80,6 @@ test('the file counts only if it is intact, of this history, and reaches the sna
   assert.deepEqual(loaded('own', 9, 3), [1, 3, 5]);
   assert.deepEqual(loaded('own', 4, 2), [1, 3]);
   assert.deepEqual([loaded('own', 9, 4), loaded('other', 9, 3)], [[], []]);
-  const path = join(directory, 'terms');
-  writeFileSync(path, readFileSync(path, 'utf8').replace('"index":5', '"index":6'));
-  assert.deepEqual(loaded('own', 9, 3), []);
 });
 
 test('a member that has received a snapshot takes the earlier starts from a peer that has got as far', (t) => {
@@ -121,8 +118,7 @@ test('each change is saved once, a failed save is repeated, and a log that is ol
   );
   for (const index of [2, 3]) terms.load('own', { index, term: 2 }, index);
   assert.deepEqual([terms.all.length, logged(/older than this file/)], [2, 1]);
-  t.mock.method(disk, 'open', failure);
-  terms.load('own', { index: 3, term: 2 });
+  terms.load('other', { index: 3, term: 2 });
   assert.deepEqual([terms.all, terms.wantedBefore], [[], 4]);
   assert.deepEqual(
     [[], [{ index: 4, term: 2 }], [{ index: 1, term: 1 }]].map((earlier) => terms.learn(4, earlier)),

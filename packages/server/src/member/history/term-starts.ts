@@ -1,14 +1,17 @@
-// Where each term of the committed log began. Unlike the entries, this outlives compaction, in the file `member/terms`.
+// Where each term of the committed log began. Unlike the entries, this outlives compaction, in the record's `terms`.
 // It reveals forks: a majority that restarts on reverted disks must elect a leader, so the fork begins a
 // term at an index where the other side begins none, or begins it with another request.
 
-import { type Disk, DiskError, tunable, utf8Bytes } from '@quorate/base';
-import { crc32c } from '@quorate/host';
+import { type Disk, DiskError, tunable } from '@quorate/base';
 import type { Entry } from '@quorate/raft';
+import { recordPath } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
-import { type LogPosition, parseTermStarts, type TermStart } from '../../contracts/peer-report.ts';
+import type { LogPosition, TermStart } from '../../contracts/peer-report.ts';
+import { reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { fingerprintOf } from '../../datadir/evidence/log-position.ts';
-import { type SideFile, sideFile } from '../../datadir/side-files.ts';
+import type { Place } from '../../datadir/record.ts';
+import { readRecord, updateRecordInBackground } from '../../datadir/record.ts';
+import { packTermStarts, unpackTermStarts } from '../../datadir/record-fields.ts';
 import { MAX_TERM_STARTS } from '../limits.ts';
 
 /** The number of term starts in every report, and in one response to a peer that lacks the earlier ones. */
@@ -17,29 +20,33 @@ let PASSED_ON = 256;
 tunable({ PASSED_ON }, (value) => (PASSED_ON = value));
 
 export class TermStarts {
-  readonly #file: SideFile;
+  readonly #disk: Disk;
+  readonly #place: Place;
   readonly #logger: Pick<Logger, 'warn'>;
   /** Ascending, and complete from the first one up to `#end`. */
   #starts: TermStart[] = [];
   #end: LogPosition = { index: 0, term: 0 };
   #isSaved = true;
-  /** Writes run one after another, because they share a temporary file. */
+  /** The latest write. */
   #saving = Promise.resolve();
 
   constructor(disk: Disk, memberDir: string, logger: Pick<Logger, 'warn'>) {
-    this.#file = sideFile(disk, { memberDir }, 'terms');
+    this.#disk = disk;
+    this.#place = { memberDir };
     this.#logger = logger;
   }
 
-  /** Keeps the file's term starts only if they reach the snapshot from which the log continues. */
+  /** Keeps the recorded starts only if they are this history's, and reach the snapshot from which the log continues. @throws FatalError */
   load(historyId: string | undefined, snapshot: LogPosition, lastIndex = Number.POSITIVE_INFINITY): void {
-    const recorded = this.#read(historyId);
+    const { terms } = reportingDiskErrors(() => readRecord(this.#disk, this.#place));
+    const recorded =
+      terms !== undefined && terms.historyId === historyId ? unpackTermStarts(terms.starts) : [];
     const reached = recorded.at(-1)?.index ?? 0;
     if (reached > lastIndex) {
       this.#logger.warn(
         'the WAL and the store are older than this file; later writes are lost unless another member has them',
         {
-          path: this.#file.path,
+          path: recordPath(this.#place.memberDir),
           'recorded-index': reached,
           'wal-last-index': lastIndex,
         },
@@ -108,35 +115,14 @@ export class TermStarts {
    * If the write fails, peers supply the missing starts.
    */
   save(historyId: string | undefined): Promise<void> {
-    this.#saving = this.#saving.then(() => this.#write(historyId));
-    return this.#saving;
-  }
-
-  async #write(historyId: string | undefined): Promise<void> {
-    if (this.#isSaved || historyId === undefined) return;
-    const text = JSON.stringify(this.#starts);
+    if (this.#isSaved || historyId === undefined) return this.#saving;
     this.#isSaved = true;
-    try {
-      await this.#file.writeInBackground(`${headerOf(historyId, text)}\n${text}\n`);
-    } catch (error) {
+    const terms = { historyId, starts: packTermStarts(this.#starts) };
+    this.#saving = updateRecordInBackground(this.#disk, this.#place, { terms }).catch((error: unknown) => {
       if (!(error instanceof DiskError)) throw error;
       this.#isSaved = false;
       this.#logger.warn('cannot record where the terms began', { error: error.message });
-    }
-  }
-
-  /** A file that is damaged, or describes another history, is ignored, so that it cannot make a peer look forked. */
-  #read(historyId: string | undefined): TermStart[] {
-    try {
-      if (historyId === undefined) return [];
-      const [header, text = ''] = this.#file.lines();
-      return header === headerOf(historyId, text) ? parseTermStarts(JSON.parse(text)) : [];
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
-      this.#logger.warn('cannot read where the terms began', { error: error.message });
-      return [];
-    }
+    });
+    return this.#saving;
   }
 }
-
-const headerOf = (historyId: string, text: string): string => `${historyId} ${crc32c(utf8Bytes(text))}`;

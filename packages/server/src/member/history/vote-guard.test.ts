@@ -13,7 +13,7 @@ function setUp(doubt: number | undefined, transport: unknown = noPeers) {
     clock,
     logger: silentLogger,
     node: { log: { end: { index: 10, term: 2 } } },
-    history: { doubt: { index: doubt }, current: { id: 'history' } },
+    history: { doubt: { index: doubt }, paths: { memberDir: '/data/member' }, current: { id: 'history' } },
     transport,
     cluster: { localId: 1n, votingMembers: () => [1n, 2n, 3n].map((id) => ({ id })) },
   } as unknown as MemberContext);

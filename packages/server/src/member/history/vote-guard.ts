@@ -3,6 +3,7 @@
 import { hex64, Throttle } from '@quorate/base';
 import type { LogPosition, PeerReport } from '../../contracts/peer-report.ts';
 import { comparePositions, mayHold } from '../../datadir/evidence/log-position.ts';
+import { clearAdvice } from '../../datadir/record.ts';
 import { REJECTION_REPORT_INTERVAL_MS } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
 
@@ -71,10 +72,11 @@ export class VoteGuard {
       if (!mayHold(last, committed))
         return `member ${hex64(id)} has committed index ${committed.index}, which the candidate lacks`;
     }
-    const { index, path } = this.#context.history.doubt;
+    const { doubt, paths } = this.#context.history;
+    const { index } = doubt;
     if (index === undefined) return undefined;
     if (last.index < index)
-      return `this member has lost entries up to index ${index}, which the candidate lacks too. If no member has them, delete ${path} and restart`;
+      return `this member has lost entries up to index ${index}, which the candidate lacks too. If no member has them, stop this member, ${clearAdvice(paths, 'catchUp')} and start it again`;
     return index === 0 ? this.#objectionAfterTruncation(last) : undefined;
   }
 

@@ -1,9 +1,10 @@
-// Keeps `member/witness` current.
+// Keeps the `witness` field of the member's record current.
 import { DiskError } from '@quorate/base';
+import { toPeerJson } from '../../contracts/peer-json.ts';
 import { reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { isSameDirectory } from '../../datadir/directory-identity.ts';
-import { type SideFile, sideFile } from '../../datadir/side-files.ts';
-import { encodeWitnessFacts, readWitnessFacts, type WitnessFacts } from '../../datadir/witness-file.ts';
+import { readRecord, updateRecordInBackground } from '../../datadir/record.ts';
+import type { WitnessFacts } from '../../datadir/record-fields.ts';
 import type { WitnessAccess } from '../host.ts';
 import type { MemberContext } from '../member-parts.ts';
 import type { Registrations } from './registrations.ts';
@@ -15,9 +16,7 @@ export class LocalFacts {
   readonly #context: Context;
   readonly #access: WitnessAccess;
   readonly #registrations: Registrations;
-  readonly #file: SideFile;
   #facts: Required<Changes>;
-  #saving = Promise.resolve();
 
   /** Passes the stored registration to `registrations`. @throws FatalError */
   constructor(context: Context, access: WitnessAccess, registrations: Registrations) {
@@ -26,8 +25,8 @@ export class LocalFacts {
     this.#context = context;
     this.#access = access;
     this.#registrations = registrations;
-    this.#file = sideFile(disk, paths, 'witness');
-    const stored = reportingDiskErrors(() => readWitnessFacts(disk, paths, current?.id));
+    const { witness } = reportingDiskErrors(() => readRecord(disk, paths));
+    const stored = witness?.history === current?.id ? witness : undefined;
     if (stored !== undefined) registrations.learn(stored);
     this.#facts = {
       directory: stored?.directory ?? directory,
@@ -48,34 +47,22 @@ export class LocalFacts {
 
   /** Saves the facts if they differ. */
   update(changes: Changes): void {
-    const before = this.#encode();
+    const before = toPeerJson(this.#facts);
     this.#facts = { ...this.#facts, ...changes };
-    if (this.#encode() !== before) void this.save();
+    if (toPeerJson(this.#facts) !== before) void this.save();
   }
 
   /** If the write fails, this member cannot tell after a restart whether the record is current, until its peer tells it. */
-  save(): Promise<void> {
-    this.#saving = this.#saving.then(async () => {
-      const { history, files, logger } = this.#context;
-      if (history.current?.id === undefined || files.isLost) return;
-      try {
-        await this.#file.writeInBackground(this.#encode());
-      } catch (error) {
-        if (!(error instanceof DiskError)) throw error;
-        logger.warn('witness: cannot save the registration', { error: error.message });
-      }
-    });
-    return this.#saving;
-  }
-
-  /** Waits for the writes in flight, which must not land in the next member's directory. */
-  settled(): Promise<void> {
-    return this.#saving;
-  }
-
-  #encode(): string {
+  async save(): Promise<void> {
+    const { history, files, logger } = this.#context;
+    if (history.current?.id === undefined || files.isLost) return;
     const { applied: registration, appliedIndex } = this.#registrations;
-    const history = this.#context.history.current?.id ?? '';
-    return encodeWitnessFacts({ history, ...this.#facts, registration, appliedIndex });
+    const witness = { history: history.current.id, ...this.#facts, registration, appliedIndex };
+    try {
+      await updateRecordInBackground(this.#access.disk, history.paths, { witness });
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      logger.warn('witness: cannot save the registration', { error: error.message });
+    }
   }
 }

@@ -3,7 +3,7 @@ import { utf8Bytes, utf8Text } from '@quorate/base';
 import { crc32c } from '@quorate/host';
 import { toPeerJson } from '../../contracts/peer-json.ts';
 import type { Floor, Holder, Registration } from '../../contracts/witness.ts';
-import { jsonFields, parseFloor, parseHolder, parseRegistration } from '../../datadir/witness-file.ts';
+import { jsonFields, parseFloor, parseHolder, parseRegistration } from '../../datadir/witness-json.ts';
 
 export interface WitnessRecord {
   readonly history: string;

@@ -104,9 +104,8 @@ export class Witness {
     return this.#mayHold && this.#view.peer !== undefined && !watch.isAway && client.error === undefined;
   }
 
-  close(): Promise<void> {
+  close(): void {
     this.#parts.access.store.close();
-    return this.#view.facts.settled();
   }
 
   tick(): void {

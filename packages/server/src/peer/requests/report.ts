@@ -13,7 +13,7 @@ import {
   REJECTIONS,
 } from '../../contracts/peer-report.ts';
 import { WITNESS_PROBLEMS, type WitnessReport } from '../../contracts/witness.ts';
-import { parseRegistration } from '../../datadir/witness-file.ts';
+import { parseRegistration } from '../../datadir/witness-json.ts';
 import type { PeerAnswer } from '../http/client.ts';
 
 export function encodeReport(report: PeerReport): string {

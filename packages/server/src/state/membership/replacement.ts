@@ -21,3 +21,9 @@ export function shellWord(text: string): string {
 export const ALL_MOVED_ADVICE: string =
   'If all members have moved, no quorum can record their new peer URLs. Either start them at their old addresses and move one at a time, or stop them all, ' +
   'run "etcdutl recover" on the most up-to-date one, and start it. Then set its new peer URL with "etcdctl member update", and start the others with --self-heal';
+
+/** Follows "If" or "and" in the advice for a member that has lost some of its files. */
+export const REPLACE: string =
+  'other members have a quorum, replace this one: "etcdctl member remove", move its data directory and any --wal-dir away, ' +
+  '"etcdctl member add", and start it with --initial-cluster-state existing';
+export const REPLACE_ADVICE: string = `If ${REPLACE}`;

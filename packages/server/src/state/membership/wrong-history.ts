@@ -15,6 +15,15 @@ export type WrongHistoryReason =
   /** Another surviving member was recovered separately, and it has all of this member's writes. */
   | 'sibling';
 
+/** The reasons that only an operator can clear. */
+export const REMEMBERED: readonly WrongHistoryReason[] = [
+  'superseded',
+  'refounded',
+  'forked',
+  'refused',
+  'sibling',
+];
+
 export class WrongHistoryError extends FatalError {
   readonly reason: WrongHistoryReason;
 

@@ -191,8 +191,8 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   ),
   mutation(
     'a refused recovery is not remembered',
-    '../datadir/superseded',
-    'if (!file.exists())',
+    '../datadir/refusal',
+    'if (refusal === undefined)',
     'if (true)',
     'recoverTooEarly',
   ),

@@ -1,0 +1,53 @@
+/** Shows a member's record, and makes the changes to it that only an operator may decide on. */
+import { existsSync } from 'node:fs';
+import { nodeDisk } from '@quorate/host';
+import {
+  type CLEARABLE,
+  dataPaths,
+  lockDataDir,
+  type MemberRecord,
+  readRecord,
+  readRecordIfIntact,
+  updateRecord,
+} from '@quorate/server/internal';
+import { writeRecordFile } from '@quorate/storage';
+import type { Observer } from './observer.ts';
+import { keepOwnership } from './ownership.ts';
+import { RecoveryError } from './recovery-error.ts';
+
+export interface RecordEdit {
+  readonly clear: readonly (typeof CLEARABLE)[number][];
+  /** Replace a damaged record. */
+  readonly reset: boolean;
+}
+
+/**
+ * Without an edit it changes nothing, and the member may be running.
+ * @returns the resulting record
+ * @throws RecoveryError, FatalError, DiskError
+ */
+export function editRecord(dataDir: string, { clear, reset }: RecordEdit, observer: Observer): MemberRecord {
+  const paths = dataPaths(dataDir, undefined);
+  if (!existsSync(paths.memberDir))
+    throw new RecoveryError(
+      `${dataDir} is not the data directory of a member: ${paths.memberDir} is missing`,
+    );
+  if (!reset && clear.length === 0) return readRecord(nodeDisk, paths);
+  const handOver = keepOwnership(dataDir, paths.walDir, observer);
+  const lock = lockDataDir(nodeDisk, paths);
+  try {
+    if (reset) {
+      if (readRecordIfIntact(nodeDisk, paths) !== undefined)
+        throw new RecoveryError(`the record in ${paths.memberDir} is not damaged; nothing was changed`);
+      // The record may have said that the WAL lacks entries, so the member votes as it does after a torn tail.
+      writeRecordFile(nodeDisk, paths.memberDir, { hasRun: true, catchUp: 0 } satisfies MemberRecord);
+    }
+    const record = readRecord(nodeDisk, paths);
+    if (clear.some((name) => record[name] !== undefined))
+      updateRecord(nodeDisk, paths, Object.fromEntries(clear.map((name) => [name, undefined])));
+    return readRecord(nodeDisk, paths);
+  } finally {
+    lock.release();
+    handOver();
+  }
+}
