@@ -470,6 +470,21 @@ test('a copy starts if a peer without a quorum has recorded its move', () => {
   assert.match(outcome(seeing(unmoved, silent, copy)), /^wait/);
 });
 
+test('a copy at its listed URL starts, even if its outdated flags name the URL of another process', () => {
+  const stored = { ...named('a')[0]!, peerURLs: url('listed') };
+  const running = member({ members: [...named('b', 'c'), stored] });
+  const copy = { ...DEFAULTS, unusable: new RelocatedData(stored, 'a copy') };
+  const withListed = (standing: Standing, twin: Standing): string => {
+    const seen = seeing(running, silent, copy, [{ role: 'hearsay', urls: stored.peerURLs, standing }]);
+    const peers = seen.peers.map((peer) => (peer.role === 'own' ? { ...peer, standing: twin } : peer));
+    return outcome({ ...seen, peers });
+  };
+  for (const twin of [running, member({ clusterId: 7n, members: named('b') })]) {
+    assert.equal(withListed(empty('a'), twin), 'restart');
+    assert.match(withListed(silent, twin), /^wait: another process/);
+  }
+});
+
 test('every combination of data, flags and peers keeps the invariants', () => {
   const recovered: History = { ...historyOf(2), kind: 'recovered', ancestors: [historyOf(1).id!] };
   const standings = (name: string): Standing[] => [

@@ -47,7 +47,7 @@ const isRunning = (peer: Peer): peer is RunningPeer => peer.standing.kind === 'm
 export function decide(seen: Observation): Decision {
   const others = seen.peers.filter((peer) => !isSelf(seen, peer));
   const twin = others.find(({ role }) => role === 'own');
-  if (twin !== undefined) return wait(`another process responds at this member's peer URL ${twin.urls}`);
+  if (twin !== undefined) return besideTwin(seen, twin, others);
   const running = others.filter(isRunning);
   const invitation = invitationToFound(seen, running);
   if (invitation !== undefined) return invitation;
@@ -100,6 +100,19 @@ export function decide(seen: Observation): Decision {
   // If no peer returns with a cluster, the operator must repair this member's own files.
   const repair = unusable.trouble === 'damaged log' ? `. This member cannot start: ${unusable.message}` : '';
   return wait(`no peer has a cluster to join; ${describeAll(others)}${repair}`);
+}
+
+/**
+ * Another process responds at the advertised URL. Without --self-heal, a member with data may have lost that flag, and its default
+ * leads to a neighbour. What counts then is the URL that the cluster lists.
+ */
+function besideTwin(seen: Observation, twin: Peer, others: readonly Peer[]): Decision {
+  if (!seen.mayReplace && seen.unusable instanceof RelocatedData) {
+    const running = others.filter((peer) => peer !== twin).filter(isRunning);
+    const relocation = relocate(seen, seen.unusable.member, running);
+    if (relocation?.action === 'restart') return relocation;
+  }
+  return wait(`another process responds at this member's peer URL ${twin.urls}`);
 }
 
 /** Without --self-heal, a member has only the identity that its data or its flags give it. */
