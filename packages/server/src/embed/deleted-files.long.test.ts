@@ -1,7 +1,18 @@
 // Somebody deletes or replaces the files of a running member.
 
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  cpSync,
+  existsSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
@@ -9,11 +20,13 @@ import { eventually, freePort, testDirectory, until } from '@quorate/base/testin
 import { LmdbBackend, Wal, WalError } from '@quorate/storage';
 import { silentLogger } from '../contracts/logger.ts';
 import { RESTART_AFTER_MS } from '../datadir/evidence/restart-verdict.ts';
+import { DAMAGE_ALARM_TRIES, QUARANTINE_INTERVAL_MS } from '../maintenance/corruption/limits.ts';
 import type { StartOptions } from './member-settings.ts';
 import { startMember } from './start-member.ts';
 
 const STORE = 'member/snap/db.lmdb/data.mdb';
 const SEGMENT = 'member/wal/0000000000000000-0000000000000000.wal';
+const ROTTEN = 'a value that rots';
 const TIMEOUT_MS = 60_000;
 const RESCUE = { 'grpc-metadata-consistency': 's' };
 
@@ -234,6 +247,77 @@ test('a member whose write fails while its volume is absent still saves a snapsh
   assert.match(await snapshot(RESCUE), /the last copy/);
   renameSync(`${dataDir}-away`, dataDir);
   await eventually('a write', TIMEOUT_MS, () => member.client.put('key', '').then(() => true));
+});
+
+/** Damages the stored value `ROTTEN`. The member restarts first, because reads from its record cache verify nothing. */
+async function withDamage(t: TestContext, { member, options, dataDir }: Started): Promise<Started> {
+  await member.stop();
+  const restarted = await start(t, { ...options, dataDir });
+  const file = openSync(join(dataDir, STORE), 'r+');
+  for (const { index } of readFileSync(file, 'latin1').matchAll(new RegExp(ROTTEN, 'g')))
+    writeSync(file, '?', index);
+  closeSync(file);
+  return restarted;
+}
+
+test('a member that stays open applies nothing after an entry that has failed', async (t) => {
+  const first = await start(t);
+  await first.member.client.put('damaged', ROTTEN);
+  const { member, dataDir, logs } = await withDamage(t, first);
+  const { client } = member;
+  await client.put('key', 'the last copy');
+  remove(dataDir);
+  const writes = [client.kv.put('damaged', '', { ignoreValue: true }), client.put('later', '')];
+  const outcomes = Promise.allSettled(writes);
+  await logs('the member stays open');
+  assert.equal(await client.get('later', { serializable: true }), undefined);
+  await member.stop();
+  assert.deepEqual(
+    (await outcomes).map(({ status }) => status),
+    ['rejected', 'rejected'],
+  );
+});
+
+test('a member without its files does not close them to resync a damaged store', async (t) => {
+  const [leader, follower, third] = (await startThree(t)) as [Started, Started, Started];
+  await leader.member.client.put('damaged', ROTTEN);
+  await leader.member.client.put('key', 'the last copy');
+  assert.equal(await follower.member.client.get('key'), 'the last copy');
+  const damaged = await withDamage(t, follower);
+  const all = [leader, damaged, third];
+  for (const { dataDir } of all) remove(dataDir);
+  for (const { logs } of all) await logs('until they return');
+  await damaged.post('kv/range', { key: btoa('damaged'), serializable: true });
+  await damaged.logs('the store is CORRUPT');
+  await setTimeout((DAMAGE_ALARM_TRIES + 2) * QUARANTINE_INTERVAL_MS);
+  assert.ok(!damaged.lines.includes('closing etcd server'));
+  assert.equal(await damaged.member.client.get('key', { serializable: true }), 'the last copy');
+});
+
+test('a restarted founder keeps running if a start without its files would not hear of the members that have them', async (t) => {
+  const initialCluster: Record<string, string> = {};
+  for (const name of 'ab') initialCluster[name] = `http://127.0.0.1:${await freePort()}`;
+  const found = (name: string) => start(t, { name, initialCluster, dataDir: join(testDirectory(), name) });
+  const [first, other] = await Promise.all([found('a'), found('b')]);
+  await first.member.stop();
+  const founders = [await start(t, first.options), other];
+  const peerURL = `http://127.0.0.1:${await freePort()}`;
+  await eventually('the addition', TIMEOUT_MS, async () => {
+    return (await other.post('cluster/member/add', { peerURLs: [peerURL] })).ok || undefined;
+  });
+  await start(t, {
+    name: 'c',
+    initialCluster: { ...initialCluster, c: peerURL },
+    initialClusterState: 'existing',
+  });
+  await other.member.client.put('key', 'kept');
+  for (const { dataDir } of founders) remove(dataDir);
+  await setTimeout(RESTART_AFTER_MS + 5000);
+  const probes = await Promise.all(founders.map(({ send }) => send('/livez')));
+  assert.deepEqual(
+    probes.map(({ ok }) => ok),
+    [true, true],
+  );
 });
 
 test('members whose volume is absent acknowledge nothing, recover when it returns, and can be stopped meanwhile', async (t) => {

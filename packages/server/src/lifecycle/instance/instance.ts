@@ -107,6 +107,7 @@ export class RunningInstance implements Instance {
       logger: logger.named('server/corruption'),
       attempts: resyncs,
       restart: config.refillCorruptMember ? () => this.#replace() : undefined,
+      hasLostFiles: () => this.#member.fitness.hasLostFiles,
     });
   }
 

@@ -43,7 +43,8 @@ export class HealRoute implements Route {
     await this.#homeWrites;
     const origin = await this.#origin(context).finally(() => parts.network.disconnect());
     const { mayReplace, isAssigned } = parts;
-    const founds = isAssigned ? parts.mayFound : origin.identity?.founding !== undefined;
+    // Without --self-heal the flag keeps its value, which tells `askForCopies` whether a start without files would found a cluster.
+    const founds = mayReplace ? origin.identity?.founding !== undefined : parts.mayFound;
     const watch = watchStart(parts, context);
     let isFollowing = origin.identity !== undefined;
     const onOpened = (identity: OpenedIdentity): void => {

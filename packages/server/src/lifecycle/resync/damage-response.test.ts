@@ -28,6 +28,7 @@ function setUp({ members = 3, restarts = 0, resyncs = true, commits = true, isSt
     logger: silentLogger,
     attempts,
     restart: resyncs ? () => steps.push('restart') : undefined,
+    hasLostFiles: () => false,
   });
   const member = {
     memberId: 1n,

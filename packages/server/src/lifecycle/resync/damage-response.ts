@@ -18,6 +18,8 @@ export interface DamageResponseOptions {
   readonly attempts: ResyncAttempts;
   /** Undefined if the member is not to resync. */
   readonly restart: (() => void) | undefined;
+  /** A restart would then close files that may be the last copy. */
+  readonly hasLostFiles: () => boolean;
 }
 
 export class DamageResponse {
@@ -52,11 +54,12 @@ export class DamageResponse {
 
   #raiseAfter(delayMs: number, tries: number): void {
     if (this.#isStopped) return;
-    const { clock, logger } = this.#options;
+    const { clock, logger, hasLostFiles } = this.#options;
     this.#timer = clock.setTimer(delayMs, () => {
       const member = this.#member;
       if (member !== undefined) {
         if (member.isStopping()) return;
+        if (hasLostFiles()) return this.#raiseAfter(QUARANTINE_INTERVAL_MS, tries);
         const isDue = hasCorruptAlarm(member, member.memberId) || tries >= DAMAGE_ALARM_TRIES;
         if (isDue && this.#restart()) return;
         raiseCorruptAlarm(member, member.memberId, logger);

@@ -98,6 +98,8 @@ function createApplyLoop(context: MemberContext, hooks: LogHooks, snapshots: Sna
         // A half-applied entry must not reach the disk together with its consistent index.
         backend.abandon();
         if (!(error instanceof FatalError)) throw error;
+        // A member without its files stays open, so its halt does not stop the loop.
+        loop.stop();
         hooks.failed(error);
       },
       prepare: ({ data, index }) => index <= kv.consistentIndex || entryPasswords.prepare(data, index),
