@@ -15,6 +15,9 @@ import type { Observer } from './observer.ts';
 import { keepOwnership } from './ownership.ts';
 import { RecoveryError } from './recovery-error.ts';
 
+/** Without any home, a member could not tell that an operator has vouched for its directory. */
+const NO_HOME: MemberRecord['home'] = { directory: '', peerURLs: [] };
+
 export interface RecordEdit {
   readonly clear: readonly (typeof CLEARABLE)[number][];
   /** Replace a damaged record. */
@@ -43,8 +46,9 @@ export function editRecord(dataDir: string, { clear, reset }: RecordEdit, observ
       writeRecordFile(nodeDisk, paths.memberDir, { hasRun: true, catchUp: 0 } satisfies MemberRecord);
     }
     const record = readRecord(nodeDisk, paths);
-    if (clear.some((name) => record[name] !== undefined))
-      updateRecord(nodeDisk, paths, Object.fromEntries(clear.map((name) => [name, undefined])));
+    const changes = clear.map((name) => [name, name === 'home' ? NO_HOME : undefined] as const);
+    if (changes.some(([name, value]) => record[name] !== value))
+      updateRecord(nodeDisk, paths, Object.fromEntries(changes));
     return readRecord(nodeDisk, paths);
   } finally {
     lock.release();

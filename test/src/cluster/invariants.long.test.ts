@@ -4,6 +4,7 @@ import { cpSync, renameSync, rmSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { identityOf, run } from '../archive/tools.ts';
 import { eventually, TestCluster, type TestMember } from '../harness/cluster.ts';
+import { LAST_RELEASE, missing, released } from '../harness/tools.ts';
 
 const SERVES = 'ready to serve client requests';
 
@@ -64,6 +65,24 @@ test('a copy waits while its source is down, and serves once the cluster lists i
   );
   await cluster.healthy([copy]);
   assert.equal(await copy.get('key'), 'kept');
+});
+
+test(`a copy of the data of ${LAST_RELEASE} waits under its source's name, until an operator vouches for it`, {
+  skip: missing(released('bin/etcd')),
+}, async (t) => {
+  const ourProgram: TestMember['program'] = [process.execPath, released('bin/etcd')];
+  const cluster = await TestCluster.start({ kinds: ['ours', 'ours', 'ours'], ourProgram });
+  t.after(() => cluster.dispose());
+  const source = cluster.members[2]!;
+  await source.end('SIGTERM');
+  const copy = await cluster.make('ours');
+  cpSync(source.dataDir, copy.dataDir, { recursive: true });
+  copy.start([`--name=${source.name}`]);
+  await says(copy, /may be a copy|etcdctl member update/);
+  await stop([copy]);
+  await run('etcdutl', ['record', `--data-dir=${copy.dataDir}`, '--clear=home']);
+  copy.start([`--name=${source.name}`]);
+  await cluster.healthy([copy]);
 });
 
 test('members that were restored one by one do not start as separate clusters', async (t) => {

@@ -127,8 +127,8 @@ export interface MemberOrigin {
   /** Undefined for a restart, which then fails with `UnusableData` unless the WAL has entries or the member `isAssigned`. */
   readonly identity: NewIdentity | undefined;
   readonly foundedWith: readonly string[];
-  /** Whether the directory is the one in which this member last served. Undefined once the peers have confirmed its place. */
-  readonly directory?: 'original' | 'copy';
+  /** Whether the directory is the one in which this member last served. Undefined once its peers or an operator have confirmed its place. */
+  readonly directory?: 'original' | 'copy' | 'unknown' | undefined;
   /** There is only a separate WAL. The start then fails with `UnusableData` if that has entries. */
   readonly lacksStore?: boolean;
   /** Called when the WAL is open. */

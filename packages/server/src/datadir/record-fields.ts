@@ -15,7 +15,10 @@ interface Fields {
   readonly refusal: { readonly reason: WrongHistoryReason; readonly message: string };
   /** The WAL may lack acknowledged entries up to this index. 0 if the index is unknown, as after a torn tail. */
   readonly catchUp: number;
-  /** The identity of the directory in which the member last served, and the peer URLs on which the flags and the cluster agreed. */
+  /**
+   * The identity of the directory in which the member last served, and the peer URLs on which the flags and the cluster agreed. Both
+   * are empty once an operator has cleared the field.
+   */
   readonly home: { readonly directory: string; readonly peerURLs: readonly string[] };
   /** Set from a start with --force-new-cluster until the next start without it. */
   readonly forced: 'acted' | 'refused';

@@ -25,12 +25,14 @@ export async function checkIdentity(
   const namesOther = members.some((member) => member.name === name && isAtOwnUrl(member));
   const hasCompany = members.length > 1 || own.peerURLs.some((url) => initialCluster.includes(`=${url}`));
   const isCopy = selfHeal ? namesOther || (isRenamed && hasCompany) : namesOther && isRenamed;
-  // A clone of a whole volume passes for the original directory.
-  const isSuspect = origin?.directory === 'copy' || (origin?.directory === 'original' && isRenamed);
+  const directory = origin?.directory;
+  // A clone of a whole volume passes for the original. --self-heal has its own evidence for a move; see ../join/follow-move.ts.
+  const isSuspect =
+    directory === 'copy' || (directory === 'original' && isRenamed) || (directory === 'unknown' && !selfHeal);
   const isRelocated = isSuspect && members.length > 1;
   if (!(isCopy || isRelocated) || (await sameAddresses(own.peerURLs, peerURLs))) return;
   if (!isCopy) {
-    const reason = `${dataDir} is a copy of the data of member ${hex64(memberId)} at ${own.peerURLs}, but this process is at ${peerURLs}`;
+    const reason = `${dataDir} ${directory === 'copy' ? 'is' : 'may be'} a copy of the data of member ${hex64(memberId)} at ${own.peerURLs}, but this process is at ${peerURLs}`;
     throw new RelocatedData(own, reason, members);
   }
   throw new UnusableData(

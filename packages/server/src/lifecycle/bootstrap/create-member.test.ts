@@ -204,6 +204,7 @@ test('without --self-heal, a renamed member or a copy at another URL asks its pe
   for (const [name, directory, members, asks] of [
     ['m9', 'original', 2, true],
     ['m1', 'copy', 2, true],
+    ['m1', 'unknown', 2, true],
     ['m1', 'original', 2, false],
     ['m9', 'copy', 1, false],
     // The peers have confirmed its place.

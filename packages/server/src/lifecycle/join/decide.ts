@@ -36,9 +36,9 @@ export const UNRELATED =
   'The running cluster does not continue the history of this data, so --self-heal leaves it alone. It may be the only copy of its writes. To join that cluster, move the data directory aside';
 const SECOND_CLUSTER = 'To make a separate cluster from a copy, start it with --force-new-cluster instead';
 const START_WITHOUT =
-  'Start every member. To found a new cluster without the missing ones, leave them out of --initial-cluster or the SRV records on all the others, and add them later';
+  "Start every member. If this cluster has run before, check that this member's volume is mounted. Only if it is new, you can found it without the missing ones: leave them out of --initial-cluster or the SRV records on all the others, and add them later";
 const JOIN_INSTEAD =
-  'To join it, start this member with --join, or run "etcdctl member add" and start it with --initial-cluster-state existing';
+  'To join it, start this member with --join in place of --initial-cluster, or run "etcdctl member add" and start it with --initial-cluster-state existing';
 const AGAIN: Decision = { action: 'survey again' };
 
 const wait = (reason: string): Decision => ({ action: 'wait', reason });
@@ -365,7 +365,7 @@ function found(seen: Observation, others: readonly Peer[]): Decision {
     return wait(
       isUnknown
         ? `cannot tell yet whether a cluster exists; ${describeAll(missing)}. ${START_WITHOUT}`
-        : `the empty members do not agree on a new cluster; ${describeAll(missing)}`,
+        : `the empty members do not agree on a new cluster; ${describeAll(missing)}. Give all of them the same --initial-cluster and --initial-cluster-token`,
     );
   }
   const founders = others.filter(({ role }) => role === 'founder');

@@ -12,7 +12,7 @@ import { withQuorum } from './decide.ts';
 import { NotYet, promote } from './engine.ts';
 import { findPlace, RESTART } from './find-place.ts';
 import { followMove } from './follow-move.ts';
-import { homeUrls, isCopy, recordHome } from './home.ts';
+import { homeUrls, judgeDirectory, recordHome } from './home.ts';
 import { forgetPeers, isJoining } from './known-peers.ts';
 import { watchStart } from './watch-start.ts';
 
@@ -120,7 +120,7 @@ export class HealRoute implements Route {
     const restarts = unusable === undefined && (parts.isAssigned || hasData(parts.disk, parts.paths));
     const place = restarts ? undefined : await findPlace(parts, unusable, signal);
     if (place !== undefined) return place;
-    const directory = isCopy(parts) ? 'copy' : 'original';
+    const directory = judgeDirectory(parts);
     return { ...RESTART, directory, lacksStore: parts.mayReplace && lacksStore(parts.disk, parts.paths) };
   }
 

@@ -1,6 +1,7 @@
 // The record's `home`: where this member last served. A directory that was renamed, or mounted on another host, keeps its identity
 // in the file system. A copy does not, and its original may still be in use.
 import { DiskError } from '@quorate/base';
+import type { MemberOrigin } from '../../contracts/healing.ts';
 import { reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { isSameDirectory } from '../../datadir/directory-identity.ts';
 import { readRecordIfIntact, updateRecordInBackground } from '../../datadir/record.ts';
@@ -12,10 +13,18 @@ type Parts = Pick<HealParts, 'disk' | 'paths' | 'logger' | 'identifyDirectory'>;
 /** A damaged record is left for the start to report. */
 const homeOf = ({ disk, paths }: Parts): MemberRecord['home'] => readRecordIfIntact(disk, paths)?.home;
 
-/** False if no home is recorded, as in data of 0.3 or earlier. @throws FatalError */
+/** False if no home is recorded. @throws FatalError */
 export function isCopy(parts: Parts): boolean {
   const recorded = reportingDiskErrors(() => homeOf(parts))?.directory ?? '';
   return !isSameDirectory(recorded, parts.identifyDirectory?.(parts.paths.memberDir) ?? '');
+}
+
+/** See `MemberOrigin`. Go etcd records no home, and releases up to 0.10 did so only with --self-heal. @throws FatalError */
+export function judgeDirectory(parts: Parts): MemberOrigin['directory'] {
+  if (isCopy(parts)) return 'copy';
+  const home = homeOf(parts);
+  if (home === undefined) return 'unknown';
+  return home.directory === '' ? undefined : 'original';
 }
 
 /** Empty if they are not recorded. */

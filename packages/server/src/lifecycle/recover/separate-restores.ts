@@ -11,7 +11,7 @@ import { type FirstStartParts, recordRefusal } from './first-start.ts';
 import { urlsOf } from './running-quorum.ts';
 
 const RESTORE_AGAIN =
-  'To make one cluster, restore again on each host, with the --name, --initial-cluster and --initial-advertise-peer-urls that its member starts with';
+  'To make one cluster, move the data directory aside on each host, and restore again with the --name, --initial-cluster and --initial-advertise-peer-urls that its member starts with';
 
 /**
  * Does nothing unless the member was restored, has never served, and lacks members that its flags name.

@@ -171,8 +171,8 @@ export const HEAL_MUTATIONS: readonly Mutation[] = [
   mutation(
     'a copy with the name of its source takes its place',
     'join/heal-route',
-    'directory = isCopy(parts)',
-    'directory = false',
+    'directory = judgeDirectory(parts)',
+    "directory = 'original'",
     'copyElsewhere',
   ),
   mutation(
