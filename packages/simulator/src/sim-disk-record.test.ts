@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { makeDirectoryDurable, seededRandom, utf8Bytes } from '@quorate/base';
+import { DiskError, makeDirectoryDurable, readWholeFile, seededRandom, utf8Bytes } from '@quorate/base';
 import { crc32c, writeFileDurably } from '@quorate/host';
 import {
   type MemberRecord,
@@ -161,6 +161,50 @@ test('a damaged file of 0.10 keeps its meaning', () => {
   assert.deepEqual([record.history, record.terms, record.witness, record.archivePoint].filter(Boolean), []);
   for (const name of ['recovering', 'refill.json'])
     assert.throws(() => readRecord(diskWith({ [name]: '?' }), place), { trouble: 'damaged log' });
+});
+
+/** Reads of the file fail until it is replaced or deleted. */
+function makeUnreadable(disk: SimDisk, name: string, code: 'EIO' | 'EACCES' = 'EIO'): SimDisk {
+  const [open, rename] = [disk.open.bind(disk), disk.rename.bind(disk)];
+  let bad: string | undefined = `${place.memberDir}/${name}`;
+  disk.open = (path, mode) => {
+    if (path === bad) throw new DiskError(code, code === 'EIO' ? 'read' : 'open', path);
+    return open(path, mode);
+  };
+  disk.rename = (from, to) => {
+    rename(from, to);
+    if (to === bad) bad = undefined;
+  };
+  return disk;
+}
+
+test('a file that 0.10 did without when it was unreadable costs only its own field', () => {
+  const fields = { terms: 'terms', 'go-disputes': 'goDisputes', 'archive-point': 'archivePoint' };
+  for (const [name, field] of Object.entries(fields)) {
+    for (const code of ['EIO', 'EACCES'] as const) {
+      const disk = makeUnreadable(diskWith(FILES), name, code);
+      migrateRecord(disk, place);
+      assert.deepEqual(readRecord(disk, place), defined({ ...MIGRATED, [field]: undefined }));
+    }
+  }
+});
+
+test('a bad sector in another file of 0.10 stops the start, and the error names that file', () => {
+  for (const name of ['history', 'superseded', 'catch-up']) {
+    const disk = makeUnreadable(diskWith(FILES), name);
+    assert.throws(() => readRecord(disk, place), new RegExp(`member/${name} is damaged`));
+  }
+});
+
+test('a guard with a bad sector is written again, and the record stays in force', () => {
+  for (const name of ['history', 'refill.json']) {
+    const disk = diskWith(FILES);
+    migrateRecord(disk, place);
+    const guard = textOf(disk, name);
+    migrateRecord(makeUnreadable(disk, name), place);
+    assert.deepEqual(readRecord(disk, place), MIGRATED);
+    assert.equal(String(Buffer.from(readWholeFile(disk, `${place.memberDir}/${name}`))), guard);
+  }
 });
 
 test('no flipped bit changes a field, and a newer format is refused and left unchanged', () => {

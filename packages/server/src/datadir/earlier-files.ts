@@ -1,5 +1,5 @@
 // Reads the side files of releases 0.3 to 0.10 as a record. A damaged file means what it meant to those releases.
-import { type Disk, joinPath, parseHex64, utf8Bytes } from '@quorate/base';
+import { type Disk, DiskError, isBadSector, joinPath, parseHex64, utf8Bytes } from '@quorate/base';
 import { crc32c } from '@quorate/host';
 import { type EarlierFile, parseHistory, readEarlierFile } from '@quorate/storage';
 import { parseSurvivorPosition } from '../contracts/healing.ts';
@@ -15,6 +15,9 @@ interface Wording {
   damage(path: string): Error;
 }
 
+/** Those releases also started if they could not read one of these. */
+const DISPENSABLE: readonly EarlierFile[] = ['terms', 'go-disputes', 'archive-point'];
+
 const linesOf = (bytes: Buffer): string[] => String(bytes).split('\n').filter(Boolean);
 const checksumOf = (text: string): string => String(crc32c(utf8Bytes(text)));
 
@@ -24,8 +27,16 @@ export function readEarlierFiles(
   memberDir: string,
   { liftRefusal, damage }: Wording,
 ): MemberRecord {
+  const bytesOf = (name: EarlierFile): Buffer | undefined => {
+    try {
+      return readEarlierFile(disk, memberDir, name);
+    } catch (error) {
+      if (error instanceof DiskError && DISPENSABLE.includes(name)) return undefined;
+      throw isBadSector(error) ? damage(joinPath(memberDir, name)) : error;
+    }
+  };
   const read = <T>(name: EarlierFile, parse: (bytes: Buffer) => T): T | undefined => {
-    const bytes = readEarlierFile(disk, memberDir, name);
+    const bytes = bytesOf(name);
     try {
       return bytes && parse(bytes);
     } catch {
@@ -36,7 +47,7 @@ export function readEarlierFiles(
   };
   return {
     history: read('history', historyOf),
-    hasRun: read('terms', () => true),
+    hasRun: disk.stat(joinPath(memberDir, 'terms')) && true,
     terms: read('terms', termsOf),
     refusal: read('superseded', (bytes) => {
       const [stored, message = ''] = linesOf(bytes);

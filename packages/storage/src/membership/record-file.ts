@@ -3,7 +3,16 @@
 //
 // Releases up to 0.10 kept each field in a file of its own, and would take a directory without those files for one that has nothing
 // to remember. Two of the names therefore stay, with contents that make those releases exit.
-import { type Disk, FatalError, hex64, joinPath, readWholeFile, utf8Bytes, utf8Text } from '@quorate/base';
+import {
+  type Disk,
+  FatalError,
+  hex64,
+  isBadSector,
+  joinPath,
+  readWholeFile,
+  utf8Bytes,
+  utf8Text,
+} from '@quorate/base';
 import { crc32c, writeFileDurably } from '@quorate/host';
 import type { History } from './history.ts';
 
@@ -89,9 +98,19 @@ export function readEarlierFile(disk: Disk, memberDir: string, name: EarlierFile
   return bytes?.includes(WAY_BACK.slice(0, WAY_BACK.indexOf('.'))) === true ? undefined : bytes;
 }
 
+/** Empty after a bad sector. A guard holds no data, so one that is damaged is only written again. */
+function guardText(read: () => Buffer | undefined): string {
+  try {
+    return String(read() ?? '');
+  } catch (error) {
+    if (!isBadSector(error)) throw error;
+    return '';
+  }
+}
+
 /** An earlier release can run while its `history` is in place, so its files are then newer than any record. */
 function hasEarlierHistory(disk: Disk, memberDir: string): boolean {
-  return String(readEarlierFile(disk, memberDir, 'history')).startsWith('quorate-history 1\n');
+  return guardText(() => readEarlierFile(disk, memberDir, 'history')).startsWith('quorate-history 1\n');
 }
 
 /** Whether `member/record` is in force. Otherwise the files of earlier releases are, if there are any. @throws DiskError */
@@ -104,7 +123,7 @@ export function isMigrated(disk: Disk, memberDir: string): boolean {
   return (
     hasRecord(disk, memberDir) &&
     Object.entries(GUARDS).every(
-      ([name, text]) => String(readIfPresent(disk, joinPath(memberDir, name))) === text,
+      ([name, text]) => guardText(() => readIfPresent(disk, joinPath(memberDir, name))) === text,
     )
   );
 }
