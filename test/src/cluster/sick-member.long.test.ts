@@ -1,14 +1,17 @@
 // A real member whose syncs hang, as its clients and its probes see it. The rules are tested in server/src/member/fitness.
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { until } from '@quorate/base/testing';
 import { EtcdClient } from '@quorate/client';
+import { nodeDisk } from '@quorate/host';
+import { dataPaths, updateRecord } from '@quorate/server/internal';
 import { Child } from '../harness/child.ts';
 import { eventually, programOf, TestCluster, type TestMember } from '../harness/cluster.ts';
 import { leaveBehind } from '../harness/compaction.ts';
 import { freePort, temporaryDirectory } from '../harness/process.ts';
+import { recordOf } from '../harness/record.ts';
 import { canTraceSyncs, SyncTracer } from '../robustness/sync-trouble.ts';
 
 const skip = canTraceSyncs ? false : 'needs strace';
@@ -120,14 +123,16 @@ test('nor does it write when it names its history, ends a join or a catch-up, or
   const logs = (member: TestMember, text: string) => until(() => member.log.includes(text), 120_000);
 
   const first = await cluster.leader();
-  const file = (name: string): string => join(first.dataDir, 'member', name);
   await first.end('SIGTERM');
-  rmSync(file('history'));
-  writeFileSync(file('catch-up'), '1\n');
+  updateRecord(nodeDisk, dataPaths(first.dataDir, undefined), {
+    history: undefined,
+    home: undefined,
+    catchUp: 1,
+  });
   trace(first);
   cluster.startMember(first, 'new', [first], ['--self-heal']);
   await logs(first, 'recorded the cluster history');
-  await until(() => existsSync(file('home')) && !existsSync(file('catch-up')), 120_000);
+  await until(() => recordOf(first).home !== undefined && recordOf(first).catchUp === undefined, 120_000);
 
   const [second, third] = [await cluster.make('ours'), await cluster.make('ours')];
   trace(second);
