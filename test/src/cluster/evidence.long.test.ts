@@ -151,7 +151,7 @@ test(`mistakes lose no acknowledged write (seed ${SEED})`, async (t) => {
       await run(a, b);
       for (let n = 0; n < 10; n++) await keep(a);
       await refuses(c, 'may have the only copy');
-      await refuses(c, 'superseded instead');
+      await refuses(c, '--clear refusal" instead');
       assert.match(await utl('dump-logs', c.dataDir), /only-here/);
       cluster.wipe(c);
       await run(c);

@@ -1,14 +1,14 @@
 // `etcdutl switch-back` on directories that need care: what it keeps, what it refuses, and runs that fail.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { cpSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { systemClock } from '@quorate/base';
 import { nodeDisk } from '@quorate/host';
 import { V2Request } from '@quorate/proto';
 import { switchBack as convert } from '@quorate/recovery';
-import { dataPaths } from '@quorate/server/internal';
+import { dataPaths, updateRecord } from '@quorate/server/internal';
 import { readMemberLog, Wal } from '@quorate/storage';
 import { TestCluster, type TestMember } from '../harness/cluster.ts';
 import { utl } from '../snapshot/tools.ts';
@@ -82,13 +82,13 @@ test('a refusal and a second run change nothing, and the copy is the original', 
   const original = checksums(member.dataDir);
   await assert.rejects(switchBack(member, '3.8'), /--target-version must be/);
   await assert.rejects(switchBack(member, '3.6'), /cannot hold this member's v2 keys/);
-  for (const [name, reason] of [
-    ['catch-up', /may lack entries/],
-    ['superseded', /other history/],
+  for (const [changes, reason] of [
+    [{ catchUp: 0 }, /may lack entries/],
+    [{ refusal: { reason: 'superseded', message: '' } }, /other history/],
   ] as const) {
-    writeFileSync(join(paths.memberDir, name), '0\n');
+    updateRecord(nodeDisk, paths, changes);
     await assert.rejects(convert(options), reason);
-    rmSync(join(paths.memberDir, name));
+    updateRecord(nodeDisk, paths, { catchUp: undefined, refusal: undefined });
   }
   const space = t.mock.method(nodeDisk, 'space', () => ({ freeBytes: 1e6, totalBytes: 1e9 }));
   await assert.rejects(convert(options), /not enough disk space/);
