@@ -45,8 +45,8 @@ export class DamagedRecord extends UnusableData {
   constructor(place: Place, path: string) {
     super(
       'damaged log',
-      `${path} is damaged, so this member cannot tell whether it is safe to start. Its WAL and its store are unchanged. ${REPLACE_ADVICE}; ` +
-        `otherwise run "${command(place)} --reset", which keeps its data, but forgets any refusal to start and any unfinished "etcdutl recover"`,
+      `${path} is damaged, so this member cannot tell whether it is safe to start. ${REPLACE_ADVICE}; ` +
+        `otherwise run "${command(place)} --reset", which keeps its WAL and its store, but forgets any refusal to start and any unfinished "etcdutl recover"`,
     );
   }
 }

@@ -76,7 +76,14 @@ async function check(site: Site, left: Image, now: Moment, earlier: Moment): Pro
   if (refusal !== undefined) {
     assert.ok(refusal instanceof FatalError && left !== now.image, refusal);
     await assert.rejects(site.start([site.subject]), FatalError, 'a refusal is repeated');
-    isComplete = await followAdvice(site, refusal.message.split('. ', 2).join('. '));
+    const advice = refusal.message.split('. ', 2).join('. ');
+    const reset = /"etcdutl (record [^"]* --reset)"/.exec(advice)?.[1]?.split(' ');
+    if (reset !== undefined && site.peers.length === 0) {
+      // The next start judges the other files. A second reset would fail, because the record is no longer damaged.
+      await utl(...reset);
+      return check(site, left, now, earlier);
+    }
+    isComplete = await followAdvice(site, advice);
     await site.start([site.subject]);
   }
   const found = await site.contents();
