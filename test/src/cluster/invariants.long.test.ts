@@ -39,7 +39,7 @@ test('a majority without its volumes waits for the member that has the data, and
   for (const member of unmounted) await says(member, new RegExp(`${first.peerURL} does not respond`));
   cluster.startMember(first, 'new');
   for (const member of unmounted) {
-    await says(member, /its data is gone. Check that its volume is mounted/);
+    await says(member, /its data is gone. Mount its volume/);
     assert.equal(await member.child.ended, 1);
   }
   for (const member of unmounted) {

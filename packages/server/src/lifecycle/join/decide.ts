@@ -125,7 +125,7 @@ function keepIdentity(seen: Observation, others: readonly Peer[], quorate: reado
   const running = others.filter(isRunning);
   const ownIn = ({ standing }: RunningPeer) => standing.members.find((member) => member.id === id);
   if (running.map(ownIn).some((own) => own !== undefined && hasStarted(own))) {
-    const reason = `member ${hex64(id)} has already been bootstrapped, but its data is gone. Check that its volume is mounted. ${replacementAdvice(id)}`;
+    const reason = `member ${hex64(id)} has already been bootstrapped, but its data is gone. ${replacementAdvice(id, 'Mount its volume if that is missing; otherwise replace it')}`;
     return { action: 'exit', reason };
   }
   // Without a quorum the list may be outdated, and empty members might outvote those that have the data.

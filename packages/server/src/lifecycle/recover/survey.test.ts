@@ -18,11 +18,12 @@ import {
   V2Request,
   WalMetadata,
 } from '@quorate/proto';
-import { Wal } from '@quorate/storage';
+import { foundingEntries, Wal } from '@quorate/storage';
 import { dataPaths } from '../../datadir/data-dir.ts';
 import { acknowledgedBeyond } from '../../datadir/evidence/unrecovered-writes.ts';
 import { encodeRegistration } from '../../member/witness/registrations.ts';
 import { attributesPath } from '../../state/membership/cluster.ts';
+import { historyOf, memberOf, testProcess } from '../testing/fixtures.ts';
 import { surveyWrites } from './survey.ts';
 
 const v3 = (request: Partial<InternalRaftRequest>): Uint8Array =>
@@ -118,4 +119,21 @@ test('each write that a recovery may lack holds a member back, unless a later le
     const loss = acknowledgedBeyond(point, survey(t, payloads, commit, [...terms])!);
     assert.equal(loss !== undefined, waits, `${log} ${terms} ${commit}`);
   }
+});
+
+test('a write that is not marked committed counts in a pair only if a witness let a member write alone', (t) => {
+  const ends = [false, true].map((hasWitness) => {
+    const { disk, paths, clock, setHistory, setRecord } = testProcess(t);
+    const founding = foundingEntries([memberOf(1), memberOf(2)]);
+    const identity = WalMetadata.encode(WalMetadata.create({ nodeID: 1n, clusterID: 9n }));
+    const wal = Wal.create(disk, paths.walDir, identity, { clock, segmentBytes: 2 ** 15 });
+    const write = { type: EntryType.EntryNormal, index: 3, term: 2, data: v2('PUT', '/1/a') };
+    wal.save({ term: 2, vote: 1n, commit: 2 }, [...founding, write]);
+    wal.sync();
+    wal.close();
+    setHistory(historyOf(1));
+    if (hasWitness) setRecord({ witness: { history: historyOf(1).id } as never });
+    return surveyWrites(disk, paths)?.end.index;
+  });
+  assert.deepEqual(ends, [2, 3]);
 });
