@@ -28,12 +28,13 @@ test(
     t.after(() => child.kill('SIGKILL'));
     await once(child.stdout, 'data', { signal: AbortSignal.timeout(20_000) });
 
+    const readAhead = child.stderr.readableLength;
     let log = '';
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       log += text;
     });
-    // Until there is room again.
-    while (log === '') await once(child.stderr, 'data');
+    // Until there is room again. What the stream has read ahead makes none.
+    while (log.length <= readAhead) await once(child.stderr, 'data');
     child.stdin.write('go on');
     await once(child, 'close');
     const entries = log
