@@ -201,5 +201,5 @@ test('no repair or recovery begins beside a running majority, but an interrupted
   const check = (isRecovering: boolean) =>
     checkSurvivor({ memberId: 1n, isRecovering } as never, { storeDirectory: paths.backendDir } as never);
   await assert.rejects(check(false), /the quorum is not lost/);
-  assert.deepEqual(await check(true), []);
+  assert.deepEqual(await check(true), { unchecked: [], withoutFiles: [] });
 });
