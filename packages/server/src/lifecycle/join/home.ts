@@ -13,18 +13,18 @@ type Parts = Pick<HealParts, 'disk' | 'paths' | 'logger' | 'identifyDirectory'>;
 /** A damaged record is left for the start to report. */
 const homeOf = ({ disk, paths }: Parts): MemberRecord['home'] => readRecordIfIntact(disk, paths)?.home;
 
-/** False if no home is recorded. @throws FatalError */
-export function isCopy(parts: Parts): boolean {
-  const recorded = reportingDiskErrors(() => homeOf(parts))?.directory ?? '';
-  return !isSameDirectory(recorded, parts.identifyDirectory?.(parts.paths.memberDir) ?? '');
-}
-
 /** See `MemberOrigin`. Go etcd records no home, and releases up to 0.10 did so only with --self-heal. @throws FatalError */
 export function judgeDirectory(parts: Parts): MemberOrigin['directory'] {
-  if (isCopy(parts)) return 'copy';
-  const home = homeOf(parts);
+  const home = reportingDiskErrors(() => homeOf(parts));
   if (home === undefined) return 'unknown';
-  return home.directory === '' ? undefined : 'original';
+  if (home.directory === '') return undefined;
+  const present = parts.identifyDirectory?.(parts.paths.memberDir) ?? '';
+  return isSameDirectory(home.directory, present) ? 'original' : 'copy';
+}
+
+/** @throws FatalError */
+export function isCopy(parts: Parts): boolean {
+  return judgeDirectory(parts) === 'copy';
 }
 
 /** Empty if they are not recorded. */
