@@ -285,16 +285,21 @@ class Search {
   }
 
   async #inspectArchive(signal: AbortSignal): Promise<boolean> {
-    const { archiveHoldsData, mayReplace, logger } = this.#parts;
-    const cancel = mayReplace ? signal : AbortSignal.any([signal, AbortSignal.timeout(ARCHIVE_CHECK_MS)]);
+    const { archiveHoldsData, mayReplace, logger, clock } = this.#parts;
+    const deadline = new AbortController();
+    const timer = mayReplace
+      ? undefined
+      : clock.setTimer(ARCHIVE_CHECK_MS, () => deadline.abort(new Error('it did not respond in time')));
     try {
-      return (await archiveHoldsData?.(cancel)) === true;
+      return (await archiveHoldsData?.(AbortSignal.any([signal, deadline.signal]))) === true;
     } catch (error) {
       const reason = `cannot tell whether the archive holds data: ${(error as Error).message}`;
       if (mayReplace || signal.aborted) throw new Error(reason);
       // Writes never wait for the archive, and what it holds stays there as a history of its own.
       logger.warn('founding a cluster without a look at its archive', { error: reason });
       return false;
+    } finally {
+      timer?.cancel();
     }
   }
 

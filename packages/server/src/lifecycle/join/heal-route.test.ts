@@ -11,6 +11,7 @@ import { hasData, makeDataDirs } from '../../datadir/data-dir.ts';
 import { sharesUrl } from '../../datadir/evidence/authority.ts';
 import { MOVE_SILENCE_MS } from '../../datadir/evidence/gate.ts';
 import {
+  ARCHIVE_CHECK_MS,
   CALLER_MEMORY_MS,
   FOREIGN_DATA_WAIT_MS,
   LISTEN_MS,
@@ -220,6 +221,25 @@ test('a cluster is founded only if the archive was empty after the last wait', a
   const empty = setUp(t, { archiveHoldsData: async () => false });
   empty.peersAreEmpty();
   assert.equal((await empty.attempt()).settings.initialClusterState, 'new');
+});
+
+test('a silent archive delays the founding, without end only with --self-heal, and a stop founds nothing', async (t) => {
+  const archiveHoldsData = (signal: AbortSignal) =>
+    new Promise<boolean>((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
+  for (const { mayReplace, stops } of combinations({ mayReplace: [false, true], stops: [false, true] })) {
+    const world = setUp(t, { archiveHoldsData, mayReplace });
+    world.peersAreEmpty();
+    const outcome = world.next();
+    await world.pass(ARCHIVE_CHECK_MS - 1000);
+    assert.equal(outcome.isSettled, false);
+    if (stops) world.ending.abort(new Error('stopped'));
+    await world.pass(ARCHIVE_CHECK_MS);
+    const founds = !mayReplace && !stops;
+    assert.deepEqual(
+      [outcome.value !== undefined, world.logged(/without a look at its archive/), outcome.isSettled],
+      [founds, Number(founds), founds || stops],
+    );
+  }
 });
 
 test('data is set aside only after its member was removed and a learner was added, through each peer in turn', async (t) => {
