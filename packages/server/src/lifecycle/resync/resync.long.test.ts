@@ -47,6 +47,19 @@ beforeEach(() => {
 });
 afterEach(() => root.dispose());
 
+function orderResync(paths: ReturnType<typeof dataPaths>, urlsOfThird: string[]): void {
+  updateRecord(nodeDisk, paths, {
+    resync: {
+      memberId: 1n,
+      clusterId: 7n,
+      others: [
+        { id: 2n, urls: ['two'], isSource: true },
+        { id: 3n, urls: urlsOfThird, isSource: true },
+      ],
+    },
+  });
+}
+
 /** A member with the log 1…20 of which 15 are committed, and a store that has applied `applied` of them. */
 async function makeMember(applied: number): Promise<ReturnType<typeof dataPaths>> {
   const paths = dataPaths(root.path(`member-${files++}`), '');
@@ -63,16 +76,7 @@ async function makeMember(applied: number): Promise<ReturnType<typeof dataPaths>
   wal.sync();
   wal.close();
   await makeStore(paths.backendDir, applied, 10, 'old');
-  updateRecord(nodeDisk, paths, {
-    resync: {
-      memberId: 1n,
-      clusterId: 7n,
-      others: [
-        { id: 2n, urls: ['two'], isSource: true },
-        { id: 3n, urls: ['three-a', 'three-b'], isSource: true },
-      ],
-    },
-  });
+  orderResync(paths, ['three-a', 'three-b']);
   return paths;
 }
 
@@ -302,16 +306,7 @@ test('a source that gives nothing is passed over', async () => {
 test('a snapshot that is older than the one the log begins with is not taken', async () => {
   const paths = await makeMember(15);
   assert.equal(await resyncIfOrdered(optionsFor(paths, { index: 12 })), true);
-  updateRecord(nodeDisk, paths, {
-    resync: {
-      memberId: 1n,
-      clusterId: 7n,
-      others: [
-        { id: 2n, urls: ['two'], isSource: true },
-        { id: 3n, urls: ['three-a'], isSource: true },
-      ],
-    },
-  });
+  orderResync(paths, ['three-a']);
   const order = readRecord(nodeDisk, paths).resync!;
   assert.equal(await resyncIfOrdered(optionsFor(paths, { index: 11 })), false);
   assert.equal((await found(paths)).snapshot, 12);
