@@ -387,24 +387,6 @@ test('a full store gets the mildest step that can work, and only settings that c
   assert.doesNotMatch(step({}, member('b', GO)), /--prefix-quota/);
 });
 
-test('a file that grows although it has free pages is reported, with the room that its copy needs', () => {
-  const found = (strandedMb: number, fileMb: number, diskMb = 9000): string[] => {
-    const growing = member('a', {
-      ...QUORATE,
-      quorate_backend_stranded_bytes: strandedMb * 2 ** 20,
-      etcd_mvcc_db_total_size_in_bytes: fileMb * 2 ** 20,
-      etcd_mvcc_db_total_size_in_use_in_bytes: (fileMb - strandedMb) * 2 ** 20,
-      quorate_disk_free_bytes: diskMb * 2 ** 20,
-    });
-    return diagnose({ members: [growing], nowMs: 0, connection })
-      .filter(({ check }) => check === 'file-growth')
-      .map(({ problem, advice, command }) => `${problem} ${advice} $ ${command}`);
-  };
-  assert.deepEqual([found(100, 700), found(15, 30)], [[], []]);
-  assert.match(found(120, 700).join(), /on a has grown to 700.* MiB, although 120.* MiB .* defrag$/);
-  assert.match(found(120, 700, 600).join(), /free 42 MiB on its disk.* doctor$/);
-});
-
 test('a full disk gets back what its store does not need', () => {
   const command = (inUse: number, historyBytes: number): string => {
     const full = member('a', {

@@ -11,7 +11,7 @@ import { checkPeerLinks } from './peer-links.ts';
 import { checkPostponed } from './postponed.ts';
 import { checkPrefixQuotas } from './prefixes.ts';
 import { checkSetup } from './setup.ts';
-import { checkFileGrowth, checkSpace } from './space.ts';
+import { checkSpace } from './space.ts';
 import { checkWitness, keepHolderAdvice } from './witness.ts';
 
 /** Within a severity, these checks come first and in this order: lost data, then outages, then their precursors. */
@@ -112,7 +112,6 @@ export function diagnose(facts: ClusterFacts): Finding[] {
     ...checkWitness(facts),
     ...[...checkData(facts)].map((finding) => withHolderWarning(facts, finding)),
     ...(witness === undefined ? [] : checkSpace(facts, witness)),
-    ...checkFileGrowth(facts),
     ...checkPrefixQuotas(facts),
     ...checkMemory(facts),
     ...checkDisks(facts),

@@ -35,8 +35,6 @@ const QUOTA_WARNING_SHARE = 0.8;
 export const QUOTA_CLEAR_SHARE = 0.95;
 /** The smallest gain in disk space that justifies rewriting a store or discarding its history. */
 const WORTHWHILE_DISK_BYTES = { defragmentation: 2 ** 20, compaction: 8 * 2 ** 20 };
-/** Report a file once this much of it is free pages that could not be reused. That is a little before its member defragments it. */
-const STRANDED = { share: 1 / 6, bytes: 16 * 2 ** 20 };
 /**
  * A store that was never compacted is not reported below this revision. A longer history has outlived the usual retention
  * periods.
@@ -242,26 +240,5 @@ export function* checkSpace(all: ClusterFacts, witness: RespondingMember): Gener
     };
   } else if (compactionForDisk(facts) === undefined) {
     yield* checkCompaction(facts, witness);
-  }
-}
-
-export function* checkFileGrowth(facts: ClusterFacts): Generator<Finding> {
-  for (const member of replicating(facts)) {
-    const strandedBytes = member.metrics.sum('quorate_backend_stranded_bytes');
-    const fileBytes = member.metrics.sum('etcd_mvcc_db_total_size_in_bytes');
-    if (strandedBytes < Math.max(STRANDED.bytes, STRANDED.share * fileBytes)) continue;
-    const missingBytes = missingForCopy(facts, member);
-    const room =
-      missingBytes > 0
-        ? ` Its copy does not fit yet, so free ${formatMissing(missingBytes)} on its disk.`
-        : '';
-    yield {
-      check: 'file-growth',
-      severity: 'warning',
-      members: [member.name],
-      problem: `The store's file on ${member.name} has grown to ${formatSize(fileBytes)}, although ${formatSize(strandedBytes)} of it were free.`,
-      advice: `Defragmentation returns that space and loses nothing. The member runs one by itself once a fifth of the file cannot be reused.${room}`,
-      command: defragmentation(facts, [member]) ?? checkAgain(facts),
-    };
   }
 }

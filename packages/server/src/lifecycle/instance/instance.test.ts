@@ -335,18 +335,14 @@ test('the peer port takes membership changes only with client certificates on al
   }
 });
 
-for (const { flags, strandedMiB } of combinations({
-  flags: ['', '--auto-defrag=false', '--auto-defrag'],
-  strandedMiB: [0, 80],
-})) {
-  const defragments = flags === '--auto-defrag' || strandedMiB > 0;
-  test(`with "${flags}", a mostly free file with ${strandedMiB} stranded MiB is ${defragments ? '' : 'not '}defragmented`, async (t) => {
+for (const flags of ['', '--auto-defrag=false', '--auto-defrag']) {
+  const defragments = flags === '--auto-defrag';
+  test(`with "${flags}", a mostly free file is ${defragments ? '' : 'not '}defragmented`, async (t) => {
     const { serve, finish, pass, store } = setUp(t, ...flags.split(' ').filter(Boolean));
     const size = () => ({ bytes: 100 * 2 ** 20, bytesInUse: 10 * 2 ** 20, quotaBytes: 10 * 2 ** 20 });
     const defragment = t.mock.fn(async () => {});
     const { open } = store;
-    store.open = (...args) =>
-      Object.assign(open(...args), { size, defragment, strandedBytes: strandedMiB * 2 ** 20 });
+    store.open = (...args) => Object.assign(open(...args), { size, defragment });
     const instance = await serve();
     await finish(request(instance.member, putOp('a', '1')));
     await pass(10_000);

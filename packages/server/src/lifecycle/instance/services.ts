@@ -33,17 +33,15 @@ export function startServices(
   const paths = dataPaths(config.dataDir, config.walDir);
   startBackups(config, member, metrics, clock, logger.named('server/backup'));
   const compactor = startCompactor(config, member, clock, logger.named('server/compactor'));
-  const defrag =
-    config.autoDefrag || member.backend.strandedBytes !== undefined
-      ? new AutoDefrag({
-          member,
-          clock,
-          random,
-          logger: logger.named('server/compactor'),
-          isLastResortOnly: !config.autoDefrag,
-          ask: (urls) => network.askStanding(urls),
-        })
-      : undefined;
+  const defrag = config.autoDefrag
+    ? new AutoDefrag({
+        member,
+        clock,
+        random,
+        logger: logger.named('server/compactor'),
+        ask: (urls) => network.askStanding(urls),
+      })
+    : undefined;
   const asking: Asking = {
     member,
     ask: network.askHash,

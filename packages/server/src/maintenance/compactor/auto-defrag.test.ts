@@ -14,9 +14,6 @@ const USUAL = {
   file: 100,
   used: 10,
   slack: 0,
-  stranded: 0,
-  snapshots: 0,
-  isLastResortOnly: false,
   disk: 1000,
   alarm: 0,
   leader: 1n,
@@ -58,12 +55,6 @@ function cluster(given: Partial<typeof USUAL>) {
     status: () => ({ dbSizeQuota: 100 * MIB }),
     backend: {
       size: () => ({ bytes: state.file * MIB, bytesInUse: state.used * MIB, quotaBytes: state.used * MIB }),
-      get strandedBytes() {
-        return state.stranded * MIB;
-      },
-      get openReaders() {
-        return state.snapshots;
-      },
       async slackBytes() {
         counts.measurements++;
         return state.slack * MIB;
@@ -79,7 +70,6 @@ function cluster(given: Partial<typeof USUAL>) {
         const merged = mergesPages || state.slack > 0.1 * state.used ? state.slack : 0;
         state.file = state.used -= merged;
         state.slack -= merged;
-        state.stranded = 0;
       },
     },
   }));
@@ -95,7 +85,7 @@ function cluster(given: Partial<typeof USUAL>) {
       ...(url === '2' && given.faultyPeer),
     } as Standing;
   };
-  const options = { clock, random, logger: silentLogger, ask, isLastResortOnly: states[0]!.isLastResortOnly };
+  const options = { clock, random, logger: silentLogger, ask };
   for (const member of members.slice(0, given.faultyPeer ? 2 : 3))
     new AutoDefrag({ ...options, member: member as unknown as DefragMember });
   return {
@@ -180,79 +170,10 @@ for (const [name, refusal] of Object.entries({
   });
 }
 
-const LAST_RESORTS = {
-  'a fifth of the file is stranded': { used: 70, stranded: 20 },
-  'partly empty pages bring the store near its quota': { used: 90, slack: 23 },
-};
-
-for (const [name, state] of Object.entries(LAST_RESORTS)) {
-  test(`even without the flag, members defragment in turn if ${name}`, async () => {
-    for (const isLastResortOnly of [true, false]) {
-      const { after, counts } = cluster({ ...state, isLastResortOnly });
-      assert.deepEqual([await after(10), counts.mostAtOnce], [3, 1]);
-    }
-    for (const guard of [{ leader: 0n }, { disk: 12 }, { alarm: AlarmType.CORRUPT }]) {
-      const { after } = cluster({ ...state, ...guard, isLastResortOnly: true });
-      assert.deepEqual([await after(2), await after(2, { leader: 1n, disk: 1000, alarm: 0 })], [0, 3]);
-    }
-  });
-
-  test(`the others take turns without a voter that is down or sick if ${name}`, async () => {
-    for (const faultyPeer of [{ kind: 'silent' }, { isSick: true }]) {
-      const { after, counts } = cluster({ ...state, faultyPeer, isLastResortOnly: true });
-      assert.deepEqual([await after(2), counts.mostAtOnce], [2, 1]);
-    }
-  });
-}
-
-test('with the flag, a mostly free file waits for a voter that is down only until its space is stranded', async () => {
-  const { after } = cluster({ faultyPeer: { kind: 'silent' } });
-  assert.deepEqual([await after(2), await after(2, { stranded: 20 })], [0, 2]);
-});
-
-test('without the flag, nothing else is a reason to defragment', async () => {
-  for (const state of [
-    { used: 10 },
-    { used: 70, stranded: 19 },
-    { file: 50, used: 30, stranded: 15 },
-    { used: 89, slack: 50 },
-    { used: 94, slack: 23 },
-    { used: 100, slack: 4, alarm: AlarmType.NOSPACE },
-    { used: 70, causes: ['disk-full'] },
-  ])
-    assert.equal(await cluster({ ...state, isLastResortOnly: true }).after(2), 0, JSON.stringify(state));
-});
-
-test('without the flag, a NOSPACE that partly empty pages have caused ends although a peer is down', async () => {
-  const state = { used: 100, slack: 6, alarm: AlarmType.NOSPACE, peer: { kind: 'silent' } };
-  assert.equal(await cluster({ ...state, isLastResortOnly: true }).after(2), 3);
-});
-
-test('the last resort reads the store again only when the usage has grown', async () => {
-  const { after, counts, compact } = cluster({ used: 90, isLastResortOnly: true });
-  for (const [used, measurements] of [
-    [90, 3],
-    [94, 3],
-    [95, 6],
-  ] as const) {
-    compact();
-    assert.deepEqual([await after(1, { used }), counts.measurements], [0, measurements]);
-  }
-});
-
 test('under NOSPACE, the tombstones of expiring leases are no reason to read the store again', async () => {
-  const { after, counts, compact } = cluster({ alarm: AlarmType.NOSPACE, used: 100, isLastResortOnly: true });
+  const { after, counts, compact } = cluster({ alarm: AlarmType.NOSPACE, used: 100 });
   for (const used of [100, 100.01, 100.02]) await after(1, { used });
   assert.equal(counts.measurements, 3);
   compact();
   assert.equal(await after(1, { slack: 6 }), 3);
 });
-
-for (const [name, state] of Object.entries(LAST_RESORTS)) {
-  test(`if ${name}, the copy neither fills the disk nor waits on it for a snapshot`, async () => {
-    for (const guard of [{ disk: 100 }, { snapshots: 1 }]) {
-      const { after } = cluster({ ...state, ...guard, isLastResortOnly: true });
-      assert.deepEqual([await after(2), await after(2, { disk: 115, snapshots: 0 })], [0, 3]);
-    }
-  });
-}

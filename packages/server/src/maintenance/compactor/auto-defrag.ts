@@ -1,10 +1,9 @@
 // --auto-defrag: defragments this member's store when most of its file is free, or when that helps against NOSPACE or a full
-// disk. Without the flag, it runs only as a last resort, to reclaim space that LMDB wastes and Go etcd would not.
+// disk.
 //
 // Members take turns without a log entry, which NOSPACE or a Go member could refuse. Each announces that it is busy before it
 // asks the others, so of two that begin together, at least one sees the other and waits. Waiting for a turn and for a healthy
-// cluster only protects availability, so a member that already refuses writes skips both. A last-resort run waits for its turn,
-// but not for a voter that is down: by the time that voter returns, the copy may no longer fit on the disk.
+// cluster only protects availability, so a member that already refuses writes skips both.
 import { type Clock, hex64, type Random, type Timer } from '@quorate/base';
 import { AlarmType } from '@quorate/proto';
 import { type Backend, type MvccStore, roomForCopy } from '@quorate/storage';
@@ -13,24 +12,18 @@ import type { Standing } from '../../contracts/healing.ts';
 import type { Logger } from '../../contracts/logger.ts';
 import type { MemberApi } from '../../contracts/member-api.ts';
 import type { Waits } from '../../contracts/upkeep.ts';
-import { reserveBytes } from '../../datadir/space-reserve.ts';
 import { QUOTA_CLEAR_SHARE } from '../../state/apply/limits.ts';
 import {
   DEFRAG_CHECK_MS,
   DEFRAG_MIN_FREE_BYTES,
   DEFRAG_MIN_GAIN_SHARE,
-  DEFRAG_MIN_STRANDED_BYTES,
   DEFRAG_RETRY_MS,
-  DEFRAG_SLACK_QUOTA_SHARE,
-  DEFRAG_SLACK_SHARE,
-  DEFRAG_SLACK_STEP_SHARE,
-  DEFRAG_STRANDED_SHARE,
   DEFRAG_URGENT_RETRY_MS,
 } from './limits.ts';
 
 export interface DefragMember
   extends Pick<MemberApi, 'memberId' | 'membership' | 'alarms' | 'leaderId' | 'status' | 'isStopping'> {
-  readonly backend: Pick<Backend, 'size' | 'slackBytes' | 'strandedBytes' | 'openReaders' | 'defragment'>;
+  readonly backend: Pick<Backend, 'size' | 'slackBytes' | 'defragment'>;
   readonly kv: Pick<MvccStore, 'compacting' | 'compactRevision'>;
   readonly fitness: Pick<Fitness, 'causes' | 'space' | 'hasLostFiles'>;
   readonly waits: Waits;
@@ -43,8 +36,6 @@ export interface AutoDefragOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Whether `--auto-defrag` is off. */
-  readonly isLastResortOnly?: boolean;
   /** Requests a peer's state (`Standing`). Never rejects. */
   ask(peerURLs: readonly string[]): Promise<Standing>;
 }
@@ -53,8 +44,6 @@ const PURPOSES = {
   alarm: 'it clears NOSPACE',
   disk: 'the disk is full',
   routine: 'most of the file is free',
-  growth: 'the file grows although it has free pages',
-  slack: 'partly empty pages fill the quota',
 } as const;
 
 interface Plan {
@@ -68,23 +57,17 @@ function isUrgent({ purpose }: Plan): boolean {
   return purpose === 'alarm' || purpose === 'disk';
 }
 
-function isLastResort({ purpose }: Plan): boolean {
-  return purpose === 'growth' || purpose === 'slack';
-}
-
 export class AutoDefrag {
   readonly #options: AutoDefragOptions;
   #timer: Timer | undefined;
   #isStopped = false;
   /** For each purpose, the expected gain of the last run if that run gained nothing, and otherwise 0. */
-  readonly #futileBytes = { alarm: 0, disk: 0, routine: 0, growth: 0, slack: 0 };
+  readonly #futileBytes = { alarm: 0, disk: 0, routine: 0 };
   /**
    * The cached slack (unused bytes in partly filled pages). Measuring it reads the whole store, and
    * under NOSPACE only a compaction or a defragmentation changes the result.
    */
   #slack = { state: '', bytes: 0 };
-  /** The usage from which the slack is measured again, while there is no alarm. */
-  #nextSlackCheckBytes = 0;
   /** Consecutive failures, and the time of the last. */
   #failures = { count: 0, atMs: 0 };
 
@@ -122,12 +105,6 @@ export class AutoDefrag {
     return this.#options.member.fitness.causes.includes('disk-full');
   }
 
-  get #strandsSpace(): boolean {
-    const { backend } = this.#options.member;
-    const limitBytes = Math.max(DEFRAG_MIN_STRANDED_BYTES, DEFRAG_STRANDED_SHARE * backend.size().bytes);
-    return (backend.strandedBytes ?? 0) >= limitBytes;
-  }
-
   get #retryMs(): number {
     if (!this.#isDiskFull && !this.#hasAlarm(AlarmType.NOSPACE)) return DEFRAG_RETRY_MS;
     return Math.min(DEFRAG_URGENT_RETRY_MS * 2 ** (this.#failures.count - 1), DEFRAG_RETRY_MS);
@@ -154,13 +131,13 @@ export class AutoDefrag {
   }
 
   async #plan(): Promise<Plan | undefined> {
-    const { member, isLastResortOnly = false } = this.#options;
+    const { member } = this.#options;
     const { bytes, bytesInUse, quotaBytes } = member.backend.size();
     const freeBytes = bytes - bytesInUse;
     const excessBytes = this.#hasAlarm(AlarmType.NOSPACE)
       ? quotaBytes - member.status().dbSizeQuota * QUOTA_CLEAR_SHARE
       : -1;
-    const freesDisk = this.#isDiskFull && !isLastResortOnly;
+    const freesDisk = this.#isDiskFull;
     if (excessBytes >= 0 || freesDisk) {
       // Measure the slack again only if the usage has changed. Leases still expire under the alarm, so that takes a step
       // of 1%. Without an alarm the other members go on writing, so it takes a doubling or halving.
@@ -175,28 +152,8 @@ export class AutoDefrag {
     }
     // Require more free than used bytes. The copy is then smaller than what was
     // written since the last one, which bounds disk wear.
-    if (!isLastResortOnly && freeBytes > bytesInUse && freeBytes >= DEFRAG_MIN_FREE_BYTES)
+    if (freeBytes > bytesInUse && freeBytes >= DEFRAG_MIN_FREE_BYTES)
       return { purpose: 'routine', copyBytes: bytesInUse, gainBytes: freeBytes };
-    const { strandedBytes } = member.backend;
-    if (strandedBytes === undefined) return undefined;
-    if (this.#strandsSpace) return { purpose: 'growth', copyBytes: bytesInUse, gainBytes: strandedBytes };
-    return excessBytes >= 0 ? undefined : await this.#planAheadOfAlarm();
-  }
-
-  async #planAheadOfAlarm(): Promise<Plan | undefined> {
-    const { member } = this.#options;
-    const { bytes, bytesInUse, quotaBytes } = member.backend.size();
-    const quota = member.status().dbSizeQuota;
-    if (quota <= 0 || quotaBytes < Math.max(DEFRAG_SLACK_QUOTA_SHARE * quota, this.#nextSlackCheckBytes))
-      return undefined;
-    const slackBytes = await this.#slackBytes(Math.round(Math.log2(bytesInUse)));
-    if (slackBytes >= DEFRAG_SLACK_SHARE * bytesInUse)
-      return {
-        purpose: 'slack',
-        copyBytes: bytesInUse - slackBytes,
-        gainBytes: bytes - bytesInUse + slackBytes,
-      };
-    this.#nextSlackCheckBytes = quotaBytes + DEFRAG_SLACK_STEP_SHARE * quota;
     return undefined;
   }
 
@@ -220,14 +177,8 @@ export class AutoDefrag {
     const { causes, space, hasLostFiles } = member.fitness;
     if (hasLostFiles) return 'the files of this member were deleted or replaced';
     if (this.#hasAlarm(AlarmType.CORRUPT)) return 'the CORRUPT alarm is raised';
-    // A last-resort run must also leave room for the disk reserve, or the member would start to refuse writes.
-    if (
-      space &&
-      space.freeBytes < roomForCopy(plan.copyBytes) + (isLastResort(plan) ? reserveBytes(space) : 0)
-    )
+    if (space && space.freeBytes < roomForCopy(plan.copyBytes))
       return 'the disk has no room for a copy of the store';
-    // The copy would occupy the disk until the snapshot ends, while the old file cannot reuse its pages.
-    if (isLastResort(plan) && member.backend.openReaders > 0) return 'a snapshot of the store is being read';
     if (isUrgent(plan)) return undefined;
     if (member.leaderId() === 0n) return 'there is no leader';
     return causes.length > 0 ? `this member is sick: ${causes.join(', ')}` : undefined;
@@ -237,14 +188,12 @@ export class AutoDefrag {
     if (isUrgent(plan)) return undefined;
     const { member, ask } = this.#options;
     const peers = member.membership.members().filter(({ id }) => id !== member.memberId);
-    // With the flag, a `routine` plan may be chosen when a last resort is due too. It then does not wait for voters either.
-    const needsVoters = !isLastResort(plan) && !this.#strandsSpace;
     const states = await Promise.all(
       peers.map(async ({ id, peerURLs, isLearner }) => {
         const standing = await ask(peerURLs);
         const peer = `member ${hex64(id)}`;
         // Do not wait for an unhealthy learner. No quorum needs it, and one that was never started may stay forever.
-        const fault = (text: string) => (needsVoters && !isLearner ? `${peer} ${text}` : undefined);
+        const fault = (text: string) => (isLearner ? undefined : `${peer} ${text}`);
         if (standing.kind !== 'member' || (standing.memberId ?? id) !== id)
           return { fault: fault('does not respond') };
         if (standing.hasQuorum === false || standing.isSick) return { fault: fault('is not healthy') };
@@ -268,14 +217,10 @@ export class AutoDefrag {
     });
     await backend.defragment({ mergesPages: isUrgent(plan), isAutomatic: true });
     const after = backend.size();
-    const hasGained =
-      purpose === 'alarm' || purpose === 'slack'
-        ? after.quotaBytes < before.quotaBytes
-        : after.bytes < before.bytes;
+    const hasGained = purpose === 'alarm' ? after.quotaBytes < before.quotaBytes : after.bytes < before.bytes;
     this.#futileBytes[purpose] = hasGained ? 0 : gainBytes;
     this.#failures.count = 0;
     this.#slack.state = '';
-    this.#nextSlackCheckBytes = 0;
     logger.info('finished automatic defragmentation', { 'current-db-size-bytes': after.bytes });
   }
 }

@@ -20,16 +20,5 @@ export const DEFRAG_RETRY_MS = 60 * 60_000;
 export const DEFRAG_URGENT_RETRY_MS = 10_000;
 /** On a full disk, the least gain for which a defragmentation is worthwhile, as a share of the file's size. */
 export const DEFRAG_MIN_GAIN_SHARE = 0.1;
-/** Even without the flag, a member defragments when its file grows while this share of it cannot be reused, */
-export const DEFRAG_STRANDED_SHARE = 0.2;
-/** and at least this much. */
-export let DEFRAG_MIN_STRANDED_BYTES = 16 * 2 ** 20;
-/** It also does so when the store has reached this share of its quota, */
-export const DEFRAG_SLACK_QUOTA_SHARE = 0.9;
-/** and merging its pages would save this share. */
-export const DEFRAG_SLACK_SHARE = 0.25;
-/** Finding that out reads the whole store, so it is repeated only when the usage has grown by this share of the quota. */
-export const DEFRAG_SLACK_STEP_SHARE = 0.05;
 
-tunable({ DEFRAG_MIN_STRANDED_BYTES }, (value) => (DEFRAG_MIN_STRANDED_BYTES = value));
 tunable({ DEFRAG_MIN_FREE_BYTES }, (value) => (DEFRAG_MIN_FREE_BYTES = value));

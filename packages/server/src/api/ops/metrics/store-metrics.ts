@@ -93,11 +93,6 @@ export function addStoreMetrics(
     () => backend.size().quotaBytes,
   );
   page.gauge(
-    'quorate_backend_stranded_bytes',
-    'By how much the database file has outgrown its data, because free pages could not be reused.',
-    () => backend.strandedBytes ?? 0,
-  );
-  page.gauge(
     'etcd_mvcc_db_open_read_transactions',
     'Number of open read transactions.',
     () => backend.openReaders,
