@@ -20,6 +20,10 @@ const LAST_PAGE = MAIN_TREE + 48;
 const TRANSACTION = LAST_PAGE + 8;
 const ROOT = 40;
 
+/** A longer key of a revision ends in the number of a piece. The first piece begins with the length of the whole value. */
+const TOMBSTONE_KEY_BYTES = 18;
+const PIECE_HEADER_BYTES = 8;
+
 export type RecordVisitor = (bucket: string, key: Buffer, value: Buffer) => void;
 
 export class LmdbFile {
@@ -45,14 +49,25 @@ export class LmdbFile {
   check(visit: RecordVisitor): void {
     this.uses.fill(1, 0, 2);
     this.walk(this.number(this.meta + MAIN_TREE + ROOT), (name, value, flags) => {
-      if (value.toString('latin1') === 'quorate store format 2') return;
+      if (value.toString('latin1') === 'quorate store format 3') return;
       assert(flags & DATABASE, 'the main tree holds databases');
       const bucket = name.toString('latin1', 0, name.length - 1); // with a zero at its end
+      let pieces: Buffer[] = [];
       this.walk(value.readUIntLE(ROOT, 6), (key, data) => {
         const payload = data.subarray(0, -4);
         assert.equal(data.readUInt32LE(payload.length), crc32c(payload, crc32c(key)), 'the checksum matches');
-        visit(bucket, key, payload);
+        if (bucket !== 'key' || key.length <= TOMBSTONE_KEY_BYTES) {
+          assert.equal(pieces.length, 0, 'the previous revision has all its pieces');
+          return visit(bucket, key, payload);
+        }
+        assert.equal(key.readUInt32BE(key.length - 4), pieces.length, 'the pieces are consecutive');
+        pieces.push(payload);
+        const bytes = pieces.reduce((sum, { length }) => sum + length, -PIECE_HEADER_BYTES);
+        if (bytes !== pieces[0]?.readUInt32LE(0)) return;
+        visit(bucket, key.subarray(0, -4), Buffer.concat(pieces).subarray(PIECE_HEADER_BYTES));
+        pieces = [];
       });
+      assert.equal(pieces.length, 0, 'the last revision has all its pieces');
     });
     this.walk(this.number(this.meta + FREE_TREE + ROOT), (_, pages) => this.useFreePages(pages));
     assert.equal(this.uses.indexOf(0), -1, 'every page is used or free');

@@ -57,15 +57,10 @@ test('--auto-defrag clears a NOSPACE alarm that partly empty pages keep raised, 
   await eventually('a write', 60_000, () => member.put('after', 'yes').then(() => true));
 });
 
-test('without the flag, members whose files grow past their free pages defragment, although a voter is down', async (t) => {
-  const cluster = await TestCluster.start({
-    kinds: ['ours', 'ours', 'ours'],
-    args: ['--max-txn-ops=500', '--election-timeout=5000'],
-  });
+test('large values reuse scattered free pages, so the file needs no defragmentation', async (t) => {
+  const cluster = await TestCluster.start({ kinds: ['ours'], args: ['--max-txn-ops=500'] });
   t.after(() => cluster.dispose());
   const member = await cluster.leader();
-  const [survivor, down] = cluster.members.filter((one) => one !== member) as [TestMember, TestMember];
-  await down.end('SIGKILL');
   const put = (keys: string[], bytes: number) =>
     member.call('kv/txn', {
       success: keys.map((key) => ({ request_put: { key: base64(key), value: base64('x'.repeat(bytes)) } })),
@@ -74,20 +69,14 @@ test('without the flag, members whose files grow past their free pages defragmen
   for (let batch = 0; batch < 25; batch++)
     await put(
       Array.from({ length: 500 }, (_, at) => `${at % 2 === 0 ? 'job' : 'kept'}/${batch}/${at}`),
-      2100,
+      2800,
     );
   await dropJobs(member);
-  const hasDefragmented = () =>
-    [member, survivor].every(({ log }) => log.includes('finished automatic defragmentation'));
-  for (let at = 0; at < 250; at++) await put([`large/${at}`], 100_000);
-  await eventually('both to defragment', 60_000, async () => hasDefragmented() || undefined);
-  assert.match(member.log, /the file grows although it has free pages/);
-  await member.put('after', 'yes');
-  cluster.startMember(down, 'existing');
-  await cluster.healthy();
-  for (const one of cluster.members)
-    assert.deepEqual(
-      [await one.count('kept/'), await one.count('large/'), await one.get('after')],
-      [6250, 250, 'yes'],
-    );
+  const before = await sizeOf(member);
+  for (let at = 0; at < 200; at++) await put([`large/${at}`], 100_000);
+  // It commits what has been written.
+  await dropJobs(member);
+  const grownBytes = (await sizeOf(member)) - before;
+  assert.ok(grownBytes < 2e6, `the file grew by ${grownBytes} bytes`);
+  assert.deepEqual([await member.count('kept/'), await member.count('large/')], [6250, 200]);
 });

@@ -12,6 +12,9 @@ import { utl } from '../snapshot/tools.ts';
 
 const needsRelease = needs(released('dist'));
 
+/** The store cuts it into pieces, which the last release does not know. */
+const LARGE_VALUE = Array.from({ length: 20_000 }, (_, at) => at).join();
+
 async function stateOf(member: TestMember) {
   return {
     revision: (await member.status()).revision,
@@ -59,11 +62,13 @@ async function rollingUpgrade(t: TestContext) {
   for (const member of cluster.members) start(member, 'old');
   await cluster.healthy();
   await a.v2('PUT', '/tree?value=kept');
+  await a.put('large', LARGE_VALUE);
   writer.start(cluster.members);
   await restartBehind(a, 'new');
   await b.end('SIGKILL');
   start(b, 'new');
   await cluster.healthy();
+  assert.match(b.log, /upgrading the store format.*"from":2,"to":3/);
   await restartBehind(c, 'old');
   await c.end('SIGTERM');
   start(c, 'new');
@@ -73,6 +78,7 @@ async function rollingUpgrade(t: TestContext) {
     await cluster.equalHashes();
     await cluster.equalV2();
     await writer.assertStoredOn(a);
+    for (const member of cluster.members) assert.equal(await member.get('large'), LARGE_VALUE);
     assert.match(await a.v2('GET', '/tree'), /kept/);
   };
   await expectAllData();
@@ -101,8 +107,15 @@ test(
       a.dataDir,
       '--yes',
     ]);
-    assert.match(recovery.stderr, /has format 2.*Use the version that wrote it/);
+    assert.match(recovery.stderr, /has store format 3.*Use the version that wrote it/);
     assert.deepEqual(recordOf(a), record);
+    const verified = await runCommand(process.execPath, [
+      released('bin/etcdutl'),
+      'verify',
+      '--data-dir',
+      a.dataDir,
+    ]);
+    assert.match(verified.stdout + verified.stderr, /data\.mdb has store format 3, .* reads formats 1 to 2/);
 
     // The way back of docs/UPGRADE.md.
     renameSync(join(a.dataDir, 'member'), join(a.dataDir, 'member.upgraded'));
@@ -122,7 +135,7 @@ test(`${LAST_RELEASE} restores a snapshot that an upgraded member has saved`, ne
   const cluster = await TestCluster.start({ kinds: ['ours'] });
   t.after(() => cluster.dispose());
   const member = cluster.members[0] as TestMember;
-  await member.put('key', 'kept');
+  await member.put('key', LARGE_VALUE);
   await member.v2('PUT', '/tree?value=kept');
   const file = join(scratch(t), 'backup.db');
   const saved = await runCommand(process.execPath, [
@@ -146,7 +159,7 @@ test(`${LAST_RELEASE} restores a snapshot that an upgraded member has saved`, ne
   member.program = [process.execPath, released('bin/etcd')];
   cluster.startMember(member, 'new');
   await cluster.healthy();
-  assert.equal(await member.get('key'), 'kept');
+  assert.equal(await member.get('key'), LARGE_VALUE);
   assert.match(await member.v2('GET', '/tree'), /kept/);
 });
 

@@ -81,7 +81,7 @@ for (const release of recordedSince('0.1')) {
       const member = await files.start('killed');
       await files.assertServes(member, 'killed');
       await member.end('SIGTERM');
-      assert.match(await run('etcdutl', ['verify', `--data-dir=${member.dataDir}`]), /^OK: store format 2,/);
+      assert.match(await run('etcdutl', ['verify', `--data-dir=${member.dataDir}`]), /^OK: store format 3,/);
     });
 
     test('a compaction that a kill interrupted is finished', async (t) => {

@@ -146,7 +146,7 @@ Change it only when a message or a guide says so. The member must be stopped for
       name: 'convert',
       synopsis: '--data-dir <directory> [--store-format <number>]',
       summary: 'Rewrite the store of a stopped member in the current format.',
-      flags: [...dataDirFlags, flag('store-format', 'int', 'Format to write.', '2')],
+      flags: [...dataDirFlags, flag('store-format', 'int', 'Format to write.', '3')],
       load: async () => (await import('./convert.ts')).convert,
     },
     {

@@ -1,6 +1,7 @@
 /** convert: rewrites the store of a stopped member in the current format. */
 
 import { convertStore } from '@quorate/recovery';
+import { currentStoreFormat } from '@quorate/storage';
 import type { Invocation } from '../cli/command.ts';
 import { badArgs, ExitCode, ExitError } from '../cli/exit.ts';
 import { stdout } from '../cli/output.ts';
@@ -8,8 +9,10 @@ import { holdMember } from './hold.ts';
 
 export async function convert(invocation: Invocation): Promise<void> {
   const format = invocation.flags.int('store-format');
-  if (format !== 2)
-    throw badArgs('--store-format must be 2; to write format 1, use the etcdutl of Quorate 0.10');
+  if (format !== currentStoreFormat)
+    throw badArgs(
+      `--store-format must be ${currentStoreFormat}; to go back to an earlier release, replace the member, or restore a snapshot with that release's etcdutl`,
+    );
   const { storeDirectory, release } = holdMember(invocation);
   try {
     const previous = await convertStore(storeDirectory);

@@ -46,7 +46,9 @@ before(async () => {
   early = { revision, backup: await backUp(original), segments: segmentsOf(original).length };
   const putLate = (from: number, to: number) =>
     withMember(original, async (member) => {
-      for (let at = from; at < to; at++) await put(member, `late-${at}`, `late value ${at};`.padEnd(1000));
+      // Every tenth value is stored in pieces.
+      for (let at = from; at < to; at++)
+        await put(member, `late-${at}`, `late value ${at};`.padEnd(at % 10 === 0 ? 9000 : 1000));
       truth = await contentsOf(member);
       return member.appliedIndex();
     });

@@ -69,8 +69,8 @@ function lossOf({ log, lastIndex }: MemberRemains, { index, salvage, unproven }:
   // Every entry after a gap is in doubt.
   const loss = (gaps[0] ? lastIndex - gaps[0].first + 1 : 0) + (unproven ? LOSS.unproven : 0);
   if (salvage === undefined) return loss;
-  const { expectedRevisions = LOSS.trees, foundRevisions, doubtful, damagedBuckets } = salvage;
-  const revisions = doubtful.length === 0 ? 0 : Math.max(1, Math.abs(expectedRevisions - foundRevisions));
+  const { expectedRecords = LOSS.trees, foundRecords, doubtful, damagedBuckets } = salvage;
+  const revisions = doubtful.length === 0 ? 0 : Math.max(1, Math.abs(expectedRecords - foundRecords));
   return loss + revisions + damagedBuckets.length * LOSS.bucket + (index === undefined ? LOSS.position : 0);
 }
 
@@ -114,8 +114,8 @@ function pageBases(
 ): Base[] {
   const { store } = remains;
   const survey = { ...surveyCommit(store, commit), name };
-  const { position, foundRevisions, doubtful, compaction } = survey.salvage;
-  if (position === undefined && foundRevisions === 0) return [];
+  const { position, foundRecords, doubtful, compaction } = survey.salvage;
+  if (position === undefined && foundRecords === 0) return [];
   const { proven, possible } = findSpares(store, survey.salvage, doubtful.length === 0 ? [] : copies);
   const base = filledBase(remains, survey, copies, proven);
   if (base.salvage.doubtful.length === 0 || base.salvage.damagedBuckets.length > 0 || store.format === 1)

@@ -58,10 +58,15 @@ function damage(changes: readonly Change[], revision: number, from: number, to: 
     position: { index: 6, term: 2 },
     compaction: { revision, isFinished: true },
     holes: [hole],
-    lostRevisions: lost.length,
+    lostRecords: lost.length,
     lacks: (key: Buffer) => hole.first < mainOf(key) && mainOf(key) <= hole.last,
   } as unknown as Salvage;
-  return { lost, hole, salvage, store: { revisions: () => kept } as unknown as StoreRemains };
+  return {
+    lost,
+    hole,
+    salvage,
+    store: { format: 3, pageBytes: 4096, revisions: () => kept } as unknown as StoreRemains,
+  };
 }
 
 const mainsOf = (ids: Iterable<string> = []): number[] => Array.from(ids, (id) => mainOf(bytesOf(id))).sort();
@@ -98,7 +103,7 @@ test('records from before a compaction that the copy has not seen are proved onl
   assert.equal(spares('abcAe', 6, 1), '; ');
   for (const unknown of [
     { position: undefined },
-    { lostRevisions: undefined },
+    { lostRecords: undefined },
     { compaction: { revision: 6, isFinished: false } },
   ])
     assert.equal(spares('abcde', 6, 2, unknown), '; ');
@@ -110,6 +115,17 @@ test('records from before a compaction that the copy has not seen are proved onl
       ],
     });
   assert.deepEqual([4, 5].map(withLaterHole), ['; ', '; 2,3']);
+});
+
+test('a large candidate counts as all its pieces', () => {
+  const value = Buffer.from(
+    KeyValue.encode(KeyValue.create({ key: Buffer.from('a'), value: Buffer.alloc(9000) })),
+  );
+  const changes = changesOf('abcde').map((one) => (one.letter === 'a' ? { ...one, value } : one));
+  const { store, salvage } = damage(changes, 6, 0, 2);
+  const proven = (lostRecords: number): number[] =>
+    mainsOf(findSpares(store, { ...salvage, lostRecords }, [copyOf(changes, 3)]).proven);
+  assert.deepEqual([2, 3, 4].map(proven), [[], [], [2, 3]]);
 });
 
 test('a damaged store is a copy up to its first hole, without its damaged buckets', async (t) => {

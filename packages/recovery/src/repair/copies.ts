@@ -6,6 +6,7 @@ import {
   decodeKeyValue,
   isTombstoneKey,
   mainOf,
+  recordCount,
   type Salvage,
   type StoreRemains,
   salvageStore,
@@ -40,7 +41,7 @@ export function storeCopy(name: string, store: StoreRemains, unproven?: string):
   if (commit === undefined || store.format === 1) return undefined;
   const salvage = salvageStore(store, commit);
   const { position, compaction, doubtful, damagedBuckets } = salvage;
-  if (position === undefined || salvage.lostRevisions === undefined) return undefined;
+  if (position === undefined || salvage.lostRecords === undefined) return undefined;
   const read = (visit: RecordVisitor): void => {
     const take: RecordVisitor = (bucket, key, value) => {
       if (!damagedBuckets.includes(bucket)) visit(bucket, key, value);
@@ -78,7 +79,7 @@ export interface Spares {
 
 /** Finds the spares: records in the copies that can replace lost ones. `salvage` is the result of a salvage without spares. */
 export function findSpares(store: StoreRemains, salvage: Salvage, copies: readonly Copy[]): Spares {
-  const { position, compaction, holes, lostRevisions } = salvage;
+  const { position, compaction, holes, lostRecords } = salvage;
   const proven = new Set<string>();
   let possible: Set<string> | undefined;
   if (position === undefined) return { proven, possible };
@@ -96,15 +97,25 @@ export function findSpares(store: StoreRemains, salvage: Salvage, copies: readon
     const candidates = mayHaveSurvived(store, salvage, copy);
     if (Math.max(copy.wholeUpTo, copy.compacted) >= compaction.revision) {
       for (const id of candidates) proven.add(id);
-    } else if (compaction.isFinished && lostRevisions !== undefined) {
+    } else if (compaction.isFinished && lostRecords !== undefined) {
       const later = holes.filter(({ last }) => last > copy.wholeUpTo);
-      if (later.length === 0 && candidates.length === lostRevisions)
+      if (later.length === 0 && recordsOf(store, copy, candidates) === lostRecords)
         for (const id of candidates) proven.add(id);
       else if (later.length > 0 && later.every(({ first }) => first > compaction.revision))
         possible = new Set(candidates);
     }
   }
   return { proven, possible };
+}
+
+/** The number of records that these revisions of the copy would take in the store. */
+function recordsOf(store: StoreRemains, copy: Copy, ids: readonly string[]): number {
+  const left = new Set(ids);
+  let records = 0;
+  copy.read((bucket, key, value) => {
+    if (bucket === 'key' && left.delete(latin1Key(key))) records += recordCount(value.length, store);
+  });
+  return records;
 }
 
 /**

@@ -35,7 +35,7 @@ export function keysInDoubt(
   const confirm: RecordVisitor = (bucket, key, value) => {
     if (bucket === 'key' && taken.get(keyIdOf(value)) === mainOf(key)) taken.delete(keyIdOf(value));
   };
-  const { foundRevisions } = salvageStore(store, store.commits[0], {
+  const { foundRecords } = salvageStore(store, store.commits[0], {
     builder: { append: confirm, put: confirm },
   });
   const missing = [...keys].flatMap(([name, revision]) =>
@@ -47,7 +47,7 @@ export function keysInDoubt(
       `These keys were not taken from ${copy.name}, because they may have been changed or deleted since: ${keysText(missing.sort().map(bytesOf), missing.length)}.`,
     );
   // If the store had no readable revisions, this is nearly every key of the copy, so the list is truncated.
-  const listed = foundRevisions === 0 ? undefined : taken.size;
+  const listed = foundRecords === 0 ? undefined : taken.size;
   if (taken.size > 0)
     doubts.push(
       `These keys are as in ${copy.name}, but may have been changed or deleted since: ${keysText([...taken.keys()].sort().map(bytesOf), listed)}.`,

@@ -307,20 +307,20 @@ test('a backup is trusted only where its history proves its place, and refused w
 test('the base that leaves the least in doubt comes first, and one without the start of the log last', async (t) => {
   const remains = await remainsOf(t, { log: LOG, stored: [], purgedTo: 4 });
   const salvaged = (fields: Partial<Salvage>) => ({
-    salvage: { expectedRevisions: 30, foundRevisions: 30, doubtful: [], damagedBuckets: [], ...fields },
+    salvage: { expectedRecords: 30, foundRecords: 30, doubtful: [], damagedBuckets: [], ...fields },
   });
   const doubtful = [{ first: 1, last: 1 }];
   const ordered = [
-    salvaged({ foundRevisions: 0 }),
+    salvaged({ foundRecords: 0 }),
     { unproven: 'why' },
     salvaged({ doubtful }),
-    salvaged({ doubtful, foundRevisions: 27 }),
+    salvaged({ doubtful, foundRecords: 27 }),
     { index: 3 },
     { index: 2 },
-    salvaged({ doubtful, foundRevisions: 24 }),
+    salvaged({ doubtful, foundRecords: 24 }),
     salvaged({ damagedBuckets: ['lease'] }),
     { ...salvaged({}), index: undefined },
-    salvaged({ doubtful, expectedRevisions: undefined }),
+    salvaged({ doubtful, expectedRecords: undefined }),
   ].map((fields, at) => ({ name: `${at}`, index: 4, ...fields }) as Base);
   assert.deepEqual(
     basesOf(remains, ordered.toReversed(), []).map(({ name }) => name),

@@ -15,11 +15,12 @@ import {
   decodeKeyValue,
   historyHash,
   readMeta,
+  recordCount,
   type Salvage,
   writeConsistentIndex,
 } from '@quorate/storage';
 import type { Workspace } from '../archive/workspace.ts';
-import type { MemberRemains, UsableLog } from './member-remains.ts';
+import type { MemberRemains } from './member-remains.ts';
 import {
   applyEntries,
   findConflict,
@@ -42,14 +43,15 @@ export async function rewriteLostRevisions(
 ): Promise<void> {
   // Rewind and replay in separate sessions, because an open backend only appends above the highest revision that it has held.
   const { revision, keptRecords, requests, restore } = await withBackend(directory, async (backend) =>
-    rewind(backend, remains.log, salvage),
+    rewind(backend, remains, salvage),
   );
   await withBackend(directory, async (backend) => {
     await withState(backend, { clusterId: remains.clusterId, v2: undefined }, async (state) => {
       await applyEntries(state, numbered(requests), observer);
       let records = keptRecords;
-      for (const _ of revisionsFrom(backend, revision + 1)) records++;
-      if (records !== salvage.expectedRevisions || findConflict(remains.store, backend, state) !== undefined)
+      for (const { value } of revisionsFrom(backend, revision + 1))
+        records += recordCount(value.length, remains.store);
+      if (records !== salvage.expectedRecords || findConflict(remains.store, backend, state) !== undefined)
         throw new UnusableBase('the WAL does not reproduce the lost revisions');
     });
     restore(backend);
@@ -65,7 +67,11 @@ interface Rewound {
   restore(backend: Backend): void;
 }
 
-function rewind(backend: Backend, log: UsableLog, { doubtful, foundRevisions }: Salvage): Rewound {
+function rewind(
+  backend: Backend,
+  { log, store }: MemberRemains,
+  { doubtful, foundRecords }: Salvage,
+): Rewound {
   const { consistentIndex, term, scheduledCompact } = readMeta(backend);
   const since = log.gaps(0, consistentIndex).at(-1)?.last ?? 0;
   const firstLost = doubtful[0]?.first ?? 0;
@@ -77,10 +83,10 @@ function rewind(backend: Backend, log: UsableLog, { doubtful, foundRevisions }: 
   );
   const leases = leasesOf(log.entries(anchor.index, consistentIndex));
 
-  let keptRecords = foundRevisions;
-  for (const { main, sub, tombstone } of revisionsFrom(backend, anchor.revision + 1)) {
+  let keptRecords = foundRecords;
+  for (const { main, sub, tombstone, value } of revisionsFrom(backend, anchor.revision + 1)) {
     backend.deleteRevision(main, sub, tombstone);
-    keptRecords--;
+    keptRecords -= recordCount(value.length, store);
   }
   const stored = leasesAndAlarms(backend);
   for (const { bucket, key } of stored)

@@ -326,7 +326,7 @@ for (const make of [memorySubject, lmdbSubject]) {
     assert.ok(counted >= 100_000, `${counted}`);
   });
 
-  withSubject('large values take no more of the quota than in a bbolt file', async (subject) => {
+  withSubject('large values take about as much of the quota as in a bbolt file', async (subject) => {
     const backend = subject.open();
     let main = 2;
     const halfPage = pageBytes / 2;
@@ -336,9 +336,13 @@ for (const make of [memorySubject, lmdbSubject]) {
       await backend.forceCommit();
       const perRecord = (backend.size().quotaBytes - before) / 200;
       // bbolt writes at least two records to each run of pages, which have the system's size too.
-      assert.ok(perRecord <= Math.ceil(valueBytes / halfPage) * halfPage, `${valueBytes}: ${perRecord}`);
-      assert.ok(backend.size().quotaBytes >= (backend.size().bytesInUse * 2) / 3);
-      assert.ok(perRecord >= valueBytes - pageBytes);
+      // Each page of a value also has a header and a node in a leaf, which add 2%.
+      assert.ok(
+        perRecord <= 1.025 * Math.ceil(valueBytes / halfPage) * halfPage,
+        `${valueBytes}: ${perRecord}`,
+      );
+      assert.equal(backend.size().quotaBytes, backend.size().bytesInUse);
+      assert.ok(perRecord >= valueBytes);
       for (let at = first; at < main; at++) backend.deleteRevision(at, 0, false);
       await backend.forceCommit();
     }

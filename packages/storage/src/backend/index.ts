@@ -11,5 +11,6 @@ export { SimulatedPages } from './simulated-pages.ts';
 export { clearDefragmentation, roomForCopy, storeFilePath, storePlacement } from './store-directory.ts';
 export { currentStoreFormat, StoreDamageError, type StoreFormat, StoreFormatError } from './store-format.ts';
 export * from './types.ts';
+export { recordCount, type StoreLayout } from './value-pieces.ts';
 export { isWriterThreadInstalled } from './writer-thread.ts';
 export { isGone, openSameFile } from './written-file.ts';

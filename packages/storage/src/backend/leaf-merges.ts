@@ -19,6 +19,7 @@ import {
 import type { LmdbEnvironment } from './lmdb-environment.ts';
 import { revisionKeyBytes, tombstoneKeyBytes, writeRevisionKey } from './revision-key.ts';
 import { databaseName } from './store-format.ts';
+import { pieceKey } from './value-pieces.ts';
 
 const tombstoneKey = Buffer.alloc(tombstoneKeyBytes);
 const putKey = tombstoneKey.subarray(0, revisionKeyBytes);
@@ -30,11 +31,18 @@ function keyOf({ main, subMark }: Revision): Uint8Array {
   return isTombstone ? tombstoneKey : putKey;
 }
 
+/** Valid until the next call. */
+function recordKeyOf(record: LeafRecord): Uint8Array {
+  return record.piece === undefined ? keyOf(record) : pieceKey(keyOf(record), record.piece);
+}
+
 /** The removals of one commit. Call `merge` first in its transaction, and `finish` after its appends. */
 export class Removals {
   readonly #environment: LmdbEnvironment;
   readonly #revisions: Revision[] = [];
   readonly #done = new Set<Revision>();
+  /** For revisions of which `merge` has removed some pieces: a number above all of those. */
+  readonly #removedPieces = new Map<Revision, number>();
 
   /** @param packed as in a `CommitRequest` */
   constructor(environment: LmdbEnvironment, packed: Float64Array) {
@@ -53,8 +61,9 @@ export class Removals {
 
   /** Performs all other removals. */
   finish(): void {
-    const bucket = this.#environment.bucket('key');
-    for (const revision of this.#revisions) if (!this.#done.has(revision)) bucket.removeSync(keyOf(revision));
+    for (const revision of this.#revisions)
+      if (!this.#done.has(revision))
+        this.#environment.remove('key', keyOf(revision), this.#removedPieces.get(revision));
   }
 
   #groups(): LeafGroup[] {
@@ -78,8 +87,10 @@ export class Removals {
     let bytes = records.reduce((sum, record) => sum + record.bytes, 0);
     const remove = (record: LeafRecord | undefined): void => {
       if (record?.removal === undefined) return;
-      environment.bucket('key').removeSync(keyOf(record.removal));
-      this.#done.add(record.removal);
+      const { removal, piece } = record;
+      environment.bucket('key').removeSync(recordKeyOf(record));
+      if (piece === undefined) this.#done.add(removal);
+      else this.#removedPieces.set(removal, Math.max(piece + 1, this.#removedPieces.get(removal) ?? 0));
       bytes -= record.bytes;
     };
     // One more removal than needed would make the merged leaf take a record from its neighbour.
@@ -89,14 +100,14 @@ export class Removals {
       remove(record);
       // Moving a long value would write all its pages again.
       if (record.removal !== undefined || record.isLong) continue;
-      const stored = environment.takeRevision(keyOf(record));
+      const stored = environment.takeRecord(recordKeyOf(record));
       if (stored !== undefined) taken.push({ record, stored });
       bytes -= record.bytes;
     }
     for (const { record, stored } of taken.reverse()) {
       coverageMark('real member: a compaction moves a revision to merge leaves');
       while (left > 0 && bytes + record.bytes > roomBytes) remove(records[--left]);
-      environment.putBackRevision(keyOf(record), stored);
+      environment.putBackRecord(recordKeyOf(record), stored);
       bytes += record.bytes;
     }
     while (left > 0) remove(records[--left]);

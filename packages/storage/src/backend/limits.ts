@@ -37,10 +37,6 @@ export const snapshotAgeDelayShare = 0.1;
 export const maxCommitDelayMs = 5000;
 /** and only while fewer bytes than this wait. */
 export let delayedCommitBytes = 2 ** 20;
-/** The commits that pass before a freed page can be reused. */
-export const commitsBeforeReuse = 3;
-/** If the file grows by this share more than it needs, the pages that were free when it was opened count as not reusable. */
-export const strandingGrowthShare = 0.05;
 /** A leaf that is at most this full after removals is merged with a neighbour that has room, even one without removals. */
 export const neighbourFillShare = 0.7;
 /** Moving many small records is slow. If a merge of leaves would keep more than this many records for each page that it saves, */

@@ -13,7 +13,6 @@ import { CommitMemory } from './commit-memory.ts';
 import { CommitScheduler } from './commit-scheduler.ts';
 import { removalsPerCommit, removalsThatFit } from './disk-full.ts';
 import { FetchThread } from './fetch-thread.ts';
-import { FileGrowth } from './file-growth.ts';
 import type { IndexPortion } from './index-portion.ts';
 import {
   defaultCommitIntervalMs,
@@ -51,6 +50,7 @@ import {
   type RevisionEntry,
   type SnapshotTransfer,
 } from './types.ts';
+import { revisionKeyLength } from './value-pieces.ts';
 import { Batch } from './write-batch.ts';
 import { type UnnumberedRequest, type WriterDone, WriterThread } from './writer-thread.ts';
 
@@ -96,7 +96,6 @@ export class LmdbBackend implements Backend {
   private beforeCommit: () => void = () => {};
   private failure: Error | undefined;
   private lastSize: BackendSize;
-  private growth: FileGrowth;
   /**
    * Functions that each stop a thread that reads `openFile`, oldest first. The thread's later reads fail with `reason`.
    * `close` waits for them.
@@ -132,7 +131,6 @@ export class LmdbBackend implements Backend {
     nodeDisk.syncDirectory(this.directory);
     nodeDisk.syncDirectory(dirname(this.directory));
     this.lastSize = this.layers.environment.size();
-    this.growth = new FileGrowth(this.lastSize);
     this.pageBytes = this.layers.environment.pageBytes;
     this.findLastRevision();
     this.scheduler = new CommitScheduler({
@@ -154,7 +152,6 @@ export class LmdbBackend implements Backend {
       size: () => this.lastSize,
       resized: (size) => {
         this.lastSize = size;
-        this.growth = new FileGrowth(size);
         this.generation++;
       },
       forceCommit: () => this.forceCommit(),
@@ -338,10 +335,6 @@ export class LmdbBackend implements Backend {
     return { ...this.lastSize, quotaBytes: this.lastSize.quotaBytes + this.pendingBytes };
   }
 
-  get strandedBytes(): number {
-    return this.growth.strandedBytes;
-  }
-
   async hashRevisions(query: HashRevisionsQuery): Promise<number> {
     this.cut('now');
     this.mayPaceHashes = true;
@@ -476,7 +469,7 @@ export class LmdbBackend implements Backend {
 
   private findLastRevision(): void {
     for (const key of this.layers.environment.bucket('key').getKeys({ reverse: true, limit: 1 })) {
-      this.lastMain = mainOf(key);
+      this.lastMain = mainOf(key.subarray(0, revisionKeyLength(key.length)));
       this.lastSub = subOf(key);
     }
   }
@@ -541,7 +534,6 @@ export class LmdbBackend implements Backend {
     this.counters.lastCommitDurationMs = reply.durationMs;
     this.observer?.committed(reply.durationMs);
     if (reply.size !== undefined) this.lastSize = reply.size;
-    this.growth.committed(this.lastSize, this.longReaders);
     // From here on these records are read from LMDB, by a read transaction that sees the commit.
     this.layers.environment.refresh();
     for (const waiter of batch.waiters) waiter.resolve();

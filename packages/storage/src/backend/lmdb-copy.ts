@@ -14,10 +14,11 @@ import {
   maxDefragmentRounds,
   repackSlackShare,
 } from './limits.ts';
-import { dataFileName, LmdbEnvironment, type ScanVisitor } from './lmdb-environment.ts';
+import { dataFileName, LmdbEnvironment } from './lmdb-environment.ts';
 import type { LmdbTransaction } from './lmdb-module.ts';
 import type { CommitRequest } from './lmdb-protocol.ts';
-import { encodeRevisionKey } from './revision-key.ts';
+import { encodeRevisionKey, mainOf, subOf } from './revision-key.ts';
+import type { ScanVisitor } from './revision-reader.ts';
 import { roomForCopy } from './store-directory.ts';
 import { type BucketName, bucketNames } from './types.ts';
 
@@ -178,14 +179,14 @@ export class LmdbCopy {
     if (touched.firstAppended !== undefined) await this.carryRecords('key', touched.firstAppended);
     const to = this.environment;
     to.write(0, () => {
-      for (const key of touched.removed) to.bucket('key').removeSync(key);
+      for (const key of touched.removed) to.remove('key', key);
     });
     for (const [name, keys] of touched.changed) {
       to.write(0, () => {
         for (const text of keys) {
           const key = keyFromLatin1(text);
           const value = this.from.get(name, key);
-          if (value === undefined) to.bucket(name).removeSync(key);
+          if (value === undefined) to.remove(name, key);
           else to.put(name, key, value);
         }
       });
@@ -200,7 +201,10 @@ export class LmdbCopy {
         this.controller.signal.throwIfAborted();
         const last = this.carrySlice(name, start, transaction);
         if (last === undefined) return;
-        start = Buffer.concat([last, Buffer.alloc(1)]);
+        start =
+          name === 'key'
+            ? encodeRevisionKey(mainOf(last), subOf(last) + 1, false)
+            : Buffer.concat([last, Buffer.alloc(1)]);
         coverageMark('real member: a defragmentation copies records in a later turn');
         await new Promise((resolve) => setImmediate(resolve));
       }
@@ -218,29 +222,21 @@ export class LmdbCopy {
     const { from, environment: to } = this;
     let last: Uint8Array | undefined;
     let bytes = 0;
-    const carried = (key: Uint8Array, length: number): boolean => {
+    const carry = (key: Uint8Array, value: Uint8Array): boolean => {
+      // Appending fills each page.
+      if (!to.append(name, key, value)) to.put(name, key, value);
       last = key;
-      bytes += length;
+      bytes += value.length;
       return bytes < defragmentSliceBytes;
     };
-    // Revisions are most of a store, and their scan allocates no buffer for each record.
-    const visit: ScanVisitor = (main, sub, tombstone, value, length) => {
-      const key = encodeRevisionKey(main, sub, tombstone);
-      to.putScanned(key, value, length);
-      return carried(key, length);
-    };
+    // Revisions are most of a store, and their scan copies no record.
+    const visit: ScanVisitor = (main, sub, tombstone, { buffer, byteOffset }, length) =>
+      carry(encodeRevisionKey(main, sub, tombstone), new Uint8Array(buffer, byteOffset, length));
     to.write(defragmentSliceBytes, () => {
-      if (name === 'key') from.scanRevisions(start, defragmentSliceRecords, visit, transaction);
+      if (name === 'key') from.revisions.scan(start, defragmentSliceRecords, visit, transaction);
       else {
-        for (const { key, value } of from.entries(name, {
-          start,
-          limit: defragmentSliceRecords,
-          transaction,
-        })) {
-          // Appending fills each page.
-          if (!to.append(name, key, value)) to.put(name, key, value);
-          if (!carried(key, value.length)) break;
-        }
+        const range = { start, limit: defragmentSliceRecords, transaction };
+        for (const { key, value } of from.entries(name, range)) if (!carry(key, value)) break;
       }
     });
     return last;

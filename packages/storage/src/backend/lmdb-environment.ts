@@ -4,7 +4,7 @@
 
 import { closeSync, existsSync, fchmodSync, fstatSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Allocator, copyBytes } from '@quorate/base';
+import { type Allocator, compareBytes, copyBytes } from '@quorate/base';
 import { crc32c, makeDirectories, requireParking } from '@quorate/host';
 import { PageError } from '../pages/errors.ts';
 import { readNewestMeta } from '../pages/packer.ts';
@@ -30,9 +30,8 @@ import {
   unloadFreeList,
 } from './lmdb-module.ts';
 import { checkAddressSpace, initialMapBytes } from './map-size.ts';
-import { readUint64, tombstoneKeyBytes } from './revision-key.ts';
+import { revisionKeyBytes, tombstoneKeyBytes } from './revision-key.ts';
 import { RevisionReader } from './revision-reader.ts';
-import { openScanned, type ScannedStore } from './scanned-database.ts';
 import {
   checksumBytes,
   currentStoreFormat,
@@ -47,11 +46,14 @@ import {
   withChecksum,
 } from './store-format.ts';
 import { type BackendEntry, type BackendSize, type BucketName, bucketNames } from './types.ts';
+import { cutValue, isPieceKey, ownMemory, PieceJoiner, pieceEnds, pieceKey } from './value-pieces.ts';
 
 /** Name of the data file in the environment's directory. */
 export const dataFileName = 'data.mdb';
 
 const firstKey = Buffer.from([0]);
+
+const APPEND = { append: true };
 
 const FILE_MODE = 0o600;
 
@@ -91,69 +93,12 @@ function release(descriptor: number): void {
   }
 }
 
+function isRevision(name: BucketName, { length }: Uint8Array): boolean {
+  return name === 'key' && (length === revisionKeyBytes || length === tombstoneKeyBytes);
+}
+
 function pagesOf(stats: LmdbTreeStats): number {
   return stats.treeBranchPageCount + stats.treeLeafPageCount + stats.overflowPages;
-}
-
-/**
- * Pages that the quota does not count. LMDB pads a record of over half a page to whole pages, whereas bbolt lets records
- * share their last page, so the same data takes up to half as much again here. A store that fits its quota in Go etcd must
- * still fit. The padding is under a page per record, and LMDB does not count it, so this is an allowance, not a measurement.
- */
-function paddingPages({ overflowPages, entryCount }: LmdbTreeStats): number {
-  return Math.min(entryCount, Math.floor(overflowPages / 3));
-}
-
-/**
- * Called for every record of a scan; `value` holds the value in its first `length` bytes, during the call only.
- * @returns whether to go on
- */
-export type ScanVisitor = (
-  main: number,
-  sub: number,
-  tombstone: boolean,
-  value: Uint8Array,
-  length: number,
-) => boolean;
-
-/** Scans the bucket `key`: a key is read into numbers, and the value is handed to the visitor in place. */
-class RevisionScanner {
-  private readonly database: LmdbDatabase;
-  private main = 0;
-  private sub = 0;
-  private tombstone = false;
-  private visit: ScanVisitor = () => false;
-  private goesOn = true;
-
-  constructor(store: ScannedStore) {
-    this.database = openScanned(store, 'key', {
-      key: (source, start, end) => {
-        this.main = readUint64(source, start);
-        this.sub = readUint64(source, start + 9);
-        this.tombstone = end - start === tombstoneKeyBytes;
-      },
-      value: (bytes, length) => {
-        this.goesOn = this.visit(this.main, this.sub, this.tombstone, bytes, length);
-      },
-    });
-  }
-
-  scan(
-    start: Uint8Array,
-    limit: number,
-    visit: ScanVisitor,
-    transaction: LmdbTransaction | undefined,
-  ): number {
-    this.visit = visit;
-    const options: LmdbRangeOptions = { start, limit };
-    if (transaction !== undefined) options.transaction = transaction;
-    let count = 0;
-    for (const _ of this.database.getRange(options)) {
-      count++;
-      if (!this.goesOn) break;
-    }
-    return count;
-  }
 }
 
 /** The data file of an open environment. Every thread of the process can read it, whatever has become of its path. */
@@ -173,16 +118,17 @@ export interface EnvironmentOptions {
   readonly damaged?: (detail: string) => StoreDamageError;
 }
 
-/** Checksums are added, verified and removed here: callers see values as etcd stores them. */
+/** Checksums are added, verified and removed here, and large revisions are cut and joined: callers see values as etcd stores them. */
 export class LmdbEnvironment {
   readonly format: StoreFormat;
+  readonly pageBytes: number;
   readonly openFile: OpenStoreFile;
   private readonly file: string;
   readonly options: EnvironmentOptions;
   readonly root: LmdbRoot;
   private readonly databases: Record<BucketName, LmdbDatabase>;
-  private readonly scanner: RevisionScanner;
   readonly revisions: RevisionReader;
+  private readonly joiner = this.newJoiner();
 
   /** Opens (and creates) the environment in a directory. @throws LMDB's errors: not a database, no space, in use */
   constructor(directory: string, mapSizeBytes: number, options: EnvironmentOptions = {}) {
@@ -224,7 +170,7 @@ export class LmdbEnvironment {
         );
       }
       this.databases = databases as Record<BucketName, LmdbDatabase>;
-      this.scanner = new RevisionScanner(this);
+      this.pageBytes = this.databases.meta.getStats().pageSize;
       this.revisions = new RevisionReader(this);
       descriptor = openSync(this.file, 'r+');
       const inode = fstatSync(descriptor, { bigint: true }).ino;
@@ -251,6 +197,13 @@ export class LmdbEnvironment {
     return this.options.damaged?.(detail) ?? new StoreDamageError(this.file, detail);
   }
 
+  /** Its methods throw StoreDamageError. */
+  newJoiner(): PieceJoiner {
+    return new PieceJoiner((text) => {
+      throw this.damaged(text);
+    });
+  }
+
   /** Commits `action`, which adds about `bytes`. @throws FatalError when the map could not grow, and LMDB's errors */
   write(bytes: number, action: () => void): void {
     const { lastPageNumber, pageSize, mapSize } = this.databases.meta.getStats();
@@ -261,26 +214,37 @@ export class LmdbEnvironment {
   }
 
   /** The length of a stored value without its checksum. @throws StoreDamageError */
-  private verify(name: BucketName, key: Uint8Array, stored: Uint8Array): number {
+  verify(name: BucketName, key: Uint8Array, stored: Uint8Array): number {
     const { length } = stored;
     if (this.format === 1) return length;
     if (hasValidChecksum(crc32c(key), stored, 0, length)) return length - checksumBytes;
     throw this.damaged(mismatchText(name, key));
   }
 
-  /** The records of a range, verified. @throws StoreDamageError */
-  *entries(name: BucketName, range: LmdbRangeOptions): Generator<BackendEntry, void, void> {
+  /** The records of a range, verified. In the bucket `key`, `end` must not lie among the pieces of a revision. @throws StoreDamageError */
+  *entries(
+    name: BucketName,
+    { limit = Number.POSITIVE_INFINITY, ...range }: LmdbRangeOptions,
+  ): Generator<BackendEntry, void, void> {
+    const joiner = this.newJoiner();
+    let count = 0;
     for (const { key, value } of this.databases[name].getRange(range)) {
-      yield { key, value: value.subarray(0, this.verify(name, key, value)) };
+      const length = this.verify(name, key, value);
+      if (name === 'key' && isPieceKey(key.length)) {
+        const isWhole = joiner.add(key, 0, key.length, value, 0, length, ownMemory);
+        // A range that starts right after a revision's key starts before its pieces.
+        if (!isWhole || compareBytes(joiner.key, range.start ?? firstKey) < 0) continue;
+        yield { key: Buffer.from(joiner.key), value: joiner.value };
+      } else {
+        joiner.end();
+        yield { key, value: value.subarray(0, length) };
+      }
+      if (++count >= limit) return;
     }
+    joiner.end();
   }
 
-  /** Visits up to `limit` stored revisions from a revision key on. @returns how many: 0 when there are none */
-  scanRevisions(start: Uint8Array, limit: number, visit: ScanVisitor, transaction?: LmdbTransaction): number {
-    return this.scanner.scan(start, limit, visit, transaction);
-  }
-
-  /** For keys only: values go through `get`, `entries`, `put` and `append`. */
+  /** For single records, which may be pieces. Values go through `get`, `entries`, `put`, `append` and `remove`. */
   bucket(name: BucketName): Pick<LmdbDatabase, 'getKeys' | 'removeSync'> {
     return this.databases[name];
   }
@@ -288,7 +252,27 @@ export class LmdbEnvironment {
   /** The value under a key, as a copy: a cheaper getBinary. */
   get(name: BucketName, key: Uint8Array, memory?: Allocator): Uint8Array | undefined {
     const shared = this.lookUp(name, key);
-    return shared === undefined ? undefined : this.verifiedCopy(name, key, shared, memory);
+    return shared === undefined
+      ? this.getPieces(name, key, memory)
+      : this.verifiedCopy(name, key, shared, memory);
+  }
+
+  /** The value of a revision that is stored in pieces. @throws StoreDamageError */
+  private getPieces(name: BucketName, key: Uint8Array, memory = ownMemory): Uint8Array | undefined {
+    if (!isRevision(name, key)) return undefined;
+    const { joiner } = this;
+    joiner.reset();
+    for (let number = 0; ; number++) {
+      const piece = pieceKey(key, number);
+      const shared = this.lookUp(name, piece);
+      // Without a head, one more look-up tells a damaged revision from an absent one.
+      if (shared === undefined && number === 0) continue;
+      if (shared === undefined) break;
+      if (joiner.add(piece, 0, piece.length, shared, 0, this.verify(name, piece, shared), memory))
+        return joiner.value;
+    }
+    joiner.end();
+    return undefined;
   }
 
   /** The stored value, valid until the next read. @throws StoreDamageError */
@@ -305,7 +289,12 @@ export class LmdbEnvironment {
   }
 
   /** The value of a stored record. @throws StoreDamageError */
-  verifiedCopy(name: BucketName, key: Uint8Array, shared: Uint8Array, memory?: Allocator): Uint8Array {
+  private verifiedCopy(
+    name: BucketName,
+    key: Uint8Array,
+    shared: Uint8Array,
+    memory?: Allocator,
+  ): Uint8Array {
     const length = this.verify(name, key, shared);
     return copyBytes(new Uint8Array(shared.buffer, shared.byteOffset, length), memory);
   }
@@ -313,7 +302,7 @@ export class LmdbEnvironment {
   /** Like `get`, but may leave the verification to `chain`. */
   getChained(name: BucketName, key: Uint8Array, chain: ChecksumChain): Uint8Array | undefined {
     const shared = this.lookUp(name, key);
-    if (shared === undefined) return undefined;
+    if (shared === undefined) return this.getPieces(name, key, chain.memory);
     const { length } = shared;
     if (this.format === 1 || length < checksumBytes || length > maxChainedRecordBytes) {
       return this.verifiedCopy(name, key, shared, chain.memory);
@@ -323,44 +312,56 @@ export class LmdbEnvironment {
 
   /** Inside a transaction: adds the greatest key of a bucket. @returns false when it is not the greatest */
   append(name: BucketName, key: Uint8Array, value: Uint8Array): boolean {
-    return putBytes(this.databases[name], key, this.toStored(key, value), { append: true });
+    return this.store(name, key, value, APPEND);
   }
 
   /** Inside a transaction: sets a key. */
   put(name: BucketName, key: Uint8Array, value: Uint8Array): void {
-    putBytes(this.databases[name], key, this.toStored(key, value));
+    // The earlier value may have other pieces.
+    if (isRevision(name, key)) this.remove(name, key);
+    this.store(name, key, value, undefined);
   }
 
-  /** Inside a transaction: sets a revision from a scan of a store of the same format, with the verified checksum that follows it. */
-  putScanned(key: Uint8Array, value: Uint8Array, length: number): void {
-    const stored = new Uint8Array(
-      value.buffer,
-      value.byteOffset,
-      length + (this.format === 1 ? 0 : checksumBytes),
+  /**
+   * Inside a transaction: removes a key if it is there.
+   * @param removedPieces pieces with a lower number may have been removed already
+   */
+  remove(name: BucketName, key: Uint8Array, removedPieces = 0): void {
+    const database = this.databases[name];
+    if (database.removeSync(key) || !isRevision(name, key)) return;
+    for (let number = 0; database.removeSync(pieceKey(key, number)) || number < removedPieces; number++);
+  }
+
+  private store(
+    name: BucketName,
+    key: Uint8Array,
+    value: Uint8Array,
+    options: typeof APPEND | undefined,
+  ): boolean {
+    const database = this.databases[name];
+    const ends = isRevision(name, key) ? pieceEnds(value.length, this) : undefined;
+    if (ends === undefined)
+      return putBytes(database, key, this.format === 1 ? value : withChecksum(key, value), options);
+    return cutValue(key, value, ends).every((piece, number) =>
+      putBytes(database, pieceKey(key, number), piece, options),
     );
-    if (!putBytes(this.databases.key, key, stored, { append: true }))
-      putBytes(this.databases.key, key, stored);
   }
 
-  /** Inside a transaction: removes a revision. @returns its stored bytes, with their checksum unverified */
-  takeRevision(key: Uint8Array): Uint8Array | undefined {
+  /** Inside a transaction: removes one record of the bucket `key`. @returns its stored bytes, with their checksum unverified */
+  takeRecord(key: Uint8Array): Uint8Array | undefined {
     const stored = this.databases.key.getBinary(key);
     if (stored !== undefined) this.databases.key.removeSync(key);
     return stored;
   }
 
-  /** Inside the transaction of `takeRevision`. */
-  putBackRevision(key: Uint8Array, stored: Uint8Array): void {
+  /** Inside the transaction of `takeRecord`. */
+  putBackRecord(key: Uint8Array, stored: Uint8Array): void {
     putBytes(this.databases.key, key, stored);
   }
 
   /** Inside a transaction: the number of leaves that hold revisions. */
   get revisionLeaves(): number {
     return this.databases.key.db.stat().treeLeafPageCount;
-  }
-
-  private toStored(key: Uint8Array, value: Uint8Array): Uint8Array {
-    return this.format === 1 ? value : withChecksum(key, value);
   }
 
   /** Size of the file and how much of it is used, from the counters LMDB keeps. */
@@ -370,8 +371,7 @@ export class LmdbEnvironment {
     for (const name of bucketNames) pages += pagesOf(this.databases[name].db.stat());
     const bytes = (last.lastPageNumber + 1) * last.pageSize;
     const bytesInUse = Math.min(bytes, pages * last.pageSize);
-    const padding = paddingPages(this.databases.key.db.stat()) * last.pageSize;
-    return { bytes, bytesInUse, quotaBytes: bytesInUse - padding };
+    return { bytes, bytesInUse, quotaBytes: bytesInUse };
   }
 
   /**
@@ -405,10 +405,6 @@ export class LmdbEnvironment {
   /** Later reads see what has been committed by now. */
   refresh(): void {
     this.root.resetReadTxn();
-  }
-
-  get pageBytes(): number {
-    return this.databases.meta.getStats().pageSize;
   }
 
   get isOpen(): boolean {

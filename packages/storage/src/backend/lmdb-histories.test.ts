@@ -123,7 +123,7 @@ test('a damaged neighbour does not keep revisions from being removed', async (t)
 
 /** Leaves many single free pages, between pages that are in use. */
 async function scatter({ backend, append, remove }: ReturnType<typeof openStore>, freePages: number) {
-  const ids = append(2 * freePages, () => 0.6 * pageBytes).filter((id) => id % 2 === 0);
+  const ids = append(2 * freePages, () => 0.8 * pageBytes).filter((id) => id % 2 === 0);
   do {
     await backend.forceCommit();
     remove(ids.splice(0, freePages / 20));
@@ -135,8 +135,8 @@ test('a commit works on a small part of a long list of free pages', async (t) =>
   const store = openStore(t, { maxLoadedFreeEntries: 200 });
   await scatter(store, 5000);
   const before = readFileSync(store.path);
-  // No free run fits this value, so lmdb loads all that it may, and writes it back.
-  store.append(1, () => 50 * pageBytes);
+  // Only revisions are cut into pieces. No free run fits this value, so lmdb loads all that it may, and writes it back.
+  store.backend.put('authRoles', Buffer.from('role'), Buffer.alloc(50 * pageBytes));
   await store.backend.forceCommit();
   const after = readFileSync(store.path);
   let rewritten = 0;
@@ -148,7 +148,7 @@ test('a commit works on a small part of a long list of free pages', async (t) =>
 
 test('the first commit after a defragmentation can free more pages than one record of the free list holds', async (t) => {
   const store = openStore(t);
-  const ids = store.append(3000, () => 0.6 * pageBytes);
+  const ids = store.append(3000, () => 0.8 * pageBytes);
   await store.backend.forceCommit();
   await store.backend.defragment();
   store.remove(ids.filter((id) => id % 2 === 0));
@@ -246,30 +246,17 @@ test('a negative batch interval delays no commit', async (t) => {
   await until(() => store.backend.pendingBytes === 0);
 });
 
-test('free pages are stranded once the file grows past them, until a defragmentation', async (t) => {
+test('large values reuse single free pages, however many of them there are', async (t) => {
   const store = openStore(t, TINY_FREE_LIST);
   const { backend, append } = store;
-  await scatter(store, 400);
-  assert.ok(backend.strandedBytes < 20 * pageBytes);
+  await scatter(store, 800);
+  const { bytes } = backend.size();
   for (let commit = 0; commit < 40; commit++) {
     append(1, () => 15 * pageBytes);
     await backend.forceCommit();
   }
-  assert.ok(backend.strandedBytes > 300 * pageBytes, `${backend.strandedBytes}`);
-  await backend.defragment();
-  assert.equal(backend.strandedBytes, 0);
-});
-
-test('the pages that an open snapshot keeps are not stranded', async (t) => {
-  const { backend, append, remove } = openStore(t);
-  const snapshot = await backend.snapshot();
-  for (let round = 0; round < 20; round++) {
-    const ids = append(1, () => 15 * pageBytes);
-    await backend.forceCommit();
-    remove(ids);
-  }
-  snapshot.close();
-  assert.ok(backend.strandedBytes < 15 * pageBytes, `${backend.strandedBytes}`);
+  assert.ok(backend.size().bytes - bytes < 15 * pageBytes, `${backend.size().bytes - bytes}`);
+  await store.check();
 });
 
 /** A store whose automatic defragmentation has just begun to write its copy. A snapshot keeps it from finishing. */

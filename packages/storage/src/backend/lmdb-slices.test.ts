@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { testDirectory } from '@quorate/base/testing';
-import { PageFile } from '../pages/page-file.ts';
 import {
   defaultMapSizeBytes,
   defragmentSliceBytes,
@@ -16,8 +15,13 @@ import {
 import { LmdbEnvironment } from './lmdb-environment.ts';
 import type { CommitRequest, WriterReply, WriterRequest } from './lmdb-protocol.ts';
 import { LmdbWriter } from './lmdb-writer.ts';
+import { PieceJoiner } from './value-pieces.ts';
 
 const MIB = 2 ** 20;
+
+/** The values that the calls of `PieceJoiner.add` have completed. */
+const valuesIn = ({ calls }: { calls: { result: unknown }[] }): number =>
+  calls.filter(({ result }) => result).length;
 
 function commitOf(id: number, mains: readonly number[], size: number): CommitRequest {
   const bytes = Buffer.alloc(mains.length * size, id);
@@ -47,16 +51,16 @@ for (const [event, request] of [
 ] as const)
   test(`a hash in the background has short slices, until ${event}`, async (t) => {
     const ask = startWriter(testDirectory(t));
-    const longReads = t.mock.method(PageFile.prototype, 'readLong').mock;
+    const pieces = t.mock.method(PieceJoiner.prototype, 'add').mock;
     t.mock.method(performance, 'now', () => 0);
     try {
       await ask(commitOf(1, [2, 3, 4, 5, 6, 7], pacedHashSliceBytes));
       const query = { revision: 7, compactRevision: 0, skip: new Float64Array(0) };
       const hash = ask({ kind: 'hashRevisions', id: 2, query: { ...query, inBackground: true } });
       const nextSlice = async (): Promise<number> => {
-        longReads.resetCalls();
-        while (longReads.callCount() === 0) await nextTurn();
-        return longReads.callCount();
+        pieces.resetCalls();
+        while (pieces.callCount() === 0) await nextTurn();
+        return valuesIn(pieces);
       };
       assert.deepEqual([await nextSlice(), await nextSlice()], [1, 1]);
       await ask(request);
@@ -71,7 +75,7 @@ test('large records are hashed and carried over a few at a time', async (t) => {
   const directory = testDirectory();
   const ask = startWriter(directory);
   const reads = t.mock.method(LmdbEnvironment.prototype, 'read').mock;
-  const longReads = t.mock.method(PageFile.prototype, 'readLong').mock;
+  const pieces = t.mock.method(PieceJoiner.prototype, 'add').mock;
   const hashInSlices = async (request: WriterRequest): Promise<number> => {
     let isDone = false;
     const hash = ask(request).finally(() => {
@@ -80,8 +84,8 @@ test('large records are hashed and carried over a few at a time', async (t) => {
     const records: number[] = [];
     while (!isDone) {
       await nextTurn();
-      if (longReads.callCount() > 0) records.push(longReads.callCount());
-      longReads.resetCalls();
+      if (pieces.callCount() > 0) records.push(valuesIn(pieces));
+      pieces.resetCalls();
     }
     assert.deepEqual(records, [1, 1, 1, 1]);
     return hash;

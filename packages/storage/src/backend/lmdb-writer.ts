@@ -24,9 +24,10 @@ import {
   spacePollsPerRetry,
 } from './limits.ts';
 import { LmdbCopy } from './lmdb-copy.ts';
-import { LmdbEnvironment, type ScanVisitor } from './lmdb-environment.ts';
+import { LmdbEnvironment } from './lmdb-environment.ts';
 import type { CommitRequest, WriterReply, WriterRequest, WriterSettings } from './lmdb-protocol.ts';
 import { encodeRevisionKey, tombstoneKeyBytes, writeRevisionKey } from './revision-key.ts';
+import type { ScanVisitor } from './revision-reader.ts';
 import { checkRoomForCopy, storeFilePath } from './store-directory.ts';
 import { StoreDamageError } from './store-format.ts';
 import { type BackendSize, type BucketName, bucketNames, closedText } from './types.ts';
@@ -291,7 +292,7 @@ export class LmdbWriter {
       const keyOffset = changes[at + 1] as number;
       const key = bytes.subarray(keyOffset, keyOffset + (changes[at + 2] as number));
       const valueOffset = changes[at + 3] as number;
-      if (valueOffset < 0) environment.bucket(bucket).removeSync(key);
+      if (valueOffset < 0) environment.remove(bucket, key);
       else
         environment.put(bucket, key, bytes.subarray(valueOffset, valueOffset + (changes[at + 4] as number)));
     }
@@ -311,7 +312,7 @@ export class LmdbWriter {
       lastSub = sub;
       return !writer.isFull;
     };
-    const visited = this.environment.scanRevisions(this.indexNext, indexPortionRecords, visit);
+    const visited = this.environment.revisions.scan(this.indexNext, indexPortionRecords, visit);
     if (visited > 0) this.indexNext = encodeRevisionKey(lastMain, lastSub + 1, false);
     return writer.finish();
   }

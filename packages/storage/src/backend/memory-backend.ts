@@ -70,7 +70,6 @@ export class MemoryBackend implements Backend {
   readonly pageCache: Backend['pageCache'] = undefined;
   readonly damage: Backend['damage'] = undefined;
   readonly isOutOfSpace: boolean = false;
-  readonly strandedBytes = undefined;
   readonly oldestTransfer = undefined;
   private readonly records = new Scratch();
   readonly counters = { commits: 0, recordsCommitted: 0, lastCommitDurationMs: 0 } satisfies BackendCounters;

@@ -2,14 +2,15 @@
 //
 //   1   one LMDB database per bucket, values as etcd stores them; no marker
 //   2   a marker, and after each value the CRC-32C of its key and value, little-endian
+//   3   as 2, but a large revision is cut into several records (value-pieces.ts)
 
 import { FatalError } from '@quorate/base';
 import { crc32c } from '@quorate/host';
 import { readUint64, revisionKeyBytes } from './revision-key.ts';
 import type { BucketName } from './types.ts';
 
-export type StoreFormat = 1 | 2;
-export const currentStoreFormat = 2;
+export type StoreFormat = 1 | 2 | 3;
+export const currentStoreFormat = 3;
 export const checksumBytes = 4;
 
 /**
@@ -26,10 +27,10 @@ export function encodeMarker(format: number): Buffer {
 /** The format that the record under `markerKey` names; 1 if it is no marker. @throws StoreFormatError */
 export function decodeMarker(value: Uint8Array, file: string): StoreFormat {
   const format = Number(markerPattern.exec(Buffer.from(value).toString('latin1'))?.[1] ?? 1);
-  if (format === 1 || format === 2) return format;
+  if (format === 1 || format === 2 || format === 3) return format;
   throw new StoreFormatError(
     `${file} has store format ${format}, and this version of Quorate reads formats 1 to ${currentStoreFormat}. ` +
-      `Use the version that wrote it, or run its "etcdutl convert --store-format ${currentStoreFormat}" first`,
+      'Use the version that wrote it, or restore a snapshot',
   );
 }
 

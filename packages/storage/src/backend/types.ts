@@ -41,7 +41,7 @@ export interface BackendSize {
   readonly bytes: number;
   /** Bytes of it that hold data: what the file could shrink to. */
   readonly bytesInUse: number;
-  /** The part of `bytesInUse` that counts toward the quota, and the writes that are not committed yet. */
+  /** What counts toward the quota: `bytesInUse`, and the writes that are not committed yet. */
   readonly quotaBytes: number;
 }
 
@@ -225,8 +225,6 @@ export interface Backend {
   defragment(options?: DefragmentOptions): Promise<void>;
   /** How much of `bytesInUse` merging the pages would save. It reads the whole store, off the event loop. */
   slackBytes(): Promise<number>;
-  /** By how much the file has outgrown its data, because free pages could not be reused. Undefined without a file. */
-  readonly strandedBytes: number | undefined;
   /** Gives back memory that reading a large part of the data took (the memory map's pages). */
   releaseMemory(): Promise<void>;
   /** The CRC-32C of "key" and every requested revision, as of this call. It is computed off the event loop. */

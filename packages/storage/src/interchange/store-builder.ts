@@ -75,7 +75,7 @@ export class StoreBuilder {
     const environment = this.#environment;
     environment.write(this.#waitingBytes, () => {
       for (const { bucket, key, value, append } of this.#waiting) {
-        if (value === undefined) environment.bucket(bucket).removeSync(key);
+        if (value === undefined) environment.remove(bucket, key);
         else if (append) assert(environment.append(bucket, key, value), 'records come in ascending order');
         else environment.put(bucket, key, value);
       }

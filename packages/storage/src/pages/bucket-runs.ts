@@ -2,6 +2,7 @@
 // addon for each record, maps nothing into memory, and survives a damaged page.
 import { crc32c } from '@quorate/host';
 import { closeRecord } from '../backend/checksum-chain.ts';
+import { tombstoneKeyBytes } from '../backend/revision-key.ts';
 import {
   checksumBytes,
   databaseName,
@@ -10,6 +11,14 @@ import {
   type StoreFormat,
 } from '../backend/store-format.ts';
 import type { BucketName } from '../backend/types.ts';
+import {
+  isPieceKey,
+  joinedLength,
+  PieceJoiner,
+  pieceNumber,
+  ReusedBuffer,
+  revisionKeyLength,
+} from '../backend/value-pieces.ts';
 import type { EntryRun } from '../entry-run.ts';
 import { PageError } from './errors.ts';
 import {
@@ -70,10 +79,12 @@ export function* bucketRuns(
     records += nodes;
     for (let at = run.addNodes(0, nodes); at < nodes; at = run.addNodes(at + 1, nodes)) {
       if (run.bytes > 0) yield run.take();
-      yield run.longRun(at);
+      const single = run.singleRun(at);
+      if (single !== undefined) yield single;
     }
     if (run.bytes >= entryRunBytes) yield run.take();
   }
+  run.joiner.end();
   if (run.bytes > 0) yield run.take();
   if (records !== tree.records)
     throw new PageError(`bucket ${options.bucket} is not a tree of ${tree.records} records`);
@@ -82,6 +93,9 @@ export function* bucketRuns(
 /** Gathers the records of the leaves that are read into `page`. */
 class RunBuilder {
   readonly page: Buffer;
+  readonly joiner = new PieceJoiner((text) => {
+    throw new PageError(text);
+  });
   /** The stored size of the gathered nodes, which is an upper bound on the size of the run and of its checksum chain. */
   bytes = 0;
   readonly #pages: PageFile;
@@ -95,7 +109,16 @@ class RunBuilder {
   #count = 0;
   #runEnd: number;
   #chainEnd: number;
-  #long: Buffer = Buffer.alloc(0);
+  readonly #long = new ReusedBuffer();
+  /** A joined value, after room for its key. */
+  #joined: Buffer = Buffer.alloc(0);
+  readonly #joinedMemory = new ReusedBuffer();
+  readonly #afterKey = {
+    take: (length: number): Buffer => {
+      this.#joined = this.#joinedMemory.take(tombstoneKeyBytes + length);
+      return this.#joined.subarray(tombstoneKeyBytes);
+    },
+  };
 
   constructor(pages: PageFile, { pageBytes, lastPage }: Meta, options: BucketRunOptions) {
     this.#pages = pages;
@@ -111,11 +134,11 @@ class RunBuilder {
     this.#sizes = new Uint32Array(2 * (maxRunBytes / nodeHeadBytes));
   }
 
-  /** Adds the leaf's nodes from `from` on. @returns `nodes`, or the node at which it stopped for `longRun` */
+  /** Adds the leaf's nodes from `from` on. @returns `nodes`, or the node at which it stopped for `singleRun` */
   addNodes(from: number, nodes: number): number {
     const memory = this.#memory;
     const trailerBytes = this.#trailerBytes;
-    const { withValues } = this.#options;
+    const { bucket, withValues } = this.#options;
     const pageBytes = this.page.length;
     const maxBytes = this.bytes + pageBytes;
     for (let index = from; index < nodes; index++) {
@@ -123,16 +146,24 @@ class RunBuilder {
       const storedBytes = readUint32(memory, node);
       const flags = readUint16(memory, node + 4);
       const key = node + nodeHeadBytes;
-      const keyBytes = readUint16(memory, node + 6);
+      let keyBytes = readUint16(memory, node + 6);
       const nodeBytes = nodeHeadBytes + keyBytes + (flags === longValue ? longReferenceBytes : storedBytes);
-      const valueBytes = storedBytes - trailerBytes;
+      let valueBytes = storedBytes - trailerBytes;
       const fits =
         node + nodeBytes <= pageBytes &&
         this.bytes + nodeBytes <= maxBytes &&
         storedBytes <= this.#storeBytes;
       if (!fits || keyBytes === 0 || valueBytes < 0 || (flags !== 0 && flags !== longValue))
         throw new PageError(`node ${index} of page ${readCount(memory, 0)} is invalid`);
-      if (flags === longValue && withValues) return index;
+      const isPiece = bucket === 'key' && isPieceKey(keyBytes);
+      if (withValues && (isPiece || flags === longValue)) return index;
+      if (isPiece) {
+        if (pieceNumber(memory, key + keyBytes) > 0) continue;
+        // A damaged length must not get as far as the layout of a file.
+        this.#verify(memory, key, key + keyBytes, key + nodeBytes - nodeHeadBytes);
+        valueBytes = joinedLength(memory, key + keyBytes);
+        keyBytes = revisionKeyLength(keyBytes);
+      }
       this.bytes += nodeBytes;
       this.#sizes[2 * this.#count] = keyBytes;
       this.#sizes[2 * this.#count + 1] = valueBytes;
@@ -151,6 +182,7 @@ class RunBuilder {
   /** Verifies the gathered records, and starts a new run. */
   take(): EntryRun {
     if (crc32c(this.#memory, 0, this.#chainStart, this.#chainEnd) !== 0) this.#throwMismatch();
+    this.joiner.end();
     const bytes = this.#memory.subarray(this.page.length, this.#runEnd);
     const run = { count: this.#count, sizes: this.#sizes, bytes };
     this.bytes = 0;
@@ -160,23 +192,38 @@ class RunBuilder {
     return run;
   }
 
-  /** A record with an overflow value, as a run of its own. */
-  longRun(index: number): EntryRun {
-    const { page } = this;
+  /** A value that is in pieces or in overflow pages, as a run of its own. Undefined if it has further pieces. */
+  singleRun(index: number): EntryRun | undefined {
+    const { page, joiner } = this;
     const node = nodeOf(page, index);
-    const key = node + nodeHeadBytes;
     const keyBytes = readUint16(page, node + 6);
-    // The value is read with its page header, and the key is then put in front of the value.
-    const value = keyBytes + headBytes;
-    const end = value + readUint32(page, node);
-    if (this.#long.length < end) this.#long = Buffer.allocUnsafeSlow(end + page.length);
-    const long = this.#long;
-    this.#pages.readLong(readCount(page, key + keyBytes), long.subarray(keyBytes, end));
-    page.copy(long, headBytes, key, key + keyBytes);
-    if (this.#trailerBytes > 0) this.#verify(long, headBytes, value, end);
+    const storedBytes = readUint32(page, node);
+    let bytes = page;
+    let key = node + nodeHeadBytes;
+    if (readUint16(page, node + 4) === longValue) {
+      // The value is read with its page header, and the key is then put in front of the value.
+      bytes = this.#long.take(keyBytes + headBytes + storedBytes);
+      this.#pages.readLong(readCount(page, key + keyBytes), bytes.subarray(keyBytes));
+      for (let at = 0; at < keyBytes; at++) bytes[headBytes + at] = page[key + at] as number;
+      key = headBytes;
+    }
+    const value = key + keyBytes;
+    const end = value + storedBytes - this.#trailerBytes;
+    if (this.#trailerBytes > 0) this.#verify(bytes, key, value, value + storedBytes);
+    if (this.#options.bucket !== 'key' || !isPieceKey(keyBytes)) {
+      joiner.end();
+      return this.#runOf(bytes.subarray(key, end), keyBytes);
+    }
+    if (!joiner.add(bytes, key, value, bytes, value, end, this.#afterKey)) return undefined;
+    const record = this.#joined.subarray(tombstoneKeyBytes - joiner.key.length);
+    record.set(joiner.key);
+    return this.#runOf(record, joiner.key.length);
+  }
+
+  #runOf(record: Buffer, keyBytes: number): EntryRun {
     this.#sizes[0] = keyBytes;
-    this.#sizes[1] = end - this.#trailerBytes - value;
-    return { count: 1, sizes: this.#sizes, bytes: long.subarray(headBytes, end - this.#trailerBytes) };
+    this.#sizes[1] = record.length - keyBytes;
+    return { count: 1, sizes: this.#sizes, bytes: record };
   }
 
   /** Verifies the records of a broken chain one by one, to name the damaged one. */

@@ -14,6 +14,7 @@ import {
   type StoreFormat,
 } from '../backend/store-format.ts';
 import { type BucketName, bucketNames } from '../backend/types.ts';
+import { isPieceKey, PieceJoiner } from '../backend/value-pieces.ts';
 import { PageError } from './errors.ts';
 import {
   branchPage,
@@ -83,7 +84,7 @@ const noKey: Buffer = Buffer.alloc(0);
 export interface CheckerOptions {
   /** The file's name in error messages. */
   readonly name?: string;
-  /** If given, a revision with a wrong checksum is reported here and skipped, and is no error. */
+  /** If given, a revision with a wrong checksum or a missing piece is reported here and skipped, and is no error. */
   readonly onMismatch?: ((text: string) => void) | undefined;
 }
 
@@ -92,6 +93,7 @@ export class PageChecker {
   format: StoreFormat = 1;
   readonly #options: CheckerOptions;
   #visit: RecordVisitor;
+  readonly #joiner = new PieceJoiner((text) => this.#mismatch('key', text));
   /** Number of the next page. */
   #next = 0;
   #first: Buffer | undefined;
@@ -234,21 +236,29 @@ export class PageChecker {
     this.#endPage = 3;
   }
 
-  /** From here on records are verified, and the visitor sees them without their checksums. */
+  /** From here on records are verified, and the visitor sees them joined and without their checksums. */
   #marker(value: Buffer): void {
-    const { name = 'the received store', onMismatch } = this.#options;
-    this.format = decodeMarker(value, name);
+    this.format = decodeMarker(value, this.#options.name ?? 'the received store');
     if (this.format === 1) throw new PageError('the format marker is invalid');
     const visit = this.#visit;
-    this.#visit = (bucket, page, keyStart, keyEnd, bytes, start, end) => {
-      if (hasValidChecksum(crc32c(page, 0, keyStart, keyEnd), bytes, start, end)) {
-        visit(bucket, page, keyStart, keyEnd, bytes, start, end - checksumBytes);
-        return;
-      }
-      const text = mismatchText(bucket, page.subarray(keyStart, keyEnd));
-      if (onMismatch === undefined || bucket !== 'key') throw new PageError(text);
-      onMismatch(text);
+    const joiner = this.#joiner;
+    this.#visit = (bucket, page, keyStart, keyEnd, bytes, start, storedEnd) => {
+      const isPiece = bucket === 'key' && isPieceKey(keyEnd - keyStart);
+      const end = storedEnd - checksumBytes;
+      if (!isPiece) joiner.end();
+      if (!hasValidChecksum(crc32c(page, 0, keyStart, keyEnd), bytes, start, storedEnd)) {
+        if (isPiece) joiner.skip(page, keyStart, keyEnd);
+        this.#mismatch(bucket, mismatchText(bucket, page.subarray(keyStart, keyEnd)));
+      } else if (!isPiece) visit(bucket, page, keyStart, keyEnd, bytes, start, end);
+      else if (joiner.add(page, keyStart, keyEnd, bytes, start, end))
+        visit(bucket, joiner.key, 0, joiner.key.length, joiner.value, 0, joiner.value.length);
     };
+  }
+
+  #mismatch(bucket: BucketName, text: string): void {
+    const { onMismatch } = this.#options;
+    if (onMismatch === undefined || bucket !== 'key') throw new PageError(text);
+    onMismatch(text);
   }
 
   /** Moves to the next non-empty bucket if the current one ends before page `number`. */
@@ -267,6 +277,7 @@ export class PageChecker {
   }
 
   #closeBucket(): void {
+    this.#joiner.end();
     const { name, tree } = this.#buckets[this.#bucket] as Bucket;
     const [root] = this.#subtrees;
     const isWhole =

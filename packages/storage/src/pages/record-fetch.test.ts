@@ -48,7 +48,7 @@ test('a fetch brings the pages of its records into the page cache', {
     Array.from({ length: 20 }, (_, at) => isCached(`${1700 + 10 * at}.0`)).includes(false);
   if (!isEvicted()) return t.skip('this file system cannot evict pages, or report them');
 
-  const singles = ['1.0', '210.0', '301.1', '402.0', '500.1', '2000.1'];
+  const singles = ['1.0', '210.0', '301.1', '402.0', '500.1', '1500.0', '2000.1'];
   const request = { revisions: singles.flatMap((revision) => revision.split('.').map(Number)) };
   await Promise.all([
     fetch(request),

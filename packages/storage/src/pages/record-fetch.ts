@@ -5,13 +5,15 @@ import { readSync } from 'node:fs';
 import type { Steps } from '@quorate/base';
 import { isInPageCache, startReading } from '@quorate/host';
 import { readUint64 } from '../backend/revision-key.ts';
+import { checksumBytes } from '../backend/store-format.ts';
 import type { FetchRequest } from '../backend/types.ts';
+import { isPieceKey, joinedLength, pieceHeaderBytes, pieceNumber } from '../backend/value-pieces.ts';
 import { PageError } from './errors.ts';
 import {
   branchPage,
-  headBytes,
   leafPage,
   longValue,
+  longValuePages,
   type Meta,
   nodeHeadBytes,
   readChild,
@@ -25,6 +27,9 @@ import { bucketsOf, nodeOf, readNewestMeta } from './packer.ts';
 /** The offset of the sub revision in a revision key. */
 const SUB_OFFSET = 9;
 
+/** Added to the sub revision of each piece but the first, which sorts it between its revision and the next. */
+const LATER_PIECE = 0.5;
+
 let discarded: Buffer | undefined;
 
 export interface RecordFetchOptions {
@@ -32,6 +37,12 @@ export interface RecordFetchOptions {
   readonly database: string;
   /** Whether the neighbours of a missing page are worth reading too. */
   readonly readsAround: boolean;
+}
+
+/** A part of the file. */
+interface Extent {
+  readonly start: number;
+  end: number;
 }
 
 export class RecordFetch {
@@ -44,6 +55,8 @@ export class RecordFetch {
   readonly #path: Buffer[] = [];
   #recordsLeft = 0;
   #bytesLeft = 0;
+  /** The bytes of the current value that lie in pieces which have not been reached yet. */
+  #pieceBytesLeft = 0;
 
   /** @throws PageError */
   constructor(file: number, options: RecordFetchOptions) {
@@ -58,6 +71,7 @@ export class RecordFetch {
     for (let at = 0, restarts = 0; at < revisions.length;) {
       this.#recordsLeft = run?.maxRecords ?? 1;
       this.#bytesLeft = run?.maxBytes ?? Number.POSITIVE_INFINITY;
+      this.#pieceBytesLeft = 0;
       try {
         root ??= yield* this.#findRoot();
         if (root < 0) return;
@@ -87,61 +101,91 @@ export class RecordFetch {
     // The first key of a branch is empty.
     let at =
       kind === branchPage
-        ? lowerBound(page, 1, nodes, main, sub + 1) - 1
+        ? lowerBound(page, 1, nodes, main, sub + LATER_PIECE) - 1
         : lowerBound(page, 0, nodes, main, sub);
-    for (; at < nodes && this.#recordsLeft > 0 && this.#bytesLeft > 0; at++) {
+    const overflow: Extent[] = [];
+    for (; at < nodes && this.#wantsMore; at++) {
       const node = nodeOf(page, at);
       if (kind === branchPage) yield* this.#visit(readChild(page, node), depth + 1, main, sub);
-      else yield* this.#record(page, node);
+      else this.#record(page, node, overflow);
     }
+    if (overflow.length === 0) return;
+    discarded ??= Buffer.allocUnsafeSlow(fetchAroundBytes);
+    yield* this.#read(overflow, discarded);
   }
 
-  *#record(leaf: Buffer, node: number): Steps {
-    const valueBytes = readUint32(leaf, node);
-    this.#recordsLeft--;
-    this.#bytesLeft -= valueBytes;
+  get #wantsMore(): boolean {
+    return this.#pieceBytesLeft > 0 || (this.#recordsLeft > 0 && this.#bytesLeft > 0);
+  }
+
+  /** Counts a record, and adds its overflow pages to `overflow`. */
+  #record(leaf: Buffer, node: number, overflow: Extent[]): void {
+    const storedBytes = readUint32(leaf, node);
+    const keyBytes = readUint16(leaf, node + 6);
+    const value = node + nodeHeadBytes + keyBytes;
+    if (!isLaterPiece(leaf, node)) {
+      this.#recordsLeft--;
+      this.#pieceBytesLeft = isPieceKey(keyBytes) ? joinedLength(leaf, value) + pieceHeaderBytes : 0;
+    }
+    this.#bytesLeft -= storedBytes;
+    this.#pieceBytesLeft -= storedBytes - checksumBytes;
     if (readUint16(leaf, node + 4) !== longValue) return;
-    const start = readCount(leaf, node + nodeHeadBytes + readUint16(leaf, node + 6)) * this.#meta.pageBytes;
-    const end = start + headBytes + valueBytes;
-    discarded ??= Buffer.allocUnsafeSlow(fetchAroundBytes);
-    for (let at = start; at < end; at += discarded.length)
-      yield* this.#read(discarded.subarray(0, end - at), at);
+    const { pageBytes } = this.#meta;
+    const start = readCount(leaf, value) * pageBytes;
+    const end = start + longValuePages(storedBytes, pageBytes) * pageBytes;
+    const last = overflow.at(-1);
+    if (last?.end === start) last.end = end;
+    else overflow.push({ start, end });
   }
 
   *#page(number: number, depth: number): Steps<Buffer> {
     const { pageBytes, transaction } = this.#meta;
     this.#path[depth] ??= Buffer.alloc(pageBytes);
     const page = this.#path[depth];
-    if (readCount(page, 0) !== number) yield* this.#read(page, number * pageBytes);
+    if (readCount(page, 0) !== number)
+      yield* this.#read([{ start: number * pageBytes, end: (number + 1) * pageBytes }], page);
     if (readCount(page, 0) === number && readCount(page, 8) <= transaction) return page;
     throw new PageError(`page ${number} has been reused`);
   }
 
-  *#read(target: Buffer, position: number): Steps {
+  /** Starts all reads before it waits for any, because the pieces of a value may lie anywhere. `target` gets the last bytes. */
+  *#read(extents: readonly Extent[], target: Buffer): Steps {
     const file = this.#file;
-    const end = position + target.length;
-    const isCached = isInPageCache(file, end - 1);
-    if (isCached !== true) {
-      const unit = this.#options.readsAround ? fetchAroundBytes : 1;
-      const start = position - (position % unit);
-      startReading(file, start, Math.ceil((end - start) / unit) * unit);
-    }
-    if (isCached === false) {
+    const unit = this.#options.readsAround ? fetchAroundBytes : 1;
+    const cached = extents.map(({ start, end }) => {
+      const isCached =
+        isInPageCache(file, end - 1) && (end - start === this.#meta.pageBytes || isInPageCache(file, start));
+      const from = start - (start % unit);
+      if (isCached !== true) startReading(file, from, Math.ceil((end - from) / unit) * unit);
+      return isCached;
+    });
+    if (cached.includes(false)) {
       this.hasMissed = true;
       yield;
     }
-    const startedMs = performance.now();
-    if (readSync(file, target, 0, target.length, position) < target.length)
-      throw new PageError('the file is truncated');
-    if (isCached === undefined && performance.now() - startedMs >= uncachedReadMs) yield;
+    for (const { start, end } of extents) {
+      for (let at = start; at < end; at += target.length) {
+        const length = Math.min(target.length, end - at);
+        const startedMs = performance.now();
+        if (readSync(file, target, 0, length, at) < length) throw new PageError('the file is truncated');
+        if (cached.includes(undefined) && performance.now() - startedMs >= uncachedReadMs) yield;
+      }
+    }
   }
+}
+
+function isLaterPiece(page: Buffer, node: number): boolean {
+  const keyBytes = readUint16(page, node + 6);
+  return isPieceKey(keyBytes) && pieceNumber(page, node + nodeHeadBytes + keyBytes) > 0;
 }
 
 /** The first node from `low` on whose revision is not below the given one, or `high`. */
 function lowerBound(page: Buffer, low: number, high: number, main: number, sub: number): number {
   if (low >= high) return high;
   const middle = (low + high) >> 1;
-  const key = nodeOf(page, middle) + nodeHeadBytes;
-  const isBelow = (readUint64(page, key) - main || readUint64(page, key + SUB_OFFSET) - sub) < 0;
+  const node = nodeOf(page, middle);
+  const key = node + nodeHeadBytes;
+  const ownSub = readUint64(page, key + SUB_OFFSET) + (isLaterPiece(page, node) ? LATER_PIECE : 0);
+  const isBelow = (readUint64(page, key) - main || ownSub - sub) < 0;
   return isBelow ? lowerBound(page, middle + 1, high, main, sub) : lowerBound(page, low, middle, main, sub);
 }

@@ -3,11 +3,13 @@ import { maxKeyBytes } from '../backend/limits.ts';
 import { mainOf, subOf } from '../backend/revision-key.ts';
 import { databaseName } from '../backend/store-format.ts';
 import { type BucketName, bucketNames } from '../backend/types.ts';
+import { isPieceKey, PieceJoiner, pieceNumber, recordCount } from '../backend/value-pieces.ts';
 import { readPosition, type StorePosition } from '../interchange/position.ts';
 import { branchPage, headBytes, leafPage, nodeHeadBytes, readChild, readCount } from './format.ts';
 import { maxDepth } from './limits.ts';
 import {
   isRevisionKey,
+  joinRecord,
   keyAt,
   keyIn,
   type LeafRecord,
@@ -28,11 +30,11 @@ export interface Salvage {
   readonly position: StorePosition | undefined;
   /** The buckets other than `key` whose records may be missing or outdated. */
   readonly damagedBuckets: readonly BucketName[];
-  /** How many records the bucket `key` had, if that is known, and how many were read. */
-  readonly expectedRevisions: number | undefined;
-  readonly foundRevisions: number;
+  /** How many records the bucket `key` had, if that is known, and how many were read. Each piece of a whole revision counts. */
+  readonly expectedRecords: number | undefined;
+  readonly foundRecords: number;
   /** The difference between the two counts. Undefined unless all records that were read certainly belong to this commit. */
-  readonly lostRevisions: number | undefined;
+  readonly lostRecords: number | undefined;
   /** The last compaction. Its revision is 1 if there was none, and Infinity if it is unknown. */
   readonly compaction: { readonly revision: number; readonly isFinished: boolean };
   /**
@@ -111,9 +113,9 @@ export function salvageStore(
   return {
     position: hasMeta ? position : undefined,
     damagedBuckets: bucketNames.filter((bucket) => bucket !== 'key' && !isWhole(readOf(bucket))),
-    expectedRevisions: expected,
-    foundRevisions: found,
-    lostRevisions: expected === undefined || mayBeOutdated || mayHaveExtra ? undefined : expected - found,
+    expectedRecords: expected,
+    foundRecords: found,
+    lostRecords: expected === undefined || mayBeOutdated || mayHaveExtra ? undefined : expected - found,
     compaction: { revision: compacted, isFinished: compacted === (finished ? mainOf(finished) : 1) },
     holes: holes.map(rangeOf),
     lacks: (key) => holeOf(revisions, key)?.filled.has(key.toString('latin1')) === false,
@@ -175,19 +177,39 @@ function readBucket(
     open = { after: last, before: undefined, filled: new Set() };
     read.holes.push(open);
   };
-  const visit = (record: LeafRecord, low: Buffer | undefined, high: Buffer | undefined): void => {
+  const visit = (record: LeafRecord, records: number): void => {
     const { key, value, isIntact } = record;
-    const isInPlace =
-      (!last || key.compare(last) > 0) && (!low || key.compare(low) >= 0) && (!high || key.compare(high) < 0);
-    if (isIntact && isInPlace && key.length <= maxKeyBytes && isRevisionKey(key) === (bucket === 'key')) {
+    const isInOrder = !last || key.compare(last) > 0;
+    if (isIntact && isInOrder && key.length <= maxKeyBytes && isRevisionKey(key) === (bucket === 'key')) {
       if (bucket === 'key' && last && mainOf(last) > compacted && !follows(key, last)) lose();
       if (open !== undefined) open.before = key;
       [open, last] = [undefined, key];
-      read.found++;
+      read.found += records;
       take(key, value);
     } else {
       if (!isIntact) read.damaged.push(record);
       lose();
+    }
+  };
+  // Damaged pieces are joined too, because their value may still name its key.
+  const joiner = new PieceJoiner(lose);
+  let pieces: LeafRecord[] = [];
+  const visitStored = (record: LeafRecord, low: Buffer | undefined, high: Buffer | undefined): void => {
+    const { key, isIntact } = record;
+    if (isIntact && ((low && key.compare(low) < 0) || (high && key.compare(high) >= 0))) lose();
+    else if (bucket !== 'key' || !isPieceKey(key.length) || remains.format === 1) {
+      joiner.end();
+      visit(record, 1);
+    } else {
+      if (pieceNumber(key, key.length) === 0) pieces = [];
+      pieces.push(record);
+      if (!joinRecord(joiner, record)) return;
+      const whole = {
+        key: Buffer.from(joiner.key),
+        value: joiner.value,
+        isIntact: pieces.every((one) => one.isIntact),
+      };
+      visit(whole, pieces.length);
     }
   };
   const walk = (number: number, depth: number, low?: Buffer, high?: Buffer): void => {
@@ -208,7 +230,7 @@ function readBucket(
     read.mayBeOutdated ||=
       free?.[number] === 1 || (wasFree?.[number] === 1 && readCount(page, 8) < transaction);
     const [kind, nodes] = [page.readUInt16LE(18), nodesOf(page)];
-    if (kind === leafPage) for (const record of remains.records(page)) visit(record, low, high);
+    if (kind === leafPage) for (const record of remains.records(page)) visitStored(record, low, high);
     else if (kind !== branchPage || nodes.length === 0) lose();
     else {
       const bounds = [low, ...nodes.slice(1).map((node) => keyAt(page, node)), high];
@@ -224,6 +246,7 @@ function readBucket(
   };
   if (tree === undefined) lose();
   else if (tree.root !== -1) walk(tree.root, 1);
+  joiner.end();
   return read;
 }
 
@@ -243,7 +266,7 @@ function fillHoles(
     const filled = holeOf(read, key)?.filled;
     if (filled === undefined || filled.has(key.toString('latin1'))) return false;
     filled.add(key.toString('latin1'));
-    read.found++;
+    read.found += recordCount(value.length, remains);
     builder?.put('key', key, value);
     return true;
   };
@@ -266,7 +289,8 @@ function doubtfulRanges(
   if (holes.length === 0 || mayBeOutdated) return [{ first: 1, last: Number.POSITIVE_INFINITY }];
   const whole = holes.map(rangeOf);
   if (whole.some(({ first }) => first < compacted)) return whole;
-  // Uncompacted revisions are consecutive. If their gaps add up to the lost records, nothing else is missing.
+  // Uncompacted revisions are consecutive. If their gaps add up to the lost records, nothing else is missing. A lost
+  // revision in pieces makes the sum too small.
   const gaps: RevisionRange[] = [];
   let records = 0;
   for (const { after, before, filled } of holes) {

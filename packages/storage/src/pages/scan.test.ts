@@ -36,7 +36,7 @@ function open(directory: string, options: Partial<LmdbBackendOptions> = {}): Lmd
 }
 
 /** A store with short and long values, branch pages and free pages. */
-async function createStore(t: TestContext, format: StoreFormat = 2) {
+async function createStore(t: TestContext, format: StoreFormat = 3) {
   const root = testDirectory(t);
   const directory = join(root, 'db.lmdb');
   mkdirSync(directory, { mode: 0o700 });
@@ -256,7 +256,7 @@ test('a rewrite upgrades the format, and changes no hash', async (t) => {
   const { directory, file, hash } = await createStore(t, 1);
   assert.equal((await scan(file)).format, 1);
   await rewriteStore(directory, await scan(file));
-  assert.equal((await scan(file)).format, 2);
+  assert.equal((await scan(file)).format, 3);
   const backend = open(directory);
   assert.equal(await backend.hashAll(), hash);
   await backend.close();
@@ -264,9 +264,9 @@ test('a rewrite upgrades the format, and changes no hash', async (t) => {
 
 test('a newer format is refused by name and left unchanged', async (t) => {
   const { directory, file } = await createStore(t);
-  overwrite(file, 'store format 2', 'store format 9');
+  overwrite(file, 'store format 3', 'store format 9');
   const before = readFileSync(file);
-  assert.throws(() => open(directory), /data\.mdb has store format 9.*formats 1 to 2/);
+  assert.throws(() => open(directory), /data\.mdb has store format 9.*formats 1 to 3/);
   assert.throws(() => new StoreView(directory), StoreFormatError);
   assert.ok(before.equals(readFileSync(file)));
 });

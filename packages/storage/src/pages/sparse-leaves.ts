@@ -2,6 +2,7 @@
 // It reads the last commit with plain file reads, because LMDB does not tell which records share a page.
 import { maxSurvivorsPerSavedLeaf, neighbourFillShare, sparseLeafShare } from '../backend/limits.ts';
 import { readUint64, tombstoneKeyBytes } from '../backend/revision-key.ts';
+import { isPieceKey, pieceNumber, revisionKeyLength } from '../backend/value-pieces.ts';
 import { PageError } from './errors.ts';
 import {
   branchPage,
@@ -24,6 +25,8 @@ export interface Revision {
 }
 
 export interface LeafRecord extends Revision {
+  /** Its number, if the record is a piece of the revision. */
+  readonly piece: number | undefined;
   /** The space that the record takes in its leaf. */
   readonly bytes: number;
   /** Its value is in overflow pages. */
@@ -51,8 +54,13 @@ export function compareRevisions(a: Revision, b: Revision): number {
 
 function revisionAt(page: Buffer, node: number): Revision {
   const key = node + nodeHeadBytes;
-  const mark = readUint16(page, node + 6) === tombstoneKeyBytes ? 1 : 0;
+  const mark = revisionKeyLength(readUint16(page, node + 6)) === tombstoneKeyBytes ? 1 : 0;
   return { main: readUint64(page, key), subMark: 2 * readUint64(page, key + 9) + mark };
+}
+
+function pieceAt(page: Buffer, node: number): number | undefined {
+  const keyBytes = readUint16(page, node + 6);
+  return isPieceKey(keyBytes) ? pieceNumber(page, node + nodeHeadBytes + keyBytes) : undefined;
 }
 
 export class SparseLeaves {
@@ -86,7 +94,17 @@ export class SparseLeaves {
       const start = end;
       const next = at + 1 < count ? revisionAt(branch, nodeOf(branch, at + 1)) : undefined;
       while (end < removals.length && (!next || compareRevisions(removals[end] as Revision, next) < 0)) end++;
-      return { page: readChild(branch, nodeOf(branch, at)), removals: removals.slice(start, end) };
+      // The pieces of one revision may lie on both sides of the next child's key.
+      const following = removals[end];
+      const isShared =
+        next &&
+        following &&
+        compareRevisions(following, next) === 0 &&
+        (pieceAt(branch, nodeOf(branch, at + 1)) ?? 0) > 0;
+      return {
+        page: readChild(branch, nodeOf(branch, at)),
+        removals: removals.slice(start, isShared ? end + 1 : end),
+      };
     });
     if (height > 2) {
       for (const child of children)
@@ -143,7 +161,14 @@ export class SparseLeaves {
       if (removal !== undefined && compareRevisions(removal, revision) !== 0) removal = undefined;
       const bytes = leafNodeBytes(page, node);
       const isLong = (readUint16(page, node + 4) & longValue) !== 0;
-      records.push({ main: revision.main, subMark: revision.subMark, bytes, isLong, removal });
+      records.push({
+        main: revision.main,
+        subMark: revision.subMark,
+        piece: pieceAt(page, node),
+        bytes,
+        isLong,
+        removal,
+      });
       if (removal !== undefined) continue;
       survivors++;
       survivingBytes += bytes;

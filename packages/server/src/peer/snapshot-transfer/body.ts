@@ -19,7 +19,7 @@ export interface SnapshotBody {
 /** The media type of a body whose store is a bbolt file. */
 export const BBOLT_FORM = 'application/octet-stream';
 /** Pages of LMDB's file (storage/pages), then their CRC-32, big-endian. The version is the newest store format that may be sent. */
-export const PAGES_FORM = 'application/vnd.quorate.pages.v2';
+export const PAGES_FORM = 'application/vnd.quorate.pages.v3';
 
 /** Consumes the store as it arrives. */
 export interface StoreSink<T> {
