@@ -31,7 +31,7 @@ export const SIMULATED_LIMITS: Choices = {
     indexStepKeys releaseMemoryRevisions maxWatchersPerSync maxMatchesPerStep watchSyncRecords eventStepCount minEventRunLength
     fetchStepKeys sampledOneIn fetchedWatchSlices keysHashedTogether leavesPerStep
     usageStepKeys scanStepKeys countStepKeys SPARE_SEGMENTS MAX_AGE_GROUPS MAX_HEAD_WRITES READ_AHEAD_OBJECTS LOOKBACK_ENTRIES
-    LOG_WINDOW_OBJECTS SMALL_GROUP longPrefixChars PASSED_ON nominalPageBytes minBurstPages`,
+    LOG_WINDOW_OBJECTS SMALL_GROUP longPrefixChars PASSED_ON`,
     [1, 2, 5],
   ),
   // Bytes in a step, a batch or a cache. One item always fits.
@@ -94,10 +94,8 @@ export const UNSIMULATED_LIMITS: Choices = {
   connectionWindowBytes: [65_535],
   PIECES_RESUME: [0],
   ...each('maxWorkingRows STREAM_QUEUE_MESSAGES PIPELINE_QUEUE_MESSAGES', [2, 16]),
-  ...each(
-    'DEFRAG_MIN_FREE_BYTES DEFRAG_MIN_STRANDED_BYTES minAwaitedFreedBytes COPY_CHUNK_BYTES TREE_PIECE_BYTES',
-    [200, 2000],
-  ),
+  ...each('DEFRAG_MIN_FREE_BYTES minAwaitedFreedBytes COPY_CHUNK_BYTES TREE_PIECE_BYTES', [200, 2000]),
+  maxRemovedBytesPerCommit: [200, 2000],
   maxLoadedFreeEntries: [10, 50],
   delayedCommitBytes: [200, 2000],
   defaultMapSizeBytes: [2 ** 20],

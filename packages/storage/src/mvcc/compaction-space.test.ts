@@ -6,6 +6,7 @@ import { systemClock as clock, type LimitValues, seededRandom, withProbes } from
 import { testDirectory } from '@quorate/base/testing';
 import { LmdbBackend } from '../backend/index.ts';
 import { pageBytes } from '../testing/page-size.ts';
+import { maxRemovedBytesPerCommit } from './limits.ts';
 import { openMvccStore } from './store.ts';
 import { bytes, noLeases, throwError as onError } from './testing/fixtures.ts';
 
@@ -85,7 +86,7 @@ for (const { pages, smallBefore = 0, deletes = false, restarts = false } of [
     const opened = await openStore(t, { maxLoadedFreeEntries: 200 });
     const { backend, random, put } = opened;
     const putSmall = async (count: number): Promise<void> => {
-      for (let n = 0; n < count; n++) put(`${random.nextBelow(SMALL_KEYS)}`, Math.round(0.6 * pageBytes));
+      for (let n = 0; n < count; n++) put(`${random.nextBelow(SMALL_KEYS)}`, Math.round(0.8 * pageBytes));
       if (count > 0) await backend.forceCommit();
     };
     await putSmall(2 * SMALL_KEYS);
@@ -108,3 +109,26 @@ for (const { pages, smallBefore = 0, deletes = false, restarts = false } of [
     assert.ok(filePages[5]! - filePages[2]! < BURST_PAGES / 2, `${filePages}`);
   });
 }
+
+test('no commit of a compaction frees many more pages than lmdb can load at once', async (t) => {
+  const { backend, store, put } = await openStore(t);
+  const valueBytes = 2 ** 20;
+  for (let n = 0; n < (2.5 * maxRemovedBytesPerCommit) / valueBytes; n++) put('key', valueBytes);
+  await backend.forceCommit();
+  const sizes: number[] = [];
+  const ignore = (): void => {};
+  // It is called before the size is updated.
+  const committed = (): void => void sizes.push(backend.size().bytesInUse);
+  backend.setObserver({
+    committed,
+    defragmentBegan: ignore,
+    defragmentEnded: ignore,
+    snapshotClosed: ignore,
+    hashed: ignore,
+  });
+  await store.compact(store.revision);
+  committed();
+  const freed = sizes.slice(1).map((bytes, at) => (sizes[at] as number) - bytes);
+  assert.ok(Math.max(...freed) < 1.1 * maxRemovedBytesPerCommit, `${freed}`);
+  assert.ok(backend.size().bytesInUse < 2 * valueBytes);
+});

@@ -1,5 +1,5 @@
 // Physical compaction: deletes obsolete revisions from the backend, in batches with pauses. They go in revision order,
-// which is the order of the backend's pages, so that each page is rewritten about once. Only bursts of large values go last.
+// which is the order of the backend's pages, so that each page is rewritten about once.
 //
 // Invariant: in every commit, the stored revisions of each key are a suffix of its history. `scheduledCompactRev` is
 // committed no later than the first deletion, and `finishedCompactRev` no earlier than the last. Recovery depends on
@@ -12,7 +12,12 @@
 import { type Clock, clearTimer, coverageMark, type Steps, type Timer, TurnBudget } from '@quorate/base';
 import type { Backend } from '../backend/index.ts';
 import { DroppedRevisions, type KeyIndex } from './key-index.ts';
-import { indexStepKeys, maxCompactionPassKeys, minAwaitedFreedBytes } from './limits.ts';
+import {
+  indexStepKeys,
+  maxCompactionPassKeys,
+  maxRemovedBytesPerCommit,
+  minAwaitedFreedBytes,
+} from './limits.ts';
 import { writeFinishedCompact } from './meta.ts';
 import { ObsoleteRevisions } from './obsolete-revisions.ts';
 import type { MvccCounters, MvccObserver } from './types.ts';
@@ -206,7 +211,15 @@ export class Compaction {
     this.dropped = new DroppedRevisions();
     this.droppedAt = 0;
     const { mains } = this.dropped;
-    const hasMore = (): boolean => !obsolete.isDone && mains.length < this.options.batchLimit;
+    if (obsolete.takenBytes >= maxRemovedBytesPerCommit) {
+      obsolete.takenBytes = 0;
+      // The backend reports a failed commit itself.
+      this.options.backend.forceCommit().catch(() => {});
+    }
+    const hasMore = (): boolean =>
+      !obsolete.isDone &&
+      mains.length < this.options.batchLimit &&
+      obsolete.takenBytes < maxRemovedBytesPerCommit;
     yield* this.repeat('indexSlice', hasMore, () => obsolete.step(this.dropped));
     if (obsolete.isDone) this.obsolete = undefined;
     return mains.length > 0 && this.fetchDropped();

@@ -22,12 +22,8 @@ export let defaultCompactionBatchLimit = 1_000;
 export const defaultCompactionSleepIntervalMs = 10;
 /** Keys whose obsolete revisions a compaction merges in one pass over the store. Each takes 16 bytes meanwhile. */
 export let maxCompactionPassKeys = 2 ** 21;
-/** A compaction estimates the pages of a value with this page size. */
-export let nominalPageBytes = 4096;
-/** Consecutive revisions form a burst if they take more than this multiple of the average number of pages, */
-export const burstAllowanceFactor = 1.25;
-/** by this many pages in total. */
-export let minBurstPages = 32;
+/** A compaction commits after removing values of about this size, because lmdb later loads one commit's freed pages in quadratic time. */
+export let maxRemovedBytesPerCommit = 32 * 2 ** 20;
 /** Keys or revisions in one step of a compaction or a hash. */
 export let indexStepKeys = 32;
 /** Hashes of compactions that are kept, as in etcd. */
@@ -101,8 +97,7 @@ tunable({ recordSegmentBytes }, (value) => (recordSegmentBytes = value));
 tunable({ maxCachedRangeKeys }, (value) => (maxCachedRangeKeys = value));
 tunable({ defaultCompactionBatchLimit }, (value) => (defaultCompactionBatchLimit = value));
 tunable({ maxCompactionPassKeys }, (value) => (maxCompactionPassKeys = value));
-tunable({ nominalPageBytes }, (value) => (nominalPageBytes = value));
-tunable({ minBurstPages }, (value) => (minBurstPages = value));
+tunable({ maxRemovedBytesPerCommit }, (value) => (maxRemovedBytesPerCommit = value));
 tunable({ indexStepKeys }, (value) => (indexStepKeys = value));
 tunable({ releaseMemoryRevisions }, (value) => (releaseMemoryRevisions = value));
 tunable({ maxWatchersPerSync }, (value) => (maxWatchersPerSync = value));

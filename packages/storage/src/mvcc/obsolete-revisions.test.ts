@@ -8,13 +8,8 @@ import { bytes } from './testing/fixtures.ts';
 
 const KEYS = 24;
 
-for (const { passes, largeBytes, maxRuns } of [
-  { passes: 1, largeBytes: 0, maxRuns: 1 },
-  { passes: 4, largeBytes: 0, maxRuns: 4 },
-  { passes: 1, largeBytes: 200_000, maxRuns: 2 },
-  { passes: 4, largeBytes: 200_000, maxRuns: 6 },
-]) {
-  test(`exactly the obsolete revisions go, in ${maxRuns} ascending runs at most and beside writes`, () => {
+for (const passes of [1, 4]) {
+  test(`exactly the obsolete revisions go, in ${passes} ascending runs at most and beside writes`, () => {
     const random = seededRandom(passes);
     const index = new KeyIndex(random);
     const stored: { key: number; main: number; subMark: number }[] = [];
@@ -27,7 +22,7 @@ for (const { passes, largeBytes, maxRuns } of [
         const slot = index.find(bytes(`${key}`));
         const deletes = slot !== none && !index.slots.isDead(slot) && random.nextBelow(3) === 0;
         if (deletes) index.tombstone(slot, main, sub);
-        else index.slots.setValueLength(index.put(bytes(`${key}`), main, sub), key % 3 ? 0 : largeBytes);
+        else index.put(bytes(`${key}`), main, sub);
         stored.push({ key, main, subMark: 2 * sub + Number(deletes) });
       }
     };
@@ -57,34 +52,7 @@ for (const { passes, largeBytes, maxRuns } of [
         previous = at;
       }
       assert.equal(expected.size, 0);
-      assert.ok(runs <= maxRuns, `${runs} runs`);
+      assert.ok(runs <= passes, `${runs} runs`);
     }
   });
 }
-
-/** Writes each value twice, under its own key. @returns the positions of the values, in the order of their removal */
-function removalOrder(valueBytes: readonly number[]): number[] {
-  const index = new KeyIndex(seededRandom(1));
-  let main = 0;
-  for (const [key, length] of [...valueBytes.entries(), ...valueBytes.entries()])
-    index.slots.setValueLength(index.put(bytes(`${key}`), ++main, 0), length);
-  const obsolete = new ObsoleteRevisions(index, main, valueBytes.length);
-  const dropped = new DroppedRevisions();
-  while (!obsolete.isDone) obsolete.step(dropped);
-  return dropped.mains.map((one) => one - 1);
-}
-
-const POSITIONS = Array.from({ length: 2000 }, (_, at) => at);
-
-test('the large values of a burst go last, but not the small ones among them, or a large one long after it', () => {
-  const isInBurst = (at: number): boolean => at >= 100 && at < 160 && at % 3 === 0;
-  assert.deepEqual(
-    removalOrder(POSITIONS.map((at) => (isInBurst(at) ? 300_000 : at === 300 ? 50_000 : 3000))),
-    [...POSITIONS.filter((at) => !isInBurst(at)), ...POSITIONS.filter(isInBurst)],
-  );
-});
-
-test('large values that are spread evenly keep their place', () => {
-  for (const every of [1, 2, 30])
-    assert.deepEqual(removalOrder(POSITIONS.map((at) => (at % every === 0 ? 100_000 : 3000))), POSITIONS);
-});

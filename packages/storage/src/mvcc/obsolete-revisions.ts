@@ -4,15 +4,13 @@
 // into a min-heap, and a revision that is taken is replaced by its key's next one. If the heap is full, the scan continues
 // once it has drained, and the order starts again.
 //
-// A key whose revision belongs to a burst of large values is postponed, with all its later revisions, to a last pass. The index
-// knows only the length of a key's latest value, which stands in for the lengths of its older ones.
-//
 // Writes may happen between steps. They add only revisions above the compact revision, and never free a slot.
-import { assert, coverageMark } from '@quorate/base';
-import { BurstDetector } from './burst-detector.ts';
+import { assert } from '@quorate/base';
 import type { DroppedRevisions, KeyIndex } from './key-index.ts';
 
 export class ObsoleteRevisions {
+  /** An estimate of the size of the values that were taken, from each key's latest value. The caller may reset it. */
+  takenBytes = 0;
   readonly #index: KeyIndex;
   readonly #revision: number;
   readonly #endSlot: number;
@@ -20,10 +18,6 @@ export class ObsoleteRevisions {
   readonly #mains: Float64Array;
   readonly #subMarks: Int32Array;
   readonly #slots: Int32Array;
-  readonly #bursts = new BurstDetector();
-  /** The slots that the last pass has yet to scan. The list has no limit, but each entry stands for a value of a page or more. */
-  readonly #postponed: number[] = [];
-  #isLastPass = false;
   #size = 0;
   #nextSlot = 0;
   #isDraining = false;
@@ -39,10 +33,10 @@ export class ObsoleteRevisions {
   }
 
   get isDone(): boolean {
-    return this.#size === 0 && this.#nextSlot === this.#endSlot && this.#postponed.length === 0;
+    return this.#size === 0 && this.#nextSlot === this.#endSlot;
   }
 
-  /** Scans or postpones one key, or moves one revision from the index to `dropped`. */
+  /** Scans one key, or moves one revision from the index to `dropped`. */
   step(dropped: DroppedRevisions): void {
     assert(!this.isDone, 'keys or revisions remain');
     if (this.#isDraining) this.#take(dropped);
@@ -52,25 +46,16 @@ export class ObsoleteRevisions {
 
   #scan(): void {
     const index = this.#index;
-    this.#isLastPass = this.#nextSlot === this.#endSlot;
-    const slot = this.#isLastPass ? (this.#postponed.pop() as number) : this.#nextSlot++;
-    if (!index.slots.isFree(slot) && index.locateObsolete(slot, this.#revision)) {
+    const slot = this.#nextSlot++;
+    if (!index.slots.isFree(slot) && index.locateObsolete(slot, this.#revision))
       this.#siftUp(this.#size++, index.foundMain, index.foundSubMark, slot);
-      this.#bursts.sample(index.slots.valueLength(slot));
-    }
-    const isScanned = this.#isLastPass ? this.#postponed.length === 0 : this.#nextSlot === this.#endSlot;
-    this.#isDraining = isScanned || this.#size === this.#slots.length;
+    this.#isDraining = this.#nextSlot === this.#endSlot || this.#size === this.#slots.length;
   }
 
   #take(dropped: DroppedRevisions): void {
     const index = this.#index;
     const slot = this.#slots[0] as number;
-    if (!this.#isLastPass && this.#bursts.next(index.slots.valueLength(slot))) {
-      coverageMark('a compaction postpones a burst of large values');
-      this.#postponed.push(slot);
-      this.#removeRoot();
-      return;
-    }
+    this.takenBytes += index.slots.valueLength(slot);
     const count = dropped.mains.length;
     const isLast = index.compact(slot, this.#revision, 1, dropped);
     assert(dropped.mains[count] === this.#mains[0], 'the revision at the root is the one that was dropped');
