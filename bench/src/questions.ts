@@ -184,10 +184,10 @@ A follower restarts, and a leader change lasts from the leader's SIGKILL until b
     title: "A store's history",
     text: `One client fills a member with live data of the given size. Six times, it then rewrites a part of that data and compacts. A history has
 values of 100 B to 100 KiB, and may have busy keys, leases, deleted prefixes, bursts of larger values and a stalled snapshot download; \`bench/results.json\` describes each. The quota counts Go etcd's whole file.
-The longest commit is the upper bound of its histogram bucket. "Growing" can start a defragmentation, whose CPU time is included.
+The longest commit is the upper bound of its histogram bucket.
 A run fails unless all systems end with the same hash, and every page of Quorate's file is either used or free.
-At 1000 MB, only "growing" was run, and for one round (\`BENCH_HISTORIES=growing BENCH_MEGABYTES=1000\`, \`--rounds 1\`). It reached 3285 MiB, and then took 109 % of a core at 50 writes/s,
-against Go etcd's 2554 MiB and 14 %.`,
+The table shows store format 2. With format 3, "growing" was run for one round at 1000 MB (\`BENCH_HISTORIES=growing BENCH_MEGABYTES=1000\`, \`--rounds 1\`). It reached 1669 MiB,
+and then took 9.4 % of a core at 50 writes/s. In a separate run, Go etcd reached 2554 MiB and took 14 %.`,
     layout: 'workloads',
     ratios: 'none',
     figures: [['histories', /./]],
