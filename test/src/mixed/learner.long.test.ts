@@ -206,7 +206,8 @@ for (const [release, program] of isExhaustive
       await cluster.healthy();
       await assertCheckPasses();
 
-      damage(learner, 'needle'.repeat(1000));
+      // It must fit into one piece of the value.
+      damage(learner, 'needle'.repeat(500));
       await assert.rejects(learner.get('large', { serializable: true }));
       await logs(learner, /the store is CORRUPT.*resyncing the key-value store/s);
       await assertCheckPasses();
