@@ -94,7 +94,6 @@ export class Replica {
       reportOf: (id) => this.historyWatch.reportOf(id),
       readBarrier: (sink) => this.queues.requests.readBarrier(sink),
     });
-    context.lifecycle.onReady(() => this.historyWatch.published());
     // Tell the peers at once that the disk is full. Before their next poll, the writes that they admit could use up the reserve.
     context.room.filled.add(() => this.historyWatch.announce());
     this.historyWatch.peerDiskFilled.add(() => this.fitness.findFullVoters());
@@ -105,7 +104,7 @@ export class Replica {
       outOfSpace: (sink) => this.upkeep.quotaAlarm.raise(sink),
     });
     const { requests, backlog, proposals } = this.queues;
-    this.upkeep = assembleUpkeep(context, leadership, requests);
+    this.upkeep = assembleUpkeep(context, leadership, requests, this.historyWatch);
     this.shutdown = new Shutdown({
       ...context,
       ...this.log,

@@ -332,6 +332,32 @@ test('an ID and earlier terms are learned only under the same leader, once the l
   assert.deepEqual(joiner.history.current, HISTORY);
 });
 
+test('a new member serves once it has stored the ID, or once no peer has supplied one', async (t) => {
+  const publish = async (options: { hasRun: boolean }) => {
+    const member = setUp(t, { isNamed: false, ...options });
+    const servedWith: unknown[] = [];
+    member.lifecycle.isReady = false;
+    member.watch.published(() => servedWith.push(readHistory(member.disk, member.paths.memberDir)?.history));
+    await member.pass();
+    return { ...member, servedWith };
+  };
+  const joiner = await publish({ hasRun: false });
+  joiner.respond({ history: HISTORY }, undefined);
+  assert.deepEqual(joiner.servedWith, []);
+  await joiner.history.settled();
+  await joiner.pass();
+  joiner.poll();
+  assert.deepEqual(joiner.servedWith, [HISTORY]);
+
+  const unanswered = await publish({ hasRun: false });
+  assert.deepEqual(unanswered.servedWith, []);
+  unanswered.respond({ history: undefined }, undefined);
+  assert.deepEqual(unanswered.servedWith, [undefined]);
+
+  // A member with earlier data can learn the ID only after it is ready.
+  assert.deepEqual((await publish({ hasRun: true })).servedWith, [undefined]);
+});
+
 test('only a ready leader draws an ID, once, and only if every member has reported in its term that it has none', async (t) => {
   const { poll, tick, pass, history, node, lifecycle, logged } = setUp(t, { isNamed: false });
   const unnamed = (digit: number) => ({ history: { ...historyOf(digit), id: undefined } });

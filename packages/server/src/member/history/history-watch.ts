@@ -85,6 +85,8 @@ export class HistoryWatch {
   readonly #hasDataAtStake: boolean;
   readonly #local: LocalView;
   readonly #warnings = new Map<string, Throttle>();
+  /** Set while a new member waits for the history ID before it serves. */
+  #unnamed: { readonly serve: () => void; readonly unasked: Set<bigint> } | undefined;
 
   constructor(context: MemberContext, loop: ApplyLoop, fail: (cause: unknown) => void) {
     const { clock, backend, history } = context;
@@ -246,10 +248,17 @@ export class HistoryWatch {
   /**
    * From now on, this member's data says that it has run. Without the history ID, it could not recognize a recovery of its
    * cluster, so it asks for the ID as soon as the apply loop has returned.
+   * @param serve is called at once, or for a new member when it has stored the ID or no peer has supplied one
    */
-  published(): void {
-    const { history, clock } = this.#context;
-    if (history.current?.id !== undefined) return;
+  published(serve: () => void): void {
+    const { history, clock, cluster } = this.#context;
+    const isNamed = history.current?.id !== undefined;
+    if (isNamed || this.#hasDataAtStake) serve();
+    else {
+      const others = cluster.members().flatMap(({ id }) => (id === cluster.localId ? [] : [id]));
+      this.#unnamed = { serve, unasked: new Set(others) };
+    }
+    if (isNamed) return;
     this.leaderKnown();
     clock.defer(() => this.tick(clock.nowMs()));
   }
@@ -266,6 +275,7 @@ export class HistoryWatch {
     for (const id of this.#peers.keys()) {
       if (cluster.member(id) !== undefined) continue;
       this.#peers.delete(id);
+      this.#unnamed?.unasked.delete(id);
       this.#copies.forget(id);
       this.#guard.forget(id);
       digests.received(id, undefined);
@@ -283,8 +293,10 @@ export class HistoryWatch {
         this.#copies.forget(id);
         this.#guard.forget(id);
         this.#held.release(id);
+        this.#unnamed?.unasked.delete(id);
       } else this.#ask(id, peer, nowMs);
     }
+    this.#serveIfNamed();
     this.#held.tick(nowMs);
     this.#guard.tick();
     this.#adoptIfUnnamed();
@@ -353,7 +365,18 @@ export class HistoryWatch {
       if (isOutdated && lifecycle.isRunning) return this.#ask(id, peer, this.#context.clock.nowMs());
       if (report !== undefined && !isCopy) peer.instance = peer.responder = report.instance;
       this.#held.release(id);
+      this.#unnamed?.unasked.delete(id);
+      this.#serveIfNamed();
     });
+  }
+
+  #serveIfNamed(): void {
+    const { history, lifecycle } = this.#context;
+    if (this.#unnamed === undefined || !lifecycle.isRunning) return;
+    const { serve, unasked } = this.#unnamed;
+    if (history.current?.id === undefined && (history.isDeriving || unasked.size > 0)) return;
+    this.#unnamed = undefined;
+    serve();
   }
 
   #foundCopy(peer: Peer, own: PeerReport, report: PeerReport, urls: readonly string[]): void {
@@ -428,7 +451,11 @@ export class HistoryWatch {
     const { lifecycle, history: ownHistory } = this.#context;
     if (own.history?.id !== undefined || own.isDeriving || history?.id === undefined) return;
     if (leaderId === 0n || leaderId !== own.leaderId || term !== own.term) return;
-    if (lifecycle.isReady || !own.hasRunBefore) ownHistory.learn(history).catch(this.#fail);
+    if (!lifecycle.isReady && own.hasRunBefore) return;
+    ownHistory
+      .learn(history)
+      .then(() => this.#serveIfNamed())
+      .catch(this.#fail);
   }
 
   /**

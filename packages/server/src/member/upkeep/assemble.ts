@@ -1,5 +1,6 @@
 // Assembles the tasks that propose entries on the member's own behalf.
 import { hex64 } from '@quorate/base';
+import type { HistoryWatch } from '../history/history-watch.ts';
 import type { Leadership } from '../leadership/leadership.ts';
 import { ALARM_OWNER_ABSENT_MS } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
@@ -16,7 +17,12 @@ export interface Upkeep {
   tick(nowMs: number): void;
 }
 
-export function assembleUpkeep(context: MemberContext, leadership: Leadership, requests: Requests): Upkeep {
+export function assembleUpkeep(
+  context: MemberContext,
+  leadership: Leadership,
+  requests: Requests,
+  historyWatch: Pick<HistoryWatch, 'published'>,
+): Upkeep {
   const { cluster, lifecycle, auth, logger, transport, contact, settings, clock } = context;
   const submit: Submit = (op, done, failed) => requests.submit(op, done, failed);
   const quotaAlarm = new QuotaAlarm({
@@ -41,9 +47,11 @@ export function assembleUpkeep(context: MemberContext, leadership: Leadership, r
     asRoot: () => auth.asRoot(),
     onPublished: () => {
       if (lifecycle.isReady) return;
-      quotaAlarm.caughtUp();
-      logger.debug('member is ready to serve requests', { 'local-member-id': hex64(cluster.localId) });
-      lifecycle.ready();
+      historyWatch.published(() => {
+        quotaAlarm.caughtUp();
+        logger.debug('member is ready to serve requests', { 'local-member-id': hex64(cluster.localId) });
+        lifecycle.ready();
+      });
     },
   });
   return {
