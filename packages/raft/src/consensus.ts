@@ -192,11 +192,15 @@ export class Consensus {
     this.#elections.leaderExited();
   }
 
+  /** A leader or candidate becomes a follower. It stays eligible. */
+  stepDown(reason: string): void {
+    if (this.role !== 'follower') this.#elections.withdraw(reason);
+  }
+
   /** The change stays in effect until the next one. A member starts fully eligible. */
   setEligibility(change: Partial<Eligibility>): void {
     Object.assign(this.#elections.eligibility, change);
-    if (change.mayLead === false && this.role !== 'follower')
-      this.#elections.withdraw('not eligible to lead');
+    if (change.mayLead === false) this.stepDown('not eligible to lead');
   }
 
   /**

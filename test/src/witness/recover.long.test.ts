@@ -55,7 +55,7 @@ test('a recovery is refused while the holder serves, names its writes, and keeps
   assert.match(other.log, new RegExp(`--force-new-cluster gives up.*${loss}`));
   await other.end('SIGKILL');
   start(holder);
-  await logs(holder, 'the pair has no current record');
+  await logs(holder, 'a recovery or a restore has replaced this pair');
   assert.doesNotMatch(holder.log, /took the record/);
   start(other);
   await logs(holder, 'It keeps its data');
@@ -88,6 +88,6 @@ test('an old member that returns after its peer was restored as a cluster of one
   await logs(restored, READY);
   await logs(restored, 'retired the record');
   start(old);
-  await logs(old, 'the pair has no current record');
+  await logs(old, 'a recovery or a restore has replaced this pair');
   assert.doesNotMatch(old.log, /took the record/);
 });

@@ -19,8 +19,19 @@ export interface Holder {
   readonly sinceMs: number;
 }
 
+/** How far a version of the record had come. */
+export interface RecordAge {
+  /** The indexes of its registration and of its floor. */
+  readonly registered: number;
+  readonly floor: number;
+  readonly counter: number;
+}
+
 /** Why a member could not go on alone. */
 export const WITNESS_PROBLEMS = [
+  'retired',
+  'writes-missing',
+  'outdated',
   'unreachable',
   'ignores-conditions',
   'damaged',
@@ -76,5 +87,7 @@ export interface WitnessReport {
   /** Whether the record names this member. Undefined if it has no current record, or cannot read it. */
   readonly isHolder: boolean | undefined;
   readonly isCopy: boolean;
+  /** Whether this member cannot store writes although it responds, so that its peer should go on alone. */
+  readonly isSick: boolean;
   readonly problem: WitnessProblem | undefined;
 }

@@ -2,7 +2,7 @@
 import type { StoredHistory } from '@quorate/storage';
 import type { SurvivorPosition } from '../contracts/healing.ts';
 import type { RecoveryPoint, TermStart } from '../contracts/peer-report.ts';
-import type { Floor, Holder, Registration } from '../contracts/witness.ts';
+import type { Floor, Holder, RecordAge, Registration } from '../contracts/witness.ts';
 import type { WrongHistoryReason } from '../state/membership/wrong-history.ts';
 
 interface Fields {
@@ -73,6 +73,8 @@ export interface WitnessFacts {
   readonly appliedIndex: number;
   /** Set while the peer holds the witness's record. `recover` uses it to say which writes are given up. */
   readonly peerAlone: { readonly holder: Holder; readonly floor: Floor } | undefined;
+  /** The newest version of the witness's record that this member has seen. */
+  readonly newest?: RecordAge | undefined;
 }
 
 export interface ResyncOrder {

@@ -6,7 +6,8 @@ import type { Floor, Holder, Registration } from '../contracts/witness.ts';
 type Fields<T> = Partial<Record<keyof T, unknown>>;
 
 const fieldsOf = <T>(value: unknown): Fields<T> => ({ ...(value as object) });
-const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
+export const isCount = (value: unknown): value is number =>
+  Number.isSafeInteger(value) && (value as number) >= 0;
 
 /** No fields if the text is not JSON. */
 export function jsonFields<T>(text: string): Fields<T> {

@@ -8,6 +8,7 @@ import type { ServerConfig } from '../config/index.ts';
 import type { InternalErrors } from '../contracts/internal-errors.ts';
 import type { Logger } from '../contracts/logger.ts';
 import type { MemberObserver } from '../contracts/member-api.ts';
+import type { LogPosition } from '../contracts/peer-report.ts';
 import type { PeerReceiver, PeerTransport } from '../contracts/transport.ts';
 import type { Waits } from '../contracts/upkeep.ts';
 import type { WitnessReport } from '../contracts/witness.ts';
@@ -70,7 +71,8 @@ export interface MemberParts {
 /** What the other components need of the witness; see `witness/witness.ts`. */
 export interface WitnessHooks {
   readonly report: WitnessReport;
-  readonly isPeerHolder: boolean;
+  mayServeAlone(id: bigint): boolean;
+  mayElect(last: LogPosition): boolean;
   wouldLoseQuorum(change: ConfChange): boolean;
   applied(entry: Entry): void;
   saveRegistration(): Promise<void>;

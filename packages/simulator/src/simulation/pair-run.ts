@@ -27,6 +27,7 @@ export class PairRun {
         if (record.holder !== node.memberId) process.holdWhile(undefined);
         if (before !== undefined) checker.writing(process.view, before.record, record);
       },
+      violated: (message) => world.report('witness', message),
       written: (node, record) => {
         const process = world.raft.of(node);
         if (process === undefined || record.holder !== node.memberId) return;
@@ -56,11 +57,9 @@ export class PairRun {
     const expected = nodes.length === 2 ? 'protected' : 'not-a-pair';
     const odd = nodes.find((node) => node.member?.witnessStatus()?.state !== expected);
     if (odd !== undefined) return `${odd.name}: ${odd.member?.witnessStatus()?.text}`;
-    const { record } = this.witness;
-    const isFree = record !== undefined && record.holder === undefined;
-    return isFree || nodes.length !== 2
+    return this.witness.isFree || nodes.length !== 2
       ? undefined
-      : 'the record is missing or held, and no member has noticed';
+      : 'the record is missing, held, outdated or retired, and no member has noticed';
   }
 
   /** Stops one member of a pair for good. @returns the other, which must go on */

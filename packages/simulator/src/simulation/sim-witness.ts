@@ -1,8 +1,10 @@
 // The witness of a run: stores whose calls are delayed, lost, or applied long after they have timed out, and an operator who
-// sometimes deletes the record, damages it, or starts a member without the flag or with another URL.
-import { utf8Bytes } from '@quorate/base';
+// sometimes deletes, damages, reverts or retires the record, or starts a member without the flag or with another URL.
+import { utf8Bytes, utf8Text } from '@quorate/base';
+import { crc32c } from '@quorate/host';
 import { MemoryWitness, type StoredObject, type WitnessStore } from '@quorate/server/internal';
 import { type PlainRecord, readRecord } from './checkers/raft/witness.ts';
+import { WitnessReader } from './checkers/raft/witness-reader.ts';
 import { Draw } from './draw.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimNode } from './sim-node.ts';
@@ -11,6 +13,28 @@ export const WITNESS_URL = 'file:///witness';
 const OTHER_URL = 'file:///elsewhere';
 /** Longer than a member waits for a response. */
 const LATE_MS = 9000;
+/** Shorter than a member waits for a response. */
+const TIMELY_MS = 2000;
+/** No log of a run is this long. */
+const LOST_FLOOR = 2 ** 50;
+
+/** A version of the record that no member has written. */
+function edited({ bytes }: StoredObject, version: string, edit: (fields: RecordJson) => void): StoredObject {
+  const fields = JSON.parse(utf8Text(bytes).split('\n')[1]!);
+  edit(fields);
+  const json = JSON.stringify(fields);
+  return {
+    bytes: utf8Bytes(`quorate-witness 1 ${crc32c(utf8Bytes(json)).toString(16)}\n${json}\n`),
+    version,
+  };
+}
+
+interface RecordJson {
+  registration: { id: string };
+  floor: { index: number };
+  counter: number;
+  retiredBy?: string;
+}
 
 /** What is told of a member's writes to the record. */
 export interface WitnessObserver {
@@ -22,6 +46,7 @@ export interface WitnessObserver {
   ): void;
   /** The member has been told that its latest write was applied. */
   written(node: SimNode, record: PlainRecord): void;
+  violated(message: string): void;
 }
 
 export interface WitnessWorld {
@@ -41,7 +66,9 @@ export interface WitnessFaults {
   late: number;
   /** The share of starts with a missing or different flag. */
   otherFlags: number;
-  /** The mean time between two outages, deletions or damages; 0: none. */
+  /** The share of starts that are shown a floor beyond both logs for some seconds, as if both disks had gone back in time. */
+  lostFloors: number;
+  /** The mean time between two outages or changes to the record; 0: none. */
   incidentMeanMs: number;
 }
 
@@ -51,6 +78,7 @@ export const NO_WITNESS_FAULTS: WitnessFaults = {
   lostResponses: 0,
   late: 0,
   otherFlags: 0,
+  lostFloors: 0,
   incidentMeanMs: 0,
 };
 
@@ -67,6 +95,11 @@ export class SimWitness {
   readonly #buckets = new Map<string, Map<string, StoredObject>>();
   /** The URL with which each machine has last started. */
   readonly #urls = new Map<SimNode, string | undefined>();
+  readonly #readers = new Map<SimNode, WitnessReader>();
+  /** The record's earlier versions, newest last. */
+  readonly #versions: StoredObject[] = [];
+  /** Puts back the version that a reversion has replaced, unless a member has written another since. */
+  #undoReversion: (() => void) | undefined;
 
   constructor(world: WitnessWorld, observer?: WitnessObserver) {
     const draw = new Draw(world.seed, 'witness');
@@ -79,7 +112,8 @@ export class SimWitness {
       lostResponses: draw.pick([0, 0.02, 0.1]),
       late: draw.pick([0, 0.05, 0.2]),
       otherFlags: draw.pick([0, 0, 0.1]),
-      incidentMeanMs: draw.pick([0, 5000, 15_000]),
+      incidentMeanMs: draw.pick([0, 2000, 5000, 15_000]),
+      lostFloors: draw.pick([0, 0, 0.2]),
     };
   }
 
@@ -120,7 +154,14 @@ export class SimWitness {
     if (this.faults.incidentMeanMs === 0) return;
     scheduler.after(draw.exponential(this.faults.incidentMeanMs), () => {
       if (this.faults.incidentMeanMs === 0) return;
-      const kind = draw.weighted({ outage: 4, 'one cut off': 6, deletion: 1, damage: 1 })!;
+      const kind = draw.weighted({
+        outage: 4,
+        'one cut off': 6,
+        deletion: 1,
+        damage: 1,
+        reversion: 4,
+        retirement: 2,
+      })!;
       const affected = kind === 'outage' ? [...nodes] : kind === 'one cut off' ? [draw.pick(nodes)] : [];
       const name = this.recordName;
       this.#world.trace('witness', kind);
@@ -129,12 +170,50 @@ export class SimWitness {
       if (name !== undefined && kind === 'deletion') this.objects().delete(name);
       if (name !== undefined && kind === 'damage')
         this.objects().set(name, { bytes: utf8Bytes('damaged'), version: `damaged ${scheduler.nowMs}` });
+      if (name !== undefined && kind === 'reversion') this.#revert(name);
+      if (name !== undefined && kind === 'retirement') this.#retire(name);
       scheduler.after(draw.exponential(3000), () => {
         for (const node of affected) this.cutOff.delete(node);
         this.#deleteDamaged();
       });
       this.startIncidents(nodes);
     });
+  }
+
+  /** Whether the stored record is one that a member could take. */
+  get isFree(): boolean {
+    const { record } = this;
+    const isReverted =
+      this.objects()
+        .get(this.recordName ?? '')
+        ?.version.startsWith('reverted') === true;
+    return record !== undefined && record.holder === undefined && !record.isRetired && !isReverted;
+  }
+
+  /** Goes back only behind what every instance has seen. No rule protects a member that has missed the later versions. */
+  #revert(name: string): void {
+    const newest = this.objects().get(name);
+    const readers = [...this.#readers.values()];
+    const older = this.#versions.findLast(({ bytes }) => {
+      const record = readRecord(bytes)!;
+      return record.id === this.record?.id && readers.every((reader) => reader.hasSeenLaterThan(record));
+    });
+    if (newest === undefined || older === undefined || this.#undoReversion !== undefined) return;
+    const reverted = { ...older, version: `reverted ${this.#world.scheduler.nowMs}` };
+    this.objects().set(name, reverted);
+    this.#world.count('witness records reverted');
+    this.#undoReversion = () => {
+      if (this.objects().get(name) === reverted) this.objects().set(name, newest);
+    };
+  }
+
+  #retire(name: string): void {
+    if (this.record === undefined) return;
+    const retired = edited(this.objects().get(name)!, `retired ${this.#world.scheduler.nowMs}`, (fields) => {
+      fields.retiredBy = fields.registration.id = 'recovered';
+      fields.counter++;
+    });
+    this.objects().set(name, retired);
   }
 
   calm(): void {
@@ -149,37 +228,73 @@ export class SimWitness {
     const store = new MemoryWitness(objects);
     let isClosed = false;
     let lastWritten: PlainRecord | undefined;
+    const { scheduler, seed } = this.#world;
+    const reader = new WitnessReader(
+      () => node.member,
+      (message) => this.#observer?.violated(`${node.name} ${message}`),
+    );
+    this.#readers.set(node, reader);
+    this.#undoReversion?.();
+    this.#undoReversion = undefined;
+    const hasLostFloor = new Draw(seed, `floor of ${node.name}`, node.starts).chance(this.faults.lostFloors);
+    let lostFloorUntilMs = hasLostFloor ? undefined : 0;
+    /** Only an instance's first reads show the lost floor, and it stays lost for a while. */
+    const read = async (name: string): Promise<StoredObject | undefined> => {
+      const stored = await store.read(name);
+      if (!name.endsWith('.record')) return stored;
+      if (readRecord(stored?.bytes) === undefined) lostFloorUntilMs = 0;
+      lostFloorUntilMs ??= scheduler.nowMs + 3000;
+      if (scheduler.nowMs >= lostFloorUntilMs) return stored;
+      return edited(stored!, stored!.version, ({ floor }) => Object.assign(floor, { index: LOST_FLOOR }));
+    };
     const call = <T>(
       apply: () => Promise<T>,
-      onResult?: (result: T) => void,
+      onResult: (result: T, isTimely: boolean) => void,
       lateFactor = 0.25,
-    ): Promise<T> =>
-      isClosed
-        ? Promise.reject(new Error('closed'))
-        : this.#call(node, apply, (result) => isClosed || onResult?.(result), lateFactor);
+    ): Promise<T> => {
+      if (isClosed) return Promise.reject(new Error('closed'));
+      if (this.#readers.get(node) === reader) reader.calling(LOST_FLOOR);
+      const untilMs = scheduler.nowMs + TIMELY_MS;
+      return this.#call(
+        node,
+        apply,
+        (result) => isClosed || onResult(result, scheduler.nowMs < untilMs),
+        lateFactor,
+      );
+    };
     return {
-      read: (name) => call(() => store.read(name)),
+      read: (name) =>
+        call(
+          () => read(name),
+          (stored, isTimely) =>
+            name.endsWith('.record') && reader.shown(isTimely ? readRecord(stored?.bytes) : undefined),
+        ),
       write: (name, bytes, version) => {
         const record = name.endsWith('.record') ? readRecord(bytes) : undefined;
-        if (record !== undefined) {
-          lastWritten = record;
-          const stored = objects.get(name);
-          const before = { record: stored && (readRecord(stored.bytes) ?? ('damaged' as const)) };
-          this.#world.trace(
-            node.name,
-            `writes the record ${record.id}, holder ${record.holder?.toString(16)}`,
+        if (record === undefined)
+          return call(
+            () => store.write(name, bytes, version),
+            () => {},
           );
-          this.#observer?.writing(node, record, stored?.version === version ? before : undefined);
-        }
-        return call(
-          () => store.write(name, bytes, version),
-          (result) =>
-            record !== undefined &&
-            record === lastWritten &&
-            result !== undefined &&
-            this.#observer?.written(node, record),
-          record === undefined ? undefined : 2,
-        );
+        lastWritten = record;
+        const stored = objects.get(name);
+        const replaced = stored && (readRecord(stored.bytes) ?? ('damaged' as const));
+        const holds = stored?.version === version;
+        this.#world.trace(node.name, `writes the record ${record.id}, holder ${record.holder?.toString(16)}`);
+        if (holds && typeof replaced === 'object' && record.holder === node.memberId) reader.taking(replaced);
+        this.#observer?.writing(node, record, holds ? { record: replaced } : undefined);
+        const onResult = (result: string | undefined, isTimely: boolean): void => {
+          if (result === undefined) return;
+          this.#versions.push({ bytes, version: result });
+          if (record !== lastWritten) return;
+          reader.shown(isTimely ? record : undefined);
+          reader.writeEnded(true);
+          this.#observer?.written(node, record);
+        };
+        return call(() => store.write(name, bytes, version), onResult, 2).catch((error: unknown) => {
+          if (record === lastWritten) reader.writeEnded(false);
+          throw error;
+        });
       },
       close: () => {
         isClosed = true;

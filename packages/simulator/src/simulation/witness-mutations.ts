@@ -53,4 +53,32 @@ export const WITNESS_MUTATIONS: readonly Mutation[] = [
     replace: 'true',
     ...inPair('replication'),
   },
+  {
+    name: 'witness: a member takes a record that is older than one it has seen',
+    file: 'server/dist/member/witness/pair-view.js',
+    find: '(floor.index - newest.floor || counter - newest.counter) < 0',
+    replace: 'false',
+    ...inPair('elections'),
+  },
+  {
+    name: 'witness: a holder goes on after it has read that its record is retired',
+    file: WITNESS,
+    find: '!isTakenAway && !isRetired',
+    replace: '!isTakenAway',
+    ...inPair('elections'),
+  },
+  {
+    name: 'witness: two members serve although neither log reaches the floor',
+    file: 'server/dist/member/witness/floor-guard.js',
+    find: 'this.#hasReached = floor === undefined || this.#holds(floor);',
+    replace: 'this.#hasReached = true;',
+    ...inPair('elections'),
+  },
+  {
+    name: 'witness: a member whose write has failed calls the pair protected',
+    file: 'server/dist/member/witness/record-client.js',
+    find: 'this.writeError === undefined && ',
+    replace: '',
+    ...inPair('replication'),
+  },
 ];

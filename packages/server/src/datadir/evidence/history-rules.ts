@@ -121,7 +121,10 @@ export function verdictOf(
     const isLedByFork = isLed && leader.report.started.includes(id) && showsFork(leader);
     const hasForked = showsFork({ report, rejection }) || isLedByFork;
     if (isOther || hasForked || report.rejection === 'stranger') against.push(id);
-    isFork ||= hasForked && compareHistories(own.history, report.history) === 'same';
+    if (!hasForked || compareHistories(own.history, report.history) !== 'same') continue;
+    // The holder of a pair's record has led its side of the fork without this member, as a majority would have.
+    if (report.witness?.isHolder === true && report.leaderId === id) return forked([id], rescue());
+    isFork = true;
   }
   if (!vote.isWonBy(against.length)) return undefined;
   return isFork ? forked(against, rescue()) : outvoted(against);
@@ -152,17 +155,19 @@ function showsFork({
  * once most members have started in it. An operator orders both, so once they have a leader, they also replace an older history
  * that is not among their ancestors.
  */
-function replaces(
-  { history: other, leaderId, started }: PeerReport,
-  { history: own }: PeerReport,
-  voters: number,
-): boolean {
-  if (other?.kind === 'restored' && !voteAmong(voters).isWonBy(started.length)) return false;
+function replaces(peer: PeerReport, own: PeerReport, voters: number): boolean {
+  if (peer.history?.kind === 'restored' && !voteAmong(voters).isWonBy(peer.started.length)) return false;
+  return compareHistories(own.history, peer.history) === 'successor' || hasTakenOver(peer, own.history);
+}
+
+/** Whether the peer has a leader in a recovered or restored history that came after `own`, with any cluster ID and size. */
+export function hasTakenOver({ history: other, leaderId }: PeerReport, own: History | undefined): boolean {
+  if (own?.id === undefined || other?.id === undefined || leaderId === 0n) return false;
   const relation = compareHistories(own, other);
-  if (relation !== 'unrelated' || own?.id === undefined || other === undefined)
-    return relation === 'successor';
   const isDeliberate = other.kind === 'restored' || other.kind === 'recovered';
-  return isDeliberate && leaderId !== 0n && other.beganMs > own.beganMs;
+  return (
+    relation === 'successor' || (relation === 'unrelated' && isDeliberate && other.beganMs > own.beganMs)
+  );
 }
 
 /**

@@ -17,11 +17,11 @@ const RECORD = {
   addresses: [1, 2].map((one) => survivorHash(peerUrlsOf(one))),
 };
 
-test('only a member at an address of the pair retires the former record, and never a damaged or foreign one', async (t) => {
+test('a recovered or restored member retires the former record from any address, but never a damaged or foreign one', async (t) => {
   const valid = encodeRecord(RECORD, '');
   for (const [history, bytes, retires] of [
     [RECOVERED, valid, true],
-    [RECOVERED, encodeRecord({ ...RECORD, addresses: RECORD.addresses.slice(1) }, ''), false],
+    [RECOVERED, encodeRecord({ ...RECORD, addresses: RECORD.addresses.slice(1) }, ''), true],
     [{ ...RECOVERED, kind: 'restored' }, valid, true],
     [RECOVERED, valid.subarray(1), false],
     [RECOVERED, encodeRecord({ ...RECORD, history: 'other' }, ''), false],
@@ -36,8 +36,10 @@ test('only a member at an address of the pair retires the former record, and nev
     const stored = objects.get(recordNameOf(OLD.id))!;
     if (retires)
       assert.deepEqual(parseRecord(stored.bytes), {
-        ...RECORD,
+        ...parseRecord(bytes),
         registration: { ...RECORD.registration, id: RECOVERED.id },
+        counter: 1,
+        retiredBy: RECOVERED.id,
       });
     else assert.equal(stored.version, 'first');
     assert.deepEqual([own.logged(/retired/), own.clock.pendingTimers], [Number(retires), 0]);

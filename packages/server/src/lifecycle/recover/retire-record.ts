@@ -1,11 +1,10 @@
-// A recovery or a restore replaces a pair without the knowledge of a member that is away. If that member returned, it could take the
-// old history's record and serve alone. So the new cluster gives that record another registration ID. It is then current for nobody,
-// like a deleted one, which is safe at any time. If both old members are put back, they register again.
+// A recovery or a restore replaces a pair without the knowledge of a member that is away, and that may serve alone, now or when it
+// returns. So the new cluster marks the old history's record as retired, which stops its holder. Another registration ID makes it
+// current for nobody, like a deleted one, which is safe at any time. If both old members are put back, they register again.
 import { type Clock, type Random, Throttle } from '@quorate/base';
 import { type History, historyHash } from '@quorate/storage';
 import type { Logger } from '../../contracts/logger.ts';
 import type { WitnessStore } from '../../contracts/witness-store.ts';
-import { survivorHash } from '../../datadir/evidence/history-rules.ts';
 import { encodeRecord, parseRecord, recordNameOf } from '../../member/witness/record.ts';
 import { REMINDER_INTERVAL_MS, SIBLING_WATCH_INTERVAL_MS } from '../limits.ts';
 
@@ -13,14 +12,12 @@ interface Parts {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** --initial-advertise-peer-urls */
-  readonly peerURLs: readonly string[];
   openStore(): Promise<WitnessStore>;
 }
 
 /** Tries in the background until it succeeds. @returns the function that ends it */
 export function retireFormerRecord(parts: Parts, history: History | undefined): () => void {
-  const { clock, random, logger, peerURLs } = parts;
+  const { clock, random, logger } = parts;
   const { id, ancestors: [predecessor] = [] } = history ?? {};
   if (!id || !predecessor) return () => {};
   const name = recordNameOf(predecessor);
@@ -31,11 +28,13 @@ export function retireFormerRecord(parts: Parts, history: History | undefined): 
   const retire = async (store: WitnessStore): Promise<void> => {
     const stored = await store.read(name);
     const record = stored && parseRecord(stored.bytes);
-    if (record?.history !== predecessor || record.registration.id === id) return end();
-    // At another address, this may be a test copy of a pair that still needs its record.
-    if (!record.addresses?.includes(survivorHash(peerURLs))) return end();
+    if (record?.history !== predecessor || record.retiredBy !== undefined) return end();
     const nonce = historyHash(random.nextUint32(), random.nextUint32(), clock.wallMs());
-    const bytes = encodeRecord({ ...record, registration: { ...record.registration, id } }, nonce);
+    const registration = { ...record.registration, id };
+    const bytes = encodeRecord(
+      { ...record, registration, counter: (record.counter ?? 0) + 1, retiredBy: id },
+      nonce,
+    );
     if ((await store.write(name, bytes, stored?.version)) === undefined) throw new Error('it has changed');
     logger.info('witness: retired the record from before the recovery or restore', { name });
     end();

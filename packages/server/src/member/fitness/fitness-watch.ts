@@ -1,7 +1,8 @@
 // Decides at every tick whether this member is sick, and whether the others are better off. See DESIGN.md.
 
-import { majorityOf, Quorum } from '@quorate/admin/voters';
+import { Quorum } from '@quorate/admin/voters';
 import type { DiskSpace } from '@quorate/base';
+import type { ClusterMember } from '../../contracts/cluster-member.ts';
 import { type Fitness, SICK_CAUSES, type SickCause, type Sickness } from '../../contracts/fitness.ts';
 import type { ReadSink } from '../../contracts/member-api.ts';
 import type { PeerReport } from '../../contracts/peer-report.ts';
@@ -100,9 +101,15 @@ export class FitnessWatch implements Fitness {
 
   /** Whether so many disks are full that a write which adds data would use up the reserve of a member that the quorum needs. */
   get isQuorumFull(): boolean {
-    const { cluster, node } = this.#context;
-    if (this.fullVoters.length === 0 || node.isQuorumAlone) return false;
-    return !majorityOf(cluster.members()).canServeWithout(({ id }) => this.fullVoters.includes(id));
+    return (
+      this.fullVoters.length > 0 && !this.#quorum.canServeWithout(({ id }) => this.fullVoters.includes(id))
+    );
+  }
+
+  /** A member of a pair counts as a quorum if it holds the witness's record, or would take it. */
+  get #quorum(): Quorum<ClusterMember> {
+    const { cluster, witness } = this.#context;
+    return new Quorum(cluster.members(), ({ id }) => witness()?.mayServeAlone(id) === true);
   }
 
   onChange(listener: () => void): () => void {
@@ -284,7 +291,7 @@ export class FitnessWatch implements Fitness {
   /** Whether an election could succeed here. Peers that have a leader do not respond to this member's campaigns. */
   #reachesQuorum(withinTimeouts: number): boolean {
     const { cluster, contact } = this.#context;
-    return majorityOf(cluster.members()).canServe(
+    return this.#quorum.canServe(
       ({ id }) => id === cluster.localId || !this.#lasted(contact.silentTicksOf(id), withinTimeouts),
     );
   }
@@ -294,12 +301,7 @@ export class FitnessWatch implements Fitness {
   }
 
   #othersAreQuorum(counts: (id: bigint) => boolean): boolean {
-    const { cluster, witness } = this.#context;
-    const quorum = new Quorum(
-      cluster.members(),
-      ({ id }) => id !== cluster.localId && witness()?.isPeerHolder === true,
-    );
-    return quorum.canServe(({ id }) => id !== cluster.localId && counts(id));
+    return this.#quorum.canServe(({ id }) => id !== this.#context.cluster.localId && counts(id));
   }
 
   #lasted(ticks: number, electionTimeouts: number): boolean {

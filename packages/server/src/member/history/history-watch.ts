@@ -47,6 +47,8 @@ interface Response {
 interface Peer {
   /** Undefined if the last request failed, or another cluster responded. */
   response: Response | undefined;
+  /** The last report from its peer URL, also of another cluster, unless that process is a copy. Silence does not clear it. */
+  lastReport?: PeerReport;
   /** Its Raft messages are dropped, also on a stream that was admitted earlier. */
   isForeign: boolean;
   /** The last request that was sent under this member ID was rejected because of its history. */
@@ -101,7 +103,10 @@ export class HistoryWatch {
     );
     this.committed = new CommittedLog(log, loop);
     this.#guard = new VoteGuard(context);
-    context.node.setEligibility({ mayElect: (last) => this.#copies.isSettled && this.#guard.mayElect(last) });
+    context.node.setEligibility({
+      mayElect: (last) =>
+        this.#copies.isSettled && context.witness()?.mayElect(last) !== false && this.#guard.mayElect(last),
+    });
     const { localId } = context.cluster;
     this.#hasDataAtStake = this.#startedBefore.includes(localId);
     const peers = this.#hasDataAtStake ? this.#startedBefore.filter((id) => id !== localId) : [];
@@ -160,6 +165,10 @@ export class HistoryWatch {
   /** A peer's response to the last poll, if it gave one. */
   reportOf(id: bigint): PeerReport | undefined {
     return this.#peers.get(id)?.response?.report;
+  }
+
+  responderAt(id: bigint): PeerReport | undefined {
+    return this.#peers.get(id)?.lastReport;
   }
 
   isForeign(id: bigint): boolean {
@@ -350,6 +359,7 @@ export class HistoryWatch {
       const isCopy = report?.memberId === id && isRecoveredCopy(history.current, report.history, askedUrls);
       if (isCopy) this.#foundCopy(peer, own, report, askedUrls);
       else this.#copies.forget(id);
+      if (report !== undefined && !isCopy) peer.lastReport = report;
       if (isCopy || report?.clusterId !== cluster.clusterId) peer.response = undefined;
       else this.#guarded(() => this.#responded(id, peer, own, report));
       const isOurs =
@@ -534,7 +544,7 @@ const REASONS: Readonly<Record<Rejection | 'copy', string>> = {
   predecessor: `it has data from before the cluster was restored or recovered; unless it rejoins by itself, or this cluster was copied from it, restore or replace it. ${READ_FIRST}`,
   successor: 'it was restored or recovered without this member',
   unrelated: `it has another history; replace it, or, if no majority shares one history, restore all members from one file. ${READ_FIRST}`,
-  forked: 'it has committed other entries; a majority of the disks was rolled back',
+  forked: `it has committed other entries; the disks of a quorum were rolled back. ${READ_FIRST}`,
   'data-lost': 'it was wiped or restored after it had started; replace it',
   stranger: `it has data from before the cluster was restored or founded again; replace it. ${READ_FIRST}`,
   duplicate: 'another process responds at its peer URL',

@@ -78,6 +78,7 @@ function setUp(settings: Partial<ServerConfig> = {}) {
     lifecycle: { isRunning: true, isReady: true },
     alarms: { corrupt: false },
     room: { isFull: false },
+    witness: () => undefined,
     files: { isLost: false, shouldHandOver: false },
     counters: { heartbeatSendFailures: 0, leaderChangesSeen: 0 },
     lessor: { demote: mock.fn(), promote: mock.fn(), leaderChanged: mock.fn() },

@@ -16,6 +16,8 @@ export interface Voter {
   /** A high estimate of how long it takes to acknowledge an entry. */
   readonly lagMs: number;
   readonly isDiskFull: boolean;
+  /** It would take the witness's record, and so commit without this leader. */
+  readonly mayServeAlone?: boolean;
   readonly priority: number;
   /** Whether it has been healthy and caught up for long enough that its priority counts. */
   readonly isProven: boolean;
@@ -74,9 +76,9 @@ export function chooseLeader(situation: Situation): Choice {
       return { action: 'step-down' };
     const isFaster = (voter: Voter): boolean => outpaces(voter.lagMs, stalledMs);
     // Count disconnected, lost and snapshot-awaiting voters too, because another leader may be able to replicate to them.
-    const mayCommit = isQuorum(
-      (voter) => isFaster(voter) || !isConnected(voter) || voter.isLost || voter.awaitsSnapshot,
-    );
+    const mayCommit =
+      others.some((voter) => voter.mayServeAlone) ||
+      isQuorum((voter) => isFaster(voter) || !isConnected(voter) || voter.isLost || voter.awaitsSnapshot);
     if (!others.some(isFaster) || !(mayCommit || stalledTimeouts >= LEADER_CHOICE.hungAfter))
       return { action: 'stay' };
     return situation.hasOfferFailed ? { action: 'step-down' } : transfer('disk-stalled', isFaster);

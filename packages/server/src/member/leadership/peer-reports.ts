@@ -4,7 +4,7 @@ import type { PeerReport } from '../../contracts/peer-report.ts';
 import type { HistoryWatch } from '../history/history-watch.ts';
 import type { MemberContext } from '../member-parts.ts';
 
-export type PeerReports = Pick<HistoryWatch, 'reportOf' | 'announce' | 'isForeign'>;
+export type PeerReports = Pick<HistoryWatch, 'reportOf' | 'responderAt' | 'announce' | 'isForeign'>;
 
 /** Whether the peer is known to run Go etcd. */
 export function sendsNoReports({ transport }: MemberContext, id: bigint): boolean {

@@ -177,6 +177,7 @@ export class Succession {
       lagMs: this.#isUsuallySlow ? lag.peakMs : lag.highMs,
       connectedSinceMs: transport.activeSinceMs(id),
       isDiskFull: report?.isDiskFull === true,
+      mayServeAlone: this.#context.witness()?.mayServeAlone(id) === true,
       priority: this.priorities.of(id),
       isProven: this.priorities.isProven(id, nowMs),
       reach: reach.voters,

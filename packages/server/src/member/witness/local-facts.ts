@@ -1,6 +1,7 @@
 // Keeps the `witness` field of the member's record current.
+import { isDeepStrictEqual } from 'node:util';
 import { DiskError } from '@quorate/base';
-import { toPeerJson } from '../../contracts/peer-json.ts';
+import type { RecordAge } from '../../contracts/witness.ts';
 import { reportingDiskErrors } from '../../datadir/data-dir.ts';
 import { isSameDirectory } from '../../datadir/directory-identity.ts';
 import { readRecord, updateRecordInBackground } from '../../datadir/record.ts';
@@ -10,7 +11,7 @@ import type { MemberContext } from '../member-parts.ts';
 import type { Registrations } from './registrations.ts';
 
 type Context = Pick<MemberContext, 'history' | 'logger' | 'files'>;
-type Changes = Partial<Pick<WitnessFacts, 'directory' | 'verifiedUrl' | 'peerAlone'>>;
+type Changes = Partial<Pick<WitnessFacts, 'directory' | 'verifiedUrl' | 'peerAlone' | 'newest'>>;
 
 export class LocalFacts {
   readonly #context: Context;
@@ -32,6 +33,7 @@ export class LocalFacts {
       directory: stored?.directory ?? directory,
       verifiedUrl: stored?.verifiedUrl,
       peerAlone: stored?.peerAlone,
+      newest: stored?.newest,
     };
   }
 
@@ -45,11 +47,16 @@ export class LocalFacts {
     return this.#facts.verifiedUrl === this.#access.urlHash;
   }
 
+  get newest(): RecordAge | undefined {
+    return this.#facts.newest;
+  }
+
   /** Saves the facts if they differ. */
   update(changes: Changes): void {
-    const before = toPeerJson(this.#facts);
-    this.#facts = { ...this.#facts, ...changes };
-    if (toPeerJson(this.#facts) !== before) void this.save();
+    const facts = { ...this.#facts, ...changes };
+    if (isDeepStrictEqual(facts, this.#facts)) return;
+    this.#facts = facts;
+    void this.save();
   }
 
   /** If the write fails, this member cannot tell after a restart whether the record is current, until its peer tells it. */

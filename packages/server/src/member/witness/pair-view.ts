@@ -3,11 +3,13 @@ import { coverageMark } from '@quorate/base';
 import { compareHistories } from '@quorate/storage';
 import type { Fitness } from '../../contracts/fitness.ts';
 import type { Registration, WitnessProblem, WitnessReport } from '../../contracts/witness.ts';
+import { hasTakenOver } from '../../datadir/evidence/history-rules.ts';
 import { mayHold } from '../../datadir/evidence/log-position.ts';
 import type { WitnessAccess } from '../host.ts';
 import { type PeerReports, sendsNoReports } from '../leadership/peer-reports.ts';
 import type { Log } from '../log/assemble.ts';
 import type { MemberContext } from '../member-parts.ts';
+import { FloorGuard } from './floor-guard.ts';
 import { LocalFacts } from './local-facts.ts';
 import { PeerWatch } from './peer-watch.ts';
 import type { WitnessRecord } from './record.ts';
@@ -26,6 +28,7 @@ export class PairView {
   readonly facts: LocalFacts;
   readonly watch: PeerWatch;
   readonly client: RecordClient;
+  readonly floor: FloorGuard;
   /** The other voter; undefined unless this member is one of exactly two. */
   peer: bigint | undefined;
   readonly #context: MemberContext;
@@ -42,17 +45,23 @@ export class PairView {
     this.facts = new LocalFacts(context, parts.access, this.registrations);
     this.watch = new PeerWatch(context, parts.log.driver);
     this.client = new RecordClient(context, parts.access.store);
+    this.floor = new FloorGuard(context, this.client);
+  }
+
+  /** What `peer` will be after the next tick. */
+  findPeer(): bigint | undefined {
+    const self = this.#context.node.id;
+    const { voters } = this.#parts.log.snapshots.confState;
+    return voters.length === 2 && voters.includes(self) ? voters.find((id) => id !== self) : undefined;
   }
 
   tick(): void {
     const { node } = this.#context;
-    const { access, log, reports } = this.#parts;
-    const { voters } = log.snapshots.confState;
-    const isPair = voters.length === 2 && voters.includes(node.id);
-    this.peer = isPair ? voters.find((id) => id !== node.id) : undefined;
+    const { access, reports } = this.#parts;
+    this.peer = this.findPeer();
     if (this.peer === undefined) return;
-    this.watch.tick(this.peer);
     const report = this.peerReport;
+    this.watch.tick(this.peer, report?.isSick === true);
     if (report !== undefined && this.registrations.learn(report)) {
       coverageMark('witness: a member learns the registration in its snapshot from its peer');
       void this.facts.save();
@@ -65,12 +74,48 @@ export class PairView {
     if (this.isShared && peerLast !== undefined && mayHold(node.log.end, peerLast))
       this.facts.update({ verifiedUrl: access.urlHash });
     else if (this.#isApart) this.facts.update({ verifiedUrl: undefined });
-    const { holder, floor } = this.current ?? {};
-    if (floor !== undefined)
-      this.facts.update({ peerAlone: holder?.id === this.peer ? { holder, floor } : undefined });
-    const news = `${this.registration?.id} ${report?.isHolder} ${report?.problem === 'unregistered'}`;
+    const news = `${this.registration?.id} ${report?.isHolder} ${report?.problem}`;
     if (news !== this.#news) this.client.isStale = true;
     this.#news = news;
+  }
+
+  /** Draws the conclusions from the record as last seen. Call it before the next call to the store. */
+  noteRecord(): void {
+    const { facts, current } = this;
+    const record = this.client.seen?.record;
+    if (this.peer !== undefined) this.floor.review(facts.isCopy);
+    if (record === undefined || record.history !== this.#context.history.current?.id || this.isOutdated)
+      return;
+    const { registration, holder, floor, counter = 0 } = record;
+    if (current !== undefined || registration.index >= (facts.newest?.registered ?? 0))
+      facts.update({ newest: { registered: registration.index, floor: floor.index, counter } });
+    if (current !== undefined)
+      facts.update({
+        peerAlone: holder !== undefined && holder.id === this.peer ? { holder, floor } : undefined,
+      });
+  }
+
+  /** Whether the store has gone back to an earlier version of the record than one that this member has seen (rule 8). */
+  get isOutdated(): boolean {
+    const { newest } = this.facts;
+    const record = this.client.seen?.record;
+    if (newest === undefined || record?.registration.index !== newest.registered) return false;
+    // The floor never falls, so it also orders the versions that have no counter.
+    const { floor, counter = newest.counter } = record;
+    return (floor.index - newest.floor || counter - newest.counter) < 0;
+  }
+
+  /** Whether a recovery or a restore has replaced the pair, according to the record or to the process at the peer's URL (rule 9). */
+  get isRetired(): boolean {
+    if (this.client.seen?.record?.retiredBy !== undefined) return true;
+    const other = this.peer === undefined ? undefined : this.#parts.reports.responderAt(this.peer);
+    return other !== undefined && hasTakenOver(other, this.#context.history.current);
+  }
+
+  /** Whether this member cannot store writes. Its peer sees a disk that stalls for itself. */
+  get isSick(): boolean {
+    const { files, room } = this.#context;
+    return files.shouldHandOver || room.isFull;
   }
 
   /** Undefined unless the peer has responded to the last poll, with this member's history and with the flag. */
@@ -131,9 +176,11 @@ export class PairView {
     return isOurs ? undefined : 'foreign';
   }
 
-  /** Why this member must not take a current record that is free or names it (rule 7). */
+  /** Why this member must not take a current record that is free or names it (rules 7 to 9). */
   obstacleToTaking({ floor, holder }: WitnessRecord): WitnessProblem | undefined {
     const { node } = this.#context;
+    if (this.isRetired) return 'retired';
+    if (this.isOutdated) return 'outdated';
     if (this.facts.isCopy) return 'copy';
     if (!this.facts.isUrlVerified) return 'unverified';
     // Each history has its own record, so both members would go on alone.
@@ -142,7 +189,7 @@ export class PairView {
       return 'two-histories';
     // A sick member leaves a free record to its peer. Nobody else could take one that names it.
     const isSick = this.#parts.fitness.causes.some((cause) => cause !== 'no-leader');
-    if (isSick && holder === undefined) return 'sick';
+    if ((isSick || this.watch.isOwnSyncStalled) && holder === undefined) return 'sick';
     return mayHold(node.log.end, floor) && node.mayElectItself ? undefined : 'behind';
   }
 
@@ -150,12 +197,26 @@ export class PairView {
   get problem(): WitnessProblem | undefined {
     const { client, current, recordProblem } = this;
     if (this.peer === undefined) return undefined;
+    if (this.isRetired) return 'retired';
+    if (this.#areWritesMissing) return 'writes-missing';
     if (client.ignoresConditions) return 'ignores-conditions';
     if (client.error !== undefined) return 'unreachable';
     if (recordProblem !== undefined) return recordProblem;
     if (this.isPeerPlain) return 'peer-without-witness';
     if (client.sought?.isFound === false) return 'not-shared';
     if (current === undefined) return this.facts.isCopy ? 'copy' : 'unregistered';
-    return current.holder?.id === this.peer ? undefined : this.obstacleToTaking(current);
+    const isPeers = current.holder?.id === this.peer && !this.isOutdated;
+    if (isPeers && this.peerReport?.isHolder !== false) return undefined;
+    const obstacle = isPeers ? undefined : this.obstacleToTaking(current);
+    if (obstacle !== undefined || client.hasWritten) return obstacle;
+    return client.writeError === undefined ? 'unverified' : 'unreachable';
+  }
+
+  /** Whether neither log reaches the floor (rule 10). */
+  get #areWritesMissing(): boolean {
+    const { unreached } = this.floor;
+    if (unreached === undefined || this.peerReport === undefined) return false;
+    const { last, leaderId } = this.#parts.reports.reportOf(this.peer ?? 0n) ?? {};
+    return leaderId === 0n && last !== undefined && !this.floor.mayElect(last);
   }
 }

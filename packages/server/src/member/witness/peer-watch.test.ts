@@ -14,8 +14,8 @@ test('a peer that exits between two ticks no longer counts as caught up', () => 
     contact: { isGone: () => isGone },
     settings: { heartbeatIntervalMs: 100, electionTimeoutMs: 1000 },
   };
-  const watch = new PeerWatch(context as unknown as MemberContext, { usualSyncMs: 0 });
-  watch.tick(2n);
+  const watch = new PeerWatch(context as unknown as MemberContext, { usualSyncMs: 0, stalledMs: () => 0 });
+  watch.tick(2n, false);
   assert.deepEqual([watch.isAway, watch.hasCaughtUp], [false, true]);
   isGone = true;
   assert.deepEqual([watch.isAway, watch.hasCaughtUp], [true, false]);

@@ -7,20 +7,21 @@ import type { LogDriver } from '../log/log-driver.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { electionTicks } from '../timeouts.ts';
 
-type Context = Pick<MemberContext, 'node' | 'contact' | 'settings'>;
+type Context = Pick<MemberContext, 'node' | 'contact' | 'settings' | 'clock'>;
 
 export class PeerWatch {
   readonly #context: Context;
-  readonly #driver: Pick<LogDriver, 'usualSyncMs'>;
+  readonly #driver: Pick<LogDriver, 'usualSyncMs' | 'stalledMs'>;
   #peer = 0n;
   #acknowledged = 0;
   #isLastRound = false;
+  #isSick = false;
   /** For how long the peer has acknowledged nothing new, although this leader has stored more. */
   #stalledTicks = 0;
   /** The end of the log when this round of catching up began (Raft thesis, 4.2.1). */
   #round = { index: Number.POSITIVE_INFINITY, ticks: 0, earlierTicks: 0 };
 
-  constructor(context: Context, driver: Pick<LogDriver, 'usualSyncMs'>) {
+  constructor(context: Context, driver: Pick<LogDriver, 'usualSyncMs' | 'stalledMs'>) {
     this.#context = context;
     this.#driver = driver;
   }
@@ -33,6 +34,7 @@ export class PeerWatch {
   /** Whether this member makes no progress together with its peer. */
   get isAway(): boolean {
     const { contact, settings } = this.#context;
+    if (this.#isSick) return true;
     const [status, isGone] = [this.#status, contact.isGone(this.#peer)];
     if (status !== undefined) {
       const isStalled = this.#exceeds(this.#stalledTicks, WITNESS_AFTER.followerStalled);
@@ -40,6 +42,12 @@ export class PeerWatch {
     }
     const timeouts = isGone ? WITNESS_AFTER.leaderGone : WITNESS_AFTER.leaderSilent;
     return contact.silentTicks >= timeouts * electionTicks(settings);
+  }
+
+  /** Whether this member's own disk is why the two make no progress. It counts as sick only later. */
+  get isOwnSyncStalled(): boolean {
+    const { clock, settings } = this.#context;
+    return this.#exceeds(this.#driver.stalledMs(clock.nowMs()) / settings.heartbeatIntervalMs, 1);
   }
 
   /** Whether the peer follows this leader so closely that waiting for it would hardly delay a write. */
@@ -51,9 +59,11 @@ export class PeerWatch {
     return this.#context.node.replication().find(({ id }) => id === this.#peer);
   }
 
-  tick(peer: bigint): void {
+  /** @param isSick whether the peer reports that it cannot store writes */
+  tick(peer: bigint, isSick: boolean): void {
     const { node } = this.#context;
     this.#peer = peer;
+    this.#isSick = isSick;
     const { acknowledged } = this;
     const isStalled = node.isLeader && acknowledged === this.#acknowledged && acknowledged < node.log.durable;
     this.#acknowledged = acknowledged;

@@ -3,6 +3,7 @@
 import { hex64, utf8Bytes, utf8Text } from '@quorate/base';
 import { historyHash } from '@quorate/storage';
 import type { WitnessStore } from '../../contracts/witness-store.ts';
+import { WITNESS_POLL_MS } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { requestTimeoutMs } from '../timeouts.ts';
 import { encodeRecord, parseRecord, recordNameOf, type WitnessRecord } from './record.ts';
@@ -28,12 +29,16 @@ export class RecordClient {
   sought: { readonly probe: string; readonly isFound: boolean } | undefined;
   /** Why the last call failed, if it did. */
   error: string | undefined;
+  /** Why the last write of the record failed, if it did. A read that succeeds says nothing about the right to write. */
+  writeError: string | undefined;
+  #writtenMs = Number.NEGATIVE_INFINITY;
   readonly #context: Context;
   readonly #store: WitnessStore;
   /** What the last write was conditional on, if it was refused. */
   #refused: Seen | undefined;
   /** The results of an unfinished proof's steps. */
-  #proof: { stale?: string | undefined; probe?: string; acceptsStale?: boolean } = {};
+  #proof: { stale?: string | undefined; probe?: string; acceptsStale?: boolean; acceptsExisting?: boolean } =
+    {};
 
   constructor(context: Context, store: WitnessStore) {
     this.#context = context;
@@ -42,6 +47,19 @@ export class RecordClient {
 
   get recordName(): string {
     return recordNameOf(this.#context.history.current?.id);
+  }
+
+  /** An object that exists only if the store has once created it in spite of a condition. */
+  get absentName(): string {
+    return `${this.#context.history.current?.id}.absent`;
+  }
+
+  /** Whether this member's last write of the record was applied, at the last poll or later (rule 11). */
+  get hasWritten(): boolean {
+    const { clock, settings } = this.#context;
+    // A poll reads and writes, and does both again if the peer's write has come between.
+    const validMs = WITNESS_POLL_MS.healthy + 4 * requestTimeoutMs(settings);
+    return this.writeError === undefined && clock.nowMs() - this.#writtenMs <= validMs;
   }
 
   randomId(): string {
@@ -62,14 +80,24 @@ export class RecordClient {
   /** Replaces the version in `seen`. @returns whether this very write was applied */
   async write(record: WitnessRecord): Promise<boolean> {
     const bytes = encodeRecord(record, this.randomId());
-    const version = await this.#call(this.#store.write(this.recordName, bytes, this.seen?.version));
-    if (version !== undefined) this.seen = { record, version };
-    else [this.#refused, this.isStale] = [this.seen, true];
-    return version !== undefined;
+    const version = await this.#call(this.#store.write(this.recordName, bytes, this.seen?.version)).catch(
+      (error: Error) => {
+        this.writeError = error.message;
+        throw error;
+      },
+    );
+    if (version === undefined) {
+      [this.#refused, this.isStale] = [this.seen, true];
+      return false;
+    }
+    this.seen = { record, version };
+    this.writeError = undefined;
+    this.#writtenMs = this.#context.clock.nowMs();
+    return true;
   }
 
   /**
-   * Tests both conditions on an object of this member's own, because a store that ignores them would lose the record. After a
+   * Tests both conditions on objects other than the record, because a store that ignores them would lose the record. After a
    * failure it continues where it was, since Cloudflare R2 accepts only one write a second to an object.
    */
   async prove(): Promise<void> {
@@ -87,7 +115,8 @@ export class RecordClient {
       proof.probe = probe;
     }
     proof.acceptsStale ??= (await write(proof.stale)) !== undefined;
-    this.ignoresConditions = proof.acceptsStale || (await write(undefined)) !== undefined;
+    proof.acceptsExisting ??= proof.acceptsStale || (await write(undefined)) !== undefined;
+    this.ignoresConditions = proof.acceptsExisting || (await this.#createsOnCondition(proof.stale));
     this.probe = this.ignoresConditions ? undefined : proof.probe;
     this.#proof = {};
     if (this.ignoresConditions) this.#fail('the store ignores conditions');
@@ -96,6 +125,13 @@ export class RecordClient {
   async seek(peer: bigint, probe: string): Promise<void> {
     const stored = await this.#call(this.#store.read(this.#probeName(peer)));
     this.sought = { probe, isFound: stored !== undefined && utf8Text(stored.bytes) === probe };
+  }
+
+  /** Such a store would let a late write bring back a deleted record. */
+  async #createsOnCondition(version: string | undefined): Promise<boolean> {
+    const name = this.absentName;
+    if ((await this.#call(this.#store.read(name))) !== undefined) return true;
+    return (await this.#call(this.#store.write(name, utf8Bytes(this.randomId()), version))) !== undefined;
   }
 
   #probeName(member: bigint): string {

@@ -3,7 +3,13 @@ import { utf8Bytes, utf8Text } from '@quorate/base';
 import { crc32c } from '@quorate/host';
 import { toPeerJson } from '../../contracts/peer-json.ts';
 import type { Floor, Holder, Registration } from '../../contracts/witness.ts';
-import { jsonFields, parseFloor, parseHolder, parseRegistration } from '../../datadir/witness-json.ts';
+import {
+  isCount,
+  jsonFields,
+  parseFloor,
+  parseHolder,
+  parseRegistration,
+} from '../../datadir/witness-json.ts';
 
 export interface WitnessRecord {
   readonly history: string;
@@ -11,7 +17,11 @@ export interface WitnessRecord {
   /** Undefined while the record is free. */
   readonly holder: Holder | undefined;
   readonly floor: Floor;
-  /** A hash of each voter's peer URLs. It tells a cluster that has replaced the pair from a test copy at other addresses. */
+  /** Higher in each version (rule 8). A member of 0.10 writes none. */
+  readonly counter?: number;
+  /** The ID of the recovered or restored history that has replaced this one (rule 9). */
+  readonly retiredBy?: string;
+  /** A hash of each voter's peer URLs. A recovered member of 0.10 retires the record only if it finds its own. */
   readonly addresses?: readonly string[];
 }
 
@@ -31,7 +41,7 @@ export function parseRecord(bytes: Uint8Array): WitnessRecord | undefined {
   const [header, json = ''] = utf8Text(bytes).split('\n');
   if (header !== headerOf(json)) return undefined;
   const fields = jsonFields<WitnessRecord>(json);
-  const { history, addresses } = fields;
+  const { history, addresses, counter, retiredBy } = fields;
   const registration = parseRegistration(fields.registration);
   const [holder, floor] = [parseHolder(fields.holder), parseFloor(fields.floor)];
   if (typeof history !== 'string' || registration === undefined || floor === undefined) return undefined;
@@ -42,6 +52,8 @@ export function parseRecord(bytes: Uint8Array): WitnessRecord | undefined {
         registration,
         holder,
         floor,
+        ...(isCount(counter) && { counter }),
+        ...(typeof retiredBy === 'string' && { retiredBy }),
         ...(Array.isArray(addresses) && { addresses: addresses.filter((one) => typeof one === 'string') }),
       };
 }

@@ -4,7 +4,7 @@ import { statusOf } from './status.ts';
 
 function reasonOf(peerReport: { problem?: string } | undefined, isRead = true): string {
   const client = { recordName: 'h.record', seen: isRead ? {} : undefined };
-  const view = { peer: 2n, problem: 'unregistered', peerReport, client, watch: {} };
+  const view = { peer: 2n, problem: 'unregistered', peerReport, client, watch: {}, facts: {} };
   return statusOf(view as never, { isAlone: false, isHolder: false, isPeerHolder: false }).reason ?? '';
 }
 

@@ -1,7 +1,14 @@
 // The witness's state in words, for the log, `/readyz` and `doctor`.
 
 import { hex64 } from '@quorate/base';
-import type { WitnessProblem, WitnessReport, WitnessState, WitnessStatus } from '../../contracts/witness.ts';
+import type {
+  Floor,
+  WitnessProblem,
+  WitnessReport,
+  WitnessState,
+  WitnessStatus,
+} from '../../contracts/witness.ts';
+import { bumpFlag } from '../../state/membership/wrong-history.ts';
 import { WITNESS_AFTER } from '../limits.ts';
 import type { MemberContext } from '../member-parts.ts';
 import { electionTicks } from '../timeouts.ts';
@@ -10,6 +17,9 @@ import type { PairView } from './pair-view.ts';
 interface Details {
   readonly peer: bigint;
   readonly recordName: string;
+  readonly absentName: string;
+  readonly floor: Floor | undefined;
+  readonly isUrlVerified: boolean;
   /** Why the last call to the store failed. */
   readonly error: string | undefined;
   readonly hasRead: boolean;
@@ -28,9 +38,15 @@ function whyUnregistered({ peer, hasRead, peerReport }: Details): string {
 }
 
 const PROBLEMS: Readonly<Record<WitnessProblem, (details: Details) => string>> = {
+  retired: () =>
+    `a recovery or a restore has replaced this pair. This member keeps its data, which may be the only copy of newer writes. To keep them, stop the other cluster and this member, and run "etcdutl recover ${bumpFlag()}" on this member's data. To give them up, move its data directory aside, and let it join the other cluster`,
+  'writes-missing': ({ floor }) =>
+    `the witness's record shows that the pair had reached revision ${floor?.revision} (index ${floor?.index}), but neither member has those writes, so a disk went back in time. Start a member on the newer disk. If that is gone, stop both, and run "etcdutl recover" on the one with the longer log, which gives the writes up`,
+  outdated: () =>
+    "the witness has returned an earlier version of its record, so it has lost a write or was reverted. The pair registers again once both members run; check that the witness's server syncs its writes",
   unreachable: ({ error }) => `the witness cannot be used: ${error}`,
-  'ignores-conditions': () =>
-    'the witness accepts a write whose condition does not hold; use a server that supports conditional writes',
+  'ignores-conditions': ({ absentName }) =>
+    `the witness accepts a write whose condition does not hold; use a server that supports conditional writes, and then delete ${absentName} if it exists`,
   damaged: ({ recordName }) =>
     `the witness's record ${recordName} is damaged or has a newer format; delete it while both members run`,
   foreign: ({ recordName }) =>
@@ -42,8 +58,10 @@ const PROBLEMS: Readonly<Record<WitnessProblem, (details: Details) => string>> =
   'peer-without-witness': ({ peer }) =>
     `member ${hex64(peer)} runs without --witness-url, or on a release that lacks that flag`,
   unregistered: whyUnregistered,
-  unverified: () =>
-    'this member has not yet confirmed that its peer uses the same witness; it does once both members run',
+  unverified: ({ isUrlVerified }) =>
+    isUrlVerified
+      ? "this member has yet to show that it can write the witness's record"
+      : 'this member has not yet confirmed that its peer uses the same witness; it does once both members run',
   behind: () =>
     'this member may lack acknowledged writes, because its disk went back in time or its WAL was truncated',
   'two-histories': ({ peer }) =>
@@ -63,8 +81,17 @@ export function statusOf(
   else if (isPeerHolder) state = 'peer-is-holder';
   else if (isHolder) state = 'holder';
   const status = { state, isAlone, holder: current?.holder, floor: current?.floor, problem, peerProblem };
-  const { recordName, error, seen } = client;
-  const details = { peer: peer ?? 0n, recordName, error, hasRead: seen !== undefined, peerReport };
+  const { recordName, absentName, error = client.writeError, seen } = client;
+  const details = {
+    peer: peer ?? 0n,
+    recordName,
+    absentName,
+    error,
+    hasRead: seen !== undefined,
+    peerReport,
+    floor: seen?.record?.floor,
+    isUrlVerified: view.facts.isUrlVerified,
+  };
   const reason = problem && PROBLEMS[problem](details).replace(/\s+/g, ' ');
   return { ...status, reason, text: explain({ ...status, reason }, details) };
 }
@@ -97,6 +124,8 @@ function explain(status: Omit<WitnessStatus, 'text'>, details: Details): string 
   const peer = `member ${hex64(details.peer)}`;
   const since = holder === undefined ? '' : ` since ${new Date(holder.sinceMs).toISOString()}`;
   const also = reason === undefined ? '' : `. Also, ${reason}`;
+  // The advice for the states would be wrong.
+  if (status.problem === 'retired' || status.problem === 'writes-missing') return reason ?? '';
   switch (state) {
     case 'not-a-pair':
       return 'the witness is not used, because this member is not one of exactly two voters';

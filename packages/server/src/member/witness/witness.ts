@@ -2,6 +2,7 @@
 import { coverageMark, hex64 } from '@quorate/base';
 import type { ConfChange } from '@quorate/proto';
 import { type Entry, EntryType } from '@quorate/raft';
+import type { LogPosition } from '../../contracts/peer-report.ts';
 import type { Floor, Holder, WitnessReport, WitnessStatus } from '../../contracts/witness.ts';
 import { survivorHash } from '../../datadir/evidence/history-rules.ts';
 import { WITNESS_POLL_MS } from '../limits.ts';
@@ -28,8 +29,8 @@ export class Witness {
   /** The registration that this leader has appended, until it tries to write its record (rule 3). */
   #appended: { readonly id: string; readonly term: number } | undefined;
   /** What the last poll has left to do. */
-  readonly #due = { floor: false, proof: false, seek: false };
-  /** When the last poll began, or the last call failed. */
+  readonly #due = { write: false, proof: false, seek: false };
+  /** When the last poll began, or the last read or failed call ended. So a slow store leaves time to act on what was read. */
   #polledMs: number;
   #isCalling = false;
   #isLeaving = false;
@@ -59,7 +60,7 @@ export class Witness {
   }
 
   get report(): WitnessReport {
-    const { client, facts, registrations, problem } = this.#view;
+    const { client, facts, registrations, problem, isSick, peer } = this.#view;
     const { applied: registration, appliedIndex } = registrations;
     const peerProbe = client.sought?.isFound === true ? client.sought.probe : undefined;
     const fields = {
@@ -67,7 +68,9 @@ export class Witness {
       peerProbe,
       isHolder: this.#isHolder,
       isCopy: facts.isCopy,
-      problem,
+      isSick,
+      // A holder must not call the pair protected as soon as it has given the record back.
+      problem: problem ?? (peer === undefined || client.hasWritten ? undefined : 'unverified'),
     };
     const text = JSON.stringify([fields, registration?.id]);
     if (text !== this.#reported.text) this.#reported = { serial: this.#reported.serial + 1, text };
@@ -79,6 +82,22 @@ export class Witness {
     const { peer, peerReport, current, isPeerPlain } = this.#view;
     if (peer === undefined || this.#heldId !== undefined || isPeerPlain) return false;
     return peerReport?.isHolder ?? current?.holder?.id === peer;
+  }
+
+  /** Whether this voter is a quorum by itself, or would become one if its peer failed. It is a forecast, and entitles to nothing. */
+  mayServeAlone(id: bigint): boolean {
+    const { peer, peerReport, current, problem, registration, isPeerPlain } = this.#view;
+    const { node } = this.#context;
+    if (node.isQuorumAlone) return id === node.id;
+    if (this.isPeerHolder) return id === peer;
+    if (id === node.id) return peer !== undefined && problem === undefined;
+    // A peer that is out of reach may have taken the record, also if this member cannot read it.
+    const isEntitled = id === peer && registration !== undefined && !isPeerPlain;
+    return isEntitled && current?.holder?.id !== node.id && peerReport?.problem === undefined;
+  }
+
+  mayElect(last: LogPosition): boolean {
+    return this.#view.findPeer() === undefined || this.#view.floor.mayElect(last);
   }
 
   /** Whether a membership change would end the registration that this member needs for its quorum. */
@@ -137,6 +156,7 @@ export class Witness {
   #step(): void {
     const { lifecycle, history, clock } = this.#context;
     if (!lifecycle.isRunning || history.current?.id === undefined) return;
+    this.#view.noteRecord();
     this.#reviewHold();
     const call = this.#isCalling ? undefined : this.#nextCall();
     if (call !== undefined) {
@@ -159,11 +179,18 @@ export class Witness {
   /** Stops counting alone, which is the first step of giving the record back (rule 6). */
   #reviewHold(): void {
     const { node, logger } = this.#context;
-    const { registration, current, watch } = this.#view;
+    const { registration, current, watch, isRetired, isOutdated, peer } = this.#view;
     if (this.#heldId === undefined) return;
-    const isTakenAway = current !== undefined && current.holder?.id !== node.id;
-    if (registration?.id === this.#heldId && !isTakenAway && !this.#followsPeer && !watch.hasCaughtUp) return;
-    if (isTakenAway && registration?.id === this.#heldId)
+    // A holder keeps a record that has gone back to a free version, and writes it again before a peer that missed the later ones takes it.
+    const isTakenAway =
+      current !== undefined && (isOutdated ? current.holder?.id === peer : current.holder?.id !== node.id);
+    const isValid = registration?.id === this.#heldId;
+    if (isValid && !isTakenAway && !isRetired && !this.#followsPeer && !watch.hasCaughtUp) {
+      // A sick leader goes on sending heartbeats, so no election would begin.
+      if (node.leader === peer) this.#campaign();
+      return;
+    }
+    if (isTakenAway && isValid)
       logger.error(
         'witness: the record no longer names its holder, so the store has returned an earlier version',
       );
@@ -172,31 +199,25 @@ export class Witness {
   }
 
   #nextCall(): Call {
-    const { client, peer, peerReport, current } = this.#view;
+    const { client, peer, peerReport } = this.#view;
     const due = this.#due;
     const nowMs = this.#context.clock.nowMs();
     const isDue = nowMs - this.#polledMs >= this.#pollMs;
     if (client.error !== undefined && !isDue) return undefined;
-    if (peer === undefined) return this.#retire();
+    if (peer === undefined) return this.#seal();
     if (isDue) {
       this.#polledMs = nowMs;
-      due.floor = this.#context.node.isLeader;
+      client.isStale = true;
       due.seek = client.sought?.isFound === false;
       due.proof = peerReport?.problem === 'not-shared';
     }
-    // The write that raises the floor also shows whether the record has changed.
-    due.floor &&=
-      current !== undefined &&
-      current.holder?.id !== peer &&
-      this.#mayWrite &&
-      this.#floorOver(current) !== current.floor;
-    client.isStale ||= isDue && !due.floor;
-    if (client.probe === undefined || due.proof) {
+    // The first read precedes the proof, because the election waits for it.
+    if (client.seen !== undefined && (client.probe === undefined || due.proof)) {
       due.proof = false;
       return client.prove();
     }
-    if (client.isStale) return client.read();
-    const call = current === undefined ? this.#register(peer) : this.#use(current, peer);
+    if (client.isStale) return this.#read();
+    const call = this.#register(peer) ?? this.#use(peer);
     const probe = peerReport?.probe;
     if (call !== undefined || probe === undefined || (probe === client.sought?.probe && !due.seek))
       return call;
@@ -204,46 +225,75 @@ export class Witness {
     return client.seek(peer, probe);
   }
 
+  /** A write follows each read, to raise the floor and to prove the right to write (rules 7 and 11). */
+  async #read(): Promise<void> {
+    await this.#view.client.read();
+    this.#polledMs = this.#context.clock.nowMs();
+    this.#due.write = true;
+  }
+
+  /** A record that either member knows to be outdated is replaced like a deleted one. */
+  get #needsRecord(): boolean {
+    const { current, isOutdated, peerReport, registration } = this.#view;
+    return (
+      current === undefined ||
+      isOutdated ||
+      (peerReport?.problem === 'outdated' && peerReport.registration?.id === registration?.id)
+    );
+  }
+
   get #pollMs(): number {
     const { peer, watch, current, problem } = this.#view;
     const isWaiting = peer !== undefined && (watch.isAway || current?.holder !== undefined || this.#mayHold);
     if (isWaiting && this.#heldId === undefined) return this.#context.settings.electionTimeoutMs;
-    return problem === undefined ? WITNESS_POLL_MS.healthy : WITNESS_POLL_MS.problem;
+    // A holder must notice soon that a recovery has retired its record.
+    const isCalm = problem === undefined && this.#heldId === undefined;
+    return isCalm ? WITNESS_POLL_MS.healthy : WITNESS_POLL_MS.problem;
   }
 
   get #mayWrite(): boolean {
-    const { facts, recordProblem } = this.#view;
-    return !facts.isCopy && recordProblem === undefined;
+    const { facts, recordProblem, floor } = this.#view;
+    return !facts.isCopy && recordProblem === undefined && floor.unreached === undefined;
   }
 
-  #use(record: WitnessRecord, peer: bigint): Call {
+  #use(peer: bigint): Call {
     const { node } = this.#context;
-    const { watch } = this.#view;
-    if (this.#heldId === undefined && record.holder?.id !== peer && this.#mayWrite) {
-      if (watch.isAway && !this.#isLeaving && this.#view.obstacleToTaking(record) === undefined)
-        return this.#take(record);
-      const hasAll = watch.acknowledged >= Math.min(this.#aloneThrough, node.log.last);
-      if (this.#mayHold && !watch.isAway && (hasAll || this.#followsPeer))
-        return this.#giveBack(record, peer);
-    }
-    return this.#due.floor ? this.#write(record, record.holder) : undefined;
+    const { watch, current: record, isOutdated } = this.#view;
+    if (record === undefined || record.holder?.id === peer || !this.#mayWrite) return undefined;
+    if (this.#heldId !== undefined)
+      return this.#due.write ? this.#write(record, this.#asHolder(record)) : undefined;
+    if (isOutdated) return undefined;
+    if (watch.isAway)
+      return this.#isLeaving || this.#view.obstacleToTaking(record) !== undefined
+        ? undefined
+        : this.#take(record);
+    const hasAll = watch.acknowledged >= Math.min(this.#aloneThrough, node.log.last);
+    if (this.#mayHold && (hasAll || this.#followsPeer)) return this.#giveBack(record, peer);
+    return this.#due.write ? this.#write(record, record.holder) : undefined;
+  }
+
+  #asHolder({ holder }: WitnessRecord): Holder {
+    const { node, clock } = this.#context;
+    return holder ?? { id: node.id, sinceMs: Math.floor(clock.wallMs()) };
   }
 
   /** Rule 5. */
   async #take(record: WitnessRecord): Promise<void> {
-    const { node, clock, logger, lifecycle } = this.#context;
+    const { logger, lifecycle } = this.#context;
     const { client, watch, peer = 0n } = this.#view;
     if (record.holder !== undefined) coverageMark('witness: a member takes a record that names it');
     this.#takenFrom = client.seen?.version;
-    const isTaken = await this.#write(
-      record,
-      record.holder ?? { id: node.id, sinceMs: Math.floor(clock.wallMs()) },
-    );
+    const isTaken = await this.#write(record, this.#asHolder(record));
     if (!isTaken || !lifecycle.isRunning) return;
     this.#heldId = record.registration.id;
     logger.warn('witness: took the record, and goes on alone', { 'remote-peer-id': hex64(peer) });
+    if (watch.isAway) this.#campaign();
+  }
+
+  #campaign(): void {
+    const { node, clock } = this.#context;
     node.beginTurn(clock.nowMs());
-    if (watch.isAway) node.campaign();
+    node.campaign();
     this.#parts.log.driver.pump();
   }
 
@@ -258,7 +308,7 @@ export class Witness {
     const { node, history } = this.#context;
     const { client, watch, registration, facts, recordProblem, isShared } = this.#view;
     const mayOverwrite = recordProblem === undefined && (!facts.isCopy || client.seen?.record === undefined);
-    if (!node.isLeader || this.#heldId !== undefined || !mayOverwrite) return undefined;
+    if (!node.isLeader || this.#heldId !== undefined || !mayOverwrite || !this.#needsRecord) return undefined;
     if (
       registration !== undefined &&
       registration.id === this.#appended?.id &&
@@ -285,7 +335,7 @@ export class Witness {
   }
 
   /** Raises the floor beyond the change that ended the pair, so that an old disk image of either member cannot take the record. */
-  #retire(): Call {
+  #seal(): Call {
     const { client, registrations } = this.#view;
     const record = client.seen?.record;
     if (!this.#context.node.isLeader || record === undefined || !this.#mayWrite) return undefined;
@@ -296,8 +346,9 @@ export class Witness {
   async #write(record: WitnessRecord, holder: Holder | undefined): Promise<boolean> {
     const addresses = this.#context.cluster.votingMembers().map(({ peerURLs }) => survivorHash(peerURLs));
     const floor = this.#floorOver(record);
-    const isWritten = await this.#view.client.write({ ...record, holder, floor, addresses });
-    if (isWritten) this.#due.floor = false;
+    const counter = Math.max(record.counter ?? 0, this.#view.facts.newest?.counter ?? 0) + 1;
+    const isWritten = await this.#view.client.write({ ...record, holder, floor, counter, addresses });
+    if (isWritten) this.#due.write = false;
     return isWritten;
   }
 

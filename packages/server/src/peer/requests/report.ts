@@ -103,6 +103,7 @@ function parseWitness(value: unknown): WitnessReport {
     appliedIndex: count(fields.appliedIndex),
     isHolder: typeof fields.isHolder === 'boolean' ? fields.isHolder : undefined,
     isCopy: fields.isCopy === true,
+    isSick: fields.isSick === true,
     // A later release may know more problems.
     problem:
       fields.problem === undefined

@@ -99,7 +99,7 @@ export function rescueAdvice({
 export function forked(peers: readonly bigint[], rescue: string): WrongHistoryError {
   return new WrongHistoryError(
     'forked',
-    `a majority of the members (${peers.map(hex64).join(', ')}) has another history: their disks were reverted, and this member may have the only copy of acknowledged writes. ` +
+    `a quorum of the members (${peers.map(hex64).join(', ')}) has another history: their disks were reverted, and this member may have the only copy of acknowledged writes. ` +
       `This member's data is unchanged. ${rescue} ` +
       `To keep this member's data instead of theirs, stop the others and run "etcdutl recover" on it. ${REJOIN}`,
   );

@@ -76,7 +76,7 @@ for (const victim of ['first', 'second'] as const) {
     runPair({}, async (pair) => {
       const [hung, other] = victim === 'first' ? [pair.first, pair.second] : [pair.second, pair.first];
       hung.hungUntilMs = pair.scenario.nowMs + 30_000;
-      await pair.expectWrite(other, 10_000);
+      await pair.expectWrite(other, 4000);
     }));
 }
 
@@ -145,7 +145,7 @@ test('a member that took a snapshot without the flag cannot tell whether the rec
     await pair.untilProtected();
   }));
 
-test('a healthy pair makes at most four calls in any minute, and never waits for the witness', () =>
+test('a healthy pair makes at most eight calls in any minute, and never waits for the witness', () =>
   runPair({}, async (pair) => {
     const { scenario, witness } = pair;
     const counts: number[] = [];
@@ -154,7 +154,7 @@ test('a healthy pair makes at most four calls in any minute, and never waits for
       await scenario.sleep(1000);
       counts.push(witness.calls);
     }
-    assert.equal(Math.max(...counts.slice(60).map((count, at) => count - counts[at]!)), 4);
+    assert.equal(Math.max(...counts.slice(60).map((count, at) => count - counts[at]!)), 8);
     for (const node of scenario.world.nodes) witness.cutOff.add(node);
     for (let second = 0; second < 60; second++) {
       await pair.expectWrite(pair.second, 20);

@@ -67,6 +67,7 @@ export function setUp(
     node,
     lifecycle,
     files: { hasFailed: false },
+    witness: () => undefined,
     snapshotIndex,
     snapshotTerm: log.termAt(snapshotIndex) ?? 0,
     digests: {

@@ -10,13 +10,24 @@ export interface PlainRecord {
   readonly id: string;
   readonly index: number;
   readonly holder: bigint | undefined;
+  readonly floor: number;
+  readonly counter: number;
+  readonly isRetired: boolean;
 }
 
 export function readRecord(bytes: Uint8Array | undefined): PlainRecord | undefined {
   const json = /^quorate-witness 1 \w+\n(.*)\n$/.exec(latin1Key(bytes ?? new Uint8Array()))?.[1];
   if (json === undefined) return undefined;
-  const { registration, holder } = JSON.parse(json);
-  return { id: registration.id, index: registration.index, holder: holder && BigInt(`0x${holder.id}`) };
+  const { registration, holder, floor, counter, retiredBy } = JSON.parse(json);
+  const { id, index } = registration;
+  return {
+    id,
+    index,
+    holder: holder && BigInt(`0x${holder.id}`),
+    floor: floor.index,
+    counter,
+    isRetired: retiredBy !== undefined,
+  };
 }
 
 interface Registered extends Position {
