@@ -86,6 +86,8 @@ export interface WitnessReport {
   readonly appliedIndex: number;
   /** Whether the record names this member. Undefined if it has no current record, or cannot read it. */
   readonly isHolder: boolean | undefined;
+  /** That of the record as it last saw it. Its peer then reads the new version, so that it can take the record with one call. */
+  readonly counter: number;
   readonly isCopy: boolean;
   /** Whether this member cannot store writes although it responds, so that its peer should go on alone. */
   readonly isSick: boolean;

@@ -111,7 +111,7 @@ export const WITNESS_AFTER = {
   /** A status is logged once it has lasted this long. */
   logging: 2,
 } as const;
-/** How often a member calls the witness while it waits for nothing. Two healthy members each read and write once in that time. */
+/** How often a member calls the witness while it waits for nothing. In that time, each healthy member writes once, and reads its peer's version. */
 export const WITNESS_POLL_MS = { healthy: 40_000, problem: 5000 } as const;
 
 /** Free disk space is measured before a batch is proposed, but at most this often. */

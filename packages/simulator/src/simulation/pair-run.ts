@@ -28,6 +28,17 @@ export class PairRun {
         if (before !== undefined) checker.writing(process.view, before.record, record);
       },
       violated: (message) => world.report('witness', message),
+      separate: (durationMs) => {
+        const [one, other] = world.nodes;
+        if (one === undefined || other === undefined) return;
+        for (const [from, to] of [
+          [one.index, other.index],
+          [other.index, one.index],
+        ] as const) {
+          world.network.cut(from, to);
+          world.scheduler.after(durationMs, () => world.network.mend(from, to));
+        }
+      },
       written: (node, record) => {
         const process = world.raft.of(node);
         if (process === undefined || record.holder !== node.memberId) return;

@@ -15,6 +15,10 @@ const OTHER_URL = 'file:///elsewhere';
 const LATE_MS = 9000;
 /** Shorter than a member waits for a response. */
 const TIMELY_MS = 2000;
+/** A member has acted on a result by then. */
+const REACTION_MS = 150;
+/** Long enough for a member to take the record, and to read it again. */
+const SEPARATION_MS = 8000;
 /** No log of a run is this long. */
 const LOST_FLOOR = 2 ** 50;
 
@@ -47,6 +51,8 @@ export interface WitnessObserver {
   /** The member has been told that its latest write was applied. */
   written(node: SimNode, record: PlainRecord): void;
   violated(message: string): void;
+  /** Cuts the link between the members for a while, so that one takes the record. */
+  separate(durationMs: number): void;
 }
 
 export interface WitnessWorld {
@@ -160,7 +166,7 @@ export class SimWitness {
         deletion: 1,
         damage: 1,
         reversion: 4,
-        retirement: 2,
+        retirement: 3,
       })!;
       const affected = kind === 'outage' ? [...nodes] : kind === 'one cut off' ? [draw.pick(nodes)] : [];
       const name = this.recordName;
@@ -171,7 +177,10 @@ export class SimWitness {
       if (name !== undefined && kind === 'damage')
         this.objects().set(name, { bytes: utf8Bytes('damaged'), version: `damaged ${scheduler.nowMs}` });
       if (name !== undefined && kind === 'reversion') this.#revert(name);
-      if (name !== undefined && kind === 'retirement') this.#retire(name);
+      if (name !== undefined && kind === 'retirement') {
+        this.#observer?.separate(SEPARATION_MS);
+        scheduler.after(SEPARATION_MS / 3, () => this.faults.incidentMeanMs > 0 && this.#retire(name));
+      }
       scheduler.after(draw.exponential(3000), () => {
         for (const node of affected) this.cutOff.delete(node);
         this.#deleteDamaged();
@@ -247,13 +256,17 @@ export class SimWitness {
       if (scheduler.nowMs >= lostFloorUntilMs) return stored;
       return edited(stored!, stored!.version, ({ floor }) => Object.assign(floor, { index: LOST_FLOOR }));
     };
+    const review = (): void => {
+      if (this.#readers.get(node) === reader && node.member?.isStopping() === false)
+        reader.review(LOST_FLOOR);
+    };
     const call = <T>(
       apply: () => Promise<T>,
       onResult: (result: T, isTimely: boolean) => void,
       lateFactor = 0.25,
     ): Promise<T> => {
       if (isClosed) return Promise.reject(new Error('closed'));
-      if (this.#readers.get(node) === reader) reader.calling(LOST_FLOOR);
+      review();
       const untilMs = scheduler.nowMs + TIMELY_MS;
       return this.#call(
         node,
@@ -266,8 +279,12 @@ export class SimWitness {
       read: (name) =>
         call(
           () => read(name),
-          (stored, isTimely) =>
-            name.endsWith('.record') && reader.shown(isTimely ? readRecord(stored?.bytes) : undefined),
+          (stored, isTimely) => {
+            if (!name.endsWith('.record')) return;
+            reader.shown(isTimely ? readRecord(stored?.bytes) : undefined);
+            // A member that must not write makes its next call only seconds later.
+            node.clock.setTimer(REACTION_MS, review);
+          },
         ),
       write: (name, bytes, version) => {
         const record = name.endsWith('.record') ? readRecord(bytes) : undefined;

@@ -65,7 +65,11 @@ export const WITNESS_MUTATIONS: readonly Mutation[] = [
     file: WITNESS,
     find: '!isTakenAway && !isRetired',
     replace: '!isTakenAway',
-    ...inPair('elections'),
+    profile: 'elections',
+    provoke: {
+      seeds: 100,
+      settings: { profile: 'elections', witness: true, faultMeanMs: 60_000, moments: [] },
+    },
   },
   {
     name: 'witness: two members serve although neither log reaches the floor',
@@ -75,10 +79,10 @@ export const WITNESS_MUTATIONS: readonly Mutation[] = [
     ...inPair('elections'),
   },
   {
-    name: 'witness: a member whose write has failed calls the pair protected',
-    file: 'server/dist/member/witness/record-client.js',
-    find: 'this.writeError === undefined && ',
-    replace: '',
+    name: 'witness: a member that has only read the record calls the pair protected',
+    file: 'server/dist/member/witness/pair-view.js',
+    find: 'obstacle !== undefined || client.hasWritten',
+    replace: 'true',
     ...inPair('replication'),
   },
 ];

@@ -35,6 +35,7 @@ export class PairView {
   readonly #parts: WitnessParts;
   /** Whatever suggests that the record has changed, when it differs from before. */
   #news = '';
+  #peerCounter = 0;
 
   /** @throws FatalError */
   constructor(context: MemberContext, parts: WitnessParts) {
@@ -75,8 +76,12 @@ export class PairView {
       this.facts.update({ verifiedUrl: access.urlHash });
     else if (this.#isApart) this.facts.update({ verifiedUrl: undefined });
     const news = `${this.registration?.id} ${report?.isHolder} ${report?.problem}`;
-    if (news !== this.#news) this.client.isStale = true;
+    const counter = report?.counter ?? 0;
+    const hasPeerWritten =
+      counter !== this.#peerCounter && counter > (this.client.seen?.record?.counter ?? 0);
+    if (news !== this.#news || hasPeerWritten) this.client.isStale = true;
     this.#news = news;
+    this.#peerCounter = counter;
   }
 
   /** Draws the conclusions from the record as last seen. Call it before the next call to the store. */

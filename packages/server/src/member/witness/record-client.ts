@@ -57,7 +57,7 @@ export class RecordClient {
   /** Whether this member's last write of the record was applied, at the last poll or later (rule 11). */
   get hasWritten(): boolean {
     const { clock, settings } = this.#context;
-    // A poll reads and writes, and does both again if the peer's write has come between.
+    // A poll may have to wait for another call, and then to write, read and write again.
     const validMs = WITNESS_POLL_MS.healthy + 4 * requestTimeoutMs(settings);
     return this.writeError === undefined && clock.nowMs() - this.#writtenMs <= validMs;
   }

@@ -29,8 +29,8 @@ export class Witness {
   /** The registration that this leader has appended, until it tries to write its record (rule 3). */
   #appended: { readonly id: string; readonly term: number } | undefined;
   /** What the last poll has left to do. */
-  readonly #due = { write: false, proof: false, seek: false };
-  /** When the last poll began, or the last read or failed call ended. So a slow store leaves time to act on what was read. */
+  readonly #due = { write: true, read: false, proof: false, seek: false };
+  /** When the last poll began, or the last call failed. */
   #polledMs: number;
   #isCalling = false;
   #isLeaving = false;
@@ -67,6 +67,7 @@ export class Witness {
       probe: client.probe,
       peerProbe,
       isHolder: this.#isHolder,
+      counter: client.seen?.record?.counter ?? 0,
       isCopy: facts.isCopy,
       isSick,
       // A holder must not call the pair protected as soon as it has given the record back.
@@ -207,7 +208,7 @@ export class Witness {
     if (peer === undefined) return this.#seal();
     if (isDue) {
       this.#polledMs = nowMs;
-      client.isStale = true;
+      due.write = due.read = true;
       due.seek = client.sought?.isFound === false;
       due.proof = peerReport?.problem === 'not-shared';
     }
@@ -217,19 +218,19 @@ export class Witness {
       return client.prove();
     }
     if (client.isStale) return this.#read();
+    // A poll reads only if there is nothing to write, because a write also shows whether the record has changed.
     const call = this.#register(peer) ?? this.#use(peer);
+    if (call !== undefined) return call;
     const probe = peerReport?.probe;
-    if (call !== undefined || probe === undefined || (probe === client.sought?.probe && !due.seek))
-      return call;
+    if (probe === undefined || (probe === client.sought?.probe && !due.seek))
+      return due.read ? this.#read() : undefined;
     due.seek = false;
     return client.seek(peer, probe);
   }
 
-  /** A write follows each read, to raise the floor and to prove the right to write (rules 7 and 11). */
-  async #read(): Promise<void> {
-    await this.#view.client.read();
-    this.#polledMs = this.#context.clock.nowMs();
-    this.#due.write = true;
+  #read(): Call {
+    this.#due.read = false;
+    return this.#view.client.read();
   }
 
   /** A record that either member knows to be outdated is replaced like a deleted one. */
@@ -348,7 +349,7 @@ export class Witness {
     const floor = this.#floorOver(record);
     const counter = Math.max(record.counter ?? 0, this.#view.facts.newest?.counter ?? 0) + 1;
     const isWritten = await this.#view.client.write({ ...record, holder, floor, counter, addresses });
-    if (isWritten) this.#due.write = false;
+    if (isWritten) this.#due.write = this.#due.read = false;
     return isWritten;
   }
 

@@ -102,6 +102,7 @@ function parseWitness(value: unknown): WitnessReport {
     registration: parseRegistration(fields.registration),
     appliedIndex: count(fields.appliedIndex),
     isHolder: typeof fields.isHolder === 'boolean' ? fields.isHolder : undefined,
+    counter: count(fields.counter ?? 0),
     isCopy: fields.isCopy === true,
     isSick: fields.isSick === true,
     // A later release may know more problems.

@@ -1,5 +1,5 @@
 // The witness's rules 8 to 11, which say what a member does with a record that it has been shown. They are judged at each of its
-// calls to the store, because by then it has acted on the result of the previous one.
+// calls to the store, and shortly after each read.
 import type { Member } from '@quorate/server/internal';
 import type { PlainRecord } from './witness.ts';
 
@@ -33,7 +33,7 @@ export class WitnessReader {
   }
 
   /** @param lostFloor a floor that this instance is shown and no log reaches */
-  calling(lostFloor: number): void {
+  review(lostFloor: number): void {
     const member = this.#member();
     const status = member?.witnessStatus();
     if (this.#last?.isRetired === true && status?.isAlone === true)
