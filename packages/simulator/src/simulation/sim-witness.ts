@@ -165,8 +165,8 @@ export class SimWitness {
         'one cut off': 6,
         deletion: 1,
         damage: 1,
-        reversion: 4,
-        retirement: 3,
+        reversion: 2,
+        retirement: 2,
       })!;
       const affected = kind === 'outage' ? [...nodes] : kind === 'one cut off' ? [draw.pick(nodes)] : [];
       const name = this.recordName;
@@ -176,10 +176,13 @@ export class SimWitness {
       if (name !== undefined && kind === 'deletion') this.objects().delete(name);
       if (name !== undefined && kind === 'damage')
         this.objects().set(name, { bytes: utf8Bytes('damaged'), version: `damaged ${scheduler.nowMs}` });
-      if (name !== undefined && kind === 'reversion') this.#revert(name);
-      if (name !== undefined && kind === 'retirement') {
+      if (name !== undefined && (kind === 'reversion' || kind === 'retirement')) {
         this.#observer?.separate(SEPARATION_MS);
-        scheduler.after(SEPARATION_MS / 3, () => this.faults.incidentMeanMs > 0 && this.#retire(name));
+        scheduler.after(SEPARATION_MS / 2, () => {
+          if (this.faults.incidentMeanMs === 0) return;
+          if (kind === 'reversion') this.#revert(name);
+          else this.#retire(name);
+        });
       }
       scheduler.after(draw.exponential(3000), () => {
         for (const node of affected) this.cutOff.delete(node);

@@ -9,6 +9,15 @@ const inPair = (profile: Profile): Pick<Mutation, 'profile' | 'provoke'> => ({
   provoke: { seeds: 100, settings: { profile, witness: true } },
 });
 
+/** Other faults would end a holder's turn before it reads the record again. */
+const IN_CALM_PAIR: Pick<Mutation, 'profile' | 'provoke'> = {
+  profile: 'elections',
+  provoke: {
+    seeds: 200,
+    settings: { profile: 'elections', witness: true, faultMeanMs: 60_000, moments: [] },
+  },
+};
+
 export const WITNESS_MUTATIONS: readonly Mutation[] = [
   {
     name: 'witness: the record is written before the peer has acknowledged its registration',
@@ -58,18 +67,14 @@ export const WITNESS_MUTATIONS: readonly Mutation[] = [
     file: 'server/dist/member/witness/pair-view.js',
     find: '(floor.index - newest.floor || counter - newest.counter) < 0',
     replace: 'false',
-    ...inPair('elections'),
+    ...IN_CALM_PAIR,
   },
   {
     name: 'witness: a holder goes on after it has read that its record is retired',
     file: WITNESS,
     find: '!isTakenAway && !isRetired',
     replace: '!isTakenAway',
-    profile: 'elections',
-    provoke: {
-      seeds: 100,
-      settings: { profile: 'elections', witness: true, faultMeanMs: 60_000, moments: [] },
-    },
+    ...IN_CALM_PAIR,
   },
   {
     name: 'witness: two members serve although neither log reaches the floor',
