@@ -62,7 +62,8 @@ export class PairView {
     this.peer = this.findPeer();
     if (this.peer === undefined) return;
     const report = this.peerReport;
-    this.watch.tick(this.peer, report?.isSick === true);
+    // Two sick members stay together, so that what they still commit is on both disks.
+    this.watch.tick(this.peer, report?.isSick === true && !this.isSick);
     if (report !== undefined && this.registrations.learn(report)) {
       coverageMark('witness: a member learns the registration in its snapshot from its peer');
       void this.facts.save();
@@ -117,7 +118,7 @@ export class PairView {
     return other !== undefined && hasTakenOver(other, this.#context.history.current);
   }
 
-  /** Whether this member cannot store writes. Its peer sees a disk that stalls for itself. */
+  /** Whether this member cannot store writes. A stalled disk does not count, because the peer notices that by itself. */
   get isSick(): boolean {
     const { files, room } = this.#context;
     return files.shouldHandOver || room.isFull;

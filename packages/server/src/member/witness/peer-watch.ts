@@ -59,7 +59,7 @@ export class PeerWatch {
     return this.#context.node.replication().find(({ id }) => id === this.#peer);
   }
 
-  /** @param isSick whether the peer reports that it cannot store writes */
+  /** @param isSick whether only the peer cannot store writes */
   tick(peer: bigint, isSick: boolean): void {
     const { node } = this.#context;
     this.#peer = peer;

@@ -37,6 +37,21 @@ for (const victim of ['first', 'second'] as const) {
     }));
 }
 
+test('a holder whose disk fills too gives the record back', () =>
+  runPair({}, async (pair) => {
+    const { first, second, scenario, witness } = pair;
+    const fill = ({ disk }: SimNode) => {
+      const space = disk.space.bind(disk);
+      disk.space = (path) => ({ ...space(path), freeBytes: 12 * 1024 });
+      return () => Object.assign(disk, { space });
+    };
+    const frees = [fill(second)];
+    await scenario.until('a holder', 30_000, () => witness.record?.holder === first.memberId);
+    frees.push(fill(first));
+    await scenario.until('a free record', 30_000, () => witness.record?.holder === undefined);
+    for (const free of frees) free();
+  }));
+
 test('a member that reaches neither its peer nor the witness sends its clients to the peer', () =>
   runPair({}, async (pair) => {
     pair.witness.cutOff.add(pair.second);
