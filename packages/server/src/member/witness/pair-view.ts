@@ -2,6 +2,7 @@
 import { coverageMark } from '@quorate/base';
 import { compareHistories } from '@quorate/storage';
 import type { Fitness } from '../../contracts/fitness.ts';
+import type { PeerReport } from '../../contracts/peer-report.ts';
 import type { Registration, WitnessProblem, WitnessReport } from '../../contracts/witness.ts';
 import { hasTakenOver } from '../../datadir/evidence/history-rules.ts';
 import { mayHold } from '../../datadir/evidence/log-position.ts';
@@ -36,6 +37,8 @@ export class PairView {
   /** Whatever suggests that the record has changed, when it differs from before. */
   #news = '';
   #peerCounter = 0;
+  /** The last report of a peer whose process has exited since. */
+  #exited: PeerReport | undefined;
 
   /** @throws FatalError */
   constructor(context: MemberContext, parts: WitnessParts) {
@@ -57,10 +60,11 @@ export class PairView {
   }
 
   tick(): void {
-    const { node } = this.#context;
+    const { node, contact } = this.#context;
     const { access, reports } = this.#parts;
     this.peer = this.findPeer();
     if (this.peer === undefined) return;
+    if (contact.isGone(this.peer)) this.#exited = reports.responderAt(this.peer);
     const report = this.peerReport;
     // Two sick members stay together, so that what they still commit is on both disks.
     this.watch.tick(this.peer, report?.isSick === true && !this.isSick);
@@ -189,10 +193,7 @@ export class PairView {
     if (this.isOutdated) return 'outdated';
     if (this.facts.isCopy) return 'copy';
     if (!this.facts.isUrlVerified) return 'unverified';
-    // Each history has its own record, so both members would go on alone.
-    const theirs = this.#parts.reports.reportOf(this.peer ?? 0n)?.history;
-    if (theirs?.id !== undefined && compareHistories(this.#context.history.current, theirs) === 'unrelated')
-      return 'two-histories';
+    if (this.#hasTwoHistories) return 'two-histories';
     // A sick member leaves a free record to its peer. Nobody else could take one that names it.
     const isSick = this.#parts.fitness.causes.some((cause) => cause !== 'no-leader');
     if ((isSick || this.watch.isOwnSyncStalled) && holder === undefined) return 'sick';
@@ -204,6 +205,7 @@ export class PairView {
     const { client, current, recordProblem } = this;
     if (this.peer === undefined) return undefined;
     if (this.isRetired) return 'retired';
+    if (this.#hasTwoHistories) return 'two-histories';
     if (this.#areWritesMissing) return 'writes-missing';
     if (client.ignoresConditions) return 'ignores-conditions';
     if (client.error !== undefined) return 'unreachable';
@@ -216,6 +218,15 @@ export class PairView {
     const obstacle = isPeers ? undefined : this.obstacleToTaking(current);
     if (obstacle !== undefined || client.hasWritten) return obstacle;
     return client.writeError === undefined ? 'unverified' : 'unreachable';
+  }
+
+  /** Each history has its own record, so both members would go on alone. That also holds once the link between them has broken. */
+  get #hasTwoHistories(): boolean {
+    const { cluster, history } = this.#context;
+    const other = this.#parts.reports.responderAt(this.peer ?? 0n);
+    if (other === this.#exited || other?.clusterId !== cluster.clusterId || other.history?.id === undefined)
+      return false;
+    return compareHistories(history.current, other.history) === 'unrelated';
   }
 
   /** Whether neither log reaches the floor (rule 10). */

@@ -39,7 +39,7 @@ function whyUnregistered({ peer, hasRead, peerReport }: Details): string {
 
 const PROBLEMS: Readonly<Record<WitnessProblem, (details: Details) => string>> = {
   retired: () =>
-    `a recovery or a restore has replaced this pair. This member keeps its data, which may be the only copy of newer writes. To keep them, stop the other cluster and this member, and run "etcdutl recover ${bumpFlag()}" on this member's data. To give them up, move its data directory aside, and let it join the other cluster`,
+    `a recovery or a restore has replaced this pair. This member keeps its data, which may be the only copy of newer writes. To keep them, stop the other cluster and this member, and run "etcdutl recover ${bumpFlag()}" on this member's data. To rejoin without them, stop this member, move its data directory aside, and start it with --self-heal or --join`,
   'writes-missing': ({ floor }) =>
     `the witness's record shows that the pair had reached revision ${floor?.revision} (index ${floor?.index}), but neither member has those writes, so a disk went back in time. Start a member on the newer disk. If that is gone, stop both, and run "etcdutl recover" on the one with the longer log, which gives the writes up`,
   outdated: () =>
@@ -65,7 +65,7 @@ const PROBLEMS: Readonly<Record<WitnessProblem, (details: Details) => string>> =
   behind: () =>
     'this member may lack acknowledged writes, because its disk went back in time or its WAL was truncated',
   'two-histories': ({ peer }) =>
-    `member ${hex64(peer)} has data of another cluster. Stop the member whose data you do not want, and move that data aside`,
+    `member ${hex64(peer)} has data of another cluster. Stop the member whose data you do not want, and move that data aside. If the other one then does not serve, stop it too, and run "etcdutl recover" on it`,
   sick: () => 'this member is sick',
 };
 

@@ -38,3 +38,9 @@ test('two members with unrelated histories do not both go on, each with its own 
   const { trace } = await perform('restore 0,1; wipe 0,1; return 0');
   assert.match(trace, /has data of another cluster/);
 });
+
+test('nor do they once the link between them breaks', async () => {
+  const { trace } = await perform('restore 0,1; wipe 0,1; return 0; cut 0 busy');
+  const [, cut] = trace.split('the faults have stopped')[0]!.split(/operator +cut 0/);
+  assert.doesNotMatch(cut!, /took the record/);
+});
