@@ -15,6 +15,8 @@ const MINUTE_MS = 60_000;
 /** By then a member has noticed that its bucket is down. */
 const OUTAGE_NOTICED_MS = 45_000;
 const HEALTHY = 'healthy';
+/** It shows how far two equal pairs differ. */
+const CONTROL = 'another pair without the flag';
 
 if (Object.keys(networkInterfaces()).length > 0) throw new Error('this must run in a new network namespace');
 const [contender, seconds, incident] = process.argv.slice(2) as [Contender, string, string];
@@ -55,10 +57,11 @@ async function measureFaults(cluster: RunningCluster & Partial<Witnessed>): Prom
 
 /** The pairs for the throughput idle during the faults of another, so that the minute of counting passes meanwhile. */
 async function measurePairs(): Promise<Figure[]> {
-  const [healthy, cutOff, faulty, plain] = await Promise.all([
+  const [healthy, cutOff, faulty, plain, control] = await Promise.all([
     startPair(),
     startPair(),
     startPair(),
+    start([], []),
     start([], []),
   ]);
   for (const server of cutOff.servers) server.outage = 'refuse';
@@ -70,7 +73,11 @@ async function measurePairs(): Promise<Figure[]> {
   await noticed;
   return [
     ...faults,
-    ...(await throughputs({ [HEALTHY]: healthy, 'the bucket is down': cutOff }, Number(seconds), plain)),
+    ...(await throughputs(
+      { [HEALTHY]: healthy, 'the bucket is down': cutOff, [CONTROL]: control },
+      Number(seconds),
+      plain,
+    )),
     { row: HEALTHY, name: 'requests to the bucket in a minute', unit: '', value: await requests },
   ];
 }

@@ -5,7 +5,8 @@ import { median } from '../statistics.ts';
 import type { Figure } from '../workload.ts';
 
 const JOB: Job = { operation: 'put', connections: 6, clients: 64, valueBytes: 256, keys: 10_000 };
-const WARM_UP_REQUESTS = 60_000;
+/** A new member's CPU time for a put keeps falling until its hot code is optimized. */
+const WARM_UP_REQUESTS = 300_000;
 /** Over only a few turns, even two pairs with the same flags differ by a tenth. */
 const TURNS = 30;
 /** The length of a turn, as a share of `--seconds`. */
