@@ -49,6 +49,29 @@ test('entries from peers are dropped while unapplied entries exceed the memory l
   assert.deepEqual(receive(), [1, [MsgHeartbeatResp, MsgProp]]);
 });
 
+test('a member that stays open after a fatal error takes no part in Raft', () => {
+  const node = testCore({ voters: [1n, 2n] });
+  const files = { isLost: true, hasFailed: false };
+  const replica = {
+    historyWatch: { screen: () => true, isForeign: () => false },
+    lifecycle: { isOver: false },
+    queues: { requests: { scheduleFlush() {} } },
+    log: { loop: { waitingBytes: 0 } },
+    context: { ...context, files },
+  };
+  const inbox = new PeerInbox(
+    { node, clock: new TestClock() } as unknown as MemberParts,
+    replica as unknown as InboxTarget,
+  );
+  const heartbeat = (term: number) => {
+    inbox.step({ ...newMessage(MessageType.MsgHeartbeat, 1n), from: 2n, term });
+    return node.term;
+  };
+  assert.equal(heartbeat(5), 5);
+  files.hasFailed = true;
+  assert.equal(heartbeat(6), 5);
+});
+
 test('a proposal that Go etcd forwards to a deposed leader waits for the next leader', async () => {
   const taken: bigint[] = [];
   const node = {
