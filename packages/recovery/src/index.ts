@@ -22,6 +22,7 @@ export {
 export { aloneWritesOf, checkSurvivor, recoverSurvivor } from './repair/lost-quorum.ts';
 export type { QuorumRecovery, RepairReport } from './repair/repair.ts';
 export { repairMember } from './repair/repair.ts';
+export { finishRescue } from './restore/finish-rescue.ts';
 export { restoreSnapshot } from './restore/restore-snapshot.ts';
 export type { SourceOptions } from './restore/restore-source.ts';
 export { openRestoreSource } from './restore/restore-source.ts';

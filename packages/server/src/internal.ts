@@ -109,6 +109,7 @@ export { votersOf } from './peer/snapshot-files/conf-state.ts';
 export { EXPORT_MARKER_SUFFIX, exportDatabase } from './peer/snapshot-files/downgrade-export.ts';
 export { hasUnfinishedInstall } from './peer/snapshot-files/install.ts';
 export { BACKUP_SUFFIX, databaseIndex } from './peer/snapshot-files/prepare.ts';
+export { type RescuedLog, readRescuedLog } from './peer/snapshot-files/rescued-log.ts';
 export { canonicalEntry } from './state/apply/canonical-entry.ts';
 export { concernsBackendOnly, decodeEntry } from './state/apply/entry-decode.ts';
 export { leaseKey } from './state/lease/lessor.ts';

@@ -22,7 +22,7 @@ export const restoreFlags: readonly FlagDefinition[] = [
   flag(
     'skip-damaged-revisions',
     'bool',
-    'Leave out the revisions of a store file that fail their checksum; their keys revert or vanish.',
+    'Leave out the revisions of a store file or rescue that fail their checksum; their keys revert or vanish.',
   ),
   flag('initial-memory-map-size', 'int', 'Has no effect: memory is mapped as needed.'),
   flag(

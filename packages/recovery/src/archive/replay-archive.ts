@@ -1,8 +1,6 @@
 /** Replays an archive to a time or revision, saves that state as a snapshot file, and restores a member from that file. */
 
-import { mkdtempSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
-import { makeScratchDirectory, rmSync } from '@quorate/host';
+import { rmSync } from '@quorate/host';
 import {
   ancestorsOf,
   describeChoices,
@@ -33,7 +31,7 @@ import { confStateOf, writeSnapshotFile } from '../store/export-snapshot.ts';
 import { BUMP_STEP, defaultBump } from './bump.ts';
 import { checkIsNotLate } from './peers.ts';
 import type { OpenArchive } from './workspace.ts';
-import { type Playback, Workspace } from './workspace.ts';
+import { type Playback, scratchNear, Workspace } from './workspace.ts';
 
 export interface ReplayOptions {
   readonly target: Target;
@@ -82,17 +80,6 @@ export async function replayArchive(
   } finally {
     await workspace.remove();
   }
-}
-
-/** Creates a scratch directory next to the destination, where there is room for a store, unless TMPDIR is set. */
-function scratchNear(destination: string): string {
-  const prefix = '.etcdutl-archive-';
-  try {
-    if (!process.env['TMPDIR']) return mkdtempSync(join(dirname(resolve(destination)), prefix));
-  } catch {
-    // Fall back to the usual scratch locations. The destination may be a mount point in a read-only directory.
-  }
-  return makeScratchDirectory(prefix, ['.']);
 }
 
 function describeChoice(

@@ -2,9 +2,10 @@
  * A temporary directory in which a base snapshot is loaded and the log is replayed. It holds decrypted data, so it is always
  * removed. Nothing in it is read after a crash, so its writes need no sync.
  */
-import { join } from 'node:path';
+import { mkdtempSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { systemClock } from '@quorate/base';
-import { nodeDisk, rmSync } from '@quorate/host';
+import { makeScratchDirectory, nodeDisk, rmSync } from '@quorate/host';
 import {
   Playback as ArchivePlayback,
   type ArchiveReader,
@@ -30,6 +31,17 @@ export interface OpenArchive {
   readonly reader: ArchiveReader;
   /** The spans that the operator selected. Never empty. */
   readonly spans: readonly ReadSpan[];
+}
+
+/** Creates a scratch directory next to the destination, where there is room for a store, unless TMPDIR is set. */
+export function scratchNear(destination: string): string {
+  const prefix = '.etcdutl-archive-';
+  try {
+    if (!process.env['TMPDIR']) return mkdtempSync(join(dirname(resolve(destination)), prefix));
+  } catch {
+    // Fall back to the usual scratch locations. The destination may be a mount point in a read-only directory.
+  }
+  return makeScratchDirectory(prefix, ['.']);
 }
 
 export class Workspace {
@@ -118,9 +130,13 @@ export class Workspace {
     rmSync(this.storeDirectory, { recursive: true, force: true });
     const file = this.path('base.db');
     await this.write(file, 'Downloading the base', base.store, base.manifest.storeBytes);
+    return this.loadFile(file, base).finally(() => rmSync(file));
+  }
+
+  /** Loads a snapshot file, without checking its hash. The workspace must have no store. */
+  async loadFile(file: string, base: Parameters<typeof openReplayState>[0]): Promise<LoadedState> {
     const snapshot = readEtcdSnapshot(nodeDisk, file, { skipHash: true });
     await loadStore(snapshot, this.storeDirectory, this.observer).finally(() => snapshot.close());
-    rmSync(file);
     // A failed commit also fails the next forceCommit, which reports it.
     const backend = new LmdbBackend({
       directory: this.storeDirectory,

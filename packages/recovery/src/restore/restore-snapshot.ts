@@ -15,6 +15,7 @@ import {
 } from '@quorate/storage';
 import { restoreV2 } from '@quorate/v2store';
 import { BUMP_STEP } from '../archive/bump.ts';
+import { finishRescue } from './finish-rescue.ts';
 import type { SourceOptions } from './restore-source.ts';
 import { openRestoreSource, type RestoreSource } from './restore-source.ts';
 import { fillRestoreTarget, type RestoreTarget } from './restore-target.ts';
@@ -34,6 +35,13 @@ export async function restoreSnapshot(path: string, options: RestoreOptions): Pr
   observer.info('restoring snapshot', fields);
   const source = openRestoreSource(path, options);
   try {
+    if (source.isUnfinished()) {
+      return await finishRescue(path, { ...options, near: dataDir }, async (finished, workspace) => {
+        const file = workspace.path('snapshot.db');
+        await workspace.write(file, 'Exporting', finished.chunks(), finished.totalBytes);
+        await restoreSnapshot(file, options);
+      });
+    }
     // The default depends on the file alone, so that every host computes the same one.
     const bump = options.bump ?? (source.isBumped() ? 0 : BUMP_STEP);
     const saved = source.v2();

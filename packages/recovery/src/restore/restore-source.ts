@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { nodeDisk } from '@quorate/host';
+import { readRescuedLog } from '@quorate/server/internal';
 import {
   BboltError,
   consistentIndexKey,
@@ -43,6 +44,8 @@ export interface RestoreSource {
   readonly lineage: readonly string[];
   /** Whether `archive restore` has written the file with a bump, at which no cluster has run yet. */
   isBumped(): boolean;
+  /** Whether the file has log entries or losses that `finishRescue` must deal with. */
+  isUnfinished(): boolean;
   /** The saved v2 store, if there is one. */
   v2(): Uint8Array | undefined;
   /** Builds the v3 store in `directory`; `adjust` may change it before it is finished. */
@@ -63,6 +66,7 @@ export function openRestoreSource(given: string, options: SourceOptions): Restor
   return {
     lineage: parseLineage(snapshot.get('meta', lineageKey)),
     isBumped: () => isBumpedBackup(snapshot),
+    isUnfinished: () => readRescuedLog(snapshot) !== undefined,
     v2() {
       const saved = readV2Backup(snapshot);
       if (typeof saved !== 'string') return saved;
@@ -120,6 +124,7 @@ function storeFileSource(path: string, options: SourceOptions): RestoreSource {
   return {
     lineage: [],
     isBumped: () => false,
+    isUnfinished: () => false,
     v2: () => undefined,
     async load(directory, { position, without }, adjust) {
       const builder = new StoreBuilder(directory);

@@ -1,4 +1,5 @@
 // How a member's history and data compare with its peers'. See member/history/DESIGN.md.
+import type { Entry } from '@quorate/raft';
 import type { History } from '@quorate/storage';
 import type { LogPosition, RecoveryPoint } from './peer-report.ts';
 
@@ -21,6 +22,8 @@ export interface Agreement {
   isForeign(id: bigint): boolean;
   /** How far the log is known to be committed. */
   committed(): LogPosition;
+  /** The entries after `index` that are still in memory, committed or not. */
+  entriesAfter(index: number): Entry[];
   /** The recoveries that led to this history. */
   recoveryPoints(): readonly RecoveryPoint[];
   digests(): DigestStatus;

@@ -113,6 +113,10 @@ export class Member implements MemberApi {
       history: () => parts.history.current,
       isForeign: (id) => replica.historyWatch.seemsForeign(id),
       committed: () => replica.historyWatch.committed.position,
+      entriesAfter: (index) => {
+        const { log } = parts.node;
+        return index < log.last ? log.read(Math.max(index, log.first - 1), log.last) : [];
+      },
       recoveryPoints: () => parts.history.recoveryPoints,
       digests: () => digests.status(),
       onDigestMismatch: (listener) => digests.mismatched.add(listener),

@@ -387,8 +387,9 @@ export class LmdbBackend implements Backend {
     }
   }
 
-  snapshot(): Promise<BackendSnapshot> {
-    return this.isClosing ? Promise.reject(new Error(closedText)) : this.exchange.snapshot();
+  /** @param commit replaces `forceCommit`. If it ignores a failure, the view has what was committed before. */
+  snapshot(commit?: () => Promise<void>): Promise<BackendSnapshot> {
+    return this.isClosing ? Promise.reject(new Error(closedText)) : this.exchange.snapshot(commit);
   }
 
   get oldestTransfer(): SnapshotTransfer | undefined {

@@ -75,12 +75,12 @@ export class LmdbExchange {
     this.store.writer.ask({ kind: 'abortDefragment' }).catch(() => {});
   }
 
-  async snapshot(): Promise<BackendSnapshot> {
+  async snapshot(commit = this.store.forceCommit): Promise<BackendSnapshot> {
     while (this.exchange !== undefined) await this.exchange;
     // Counted from here on, so that the files are not exchanged in between.
     this.openSnapshots++;
     try {
-      await this.store.forceCommit();
+      await commit();
     } catch (error) {
       this.openSnapshots--;
       throw error;

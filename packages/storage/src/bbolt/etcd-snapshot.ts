@@ -37,19 +37,23 @@ export interface EtcdSnapshotPlan {
   chunks(): Generator<Uint8Array, void, void>;
 }
 
-/** A bucket that etcd does not have. Its name sorts after those of etcd, and its records are in order. */
+/** A bucket that etcd does not have. Its name sorts after those of the buckets before it, and its records are in order. */
 export interface ExtraBucket {
   readonly name: string;
   readonly records: readonly (readonly [key: Uint8Array, value: Uint8Array])[];
 }
 
 /** Lays out a snapshot; reads all of the source once. @throws BboltError INVALID_INPUT */
-export function writeEtcdSnapshot(read: EtcdBucketReader, extra?: ExtraBucket): EtcdSnapshotPlan {
+export function writeEtcdSnapshot(
+  read: EtcdBucketReader,
+  ...extras: (ExtraBucket | undefined)[]
+): EtcdSnapshotPlan {
   const encoder = new TextEncoder();
   const root: BboltBucketSource = {
     *entries() {
       for (const name of ETCD_BUCKETS) yield [encoder.encode(name), { entries: (pass) => read(name, pass) }];
-      if (extra !== undefined) yield [encoder.encode(extra.name), { entries: () => extra.records }];
+      for (const extra of extras)
+        if (extra !== undefined) yield [encoder.encode(extra.name), { entries: () => extra.records }];
     },
   };
   const plan = planBbolt(root);

@@ -12,6 +12,8 @@ import { isDamage } from '../pages/scan.ts';
 import { readPosition, type StorePosition } from './position.ts';
 
 export class FileView {
+  /** If this is set, a revision with a wrong checksum is reported to it and left out, in every pass. */
+  onDamagedRevision: ((damage: string) => void) | undefined;
   readonly #file: Omit<OpenStoreFile, 'inode'>;
   #state: PinnedState | undefined;
 
@@ -50,6 +52,7 @@ export class FileView {
         bucket,
         format,
         withValues: pass === 'bytes',
+        onMismatch: bucket === 'key' ? this.onDamagedRevision : undefined,
       })) {
         parkIfAsked();
         yield run;

@@ -23,7 +23,7 @@ export type ExtraMeta = readonly (readonly [key: Uint8Array, value: Uint8Array])
 export function planStoreFile(
   view: Pick<FileView, 'runs'>,
   extraMeta: ExtraMeta = [],
-  extraBucket?: ExtraBucket,
+  ...extraBuckets: (ExtraBucket | undefined)[]
 ): EtcdSnapshotPlan {
   const clusterVersion = recordsOf(view, 'cluster').find(([key]) => key.equals(clusterVersionKey));
   const meta = withStorageVersion(recordsOf(view, 'meta'), clusterVersion?.[1]);
@@ -32,7 +32,7 @@ export function planStoreFile(
     return bucket === 'meta' ? withExtra(meta, extraMeta) : view.runs(bucket, pass);
   };
   try {
-    return writeEtcdSnapshot(read, extraBucket);
+    return writeEtcdSnapshot(read, ...extraBuckets);
   } catch (error) {
     // A damaged key looks like unsorted input. Verifying the records reports it as damage.
     if (error instanceof BboltError)

@@ -35,6 +35,8 @@ export interface BucketRunOptions {
   readonly format: StoreFormat;
   /** Without values, overflow pages are not read and checksums are not verified. */
   readonly withValues: boolean;
+  /** If this is set, every record is verified by itself, and one that fails is reported and left out. */
+  readonly onMismatch?: ((damage: string) => void) | undefined;
 }
 
 /** The records of a bucket in a pinned state. A run is valid until the next one is requested. @throws PageError */
@@ -115,7 +117,7 @@ class RunBuilder {
   addNodes(from: number, nodes: number): number {
     const memory = this.#memory;
     const trailerBytes = this.#trailerBytes;
-    const { withValues } = this.#options;
+    const { withValues, onMismatch } = this.#options;
     const pageBytes = this.page.length;
     const maxBytes = this.bytes + pageBytes;
     for (let index = from; index < nodes; index++) {
@@ -132,6 +134,7 @@ class RunBuilder {
         storedBytes <= this.#storeBytes;
       if (!fits || keyBytes === 0 || valueBytes < 0 || (flags !== 0 && flags !== longValue))
         throw new PageError(`node ${index} of page ${readCount(memory, 0)} is invalid`);
+      if (onMismatch !== undefined && trailerBytes > 0 && !this.#isIntact(node, onMismatch)) continue;
       if (flags === longValue && withValues) return index;
       this.bytes += nodeBytes;
       this.#sizes[2 * this.#count] = keyBytes;
@@ -177,6 +180,18 @@ class RunBuilder {
     this.#sizes[0] = keyBytes;
     this.#sizes[1] = end - this.#trailerBytes - value;
     return { count: 1, sizes: this.#sizes, bytes: long.subarray(headBytes, end - this.#trailerBytes) };
+  }
+
+  #isIntact(node: number, onMismatch: (damage: string) => void): boolean {
+    const { page } = this;
+    const [key, storedBytes] = [node + nodeHeadBytes, readUint32(page, node)];
+    const value = key + readUint16(page, node + 6);
+    const long = readUint16(page, node + 4) === longValue && Buffer.allocUnsafe(headBytes + storedBytes);
+    if (long) this.#pages.readLong(readCount(page, value), long);
+    const [bytes, start] = long ? [long, headBytes] : [page, value];
+    if (hasValidChecksum(crc32c(page, 0, key, value), bytes, start, start + storedBytes)) return true;
+    onMismatch(mismatchText(this.#options.bucket, page.subarray(key, value)));
+    return false;
   }
 
   /** Verifies the records of a broken chain one by one, to name the damaged one. */

@@ -24,6 +24,7 @@ export function agreementOf(changes: Partial<Agreement> = {}): Agreement {
     history: () => undefined,
     isForeign: () => false,
     committed: () => ({ index: 0, term: 0 }),
+    entriesAfter: () => [],
     recoveryPoints: () => [],
     digests: () => ({ equal: [], different: [], outvotedBy: [], isInDoubt: false, isV2Disputed: false }),
     onDigestMismatch: () => () => {},

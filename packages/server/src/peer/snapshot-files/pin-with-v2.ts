@@ -9,6 +9,8 @@ import type { StoreSource } from './store-source.ts';
 /** Keys, and users with their roles. The rest of the tree is membership, which a restore replaces. */
 const DATA_PATHS = ['/1', '/2'];
 
+export const hasV2Keys = (v2: MemberApi['v2']): boolean => DATA_PATHS.some((path) => !v2.isEmpty(path));
+
 export interface V2Capture {
   /** The member must have replayed its log. */
   readonly member: Pick<MemberApi, 'v2' | 'appliedIndex'>;
@@ -27,7 +29,7 @@ export async function pinWithV2(
     if (!isAllowed()) return v2Bucket('withheld', await source.pin());
     const appliedIndex = member.appliedIndex();
     const v2Index = v2.index;
-    const job = DATA_PATHS.every((path) => v2.isEmpty(path)) ? undefined : v2.beginSave();
+    const job = hasV2Keys(v2) ? v2.beginSave() : undefined;
     const position = await source.pin().catch((error: unknown) => {
       job?.cancel();
       throw error;

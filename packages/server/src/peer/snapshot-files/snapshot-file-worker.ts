@@ -54,10 +54,19 @@ const tasks = {
     return view.pin();
   },
 
+  /** From now on, leaves out the revisions with a wrong checksum. @returns a description of each */
+  omitDamage(): string[] {
+    assert(view !== undefined, 'the view is pinned before it is read');
+    const found = new Set<string>();
+    view.onDamagedRevision = (damage) => found.add(damage);
+    for (const _ of view.runs('key', 'sizes'));
+    return [...found];
+  },
+
   /** Lays out a bbolt file. @returns its size */
-  plan(extraMeta: ExtraMeta, extraBucket: ExtraBucket | undefined): number {
+  plan(extraMeta: ExtraMeta, extraBuckets: readonly ExtraBucket[]): number {
     assert(view !== undefined, 'the plan comes after the pin');
-    const plan = planStoreFile(view, extraMeta, extraBucket);
+    const plan = planStoreFile(view, extraMeta, ...extraBuckets);
     chunks = digested(plan.databaseChunks());
     return plan.databaseBytes;
   },

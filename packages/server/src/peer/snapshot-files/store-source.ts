@@ -36,12 +36,19 @@ export interface StoreFile {
   close(): void;
 }
 
+interface Salvage {
+  readonly position: StorePosition;
+  readonly losses: string[];
+}
+
 /** Serializes a store to a file. Call `pin` one or more times, then `plan` once. */
 export interface StoreSource {
   /** Commits pending writes, then pins that state or a slightly later one. @returns the pinned position */
   pin(): Promise<StorePosition>;
+  /** Alternative to `pin`, which also works once the backend has failed. The file leaves out the damaged revisions, which are its `losses`. */
+  salvage(): Promise<Salvage>;
   /** Lays out a bbolt file. `extraMeta` adds records to its `meta` bucket, replacing any with the same key. */
-  plan(extraMeta: ExtraMeta, extraBucket?: ExtraBucket): Promise<StoreFile>;
+  plan(extraMeta: ExtraMeta, extraBuckets?: readonly ExtraBucket[]): Promise<StoreFile>;
   /** Alternative to `plan`: the pages of the store, followed by their CRC-32. Undefined for a backend without pages. */
   readonly planPages: (() => Promise<StoreFile>) | undefined;
   close(): void;
@@ -70,9 +77,15 @@ class ThreadSource implements StoreSource {
     backend.readerThreads.add(this.#end);
   }
 
-  async pin(): Promise<StorePosition> {
+  async salvage(): Promise<Salvage> {
+    // The backend has reported its failure, and the log has what it cannot commit.
+    const position = await this.pin(() => this.#backend.forceCommit().catch(() => {}));
+    return { position, losses: await this.#call('omitDamage', []) };
+  }
+
+  async pin(commit?: () => Promise<void>): Promise<StorePosition> {
     if (this.#hold === undefined) {
-      const hold = await this.#backend.snapshot();
+      const hold = await this.#backend.snapshot(commit);
       if (this.#ended !== undefined) {
         hold.close();
         throw this.#reason ?? new Error('the snapshot is closed');
@@ -84,8 +97,8 @@ class ThreadSource implements StoreSource {
     return this.#call('pin', [this.#backend.openFile]);
   }
 
-  async plan(extraMeta: ExtraMeta, extraBucket?: ExtraBucket): Promise<StoreFile> {
-    const sizeBytes = await this.#call('plan', [extraMeta, extraBucket]);
+  async plan(extraMeta: ExtraMeta, extraBuckets: readonly ExtraBucket[] = []): Promise<StoreFile> {
+    const sizeBytes = await this.#call('plan', [extraMeta, extraBuckets]);
     return new ThreadFile(this.#call, sizeBytes, () => this.close());
   }
 
@@ -183,6 +196,10 @@ class ViewSource implements StoreSource {
     this.#backend = backend;
   }
 
+  async salvage(): Promise<Salvage> {
+    return { position: await this.pin(), losses: [] };
+  }
+
   async pin(): Promise<StorePosition> {
     this.#view?.close();
     this.#view = await this.#backend.snapshot();
@@ -190,13 +207,16 @@ class ViewSource implements StoreSource {
     return readPosition((key) => meta.find(([other]) => Buffer.compare(key, other) === 0)?.[1]);
   }
 
-  plan(extraMeta: ExtraMeta, extraBucket?: ExtraBucket): Promise<StoreFile> {
+  plan(extraMeta: ExtraMeta, extraBuckets: readonly ExtraBucket[] = []): Promise<StoreFile> {
     const view = this.#view;
     assert(view !== undefined, 'the plan comes after the pin');
-    const plan = writeEtcdSnapshot((bucket) => {
-      if (isAuthRecordBucket(bucket)) return keyedByName(bucket, entriesOf(view, bucket));
-      return bucket === 'meta' ? withExtra(entriesOf(view, bucket), extraMeta) : entriesOf(view, bucket);
-    }, extraBucket);
+    const plan = writeEtcdSnapshot(
+      (bucket) => {
+        if (isAuthRecordBucket(bucket)) return keyedByName(bucket, entriesOf(view, bucket));
+        return bucket === 'meta' ? withExtra(entriesOf(view, bucket), extraMeta) : entriesOf(view, bucket);
+      },
+      ...extraBuckets,
+    );
     const chunks = plan.databaseChunks();
     const digest = createHash('sha256');
     let chunk: Uint8Array = new Uint8Array(0);

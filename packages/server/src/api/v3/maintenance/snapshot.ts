@@ -29,6 +29,7 @@ type SnapshotContext = V3Context<
   | 'readBarrier'
   | 'alarms'
   | 'memberId'
+  | 'fitness'
 >;
 
 const blobTag = bytesTag(3);
@@ -120,7 +121,11 @@ class SnapshotStream implements LeaderBound {
       if (isRescue) return false;
       throw needsV2Root;
     };
-    const snapshot = await openMaintenanceSnapshot(member, { member, clock: options.clock, isAllowed });
+    const snapshot = await openMaintenanceSnapshot(
+      member,
+      { member, clock: options.clock, isAllowed },
+      { rescuesLog: isRescue && member.fitness.hasLostFiles },
+    );
     try {
       await this.#copy(snapshot, caller);
     } finally {
