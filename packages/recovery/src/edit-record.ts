@@ -6,6 +6,7 @@ import {
   dataPaths,
   lockDataDir,
   type MemberRecord,
+  openReserves,
   readRecord,
   readRecordIfIntact,
   updateRecord,
@@ -39,6 +40,8 @@ export function editRecord(dataDir: string, { clear, reset }: RecordEdit, observ
   const handOver = keepOwnership(dataDir, paths.walDir, observer);
   const lock = lockDataDir(nodeDisk, paths);
   try {
+    // On a full disk, this frees them.
+    openReserves(nodeDisk, paths);
     if (reset) {
       if (readRecordIfIntact(nodeDisk, paths) !== undefined)
         throw new RecoveryError(`the record in ${paths.memberDir} is not damaged; nothing was changed`);

@@ -35,6 +35,7 @@ export {
 } from './datadir/record.ts';
 export type { MemberRecord } from './datadir/record-fields.ts';
 export { expectNoRecovery, expectNotSuperseded } from './datadir/refusal.ts';
+export { openReserves } from './datadir/space-reserve.ts';
 export { type StoreFacts, scanFacts } from './datadir/store-facts.ts';
 export { type RunningServer, startServer } from './embed/server.ts';
 export { startAdjustedMember } from './embed/start-member.ts';

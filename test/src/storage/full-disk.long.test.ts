@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { connect, type IncomingHttpHeaders } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { type TestContext, test } from 'node:test';
@@ -13,9 +13,12 @@ import { nodeDisk } from '@quorate/host';
 import { PutRequest, RequestOp, services, TxnRequest, TxnResponse } from '@quorate/proto';
 import { connectGrpc } from '@quorate/wire';
 import { pageCensus } from '../../../packages/storage/dist/testing/page-census.js';
+import { runCommand } from '../conformance/run-command.ts';
 import { Child } from '../harness/child.ts';
 import { eventually, programOf, TestCluster } from '../harness/cluster.ts';
+import { command } from '../harness/process.ts';
 import { isExhaustive, roundsOr } from '../harness/settings.ts';
+import { needs, released } from '../harness/tools.ts';
 
 const MIB = 2 ** 20;
 const PATIENCE_MS = 120_000;
@@ -28,7 +31,12 @@ const skip =
 const keyOf = (group: number, at: number): string => `${group}/${at}`;
 const rangeOf = (group: number) => ({ key: btoa(`${group}/`), range_end: btoa(`${group}0`) });
 
-async function startOnDisk(t: TestContext, diskMb: number, args: readonly string[] = []) {
+async function startOnDisk(
+  t: TestContext,
+  diskMb: number,
+  args: readonly string[] = [],
+  program = programOf('ours'),
+) {
   // A long election timeout makes requests wait for a loaded machine.
   const cluster = new TestCluster(['--election-timeout=20000', ...args]);
   const member = await cluster.make('ours');
@@ -39,15 +47,8 @@ async function startOnDisk(t: TestContext, diskMb: number, args: readonly string
   await holder.prints('ready');
   const disk = `/proc/${holder.pid}/root${member.dataDir}`;
   assert.equal(nodeDisk.space(disk).totalBytes, diskMb * MIB);
-  member.program = [
-    'nsenter',
-    '-U',
-    '-m',
-    '--preserve-credentials',
-    '-t',
-    String(holder.pid),
-    ...programOf('ours'),
-  ];
+  const enter = ['nsenter', '-U', '-m', '--preserve-credentials', '-t', String(holder.pid)] as const;
+  member.program = [...enter, ...program];
 
   /** The acknowledged keys, with the revision of each. */
   const model = new Map<string, string>();
@@ -92,6 +93,8 @@ async function startOnDisk(t: TestContext, diskMb: number, args: readonly string
   await start();
   return {
     member,
+    memberDir: `${disk}/member`,
+    enter,
     storeFile: `${disk}/member/snap/db.lmdb/data.mdb`,
     put,
     unfill,
@@ -239,6 +242,52 @@ test('a stalled snapshot download is canceled before it fills the disk, but not 
   const finish = await beginDownload();
   assert.ok(await subject.delete(3));
   assert.equal((await finish())['grpc-status'], '0');
+  await subject.check();
+});
+
+const RELEASED = released('bin', 'etcd');
+
+test('a member of 0.10 is upgraded on a disk without a free byte, and its record can be cleared there', {
+  skip: skip || needs(RELEASED).skip,
+}, async (t) => {
+  const subject = await startOnDisk(t, 200, [], [process.execPath, RELEASED]);
+  const { member, memberDir, enter } = subject;
+  const stopAndFill = async (): Promise<void> => {
+    await member.end('SIGTERM');
+    // A member deletes its reserve when the disk fills.
+    rmSync(`${memberDir}/reserve`, { force: true });
+    subject.leaveFree(0);
+    assert.equal(nodeDisk.space(memberDir).freeBytes, 0);
+  };
+  const record = async (...flags: string[]): Promise<string> => {
+    const words = [process.execPath, command('etcdutl'), 'record', '--data-dir', member.dataDir, ...flags];
+    const { code, stdout, stderr } = await runCommand(enter[0], [...enter.slice(1), ...words]);
+    assert.equal(code, 0, stderr);
+    return stdout;
+  };
+  assert.ok(await subject.put(0, 10));
+  writeFileSync(`${memberDir}/superseded`, 'refused\nIt will not start until you decide\n');
+  await stopAndFill();
+  assert.match(await record(), /refusal/);
+  assert.doesNotMatch(await record('--clear', 'refusal'), /refusal/);
+
+  await stopAndFill();
+  member.program = [...enter, ...programOf('ours')];
+  await subject.restart('SIGTERM');
+  await subject.check();
+  assert.equal(existsSync(`${memberDir}/record`), false);
+
+  subject.unfill();
+  await subject.takesWrites();
+  await subject.restart('SIGTERM');
+  await eventually(
+    'the home',
+    PATIENCE_MS,
+    async () => /"peerURLs": \[\s*"http/.exec(await record()) ?? undefined,
+  );
+  await stopAndFill();
+  assert.match(await record('--clear', 'home'), /"directory": ""/);
+  await subject.restart('SIGTERM');
   await subject.check();
 });
 

@@ -18,6 +18,24 @@ interface Wording {
 /** Those releases also started if they could not read one of these. */
 const DISPENSABLE: readonly EarlierFile[] = ['terms', 'go-disputes', 'archive-point'];
 
+/** The fields that a start or an operator deletes. Those releases could do that on a full disk. */
+const DELETABLE: Readonly<Record<string, EarlierFile>> = {
+  refusal: 'superseded',
+  forced: 'forced',
+  catchUp: 'catch-up',
+  formerPeers: 'former-peers',
+};
+
+/** Makes the changes if they only delete such fields. @returns whether it has @throws DiskError */
+export function deleteEarlierFiles(disk: Disk, memberDir: string, changes: MemberRecord): boolean {
+  const names = Object.entries(changes).map(([field, value]) =>
+    value === undefined ? DELETABLE[field] : undefined,
+  );
+  if (!names.every((name) => name !== undefined)) return false;
+  for (const name of names) disk.removeTree(joinPath(memberDir, name));
+  return true;
+}
+
 const linesOf = (bytes: Buffer): string[] => String(bytes).split('\n').filter(Boolean);
 const checksumOf = (text: string): string => String(crc32c(utf8Bytes(text)));
 

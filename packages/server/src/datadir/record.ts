@@ -7,6 +7,7 @@ import {
   type DiskFile,
   type DiskOpenMode,
   isBadSector,
+  joinPath,
   parentPath,
   readWholeFile,
 } from '@quorate/base';
@@ -24,7 +25,7 @@ import {
 import { UnusableData } from '../contracts/healing.ts';
 import { REPLACE_ADVICE, shellWord } from '../state/membership/replacement.ts';
 import type { DataPaths } from './data-dir.ts';
-import { readEarlierFiles } from './earlier-files.ts';
+import { deleteEarlierFiles, readEarlierFiles } from './earlier-files.ts';
 import type { MemberRecord } from './record-fields.ts';
 
 export type Place = Pick<DataPaths, 'memberDir'>;
@@ -88,7 +89,7 @@ export function readHistory(disk: Disk, memberDir: string): StoredHistory | unde
   return readRecord(disk, { memberDir }).history;
 }
 
-/** Creates the record, from the files of earlier releases if there are any. @throws as `readRecord` */
+/** Creates the record, from the files of earlier releases if there are any. A full disk postpones that. @throws as `readRecord` */
 export function migrateRecord(disk: Disk, place: Place): void {
   if (!isMigrated(disk, place.memberDir)) updateRecord(disk, place, {});
 }
@@ -121,6 +122,12 @@ const queues = new WeakMap<object, Map<string, BackgroundWrite[]>>();
 const queuesOf = (disk: Disk): Map<string, BackgroundWrite[]> =>
   queues.getOrInsertComputed(disk.identity ?? disk, () => new Map());
 
+/** The directories in which the files of an earlier release are still in force, because the disk was full. */
+const postponed = new WeakMap<object, Set<string>>();
+
+const postponedOn = (disk: Disk): Set<string> =>
+  postponed.getOrInsertComputed(disk.identity ?? disk, () => new Set());
+
 const backgroundPath = (memberDir: string): string => `${recordPath(memberDir)}.background.tmp`;
 
 /**
@@ -141,10 +148,41 @@ export function updateRecord(disk: Disk, place: Place, changes: MemberRecord): v
     if (!isGone(error)) throw error;
   }
   if (running !== undefined) running.state = 'overtaken';
-  writeRecordFile(disk, memberDir, { ...readRecord(disk, place), ...changes });
+  const record = { ...readRecord(disk, place), ...changes };
+  try {
+    writeRecordFile(disk, memberDir, record);
+  } catch (error) {
+    if (!isDiskFull(error) || !updateOnFullDisk(disk, memberDir, record, changes)) throw error;
+  }
+  if (hasRecord(disk, memberDir)) postponedOn(disk).delete(memberDir);
+  else postponedOn(disk).add(memberDir);
   // The later change of a field wins.
   for (const write of queue)
     write.changes = Object.fromEntries(Object.entries(write.changes).filter(([name]) => !(name in changes)));
+}
+
+const isDiskFull = (error: unknown): boolean =>
+  error instanceof DiskError && (error.code === 'ENOSPC' || error.code === 'EDQUOT');
+
+/** A member must start, and an operator must be able to clear a field, without a free block. @returns whether the changes are durable */
+function updateOnFullDisk(
+  disk: Disk,
+  memberDir: string,
+  record: MemberRecord,
+  changes: MemberRecord,
+): boolean {
+  const isStored = (): boolean =>
+    Buffer.compare(readWholeFile(disk, recordPath(memberDir)), encodeRecord(record)) === 0;
+  if (!hasRecord(disk, memberDir)) {
+    if (!deleteEarlierFiles(disk, memberDir, changes)) return false;
+  } else if (!isStored()) {
+    // This guard only words an earlier release's refusal. Each step of the write takes its block and frees another, and the last
+    // one restores it.
+    disk.removeTree(joinPath(memberDir, 'refill.json'));
+    writeRecordFile(disk, memberDir, record);
+  }
+  disk.syncDirectory(memberDir);
+  return true;
 }
 
 /**
@@ -156,6 +194,7 @@ export function updateRecordInBackground(
   { memberDir }: Place,
   changes: MemberRecord,
 ): Promise<void> {
+  if (postponedOn(disk).has(memberDir)) return Promise.try(() => updateRecord(disk, { memberDir }, changes));
   const all = queuesOf(disk);
   const queue = all.getOrInsert(memberDir, []);
   const write: BackgroundWrite = { changes, state: 'waiting', ended: recordSettled(disk, { memberDir }) };
